@@ -168,6 +168,11 @@ function plotFor(player: Player): Plot {
         freeze()
       },
       '5692': thaw,
+      // The volume with the memory of a suspended VM has the day in its name.
+      '5811'() {
+        const { vmstate } = config.guests.get(212)!.keys
+        player.ourNames.set('vm-212-state-suspend-2026-12-17.raw', baseName(String(vmstate)))
+      },
       '5840': () =>
         call('POST', '/nodes/pve3/qemu', {
           ...{ vmid: 230, name: 'ci230', memory: 64, net0: 'virtio,bridge=vmbr0', start: 1 },
