@@ -15,10 +15,14 @@ const longestCustomId = 100
 /** Begins the `custom_id` of a form for the missing arguments of a command; the line so far follows. */
 export const lineForm = 'say:'
 
-/** The options that are filled in, as text. */
+const commandPathOf = ({ commandName, options }: AutocompleteInteraction | ChatInputCommandInteraction): string =>
+  pathOf(commandName, options.getSubcommandGroup(false), options.getSubcommand(false))
+
+/** The options that are filled in, as text. They are nested in the subcommand, and that in its group. */
 const valuesOf = ({ options }: AutocompleteInteraction | ChatInputCommandInteraction): Record<string, string> =>
   Object.fromEntries(
     options.data
+      .flatMap((option) => option.options ?? [option])
       .flatMap((option) => option.options ?? [option])
       .flatMap(({ name, value }) => (value === undefined || value === '' ? [] : [[name, String(value)]])),
   )
@@ -27,7 +31,7 @@ const valuesOf = ({ options }: AutocompleteInteraction | ChatInputCommandInterac
 export async function completeOption(interaction: AutocompleteInteraction, ports: ListenPorts): Promise<void> {
   const { name, value } = interaction.options.getFocused(true)
   const { [name]: _, ...values } = valuesOf(interaction)
-  const path = pathOf(ports.catalogue, interaction.commandName, interaction.options.getSubcommand(false))
+  const path = commandPathOf(interaction)
   const ask = { ...askerOf(interaction), path, values, argument: name, typed: String(value), most: mostChoices }
   const found = await withTimeLimit(completeMs, ports.argumentHelp.complete(ask)).catch(() => [])
   const choices = found
@@ -38,7 +42,7 @@ export async function completeOption(interaction: AutocompleteInteraction, ports
 
 /** A slash command becomes the line that one would type elsewhere. */
 export async function takeCommand(interaction: ChatInputCommandInteraction, ports: ListenPorts): Promise<void> {
-  const path = pathOf(ports.catalogue, interaction.commandName, interaction.options.getSubcommand(false))
+  const path = commandPathOf(interaction)
   const values = valuesOf(interaction)
   const entry = ports.catalogue.get(path)
   const isIncomplete = entry !== undefined && missing({ values }, entry.command).length > 0

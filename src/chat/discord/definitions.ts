@@ -9,7 +9,7 @@ import type { z } from 'zod'
 import { type ArgFacts, type ArgKind, describeArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
-import { partName, subcommandOf } from './line.ts'
+import { partName } from './line.ts'
 import { cut } from './text.ts'
 
 export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
@@ -38,12 +38,14 @@ type Words = Readonly<Record<Language, string>>
  * @throws Error if a command has more than 8,000 characters even without descriptions
  */
 export function definitions(catalogue: Catalogue, clusters: readonly string[] = []): Definition[] {
-  const groups = new Map<string, Entry[]>()
-  for (const entry of catalogue.entries) {
-    const name = entry.group ?? entry.path
-    groups.set(name, [...(groups.get(name) ?? []), entry])
-  }
-  return [...groups].flatMap(([name, entries]) => ofGroup(name, entries, { catalogue, clusters }))
+  return groupByWord(catalogue.entries, 0).flatMap(([name, entries]) => ofGroup(name, entries, { catalogue, clusters }))
+}
+
+const wordAt = ({ path }: Entry, index: number): string => path.split(' ')[index] ?? ''
+
+function groupByWord(entries: readonly Entry[], index: number): [word: string, entries: Entry[]][] {
+  const words = new Set(entries.map((entry) => wordAt(entry, index)))
+  return [...words].map((word) => [word, entries.filter((entry) => wordAt(entry, index) === word)])
 }
 
 interface Context {
@@ -56,13 +58,14 @@ function ofGroup(name: string, entries: readonly Entry[], context: Context): Def
   if (entries.length === 1 && only && only.path === name) {
     return [fitted(name, (most) => definition(name, summaryOf(only), most, optionsOf(only, most, context)))]
   }
-  const parts = Array.from({ length: Math.ceil(entries.length / mostOptions) }, (_, i) =>
-    entries.slice(i * mostOptions, (i + 1) * mostOptions),
+  const children = groupByWord(entries, 1)
+  const parts = Array.from({ length: Math.ceil(children.length / mostOptions) }, (_, i) =>
+    children.slice(i * mostOptions, (i + 1) * mostOptions),
   )
   const words = groupWords(name, context.catalogue)
   return parts.map((part, i) =>
     fitted(partName(name, i), (most) => {
-      const options = part.map((entry) => subcommand(entry, most, context))
+      const options = part.map(([word, inside]) => subcommandOrGroup(word, inside, most, context))
       return definition(partName(name, i), words, most, options)
     }),
   )
@@ -102,8 +105,16 @@ const definition = (
   options,
 })
 
-function subcommand(entry: Entry, most: number, context: Context): APIApplicationCommandSubcommandOption {
-  const name = subcommandOf(entry)
+/** `vm disk add` is the subcommand `add` in the group `disk`, which counts as one of the 25 options of `/vm`. */
+function subcommandOrGroup(name: string, entries: readonly Entry[], most: number, context: Context) {
+  const [only] = entries
+  if (entries.length === 1 && only && wordAt(only, 2) === '') return subcommand(name, only, most, context)
+  const options = entries.map((entry) => subcommand(wordAt(entry, 2), entry, most, context))
+  // Discord requires a description of the group, but lists only those of its subcommands.
+  return { type: OptionType.SubcommandGroup as const, name, description: name, options }
+}
+
+function subcommand(name: string, entry: Entry, most: number, context: Context): APIApplicationCommandSubcommandOption {
   const options = optionsOf(entry, most, context)
   return { type: OptionType.Subcommand, ...described(name, summaryOf(entry), most), options }
 }

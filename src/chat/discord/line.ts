@@ -1,5 +1,3 @@
-import type { Catalogue, Entry } from '../../core/catalogue.ts'
-
 const quotes = ['""', "''", '«»', '„“', '‘’', '``'] as const
 
 /** Quotes a value that `tokenize` would otherwise split. */
@@ -22,20 +20,6 @@ export const completedLine = (line: string, values: Readonly<Record<string, stri
 /** A group with more commands than Discord allows continues as `vm-2`. */
 export const partName = (group: string, part: number): string => (part === 0 ? group : `${group}-${part + 1}`)
 
-/** The name below the group. Discord allows one word: `access realm list` is `/access realm-list`. */
-export const subcommandOf = ({ path, group = '' }: Pick<Entry, 'path' | 'group'>): string =>
-  path.slice(group.length).trim().replaceAll(' ', '-')
-
-/** The path of a slash command: the inverse of `definitions`. */
-export function pathOf(catalogue: Catalogue, command: string, subcommand: string | null): string {
-  const groups = [command, command.replace(/-\d+$/, '')]
-  const paths = groups
-    .flatMap((group) => (subcommand === null || subcommand === group ? [group] : []))
-    .concat(subcommand === null ? [] : groups.flatMap((group) => spellings(group, subcommand)))
-  return paths.find((path) => catalogue.get(path)) ?? [command, subcommand].filter(Boolean).join(' ')
-}
-
-const spellings = (group: string, subcommand: string) => [
-  `${group} ${subcommand}`,
-  `${group} ${subcommand.replace('-', ' ')}`,
-]
+/** The path of a slash command from its name, subcommand group and subcommand: the inverse of `definitions`. */
+export const pathOf = (command: string, ...below: (string | null)[]): string =>
+  [command.replace(/-\d+$/, ''), ...below].filter(Boolean).join(' ')

@@ -53,16 +53,25 @@ const withCommands = (paths: string[]) =>
     workers: new Map(),
   })
 
+interface Option {
+  name: string
+  type?: number | undefined
+  options?: Option[] | undefined
+}
+
+/** The paths of everything that can be typed. Types 1 and 2 are subcommands and their groups. */
+function pathsOf({ name, options = [] }: Option): string[] {
+  const below = options.filter(({ type }) => type === 1 || type === 2).flatMap(pathsOf)
+  return below.length === 0 ? [name] : below.map((rest) => pathOf(name, rest))
+}
+
 describe('definitions', () => {
   test('of the whole catalogue are what Discord takes, in English and Spanish', () => {
     const made = definitions(catalogue)
     expect(problemsOf(made)).toEqual([])
     const vm = made.find(({ name }) => name === 'vm')!
     expect(Object.keys(vm.description_localizations ?? {})).toEqual(['es-ES', 'es-419'])
-    const paths = made.flatMap(({ name, options = [] }) =>
-      options.some(({ type }) => type === 1) ? options.map((option) => pathOf(catalogue, name, option.name)) : [name],
-    )
-    expect(paths.sort()).toEqual(catalogue.entries.map(({ path }) => path).sort())
+    expect(made.flatMap(pathsOf).sort()).toEqual(catalogue.entries.map(({ path }) => path).sort())
     for (const command of made) {
       expect(command.default_member_permissions).toBe('2147483648')
       expect(characters(command)).toBeLessThanOrEqual(mostCharacters)
@@ -82,6 +91,15 @@ describe('definitions', () => {
     ])
   })
 
+  test('of three words are subcommand groups, each of which is one of the 25 options', () => {
+    const grouped = ['vm device remove', 'vm disk add', 'vm disk move', 'vm disk resize']
+    const paths = [...grouped, ...Array.from({ length: 23 }, (_, i) => `vm do${i + 10}`)]
+    const made = definitions(withCommands(paths))
+    expect(made.map(({ name, options }) => [name, options?.length])).toEqual([['vm', 25]])
+    expect(made.flatMap(pathsOf)).toEqual(paths)
+    expect(problemsOf(made)).toEqual([])
+  })
+
   test('keep within 8,000 characters and 25 subcommands, with shorter words and a second command', () => {
     const names = Array.from({ length: 40 }, (_, i) => `vm do-something-${String(i).padStart(2, '0')}`)
     const large = withCommands(names)
@@ -92,8 +110,8 @@ describe('definitions', () => {
     ])
     expect(problemsOf(made)).toEqual([])
     expect(Math.max(...made.map(characters))).toBeGreaterThan(4000)
-    expect(pathOf(large, 'vm-2', 'do-something-30')).toBe('vm do-something-30')
-    expect(pathOf(catalogue, 'help', null)).toBe('help')
+    expect(pathOf('vm-2', 'do-something-30')).toBe('vm do-something-30')
+    expect(pathOf('help', null)).toBe('help')
   })
 })
 

@@ -2,6 +2,7 @@ import { REST } from 'discord.js'
 import { afterEach, describe, expect, test } from 'vitest'
 import { definitions } from '../../../src/chat/discord/definitions.ts'
 import { register } from '../../../src/chat/discord/register.ts'
+import { Catalogue } from '../../../src/core/catalogue.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { buttonsIn, type DiscordStandIn, textOf } from '../../stand-ins/discord/index.ts'
 import { adapter, cardOf, catalogue, isClean } from './fixture.ts'
@@ -36,6 +37,17 @@ describe('what people do', () => {
     await discord.slash('status', {}, inGeneral)
     await discord.until(() => said.length === 2)
     expect(said[1]!.text).toBe('/status')
+    isClean(discord)
+  })
+
+  test('a command of three words arrives with its options, and they are completed', async () => {
+    const commands = new Map([['vm disk add', catalogue.commandAt('vm start')]])
+    const { discord, said } = await adapter({}, new Catalogue({ commands, groups: new Map(), workers: new Map() }))
+    const { choices } = await discord.autocomplete('vm disk add', { guest: 'web' }, 'guest', inGeneral)
+    expect(choices.map(({ value }) => value)).toEqual(['101'])
+    await discord.slash('vm disk add', { guest: '101', explain: true }, inGeneral)
+    await discord.until(() => said.length === 1)
+    expect(said[0]!.text).toBe('/vm disk add guest:101 explain:true')
     isClean(discord)
   })
 

@@ -62,7 +62,10 @@ export interface Adapter {
 export const cardOf = { said: (event: string) => `c-${event}`, clicked: (event: string) => `r-${event}` }
 
 /** The adapter on the real discord.js, connected to a stand-in; ana is an operator by her role, eva has none. */
-export async function adapter(options: Partial<DiscordStandInOptions> & { guilds?: string[] } = {}): Promise<Adapter> {
+export async function adapter(
+  options: Partial<DiscordStandInOptions> & { guilds?: string[] } = {},
+  commands = catalogue,
+): Promise<Adapter> {
   const discord = await startDiscord({
     users: [
       { name: 'ana', locale: 'es-ES', roles: ['ops'] },
@@ -78,10 +81,10 @@ export async function adapter(options: Partial<DiscordStandInOptions> & { guilds
     ...options,
   })
   onTestFinished(() => discord.close())
-  return connect(discord, options.guilds ?? [discord.guildId])
+  return connect(discord, options.guilds ?? [discord.guildId], commands)
 }
 
-export async function connect(discord: DiscordStandIn, guilds: string[]): Promise<Adapter> {
+export async function connect(discord: DiscordStandIn, guilds: string[], commands = catalogue): Promise<Adapter> {
   let offsetMs = 0
   const now = () => Date.now() + offsetMs
   const logged: string[] = []
@@ -98,7 +101,7 @@ export async function connect(discord: DiscordStandIn, guilds: string[]): Promis
     ...access,
     ...inbox.ports,
     membership,
-    catalogue,
+    catalogue: commands,
     clusters: ['main'],
     card: async (key) => cards.get(key),
     note: async () => undefined,
@@ -106,7 +109,7 @@ export async function connect(discord: DiscordStandIn, guilds: string[]): Promis
     now,
     log,
     argumentHelp: argumentHelp({
-      catalogue,
+      catalogue: commands,
       clusters: ['main'],
       access: rights,
       clusterOf: () => undefined,
