@@ -118,7 +118,11 @@ function cleaned(entry: Rest): Rest {
           plan: {
             title: clean(plan.title),
             hash: plan.hash,
-            fields: plan.fields.map(({ name, value }) => ({ name: clean(name), value: clean(value) })),
+            fields: plan.fields.map(({ name, value, url }) => ({
+              name: clean(name),
+              value: clean(value),
+              ...(url === undefined ? {} : { url: clean(url) }),
+            })),
           },
         }),
   }

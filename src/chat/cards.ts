@@ -61,3 +61,7 @@ export function progressText({ percent = 0, step, of }: Progress): string {
   const full = Math.round(shown / 5)
   return `\`${'█'.repeat(full)}${'░'.repeat(20 - full)}\` ${shown} % · ${step}/${of}`
 }
+
+/** Whether the URL of a field is https and has no character that ends a link in Slack or Discord. */
+export const isLinkable = (url: string | undefined): url is string =>
+  /^https:\/\/[\w.~:/?#[\]&+,;=%-]{1,300}$/.test(url ?? '')

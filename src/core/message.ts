@@ -58,6 +58,8 @@ export const stateIcons: Record<State, string> = {
 export interface Field {
   name: string
   value: string
+  /** Makes `value` the label of a link. Only `https:` is linked. */
+  url?: string
 }
 
 export interface TextFile {

@@ -13,7 +13,7 @@ export class RunCard {
   readonly #words: WorkerWords
   readonly #ports: RunPorts
   readonly #stepNames: string[]
-  readonly #extra = new Map<string, string>()
+  readonly #extra = new Map<string, Field>()
   #part: { n: number; of: number; words: WorkerWords; steps: string[] } | undefined
   #progress: Progress | undefined
   #log: string[] = []
@@ -71,7 +71,7 @@ export class RunCard {
 
   /** Adds fields, or changes those of the same name. */
   addFields(fields: Field[]): void {
-    for (const { name, value } of fields) this.#extra.set(name, value)
+    for (const field of fields) this.#extra.set(field.name, field)
     this.#update()
   }
 
@@ -82,13 +82,12 @@ export class RunCard {
 
   /** All fields: those of the plan, then those of the run. A field of the same name is changed in its place. */
   fields(more: Field[] = []): Field[] {
-    // Copied one by one, since a plan may have several fields of one name: its warnings.
-    const fields = this.#record.shows.map((field) => ({ ...field }))
-    const added = [...this.#extra].map(([name, value]) => ({ name, value }))
-    for (const { name, value } of [...added, ...more]) {
-      const there = fields.find((field) => field.name === name)
-      if (there) there.value = value
-      else fields.push({ name, value })
+    // A list, since a plan may have several fields of one name: its warnings.
+    const fields = [...this.#record.shows]
+    for (const field of [...this.#extra.values(), ...more]) {
+      const index = fields.findIndex(({ name }) => name === field.name)
+      if (index < 0) fields.push(field)
+      else fields[index] = field
     }
     return fields
   }

@@ -212,7 +212,7 @@ export class Run {
     this.card.part = { n, of, words }
     const context = this.#context(attempt, request)
     const own = (name: string) => `${n}/${name}`
-    const numbered = (fields: Field[]) => fields.map(({ name, value }) => ({ name: `${n}. ${name}`, value }))
+    const numbered = (fields: Field[]) => fields.map((field) => ({ ...field, name: `${n}. ${field.name}` }))
     const outcome = await worker.run({
       ...context,
       job: { ...context.job, id: partOf(this.record.id, n) },

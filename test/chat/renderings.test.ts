@@ -5,7 +5,7 @@ import { render as forDiscord, renderShort } from '../../src/chat/discord/render
 import { render as forSlack } from '../../src/chat/slack/render.ts'
 import { webCarrier } from '../../src/chat/web/carrier.ts'
 import { withPlainTimes } from '../../src/chat/web/plain-times.ts'
-import type { ListedMessage, Message } from '../../src/core/message.ts'
+import type { Field, ListedMessage, Message } from '../../src/core/message.ts'
 import { messageProblems, pingsOf } from '../stand-ins/discord/message-rules.ts'
 import { specProblems } from '../stand-ins/discord/spec.ts'
 import { blockProblems } from '../stand-ins/slack/index.ts'
@@ -74,4 +74,31 @@ describe('the worst of them stay within every limit', () => {
       expect(text.replace(/<!date\^\d+\^[^|>]+\|[^|>]+>|<t:\d+:\w>/g, '')).not.toMatch(/<!date|<t:|[\uFDD0\uFDD1]/)
     })
   }
+})
+
+describe('a field with a URL', () => {
+  const url = 'https://10.0.0.1:8006/?console=kvm&vmid=100'
+  const inSlack = 'https://10.0.0.1:8006/?console=kvm&amp;vmid=100'
+  const withField = (field: Omit<Field, 'name'>) =>
+    drawn({ title: 'VM 100', state: 'info', fields: [{ name: 'Console', ...field }] })
+
+  test.each([
+    ['Open', `<${inSlack}|Open>`, `[Open](${url})`],
+    [url, `<${inSlack}|${inSlack}>`, `<${url}>`],
+    ['a>\n`](b)', `<${inSlack}|a&gt; \`](b)>`, `[a> \\](b)](${url})`],
+  ])('is one link with the label %j', async (value, slack, discord) => {
+    const now = await withField({ value, url })
+    expect(problemsOf(now)).toEqual([])
+    expect(now.slack.blocks[1]).toMatchObject({ fields: [{ text: `*Console*\n${slack}` }] })
+    expect(now.discord.components).toMatchObject([{ components: [{}, { content: `**Console** ${discord}` }] }])
+    expect(now.web.message.fields).toEqual([{ name: 'Console', value, url }])
+  })
+
+  test.each(['http://pve1', 'javascript:alert(1)', 'https://a|b><!channel>', 'https://a)', url.repeat(50)])(
+    'is text if the URL is not https, could end the link or is too long (%#)',
+    async (url) => {
+      const { slack, discord } = await withField({ value: 'Open' })
+      expect(await withField({ value: 'Open', url })).toMatchObject({ slack, discord })
+    },
+  )
 })

@@ -9,7 +9,7 @@ import {
 } from 'discord.js'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, type Field, type Message, type State, stateIcons } from '../../core/message.ts'
-import { andMore, type CardLook, newestLines, progressText } from '../cards.ts'
+import { andMore, type CardLook, isLinkable, newestLines, progressText } from '../cards.ts'
 import { tableText } from './table.ts'
 import { code, codeOverhead, cut, escaped, plain } from './text.ts'
 
@@ -121,12 +121,13 @@ function block(text: string, most: number): string {
 function fieldLines(fields: readonly Field[], most: number, language: Language): string {
   const lines: string[] = []
   let length = 0
-  for (const [index, { name, value }] of fields.entries()) {
+  for (const [index, { name, value, url }] of fields.entries()) {
     const head = `**${escaped(name, limits.fieldName)}**`
     // Several lines are usually commands to copy.
-    const line = value.includes('\n')
+    const unlinked = value.includes('\n')
       ? `${head}\n${block(value, limits.field)}`
       : `${head} ${escaped(value || '–', limits.field)}`
+    const line = isLinkable(url) ? `${head} ${link(url, value)}` : unlinked
     if (length + line.length + 16 > most) {
       lines.push(andMore(fields.length - index, language))
       break
@@ -135,6 +136,13 @@ function fieldLines(fields: readonly Field[], most: number, language: Language):
     length += line.length + 1
   }
   return lines.join('\n')
+}
+
+function link(url: string, label: string): string {
+  // Discord does not render a link whose label contains a URL.
+  if (label.includes('://')) return `<${url}>`
+  // Between backticks nothing is escaped, so a bracket there could end the label.
+  return `[${escaped(plain(label).replace(/[\s`]+/g, ' '), limits.label)}](${url})`
 }
 
 const isPublic = (url: string): boolean => /^https?:\/\//.test(url) && URL.canParse(url) && url.length <= 2048

@@ -2,9 +2,9 @@ import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, type Field, type Message, stateIcons } from '../../core/message.ts'
 import { plainMoments } from '../../core/time.ts'
-import { andMore, type CardLook, newestLines, progressText } from '../cards.ts'
+import { andMore, type CardLook, isLinkable, newestLines, progressText } from '../cards.ts'
 import { tableBlock } from './table.ts'
-import { cutCode, cutEscaped, plainText } from './text.ts'
+import { cutCode, cutEscaped, escapeText, plainText } from './text.ts'
 
 /** Slack's limits: docs.slack.dev/reference/block-kit. */
 const limits = {
@@ -13,6 +13,7 @@ const limits = {
   fields: 10,
   field: 2000,
   fieldName: 100,
+  linkLabel: 200,
   button: 75,
   buttons: 10,
   confirmTitle: 100,
@@ -39,6 +40,12 @@ class TextBudget {
 
   codeBlock = (text: string, most: number): string =>
     `\`\`\`${this.#take(cutCode, text.replaceAll('```', "'''"), most)}\`\`\``
+
+  link(url: string, label: string): string {
+    const link = `<${escapeText(url)}|${cutCode(label.replace(/\s+/g, ' '), limits.linkLabel)}>`
+    this.left -= link.length
+    return link
+  }
 
   #take(cut: (text: string, most: number) => string, text: string, most: number): string {
     const kept = cut(text, Math.max(1, Math.min(most, this.left))) || '–'
@@ -99,9 +106,11 @@ function fieldBlocks(fields: readonly Field[], language: Language, budget: TextB
   const shown: ReturnType<typeof mrkdwn>[] = []
   // The name, two stars and a line break come on top of the value.
   const longestValue = limits.field - limits.fieldName - 10
-  for (const { name, value } of fields.slice(0, mostFields)) {
+  for (const { name, value, url } of fields.slice(0, mostFields)) {
     if (budget.left < leastForField) break
-    shown.push(mrkdwn(`*${budget.escaped(name, limits.fieldName)}*\n${budget.escaped(value, longestValue)}`))
+    const head = budget.escaped(name, limits.fieldName)
+    const body = isLinkable(url) ? budget.link(url, value) : budget.escaped(value, longestValue)
+    shown.push(mrkdwn(`*${head}*\n${body}`))
   }
   const blocks: KnownBlock[] = []
   for (let i = 0; i < shown.length; i += limits.fields) {

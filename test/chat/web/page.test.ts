@@ -252,6 +252,19 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await page.locator('b, i, script:not([src]):not([type=importmap])').count()).toBe(0)
   })
 
+  test('only a field with an https URL is a link', async () => {
+    const page = await open()
+    const url = 'https://10.0.0.1:8006/?console=kvm&vmid=100'
+    const fields = [
+      { name: 'Console', value: hostile, url },
+      { name: 'Script', value: 'Open', url: 'javascript:alert(1)' },
+      { name: 'Notes', value: url },
+    ]
+    const links = card(page, fixture.say({ title: 'VM 100', state: 'info', fields })).locator('.fields a')
+    expect(await links.getAttribute('href')).toBe(url)
+    expect(await links.allTextContents()).toEqual([hostile])
+  })
+
   test('a refusal offers its next step; a failed POST stays with the line and its words', async () => {
     const page = await open({ expects: /status of 400/ })
     const id = fixture.say(samples.refusal)

@@ -111,13 +111,15 @@ function Actions({ actions, clicks }: { actions: Action[]; clicks: Clicks }): VN
 
 /** Short values are side by side, longer ones are two columns wide, and sentences have a line of their own. */
 function Fields({ fields }: { fields: NonNullable<Message['fields']> }): VNode {
-  const sizeOf = ({ name, value }: Field) => {
+  const row = ({ name, value, url }: Field) => {
     const length = Math.max(name.length, value.length)
-    return length > 50 || value.includes('\n') ? 'long' : length > 20 ? 'wide' : ''
+    const size = length > 50 || value.includes('\n') ? 'long' : length > 20 ? 'wide' : ''
+    const body = url?.startsWith('https://')
+      ? html`<a href=${url} target="_blank">${value}</a>`
+      : RichText({ text: value })
+    return html`<div class=${size}><dt>${name}</dt><dd>${body}</dd></div>`
   }
-  return html`<dl class="fields">
-    ${fields.map((field) => html`<div class=${sizeOf(field)}><dt>${field.name}</dt><dd><${RichText} text=${field.value} /></dd></div>`)}
-  </dl>`
+  return html`<dl class="fields">${fields.map(row)}</dl>`
 }
 
 /** Without a percent the bar shows the finished steps. */

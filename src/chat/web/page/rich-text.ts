@@ -18,7 +18,7 @@ function pieces(text: string): Piece[] {
 
 /** Plain text with its newlines; a command in backticks that begins with /pve can be clicked. */
 export function RichText({ text }: { text: string }): VNode {
-  return html`<div class="text">${pieces(text).map((piece) => html`<${Span} ...${piece} />`)}</div>`
+  return html`<div class="text">${pieces(text).map(Span)}</div>`
 }
 
 function Span({ kind, value }: Piece): VNode | string {
