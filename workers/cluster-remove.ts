@@ -9,7 +9,7 @@ const goneWithinMs = 30_000
 
 /** Removes a node from the cluster. It has succeeded when another member no longer lists it. */
 export default defineWorker({
-  payload: z.object({ node: z.string() }),
+  payload: z.object({ node: z.string(), replication: z.literal('delete').optional() }),
   needs: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
   text: {
@@ -17,6 +17,7 @@ export default defineWorker({
       steps: {
         look: 'Check the node again',
         password: "Ask for root's password",
+        replication: 'Delete the replication jobs',
         remove: 'Remove it',
         check: 'Verify the result',
       },
@@ -30,7 +31,7 @@ export default defineWorker({
       refusals: {
         'still-listed': {
           says: 'Proxmox accepted the request, but {by} still lists {node} after {seconds} s.',
-          hint: 'pvecm nodes   # on {by}',
+          hint: 'cluster info',
         },
       },
     },
@@ -38,6 +39,7 @@ export default defineWorker({
       steps: {
         look: 'Revisar el nodo otra vez',
         password: 'Pedir la contraseña de root',
+        replication: 'Borrar los trabajos de replicación',
         remove: 'Quitarlo',
         check: 'Verificar el resultado',
       },
@@ -51,19 +53,27 @@ export default defineWorker({
       refusals: {
         'still-listed': {
           says: 'Proxmox aceptó la solicitud, pero {by} todavía muestra a {node} después de {seconds} s.',
-          hint: 'pvecm nodes   # en {by}',
+          hint: 'cluster info',
         },
       },
     },
   },
-  async run({ payload: { node }, proxmox, root, words, job, step, change, secret, until, say, expectChanges }) {
-    const { cluster, witnesses } = await step('look', () => checkRemoval(proxmox, node))
+  async run({ payload, proxmox, root, words, job, step, change, secret, until, say, expectChanges }) {
+    const { node, replication } = payload
+    const { cluster, witnesses, replicationJobs } = await step('look', () =>
+      checkRemoval(proxmox, node, { replication }),
+    )
     const [by, other] = witnesses
     const place = { host: by, cluster: job.cluster }
     const password = await readRootPassword({ root, words, secret }, 'password', place)
     const member = await logInAsRoot(root, place, password, { host: node })
     const isGone = async (avoid: string[]) => !(await proxmox.votes({ avoid })).some(({ name }) => name === node)
     try {
+      for (const [i, id] of replicationJobs.entries()) {
+        const isDone = async () => !(await proxmox.replicationPlans()).some((plan) => plan.id === id)
+        const send = () => member.deleteReplication(id)
+        await change('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
+      }
       await expectChanges(membershipChanges(node), { forMs: membershipWithinMs })
       await change('remove', {
         call: 'DELETE /cluster/config/nodes/{node}',

@@ -33,7 +33,7 @@ export default defineWorker({
       done: '{iface} changed on {nodes}',
       words: {
         diff: '{node}: difference in /etc/network/interfaces',
-        pending: 'Node {node} has a pending network change. To discard it: pvesh delete /nodes/{node}/network',
+        pending: 'Node {node} has a pending network change. To discard it: node revert-network {node}',
       },
     },
     es: {
@@ -47,8 +47,7 @@ export default defineWorker({
       done: '{iface} cambiada en {nodes}',
       words: {
         diff: '{node}: diferencia en /etc/network/interfaces',
-        pending:
-          'El nodo {node} tiene un cambio de red pendiente. Para descartarlo: pvesh delete /nodes/{node}/network',
+        pending: 'El nodo {node} tiene un cambio de red pendiente. Para descartarlo: node revert-network {node}',
       },
     },
   },

@@ -14,13 +14,19 @@ export default defineWorker({
     /** The guest that owns the disk or backup. */
     vmid: z.number().optional(),
     isDisk: z.boolean(),
+    unprotect: z.boolean().optional(),
   }),
   needs: [reads.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
   // One at a time: the Proxmox task names only the storage and the guest, not the volume.
   locks: ({ storage, vmid }) => [`volumes:${storage}`, ...(vmid === undefined ? [] : [`guest:${vmid}`])],
   text: {
     en: {
-      steps: { users: 'Check that no guest uses it', delete: 'Delete', check: 'Verify the result' },
+      steps: {
+        users: 'Check that no guest uses it',
+        unprotect: 'Remove its protection',
+        delete: 'Delete',
+        check: 'Verify the result',
+      },
       done: '{volid} deleted',
       words: { left: '{volid} still exists' },
       refusals: {
@@ -31,7 +37,12 @@ export default defineWorker({
       },
     },
     es: {
-      steps: { users: 'Revisar que ningún guest lo use', delete: 'Borrar', check: 'Verificar el resultado' },
+      steps: {
+        users: 'Revisar que ningún guest lo use',
+        unprotect: 'Quitar su protección',
+        delete: 'Borrar',
+        check: 'Verificar el resultado',
+      },
       done: '{volid} borrado',
       words: { left: '{volid} todavía existe' },
       refusals: {
@@ -42,9 +53,17 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, step, effect, follow }) {
+  async run({ payload, proxmox, step, change, effect, follow }) {
     const { node, storage, volid, vmid, isDisk } = payload
     await step('users', () => refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }))
+    if (payload.unprotect) {
+      await change('unprotect', {
+        call: `PUT /nodes/${node}/storage/${storage}/content`,
+        id: volid,
+        isDone: async () => !(await findVolume(proxmox, node, volid))?.protected,
+        send: () => proxmox.unprotectVolume(node, storage, volid),
+      })
+    }
     const upid = await effect('delete', {
       node,
       types: ['imgdel'],

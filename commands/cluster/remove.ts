@@ -13,7 +13,7 @@ export default defineCommand({
   risk: 'destroys',
   needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
   workers: [clusterRemove],
-  args: z.object({ node: arg.node(), unplugged: arg.boolean() }),
+  args: z.object({ node: arg.node(), unplugged: arg.boolean(), replication: arg.choice(['delete']).optional() }),
   positionals: ['node'],
   text: {
     en: {
@@ -21,6 +21,7 @@ export default defineCommand({
       args: {
         node: 'A node that is offline and has no guests',
         unplugged: 'yes: its power and network cables are unplugged',
+        replication: 'delete: also delete the replication jobs to this node',
       },
       words: {
         title: 'Remove {node} from cluster {cluster}',
@@ -30,6 +31,7 @@ export default defineCommand({
           'This cannot be undone. {node} must be reinstalled before it is started on this network again, else it would disturb the cluster.',
         two: 'Two votes remain: if one node fails, quorum is lost.',
         storages: 'These storages are only for {node} and stay in the configuration: {storages}',
+        replication: 'These replication jobs are deleted: {jobs}. Their snapshots stay on the source nodes.',
         noClicks: 'Not available in the web interface.',
       },
       refusals: {
@@ -44,6 +46,7 @@ export default defineCommand({
       args: {
         node: 'Un nodo que está fuera de línea y no tiene guests',
         unplugged: 'yes: sus cables de corriente y de red están desconectados',
+        replication: 'delete: borrar también los trabajos de replicación hacia este nodo',
       },
       words: {
         title: 'Quitar {node} del clúster {cluster}',
@@ -53,6 +56,7 @@ export default defineCommand({
           'Esto no se puede deshacer. {node} se debe reinstalar antes de encenderlo otra vez en esta red; si no, perturbaría el clúster.',
         two: 'Quedan dos votos: si falla un nodo, se pierde el quórum.',
         storages: 'Estos almacenamientos son solo para {node} y quedan en la configuración: {storages}',
+        replication: 'Se borran estos trabajos de replicación: {jobs}. Sus snapshots quedan en los nodos de origen.',
         noClicks: 'No está disponible en la interfaz web.',
       },
       refusals: {
@@ -65,14 +69,18 @@ export default defineCommand({
   },
   examples: [
     { say: 'cluster remove pve3 unplugged:yes', refuses: 'leave-online' },
+    { say: 'cluster remove pve3 unplugged:yes replication:delete', refuses: 'leave-online' },
     { say: 'cluster remove pve3 unplugged:no', refuses: 'not-unplugged' },
     { say: 'cluster remove pve3', asks: true },
   ],
   async plan({ args, proxmox, say, signal }) {
-    const { node, unplugged } = args
+    const { node, unplugged, replication } = args
     if (!unplugged) throw new Refused('not-unplugged', { node })
-    const { cluster, witnesses, votes, storages } = await checkRemoval(proxmox, node, { signal })
-    return run(clusterRemove.job({ node }), {
+    const { cluster, witnesses, votes, storages, replicationJobs } = await checkRemoval(proxmox, node, {
+      signal,
+      replication,
+    })
+    return run(clusterRemove.job({ node, replication }), {
       title: say('title', { node, cluster }),
       node: witnesses[0],
       shows: [
@@ -81,11 +89,18 @@ export default defineCommand({
       ],
       warnings: [
         say('forGood', { node }),
+        ...(replicationJobs.length > 0 ? [say('replication', { jobs: replicationJobs.join(', ') })] : []),
         ...(votes === 2 ? [say('two')] : []),
         ...(storages.length > 0 ? [say('storages', { node, storages: storages.join(', ') })] : []),
       ],
-      explain: { shell: [`pvecm delnode ${node}   # ${witnesses[0]}`], clicks: [say('noClicks')] },
-      state: { cluster, votes },
+      explain: {
+        shell: [
+          ...replicationJobs.map((id) => `pvesr delete ${id} --force`),
+          `pvecm delnode ${node}   # ${witnesses[0]}`,
+        ],
+        clicks: [say('noClicks')],
+      },
+      state: { cluster, votes, replicationJobs },
     })
   },
 })

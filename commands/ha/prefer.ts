@@ -33,6 +33,7 @@ export default defineCommand({
     order: arg.text(),
     guests: arg.text().optional(),
     strict: arg.boolean().optional(),
+    failback: arg.boolean().optional(),
   }),
   positionals: ['name', 'order'],
   text: {
@@ -43,6 +44,7 @@ export default defineCommand({
         order: 'Nodes with their priority: pve1:3 pve2:2 pve3:1',
         guests: 'Guests managed by HA to add to the rule: 100,101',
         strict: 'true: never run them on other nodes, even if none of these is online',
+        failback: 'Before Proxmox VE 9: migrate guests back when their preferred node is online again',
       },
       words: {
         title: 'Save node affinity rule {rule}: {nodes}',
@@ -53,6 +55,10 @@ export default defineCommand({
         moves: 'HA migrates its guests to the node with the highest priority that is online, live where possible.',
       },
       refusals: {
+        'failback-of-guest': {
+          says: 'From Proxmox VE 9 failback is a setting of each guest.',
+          hint: 'ha set GUEST failback:{failback}',
+        },
         'is-a-bond': { says: '{rule} is the name of a rule that keeps guests together or apart.', hint: 'ha rules' },
       },
     },
@@ -63,6 +69,7 @@ export default defineCommand({
         order: 'Nodos con su prioridad: pve1:3 pve2:2 pve3:1',
         guests: 'Guests con HA que se agregan a la regla: 100,101',
         strict: 'true: nunca en otros nodos, aunque ninguno de estos esté en línea',
+        failback: 'Antes de Proxmox VE 9: los guests vuelven a su nodo preferido cuando está en línea',
       },
       words: {
         title: 'Guardar la regla de afinidad de nodos {rule}: {nodes}',
@@ -73,6 +80,10 @@ export default defineCommand({
         moves: 'HA migra sus guests al nodo en línea con la prioridad más alta, en caliente si es posible.',
       },
       refusals: {
+        'failback-of-guest': {
+          says: 'Desde Proxmox VE 9 el failback es un ajuste de cada guest.',
+          hint: 'ha set GUEST failback:{failback}',
+        },
         'is-a-bond': {
           says: '{rule} es el nombre de una regla que mantiene guests juntos o separados.',
           hint: 'ha rules',
@@ -83,6 +94,7 @@ export default defineCommand({
   examples: [
     { say: 'ha prefer grupoHA pve1:3 pve2:2 pve3:1', answers: true },
     { say: 'ha prefer grupoHA pve1:3 pve2:2 guests:ha1', plans: 'ha-config' },
+    { say: 'ha prefer grupoHA pve1:3 pve2:2 failback:false', refuses: 'failback-of-guest' },
     { say: 'ha prefer grupoHA pve1:high', refuses: 'ha-bad-nodes' },
     { say: 'ha prefer grupoHA pve9', refuses: 'ha-unknown-node' },
   ],
@@ -97,8 +109,10 @@ export default defineCommand({
     if (site.rules?.some((one) => one.rule === rule && one.type === 'resource-affinity')) {
       throw new Refused('is-a-bond', { rule })
     }
+    const { failback } = args
+    if (site.rules && failback !== undefined) throw new Refused('failback-of-guest', { failback: String(failback) })
     const sids = args.guests === undefined ? [] : guestsNamed(site, args.guests, cluster).map(sidOf)
-    const wanted = { rule, nodes, strict: args.strict, sids }
+    const wanted = { rule, nodes, strict: args.strict, failback, sids }
     const changes = withoutUnchanged(site.rules ? [ruleChange(site, wanted)] : groupChanges(site, wanted))
     if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: rule })
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)
@@ -124,7 +138,10 @@ export default defineCommand({
     return run(haConfig.job({ changes }), {
       title,
       running: say('running', { nodes: listed, rule }),
-      ...planChanges(site, changes, words, { clicks, warnings: isEmptyGroup ? [] : [say('moves')] }),
+      ...planChanges(site, changes, words, {
+        clicks,
+        warnings: isEmptyGroup || failback === false ? [] : [say('moves')],
+      }),
     })
   },
 })
@@ -133,6 +150,7 @@ interface AffinityArgs {
   rule: string
   nodes: { node: string; priority: number }[]
   strict: boolean | undefined
+  failback: boolean | undefined
   sids: string[]
 }
 
@@ -148,10 +166,13 @@ function ruleChange({ rules = [] }: HaSite, { rule, nodes, strict, sids }: Affin
   }
 }
 
-function groupChanges({ groups = [], managed }: HaSite, { rule, nodes, strict, sids }: AffinityArgs): HaChange[] {
+function groupChanges(
+  { groups = [], managed }: HaSite,
+  { rule, nodes, strict, failback, sids }: AffinityArgs,
+): HaChange[] {
   const found = groups.find((one) => one.group === rule)
   const was = found ? groupSettings(found) : null
-  const to = { nodes, strict: strict ?? was?.strict ?? false, nofailback: was?.nofailback ?? false }
+  const to = { nodes, strict: strict ?? was?.strict ?? false, nofailback: !(failback ?? !was?.nofailback) }
   const members = sids.map((sid): HaChange => {
     const resource = managed.find((one) => one.sid === sid)
     if (!resource) throw new Refused('ha-not-managed', { rule, sid, guest: numberOf(sid) })

@@ -5,6 +5,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
+import { nodesText } from '../../src/ha/affinity.ts'
 import { type HaChange, type ResourceSettings, settingsOf, withoutUnchanged } from '../../src/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
 import { joinNodeAffinity } from '../../src/ha/rule-members.ts'
@@ -46,7 +47,7 @@ export default defineCommand({
       refusals: {
         'ha-no-failback': {
           says: 'Before Proxmox VE 9 failback is a setting of the HA group.',
-          hint: 'ha-manager groupset GROUP --nofailback 1',
+          hint: 'ha prefer {group} {nodes} failback:{failback}',
         },
       },
     },
@@ -69,7 +70,7 @@ export default defineCommand({
       refusals: {
         'ha-no-failback': {
           says: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA.',
-          hint: 'ha-manager groupset GROUP --nofailback 1',
+          hint: 'ha prefer {group} {nodes} failback:{failback}',
         },
       },
     },
@@ -85,7 +86,11 @@ export default defineCommand({
     refuseWithoutQuorum(site, cluster)
     const { sid, name, vmid, title, resource } = findManaged(site, args.guest, cluster)
     const { rules } = site
-    if (args.failback !== undefined && !rules) throw new Refused('ha-no-failback')
+    if (args.failback !== undefined && !rules) {
+      const own = site.groups?.find(({ group }) => group === resource.group)
+      const nodes = own ? nodesText(own.nodes, ' ') : 'NODES'
+      throw new Refused('ha-no-failback', { group: own?.group ?? 'GROUP', nodes, failback: String(args.failback) })
+    }
     const entry = site.entries.find((one) => one.sid === sid)
     const isInError = (entry?.crmState ?? entry?.state) === 'error'
     // In the state "error" HA accepts only "disabled".

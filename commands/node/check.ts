@@ -81,22 +81,23 @@ export default defineCommand({
       title: only === undefined ? say('title', { cluster, ...counts }) : say('titleOne', { node: only, ...counts }),
       state: counts.fail > 0 ? 'failed' : counts.warn > 0 ? 'warning' : 'ok',
       ...(outside.length === 0 ? {} : { text: say('outside', { names: outside.join(', ') }) }),
-      table: tableOf(findings, services.words[asker.language]),
+      table: tableOf(findings, outside, services.words[asker.language]),
     })
   },
 })
 
 /** One row for each topic: the worst result, what was found, what is required, and what to do. */
-function tableOf(findings: readonly Finding[], { hosts: words, verdicts }: Words) {
+function tableOf(findings: readonly Finding[], outside: readonly string[], { hosts: words, verdicts }: Words) {
   const { labels } = words
   const text = (texts: Record<string, string>, code: string, finding: Finding) =>
     fill(texts[code] ?? code, { ...withSizes(finding.values), node: finding.node })
+  const todoOf = ({ node }: Finding) => ({ ...words.todo, ...(outside.includes(node) ? words.todoBeforeJoin : {}) })
   const rowOf = (topic: Topic, own: readonly Finding[]) => [
     words.topics[topic].name,
     verdicts[worstOf(own.map(({ verdict }) => verdict))],
     lines(own, (one) => text(words.found, one.found, one), words.all),
     `${words.topics[topic].minimum} / ${words.topics[topic].optimal}`,
-    lines(own, (one) => (one.todo === undefined ? undefined : text(words.todo, one.todo, one)), words.all),
+    lines(own, (one) => (one.todo === undefined ? undefined : text(todoOf(one), one.todo, one)), words.all),
   ]
   return {
     columns: [labels.topic, labels.result, labels.found, labels.wanted, labels.todo],

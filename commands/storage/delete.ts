@@ -19,7 +19,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   needs: [reads.storages, reads.guests, reads.nodes],
-  args: z.object({ volume: arg.text(), node: arg.node().optional() }),
+  args: z.object({ volume: arg.text(), node: arg.node().optional(), unprotect: arg.boolean().optional() }),
   positionals: ['volume'],
   text: {
     en: {
@@ -27,10 +27,12 @@ export default defineCommand({
       args: {
         volume: 'Volume, as in `storage contents`: NASAccess:iso/old.iso',
         node: 'Node, for a storage that is not shared',
+        unprotect: 'Delete a backup even if it is protected',
       },
       words: {
         title: 'Delete {volid} ({size})',
         forGood: 'This cannot be undone.',
+        protected: 'This backup is protected. Its protection is removed first.',
         clickMenu: 'Select storage {storage} under node {node}, select {name}, click "Remove"',
       },
       refusals: {
@@ -48,10 +50,12 @@ export default defineCommand({
       args: {
         volume: 'Volumen, como en `storage contents`: NASAccess:iso/viejo.iso',
         node: 'Nodo, si el almacenamiento no es compartido',
+        unprotect: 'Borrar un respaldo aunque esté protegido',
       },
       words: {
         title: 'Borrar {volid} ({size})',
         forGood: 'Esto no se puede deshacer.',
+        protected: 'Este respaldo está protegido. Primero se quita su protección.',
         clickMenu: 'Selecciona el almacenamiento {storage} bajo el nodo {node}, selecciona {name}, clic en «Remove»',
       },
       refusals: {
@@ -74,6 +78,10 @@ export default defineCommand({
     { say: 'storage delete local:iso/alpine-virt-3.22.iso node:pve2', plans: 'storage-delete' },
     { say: 'storage delete local:iso/alpine-virt-3.22.iso', refuses: 'which-node' },
     { say: 'storage delete local-lvm:base-9000-disk-0', refuses: 'volume-of-guest' },
+    {
+      say: 'storage delete NASAccess:backup/vzdump-qemu-900-2025_01_31-02_00_00.vma.zst unprotect:true',
+      refuses: 'no-volume',
+    },
     { say: 'storage delete old.iso', refuses: 'bad-volume' },
     { say: 'storage delete NASAccess:iso/nothing-of-the-kind', refuses: 'no-volume' },
   ],
@@ -108,9 +116,11 @@ export default defineCommand({
       const names = found.map((one) => one.storage.node).join(', ')
       throw new Refused('which-node', { storage, volid, nodes: names, first: node })
     }
+    const unprotect = volume.protected
+    if (unprotect && !args.unprotect) throw new Refused('volume-protected', { storage, volume: rest })
     const isDisk = volume.content === 'images' || volume.content === 'rootdir'
     await refuseUsedVolume(proxmox, { volid, vmid: isDisk ? volume.vmid : undefined }, signal)
-    const plan = run(storageDelete.job({ node, storage, volid, vmid: volume.vmid, isDisk }), {
+    const plan = run(storageDelete.job({ node, storage, volid, vmid: volume.vmid, isDisk, unprotect }), {
       title: say('title', { volid, size: formatSize(volume.size) }),
       node,
       shows: [
@@ -118,9 +128,12 @@ export default defineCommand({
         { name: labels.size, value: formatSize(volume.size) },
         { name: labels.node, value: node },
       ],
-      warnings: [say('forGood')],
+      warnings: [say('forGood'), ...(unprotect ? [say('protected')] : [])],
       explain: {
-        shell: [`pvesm free ${volid}   # ${node}`],
+        shell: [
+          ...(unprotect ? [`pvesh set /nodes/${node}/storage/${storage}/content/${volid} --protected 0`] : []),
+          `pvesm free ${volid}   # ${node}`,
+        ],
         clicks: [say('clickMenu', { storage, node, name: rest })],
       },
       state: { volid, size: volume.size, node },

@@ -10,7 +10,8 @@ export function shellCommand(change: HaChange): string {
   if (what === 'group') {
     if (!to) return `ha-manager groupremove ${id}`
     const restricted = to.strict || was?.strict ? ` --restricted ${Number(to.strict)}` : ''
-    return `ha-manager ${was ? 'groupset' : 'groupadd'} ${id} --nodes ${nodesText(to.nodes)}${restricted}`
+    const nofailback = to.nofailback || was?.nofailback ? ` --nofailback ${Number(to.nofailback)}` : ''
+    return `ha-manager ${was ? 'groupset' : 'groupadd'} ${id} --nodes ${nodesText(to.nodes)}${restricted}${nofailback}`
   }
   if (!to) return `ha-manager rules remove ${id}`
   const [type, options] =
@@ -76,6 +77,8 @@ function describeSettings(settings: HaChange['to'], { ha, say }: Words): Record<
   const { nodes, strict } = settings
   return {
     ...(nodes.length === 0 ? {} : { [labels.nodes]: nodesText(nodes, ' '), [labels.strict]: yesNo(strict) }),
-    ...('sids' in settings ? { [labels.guests]: settings.sids.join(', ') } : {}),
+    ...('sids' in settings
+      ? { [labels.guests]: settings.sids.join(', ') }
+      : { [labels.failback]: yesNo(!settings.nofailback) }),
   }
 }

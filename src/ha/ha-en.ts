@@ -181,7 +181,7 @@ export const haErrorsEn = {
   },
   'ha-storage': {
     says: '{key} of {name} is on {storage}, which {nodes} cannot reach: it cannot start there.',
-    hint: 'pvesm set {storage} --nodes NODES   # or add it anyway: ha add {guest} anyway:true',
+    hint: 'storage update {storage} nodes:NODES   # or add it anyway: ha add {guest} anyway:true',
   },
   'ha-host-file': {
     says: '{key} of {name} is {storage}, a file or device of its node: it cannot start on another node.',

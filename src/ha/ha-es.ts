@@ -150,7 +150,7 @@ const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: str
   'ha-cdrom': 'El disco en {key} de {name} está en {storage}, al que algunos nodos no llegan: ahí no se puede iniciar.',
   'ha-storage': {
     says: '{key} de {name} está en {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
-    hint: 'pvesm set {storage} --nodes NODES   # o agregar igual: ha add {guest} anyway:true',
+    hint: 'storage update {storage} nodes:NODES   # o agregar igual: ha add {guest} anyway:true',
   },
   'ha-host-file': {
     says: '{key} de {name} es {storage}, un archivo o dispositivo de su nodo: no se puede iniciar en otro.',

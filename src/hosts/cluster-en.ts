@@ -22,7 +22,7 @@ export const clusterErrorsEn = {
   },
   'join-name-taken': {
     says: 'Cluster {cluster} already has a node called {host}, but this host is not a member. An earlier join failed, or two hosts have the same name.',
-    hint: 'pvecm delnode {host}   # on a member, if the old node will never come back; then: cluster join {host}',
+    hint: 'cluster remove {host}   # if the old node will never come back; then: cluster join {host}',
   },
   'join-guests': {
     says: '{host} has guests ({count}). A host can only join without guests, since VMIDs must be unique. Nothing was changed.',
@@ -120,7 +120,10 @@ export const clusterErrorsEn = {
     hint: 'mv /etc/pve/nodes/{node}/{file} /etc/pve/nodes/OTHER/{file}   # only if its disks are on shared storage; else restore it from a backup',
   },
   'leave-ha': { says: 'HA rules or groups still contain {node}: {rules}.', hint: 'ha unrule {first}' },
-  'leave-replication': { says: 'Guests are still replicated to {node}: {jobs}.', hint: 'pvesr delete {first} --force' },
+  'leave-replication': {
+    says: 'Guests are still replicated to {node}: {jobs}.',
+    hint: 'cluster remove {node} unplugged:yes replication:delete',
+  },
   'leave-ceph': {
     says: '{node} still has Ceph services.',
     hint: 'ceph -s   # remove its OSDs, monitor, manager and metadata server first',
@@ -135,7 +138,7 @@ export const clusterErrorsEn = {
   },
   'network-pending': {
     says: 'Node {node} has pending network changes from somebody else. They would be applied together with this one.',
-    hint: 'pvesh delete /nodes/{node}/network   # discards them',
+    hint: 'node revert-network {node}   # discards them',
   },
   'network-drain-first': {
     says: 'HA runs guests on {node} ({sids}). If the change disconnects the node, it fences itself.',

@@ -24,7 +24,7 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   },
   'join-name-taken': {
     says: 'El clúster {cluster} ya tiene un nodo llamado {host}, pero este equipo no es miembro. Falló una unión anterior, o dos equipos tienen el mismo nombre.',
-    hint: 'pvecm delnode {host}   # en un miembro, si el nodo anterior nunca volverá; luego: cluster join {host}',
+    hint: 'cluster remove {host}   # si el nodo anterior nunca volverá; luego: cluster join {host}',
   },
   'join-guests': {
     says: '{host} tiene guests ({count}). Un equipo solo se puede unir sin guests, porque los VMID deben ser únicos. No se cambió nada.',
@@ -130,7 +130,7 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   },
   'network-pending': {
     says: 'El nodo {node} tiene cambios de red pendientes de otra persona. Se aplicarían junto con este.',
-    hint: 'pvesh delete /nodes/{node}/network   # los descarta',
+    hint: 'node revert-network {node}   # los descarta',
   },
   'network-drain-first':
     'HA ejecuta guests en {node} ({sids}). Si el cambio deja el nodo sin conexión, el nodo se aísla solo (fencing).',

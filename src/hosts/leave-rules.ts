@@ -10,20 +10,32 @@ export interface Removal {
   votes: number
   /** Storages that only this node can use. They stay in the configuration. */
   storages: string[]
+  /** Ids of the replication jobs that have it as their target. */
+  replicationJobs: string[]
 }
 
 type Options = { signal?: AbortSignal }
 
 /** Checks that a node can be removed from its cluster. Throws `Refused` with the reason if not. */
-export async function checkRemoval(proxmox: ProxmoxPort, node: string, o: Options = {}): Promise<Removal> {
+export async function checkRemoval(
+  proxmox: ProxmoxPort,
+  node: string,
+  { replication, ...o }: Options & { replication?: 'delete' | undefined } = {},
+): Promise<Removal> {
   const { cluster, witnesses, online } = await seenOffline(proxmox, node, o)
   const votes = (await proxmox.votes({ ...o, avoid: [node] })).filter(({ name }) => name !== node)
   const all = votes.reduce((sum, each) => sum + each.votes, 0)
   const here = votes.filter(({ name }) => online.includes(name)).reduce((sum, each) => sum + each.votes, 0)
   if (here * 2 <= all) throw new Refused('leave-no-majority', { node, cluster, here, all })
   await refuseWhatIsLeft(proxmox, node, o)
+  const replicationJobs = (await proxmox.replicationPlans(o))
+    .filter(({ target }) => target === node)
+    .map(({ id }) => id)
+  if (replicationJobs.length > 0 && replication !== 'delete') {
+    throw new Refused('leave-replication', { node, jobs: replicationJobs.join(', ') })
+  }
   const storages = (await proxmox.storageConfig(o)).filter(({ nodes }) => nodes?.length === 1 && nodes[0] === node)
-  return { cluster, witnesses, votes: all, storages: storages.map(({ storage }) => storage) }
+  return { cluster, witnesses, votes: all, storages: storages.map(({ storage }) => storage), replicationJobs }
 }
 
 /** A disconnected member reports all others offline, so two members must agree. */
@@ -51,11 +63,10 @@ async function seenOffline(proxmox: Pick<ProxmoxPort, 'clusterStatus'>, node: st
 
 async function refuseWhatIsLeft(proxmox: ProxmoxPort, node: string, o: Options): Promise<void> {
   const { haRules, haGroups } = await proxmox.capabilities()
-  const [{ guests }, rules, groups, plans, ceph, qdevice] = await Promise.all([
+  const [{ guests }, rules, groups, ceph, qdevice] = await Promise.all([
     proxmox.resources(o),
     haRules ? proxmox.haRules(o) : [],
     haGroups ? proxmox.haGroups(o) : [],
-    proxmox.replicationPlans(o),
     proxmox.cephNodes(o),
     proxmox.qdevice(o),
   ])
@@ -72,9 +83,6 @@ async function refuseWhatIsLeft(proxmox: ProxmoxPort, node: string, o: Options):
     ...groups.filter(({ nodes }) => named(nodes)).map(({ group }) => group),
   ]
   if (inRules.length > 0) throw new Refused('leave-ha', { node, rules: list(inRules), first: inRules[0] })
-  const replicated = plans.filter(({ target }) => target === node).map(({ id }) => id)
-  if (replicated.length > 0)
-    throw new Refused('leave-replication', { node, jobs: list(replicated), first: replicated[0] })
   if (ceph.includes(node)) throw new Refused('leave-ceph', { node })
   if (qdevice.state !== undefined) throw new Refused('leave-qdevice', { node })
 }

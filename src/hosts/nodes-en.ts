@@ -100,11 +100,15 @@ export const hostsEn = {
     'second-link':
       'Add a second link, so that quorum survives the failure of a switch: pvecm(1), "Adding Redundant Links".',
     'third-node': 'Add a third node or a QDevice: with two nodes, the failure of one loses quorum.',
-    chrony: 'On the node: systemctl restart chrony && chronyc tracking',
+    chrony: 'Correct its clock: node sync-time {node}',
     'same-version': 'Update all nodes to the same version: node update-check',
-    'no-subscription':
-      'Under Updates → Repositories of the node, or: pvesh set /nodes/{node}/apt/repositories --handle no-subscription',
+    'no-subscription': 'Without a subscription: node set {node} repository:no-subscription',
     'no-test': 'Do not use the test repository in production.',
+  },
+  /** Replaces `todo` for a host that has not joined, since commands cannot change it. */
+  todoBeforeJoin: {
+    chrony: 'On the host: systemctl restart chrony',
+    'no-subscription': 'After it has joined: node set {node} repository:no-subscription',
   },
   power: {
     titles: { shutdown: 'Shut down node {node}', reboot: 'Reboot node {node}' },
@@ -116,7 +120,7 @@ export const hostsEn = {
     outside: 'Not managed by HA, will stop: {guests}',
     lives: 'Quorum itself runs on this node ({what}). It stops too and cannot power anything on again.',
     noWake:
-      'The node has no Wake-on-LAN address, so `node wake {node}` cannot power it on. To add it now: pvesh set /nodes/{node}/config --wakeonlan MAC',
+      'The node has no Wake-on-LAN address, so `node wake {node}` cannot power it on. To add it now: node set {node} wakeonlan:MAC',
     lone: 'The node is in no cluster, so no other node can confirm that it is back.',
     clickSelect: 'Select node {node} in the tree on the left',
     click: {

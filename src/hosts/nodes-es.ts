@@ -84,11 +84,14 @@ export const hostsEs: typeof hostsEn = {
     'second-link':
       'Agrega un segundo enlace para conservar el quórum si falla un switch: pvecm(1), «Adding Redundant Links».',
     'third-node': 'Agrega un tercer nodo o un QDevice: con dos nodos, la falla de uno pierde el quórum.',
-    chrony: 'En el nodo: systemctl restart chrony && chronyc tracking',
+    chrony: 'Corrige su reloj: node sync-time {node}',
     'same-version': 'Actualiza todos los nodos a la misma versión: node update-check',
-    'no-subscription':
-      'En Updates → Repositories del nodo, o: pvesh set /nodes/{node}/apt/repositories --handle no-subscription',
+    'no-subscription': 'Sin suscripción: node set {node} repository:no-subscription',
     'no-test': 'No uses el repositorio de pruebas en producción.',
+  },
+  todoBeforeJoin: {
+    chrony: 'En el host: systemctl restart chrony',
+    'no-subscription': 'Después de unirlo: node set {node} repository:no-subscription',
   },
   power: {
     titles: { shutdown: 'Apagar el nodo {node}', reboot: 'Reiniciar el nodo {node}' },
@@ -100,7 +103,7 @@ export const hostsEs: typeof hostsEn = {
     outside: 'Sin HA, se detendrán: {guests}',
     lives: 'El propio Quorum funciona en este nodo ({what}). También se detiene y no podrá encender nada.',
     noWake:
-      'El nodo no tiene dirección de Wake-on-LAN, así que `node wake {node}` no puede encenderlo. Para agregarla ahora: pvesh set /nodes/{node}/config --wakeonlan MAC',
+      'El nodo no tiene dirección de Wake-on-LAN, así que `node wake {node}` no puede encenderlo. Para agregarla ahora: node set {node} wakeonlan:MAC',
     lone: 'El nodo no está en ningún clúster, así que ningún otro nodo puede confirmar que volvió.',
     clickSelect: 'Selecciona el nodo {node} en el árbol de la izquierda',
     click: {

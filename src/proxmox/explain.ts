@@ -41,7 +41,7 @@ const explanations: readonly [message: RegExp, code: string][] = [
   [/error fetching datastores - .*(?:fingerprint|certificate verify failed)/i, 'storage-fingerprint'],
   [/error fetching datastores - 5|couldn't connect to the cluster/i, 'storage-not-online'],
   [/still in use by linked clone/i, 'volume-linked'],
-  [/can(?:'t|not) remove protected volume '(?<volume>[^']+)'/i, 'volume-protected'],
+  [/can(?:'t|not) remove protected volume '(?<volume>[^']+)' on '(?<storage>[^']+)'/i, 'volume-protected'],
   [/does not support content type '(?<content>[^']+)'/i, 'content-not-taken'],
   [/no such volume group '?(?<vg>[^'\s]+)/i, 'no-volume-group'],
   [/cannot import '(?<pool>[^']+)'/i, 'no-zfs-pool'],

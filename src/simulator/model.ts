@@ -56,6 +56,8 @@ export interface ClusterConfig {
   /** datacenter.cfg as GET /cluster/options shows it. */
   options: Record<string, string | number>
   ha: HaConfig
+  /** replication.cfg by the id of the job. The jobs never run. */
+  replication?: Map<string, { guest: number; target: string }>
   log: ClusterLogEntry[]
   /** Backup jobs, by id. */
   backupJobs: Map<string, Record<string, string | number>>

@@ -18,10 +18,9 @@ export const storageEn = {
       'The ZFS pool {pool} on {node} has one disk and no redundancy: if the disk fails, all data on {storage} is lost.',
     striped:
       'The ZFS pool {pool} on {node} is striped over {count} disks (RAID 0): if one fails, all data on {storage} is lost.',
-    degraded:
-      'The ZFS pool {pool} on {node} is {state}: a disk is missing or faulty. See: zpool status {pool}   # on {node}',
+    degraded: 'The ZFS pool {pool} on {node} is {state}: a disk is missing or faulty. See: node check {node}',
     spanned:
-      'The volume group {vg} on {node} spans {count} disks without redundancy: if one fails, {storage} is lost, unless each disk is a RAID. See: pvs -S vg_name={vg}',
+      'The volume group {vg} on {node} spans {count} disks without redundancy: if one fails, {storage} is lost, unless each disk is a RAID. Disks: {disks}',
     unlooked: 'The disk redundancy of {storage} could not be read on {nodes}.',
   },
 }
@@ -75,10 +74,10 @@ export const storageErrorsEn = {
     says: 'The certificate of the backup server does not match the fingerprint.',
     hint: 'proxmox-backup-manager cert info   # on the backup server; then try again with fingerprint:',
   },
-  'no-volume-group': { says: 'The node has no volume group {vg}.', hint: 'vgs   # in a shell on the node' },
+  'no-volume-group': { says: 'The node has no volume group {vg}.', hint: 'node check   # a disk may be missing' },
   'no-zfs-pool': {
     says: 'The node has no ZFS pool {pool}.',
-    hint: 'zpool list   # in a shell on the node; zpool import lists pools that are not imported',
+    hint: 'zpool import   # in a shell on the node: lists pools that are not imported',
   },
   'no-folder': {
     says: 'The directory {path} does not exist on the node, or its mount does not answer.',
@@ -134,7 +133,7 @@ export const storageErrorsEn = {
   'volume-linked': { says: 'Linked clones use this disk, so it cannot be deleted.', hint: 'vm list' },
   'volume-protected': {
     says: 'This backup is protected, so it cannot be deleted.',
-    hint: 'pvesm set {volume} --protected 0   # in a shell on a node, to allow it',
+    hint: 'storage delete {storage}:{volume} unprotect:true   # only if it can be lost',
   },
   'content-not-taken': { says: 'This type of storage does not support {content}.', hint: 'storage list' },
   'vg-of-another': {

@@ -22,10 +22,9 @@ export const storageEs: Same<typeof storageEn> = {
       'El pool ZFS {pool} en {node} tiene un solo disco, sin redundancia: si el disco falla, se pierden todos los datos de {storage}.',
     striped:
       'El pool ZFS {pool} en {node} está repartido en {count} discos (RAID 0): si falla uno, se pierden todos los datos de {storage}.',
-    degraded:
-      'El pool ZFS {pool} en {node} está {state}: falta un disco o está fallando. Mira: zpool status {pool}   # en {node}',
+    degraded: 'El pool ZFS {pool} en {node} está {state}: falta un disco o está fallando. Mira: node check {node}',
     spanned:
-      'El grupo de volúmenes {vg} en {node} ocupa {count} discos sin redundancia: si falla uno, se pierde {storage}, salvo que cada disco sea un RAID. Mira: pvs -S vg_name={vg}',
+      'El grupo de volúmenes {vg} en {node} ocupa {count} discos sin redundancia: si falla uno, se pierde {storage}, salvo que cada disco sea un RAID. Discos: {disks}',
     unlooked: 'No se pudo leer en {nodes} la redundancia de los discos de {storage}.',
   },
 }
@@ -77,10 +76,13 @@ export const storageErrorsEs = translateErrors(storageErrorsEn, {
     says: 'El certificado del servidor de respaldos no coincide con la huella digital.',
     hint: 'proxmox-backup-manager cert info   # en el servidor de respaldos; luego prueba otra vez con fingerprint:',
   },
-  'no-volume-group': { says: 'El nodo no tiene el grupo de volúmenes {vg}.', hint: 'vgs   # en una consola del nodo' },
+  'no-volume-group': {
+    says: 'El nodo no tiene el grupo de volúmenes {vg}.',
+    hint: 'node check   # puede faltar un disco',
+  },
   'no-zfs-pool': {
     says: 'El nodo no tiene el pool ZFS {pool}.',
-    hint: 'zpool list   # en una consola del nodo; zpool import muestra los que no están importados',
+    hint: 'zpool import   # en una consola del nodo: muestra los pools que no están importados',
   },
   'no-folder': {
     says: 'El directorio {path} no existe en el nodo, o su montaje no responde.',
@@ -112,7 +114,7 @@ export const storageErrorsEs = translateErrors(storageErrorsEn, {
   'volume-linked': 'Hay clones enlazados que usan este disco, así que no se puede borrar.',
   'volume-protected': {
     says: 'Este respaldo está protegido, así que no se puede borrar.',
-    hint: 'pvesm set {volume} --protected 0   # en una consola de un nodo, para permitirlo',
+    hint: 'storage delete {storage}:{volume} unprotect:true   # solo si se puede perder',
   },
   'content-not-taken': 'Este tipo de almacenamiento no admite {content}.',
   'vg-of-another': {

@@ -140,7 +140,8 @@ async function readDiskRisks(
     if (type === 'lvm' || type === 'lvmthin') {
       const vg = options.vgname ?? ''
       const disks = (await proxmox.volumeGroups(node, { signal })).find(({ name }) => name === vg)?.disks ?? []
-      return disks.length > 1 ? [risk('spanned', { vg, count: disks.length })] : []
+      const devices = disks.map(({ device }) => device).join(', ')
+      return disks.length > 1 ? [risk('spanned', { vg, count: disks.length, disks: devices })] : []
     }
     return []
   } catch {

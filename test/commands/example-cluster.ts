@@ -31,12 +31,13 @@ export async function waitForTask(proxmox: ProxmoxWriter, upid: string): Promise
   }
 }
 
-/** What the examples of the commands name, in addition to the contents of the scenario: VMs, HA resources, a user and a realm. */
+/** What the examples of the commands name, in addition to the contents of the scenario: VMs, HA resources, a user, a realm and a pending network change. */
 export async function prepareExamples(cluster: SimCluster, proxmox: ProxmoxWriter): Promise<void> {
   await addVm(proxmox, 100, 'web1', { running: true })
   await addVm(proxmox, 101, 'db1')
   await addHaResources(cluster, proxmox)
   addPeople(cluster)
+  await proxmox.createInterface('pve2', { iface: 'vmbr9', type: 'bridge' })
 }
 
 /** `ha1`, `ha2` and `ha3` run under HA; the last one has a rule. */

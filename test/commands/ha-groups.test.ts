@@ -27,6 +27,15 @@ describe.each(['8.4', '7.2'] as const)('Proxmox VE %s', (pve) => {
     expect((await stage.say('why web')).text).toContain('grupoHA prefers that node')
   })
 
+  test('failback is changed for the group, with the line that `ha set` suggests', async () => {
+    const line = 'ha prefer grupoHA pve1:3 pve2:2 pve3:1 failback'
+    expect((await refused('ha set web failback:false'))?.commands).toEqual([`${line}:false`])
+    expect(fieldOf(await done(stage, `${line}:false`), 'grupoHA: Failback')).toBe('yes → no')
+    expect(await stage.proxmox.haGroups()).toMatchObject([{ nofailback: true }])
+    await done(stage, `${line}:true`)
+    expect(await stage.proxmox.haGroups()).toMatchObject([{ nofailback: false }])
+  })
+
   test('changed, moved, left and taken away by the same words', async () => {
     const changed = await done(stage, 'ha prefer grupoHA pve1:2 pve2:2 strict:true')
     expect(fieldOf(changed, 'grupoHA: Strict')).toBe('no → yes')

@@ -27,3 +27,87 @@ test('a line that does not exist is found, wherever it stands', () => {
   expect(hint('vm start {vmid} now')).toEqual([expect.stringContaining('left-over')])
   expect(hint('vm start {vmid}   # it waits')).toEqual([undefined])
 })
+
+const shellTools = [
+  String.raw`pve(?:sh|sm|um|cm|sr|am|node|ceph)|proxmox-[\w-]+|ha-manager|vzdump|qm|qmrestore|pct|\{tool\}|ceph`,
+  'systemctl|journalctl|chronyc|ifreload|apt|zpool|zfs|pvs|vgs|lvs|ssh|scp|ping|nc|ip|ls|mv|rm|nano|echo|curl',
+].join('|')
+const leavesChat = new RegExp(
+  `(?:^|[\\s\`"(])(?:${shellTools})(?: +[-a-z{/'#]|\\(1\\))|web interface|interfaz web|(?:Datacenter|System|Updates) →`,
+)
+/** Names of what only `--explain` shows. */
+const explains = /shell|click|^(?:explain|packet|resourceCommand|(?:add|create|download|failback)Line)$/i
+
+/** Next steps that cannot be a command, by the reason: `NAME` of a text, `PATH NAME`, or `PATH` for all its texts. */
+const outsideOfChat: Record<string, string[]> = {
+  'no command yet': ['only-machines', 'is-protected', 'ha-local-disk', 'ha-passthrough', 'guest-locked'],
+  'no API for the maintenance mode': ['maintenanceIs'],
+  'no API sets up or removes a QDevice': ['commands/quorum.ts two', 'commands/quorum.ts even', 'leave-qdevice'],
+  'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],
+  'no API installs Proxmox or its updates': ['mediumCommand', 'join-version', 'join-version-line'],
+  'no API joins with a second factor': ['root-second-factor'],
+  'no API resets the cluster files of a host': ['join-in-cluster', 'join-in-cluster-found', 'join-half-done'],
+  'no API for files, ZFS imports or the LUN of a volume group': [
+    'workers/cluster-remove.ts folder',
+    'no-folder',
+    'no-zfs-pool',
+    'vg-elsewhere',
+    'lun-of-another',
+  ],
+  'no API shows a RAID below a storage': ['commands/storage/add.ts lvm', 'commands/storage/add.ts zfspool'],
+  'no API tests a connection from a node': ['realm-silent', 'join-unreachable'],
+  'the call goes to a node that is offline': ['no-wake-address', 'leave-guests', 'leave-ceph', 'network-not-back'],
+  'the token does not reach a host before it joins': [
+    'join-guests',
+    'join-guests-found',
+    'join-link',
+    'join-link-found',
+    'join-clock',
+    'join-hosts-file',
+    'chrony',
+  ],
+  'the cluster services that the API depends on have failed on that node': [
+    'create-failed',
+    'create-no-quorum',
+    'join-no-vote',
+    'join-without-certificate',
+    'node-without-api',
+    'workers/cluster-join.ts taskFailed',
+  ],
+  'the token does not reach a backup server': ['no-datastore', 'storage-fingerprint'],
+  'a certificate cannot be checked over the connection that is in doubt': [
+    'certificate',
+    'certificate-untrusted',
+    'certificate-name',
+    'certificate-expired',
+    'host-certificate',
+    'join-fingerprint',
+    'unproven',
+  ],
+  "Quorum's own tokens and configuration": [
+    'unauthorized',
+    'forbidden',
+    'src/access/least-privilege.ts',
+    'src/config/',
+  ],
+  '`quorum doctor` must help in a shell, before the chat works': ['src/doctor/'],
+  'the access token has no Sys.Modify, which creating a role needs': ['newRoleLine'],
+}
+
+test('no next step leads to a shell or the web interface, unless it is listed with its reason', () => {
+  const listed = Object.values(outsideOfChat).flat()
+  const found = texts
+    .filter(({ text, names }) => names && leavesChat.test(text) && !names.some((name) => explains.test(name)))
+    .map(({ at, text, names = [] }) => {
+      const name = names.findLast((one) => one !== 'hint' && one !== 'says')
+      const entry = listed.find((one) =>
+        one.includes('/') ? `${at.split(':')[0]} ${name}`.startsWith(one) : one === name,
+      )
+      return { entry, shown: `${at} ${name}: ${text}` }
+    })
+  expect(found.filter(({ entry }) => !entry).map(({ shown }) => shown)).toEqual([])
+  expect(
+    listed.filter((one) => !found.some(({ entry }) => entry === one)),
+    'no longer needed',
+  ).toEqual([])
+})

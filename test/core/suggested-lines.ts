@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { parseSync, Visitor } from 'oxc-parser'
+import { parseSync, type Span, Visitor } from 'oxc-parser'
 import type { z } from 'zod'
 import { createProgram } from '../../src/app/cli/program.ts'
 import { describeArg } from '../../src/core/args.ts'
@@ -17,6 +17,8 @@ export interface Text {
   text: string
   /** It is the next step of a refusal. */
   isHint: boolean
+  /** The functions, variables and properties that it is in, the outermost first. */
+  names?: string[]
 }
 
 /** Where our own words are; the simulator's are Proxmox's. */
@@ -36,13 +38,21 @@ function textsIn(path: string, source: string): Text[] {
   const found: Text[] = []
   const hints = new Set<number>()
   const examples = new Set<number>()
+  const scopes: (Span & { name: string })[] = []
+  const enter = ({ start, end }: Span, id: Span | null) => {
+    if (id) scopes.push({ start, end, name: source.slice(id.start, id.end).replaceAll("'", '') })
+  }
   const put = (start: number, text: string) => {
     if (examples.has(start)) return
     const line = source.slice(0, start).split('\n').length
-    found.push({ at: `${path}:${line}`, text, isHint: hints.has(start) })
+    const names = scopes.filter((scope) => scope.start <= start && start < scope.end).map(({ name }) => name)
+    found.push({ at: `${path}:${line}`, text, isHint: hints.has(start), names })
   }
   new Visitor({
+    FunctionDeclaration: (node) => enter(node, node.id),
+    VariableDeclarator: (node) => enter(node, node.id),
     Property({ key, value }) {
+      enter(value, key)
       const name = key.type === 'Identifier' ? key.name : ''
       if (name === 'hint') hints.add(value.start)
       // An example is run as a test of its own.

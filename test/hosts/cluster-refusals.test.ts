@@ -295,7 +295,7 @@ describe('a node cannot be removed', () => {
         'leave-replication',
         { replicationPlans: async () => [{ id: '100-0', guest: 100, target: 'pve3' }] },
         /pve3.*100-0|100-0.*pve3/,
-        /pvesr|100-0/,
+        /^cluster remove pve3 unplugged:yes replication:delete$/,
       ],
       [
         'leave-guests',

@@ -288,12 +288,15 @@ test('a node is removed when two members report it as offline, and only with the
   expect(alive.message.error).toMatchObject({ code: 'leave-online' })
   cutPower(crew.sim.cluster, host('pve3'))
   await until(() => !host('pve3').member, 'pve3 to be missed')
-  const asked = await order('cluster remove pve3 unplugged:yes', 'gone')
+  const replication = new Map(['pve2', 'pve3'].map((target, i) => [`100-${i}`, { guest: 100, target }]))
+  host('pve1').config.replication = replication
+  const asked = await order('cluster remove pve3 unplugged:yes replication:delete', 'gone')
   expect(asked.message.fields).toContainEqual({ name: 'Seen offline by', value: 'pve1, pve2' })
   await chat.card(({ actions }) => actions?.some(({ id }) => id === 'approve') === true, 'the approval', 'gone')
   await chat.click('second', asked.id, 'approve')
   const { title } = await endOf(asked.id, 'gone')
   expect(title).toBe('pve3 removed from pvecluster. Reinstall it before you start it on this network again')
+  expect([...replication.keys()]).toEqual(['100-0'])
   expect(host('pve1').config.corosync?.nodes.map(({ name }) => name)).toEqual(['pve1', 'pve2'])
 })
 

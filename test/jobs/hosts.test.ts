@@ -85,6 +85,27 @@ test('node update-check: each repository asked once', async () => {
   expect(['pve1', 'pve2', 'pve3'].map((node) => tasks(node, 'aptupdate').length)).toEqual([1, 1, 1])
 })
 
+test('node set: the Wake-on-LAN address is set, and the enterprise repository is replaced', async () => {
+  const end = await crew.carriedOut('node set pve2 wakeonlan:bc:24:11:00:00:02 repository:no-subscription')
+  expect(end).toMatchObject({ calls: ['setWakeAddress', 'addRepository', 'disableRepository'], card: { state: 'ok' } })
+  expect(host('pve2').wakeonlan).toBe('bc:24:11:00:00:02')
+  expect(host('pve2').repositories).toEqual({ enterprise: false, 'no-subscription': true })
+})
+
+test('node sync-time: chrony is restarted once', async () => {
+  expect((await crew.carriedOut('node sync-time pve2')).card.state).toBe('ok')
+  expect(tasks('pve2', 'srvrestart').map(({ id }) => id)).toEqual(['chrony'])
+})
+
+test('node revert-network: discards the pending change that prevents another one', async () => {
+  await stage.proxmox.createInterface('pve2', { iface: 'vmbr9', type: 'bridge' })
+  const { error } = await stage.say('node network pve2 vmbr1 type:bridge', 'admin')
+  expect(error?.commands).toEqual(['node revert-network pve2'])
+  const end = await crew.carriedOut('node revert-network pve2')
+  expect(end).toMatchObject({ calls: ['revertNetwork'], card: { state: 'ok' } })
+  expect(host('pve2').pendingInterfaces).toBeUndefined()
+})
+
 test('node network: node after node, noted and applied once on each', async () => {
   const end = await crew.carriedOut('node network pve2,pve3 vmbr1 type:bridge ports:eno2')
   expect(end.card.state).toBe('ok')

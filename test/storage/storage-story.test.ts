@@ -470,6 +470,16 @@ describe('storage update and delete', () => {
     expect(section('partly')?.content).toEqual(['iso'])
   })
 
+  test('a protected backup is deleted only with the line that its refusal suggests', async () => {
+    const nas = stage.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
+    const name = 'backup/vzdump-qemu-900-2025_01_31-02_00_00.vma.zst'
+    nas.volumes.push({ name, content: 'backup', format: 'vma.zst', size: 1024, vmid: 900, ctime: 1, protected: true })
+    const line = `storage delete NASAccess:${name}`
+    expect(await lines(line)).toMatchObject({ code: 'volume-protected', commands: [`${line} unprotect:true`] })
+    expect(await play(crew, `${line} unprotect:true`)).toMatchObject({ state: 'ok' })
+    expect(nas.volumes.map((volume) => volume.name)).not.toContain(name)
+  })
+
   test('an unused image is deleted; an inserted image and a disk are refused, with the VM that uses them', async () => {
     await stage.machine(100, 'web', { config: { ide2: 'NASAccess:iso/Win11.iso,media=cdrom' } })
     expect(await lines('storage delete NASAccess:iso/Win11.iso')).toMatchObject({

@@ -3,6 +3,7 @@ import type { CallOptions, Params } from '../port.ts'
 import {
   CardsReply,
   DisksReply,
+  EnterpriseRepositoriesReply,
   HostStatusReply,
   HostsFileReply,
   NodeConfigReply,
@@ -37,6 +38,9 @@ export const hostReads = ({ api, read }: Client) => ({
     read(CardsReply, api(o).nodes.$(node).hardware.pci.$get({ 'pci-class-blacklist': '' })),
   repositories: (node: string, o?: CallOptions) =>
     read(RepositoriesReply, api(o).nodes.$(node).apt.repositories.$get()),
+  /** The enabled repositories that need a subscription, also that of Ceph. */
+  enterpriseRepositories: (node: string, o?: CallOptions) =>
+    read(EnterpriseRepositoriesReply, api(o).nodes.$(node).apt.repositories.$get()),
   /** `active`, `notfound`, `expired`, … */
   subscription: (node: string, o?: CallOptions) => read(SubscriptionReply, api(o).nodes.$(node).subscription.$get()),
   /** The updates that apt knew after its last refresh. Proxmox requires `Sys.Modify` for this. */
@@ -51,6 +55,15 @@ export const hostWrites = ({ api }: Client) => ({
     send(api(o).nodes.$(node).status.$post({ command })),
   /** Another node sends the packet: give `avoid`. */
   wakeHost: (node: string, o?: CallOptions) => send(api(o).nodes.$(node).wakeonlan.$post()),
+  setWakeAddress: (node: string, wakeonlan: string, o?: CallOptions) =>
+    send(api(o).nodes.$(node).config.$put({ wakeonlan })),
+  restartChrony: (node: string, o?: CallOptions) =>
+    startTask(api(o).nodes.$(node).services.$('chrony').restart.$post()),
+  /** Enables the repository if it is already configured. */
+  addRepository: (node: string, handle: string, o?: CallOptions) =>
+    send(api(o).nodes.$(node).apt.repositories.$put({ handle })),
+  disableRepository: (node: string, path: string, index: number, o?: CallOptions) =>
+    send(api(o).nodes.$(node).apt.repositories.$post({ path, index, enabled: false })),
   refreshUpdates: (node: string, o?: CallOptions) => startTask(api(o).nodes.$(node).apt.update.$post()),
   /** Changes of interfaces are stored in `interfaces.new` until `applyNetwork`. */
   createInterface: (node: string, params: Params, o?: CallOptions) => send(api(o).nodes.$(node).network.$post(params)),

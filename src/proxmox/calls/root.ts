@@ -24,4 +24,6 @@ export const rootWrites = ({ api }: Client) => ({
   /** A restart of `pveproxy` also creates the certificate of its node if it is missing (`pvecm updatecerts`). */
   restartService: (node: string, service: 'pveproxy', o?: CallOptions) =>
     startTask(api(o).nodes.$(node).services.$(service).restart.$post()),
+  /** Without cleaning up the target. As root, so that the token needs no privilege for replication. */
+  deleteReplication: (id: string, o?: CallOptions) => send(api(o).cluster.replication.$(id).$delete({ force: true })),
 })

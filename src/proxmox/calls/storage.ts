@@ -49,6 +49,8 @@ export const storageWrites = ({ api, read }: Client) => ({
   createStorage: (params: Params, o?: CallOptions) => send(api(o).storage.$post(params)),
   updateStorage: (storage: string, params: Params, o?: CallOptions) => send(api(o).storage.$(storage).$put(params)),
   deleteStorage: (storage: string, o?: CallOptions) => send(api(o).storage.$(storage).$delete()),
+  unprotectVolume: (node: string, storage: string, volid: string, o?: CallOptions) =>
+    send(storageAt(api(o), node, storage).content.$(volid).$put({ protected: false })),
   deleteVolume: (node: string, volid: string, o?: CallOptions) =>
     startTask(
       storageAt(api(o), node, volid.split(':')[0] ?? '')

@@ -85,6 +85,18 @@ export const RepositoriesReply = z
   .object({ 'standard-repos': z.array(z.object({ handle: z.string(), status: Flag.optional() })).default([]) })
   .transform((reply) => reply['standard-repos'].map(({ handle, status }) => present({ handle, on: status })))
 
+const Repository = z.object({ URIs: z.array(z.string()), Enabled: Flag })
+
+export const EnterpriseRepositoriesReply = z
+  .object({ files: z.array(z.object({ path: z.string(), repositories: z.array(Repository) })) })
+  .transform(({ files }) =>
+    files.flatMap(({ path, repositories }) =>
+      repositories.flatMap(({ URIs: [uri], Enabled }, index) =>
+        Enabled && uri?.startsWith('https://enterprise.proxmox.com/') ? [{ path, index, uri }] : [],
+      ),
+    ),
+  )
+
 export const SubscriptionReply: z.ZodType<string> = z
   .object({ status: z.string().default('unknown') })
   .transform(({ status }) => status.toLowerCase())

@@ -49,6 +49,7 @@ export const VolumesReply = z.array(
       volid: z.string(),
       content: z.string().default(''),
       format: z.string().default(''),
+      protected: Flag.optional(),
       /** Bytes. */
       size: Num.default(0),
       vmid: Num.optional(),

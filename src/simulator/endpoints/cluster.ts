@@ -12,7 +12,13 @@ export const routes: Routes = {
   'GET /cluster/tasks': tasks,
   'GET /cluster/nextid': nextId,
   'GET /cluster/options': readOptions,
-  'GET /cluster/replication': () => [],
+  'GET /cluster/replication': ({ config }) => [...(config.replication ?? [])].map(([id, job]) => ({ id, ...job })),
+  'DELETE /cluster/replication/{id}': (ctx) => {
+    if (!ctx.config.replication?.has(ctx.str('id'))) throw fail(`no such job '${ctx.str('id')}'`)
+    // Without `force` a job is removed by its next run.
+    if (ctx.flag('force')) ctx.config.replication.delete(ctx.str('id'))
+    return null
+  },
   'GET /nodes/{node}/replication': () => [],
   'PUT /cluster/options': writeOptions,
 }

@@ -14,6 +14,8 @@ export const routes: Routes = {
     showCertificate('pve-ssl.pem', node.certificate),
   ],
   'GET /nodes/{node}/apt/repositories': repositories,
+  'PUT /nodes/{node}/apt/repositories': (ctx) => setRepository(ctx, ctx.str('handle'), true),
+  'POST /nodes/{node}/apt/repositories': changeRepository,
   'GET /nodes/{node}/apt/update': updates,
   'POST /nodes/{node}/apt/update': refresh,
   'GET /nodes/{node}/apt/versions': packages,
@@ -71,6 +73,19 @@ function pciDevices({ node }: Context) {
 
 const repositoriesOf = ({ node }: Context) => node.repositories ?? { enterprise: true }
 
+const sourcesFile = (handle: string) => `/etc/apt/sources.list.d/pve-${handle}.sources`
+
+function setRepository(ctx: Context, handle: string, isEnabled: boolean): null {
+  ctx.node.repositories = { ...repositoriesOf(ctx), [handle]: isEnabled }
+  return null
+}
+
+function changeRepository(ctx: Context): null {
+  const handle = Object.keys(repositoriesOf(ctx)).find((one) => sourcesFile(one) === ctx.str('path'))
+  if (handle === undefined) throw fail(`invalid path - ${ctx.str('path')}`)
+  return setRepository(ctx, handle, ctx.flag('enabled'))
+}
+
 function repositories(ctx: Context) {
   const configured = repositoriesOf(ctx)
   const standard = (['enterprise', 'no-subscription', 'test'] as const).map((handle) => ({
@@ -79,7 +94,11 @@ function repositories(ctx: Context) {
     description: `The ${handle} repository of Proxmox VE ${ctx.sim.pve.version}.`,
     status: configured[handle] === undefined ? undefined : bit(configured[handle]),
   }))
-  return { digest: sha1Hex(JSON.stringify(configured)), errors: [], files: [], infos: [], 'standard-repos': standard }
+  const files = Object.entries(configured).map(([handle, isEnabled]) => {
+    const server = handle === 'enterprise' ? 'https://enterprise.proxmox.com' : 'http://download.proxmox.com'
+    return { path: sourcesFile(handle), repositories: [{ URIs: [`${server}/debian/pve`], Enabled: bit(isEnabled) }] }
+  })
+  return { digest: sha1Hex(JSON.stringify(configured)), errors: [], files, infos: [], 'standard-repos': standard }
 }
 
 const packageEntry = (name: string, title: string) => ({

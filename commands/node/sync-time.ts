@@ -1,0 +1,47 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand, run } from '../../src/core/command.ts'
+import { findNode } from '../../src/core/find.ts'
+import { reads } from '../../src/core/needs.ts'
+import nodeSyncTime from '../../workers/node-sync-time.ts'
+
+/** The API cannot set a clock, but chrony corrects it in one step after it starts (`makestep` in chrony.conf). */
+export default defineCommand({
+  aliases: { es: ['sincronizar-hora'] },
+  role: 'admin',
+  risk: 'endangers',
+  needs: [reads.nodes, reads.guests],
+  args: z.object({ node: arg.node() }),
+  positionals: ['node'],
+  text: {
+    en: {
+      summary: 'Restart chrony on a node, so that it corrects the clock',
+      args: { node: 'The node' },
+      words: {
+        title: 'Restart chrony on {node}',
+        jumps: 'The clock of the node and of its containers may jump.',
+        click: 'Select node {node}, then "System"; select chrony and click "Restart"',
+      },
+    },
+    es: {
+      summary: 'Reiniciar chrony en un nodo, para que corrija el reloj',
+      args: { node: 'El nodo' },
+      words: {
+        title: 'Reiniciar chrony en {node}',
+        jumps: 'El reloj del nodo y de sus contenedores puede saltar.',
+        click: 'Selecciona el nodo {node}, luego «System»; selecciona chrony y haz clic en «Restart»',
+      },
+    },
+  },
+  examples: [{ say: 'node sync-time pve3', plans: 'node-sync-time' }],
+  async plan({ args, proxmox, cluster, say, signal }) {
+    const node = findNode((await proxmox.resources({ signal })).nodes, args.node, cluster).name
+    return run(nodeSyncTime.job({ node }), {
+      title: say('title', { node }),
+      node,
+      shows: [],
+      warnings: [say('jumps')],
+      explain: { shell: [`systemctl restart chrony   # ${node}`], clicks: [say('click', { node })] },
+    })
+  },
+})
