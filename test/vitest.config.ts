@@ -30,12 +30,13 @@ const long = [
   'test/drills/kinds.test.ts',
   'test/incidents/incident-lab-story.test.ts',
   'test/chat/slack/outage.test.ts',
+  'test/guests/{crash,tuesday-platforms}.test.ts',
 ]
 
 /** The longest files start first, so that none of them is left to run alone at the end. */
 const longestFirst = `
   incidents/oncall-story chat/slack/faults chat/slack/http chat/guides chat/vm-create-everywhere
-  drills/ends app/readme ha/watch-faults commands/examples drills/schedule chat/web/page doctor/doctor
+  guests/tuesday guests/daily-work drills/ends app/readme ha/watch-faults commands/examples drills/schedule chat/web/page doctor/doctor
   incidents/incident-truth core/rights-matrix app/setup doctor/chat ha/events app/bad-input app/lab simulator/ha
   hosts/cluster-saga commands/hosts jobs/processes blueprints/blueprint-story jobs/access commands/ha
 `

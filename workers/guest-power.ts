@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { findSameGuest, guestTitle } from '../src/guests/guest.ts'
+import { describeGuestNow, GuestId, lockGuest, taskType } from '../src/guests/guest-job.ts'
 import { type PowerAction, stateAfter } from '../src/guests/power-command.ts'
 import type { GuestState, Proxmox } from '../src/proxmox/port.ts'
 
@@ -10,7 +11,7 @@ const actions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
 /** Proxmox's task types. HA takes over a start or stop of a guest that it manages. */
 function taskTypes(kind: 'qemu' | 'lxc', action: PowerAction): string[] {
   if (action === 'suspend') return ['qmpause']
-  const own = `${kind === 'qemu' ? 'qm' : 'vz'}${action}`
+  const own = taskType({ kind }, action)
   if (action === 'start') return [own, 'hastart']
   return action === 'stop' || action === 'shutdown' ? [own, 'hastop'] : [own]
 }
@@ -25,18 +26,17 @@ const rebootTimeoutMs = 60_000
  * request, so the job waits until HA has done it. If that takes too long the job ends with a warning: HA may still do it.
  */
 export default defineWorker({
-  payload: z.object({
-    vmid: z.int().min(100),
-    kind: z.enum(['qemu', 'lxc']),
-    name: z.string(),
+  payload: GuestId.extend({
     action: z.enum(actions),
     /** For `shutdown` and `reboot`: how long the guest may take to shut down. */
     timeoutSeconds: z.int().min(1).optional(),
     /** For `shutdown`: stop it hard when the timeout ends. */
     force: z.boolean().optional(),
+    /** For one of many guests: a running one is not started, and nothing else is done to a stopped one. */
+    maySkip: z.boolean().optional(),
   }),
   needs: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
-  locks: ({ vmid }) => [`guest:${vmid}`],
+  locks: lockGuest,
   text: {
     en: {
       steps: { find: 'Find its node', act: 'Send the request to Proxmox', check: 'Check its state' },
@@ -51,8 +51,6 @@ export default defineWorker({
         'did-resume': 'resumed',
         waiting: 'is waiting for HA',
         late: 'HA has accepted the request but not carried it out yet. See: why {vmid}',
-        left: '{guest} on {node}: {status}',
-        gone: '{guest} no longer exists',
       },
       refusals: {
         'not-back': { says: '{name} ({vmid}) shut down but did not start again.', hint: 'vm start {vmid}' },
@@ -71,8 +69,6 @@ export default defineWorker({
         'did-resume': 'se reanudó',
         waiting: 'espera a HA',
         late: 'HA aceptó la solicitud, pero todavía no la cumplió. Mira: why {vmid}',
-        left: '{guest} en {node}: {status}',
-        gone: '{guest} ya no existe',
       },
       refusals: {
         'not-back': { says: '{name} ({vmid}) se apagó, pero no volvió a iniciarse.', hint: 'vm start {vmid}' },
@@ -81,10 +77,12 @@ export default defineWorker({
   },
   async run({ payload, proxmox, job, step, effect, follow, until, say, words }) {
     const { vmid, kind, name, action, timeoutSeconds, force } = payload
-    const { node } = await step('find', async () => {
+    const { node, isSkipped } = await step('find', async () => {
       const guest = await findSameGuest(proxmox, payload, job.cluster)
-      return { node: guest.node }
+      const status = payload.maySkip && (await proxmox.guestState(guest)).status
+      return { node: guest.node, isSkipped: status === (action === 'start' ? 'running' : 'stopped') }
     })
+    if (isSkipped) return { isSkipped }
     const upid = await effect('act', {
       node,
       types: taskTypes(kind, action),
@@ -121,13 +119,7 @@ export default defineWorker({
       return { values: { guest, now: say(`did-${action}`, { node }) }, warnings }
     })
   },
-  async leftovers({ payload, proxmox, say }) {
-    const title = guestTitle(payload)
-    const guest = (await proxmox.resources()).guests.find(({ vmid }) => vmid === payload.vmid)
-    if (!guest) return [say('gone', { guest: title })]
-    const { status } = await proxmox.guestState(guest)
-    return [say('left', { guest: title, node: guest.node, status })]
-  },
+  leftovers: describeGuestNow,
 })
 
 type PowerState = (typeof stateAfter)[PowerAction]

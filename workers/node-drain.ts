@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { numberOf, sidOf } from '../src/guests/ha-state.ts'
+import { kindOfSid, numberOf, sidOf } from '../src/guests/ha-state.ts'
+import { migrateGuest } from '../src/guests/migration.ts'
 import { marked } from '../src/ha/drain.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../src/hosts/failback.ts'
 import { movesOf } from '../src/incidents/separate-expected.ts'
@@ -76,7 +77,9 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { node, moves, failbacks }, proxmox, step, change, effect, follow, until, say, expectChanges }) {
+  async run(context) {
+    const { proxmox, step, change, until, say, expectChanges } = context
+    const { node, moves, failbacks } = context.payload
     await expectChanges(movesOf(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
     for (const [i, place] of failbacks.entries()) {
       const disable = {
@@ -145,20 +148,8 @@ export default defineWorker({
       return step('moved', wait, round)
     }
 
-    async function migrate({ sid, target, running, localDisks }: Move, round: number): Promise<undefined> {
-      const vmid = numberOf(sid)
-      const kind = sid.startsWith('vm:') ? 'qemu' : 'lxc'
-      const params =
-        kind === 'qemu'
-          ? { online: running || undefined, 'with-local-disks': localDisks || undefined }
-          : { restart: running || undefined }
-      const migration = {
-        node,
-        types: [kind === 'qemu' ? 'qmigrate' : 'vzmigrate'],
-        id: String(vmid),
-        send: () => proxmox.migrateGuest({ node, kind, vmid }, { target, ...params }),
-      }
-      await follow('move', await effect('move', migration, round))
+    async function migrate(move: Move, round: number): Promise<undefined> {
+      await migrateGuest(context, { node, kind: kindOfSid(move.sid), vmid: numberOf(move.sid) }, move, round)
     }
   },
   async leftovers({ payload: { node, failbacks }, proxmox, say }) {

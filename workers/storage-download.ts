@@ -2,19 +2,42 @@ import { z } from 'zod'
 import { formatSize } from '../src/core/args.ts'
 import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
-import { defineWorker } from '../src/core/worker.ts'
+import { defineWorker, type TaskEffect } from '../src/core/worker.ts'
+import type { ProxmoxWriter } from '../src/proxmox/port.ts'
 import { findVolume } from '../src/storage/volumes.ts'
+
+const Download = z.object({
+  node: z.string(),
+  storage: z.string(),
+  content: z.enum(['iso', 'vztmpl', 'import']),
+  name: z.string(),
+  checksum: z.object({ algorithm: z.string(), sum: z.string() }).optional(),
+  from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
+})
+
+/** The task that downloads the file. */
+export const downloadEffect = (
+  proxmox: ProxmoxWriter,
+  { node, storage, content, name, checksum, from }: z.output<typeof Download>,
+): TaskEffect => ({
+  node,
+  types: ['download'],
+  id: name,
+  send: () =>
+    'url' in from
+      ? proxmox.downloadUrl(node, storage, {
+          content,
+          filename: name,
+          url: from.url,
+          checksum: checksum?.sum,
+          'checksum-algorithm': checksum?.algorithm,
+        })
+      : proxmox.downloadAppliance(node, storage, from.template),
+})
 
 /** Lets a node download a file. The URL is checked first, since Proxmox would save a web page as an ISO image. */
 export default defineWorker({
-  payload: z.object({
-    node: z.string(),
-    storage: z.string(),
-    content: z.enum(['iso', 'vztmpl', 'import']),
-    name: z.string(),
-    checksum: z.object({ algorithm: z.string(), sum: z.string() }).optional(),
-    from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
-  }),
+  payload: Download,
   needs: [
     reads.storages,
     { path: '/storage/{storage}', privileges: ['Datastore.AllocateTemplate'] },
@@ -75,21 +98,7 @@ export default defineWorker({
         throw new Refused('too-big', { size: formatSize(size), free: formatSize(free), storage })
       }
     })
-    const upid = await effect('fetch', {
-      node,
-      types: ['download'],
-      id: name,
-      send: () =>
-        'url' in from
-          ? proxmox.downloadUrl(node, storage, {
-              content,
-              filename: name,
-              url: from.url,
-              checksum: checksum?.sum,
-              'checksum-algorithm': checksum?.algorithm,
-            })
-          : proxmox.downloadAppliance(node, storage, from.template),
-    })
+    const upid = await effect('fetch', downloadEffect(proxmox, payload))
     await follow('fetch', upid)
     return step('check', async () => {
       const found = await findVolume(proxmox, node, volid)

@@ -1,21 +1,24 @@
 import { z } from 'zod'
 import { findGuest } from '../src/core/find.ts'
 import { defineWorker, type RunContext } from '../src/core/worker.ts'
+import { guestTitle, nameKey } from '../src/guests/guest.ts'
+import { guestButton, lockGuest, taskType } from '../src/guests/guest-job.ts'
 import {
-  checkNewVm,
+  checkNewGuest,
   chooseVmid,
-  createVm,
-  findLeftVms,
+  describeLeftGuests,
   isCreatedBy,
   listOwnTasks,
   markOf,
-  offerStart,
+  retryTakenVmid,
 } from '../src/guests/vmid.ts'
 import type { Proxmox, Task } from '../src/proxmox/port.ts'
 
 const Payload = z.object({
   /** VMID of the VM or template to clone. */
   source: z.int().min(100),
+  /** Default: qemu. */
+  kind: z.enum(['qemu', 'lxc']).optional(),
   name: z.string(),
   /** The node of the clone. */
   node: z.string(),
@@ -28,7 +31,7 @@ const Payload = z.object({
 type Payload = z.output<typeof Payload>
 
 /**
- * Clones a VM or template. Proxmox's clone task is filed under the VMID of the source, so several tasks can look alike.
+ * Clones a guest or template. Proxmox's clone task is filed under the VMID of the source, so several tasks can look alike.
  * After a crash the job recognises its own by the new VMID in the task's log, and a finished clone by the job id in its
  * description.
  */
@@ -39,12 +42,12 @@ export default defineWorker({
     { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
     { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 },
   ],
-  locks: ({ vmid }) => (vmid === undefined ? [] : [`guest:${vmid}`]),
+  locks: lockGuest,
   text: {
     en: {
       steps: { find: 'Find the source', choose: 'Choose a VMID', clone: 'Clone the disks', check: 'Check the new VM' },
-      done: 'VM {vmid} ({name}) created on {node}',
-      words: { start: 'Start', left: 'VM {vmid} ({name}) on {node}' },
+      done: '{guest} {created} on {node}',
+      words: { qemu: 'created', lxc: 'created' },
     },
     es: {
       steps: {
@@ -53,29 +56,29 @@ export default defineWorker({
         clone: 'Clonar los discos',
         check: 'Comprobar la VM nueva',
       },
-      done: 'VM {vmid} ({name}) creada en {node}',
-      words: { start: 'Iniciar', left: 'VM {vmid} ({name}) en {node}' },
+      done: '{guest} {created} en {node}',
+      words: { qemu: 'creada', lxc: 'creado' },
     },
   },
   async run(context) {
-    const { payload, proxmox, step, effect, follow, job } = context
-    const { name, node } = payload
+    const { payload, proxmox, step, effect, follow, job, say, words } = context
+    const { name, node, kind = 'qemu' } = payload
     const from = await step('find', async () => {
       const { guests } = await proxmox.resources()
       return { node: findGuest(guests, String(payload.source), job.cluster).node }
     })
-    const source = { node: from.node, kind: 'qemu' as const, vmid: payload.source }
+    const source = { node: from.node, kind, vmid: payload.source }
     const choose = async (round: number) => ({
       vmid: (await findStartedClone(context, from.node)) ?? (await chooseVmid(context, payload.vmid, round)),
       node,
     })
-    return createVm(
+    return retryTakenVmid(
       context,
       (round) => step('choose', () => choose(round), round),
       async ({ vmid }, round) => {
         const look = {
           node: from.node,
-          types: ['qmclone'],
+          types: [taskType(source, 'clone')],
           id: String(payload.source),
           isOurs: (task: { upid: string; running: boolean }) => isMine(context, from.node, vmid, task),
           send: () => proxmox.cloneGuest(source, parameters(payload, from.node, vmid, job.id)),
@@ -84,22 +87,21 @@ export default defineWorker({
         return step(
           'check',
           async () => {
-            await checkNewVm(context, { node, vmid, name })
-            return { values: { name, vmid, node } }
+            await checkNewGuest(context, { node, kind, vmid, name })
+            const values = { guest: guestTitle({ kind, vmid, name }), created: say(kind), node }
+            return { values, actions: [guestButton('vm start', vmid, words)] }
           },
           round,
         )
       },
     )
   },
-  next: offerStart,
-  leftovers: async ({ say, ...context }) =>
-    (await findLeftVms(context)).map(({ vmid, node }) => say('left', { vmid, name: context.payload.name, node })),
+  leftovers: describeLeftGuests,
 })
 
 const parameters = (payload: Payload, from: string, vmid: number, job: string) => ({
   newid: vmid,
-  name: payload.name,
+  [nameKey(payload.kind ?? 'qemu')]: payload.name,
   description: markOf(job),
   full: payload.full,
   storage: payload.storage,
@@ -125,7 +127,7 @@ async function newVmidIn(proxmox: Proxmox, upid: string, source: number): Promis
 
 const clonesOfSource = ({ payload, proxmox, job }: CloneContext, node: string): Promise<Task[]> =>
   listOwnTasks(proxmox, node, {
-    typefilter: 'qmclone',
+    typefilter: taskType({ kind: payload.kind ?? 'qemu' }, 'clone'),
     vmid: payload.source,
     // The order carries the time of one node, which says nothing about the clocks of others.
     ...(job.ordered.node === node ? { since: Math.floor(job.ordered.at) } : {}),
@@ -138,7 +140,7 @@ async function findStartedClone(context: CloneContext, from: string): Promise<nu
   for (const task of await clonesOfSource(context, from)) {
     const vmid = await newVmidOf(context, { upid: task.upid, running: task.endtime === undefined })
     if (vmid === undefined) continue
-    if (await isCreatedBy(proxmox, { node: payload.node, vmid }, job.id)) return vmid
+    if (await isCreatedBy(proxmox, { node: payload.node, kind: payload.kind ?? 'qemu', vmid }, job.id)) return vmid
     // A running clone has no description yet. If another job has claimed the VMID, the clone is that job's.
     if (task.endtime === undefined && (await claim(`vmid:${vmid}`))) return vmid
   }

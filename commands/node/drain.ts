@@ -5,9 +5,8 @@ import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import { haDecidedOn, numberOf, refuseWithoutQuorum, sidOf } from '../../src/guests/ha-state.ts'
-import { readSite } from '../../src/guests/prediction.ts'
-import { modelCluster } from '../../src/ha/cluster-model.ts'
+import { haDecidedOn, kindOfSid, numberOf, refuseWithoutQuorum, sidOf } from '../../src/guests/ha-state.ts'
+import { migrationLine, readMigrationFacts } from '../../src/guests/migration.ts'
 import { planDrain } from '../../src/ha/drain.ts'
 import { failbackLine } from '../../src/hosts/failback.ts'
 import nodeDrain from '../../workers/node-drain.ts'
@@ -87,10 +86,10 @@ export default defineCommand({
     const { stays: reasons } = services.words[asker.language].hosts
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name
-    const facts = await readSite(proxmox, (guest) => guest.node === node, signal)
-    const { ha } = facts
+    const facts = await readMigrationFacts(proxmox, (guest) => guest.node === node, signal)
+    const { ha } = facts.site
     refuseWithoutQuorum(ha, cluster)
-    const { moves, stays } = planDrain(modelCluster(facts), node, args.local)
+    const { moves, stays } = planDrain(facts, node, args.local)
     const templates = ha.guests.filter((guest) => guest.node === node && guest.template)
     const staying = [
       ...stays,
@@ -128,12 +127,10 @@ export default defineCommand({
       explain: {
         shell: [
           ...failbacks.map((place) => failbackLine(place, false)),
-          ...moves.map(({ sid, target, ha: byHa, running, localDisks }) =>
-            byHa
-              ? `ha-manager migrate ${sid} ${target}`
-              : sid.startsWith('vm:')
-                ? `qm migrate ${numberOf(sid)} ${target}${running ? ' --online' : ''}${localDisks ? ' --with-local-disks' : ''}`
-                : `pct migrate ${numberOf(sid)} ${target}${running ? ' --restart' : ''}`,
+          ...moves.map(({ sid, ...move }) =>
+            move.ha
+              ? `ha-manager migrate ${sid} ${move.target}`
+              : migrationLine({ kind: kindOfSid(sid), vmid: numberOf(sid) }, move),
           ),
         ],
         clicks: [say('click', { node })],

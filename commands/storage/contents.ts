@@ -72,7 +72,7 @@ export default defineCommand({
     const wanted = here
       .filter(({ storage }) => name === undefined || storage === name)
       .filter((storage) => content === undefined || storage.content.includes(content))
-    const { volumes, unread } = await readVolumes(proxmox, wanted, { content, signal })
+    const { volumes, unread } = await readVolumes(services.volumes(cluster), wanted, { content, signal })
     const [error] = unread.values()
     if (name !== undefined && volumes.length === 0 && error !== undefined) throw error
     const found = volumes.sort(

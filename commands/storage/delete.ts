@@ -98,7 +98,7 @@ export default defineCommand({
     const here = seenNow(storages, nodes)
       .filter((one) => one.storage === storage && one.status === 'available')
       .filter(({ node }) => onlyNode === undefined || node === onlyNode)
-    const { volumes, unread } = await readVolumes(proxmox, here, { signal })
+    const { volumes, unread } = await readVolumes(services.volumes(cluster), here, { signal })
     const [error] = unread.values()
     if (error !== undefined) throw error
     const volid = `${storage}:${rest}`

@@ -2,18 +2,27 @@ import { z } from 'zod'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode, guestsCalled } from '../../src/core/find.ts'
-import { fill } from '../../src/core/language.ts'
+import { findNode } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { findStorage, refuseUnfitStorage } from '../../src/guests/choose-storage.ts'
-import { type Drive, drivesOf, type GuestFacts, readGuest, refuseLocked } from '../../src/guests/guest.ts'
-import { refuseTakenVmid } from '../../src/guests/vmid.ts'
-import type { StorageOnNode } from '../../src/proxmox/port.ts'
+import {
+  type Drive,
+  drivesOf,
+  type GuestFacts,
+  nameKey,
+  readGuest,
+  refuseLocked,
+  refuseRunning,
+} from '../../src/guests/guest.ts'
+import { warnOfNamesakes } from '../../src/guests/guest-command.ts'
+import { nextVmid, refuseTakenVmid } from '../../src/guests/vmid.ts'
+import type { GuestRef, StorageOnNode } from '../../src/proxmox/port.ts'
 import { refusesLinks } from '../../src/storage/storage-features.ts'
 import vmClone from '../../workers/vm-clone.ts'
 
 /** Clones a template or VM. A template gets a linked clone by default, a VM always a full one. */
 export default defineCommand({
+  also: ['ct'],
   aliases: { es: ['clonar'] },
   role: 'operator',
   risk: 'changes',
@@ -31,7 +40,7 @@ export default defineCommand({
   positionals: ['source', 'name'],
   text: {
     en: {
-      summary: 'Create a VM from a template or from another VM',
+      summary: 'Clone a template, a VM or a container',
       args: {
         source: 'Name or VMID of the template or VM to clone',
         name: 'Name of the new VM',
@@ -42,8 +51,10 @@ export default defineCommand({
         pool: 'Pool of the new VM',
       },
       words: {
-        linkedTitle: 'Create VM {name} on {node} as a linked clone of {source}',
-        fullTitle: 'Create VM {name} on {node} as a full clone of {source}',
+        qemu: 'VM',
+        lxc: 'container',
+        linkedTitle: 'Create {what} {name} on {node} as a linked clone of {source}',
+        fullTitle: 'Create {what} {name} on {node} as a full clone of {source}',
         running: 'Cloning {source} as {name} on {node}',
         source: 'Source',
         kind: 'Clone',
@@ -60,10 +71,6 @@ export default defineCommand({
         clickClone: 'Click "Clone"',
       },
       refusals: {
-        'only-machines': {
-          says: '{name} is a container, and this command clones only VMs.',
-          hint: 'pct clone {vmid} NEWID --hostname {new}',
-        },
         'not-a-template': {
           says: '{source} is not a template, and only templates have linked clones.',
           hint: 'vm clone {source} name:{new} full:true',
@@ -87,7 +94,7 @@ export default defineCommand({
       },
     },
     es: {
-      summary: 'Crear una VM a partir de una plantilla o de otra VM',
+      summary: 'Clonar una plantilla, una VM o un contenedor',
       args: {
         source: 'Nombre o VMID de la plantilla o VM que se clona',
         name: 'Nombre de la VM nueva',
@@ -98,8 +105,10 @@ export default defineCommand({
         pool: 'Pool de la VM nueva',
       },
       words: {
-        linkedTitle: 'Crear la VM {name} en {node} como clon enlazado de {source}',
-        fullTitle: 'Crear la VM {name} en {node} como clon completo de {source}',
+        qemu: 'la VM',
+        lxc: 'el contenedor',
+        linkedTitle: 'Crear {what} {name} en {node} como clon enlazado de {source}',
+        fullTitle: 'Crear {what} {name} en {node} como clon completo de {source}',
         running: 'Clonando {source} como {name} en {node}',
         source: 'Origen',
         kind: 'Clon',
@@ -116,10 +125,6 @@ export default defineCommand({
         clickClone: 'Clic en «Clone»',
       },
       refusals: {
-        'only-machines': {
-          says: '{name} es un contenedor, y este comando solo clona VM.',
-          hint: 'pct clone {vmid} NEWID --hostname {new}',
-        },
         'not-a-template': {
           says: '{source} no es una plantilla, y solo las plantillas tienen clones enlazados.',
           hint: 'vm clone {source} name:{new} full:true',
@@ -152,11 +157,11 @@ export default defineCommand({
     { say: 'vm clone debian-12-template', asks: true },
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { labels, say: words } = services.words[asker.language]
+    const words = services.words[asker.language]
+    const { labels } = words
     const facts = await readGuest(proxmox, args.source, cluster, signal)
     const { guest, state, config, nodes, storages, called } = facts
-    if (guest.kind !== 'qemu')
-      throw new Refused('only-machines', { name: guest.name, vmid: guest.vmid, new: args.name })
+    if (guest.kind === 'lxc') refuseRunning(facts)
     refuseLocked(facts)
     const disks = drivesOf(config).filter(({ cdrom, storage }) => !cdrom && storage !== undefined)
     const here = storages.filter(({ node }) => node === guest.node)
@@ -164,11 +169,12 @@ export default defineCommand({
     const target = args.node === undefined ? guest.node : findNode(nodes, args.node, cluster).name
     if (target !== guest.node) refuseLocalDisks(disks, here, { source: called, from: guest.node, new: args.name })
     const storage = full
-      ? chooseStorage(storages, target, disks, args.storage)
+      ? chooseStorage(storages, target, disks, args.storage, guest.kind)
       : storages.find((one) => one.storage === disks[0]?.storage && one.node === target)
     await refuseTakenVmid(proxmox, args.vmid, signal)
     const payload = {
       source: guest.vmid,
+      kind: guest.kind,
       name: args.name,
       node: target,
       full,
@@ -176,8 +182,8 @@ export default defineCommand({
       vmid: args.vmid,
       pool: args.pool,
     }
-    const namesakes = guestsCalled(facts.guests, args.name)
-    const title = { source: guest.name, name: args.name, node: target }
+    const namesakes = warnOfNamesakes(facts.guests, args.name, words)
+    const title = { what: say(guest.kind), source: guest.name, name: args.name, node: target }
     const isLocal = storage !== undefined && !storage.shared
     return run(vmClone.job(payload), {
       title: say(full ? 'fullTitle' : 'linkedTitle', title),
@@ -192,17 +198,16 @@ export default defineCommand({
         ...(full ? [{ name: say('copies'), value: formatSize(sizeOf(disks)) }] : []),
         ...(args.pool === undefined ? [] : [{ name: 'Pool', value: args.pool }]),
       ],
-      // Proxmox allows two guests with one name, but it is rarely intended.
       ...(namesakes.length > 0 ? { risk: 'endangers' } : {}),
       warnings: [
-        ...(namesakes.length > 0 ? [fill(words.nameInUse, { name: args.name, vmids: namesakes.join(', ') })] : []),
+        ...namesakes,
         ...(state.status === 'running' ? [say('live', { name: guest.name })] : []),
         ...(isLocal ? [say('notShared', { storage: storage.storage })] : []),
       ],
       explain: {
         shell: [
           [
-            `qm clone ${guest.vmid} ${args.vmid ?? '$(pvesh get /cluster/nextid)'} --name ${args.name}`,
+            `${facts.tool} clone ${guest.vmid} ${args.vmid ?? nextVmid} --${nameKey(guest.kind)} ${args.name}`,
             `--full ${full ? 1 : 0}`,
             ...(payload.storage === undefined ? [] : [`--storage ${payload.storage}`]),
             ...(target === guest.node ? [] : [`--target ${target}`]),
@@ -257,13 +262,14 @@ function chooseStorage(
   node: string,
   disks: Drive[],
   given: string | undefined,
+  kind: GuestRef['kind'],
 ): StorageOnNode | undefined {
   const wanted = given ?? disks[0]?.storage
   if (wanted === undefined) return undefined
   const chosen = findStorage(storages, node, wanted)
   if (!chosen) throw new Refused('not-on-target', { storage: wanted, node })
   const copied = disks.filter(({ storage }) => given !== undefined || storage === wanted)
-  refuseUnfitStorage(chosen, sizeOf(copied))
+  refuseUnfitStorage(chosen, sizeOf(copied), kind)
   return chosen
 }
 

@@ -1,21 +1,31 @@
 import { z } from 'zod'
-import { arg, formatSize } from '../../src/core/args.ts'
+import { arg, formatSize, GiB, MiB } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { guestsCalled, readResources } from '../../src/core/find.ts'
-import { fill } from '../../src/core/language.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import { chooseNode } from '../../src/guests/choose-node.ts'
-import { chooseStorage } from '../../src/guests/choose-storage.ts'
-import { createLine, driversUrl, presets, sizesOf, vmOptions, wantsDrivers } from '../../src/guests/presets.ts'
-import { refuseTakenVmid } from '../../src/guests/vmid.ts'
+import { cloudImageNames } from '../../src/guests/cloud-init.ts'
+import { guestsEn } from '../../src/guests/guests-en.ts'
+import { guestsEs } from '../../src/guests/guests-es.ts'
+import { newGuestArgs, planNewGuest } from '../../src/guests/new-guest.ts'
+import {
+  createLine,
+  defaultsOf,
+  driversUrl,
+  isWindows11,
+  presets,
+  vmOptions,
+  wantsDrivers,
+} from '../../src/guests/presets.ts'
+import { planFromImage } from '../../src/guests/provision.ts'
 import { findDrivers } from '../../src/storage/iso.ts'
+import guestProvision from '../../workers/guest-provision.ts'
 import vmCreate from '../../workers/vm-create.ts'
 
-const MiB = 1024 ** 2
-const GiB = 1024 ** 3
+/** The arguments that cloud-init applies. */
+const imageArgs = ['user', 'key', 'ip', 'gateway', 'dns', 'start'] as const
 
-/** Creates a VM, with an ISO image to install from or empty. Everything but the name has a default. */
+/** Creates a VM: from a cloud image, with an ISO image to install from, or empty. Everything but the name has a default. */
 export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
@@ -31,10 +41,15 @@ export default defineCommand({
     memory: arg.size({ bare: 'M' }).optional(),
     disk: arg.disk().optional(),
     iso: arg.iso().optional(),
-    vmid: arg.vmid().optional(),
-    pool: arg.pool().optional(),
+    image: arg.choice(cloudImageNames).optional(),
+    user: arg.word().optional(),
+    ...newGuestArgs,
   }),
   positionals: ['name'],
+  dependentArguments: (values) => ({
+    required: [],
+    hidden: 'image' in values ? ['iso', 'preset'] : 'iso' in values ? ['image', ...imageArgs] : [],
+  }),
   text: {
     en: {
       summary: 'Create a VM',
@@ -47,16 +62,15 @@ export default defineCommand({
         memory: 'Memory. Default: 2G (Windows: 4G)',
         disk: 'Disk size, such as 32G or Storage:32G. Default: 32G (Windows: 64G)',
         iso: 'ISO image to install from',
-        vmid: 'VMID. Default: the next free one',
-        pool: 'Pool',
+        image: 'Cloud image: ready without an installation',
+        user: 'User in the cloud image',
+        ...guestsEn.newGuestArgs,
+        ...guestsEn.nicArgs,
       },
       words: {
         title: 'Create VM {name} on {node}',
         running: 'Creating VM {name} on {node}',
-        cores: 'Cores',
-        disk: 'Disk',
         iso: 'ISO image',
-        network: 'Network',
         noIso: 'none',
         drivers: 'Drivers',
         firmware: 'Firmware',
@@ -64,7 +78,10 @@ export default defineCommand({
           '{node} has no image virtio-win*.iso, and Windows finds no disk without it. First `storage download {url}{place}`, then create the VM. Or afterwards: `vm cdrom {name} virtio-win.iso drive:ide0`',
         driversLocal: 'The drivers are on {storage}, which only {node} has. Eject them after the installation.',
         tooSmall: 'Windows 11 cannot be installed with less than {cores} cores, {memory} of memory and a {disk} disk.',
-        notShared: 'Storage {storage} is not shared: HA cannot start this VM on another node.',
+        noAgent:
+          'This image comes without a guest agent, so an address from DHCP may stay unknown. ip: sets a fixed one.',
+        clickImage:
+          'Click "Create VM"; under Disks "Import" {volid}; then add a CloudInit drive and fill in "Cloud-Init"',
         isoLocal: 'The ISO image is on {storage}, which only {node} has. Eject it after the installation.',
         clickCreate: 'Click "Create VM" at the top right',
         clickGeneral: 'General: node {node}, name {name}',
@@ -76,10 +93,18 @@ export default defineCommand({
           'System: machine q35, BIOS OVMF (UEFI), EFI storage {storage}, "Pre-Enroll keys"; "Add TPM", storage {storage}, v2.0',
         clickAgent: 'System: tick "Qemu Agent"',
         clickDisk: 'Disks: {bus}, storage {storage}, {size} GiB',
-        clickCpu: 'CPU: {cores} cores; Memory: {memory} MiB; Network: bridge vmbr0, {nic}',
+        clickCpu: 'CPU: {cores} cores; Memory: {memory} MiB; Network: bridge {bridge}, {nic}',
       },
       refusals: {
-        'too-little-memory': { says: 'A VM needs at least 16M of memory.', hint: 'memory:2G' },
+        'needs-image': { says: '{arg} works only with a cloud image.', hint: 'image:debian-13' },
+        'image-and-iso': {
+          says: 'A cloud image is an installed Linux: it takes neither iso: nor preset:.',
+          hint: 'help vm create',
+        },
+        'no-import': {
+          says: 'Importing a cloud image through the API needs Proxmox VE 8.4 or newer.',
+          hint: 'vm create NAME iso:FILE',
+        },
       },
     },
     es: {
@@ -93,16 +118,15 @@ export default defineCommand({
         memory: 'Memoria. Por defecto: 2G (Windows: 4G)',
         disk: 'Tamaño del disco, como 32G o Storage:32G. Por defecto: 32G (Windows: 64G)',
         iso: 'Imagen ISO desde la que se instala',
-        vmid: 'VMID. Por defecto: el siguiente libre',
-        pool: 'Pool',
+        image: 'Imagen cloud: lista sin instalación',
+        user: 'Usuario en la imagen cloud',
+        ...guestsEs.newGuestArgs,
+        ...guestsEs.nicArgs,
       },
       words: {
         title: 'Crear la VM {name} en {node}',
         running: 'Creando la VM {name} en {node}',
-        cores: 'Núcleos',
-        disk: 'Disco',
         iso: 'Imagen ISO',
-        network: 'Red',
         noIso: 'ninguna',
         drivers: 'Controladores',
         firmware: 'Firmware',
@@ -112,7 +136,10 @@ export default defineCommand({
           'Los controladores están en {storage}, que solo tiene {node}. Expúlsalos después de la instalación.',
         tooSmall:
           'Windows 11 no se puede instalar con menos de {cores} núcleos, {memory} de memoria y un disco de {disk}.',
-        notShared: 'El almacenamiento {storage} no es compartido: HA no puede iniciar esta VM en otro nodo.',
+        noAgent:
+          'Esta imagen no trae guest agent, así que una dirección de DHCP puede quedar desconocida. ip: asigna una fija.',
+        clickImage:
+          'Clic en «Create VM»; en Disks, «Import» {volid}; luego agrega una unidad CloudInit y llena «Cloud-Init»',
         isoLocal: 'La imagen ISO está en {storage}, que solo tiene {node}. Expúlsala después de la instalación.',
         clickCreate: 'Clic en «Create VM», arriba a la derecha',
         clickGeneral: 'General: nodo {node}, nombre {name}',
@@ -124,10 +151,18 @@ export default defineCommand({
           'System: máquina q35, BIOS OVMF (UEFI), almacenamiento de EFI {storage}, «Pre-Enroll keys»; «Add TPM», almacenamiento {storage}, v2.0',
         clickAgent: 'System: marca «Qemu Agent»',
         clickDisk: 'Disks: {bus}, almacenamiento {storage}, {size} GiB',
-        clickCpu: 'CPU: {cores} núcleos; Memory: {memory} MiB; Network: puente vmbr0, {nic}',
+        clickCpu: 'CPU: {cores} núcleos; Memory: {memory} MiB; Network: puente {bridge}, {nic}',
       },
       refusals: {
-        'too-little-memory': { says: 'Una VM necesita al menos 16M de memoria.', hint: 'memory:2G' },
+        'needs-image': { says: '{arg} solo funciona con una imagen cloud.', hint: 'image:debian-13' },
+        'image-and-iso': {
+          says: 'Una imagen cloud es un Linux ya instalado: no lleva iso: ni preset:.',
+          hint: 'help vm create',
+        },
+        'no-import': {
+          says: 'Importar una imagen cloud por la API requiere Proxmox VE 8.4 o posterior.',
+          hint: 'vm create NOMBRE iso:ARCHIVO',
+        },
       },
     },
   },
@@ -136,72 +171,60 @@ export default defineCommand({
     { say: 'vm create web2', plans: 'vm-create' },
     { say: 'vm create web3 node:pve2 disk:local-lvm:8G', plans: 'vm-create' },
     { say: 'vm create win1 preset:windows-11 iso:Win11.iso storage:Storage', plans: 'vm-create' },
+    {
+      say: 'vm create web5 image:debian-13 user:ana key:"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKl3tUSFZv+/Z7ePgf31Tgdk6NpyVZg4ndS8HItV6/T+" for:3d',
+      plans: 'guest-provision',
+    },
+    { say: 'vm create web5 image:debian-13 key:hello', refuses: 'bad-key' },
+    { say: 'vm create web5 user:ana', refuses: 'needs-image' },
     { say: 'vm create web4 iso:debain-12.iso', refuses: 'no-such-iso-near' },
     { say: 'vm create', asks: true },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { labels, say: words } = services.words[asker.language]
-    const { preset } = args
-    const defaults = sizesOf[preset]
-    const disk = args.disk ?? { bytes: defaults.diskGiB * GiB }
-    const cores = args.cores ?? defaults.cores
-    const memoryMiB = args.memory === undefined ? defaults.memoryMiB : Math.floor(args.memory / MiB)
-    if (memoryMiB < 16) throw new Refused('too-little-memory')
-    const resources = await readResources(proxmox, signal)
-    const { storages, guests } = resources
-    const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso: args.iso }
-    const { node, iso } = await chooseNode(proxmox, resources, required, { given: args.node, cluster })
-    const storage = chooseStorage(storages, node.name, { storage: args.storage, disk })
-    const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node.name) : undefined
-    const namesakes = guestsCalled(guests, args.name)
-    await refuseTakenVmid(proxmox, args.vmid, signal)
-    const diskGiB = Math.max(1, Math.ceil(disk.bytes / GiB))
+  async plan(context) {
+    const { args, proxmox, say } = context
+    const { preset, image } = args
+    const misplaced = image === undefined && imageArgs.find((name) => args[name])
+    if (misplaced) throw new Refused('needs-image', { arg: misplaced })
+    if (image !== undefined && (args.iso !== undefined || preset !== 'linux')) throw new Refused('image-and-iso')
+    const defaults = defaultsOf[preset]
+    const planned = await planNewGuest(context, 'qemu', {
+      cores: args.cores ?? defaults.cores,
+      memory: args.memory ?? defaults.memoryMiB * MiB,
+      disk: args.disk ?? { bytes: defaults.diskGiB * GiB },
+      iso: args.iso ?? defaults.iso,
+    })
+    if (image !== undefined) return planFromImage(context, planned, image, guestProvision)
+    const { node, storage, storages, iso, cores, memoryMiB, diskGiB, tags, bridge, vlan } = planned
+    const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node) : undefined
     const spec = {
-      name: args.name,
-      storage: storage.storage,
-      diskGiB,
-      cores,
-      memoryMiB,
-      preset,
-      iso: iso?.volid,
-      drivers: drivers?.volid,
-      pool: args.pool,
+      ...{ name: args.name, pool: args.pool, preset, storage, diskGiB, cores, memoryMiB, tags, bridge, vlan },
+      ...{ iso: iso?.volid, drivers: drivers?.volid },
     }
     const keys = vmOptions(spec)
     const nic = String(keys.net0).split(',')[0]!
-    const is11 = preset === 'windows-11'
-    const isSmall = is11 && (cores < defaults.cores || memoryMiB < defaults.memoryMiB || diskGiB < defaults.diskGiB)
-    return run(vmCreate.job({ ...spec, node: node.name, vmid: args.vmid }), {
-      title: say('title', { name: args.name, node: node.name }),
-      running: say('running', { name: args.name, node: node.name }),
-      node: node.name,
+    const is11 = isWindows11(preset)
+    const least = defaultsOf['windows-11']
+    const isSmall = is11 && (cores < least.cores || memoryMiB < least.memoryMiB || diskGiB < least.diskGiB)
+    return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for }), {
+      ...planned.plan,
       shows: [
-        ...(args.vmid === undefined ? [] : [{ name: 'VMID', value: String(args.vmid) }]),
-        { name: labels.node, value: node.name },
-        ...(preset === 'linux' ? [] : [{ name: 'Preset', value: preset }]),
-        { name: say('cores'), value: String(cores) },
-        { name: labels.memory, value: formatSize(memoryMiB * MiB) },
-        { name: say('disk'), value: `${storage.storage}, ${formatSize(diskGiB * GiB)}` },
+        ...planned.plan.shows,
+        ...optionalField('Preset', preset !== 'linux' && preset),
         { name: say('iso'), value: iso?.volid ?? say('noIso') },
-        ...(drivers ? [{ name: say('drivers'), value: drivers.volid }] : []),
-        ...(is11 ? [{ name: say('firmware'), value: 'UEFI (Secure Boot), TPM 2.0, q35' }] : []),
-        { name: say('network'), value: `${nic}, vmbr0` },
-        ...(args.pool === undefined ? [] : [{ name: 'Pool', value: args.pool }]),
+        ...optionalField(say('drivers'), drivers?.volid),
+        ...optionalField(say('firmware'), is11 && 'UEFI (Secure Boot), TPM 2.0, q35'),
       ],
-      // Proxmox allows two guests with one name, but it is rarely intended.
-      ...(namesakes.length > 0 ? { risk: 'endangers' } : {}),
       warnings: [
-        ...(namesakes.length > 0 ? [fill(words.nameInUse, { name: args.name, vmids: namesakes.join(', ') })] : []),
-        ...(storage.shared ? [] : [say('notShared', { storage: storage.storage })]),
-        ...(iso && !iso.shared ? [say('isoLocal', { storage: iso.storage, node: node.name })] : []),
-        ...(drivers && !drivers.shared ? [say('driversLocal', { storage: drivers.storage, node: node.name })] : []),
+        ...planned.plan.warnings,
+        ...(iso && !iso.shared ? [say('isoLocal', { storage: iso.storage, node })] : []),
+        ...(drivers && !drivers.shared ? [say('driversLocal', { storage: drivers.storage, node })] : []),
         ...(wantsDrivers(preset) && !drivers ? [noDrivers()] : []),
         ...(isSmall
           ? [
               say('tooSmall', {
-                cores: defaults.cores,
-                memory: formatSize(defaults.memoryMiB * MiB),
-                disk: formatSize(defaults.diskGiB * GiB),
+                cores: least.cores,
+                memory: formatSize(least.memoryMiB * MiB),
+                disk: formatSize(least.diskGiB * GiB),
               }),
             ]
           : []),
@@ -210,27 +233,27 @@ export default defineCommand({
         shell: [createLine(args.vmid, spec)],
         clicks: [
           say('clickCreate'),
-          say('clickGeneral', { node: node.name, name: args.name }),
+          say('clickGeneral', { node, name: args.name }),
           iso === undefined ? say('clickOsNone') : say('clickOs', { iso: iso.volid }),
           ...(preset === 'linux' ? [] : [say('clickType', { type: is11 ? '11/2022/2025' : '10/2016/2019' })]),
           ...(drivers ? [say('clickDrivers', { drivers: drivers.volid })] : []),
-          ...(is11 ? [say('clickFirmware', { storage: storage.storage })] : []),
+          ...(is11 ? [say('clickFirmware', { storage })] : []),
           ...(keys.agent === undefined ? [] : [say('clickAgent')]),
           say('clickDisk', {
             bus: keys.sata0 === undefined ? 'SCSI' : 'SATA',
-            storage: storage.storage,
+            storage,
             size: diskGiB,
           }),
-          say('clickCpu', { cores, memory: memoryMiB, nic: nic === 'virtio' ? 'VirtIO' : 'Intel E1000' }),
+          say('clickCpu', { cores, memory: memoryMiB, bridge, nic: nic === 'virtio' ? 'VirtIO' : 'Intel E1000' }),
         ],
       },
     })
 
     function noDrivers(): string {
-      const forIsos = storages.filter((one) => one.node === node.name && one.content.includes('iso'))
+      const forIsos = storages.filter((one) => one.node === node && one.content.includes('iso'))
       const first = forIsos.find(({ shared }) => shared) ?? forIsos[0]
       const place = first ? ` storage:${first.storage}` : ''
-      return say('noDrivers', { node: node.name, name: args.name, url: driversUrl, place })
+      return say('noDrivers', { node, name: args.name, url: driversUrl, place })
     }
   },
 })

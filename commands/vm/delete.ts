@@ -35,7 +35,7 @@ export default defineCommand({
       },
       refusals: {
         'is-running': { says: '{name} is running.', hint: 'vm stop {called}' },
-        'is-protected': { says: '{name} is protected from deletion.', hint: '{tool} set {vmid} --protection 0' },
+        'is-protected': { says: '{name} is protected from deletion.', hint: 'vm set {vmid} protection:false' },
         'under-ha': { says: '{name} is managed by HA (state: {state}).', hint: 'ha remove {vmid}' },
         'has-clones': {
           says: 'Linked clones use this template and would lose their disks: {clones}.',
@@ -64,7 +64,7 @@ export default defineCommand({
         'is-running': { says: '{name} está en ejecución.', hint: 'vm stop {called}' },
         'is-protected': {
           says: '{name} tiene protección contra eliminación.',
-          hint: '{tool} set {vmid} --protection 0',
+          hint: 'vm set {vmid} protection:false',
         },
         'under-ha': { says: 'HA administra {name} (estado: {state}).', hint: 'ha remove {vmid}' },
         'has-clones': {

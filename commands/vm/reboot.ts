@@ -1,10 +1,12 @@
 import { arg } from '../../src/core/args.ts'
 import { powerCommand } from '../../src/guests/power-command.ts'
+import guestBulk from '../../workers/guest-bulk.ts'
 import guestPower from '../../workers/guest-power.ts'
 
 /** Shuts down a VM or container and starts it again on the same node, which also applies pending changes. */
 export default powerCommand(guestPower, {
   action: 'reboot',
+  bulk: guestBulk,
   aliases: { es: ['reiniciar'] },
   risk: 'endangers',
   args: { timeout: arg.integer({ min: 5, max: 3600 }).prefault('60') },
@@ -26,6 +28,7 @@ export default powerCommand(guestPower, {
   },
   examples: [
     { say: 'vm reboot web1', plans: 'guest-power' },
+    { say: 'vm reboot tag:lab', plans: 'guest-bulk' },
     { say: 'vm reboot db1', refuses: 'not-running' },
   ],
 })

@@ -1,24 +1,43 @@
 import { z } from 'zod'
-import { arg, formatSize } from '../../src/core/args.ts'
+import { describeBackup, readBackups } from '../../src/backups/backups.ts'
+import { dataUrlOf, draw } from '../../src/charts/draw.ts'
+import { arg, formatSize, MiB } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Values } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import { formatDuration } from '../../src/core/time.ts'
-import { type Drive, drivesOf, guestTitle, hasAgent, readGuest } from '../../src/guests/guest.ts'
-import type { GuestConfig } from '../../src/proxmox/port.ts'
+import { formatDuration, moment } from '../../src/core/time.ts'
+import { parseOptions } from '../../src/guests/config-change.ts'
+import { expiryIn } from '../../src/guests/expiry.ts'
+import {
+  type Drive,
+  drivesOf,
+  type GuestFacts,
+  guestTitle,
+  hasAgent,
+  memoryMiBOf,
+  readGuest,
+} from '../../src/guests/guest.ts'
+import { guestButton } from '../../src/guests/guest-job.ts'
+import { asksAgent, nicsOf } from '../../src/guests/network.ts'
+import { listNames } from '../../src/guests/selection.ts'
+import { passthrough } from '../../src/ha/start-blockers.ts'
+import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import { discIn } from '../../src/storage/cdrom.ts'
 
-const MiB = 1024 ** 2
+/** What takes longer is shown as unknown: Proxmox waits 3 s for a guest agent that does not run. */
+const detailsWithinMs = 1500
+const pictureWithinMs = 2500
 
-/** One guest: its state and its configuration. */
+/** One guest: its state, addresses, backups, configuration and load, with buttons for what it can do now. */
 export default defineCommand({
   also: ['ct'],
-  aliases: { es: ['ver', 'mostrar'] },
+  aliases: { en: ['console'], es: ['ver', 'mostrar', 'consola'] },
   role: 'viewer',
   risk: 'reads',
   pools: ['guest'],
-  needs: [reads.guests, reads.nodes],
+  needs: [reads.guests, reads.nodes, reads.storages, asksAgent],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text: {
@@ -46,6 +65,12 @@ export default defineCommand({
         noHa: 'not managed by HA',
         lock: 'Lock',
         tags: 'Tags',
+        lastBackup: 'Last backup',
+        pending: 'After a reboot',
+        needsAgent: 'unknown: no guest agent answers',
+        console: 'Console',
+        open: 'Open in Proxmox',
+        picture: 'CPU, memory, disk and network of {guest} in the last 24 hours',
         pool: 'Pool',
       },
     },
@@ -73,6 +98,12 @@ export default defineCommand({
         noHa: 'sin HA',
         lock: 'Bloqueo',
         tags: 'Etiquetas',
+        lastBackup: 'Último respaldo',
+        pending: 'Después de reiniciar',
+        needsAgent: 'desconocida: no responde ningún guest agent',
+        console: 'Consola',
+        open: 'Abrir en Proxmox',
+        picture: 'CPU, memoria, disco y red de {guest} en las últimas 24 horas',
         pool: 'Pool',
       },
     },
@@ -83,36 +114,91 @@ export default defineCommand({
     { say: 'vm show wbe1', refuses: 'unknown-guest-near' },
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { labels, guestStates, say: shared } = services.words[asker.language]
-    const { guest, config, state } = await readGuest(proxmox, args.guest, cluster, signal)
+    const all = services.words[asker.language]
+    const { labels, guestStates, say: shared } = all
+    const facts = await readGuest(proxmox, args.guest, cluster, signal)
+    const { guest, config, state } = facts
+    const isRunning = state.status === 'running'
+    const [addresses, backups, snapshots, pending, picture] = await Promise.all([
+      isRunning && hasAgent(facts) ? within(detailsWithinMs, () => proxmox.guestAddresses(guest)) : undefined,
+      within(detailsWithinMs, (limit) => readBackups({ services, cluster, signal: limit }, facts)),
+      within(detailsWithinMs, () => proxmox.snapshots(guest)),
+      within(detailsWithinMs, () => proxmox.pendingChanges(guest)),
+      within(pictureWithinMs, async (limit) => {
+        const samples = await proxmox.guestUsage(guest)
+        const hasRun = isRunning || samples.some(({ cpu }) => cpu !== undefined)
+        return hasRun ? draw({ kind: 'usage', samples, labels: all.guests.chart }, limit) : undefined
+      }),
+    ])
+    const backup = backups?.backups.find(({ vmid }) => vmid === guest.vmid)
+    const expiresAt = expiryIn(config.description)
     const words = { say: say as Say, labels }
     const now = guest.template ? guestStates.template : guestStates[state.status]
     const up = state.status === 'running' ? `, ${formatDuration(state.uptime)}` : ''
-    const optional = (name: string, value: string | undefined): Field[] =>
-      value === undefined || value === '' ? [] : [{ name, value }]
     return answer({
       title: guestTitle(guest),
       fields: [
         { name: labels.status, value: `${now}${up}` },
         { name: labels.node, value: guest.node },
         { name: 'HA', value: state.haManaged ? (guest.haState ?? '…') : say('noHa') },
-        ...optional(say('lock'), config.lock),
+        ...optionalField(say('lock'), config.lock),
+        ...optionalField(
+          all.guests.address,
+          isRunning &&
+            (addresses?.slice(0, 6).join(', ') ||
+              (addresses || guest.kind === 'lxc' ? shared.unknown : say('needsAgent'))),
+        ),
+        {
+          name: say('lastBackup'),
+          value: backup ? describeBackup(backup, asker) : backups?.unread.length === 0 ? shared.none : shared.unknown,
+        },
+        {
+          name: 'Snapshots',
+          value: snapshots ? listNames(snapshots.toReversed(), all) || shared.none : shared.unknown,
+        },
+        ...optionalField(all.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
+        ...optionalField(say('pending'), pending?.map(({ key }) => key).join(', ')),
+        ...(isRunning ? [{ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }] : []),
         ...hardware(config, guest.kind, words),
         ...networks(config, words.say),
         ...drivesOf(config).map((drive) =>
           driveField(drive, { vmid: guest.vmid, isDisc: discIn(config, drive.key) !== undefined }, words.say),
         ),
+        ...Object.entries(config)
+          .filter(([key]) => key.startsWith('unused') || passthrough.test(key))
+          .map(([name, value]) => ({ name, value })),
         ...(guest.kind === 'qemu'
           ? [{ name: say('agent'), value: say(hasAgent({ guest, config }) ? 'agentOn' : 'agentOff') }]
           : []),
         { name: say('start'), value: config.onboot === '1' ? shared.yes : shared.no },
         ...(config.protection === '1' ? [{ name: say('protection'), value: shared.yes }] : []),
-        ...optional(say('tags'), guest.tags.join(', ')),
-        ...optional(say('pool'), guest.pool),
+        ...optionalField(say('tags'), guest.tags.join(', ')),
+        ...optionalField(say('pool'), guest.pool),
       ],
+      ...(picture && { image: { alt: say('picture', { guest: guestTitle(guest) }), url: dataUrlOf(picture) } }),
+      actions: actionsFor(facts).map((action) => guestButton(action, guest.vmid, all)),
     })
   },
 })
+
+/** Undefined if the request fails or takes longer. */
+function within<T>(ms: number, request: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+  const signal = AbortSignal.timeout(ms)
+  const timeout = new Promise<undefined>((resolve) => signal.addEventListener('abort', () => resolve(undefined)))
+  return Promise.race([request(signal).catch(() => undefined), timeout])
+}
+
+function actionsFor({ guest, config, state }: GuestFacts): Parameters<typeof guestButton>[0][] {
+  if (config.lock !== undefined) return config.lock === 'suspended' ? ['vm start'] : []
+  if (guest.template) return ['vm clone']
+  if (state.status === 'stopped') return ['vm start', 'vm snapshot', 'backup run']
+  if (state.status === 'running') return ['vm shutdown', 'vm reboot', 'vm snapshot', 'backup run']
+  return state.status === 'unknown' ? ['vm stop'] : ['vm resume', 'vm stop']
+}
+
+/** The link has no ticket: people sign in to Proxmox with their own account. */
+const consoleUrl = (webUrl: string, { kind, vmid, node }: GuestRef): string =>
+  `${webUrl}/?console=${kind === 'qemu' ? 'kvm&novnc' : 'lxc&xtermjs'}=1&vmid=${vmid}&node=${encodeURIComponent(node)}`
 
 type Say = (key: string, values?: Values) => string
 
@@ -124,8 +210,7 @@ function hardware(
   const { say, labels } = words
   const cores = config.cores ?? '1'
   const sockets = config.sockets ?? '1'
-  // Proxmox uses 512 MiB if the configuration names no memory.
-  const memory = /^(?:current=)?(\d+)/.exec(config.memory ?? '')?.[1] ?? '512'
+  const memory = String(memoryMiBOf(config))
   const least = config.balloon === undefined || config.balloon === '0' ? memory : config.balloon
   const size = (mib: string) => formatSize(Number(mib) * MiB)
   return [
@@ -140,21 +225,18 @@ function hardware(
 
 /** VMs have `virtio=BC:24:…,bridge=vmbr0,tag=5`, containers `name=eth0,bridge=vmbr0,hwaddr=BC:24:…`. */
 function networks(config: GuestConfig, say: Say): Field[] {
-  return Object.entries(config)
-    .filter(([key]) => /^net\d+$/.test(key))
-    .sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
-    .map(([key, value]) => {
-      const options = new Map(value.split(',').map((pair) => pair.split('=') as [string, string]))
-      const [model = '', mac = ''] = [...options][0] ?? []
-      const isContainer = options.has('hwaddr') || model === 'name'
-      const nic = say('nic', {
-        model: isContainer ? (options.get('name') ?? '') : model,
-        mac: isContainer ? (options.get('hwaddr') ?? '') : mac,
-        bridge: options.get('bridge') ?? '-',
-      })
-      const tag = options.get('tag')
-      return { name: say('network', { key }), value: tag === undefined ? nic : nic + say('tag', { tag }) }
+  return nicsOf(config).map((key) => {
+    const options = new Map(Object.entries(parseOptions(config[key])))
+    const [model = '', mac = ''] = [...options][0] ?? []
+    const isContainer = options.has('hwaddr') || model === 'name'
+    const nic = say('nic', {
+      model: isContainer ? (options.get('name') ?? '') : model,
+      mac: isContainer ? (options.get('hwaddr') ?? '') : mac,
+      bridge: options.get('bridge') ?? '-',
     })
+    const tag = options.get('tag')
+    return { name: say('network', { key }), value: tag === undefined ? nic : nic + say('tag', { tag }) }
+  })
 }
 
 function driveField(

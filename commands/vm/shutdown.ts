@@ -1,10 +1,12 @@
 import { arg } from '../../src/core/args.ts'
 import { powerCommand } from '../../src/guests/power-command.ts'
+import guestBulk from '../../workers/guest-bulk.ts'
 import guestPower from '../../workers/guest-power.ts'
 
 /** Asks the system of a VM or container to shut down. */
 export default powerCommand(guestPower, {
   action: 'shutdown',
+  bulk: guestBulk,
   aliases: { es: ['apagar'] },
   risk: 'endangers',
   args: { timeout: arg.integer({ min: 5, max: 3600 }).prefault('60'), force: arg.boolean().prefault('false') },
@@ -31,6 +33,7 @@ export default powerCommand(guestPower, {
   },
   examples: [
     { say: 'vm shutdown web1', plans: 'guest-power' },
+    { say: 'vm shutdown node:pve1', plans: 'guest-bulk' },
     { say: 'vm shutdown web1 timeout:180 force:true', plans: 'guest-power' },
     { say: 'vm shutdown db1', refuses: 'not-running' },
     { say: 'vm shutdown web1 timeout:1', refuses: 'bad-argument' },

@@ -1,9 +1,11 @@
 import { powerCommand } from '../../src/guests/power-command.ts'
+import guestBulk from '../../workers/guest-bulk.ts'
 import guestPower from '../../workers/guest-power.ts'
 
 /** Starts a VM or container. HA starts the guests that it manages, and chooses their node. */
 export default powerCommand(guestPower, {
   action: 'start',
+  bulk: guestBulk,
   aliases: { es: ['iniciar'] },
   risk: 'changes',
   text: {
@@ -24,6 +26,7 @@ export default powerCommand(guestPower, {
   },
   examples: [
     { say: 'vm start db1', plans: 'guest-power' },
+    { say: 'vm start tag:lab', plans: 'guest-bulk' },
     { say: 'vm start web1', refuses: 'already-running' },
     { say: 'vm start debian-12-template', refuses: 'is-template' },
     { say: 'vm start web9', refuses: 'unknown-guest-near' },

@@ -1,9 +1,11 @@
 import { powerCommand } from '../../src/guests/power-command.ts'
+import guestBulk from '../../workers/guest-bulk.ts'
 import guestPower from '../../workers/guest-power.ts'
 
 /** Stops a VM or container at once. Its system is not asked to shut down. */
 export default powerCommand(guestPower, {
   action: 'stop',
+  bulk: guestBulk,
   aliases: { es: ['detener'] },
   risk: 'endangers',
   text: {
@@ -26,6 +28,7 @@ export default powerCommand(guestPower, {
   },
   examples: [
     { say: 'vm stop web1', plans: 'guest-power' },
+    { say: 'vm stop tag:lab limit:1', plans: 'guest-bulk' },
     { say: 'vm stop db1', refuses: 'not-running' },
   ],
 })

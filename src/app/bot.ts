@@ -11,6 +11,7 @@ import { answerMembership } from '../jobs/membership-facts.ts'
 import { RedisPreferences } from '../jobs/preferences.ts'
 import { ready } from '../jobs/redis.ts'
 import { RightsBoard } from '../jobs/rights-board.ts'
+import { openVolumeLists } from '../storage/volume-lists.ts'
 import { keepAudit, readEnds } from './audit.ts'
 import { withCompletionCache } from './bot/channels.ts'
 import { discordPermissions, openDiscord, openDiscordMembership } from './bot/discord.ts'
@@ -74,6 +75,7 @@ export async function startBot(options: {
   const jobs = openJobService(runtime, readers)
   const preferences = new RedisPreferences(queueRedis, prefix, access)
   const hostLooks = new HostMeasurer({ ...runtime, redis: requestRedis, now: Date.now })
+  const volumeLists = openVolumeLists({ ...runtime, redis: requestRedis, now: Date.now })
   const rights = new RightsBoard(requestRedis, prefix, seal)
   const schedules = openDrillSchedules(runtime)
   const { incidents } = openIncidents(runtime, lab)
@@ -91,6 +93,7 @@ export async function startBot(options: {
   })
   closers.push(
     () => hostLooks.close(),
+    () => volumeLists.close(),
     () => jobs.close(),
     () => doctor.close(),
     keepNodesKnown(readers),
@@ -112,6 +115,7 @@ export async function startBot(options: {
     doctor,
     rights,
     hostLooks,
+    volumes: volumeLists.volumes,
     ends,
     lab,
   })

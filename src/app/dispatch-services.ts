@@ -34,6 +34,7 @@ export function dispatchServices(parts: {
   doctor: DispatchServices['doctor']
   rights: RightsBoard
   hostLooks: HostMeasurer
+  volumes: DispatchServices['volumes']
   /** What has ended on all hosts. */
   ends: Pick<AuditedJobEnds, 'of'>
   lab: boolean
@@ -61,6 +62,7 @@ export function dispatchServices(parts: {
     explainLine,
     incidents: parts.incidents,
     ownTokens: ownTokens(config, parts.rights),
+    volumes: parts.volumes,
     measureHosts: parts.hostLooks.ask,
     oncall: openOncall(runtime),
     drills: openDrills(runtime, parts.schedules, parts.environment),

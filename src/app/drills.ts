@@ -1,3 +1,4 @@
+import { dataUrlOf, draw } from '../charts/draw.ts'
 import { CardStage } from '../core/outbox.ts'
 import { wholeJobOf } from '../core/worker.ts'
 import { restoreWhileRedisFails } from '../drills/dead-man-switch.ts'
@@ -89,8 +90,7 @@ export function openDrills(
     },
     async draw(picture) {
       try {
-        const { draw } = await import('../drills/picture/draw.ts')
-        return `data:image/png;base64,${(await draw(picture)).toString('base64')}`
+        return dataUrlOf(await draw(picture))
       } catch (error) {
         log.warn({ error: (error as Error).message }, 'the picture of a drill')
         return undefined

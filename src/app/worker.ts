@@ -11,6 +11,7 @@ import { RedisTaskBoard } from '../jobs/task-board.ts'
 import { OutcomeUnknown, PveError } from '../proxmox/errors.ts'
 import { explainLine } from '../proxmox/explain.ts'
 import { TaskPoller } from '../proxmox/task-poller.ts'
+import { answerVolumeLists } from '../storage/volume-lists.ts'
 import { keepAudit, readEnds } from './audit.ts'
 import { keepNodesKnown, openReaders, openWriters } from './clusters.ts'
 import { reportRights } from './doctor.ts'
@@ -23,6 +24,7 @@ import { openJobService, openRuntime, openSecrets, words } from './runtime.ts'
 import { startWatchers } from './watch.ts'
 import { openAccess } from './worker/access.ts'
 import { startScheduleManager } from './worker/drill-schedules.ts'
+import { startExpiryChecks } from './worker/expiries.ts'
 import { startIncidentUpdaters } from './worker/incidents.ts'
 import { createHostMeasurer } from './worker/measure-hosts.ts'
 import { openPlanning } from './worker/planning.ts'
@@ -91,7 +93,11 @@ export async function startWorker(options: {
   await auditedEnds.catchUp()
   const schedules = openDrillSchedules(runtime)
   const drills = openDrills(runtime, schedules, { ...options.environment, lab: options.lab === true })
-  const planning = openPlanning(runtime, { ...options, jobs: jobService, schedules, ends: auditedEnds })
+  const planning = openPlanning(runtime, { ...options, jobs: jobService, schedules, ends: auditedEnds, writers })
+  const expiries = startExpiryChecks(runtime, planning.services)
+  const volumeLists = answerVolumeLists({ ...runtime, redis: runtime.queueRedis, now: Date.now }, writers, (error) =>
+    runtime.log.warn({ error: error.message }, 'volume lists'),
+  )
   const worker = new JobRunner({
     redis: runtime.queueRedis,
     subscriber: runtime.subscriber,
@@ -108,7 +114,7 @@ export async function startWorker(options: {
       secrets: openSecrets(runtime, runtime.queueRedis),
       ...(root ? { root } : {}),
       access,
-      services: { drills },
+      services: { drills, expiries: expiries.store },
       words,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
@@ -148,6 +154,7 @@ export async function startWorker(options: {
   return {
     async close() {
       stopAudit()
+      expiries.stop()
       stopLearning()
       auditedEnds.close()
       reports.stop()
@@ -161,6 +168,7 @@ export async function startWorker(options: {
       await jobService.close()
       await access.close()
       await looks?.close()
+      await volumeLists.close()
       await facts.close()
       await runtime.close()
     },

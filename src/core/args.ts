@@ -21,6 +21,15 @@ export type ArgKind =
   | 'job'
   | 'incident'
   | 'command'
+  | 'template'
+  | 'word'
+  | 'tag'
+  | 'tags'
+  | 'snapshot'
+  | 'lifetime'
+  | 'newSize'
+  | 'address'
+  | 'ip'
 
 interface ArgMeta {
   kind: ArgKind
@@ -46,6 +55,8 @@ function tagged<S extends z.ZodType>(schema: S, meta: ArgMeta): S {
 }
 
 const KiB = 1024
+export const MiB = KiB ** 2
+export const GiB = KiB ** 3
 const units: Record<string, number> = { K: KiB, M: KiB ** 2, G: KiB ** 3, T: KiB ** 4, P: KiB ** 5 }
 
 /** Bytes of `12G`, `512M`, `1.5T`, `4GB`, `4GiB`; a bare number counts in `bare`. Powers of 1024, as in Proxmox. */
@@ -53,7 +64,7 @@ export function parseSize(text: string, bare: 'M' | 'G'): number | undefined {
   const match = /^(\d{1,9}(?:\.\d{1,3})?)\s*([KMGTP]?)(?:i?B)?$/i.exec(text.trim())
   if (!match) return undefined
   const bytes = Number(match[1]) * units[(match[2] || bare).toUpperCase()]!
-  return Number.isSafeInteger(Math.round(bytes)) && bytes > 0 ? Math.round(bytes) : undefined
+  return bytes > 0 && bytes < 1000 * units.P! ? Math.round(bytes) : undefined
 }
 
 /** `4 GiB`, `1.5 TiB`: as Proxmox's own interface writes it. */
@@ -154,6 +165,36 @@ const named = (kind: ArgKind) => () =>
     { kind },
   )
 
+const matching = (kind: ArgKind, isValid: (value: string) => boolean) => () =>
+  tagged(
+    token().transform((value, context) => (isValid(value) ? value : refuse(context))),
+    { kind },
+  )
+
+const isTag = (value: string) => /^\w[\w+.-]*$/.test(value)
+
+const unitSeconds: Record<string, number> = { m: 60, min: 60, h: 3600, d: 86_400, w: 604_800 }
+
+/** Seconds of `30min`, `12h`, `7d`, `2w`. */
+const lifetime = () =>
+  tagged(
+    token().transform((value, context) => {
+      const [, count, unit] = /^([1-9]\d{0,2})\s*(min|[mhdw])$/.exec(value) ?? []
+      return unit === undefined ? refuse(context) : Number(count) * unitSeconds[unit]!
+    }),
+    { kind: 'lifetime' },
+  )
+
+/** `64G`, or `+10G` for so much more. */
+const newSize = () =>
+  tagged(
+    token().transform((value, context) => {
+      const bytes = parseSize(value.replace(/^\+/, ''), 'G')
+      return bytes === undefined ? refuse(context) : { bytes, isRelative: value.startsWith('+') }
+    }),
+    { kind: 'newSize' },
+  )
+
 /** The argument kinds, as zod schemas over typed text. `.optional()` and `.default()` work as in zod. */
 export const arg = {
   /**
@@ -174,6 +215,8 @@ export const arg = {
   iso: named('iso'),
   /** A resource pool by its name. */
   pool: named('pool'),
+  /** A container template, by the beginning of its file name. */
+  template: named('template'),
   job: named('job'),
   /** `i-4f2a9c`, or its beginning. */
   incident: () =>
@@ -186,6 +229,22 @@ export const arg = {
       text().transform((value) => value),
       { kind: 'command', longest: longestText },
     ),
+  /** Without the separators of Proxmox's option lists, so that it cannot add an option. */
+  word: matching('word', (value) => /^\w[\w.+-]*$/.test(value)),
+  /** The key of a disk or device, such as `scsi0`. */
+  device: () =>
+    tagged(
+      token().transform((value) => value.toLowerCase()),
+      { kind: 'word', looks: /^(?:[a-z]+\d+|rootfs)$/i },
+    ),
+  tag: matching('tag', isTag),
+  tags: matching('tags', (value) => value.split(/[,; ]+/).every(isTag)),
+  snapshot: matching('snapshot', (value) => /^(?!(?:current|pending)$)[a-z][\w-]{1,39}$/i.test(value)),
+  /** `dhcp`, or an IPv4 address with its prefix length. */
+  address: matching('address', (value) => value === 'dhcp' || z.regexes.cidrv4.test(value)),
+  ip: matching('ip', (value) => z.regexes.ipv4.test(value)),
+  lifetime,
+  newSize,
   vmid,
   /** Bytes. */
   size,

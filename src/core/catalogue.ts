@@ -47,7 +47,7 @@ export class Catalogue {
       const [first = '', second] = file.split(' ')
       entries.push({ path: file, file, command, ...(second === undefined ? {} : { group: first }) })
       for (const group of command.also ?? [])
-        entries.push({ path: `${group} ${second ?? first}`, file, command, group })
+        entries.push({ path: `${group} ${file.slice(file.indexOf(' ') + 1)}`, file, command, group })
     }
     this.entries = entries.sort((a, b) => a.path.localeCompare(b.path))
     this.#byPath = new Map(this.entries.map((entry) => [entry.path, entry]))

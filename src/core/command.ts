@@ -3,6 +3,7 @@ import type { Bilingual, Language, Same, Values } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { Need } from './needs.ts'
 import type { ProxmoxPort } from './ports.ts'
+import type { Sentence } from './refusal.ts'
 import type { Identity, Needed, Role } from './roles.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
@@ -18,7 +19,7 @@ export interface CommandWords {
   /** The command's own sentences, with `{places}`. */
   words?: Record<string, string>
   /** Why it refuses, by code: what, and the next step. */
-  refusals?: Record<string, { says: string; hint: string }>
+  refusals?: Record<string, Sentence>
 }
 
 export interface Example {
@@ -162,7 +163,7 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
   /** Who its plan hands jobs to, where no example of a running cluster can show it. */
   workers?: readonly Pick<Worker, 'needs'>[]
   args: S
-  /** Arguments that may be given without their name, in order; at most two. */
+  /** Arguments that may be given without their name, in order; at most three. */
   positionals?: readonly (keyof z.output<S> & string)[]
   /**
    * Arguments that others make necessary: an NFS storage wants a server. `values` is what was typed. The form asks for them

@@ -13,7 +13,7 @@ export interface Choice {
   typed?: string
 }
 
-const listed: ReadonlySet<string> = new Set(['guest', 'node', 'storage', 'pool'])
+const listed: ReadonlySet<string> = new Set(['guest', 'node', 'storage', 'pool', 'tag', 'template'])
 
 /** What the cluster offers for an argument of this kind; empty where it offers nothing. */
 export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined): Promise<Choice[]> {
@@ -25,9 +25,16 @@ export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined)
   const { guests, nodes, storages } = await proxmox.resources()
   if (facts.kind === 'node')
     return nodes.filter(({ status }) => status === 'online').map(({ name }) => ({ value: name, label: name }))
-  if (facts.kind === 'pool') {
-    const pools = new Set(guests.flatMap(({ pool }) => pool ?? []))
-    return [...pools].sort().map((value) => ({ value, label: value }))
+  if (facts.kind === 'template') {
+    const node = nodes.find(({ status }) => status === 'online')
+    const systems = (node ? await proxmox.appliances(node.name) : []).filter(({ section }) => section === 'system')
+    return [...new Set(systems.map(({ template }) => template.split('_')[0]!))]
+      .sort()
+      .map((value) => ({ value, label: value }))
+  }
+  if (facts.kind === 'pool' || facts.kind === 'tag') {
+    const names = new Set(guests.flatMap(({ pool, tags }) => (facts.kind === 'tag' ? tags : (pool ?? []))))
+    return [...names].sort().map((value) => ({ value, label: value }))
   }
   if (facts.kind === 'storage') {
     return [...new Set(storages.map(({ storage }) => storage))].sort().map((value) => ({ value, label: value }))

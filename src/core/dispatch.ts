@@ -1,4 +1,5 @@
 import { originalCard } from './approvals.ts'
+import { commandClicks } from './command-buttons.ts'
 import { decide } from './decisions.ts'
 import { Refused, Unavailable } from './errors.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from './events.ts'
@@ -8,8 +9,10 @@ import type { Locale } from './language.ts'
 import type { ActionId, Target } from './message.ts'
 import { shortTitle } from './order-card.ts'
 import { CardStage } from './outbox.ts'
+import { assignArguments } from './parse.ts'
 import { cardOf, localeOf, localeOfLine, readOrder, tryReadLine } from './read-order.ts'
-import { refusalMessage, withCommands } from './refusal.ts'
+import { redact } from './redact.ts'
+import { fixButtons, refusalMessage, withCommands } from './refusal.ts'
 import type { Identity } from './roles.ts'
 import { moment } from './time.ts'
 
@@ -78,7 +81,7 @@ export class Dispatch {
         take: () => decide(onOriginal, pending, locale.language, services),
       }
     }
-    for (const find of services.cardClicks) {
+    for (const find of [...services.cardClicks, commandClicks]) {
       const click = await find(clicked, locale, services)
       if (click) return click
     }
@@ -99,15 +102,18 @@ export class Dispatch {
     const error = this.#expectedError(thrown, attempt)
     // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
     if (error.code === 'redis-gone' || error.code === 'audit-gone') throw error
-    const path = tryReadLine(line, catalogue)?.entry.path
+    const read = tryReadLine(line, catalogue)
+    const path = read?.entry.path
     await this.#auditRefusal(attempt, path, error.code)
     const words = allWords[locale.language]
     const button = line === action ? (words.actions as Record<string, string>)[action] : undefined
     const own = path === undefined ? undefined : catalogue.commandAt(path).text[locale.language].refusals
-    const title = button ?? shortTitle(line)
+    const title = button ?? redact(shortTitle(line))
     const context = { title, command: path ?? '', line: shortTitle(line), identity }
     const message = refusalMessage(words, own, error, context)
     message.error &&= withCommands(message.error, catalogue)
+    const fix = message.error ? fixButtons(words, own, message.error) : []
+    if (fix.length > 0) message.actions = fix
     if (error.code === 'internal') message.state = 'failed'
     const inThread = thread === undefined ? {} : { thread }
     await outbox.put({
@@ -116,6 +122,8 @@ export class Dispatch {
       ...inThread,
       message: { ...message, ...inThread },
       language: locale.language,
+      // Only a line that could be read has a button, so its arguments can be read again.
+      cluster: read && fix.length > 0 ? assignArguments(read.rest, read.entry.command).cluster : undefined,
       order: CardStage.waiting,
       ...(error instanceof Refused && error.code !== 'internal' ? { onlyTo: identity } : {}),
     })

@@ -4,7 +4,7 @@ import type { Refused, Unavailable } from './errors.ts'
 import type { Language, Locale } from './language.ts'
 import type { ActionId, Target } from './message.ts'
 import type { Enqueue, PendingOrders } from './order.ts'
-import type { Outbox } from './outbox.ts'
+import type { Card, Outbox } from './outbox.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { Identity } from './roles.ts'
 import type { Services } from './services.ts'
@@ -66,7 +66,7 @@ export interface DispatchServices extends Services {
   cardClicks: readonly CardClicks[]
   enqueue: Enqueue
   audit: WriteAudit
-  outbox: Outbox
+  outbox: Outbox & { find(key: string): Promise<Card | undefined> }
   pendingOrders: PendingOrders
   /**
    * Makes a change that is no job, once for this card: not again after a crash, nor when somebody puts a handled event back

@@ -1,6 +1,19 @@
 /** Commands and groups in the order in which people need them; what is not listed follows by name. */
 const everyday = [
-  ...['status', 'vm list', 'vm create', 'vm start', 'vm shutdown', 'vm show', 'vm', 'ct', 'storage', 'node', 'ha'],
+  ...[
+    'status',
+    'vm list',
+    'vm create',
+    'vm start',
+    'vm shutdown',
+    'vm show',
+    'vm',
+    'ct',
+    'backup',
+    'storage',
+    'node',
+    'ha',
+  ],
   ...['incident', 'why', 'oncall', 'impact', 'drill', 'job', 'quorum', 'blueprint', 'cluster'],
 ]
 

@@ -48,6 +48,9 @@ export async function formCard(
   }
 }
 
+/** In Slack's selection lists. */
+const longestOption = 75
+
 /** The fields for a command's arguments: required ones first, live lists where the cluster answers, defaults filled in. */
 export async function form(
   command: Command,
@@ -65,6 +68,10 @@ export async function form(
       const options = live?.map(({ value, label }) => ({ value, label }))
       const written = given[name] ?? facts.default
       const value = live?.find(({ typed }) => typed !== undefined && typed === written)?.value ?? written
+      // What was typed stays selected, also if the cluster lists it under another name or not at all.
+      const isUnlisted =
+        value !== undefined && facts.options === undefined && !options?.some((one) => one.value === value)
+      if (isUnlisted && value.length <= longestOption) options?.unshift({ value, label: value })
       return {
         name,
         label: labels[name] ?? name,
@@ -85,5 +92,5 @@ async function selection(facts: ArgFacts, proxmox: ProxmoxPort | undefined): Pro
   if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: value }))
   const live = await choices(facts, proxmox).catch(() => [])
   // A long list is typed with completion, not scrolled through.
-  return live.length > 0 && live.length <= 100 ? live : undefined
+  return live.length > 0 && live.length < 100 ? live : undefined
 }

@@ -1,9 +1,8 @@
 import type { Asker } from './command.ts'
 import { Refused } from './errors.ts'
 import type { CardClicks, Click, DispatchServices } from './events.ts'
-import { executeLine } from './execute.ts'
 import { fill, type Language } from './language.ts'
-import { lineOfAction, type Message, type Target } from './message.ts'
+import type { Message, Target } from './message.ts'
 import { CardStage } from './outbox.ts'
 import { placeOf, requireRole } from './rights.ts'
 import { holds, type Role } from './roles.ts'
@@ -57,17 +56,10 @@ export const jobClicks: CardClicks = async (clicked, asker, services) => {
   const { access, jobs } = services
   const { language } = asker
   const { action, card, identity, target, event } = clicked
-  const line = lineOfAction(action)
   const needs = buttons[action]
-  const job = card === '' || (needs === undefined && line === undefined) ? undefined : await jobs.ofCard(card)
+  if (card === '' || needs === undefined) return undefined
+  const job = await jobs.ofCard(card)
   if (!job) return undefined
-  if (line !== undefined) {
-    // The job says what it suggests; the card, which anybody could have written into Redis, does not.
-    return job.next?.includes(line)
-      ? { line, isRepeatable: true, take: () => executeLine(line, clicked, asker, services) }
-      : undefined
-  }
-  if (needs === undefined) return undefined
   const take = async (): Promise<void> => {
     const place = placeOf(job, target)
     const role = await access.roleOf(identity, place)

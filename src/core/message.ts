@@ -62,6 +62,10 @@ export interface Field {
   url?: string
 }
 
+/** A list with this field, or an empty one if there is no value. */
+export const optionalField = (name: string, value: string | 0 | false | undefined): Field[] =>
+  value ? [{ name, value }] : []
+
 export interface TextFile {
   /** With its ending: `report.md`. */
   name: string
@@ -116,9 +120,22 @@ export const runAction = (line: string): ActionId => `run.${line.replaceAll(' ',
 export const lineOfAction = (action: ActionId): string | undefined =>
   action.startsWith('run.') ? action.slice('run.'.length).replaceAll('.', ' ') : undefined
 
+/** A button that runs a command. It gives no rights: the role of the person who clicks is checked as if they had typed it. */
+export function commandButton(line: string, label: string): Action {
+  const readable = runAction(line)
+  if (isActionId(readable) && readable.length <= longestActionId) return { id: readable, label, line }
+  const checksum = [...line].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) >>> 0, 0)
+  return { id: runAction([...line.split(' ', 2), checksum.toString(36)].join(' ')), label, line }
+}
+
+/** Leaves room for the key of the card in `buttonId`. */
+const longestActionId = 60
+
 export interface Action {
   id: ActionId
   label: string
+  /** The command that it runs. */
+  line?: string
   /** Hash of the plan that the button agrees to. A click brings it back: nobody agrees to a plan that they have not seen. */
   plan?: string
   style?: 'primary' | 'danger'

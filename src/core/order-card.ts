@@ -18,10 +18,10 @@ export async function showOnCard(
   stage: number,
   { outbox }: Pick<DispatchServices, 'outbox'>,
 ): Promise<boolean> {
-  const { card, target, thread, language } = order
+  const { card, target, thread, language, cluster } = order
   const inThread = thread === undefined ? {} : { thread }
   const shown = { ...message, ...inThread }
-  return outbox.put({ key: card, target, ...inThread, message: shown, language, order: stageOf(order, stage) })
+  return outbox.put({ key: card, target, ...inThread, message: shown, language, cluster, order: stageOf(order, stage) })
 }
 
 /** A line as a title: without line breaks, at most 150 characters. */

@@ -16,6 +16,8 @@ export interface Card {
    * never shows an older state.
    */
   order: number
+  /** The cluster in which the commands of its buttons run. */
+  cluster?: string | undefined
   /** Absent: the language of its channel. */
   language?: Language
   /** Shown to this person only, where the platform can do that. */

@@ -46,7 +46,7 @@ const patterns: readonly [RegExp, string][] = [
   ],
 ]
 
-/** Long strings of mixed characters are probably secrets. Checksums and fingerprints are public and kept. */
+/** Long strings of mixed characters are probably secrets. Checksums, fingerprints and paths of backups are public and kept. */
 const long = /((?:checksum|sha\d|digest|fingerprint|ssh-\w)\S{0,60}?[:=\s])?([A-Za-z0-9+/_-]{32,}={0,2})/gi
 
 const isMixed = (text: string): boolean =>
@@ -60,6 +60,6 @@ export function redact(text: string): string {
   let clean = text.normalize('NFC')
   for (const [pattern, instead] of patterns) clean = clean.replace(pattern, instead)
   return clean.replace(long, (whole, publicName: string | undefined, word: string) =>
-    publicName === undefined && isMixed(word) ? hidden : whole,
+    publicName === undefined && isMixed(word) && !word.includes('/vzdump-') ? hidden : whole,
   )
 }

@@ -59,7 +59,7 @@ function commandSection(entry: Entry, catalogue: Catalogue, language: Language, 
   const about = [`${text.summary}.`, fill(facts, { role: command.role, risk: risks[command.risk] })]
   if (names.length > 0) about.push(fill(aliases, { aliases: names.join(', ') }))
   const parts = [`## ${path}`, about.join(' ')]
-  if (file !== path) return [`## ${path}`, `${text.summary}: [${file}](#${file.replace(' ', '-')}).`].join('\n\n')
+  if (file !== path) return [`## ${path}`, `${text.summary}: [${file}](#${file.replaceAll(' ', '-')}).`].join('\n\n')
   const rows = Object.entries(command.args.shape).map(([name, schema]) => {
     const found = describeArg(schema as z.ZodType)
     const wanted = fill((words.kinds as Record<string, string>)[found.kind] ?? '', {

@@ -3,13 +3,15 @@ import type { Catalogue } from './catalogue.ts'
 import { Refused, type Unavailable } from './errors.ts'
 import { fill, type Values } from './language.ts'
 import type { Message, MessageError } from './message.ts'
+import { type Action, commandButton } from './message.ts'
 import { assignArguments, convert, missing, tokenize } from './parse.ts'
 import type { Words } from './ports.ts'
 
 /**
  * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
+ * `button` is the label of a button that runs its first line.
  */
-type Sentence = { says: string; hint: string }
+export type Sentence = { says: string; hint: string; button?: string }
 /** Words by code of the command or worker at hand; they come before the shared ones. */
 export type OwnWords = Readonly<Record<string, Sentence>> | undefined
 
@@ -40,8 +42,8 @@ export function errorOf(words: Words, own: OwnWords, error: Refused | Unavailabl
     fill(sentence(words, own, fault.code).says, spell(words, { ...context, ...fault.values }))
   const fields = faults.flatMap((fault) => (fault.values.arg === undefined ? [] : [[fault.values.arg, tell(fault)]]))
   const values = error instanceof Refused ? error.values : { service: error.service }
-  const { says, hint } = sentence(words, own, error.code)
-  const next = faults.length > 1 ? words.errors['bad-argument'].hint : hint
+  const { says, hint, button } = sentence(words, own, error.code)
+  const next = faults.length > 1 && button === undefined ? words.errors['bad-argument'].hint : hint
   const raw = error instanceof Refused ? error.raw : undefined
   return {
     code: error.code,
@@ -78,6 +80,12 @@ export function withCommands(error: MessageError, catalogue: Catalogue): Message
   const lines = hint.includes('`') ? [...hint.matchAll(/`([^`\n]+)`/g)].map(([, code]) => code!) : [hint]
   const commands = lines.filter((line) => isComplete(line, catalogue))
   return { ...error, commands }
+}
+
+/** The next step as a button, if the text of the error has a label for one. @param error with its `commands` */
+export function fixButtons(words: Words, own: OwnWords, { code, commands: [line] = [] }: MessageError): Action[] {
+  const { button } = sentence(words, own, code)
+  return button === undefined || line === undefined ? [] : [commandButton(line, button)]
 }
 
 /** A place that the reader must fill: `ADDRESS`, `to:NODE`, `{name}`, `…`. */

@@ -73,7 +73,7 @@ export async function requireRequesterRole(order: Order, services: Services, nee
  * @throws Refused `unknown-guest`, `outside-pools`, `which-pool`, `not-allowed`
  */
 export async function locateOrder(order: Order, services: DispatchServices): Promise<Order> {
-  const { pools: names, args } = services.catalogue.commandAt(order.path)
+  const { pools: names, args, dependentArguments } = services.catalogue.commandAt(order.path)
   if (!services.access.knowsPools || !Array.isArray(names)) return order
   const { pools: limit } = await requesterRights(order, services)
   // For somebody who is limited to pools, guests outside of them do not exist.
@@ -81,8 +81,10 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
   const { guests } = await readResources(proxmox, AbortSignal.timeout(planTimeoutMs))
   const within = { guests: [] as Within['guests'][number][], pools: [] as string[] }
   const values = { ...order.values }
+  const hidden = dependentArguments?.(values).hidden ?? []
   for (const arg of names as string[]) {
     const given = values[arg]?.trim()
+    if (given === undefined && hidden.includes(arg)) continue
     if (given === undefined && limit === undefined) return order
     if (given === undefined) throw new Refused('which-pool', { arg, pools: limit!.join(', '), first: limit![0] ?? '' })
     if (describeArg(args.shape[arg] as z.ZodType).kind === 'pool') {

@@ -1,9 +1,10 @@
 import type { z } from 'zod'
 import type { ExpectedChange } from './expected.ts'
 import type { Bilingual, Language, Same, Values } from './language.ts'
-import type { Field, Message, Progress } from './message.ts'
+import type { Action, Field, Message, MessageError, Progress } from './message.ts'
 import type { Need } from './needs.ts'
 import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Words } from './ports.ts'
+import type { Sentence } from './refusal.ts'
 import type { Within } from './rights.ts'
 import type { Identity } from './roles.ts'
 import type { Secret } from './secret.ts'
@@ -13,7 +14,7 @@ export interface WorkerWords {
   steps: Record<string, string>
   done: string
   words?: Record<string, string>
-  refusals?: Record<string, { says: string; hint: string }>
+  refusals?: Record<string, Sentence>
 }
 
 /** The end of a Proxmox task that ended well. */
@@ -54,6 +55,7 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
     cluster: string
     requester: Identity
     language: Language
+    tz: string
     attempt: number
     /** The node whose clock dates the order, and its time then, in seconds. */
     ordered: { node: string; at: number }
@@ -114,6 +116,11 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
    * names, so that a crash anywhere goes on from there. The locks that it needs are this job's to take.
    */
   part(place: { n: number; of: number }, job: JobRequest): Promise<Outcome>
+  /**
+   * Runs jobs as parts of this one, `atOnce` at a time. One that fails does not stop the others. The result of part `n` is
+   * stored as round `n` of the step.
+   */
+  parallelParts(name: keyof E['steps'] & string, jobs: readonly JobRequest[], atOnce: number): Promise<PartResult[]>
   /** Shows more on the card, such as the VMID once it is chosen. */
   shows(fields: Field[]): Promise<void>
   /** Says something in the thread of its card; the same name again edits that line. */
@@ -146,7 +153,15 @@ export interface Outcome {
   values?: Values
   fields?: Field[]
   warnings?: string[]
+  table?: NonNullable<Message['table']>
+  /** Buttons for what people often want next. */
+  actions?: Action[]
+  /** There was nothing to do. */
+  isSkipped?: true
 }
+
+/** How one of several parallel parts has ended. */
+export type PartResult = Pick<Outcome, 'warnings' | 'isSkipped'> & { error?: MessageError }
 
 export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords = WorkerWords> {
   payload: S
@@ -162,14 +177,9 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   locks(payload: z.output<S>): string[]
   text: Bilingual<E>
   run(context: RunContext<z.output<S>, E>): Promise<Outcome>
-  /**
-   * Commands that people often want once it has ended well, as buttons of its card: `vm start 100`. A click asks for them
-   * again, so that only a command of the stored job can run, whatever the card says.
-   */
-  next?(payload: z.output<S>, results: Results): { line: string; label: keyof E['words'] & string }[]
   /** What exists on the cluster because of a job that did not end well; asked after a failure or a cancel. */
   leftovers?(
-    context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'say'> & { results: Results },
+    context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'say' | 'words'> & { results: Results },
   ): Promise<string[]>
   /** A request for this worker. Made of plain JSON; never a secret. */
   job(payload: z.input<S>): JobRequest
@@ -183,6 +193,9 @@ export const partOf = (job: string, n: number): string => `${job}.${String(n).pa
 
 /** What the steps of a job have stored so far, by name (`choose`, and `choose#2` for a second round). */
 export type Results = Readonly<Record<string, unknown>>
+
+/** The name under which a round of a step is stored. */
+export const inRound = (name: string, round = 1): string => (round === 1 ? name : `${name}#${round}`)
 
 export interface JobRequest {
   worker: Worker
@@ -224,8 +237,6 @@ export interface JobView {
   /** Locks it holds or waits for, and the job in front. */
   locks: { name: string; owner?: string }[]
   error?: { code: string; values: Values; raw?: string }
-  /** The commands that its card offers as buttons since it has ended well. */
-  next?: readonly string[]
   /** Where it acts, for roles that are limited to pools. */
   within?: Within
   /** Milliseconds since the epoch, our own clock. */

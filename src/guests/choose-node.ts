@@ -36,7 +36,7 @@ export async function chooseNode(
 }
 
 /** Sizes are 0 while Proxmox does not know them, shortly after the start of the node. */
-const isLargeEnough = ({ cpus, maxMemory }: Node, { cores, memoryBytes }: Requirements) =>
+export const isLargeEnough = ({ cpus, maxMemory }: Node, { cores, memoryBytes }: Requirements) =>
   maxMemory === 0 || (cpus >= cores && maxMemory >= memoryBytes)
 
 const largest = (nodes: readonly Node[]) =>

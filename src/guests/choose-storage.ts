@@ -1,5 +1,5 @@
 import { Refused } from '../core/errors.ts'
-import type { StorageOnNode } from '../proxmox/port.ts'
+import type { GuestRef, StorageOnNode } from '../proxmox/port.ts'
 
 /** Names of storages are compared without regard to case, as people type them. */
 export const findStorage = (
@@ -9,9 +9,22 @@ export const findStorage = (
 ): StorageOnNode | undefined =>
   storages.find((one) => one.node === node && one.storage.toLowerCase() === given.toLowerCase())
 
+/** The content type of the storages that can hold disks of this kind of guest. */
+export const diskContent = (kind: GuestRef['kind'] = 'qemu') => (kind === 'qemu' ? 'images' : 'rootdir')
+
+/** The available storages of a node that take this content type, shared ones first. */
+export const storagesFor = (storages: readonly StorageOnNode[], node: string, content: string): StorageOnNode[] =>
+  storages
+    .filter((one) => one.node === node && one.status === 'available' && one.content.includes(content))
+    .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
+
 /** @throws Refused `not-for-images`, `too-little-space`. While its size is unknown, a storage is not refused. */
-export function refuseUnfitStorage({ storage, node, content, total, used }: StorageOnNode, needBytes: number): void {
-  if (!content.includes('images')) throw new Refused('not-for-images', { storage, node })
+export function refuseUnfitStorage(
+  { storage, node, content, total, used }: StorageOnNode,
+  needBytes: number,
+  kind?: GuestRef['kind'],
+): void {
+  if (!content.includes(diskContent(kind))) throw new Refused('not-for-images', { storage, node })
   const freeBytes = total === undefined || used === undefined ? undefined : total - used
   if (freeBytes !== undefined && freeBytes < needBytes) {
     throw new Refused('too-little-space', { storage, freeBytes, needBytes })
@@ -19,26 +32,28 @@ export function refuseUnfitStorage({ storage, node, content, total, used }: Stor
 }
 
 /**
- * The storage for the disk of a new VM: the given one, else the first shared one for disk images.
+ * The storage for a new disk: the given one, else the first shared one for disk images.
  * @throws Refused `two-storages`, `no-images-storage`, `unknown-storage`, and as `refuseUnfitStorage`
  */
 export function chooseStorage(
   storages: readonly StorageOnNode[],
   node: string,
-  { storage, disk }: { storage?: string | undefined; disk: { storage?: string; bytes: number } },
+  {
+    kind,
+    storage,
+    disk,
+  }: { kind?: GuestRef['kind']; storage?: string | undefined; disk: { storage?: string; bytes: number } },
 ): StorageOnNode {
   if (disk.storage !== undefined && storage !== undefined && disk.storage !== storage) {
     throw new Refused('two-storages', { inDisk: disk.storage, given: storage })
   }
   const here = storages.filter((one) => one.node === node)
   const given = disk.storage ?? storage
-  const [best] = here
-    .filter(({ content, status }) => content.includes('images') && status === 'available')
-    .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
+  const [best] = storagesFor(here, node, diskContent(kind))
   const chosen = given === undefined ? best : findStorage(here, node, given)
   if (!chosen && given === undefined) throw new Refused('no-images-storage', { node })
   if (!chosen)
     throw new Refused('unknown-storage', { given, node, storages: here.map((one) => one.storage).join(', ') })
-  refuseUnfitStorage(chosen, disk.bytes)
+  refuseUnfitStorage(chosen, disk.bytes, kind)
   return chosen
 }

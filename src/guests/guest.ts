@@ -16,9 +16,21 @@ export interface GuestFacts extends Resources {
   called: string
 }
 
+/** Proxmox calls a guest without a name `VM 100` or `CT101`, and for some seconds every new guest. */
+export const isUnnamed = ({ name }: Pick<Guest, 'name'>): boolean => /^(?:VM |CT ?)\d+$/.test(name)
+
 /** What cards call a guest: `VM 100 (web1)`, `CT 101 (dns)`. */
 export const guestTitle = ({ kind, vmid, name }: Pick<Guest, 'kind' | 'vmid' | 'name'>): string =>
-  `${kind === 'qemu' ? 'VM' : 'CT'} ${vmid}${name === '' || name === String(vmid) ? '' : ` (${name})`}`
+  `${kind === 'qemu' ? 'VM' : 'CT'} ${vmid}${name === '' || name === String(vmid) || isUnnamed({ name }) ? '' : ` (${name})`}`
+
+export const toolOf = ({ kind }: Pick<Guest, 'kind'>) => (kind === 'qemu' ? 'qm' : 'pct')
+
+/** The key of the configuration that holds the name. */
+export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hostname')
+
+/** Proxmox uses 512 MiB if the configuration names no memory. */
+export const memoryMiBOf = ({ memory = '' }: GuestConfig): number =>
+  Number(/^(?:current=)?(\d+)/.exec(memory)?.[1] ?? 512)
 
 /**
  * Finds the guest that a person named and reads it from its own node, in three requests. `vm start` also finds containers,
@@ -32,17 +44,19 @@ export async function readGuest(
   signal: AbortSignal,
 ): Promise<GuestFacts> {
   const resources = await readResources(proxmox, signal)
-  const guest = findGuest(resources.guests, given, cluster)
-  findNode(resources.nodes, guest.node, cluster)
+  const listed = findGuest(resources.guests, given, cluster)
+  findNode(resources.nodes, listed.node, cluster)
   const [config, state] = await Promise.all([
-    proxmox.guestConfig(guest, { signal }),
-    proxmox.guestState(guest, { signal }),
+    proxmox.guestConfig(listed, { signal }),
+    proxmox.guestState(listed, { signal }),
   ])
+  // The list is up to 10 s old.
+  const guest = { ...listed, name: state.name || listed.name, template: config.template === '1' }
   const isVm = guest.kind === 'qemu'
   const sid = `${isVm ? 'vm' : 'ct'}:${guest.vmid}`
   const isUnique = guestsCalled(resources.guests, guest.name).length === 1 && !/\s|^\d+$/.test(guest.name)
   const called = isUnique ? guest.name : String(guest.vmid)
-  return { ...resources, guest, config, state, tool: isVm ? 'qm' : 'pct', sid, called }
+  return { ...resources, guest, config, state, tool: toolOf(guest), sid, called }
 }
 
 /**
@@ -55,7 +69,9 @@ export async function findSameGuest(
   cluster: string,
 ): Promise<Guest> {
   const guest = findGuest((await readResources(proxmox)).guests, String(vmid), cluster)
-  if (guest.name === name && guest.kind === kind) return guest
+  // For up to 10 s the list has no name for a new guest, and the old one for a renamed guest.
+  const hasName = guest.name === name || isUnnamed({ name }) || (await proxmox.guestState(guest)).name === name
+  if (hasName && guest.kind === kind) return guest
   throw new Refused('another-guest', { vmid, name, now: guest.name })
 }
 
@@ -72,8 +88,13 @@ export function refuseLocked({ guest, config }: GuestFacts): void {
   if (config.lock !== undefined) throw new Refused('guest-locked', { lock: config.lock, vmid: guest.vmid })
 }
 
+/** @throws Refused `must-be-stopped` */
+export function refuseRunning({ guest, state }: GuestFacts): void {
+  if (state.status !== 'stopped') throw new Refused('must-be-stopped', { guest: guestTitle(guest), vmid: guest.vmid })
+}
+
 /** Whether a shutdown can ask the guest agent. Containers need none. The option is `1`, or `fstrim_cloned_disks=1,enabled=1`. */
-export const hasAgent = ({ guest, config }: Pick<GuestFacts, 'guest' | 'config'>): boolean =>
+export const hasAgent = ({ guest, config }: { guest: Pick<Guest, 'kind'>; config: GuestConfig }): boolean =>
   guest.kind === 'lxc' || /(?:^|,)(?:enabled=)?1(?:,|$)/.test(config.agent ?? '')
 
 /** A disk or CD-ROM drive in a guest's configuration. */
@@ -109,3 +130,7 @@ export function drivesOf(config: Readonly<Record<string, string>>): Drive[] {
       }
     })
 }
+
+/** A cloud-init drive is a CD-ROM drive whose disc Proxmox makes from the settings of the VM. It cannot be ejected. */
+export const isCloudInit = ({ volid = '' }: Pick<Drive, 'volid'>): boolean =>
+  /[:/]vm-\d+-cloudinit(?:\.\w+)?$/.test(volid)

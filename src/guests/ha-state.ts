@@ -10,7 +10,7 @@ import type {
   Resources,
   StorageConfig,
 } from '../proxmox/port.ts'
-import { guestTitle } from './guest.ts'
+import { type Drive, guestTitle, isCloudInit } from './guest.ts'
 
 /** The HA state and configuration of a cluster, with its nodes, guests and storages. */
 export interface HaSite extends Resources {
@@ -43,6 +43,8 @@ export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaS
 export const sidOf = ({ kind, vmid }: { kind: 'qemu' | 'lxc'; vmid: number }): string =>
   `${kind === 'qemu' ? 'vm' : 'ct'}:${vmid}`
 
+export const kindOfSid = (sid: string): 'qemu' | 'lxc' => (sid.startsWith('ct:') ? 'lxc' : 'qemu')
+
 /** The VMID in an HA id. */
 export const numberOf = (sid: string): number => Number(sid.slice(sid.indexOf(':') + 1))
 
@@ -66,7 +68,7 @@ export function findManaged(site: HaSite, given: string, cluster: string) {
 
 /** `VM 100 (web1)` for `vm:100`. */
 export const titleOfSid = (sid: string, name: string): string =>
-  guestTitle({ kind: sid.startsWith('ct:') ? 'lxc' : 'qemu', vmid: numberOf(sid), name })
+  guestTitle({ kind: kindOfSid(sid), vmid: numberOf(sid), name })
 
 /** @throws Refused `no-quorum`: a cluster without quorum accepts no changes */
 export function refuseWithoutQuorum({ entries }: Pick<HaSite, 'entries'>, cluster: string): void {
@@ -80,11 +82,13 @@ export const someNode = ({ nodes }: Pick<HaSite, 'nodes'>): string =>
 
 /** The drives that some of `nodes` cannot reach. `lacking`: those nodes; `local`: the storage exists on one node only. */
 export function unreachable(
-  drives: readonly { key: string; storage?: string; cdrom: boolean }[],
+  drives: readonly Drive[],
   storages: readonly StorageConfig[],
   nodes: readonly string[],
 ): { key: string; storage: string; cdrom: boolean; local: boolean; lacking: string[] }[] {
-  return drives.flatMap(({ key, storage, cdrom }) => {
+  return drives.flatMap((drive) => {
+    const { key, storage } = drive
+    const cdrom = drive.cdrom && !isCloudInit(drive)
     if (storage === undefined) return []
     const config = storages.find((one) => one.storage === storage)
     const local = config !== undefined && !config.shared

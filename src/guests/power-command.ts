@@ -3,10 +3,23 @@ import { arg } from '../core/args.ts'
 import { type Aliases, type Command, defineCommand, type Example, type Risk, run } from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
 import type { Bilingual } from '../core/language.ts'
+import { fill } from '../core/language.ts'
+import { optionalField } from '../core/message.ts'
 import { reads } from '../core/needs.ts'
 import { formatDuration } from '../core/time.ts'
 import type { JobRequest, Worker } from '../core/worker.ts'
-import { decidedOn, type GuestFacts, guestTitle, hasAgent, readGuest, refuseLocked } from './guest.ts'
+import { decidedOn, type GuestFacts, guestTitle, hasAgent, readGuest, refuseLocked, toolOf } from './guest.ts'
+import { guestsEn } from './guests-en.ts'
+import { guestsEs } from './guests-es.ts'
+import {
+  changesGuests,
+  filterText,
+  runOnSelection,
+  type SelectionArgs,
+  selectGuests,
+  selectionArgs,
+  singleGuest,
+} from './selection.ts'
 
 /** The power state that each action leads to. */
 export const stateAfter = {
@@ -51,6 +64,8 @@ interface PowerCommand {
   action: PowerAction
   aliases: Aliases
   risk: Risk
+  /** The worker `guest-bulk`, if the command also takes a tag, a node or a pool. */
+  bulk?: Parameters<typeof runOnSelection>[2]
   args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }
   text: Bilingual<PowerText>
   examples: readonly Example[]
@@ -62,25 +77,46 @@ interface PowerCommand {
  */
 export function powerCommand(
   worker: Pick<Worker, 'needs'> & { job(order: PowerOrder): JobRequest },
-  { action, args: more = {}, text, ...definition }: PowerCommand,
+  { action, bulk, args: more = {}, text, ...definition }: PowerCommand,
 ): Command {
+  // Without `bulk` the guest is required, so the other arguments of a selection are never read.
+  const subject = bulk ? selectionArgs : ({ guest: arg.guest() } as unknown as typeof selectionArgs)
   return defineCommand({
     ...definition,
     ...(vmOnly.includes(action) ? {} : { also: ['ct'] }),
     role: 'operator',
-    pools: ['guest'],
+    ...(bulk
+      ? { pools: changesGuests.pools, dependentArguments: changesGuests.dependentArguments }
+      : { pools: ['guest'] }),
     needs: [reads.guests, reads.nodes],
     workers: [worker],
-    args: z.object({ guest: arg.guest(), ...more }),
+    args: z.object({ ...subject, ...more }),
     positionals: ['guest'],
-    text: { en: withShared(text.en, en), es: withShared(text.es, es) },
-    async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-      const { labels, guestStates } = services.words[asker.language]
-      const facts = await readGuest(proxmox, args.guest, cluster, signal)
+    text: {
+      en: withShared(text.en, en, bulk && guestsEn.selectionArgs),
+      es: withShared(text.es, es, bulk && guestsEs.selectionArgs),
+    },
+    async plan(context) {
+      const { args, proxmox, cluster, say, services, asker, signal } = context
+      const { labels, guestStates, guests } = services.words[asker.language]
+      const { timeout: seconds, force: isForced } = args as { timeout?: number; force?: boolean }
+      const given = singleGuest(args)
+      if (given === undefined) {
+        return runOnSelection(context, await selectGuests(context), bulk!, {
+          worker: 'guest-power',
+          options: { action, timeoutSeconds: seconds, force: isForced || undefined, maySkip: true },
+          shows: optionalField(
+            say('timeout'),
+            seconds && say(isForced ? 'thenStopped' : 'thenRunningWithoutHa', { seconds }),
+          ),
+          warnings: text.en.warning ? [say('warning', { vmid: filterText(args) })] : [],
+          shell: (guest) => `${toolOf(guest)} ${action} ${guest.vmid}`,
+        })
+      }
+      const facts = await readGuest(proxmox, given, cluster, signal)
       refuseImpossible(action, facts)
       const { guest, state } = facts
       const { name, vmid, node, kind } = guest
-      const { timeout: seconds, force: isForced } = args as { timeout?: number; force?: boolean }
       // HA always stops a guest hard when the timeout ends.
       const force = isForced || (action === 'shutdown' && state.haManaged)
       const [before, after] = [guestStates[state.status], guestStates[stateAfter[action]]]
@@ -103,7 +139,7 @@ export function powerCommand(
         ],
         explain: {
           shell: [shellLine(action, facts, { seconds, force })],
-          clicks: [say('clickSelect', { vmid, name, node }), say('click')],
+          clicks: [fill(guests.clickSelect, { vmid, name, node }), say('click')],
         },
         state: decidedOn(facts),
       })
@@ -143,10 +179,14 @@ function shellLine(
 }
 
 /** The words of one command together with those that all power commands share. */
-function withShared({ summary, args, ...words }: PowerText, shared: typeof en | typeof es) {
+function withShared(
+  { summary, args, ...words }: PowerText,
+  shared: typeof en | typeof es,
+  selection: object | undefined,
+) {
   return {
     summary,
-    args: { guest: shared.guest, ...args } as Record<'guest' | 'timeout' | 'force', string>,
+    args: { guest: shared.guest, ...selection, ...args } as Record<keyof SelectionArgs | 'timeout' | 'force', string>,
     words: { ...shared.words, ...words } as typeof shared.words & Record<keyof typeof words, string>,
     refusals: shared.refusals,
   }
@@ -159,7 +199,7 @@ const en = {
     thenRunning: '{seconds} s, then it keeps running',
     thenStopped: '{seconds} s, then it is stopped hard',
     noAgent: 'It has no guest agent: it shuts down only if its system responds to ACPI.',
-    clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
+    thenRunningWithoutHa: '{seconds} s, then guests without HA keep running',
   },
   refusals: {
     'is-container': { says: '{name} is a container, and this is only possible with VMs.', hint: 'ct show {vmid}' },
@@ -175,7 +215,7 @@ const es = {
     thenRunning: '{seconds} s; después sigue en ejecución',
     thenStopped: '{seconds} s; después se detiene a la fuerza',
     noAgent: 'No tiene guest agent: solo se apaga si su sistema responde a ACPI.',
-    clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
+    thenRunningWithoutHa: '{seconds} s; después los guests sin HA siguen en ejecución',
   },
   refusals: {
     'is-container': { says: '{name} es un contenedor, y esto solo es posible con VM.', hint: 'ct show {vmid}' },

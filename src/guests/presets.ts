@@ -1,5 +1,11 @@
-/** Hardware for a guest system. `thesis`: a Windows VM with emulated disk and network card, which needs no drivers. */
-export const presets = ['linux', 'windows-10', 'windows-11', 'thesis'] as const
+import { shellOptions } from './guest-command.ts'
+import { nextVmid } from './vmid.ts'
+
+/**
+ * Hardware for a guest system. `thesis`: a Windows VM with emulated disk and network card, which needs no drivers.
+ * `thesis-windows-11`: the example of the thesis, with its sizes and its ISO image.
+ */
+export const presets = ['linux', 'windows-10', 'windows-11', 'thesis', 'thesis-windows-11'] as const
 export type Preset = (typeof presets)[number]
 
 /** A VM to create. */
@@ -14,18 +20,24 @@ export interface VmSpec {
   /** The ISO image with the Windows drivers, if one was found. */
   drivers?: string | undefined
   pool?: string | undefined
+  tags?: string | undefined
+  bridge?: string | undefined
+  vlan?: number | undefined
 }
 
-/** Default sizes. Those of Windows 11 are the minimum that its installer accepts. */
-export const sizesOf: Record<Preset, { cores: number; memoryMiB: number; diskGiB: number }> = {
+/** The sizes of `windows-11` are the minimum that its installer accepts. */
+export const defaultsOf: Record<Preset, { cores: number; memoryMiB: number; diskGiB: number; iso?: string }> = {
   linux: { cores: 1, memoryMiB: 2048, diskGiB: 32 },
   'windows-10': { cores: 2, memoryMiB: 4096, diskGiB: 64 },
   'windows-11': { cores: 2, memoryMiB: 4096, diskGiB: 64 },
   thesis: { cores: 4, memoryMiB: 8048, diskGiB: 64 },
+  'thesis-windows-11': { cores: 2, memoryMiB: 12_288, diskGiB: 1024, iso: 'Win11.iso' },
 }
 
+export const isWindows11 = (preset: Preset | undefined): boolean => preset?.endsWith('windows-11') === true
+
 /** The Windows installer finds VirtIO disks and network cards only with extra drivers. */
-export const wantsDrivers = (preset: Preset | undefined): boolean => preset === 'windows-10' || preset === 'windows-11'
+export const wantsDrivers = (preset: Preset | undefined): boolean => preset === 'windows-10' || isWindows11(preset)
 
 const drivers = /[:/]virtio-win[^/]*\.iso$/i
 export const isDriversIso = (volid: string): boolean => drivers.test(volid)
@@ -47,17 +59,18 @@ export function vmOptions(spec: VmSpec): Record<string, string | number | undefi
     name: spec.name,
     cores: spec.cores,
     memory: spec.memoryMiB,
-    ostype: { linux: 'l26', 'windows-10': 'win10', 'windows-11': 'win11', thesis: 'win10' }[preset],
+    ostype: preset === 'linux' ? 'l26' : isWindows11(preset) ? 'win11' : 'win10',
     // The image with the drivers contains the guest agent too.
     agent: isWindows ? '1' : undefined,
-    ...(preset === 'windows-11' ? windows11Firmware(storage) : {}),
+    ...(isWindows11(preset) ? windows11Firmware(storage) : {}),
     scsihw: preset === 'thesis' ? 'virtio-scsi-pci' : 'virtio-scsi-single',
     [preset === 'thesis' ? 'sata0' : 'scsi0']: `${storage}:${spec.diskGiB}`,
-    net0: `${preset === 'thesis' ? 'e1000' : 'virtio'},bridge=vmbr0`,
+    net0: `${preset === 'thesis' ? 'e1000' : 'virtio'},bridge=${spec.bridge ?? 'vmbr0'}${spec.vlan ? `,tag=${spec.vlan}` : ''}`,
     // Without drivers the drive is empty: they can be inserted later, even while the VM is running.
     ide0: isWindows ? `${spec.drivers ?? 'none'},media=cdrom` : undefined,
     ide2: spec.iso === undefined ? undefined : `${spec.iso},media=cdrom`,
     pool: spec.pool,
+    tags: spec.tags,
   }
 }
 
@@ -71,7 +84,4 @@ const windows11Firmware = (storage: string) => ({
 
 /** The shell command that creates the same VM. */
 export const createLine = (vmid: number | undefined, spec: VmSpec): string =>
-  [
-    `qm create ${vmid ?? '$(pvesh get /cluster/nextid)'}`,
-    ...Object.entries(vmOptions(spec)).flatMap(([key, value]) => (value === undefined ? [] : [`--${key} ${value}`])),
-  ].join(' ')
+  `qm create ${vmid ?? nextVmid} ${shellOptions(vmOptions(spec))}`

@@ -1,15 +1,22 @@
 import { Refused } from '../core/errors.ts'
+import { fill } from '../core/language.ts'
 import type { Results, RunContext } from '../core/worker.ts'
 import { PveError } from '../proxmox/errors.ts'
-import type { Proxmox, Task, TaskFilter } from '../proxmox/port.ts'
+import type { GuestConfig, GuestRef, Params, Proxmox, Task, TaskFilter } from '../proxmox/port.ts'
+import { expiryOf, withExpiry } from './expiry.ts'
+import { guestTitle, isUnnamed, nameKey } from './guest.ts'
+import { taskType, type WithSteps } from './guest-job.ts'
 
 /** The description that a job gives to the VM that it creates. After a crash it proves whose VM that is. */
 export const markOf = (job: string): string => `Quorum job ${job}`
 
 type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'claim' | 'shows'>
 
-/** A VM that a job creates. */
-export interface NewVm {
+/** In a shell command: the lowest free VMID. */
+export const nextVmid = '$(pvesh get /cluster/nextid)'
+
+/** A guest that a job creates. */
+interface NewGuest {
   vmid: number
   node: string
 }
@@ -50,13 +57,13 @@ const offsetFor = (job: string, round: number): number =>
 const mostRounds = 20
 
 /**
- * Creates a VM. Proxmox cannot reserve a VMID, so another client may take it after it was chosen: then both functions are
+ * Proxmox cannot reserve a VMID, so another client may take it after it was chosen: then both functions are
  * called again, unless a person gave the VMID.
  */
-export async function createVm<T>(
+export async function retryTakenVmid<T>(
   { payload, shows }: { payload: { vmid?: number | undefined } } & Pick<Context, 'shows'>,
-  choose: (round: number) => Promise<NewVm>,
-  create: (vm: NewVm, round: number) => Promise<T>,
+  choose: (round: number) => Promise<NewGuest>,
+  create: (vm: NewGuest, round: number) => Promise<T>,
 ): Promise<T> {
   for (let round = 1; ; round++) {
     const vm = await choose(round)
@@ -74,26 +81,77 @@ export async function createVm<T>(
  * Reads a new VM back. Somebody may have changed its description already, so its name proves enough if no other job is named.
  * @throws Refused `vmid-taken` if the VM belongs to another job or client
  */
-export async function checkNewVm(
+export async function checkNewGuest(
   { proxmox, job }: Pick<Context, 'proxmox' | 'job'>,
-  { node, vmid, name }: { node: string; vmid: number; name: string },
+  { node, kind, vmid, name }: GuestRef & { name: string },
 ): Promise<void> {
-  const { description = '', name: found } = await proxmox.guestConfig({ node, kind: 'qemu', vmid })
+  const { description = '', [nameKey(kind)]: found } = await proxmox.guestConfig({ node, kind, vmid })
   const isOurs = description.includes(markOf(job.id)) || (found === name && !description.includes(markOf('')))
   if (!isOurs) throw new Refused('vmid-taken', { vmid })
 }
 
-/** The VM that this job has created before Redis lost its state, on whichever node that was. */
-export async function findCreatedVm(
-  { proxmox, job }: Pick<Context, 'proxmox' | 'job'>,
-  name: string,
-): Promise<NewVm | undefined> {
+interface NewGuestOrder {
+  name: string
+  node: string
+  /** Absent: the next free one. */
+  vmid?: number | undefined
+  lifetime?: number | undefined
+}
+
+/**
+ * Creates or restores a new guest, in the steps `choose` and `create`. Its description carries the job id, so that after a crash
+ * the job finds the guest instead of creating a second one.
+ * @throws Refused `vmid-taken`, or why Proxmox could not create it
+ */
+export function createGuest(
+  context: WithSteps<'choose' | 'create', NewGuestOrder>,
+  { kind, action, params }: { kind: GuestRef['kind']; action: 'create' | 'restore'; params: Params },
+): Promise<GuestRef> {
+  const { payload, proxmox, job, step, effect, follow } = context
+  const type = taskType({ kind }, action)
+  const description = withExpiry(markOf(job.id), expiryOf(context))
+  const choose = async (round: number) =>
+    (await findCreatedGuest(context, kind, type)) ?? {
+      vmid: await chooseVmid(context, payload.vmid, round),
+      node: payload.node,
+    }
+  return retryTakenVmid(
+    context,
+    (round) => step('choose', () => choose(round), round),
+    async ({ vmid, node }, round) => {
+      const guest = { node, kind, vmid }
+      const look = {
+        node,
+        types: [type],
+        id: String(vmid),
+        isOurs: ({ running }: { running: boolean }) =>
+          mayBeCreatedBy(proxmox, { ...guest, isRunning: running }, job.id),
+        send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
+      }
+      await follow('create', await effect('create', look, round))
+      await step('create', () => checkNewGuest(context, { ...guest, name: payload.name }), round)
+      return guest
+    },
+  )
+}
+
+/** The guest that this job has created before Redis lost its state, on whichever node that was. */
+async function findCreatedGuest(
+  { payload, proxmox, job, claim }: WithSteps<never, NewGuestOrder>,
+  kind: GuestRef['kind'],
+  type: string,
+): Promise<NewGuest | undefined> {
   if (!job.mayHaveActed) return undefined
   const { guests } = await proxmox.resources()
-  // For up to 10 s Proxmox lists a new VM without its name; `resources` then calls it by its VMID.
-  const candidates = guests.filter((guest) => guest.kind === 'qemu' && [name, `VM ${guest.vmid}`].includes(guest.name))
+  // Proxmox lists a new guest without its name at first; `resources` then calls it by its VMID.
+  const candidates = guests.filter((guest) => guest.kind === kind && (guest.name === payload.name || isUnnamed(guest)))
   for (const { vmid, node } of candidates) {
-    if (await isCreatedBy(proxmox, { node, vmid }, job.id)) return { vmid, node }
+    const config = await readConfig(proxmox, { node, kind, vmid })
+    if (config?.description?.includes(markOf(job.id))) return { vmid, node }
+    if (config?.lock !== 'create' || config.description !== undefined || (payload.vmid ?? vmid) !== vmid) continue
+    // A restore writes the description last. If another job has claimed the VMID, the task is that job's.
+    const tasks = await listOwnTasks(proxmox, node, { vmid, typefilter: type, source: 'active' })
+    if (tasks.length > 0 && (await claim(`vmid:${vmid}`))) return { vmid, node }
   }
   return undefined
 }
@@ -105,23 +163,30 @@ export async function listOwnTasks(proxmox: Proxmox, node: string, filter: TaskF
   return tasks.filter((task) => task.user === user && (tokenid === undefined || task.tokenid === tokenid))
 }
 
-export const isCreatedBy = async (proxmox: Proxmox, vm: { node: string; vmid: number }, job: string) =>
+export const isCreatedBy = async (proxmox: Proxmox, vm: GuestRef, job: string) =>
   (await readConfig(proxmox, vm))?.description?.includes(markOf(job)) ?? false
 
 /**
- * Whether a task that creates this VM can belong to the job. Proxmox shows the description only after the task has ended, so
- * any running task can.
+ * Whether a task that creates this guest can belong to the job. Proxmox shows the description only after the task has ended
+ * well, so any running task can, and so can one that has left an empty guest.
  */
-export const mayBeCreatedBy = async (
+async function mayBeCreatedBy(
   proxmox: Proxmox,
-  { isRunning, ...vm }: { node: string; vmid: number; isRunning: boolean },
+  { isRunning, ...guest }: GuestRef & { isRunning: boolean },
   job: string,
-): Promise<boolean> => (await readConfig(proxmox, vm))?.description?.includes(markOf(job)) ?? isRunning
+): Promise<boolean> {
+  const config = await readConfig(proxmox, guest)
+  return config?.description?.includes(markOf(job)) ?? (isRunning || isEmpty(config))
+}
+
+/** What a failed restore leaves of a new VM. */
+const isEmpty = (config: GuestConfig | undefined): boolean =>
+  config !== undefined && Object.keys(config).every((key) => key === 'digest' || key === 'lock')
 
 /** Undefined if there is no such VM on the node: lists may still have a VM that was deleted a second ago. */
-async function readConfig(proxmox: Proxmox, { node, vmid }: { node: string; vmid: number }) {
+async function readConfig(proxmox: Proxmox, guest: GuestRef) {
   try {
-    return await proxmox.guestConfig({ node, kind: 'qemu', vmid })
+    return await proxmox.guestConfig(guest)
   } catch (error) {
     if (error instanceof PveError && /^Configuration file .* does not exist/.test(error.text)) return undefined
     throw error
@@ -134,19 +199,28 @@ function chosenVmids(results: Results): number[] {
   const chosen = Object.entries(results).filter(([step]) => /^choose(?:#\d+)?$/.test(step))
   return chosen
     .sort(([a], [b]) => roundOf(a) - roundOf(b))
-    .map(([, stored]) => (stored as { result: NewVm }).result.vmid)
+    .map(([, stored]) => (stored as { result: NewGuest }).result.vmid)
 }
 
-/** The button on the card of a new VM. */
-export const offerStart = (_: unknown, results: Results): { line: string; label: 'start' }[] =>
-  chosenVmids(results)
-    .slice(-1)
-    .map((vmid) => ({ line: `vm start ${vmid}`, label: 'start' }))
-
-/** The VMs that a job has left when it failed or was cancelled. A clone that was interrupted has no description, but a lock. */
-export async function findLeftVms({ proxmox, job, results }: Pick<Context, 'proxmox' | 'job'> & { results: Results }) {
+/** The `leftovers` of a job that creates a guest. An interrupted clone or restore has no description yet. */
+export async function describeLeftGuests({
+  payload,
+  proxmox,
+  job,
+  results,
+  words,
+}: Pick<RunContext<{ name: string }, never>, 'payload' | 'proxmox' | 'job' | 'words'> & { results: Results }): Promise<
+  string[]
+> {
   const chosen = chosenVmids(results)
   const guests = (await proxmox.resources()).guests.filter(({ vmid }) => chosen.includes(vmid))
   const configs = await Promise.all(guests.map((guest) => readConfig(proxmox, guest)))
-  return guests.filter((_, i) => configs[i]?.description?.includes(markOf(job.id)) || configs[i]?.lock === 'clone')
+  return guests
+    .filter(
+      (_, i) =>
+        configs[i]?.description?.includes(markOf(job.id)) || configs[i]?.lock === 'clone' || isEmpty(configs[i]),
+    )
+    .map(({ kind, vmid, node }) =>
+      fill(words.guests.leftGuest, { guest: guestTitle({ kind, vmid, name: payload.name }), node, vmid }),
+    )
 }

@@ -1,9 +1,9 @@
 import type { Words } from '../core/ports.ts'
+import { findObstacles, type MigrationFacts } from '../guests/migration.ts'
 import { allowedNodes } from './affinity.ts'
 import type { ClusterModel, ModelGuest } from './cluster-model.ts'
 import { impactOf, type Prediction } from './impact.ts'
 import { chooseNode } from './selection.ts'
-import { findBlocker, type StartBlocker } from './start-blockers.ts'
 
 export interface Move {
   sid: string
@@ -34,30 +34,32 @@ export interface Drain {
 /**
  * Plans to which nodes the guests of a node are moved when it is drained, and which of them must stay.
  * @param copies disks on local storages may be copied to the storage of the same name on the target node
+ * @param only the HA id of a guest, to find a node for that one alone
  */
-export function planDrain(model: ClusterModel, node: string, copies: boolean): Drain {
+export function planDrain(facts: MigrationFacts, node: string, copies: boolean, only?: string): Drain {
+  const { model } = facts
   const { predictions } = impactOf(model, { node, kind: 'migrate' })
   const others = model.nodes.filter(({ name, online }) => online && name !== node)
   const freeMemory = new Map(others.map(({ name, memory, maxMemory }) => [name, maxMemory - memory]))
   const drain: Drain = { moves: [], stays: [] }
-  for (const guest of model.guests.filter((one) => one.node === node)) {
+  for (const guest of model.guests.filter((one) => one.node === node && (only ?? one.sid) === one.sid)) {
     const { sid, name, running } = guest
     const managed = model.managed.find((one) => one.sid === sid && one.wanted !== 'ignored')
     // HA does not copy disks.
     const canCopy = copies && !managed
-    const blockers = guest.startBlockers.filter(({ code }) => !canCopy || code !== 'ha-local-disk')
-    const open = others.map((one) => one.name).filter((one) => !findBlocker(blockers, one))
+    const obstaclesTo = (target: string) => findObstacles(facts, guest, target, { isAllowed: canCopy })
+    const open = others.map((one) => one.name).filter((one) => obstaclesTo(one).length === 0)
     const prediction = predictions.find((one) => one.sid === sid)
     const found = managed ? chooseByHa(model, managed, open, prediction) : { target: mostFree(guest, open, freeMemory) }
     if (found.target !== undefined) {
+      if (running) freeMemory.set(found.target, freeMemory.get(found.target)! - guest.memory)
       const localDisks = canCopy && guest.startBlockers.some(({ code }) => code === 'ha-local-disk')
       const bounces = managed !== undefined && prediction?.home === node
       drain.moves.push({ sid, name, target: found.target, ha: managed !== undefined, running, localDisks, bounces })
       continue
     }
-    const blocker = others.map((one) => findBlocker(blockers, one.name)).find((one) => one !== undefined)
-    const why = found.why ?? (blocker ? reasonOfBlocker[blocker.code] : 'no-node')
-    drain.stays.push({ sid, name, why, key: found.why ? '' : (blocker?.values.key ?? '') })
+    const [obstacle] = found.why ? [] : others.flatMap((one) => obstaclesTo(one.name))
+    drain.stays.push({ sid, name, why: found.why ?? obstacle?.why ?? 'no-node', key: obstacle?.key ?? '' })
   }
   return drain
 }
@@ -84,7 +86,7 @@ function chooseByHa(
 const gib = 1024 ** 3
 
 /**
- * The node with the most free memory, of which a running guest then takes its part. Undefined: it fits on none. Less than a GiB
+ * The node with the most free memory. Undefined: the guest fits on none. Less than a GiB
  * makes no difference: memory in use changes every second, and people confirm this choice.
  */
 function mostFree(
@@ -95,19 +97,7 @@ function mostFree(
   const freeGib = (node: string) => Math.floor(free.get(node)! / gib)
   const [target] = open.toSorted((a, b) => freeGib(b) - freeGib(a) || a.localeCompare(b))
   if (target === undefined || !running) return target
-  const left = free.get(target)! - memory
-  if (left < 0) return undefined
-  free.set(target, left)
-  return target
-}
-
-const reasonOfBlocker: Record<StartBlocker['code'], Stay['why']> = {
-  'ha-template': 'template',
-  'ha-local-disk': 'local-disk',
-  'ha-cdrom': 'cdrom',
-  'ha-storage': 'storage',
-  'ha-host-file': 'host-file',
-  'ha-passthrough': 'passthrough',
+  return free.get(target)! < memory ? undefined : target
 }
 
 /** Added to the HA comment of a guest whose failback was switched off, so that `undrain` finds it in the cluster itself. */

@@ -173,7 +173,7 @@ export const haErrorsEn = {
   },
   'ha-local-disk': {
     says: '{key} of {name} is on {storage}, which only its node has: without replication HA cannot start it on another node.',
-    hint: 'qm disk move {guest} {key} STORAGE   # to a shared storage; or add it anyway: ha add {guest} anyway:true',
+    hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # to a shared storage; or add it anyway: ha add {guest} anyway:true',
   },
   'ha-cdrom': {
     says: 'The disc in {key} of {name} is on {storage}, which some nodes cannot reach: it cannot start there.',
@@ -189,7 +189,7 @@ export const haErrorsEn = {
   },
   'ha-passthrough': {
     says: '{name} uses a device of its node ({key}): it cannot migrate or start on another node.',
-    hint: 'qm set {guest} --delete {key}   # or use a mapped device that other nodes have too',
+    hint: 'vm device remove {guest} {key}   # or use a mapped device that other nodes have too',
   },
   'ha-bad-nodes': {
     says: '"{given}" is not a list of nodes with priorities.',

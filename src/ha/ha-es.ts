@@ -145,7 +145,7 @@ const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: str
   },
   'ha-local-disk': {
     says: '{key} de {name} está en {storage}, que solo tiene su nodo: sin replicación, HA no puede hacer el inicio en otro nodo.',
-    hint: 'qm disk move {guest} {key} STORAGE   # a un almacenamiento compartido; o agregar igual: ha add {guest} anyway:true',
+    hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # a un almacenamiento compartido; o agregar igual: ha add {guest} anyway:true',
   },
   'ha-cdrom': 'El disco en {key} de {name} está en {storage}, al que algunos nodos no llegan: ahí no se puede iniciar.',
   'ha-storage': {
@@ -158,7 +158,7 @@ const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: str
   },
   'ha-passthrough': {
     says: '{name} usa un dispositivo de su nodo ({key}): no puede migrar ni iniciarse en otro.',
-    hint: 'qm set {guest} --delete {key}   # o usa un dispositivo mapeado que también tengan otros nodos',
+    hint: 'vm device remove {guest} {key}   # o usa un dispositivo mapeado que también tengan otros nodos',
   },
   'ha-bad-nodes': {
     says: '«{given}» no es una lista de nodos con prioridades.',

@@ -17,7 +17,7 @@ interface Drive {
 }
 
 /** Devices of the node itself, unless they are mapped, which can exist on several nodes. */
-const passthrough = /^(?:hostpci|usb|serial|parallel|dev)\d+$/
+export const passthrough = /^(?:hostpci|usb|serial|parallel|dev)\d+$/
 
 /**
  * What would prevent HA from starting the guest on other nodes.

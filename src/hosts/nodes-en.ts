@@ -135,6 +135,8 @@ export const hostsEn = {
     storage: '{key} is on a storage that other nodes do not have',
     'host-file': '{key} is a file on this node',
     passthrough: '{key} is a device of this node',
+    snapshots: '{key} is on local storage and has snapshots, which cannot be copied. See: vm snapshots {guest}',
+    cpu: 'its CPU type is host, and the other nodes lack features of this CPU',
     rule: 'a strict affinity rule allows no other node',
     error: 'it is in the HA state error',
     disarmed: 'HA is disarmed',

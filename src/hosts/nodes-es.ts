@@ -118,6 +118,9 @@ export const hostsEs: typeof hostsEn = {
     storage: '{key} está en un almacenamiento que otros nodos no tienen',
     'host-file': '{key} es un archivo de este nodo',
     passthrough: '{key} es un dispositivo de este nodo',
+    snapshots:
+      '{key} está en almacenamiento local y tiene snapshots, que no se pueden copiar. Mira: vm snapshots {guest}',
+    cpu: 'su tipo de CPU es host, y a los otros nodos les faltan funciones de esta CPU',
     rule: 'una regla de afinidad estricta no permite otro nodo',
     error: 'está en el estado de HA error',
     disarmed: 'HA está desactivada',

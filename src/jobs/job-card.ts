@@ -1,10 +1,10 @@
 import type { Catalogue } from '../core/catalogue.ts'
 import { Refused, type Unavailable } from '../core/errors.ts'
 import { fill } from '../core/language.ts'
-import { type Message, runAction, type State } from '../core/message.ts'
+import type { Message, State } from '../core/message.ts'
 import { type Card, CardStage } from '../core/outbox.ts'
 import type { Words } from '../core/ports.ts'
-import { errorOf, withCommands } from '../core/refusal.ts'
+import { errorOf, fixButtons, withCommands } from '../core/refusal.ts'
 import type { WorkerWords } from '../core/worker.ts'
 import { attemptsAllowed, type JobState } from './job-state.ts'
 import type { RunCard } from './run-card.ts'
@@ -22,8 +22,6 @@ interface About {
   /** What exists on the cluster because of a job that did not end well. */
   left: string
   cancelledBy: string
-  /** Commands that a job which ended well suggests, each with the label of its button. */
-  next: readonly { line: string; label: string }[]
 }
 
 /** The card of a job in each state. */
@@ -53,24 +51,27 @@ export function cardOf(state: ShownState, about: About): Card {
     case 'ok':
     case 'warning': {
       if (state.answer) return jobCard(record, CardStage.final, { state: 'ok', ...state.answer })
-      const { values, fields, warnings = [] } = state.outcome
+      const { values, fields, warnings = [], table, actions: next = [] } = state.outcome
       const { done } = about.catalogue.worker(record.worker)!.text[record.language] as WorkerWords
       // The warnings of the plan are about what has ended now.
       const shown = card.fields(fields).filter(({ name }) => name !== say.warning)
       const warned = warnings.map((value) => ({ name: say.warning, value }))
-      const next = about.next.map(({ line, label }) => ({ id: runAction(line), label }))
       return show(CardStage.final, state.name, {
         title: fill(done, values),
         fields: [...shown, ...warned],
+        ...(table && { table }),
         ...(next.length === 0 ? {} : { actions: next }),
       })
     }
-    case 'failed':
+    case 'failed': {
+      const error = explainError(state.error, about)
+      const fix = fixButtons(words, refusalsOf(about), error)
       return show(CardStage.final, 'failed', {
         fields: [...card.fields(), left],
-        error: explainError(state.error, about),
-        actions: [{ id: 'retry', label: actions.retry, style: 'primary' }, log],
+        error,
+        actions: [...fix, { id: 'retry', label: actions.retry, style: 'primary' }, log],
       })
+    }
     case 'cancelled':
       return show(CardStage.final, 'warning', {
         title: fill(say.droppedTitle, { title: record.title }),
@@ -94,12 +95,17 @@ export const waitingForVersionCard = (record: JobRecord, { say, actions }: Words
     actions: [{ id: 'cancel', label: actions.cancel }],
   })
 
-function explainError(error: Refused | Unavailable, { record, card, catalogue, words }: About) {
+function explainError(error: Refused | Unavailable, about: About) {
+  const { record, catalogue, words } = about
   const context = { job: record.id, command: record.path, line: record.path }
-  // The command may refuse it when it plans the job again.
-  const refusals = { ...catalogue.get(record.path)?.command.text[record.language].refusals, ...card.refusals }
-  return withCommands(errorOf(words, refusals, error, context), catalogue)
+  return withCommands(errorOf(words, refusalsOf(about), error, context), catalogue)
 }
+
+/** Also those of the command, which may refuse the job when it plans it again. */
+const refusalsOf = ({ record, card, catalogue }: About) => ({
+  ...catalogue.get(record.path)?.command.text[record.language].refusals,
+  ...card.refusals,
+})
 
 /** What lists of jobs show of a job in this state. */
 export function viewOf(state: ShownState, now: number): View {

@@ -79,16 +79,7 @@ export async function showState(
   const words = ports.words[record.language]
   const cancelledBy = by === undefined ? words.say.unknown : ports.nameOf(by)
   card.end()
-  const next = state.name === 'ok' || state.name === 'warning' ? await nextSteps(record, { catalogue, ports }) : []
-  await ports.outbox.put(cardOf(state, { record, card, catalogue, words, left, cancelledBy, next }))
+  await ports.outbox.put(cardOf(state, { record, card, catalogue, words, left, cancelledBy }))
   const progress = card.progress && { progress: card.progress }
   await run.setView({ ...progress, ...viewOf(state, ports.now()) })
-}
-
-/** The commands that an ended job suggests, as buttons of its card. */
-async function nextSteps(record: JobRecord, { catalogue, ports }: Pick<Parts, 'catalogue' | 'ports'>) {
-  const worker = catalogue.worker(record.worker)
-  const labels = worker?.text[record.language].words as Record<string, string> | undefined
-  const steps = worker?.next?.(record.payload, await ports.runs.results(record.id)) ?? []
-  return steps.map(({ line, label }) => ({ line, label: labels?.[label] ?? line }))
 }

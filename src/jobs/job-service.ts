@@ -105,9 +105,6 @@ export class JobService implements Jobs {
         return { name, ...(owner === undefined ? {} : { owner }) }
       }),
     )
-    const hasEndedWell = view.state === 'ok' || view.state === 'warning'
-    const worker = hasEndedWell ? this.#o.catalogue.worker(record.worker) : undefined
-    const next = worker?.next?.(record.payload, await runs.results(id)).map(({ line }) => line)
     return {
       id,
       worker: record.worker,
@@ -117,7 +114,6 @@ export class JobService implements Jobs {
       ...(record.within === undefined ? {} : { within: record.within }),
       createdAt: record.createdAt,
       ...view,
-      ...(next ? { next } : {}),
       upids: await runs.upids(id),
       locks: view.endedAt === undefined ? held : [],
     }

@@ -210,6 +210,8 @@ export class BullOutbox implements Outbox {
     return stored
   }
 
+  find = (key: string): Promise<Card | undefined> => this.#cards.get(key)
+
   /** Starts a delivery of this lane and returns its id. At most one runs and one waits, whatever the number of new states. */
   async wake(lane: string): Promise<string> {
     const queue = this.#queue(platformOf(lane))

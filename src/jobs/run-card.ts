@@ -21,6 +21,7 @@ export class RunCard {
   #updatedAt = 0
   #timer: NodeJS.Timeout | undefined
   #ended = false
+  #isCounting = false
 
   constructor(record: JobRecord, words: WorkerWords, ports: RunPorts) {
     this.#record = record
@@ -53,7 +54,16 @@ export class RunCard {
     this.#update()
   }
 
+  /** Shows how many parallel parts have ended. Until all have, their own steps and tasks are not shown. */
+  showCount(step: string, ended: number, of: number): void {
+    this.#isCounting = ended < of
+    const label = this.#words.steps[step] ?? step
+    this.#progress = { step: Math.min(ended + 1, of), of, percent: Math.round((ended / of) * 100), label }
+    this.#update()
+  }
+
   showStep(step: string): void {
+    if (this.#isCounting) return
     const progress = this.#progressAt(step, 0)
     if (this.#progress?.label !== progress.label) this.#log = []
     this.#progress = progress
@@ -62,6 +72,7 @@ export class RunCard {
 
   /** Shows how far the Proxmox task of a step is. */
   showTask(step: string, percent: number, log: string[]): void {
+    if (this.#isCounting) return
     const before = this.#progress?.percent
     this.#progress = this.#progressAt(step, percent)
     this.#log = log.slice(-5)

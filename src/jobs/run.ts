@@ -2,27 +2,30 @@ import type { AuditEntry } from '../core/audit.ts'
 import { type Cancelled, LostJob, Refused } from '../core/errors.ts'
 import type { ExpectedChange } from '../core/expected.ts'
 import { fill, type Values } from '../core/language.ts'
-import type { Field, Message } from '../core/message.ts'
+import type { Message } from '../core/message.ts'
 import { isForAccess, isForRoot } from '../core/needs.ts'
+import { requestEach } from '../core/parallel.ts'
 import type { PlannedJob } from '../core/replan.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Secret } from '../core/secret.ts'
 import {
+  inRound,
   type JobRequest,
   mustRestore,
   type Outcome,
-  partOf,
   type RunContext,
   type StopAsked,
   type TaskEffect,
   type TaskEnd,
   type WorkerWords,
 } from '../core/worker.ts'
+import { readTaskError } from '../proxmox/task-error.ts'
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
 import { until } from './pause.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
+import { runParallelParts, runPart } from './run-parts.ts'
 import { firstJobOf, type JobRecord, type View } from './runs.ts'
 
 /** How long a stopped task may take to end. */
@@ -115,21 +118,25 @@ export class Run {
    */
   async stopTasks(): Promise<string[]> {
     const tasks = await this.#options.ports.runs.tasks(this.record.id)
-    const problems = tasks.map(async (task) => {
+    const { worker } = this.#options
+    const parts = worker.parts?.(this.record.payload) ?? []
+    const problems = await requestEach(tasks, async ({ step, upid }) => {
+      // The steps of part 2 begin with `2/`.
+      const { unstoppable } = parts[Number.parseInt(step, 10) - 1]?.worker ?? worker
       try {
-        await this.#stopTask(task)
+        if (!unstoppable) await this.#stopTask(upid)
         return []
       } catch (error) {
         if (error instanceof LostJob) throw error
         return [this.#unknown(error)]
       }
     })
-    return (await Promise.all(problems)).flat()
+    return problems.flat()
   }
 
-  async #stopTask({ step, upid }: { step: string; upid: string }): Promise<void> {
+  async #stopTask(upid: string): Promise<void> {
     const { board, proxmox } = this.#options
-    if (this.#workerOf(step).unstoppable || (await proxmox().task(upid)).exit !== undefined) return
+    if ((await proxmox().task(upid)).exit !== undefined) return
     await this.#effects.stop(upid)
     await board.follow(upid, AbortSignal.timeout(stopWithinMs), () => {})
   }
@@ -138,11 +145,11 @@ export class Run {
   async leftovers(): Promise<string> {
     const { worker, ports, proxmox } = this.#options
     const { payload } = this.record
-    const { nothingLeft } = ports.words[this.record.language].say
+    const words = ports.words[this.record.language]
     try {
       const results = await ports.runs.results(this.record.id)
-      const context = { payload, job: this.#job(0), say: this.#say, proxmox: proxmox(), results }
-      return (await worker.leftovers?.(context))?.join('\n') || nothingLeft
+      const context = { payload, job: this.#job(0), say: this.#say, proxmox: proxmox(), results, words }
+      return (await worker.leftovers?.(context))?.join('\n') || words.say.nothingLeft
     } catch (error) {
       return this.#unknown(error)
     }
@@ -153,21 +160,15 @@ export class Run {
     return fill(this.#options.ports.words[this.record.language].say.leftUnknown, { reason })
   }
 
-  /** The worker that a step belongs to. The steps of part 2 begin with `2/`. */
-  #workerOf(step: string) {
-    const part = Number(/^(\d+)\//.exec(step)?.[1])
-    return this.#options.worker.parts?.(this.record.payload)[part - 1]?.worker ?? this.#options.worker
-  }
-
   get #request(): JobRequest {
     return { worker: this.#options.worker, payload: this.record.payload }
   }
 
   #job(attempt: number): RunContext<unknown, WorkerWords>['job'] {
-    const { id, cluster, requester, language, node, since, run = 0 } = this.record
+    const { id, cluster, requester, language, tz, node, since, run = 0 } = this.record
     // What an earlier job of the same order has made may belong to this one.
     const mayHaveActed = this.hasBegun || run > 0
-    return { id, cluster, requester, language, attempt, ordered: { node, at: since }, mayHaveActed }
+    return { id, cluster, requester, language, tz, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 
   #say = (key: string, values?: Values): string => fill(this.#words.words?.[key] ?? `{${key}}`, values)
@@ -175,6 +176,7 @@ export class Run {
   #context(attempt: number, request: JobRequest): RunContext<unknown, WorkerWords> {
     const { record, signal } = this
     const { ports, proxmox } = this.#options
+    const parent = { record, card: this.card, ports, contextFor: (job: JobRequest) => this.#context(attempt, job) }
     return {
       payload: request.payload,
       job: this.#job(attempt),
@@ -195,7 +197,8 @@ export class Run {
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
       until: (look, times) => until(look, times, { signal, now: ports.now }),
       follow: (name, upid) => this.#follow(name, upid),
-      part: (place, job) => this.#runPart(attempt, place, job),
+      part: (place, job) => runPart(parent, place, job),
+      parallelParts: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       shows: async (fields) => this.card.addFields(fields),
       says: (name, message) => this.#postInThread(name, message),
       words: ports.words[record.language],
@@ -203,32 +206,6 @@ export class Run {
       say: this.#say,
       signal,
     }
-  }
-
-  /** Runs another kind of job as part `n` of this one. Its steps are stored under names that begin with `n/`. */
-  async #runPart(attempt: number, { n, of }: { n: number; of: number }, request: JobRequest): Promise<Outcome> {
-    const { worker } = request
-    const words = worker.text[this.record.language] as WorkerWords
-    this.card.part = { n, of, words }
-    const context = this.#context(attempt, request)
-    const own = (name: string) => `${n}/${name}`
-    const numbered = (fields: Field[]) => fields.map((field) => ({ ...field, name: `${n}. ${field.name}` }))
-    const outcome = await worker.run({
-      ...context,
-      job: { ...context.job, id: partOf(this.record.id, n) },
-      step: (name, work, round) => context.step(own(name), work, round),
-      effect: (name, look, round) => context.effect(own(name), look, round),
-      change: (name, look, round) => context.change(own(name), look, round),
-      secret: (name, ask) => context.secret(own(name), ask),
-      follow: (name, upid) => context.follow(own(name), upid),
-      shows: (fields) => context.shows(numbered(fields)),
-      says: (name, message) => context.says(own(name), message),
-      say: (key, values) => fill(words.words?.[key] ?? `{${key}}`, values),
-    })
-    await this.endExpectation({ succeeded: true })
-    this.card.updateFields(numbered(outcome.fields ?? []))
-    this.card.part = undefined
-    return outcome
   }
 
   #beginStep(step: string): void {
@@ -278,9 +255,10 @@ export class Run {
     if (exit === undefined) throw new Refused('task-vanished', { upid })
     if (exit !== 'OK' && !exit.startsWith('WARNINGS')) {
       const [, , , , , type = '', vmid] = upid.split(':')
-      const cause = this.#options.ports.explainLine(exit)
+      const raw = await readTaskError(this.#options.proxmox(), upid, exit)
+      const cause = this.#options.ports.explainLine(raw)
       const values = { type, job: this.record.id, vmid, cluster: this.record.cluster, ...cause?.values }
-      throw new Refused(cause?.code ?? 'task-failed', values, { raw: exit })
+      throw new Refused(cause?.code ?? 'task-failed', values, { raw })
     }
     return { upid, exit, log: logTail, starttime, ...(endtime === undefined ? {} : { endtime }) }
   }
@@ -310,8 +288,6 @@ export class Run {
     })
   }
 }
-
-const inRound = (name: string, round = 1) => (round === 1 ? name : `${name}#${round}`)
 
 /** In place of rights that a worker has not declared: any use of them is a bug and throws. */
 function unavailablePort<T extends object>(reason: string): T {

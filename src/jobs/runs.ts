@@ -23,6 +23,7 @@ export const jobCard = (record: JobRecord, order: number, message: Message): Car
   target: record.target,
   ...(record.thread === undefined ? {} : { thread: record.thread }),
   language: record.language,
+  cluster: record.cluster,
   order: stageOf(record, order),
   message: { ...message, job: record.id, ...(record.thread === undefined ? {} : { thread: record.thread }) },
 })

@@ -45,6 +45,7 @@ export function withCache(
   return {
     ...proxmox,
     resources: () => once('resources', () => proxmox.resources()),
+    appliances: (node) => once('appliances', () => proxmox.appliances(node)),
     storageContents: (node, storage, content) =>
       once(`${node} ${storage} ${content}`, () => proxmox.storageContents(node, storage, content)),
   }
@@ -54,7 +55,7 @@ export function withCache(
  * A client that asks for the list of guests and nodes once for everybody who wants it at the same moment. Nobody gets a list
  * that was requested before they asked, so a plan always sees what has just been done.
  */
-export function withSharedResources(proxmox: Proxmox): Proxmox {
+export function withSharedResources<P extends Proxmox>(proxmox: P): P {
   let current: Promise<unknown> = Promise.resolve()
   let next: ReturnType<Proxmox['resources']> | undefined
   return {

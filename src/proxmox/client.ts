@@ -1,6 +1,7 @@
 import { proxmoxApi } from 'proxmox-api'
 import type { Api, Client } from './api.ts'
 import { accessReads, accessWrites } from './calls/access.ts'
+import { backupReads, backupWrites } from './calls/backup.ts'
 import { clusterReads, clusterWrites } from './calls/cluster.ts'
 import { guestReads, guestWrites } from './calls/guest.ts'
 import { haReads, haWrites } from './calls/ha.ts'
@@ -10,7 +11,7 @@ import { storageReads, storageWrites } from './calls/storage.ts'
 import { taskReads, taskWrites } from './calls/task.ts'
 import { CapabilityProbe } from './capabilities.ts'
 import type { Auth } from './credentials.ts'
-import { Endpoints } from './endpoints.ts'
+import { Endpoints, endpointOrigin } from './endpoints.ts'
 import { Engine } from './engine.ts'
 import { PveError, TfaRequired } from './errors.ts'
 import { nodeReads } from './find-nodes.ts'
@@ -68,6 +69,7 @@ export function createProxmoxRoot(options: ProxmoxOptions): ProxmoxRoot {
 }
 
 const writesOf = (client: Client) => ({
+  ...backupWrites(client),
   ...clusterWrites(client),
   ...guestWrites(client),
   ...haWrites(client),
@@ -117,10 +119,12 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
   const capabilities = new CapabilityProbe(() => cluster.version(), now)
   const reads = {
     cluster: options.cluster,
+    webUrl: endpointOrigin(options.endpoints[0]!),
     identity: engine.identity,
     close: () => engine.close(),
     capabilities: () => capabilities.get(),
     ...accessReads(client),
+    ...backupReads(client),
     ...cluster,
     ...guestReads(client),
     ...haReads(client),

@@ -9,53 +9,11 @@ import {
   TfaRequired,
   Unreachable,
 } from './errors.ts'
-
-/**
- * Messages of Proxmox's API and task logs, and the code of our explanation. The first match wins. Named groups become the
- * values of the text.
- */
-const explanations: readonly [message: RegExp, code: string][] = [
-  [/unable to create (?:VM|CT) (?<vmid>\d+)[\s\S]*already exists/i, 'vmid-taken'],
-  [/(?:VM|CT) (?<vmid>\d+) already exists/i, 'vmid-taken'],
-  [/detected modified configuration|checksum mismatch \(file change by other user/i, 'changed-at-once'],
-  [/ha groups have not been migrated yet/i, 'ha-groups-not-migrated'],
-  [/service '(?<name>\w+:(?<guest>\d+))' in error state, must be disabled/i, 'ha-error-first'],
-  [/nodes\/(?<node>[^/']+)\/pve-ssl\.pem' does not exist/, 'node-without-certificate'],
-  [/no quorum|cluster not ready/i, 'no-quorum'],
-  [/is locked \((?<lock>[\w-]+)\)/i, 'guest-locked'],
-  // Locks that all nodes share. Each task holds them only for moments.
-  [/cfs-lock 'storage-(?<storage>[^']+)' error: got lock request timeout/i, 'storage-busy'],
-  [/cfs-lock '(?<lock>[^']+)' error: got lock request timeout/i, 'cluster-busy'],
-  // The lock of a configuration, up to 30 s after a quick stop and start. `qm unlock` does not release it.
-  [/can't lock file '[^']*-(?<vmid>\d+)\.(?:conf|lock)'/i, 'guest-busy'],
-  [/(?:VM|CT) (?<vmid>\d+) already running/i, 'already-running'],
-  [/(?:(?:VM|CT) (?<vmid>\d+) )?not running/i, 'not-running'],
-  [/VM quit\/powerdown failed|shutdown.*timeout/i, 'shutdown-timeout'],
-  [/checksum mismatch: got/i, 'checksum-mismatch'],
-  [/download failed: exit code 3/i, 'no-space'],
-  [/download failed: exit code/i, 'download-failed'],
-  [/already used by volume group '(?<vg>[^']+)'/i, 'vg-of-another'],
-  [/used as base of another storage/i, 'storage-base-used'],
-  [/NT_STATUS_(?:LOGON_FAILURE|ACCESS_DENIED)|mount error\(13\)|error fetching datastores - 401/i, 'storage-login'],
-  [/Cannot find datastore '(?<datastore>[^']+)'/i, 'no-datastore'],
-  [/error fetching datastores - .*(?:fingerprint|certificate verify failed)/i, 'storage-fingerprint'],
-  [/error fetching datastores - 5|couldn't connect to the cluster/i, 'storage-not-online'],
-  [/still in use by linked clone/i, 'volume-linked'],
-  [/can(?:'t|not) remove protected volume '(?<volume>[^']+)' on '(?<storage>[^']+)'/i, 'volume-protected'],
-  [/does not support content type '(?<content>[^']+)'/i, 'content-not-taken'],
-  [/no such volume group '?(?<vg>[^'\s]+)/i, 'no-volume-group'],
-  [/cannot import '(?<pool>[^']+)'/i, 'no-zfs-pool'],
-  [/directory '(?<path>[^']+)' does not exist or is unreachable/i, 'no-folder'],
-  [/access denied by server while mounting/i, 'mount-refused'],
-  [/storage '[^']*' is not online|portal .* is not reachable/i, 'storage-not-online'],
-  [/insufficient free space|no space left|not enough (?:free )?space|too large for/i, 'no-space'],
-  [/storage '[^']*' does not exist|storage .* is not (?:available|active)/i, 'no-such-storage'],
-  [/volume '[^']*' does not exist|no such volume|no such logical volume/i, 'no-such-volume'],
-]
+import { knownErrors } from './known-errors.ts'
 
 /** The explanation of a message; undefined if there is none, so that only the message itself can be shown. */
 export function explainLine(text: string): { code: string; values?: Values } | undefined {
-  for (const [message, code] of explanations) {
+  for (const [message, code] of knownErrors) {
     const match = message.exec(text)
     if (!match) continue
     const found = Object.entries(match.groups ?? {}).filter(([, value]) => value !== undefined)
@@ -102,11 +60,13 @@ function explainPve(error: PveError, service: string, who: { cluster: string; us
   if (gatewayErrors.includes(error.status)) return new Unavailable('proxmox-unreachable', { service, cause: error })
   if (error.status === 401) return refused('unauthorized', { owner: who.user.split('!')[0] })
   if (error.status === 403) {
-    if (/user != root@pam|need proper ticket/.test(error.text)) return refused('root-only')
+    if (explainLine(error.text)?.code === 'root-only') return refused('root-only')
     const [, path, privilege] = /\(([^,()]+), ([^()]+)\)/.exec(error.text) ?? []
     return path === undefined ? refused('forbidden-unsaid') : refused('forbidden', { path, privilege })
   }
   const fields = Object.entries(error.fields)
+  const hotplug = fields.find(([, text]) => explainLine(text)?.code === 'hotplug-failed')
+  if (hotplug) return new Refused('hotplug-failed', known, { raw: hotplug.join(': ').trim(), cause: error })
   if (fields.length > 0) {
     return refused('rejected-parameters', {
       fields: fields.map(([name, text]) => `${name}: ${text.trim()}`).join('; '),

@@ -9,6 +9,7 @@
 
 import type { Secret } from '../core/secret.ts'
 import type { accessReads, accessWrites } from './calls/access.ts'
+import type { backupReads, backupWrites } from './calls/backup.ts'
 import type { clusterReads, clusterWrites } from './calls/cluster.ts'
 import type { guestReads, guestWrites } from './calls/guest.ts'
 import type { haReads, haWrites } from './calls/ha.ts'
@@ -20,6 +21,7 @@ import type { nodeReads } from './find-nodes.ts'
 import type { Version } from './replies/cluster.ts'
 
 export type * from './replies/access.ts'
+export type * from './replies/backup.ts'
 export type * from './replies/cluster.ts'
 export type * from './replies/guest.ts'
 export type * from './replies/ha.ts'
@@ -69,6 +71,7 @@ export interface Capabilities {
 /** Read-only calls. A token with the role PVEAuditor is enough. */
 export interface Proxmox
   extends ReturnType<typeof accessReads>,
+    ReturnType<typeof backupReads>,
     ReturnType<typeof clusterReads>,
     ReturnType<typeof guestReads>,
     ReturnType<typeof haReads>,
@@ -78,6 +81,8 @@ export interface Proxmox
     ReturnType<typeof taskReads> {
   /** The name of the cluster in our configuration. */
   readonly cluster: string
+  /** The address of the web interface: the first configured endpoint. */
+  readonly webUrl: string
   /** `user@realm` and token name that these calls are made as. */
   readonly identity: { user: string; tokenid?: string }
   capabilities(o?: CallOptions): Promise<Capabilities>
@@ -86,6 +91,7 @@ export interface Proxmox
 /** Calls that change something. Each is sent at most once; see `OutcomeUnknown`. */
 export interface ProxmoxWriter
   extends Proxmox,
+    ReturnType<typeof backupWrites>,
     ReturnType<typeof clusterWrites>,
     ReturnType<typeof guestWrites>,
     ReturnType<typeof haWrites>,

@@ -1,10 +1,7 @@
-import { type Drive, drivesOf } from '../guests/guest.ts'
+import { type Drive, drivesOf, isCloudInit } from '../guests/guest.ts'
 
 /** Proxmox's name for an empty CD-ROM drive. */
 export const noDisc = 'none'
-
-/** A cloud-init drive contains settings of the VM, so its disc must not be changed. */
-const isCloudInit = ({ volid }: Drive) => /[:/]vm-\d+-cloudinit(?:\.\w+)?$/.test(volid ?? '')
 
 /** CD-ROM drives in which discs can be changed. */
 export const discDrives = (config: Readonly<Record<string, string>>): Drive[] =>

@@ -16,3 +16,12 @@ export const canHoldDisks = (type: string): boolean => !forFilesOnly.has(type)
 
 /** Whether this type does not support linked clones in any version. */
 export const refusesLinks = (type: string): boolean => withoutClones.has(type)
+
+const withSnapshots: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'rbd', 'zfs', 'zfspool'])
+const withImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs', 'nfs'])
+
+/** Whether its disks can have snapshots. `qcow2`: only disks of VMs in that format. */
+export function snapshotSupport(type: string): 'always' | 'qcow2' | 'never' {
+  if (withSnapshots.has(type)) return 'always'
+  return withImageFiles.has(type) ? 'qcow2' : 'never'
+}

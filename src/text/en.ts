@@ -1,5 +1,6 @@
 import { accessErrorsEn } from '../access/access-en.ts'
 import { blueprintEn, blueprintErrorsEn } from '../blueprints/blueprint-en.ts'
+import { guestErrorsEn, guestsEn } from '../guests/guests-en.ts'
 import { haEn, haErrorsEn } from '../ha/ha-en.ts'
 import { clusterErrorsEn } from '../hosts/cluster-en.ts'
 import { hostsEn } from '../hosts/nodes-en.ts'
@@ -91,6 +92,15 @@ export const en = {
     choice: 'one of {options}',
     job: 'the id of a job',
     command: 'a command',
+    template: 'a container template, such as debian-13',
+    word: 'one word of letters, digits, dots and hyphens',
+    tag: 'a tag of letters, digits and hyphens, without accents',
+    tags: 'a list of words without accents, separated by commas',
+    snapshot: 'a snapshot name: 2 to 40 letters, digits and hyphens, a letter first, without accents',
+    lifetime: 'a duration such as 30min, 12h, 7d or 2w',
+    newSize: 'a size such as 64G, or an increase such as +10G',
+    address: 'dhcp, or an IPv4 address with its prefix such as 192.168.1.50/24',
+    ip: 'an IPv4 address such as 192.168.1.1',
   },
   say: {
     reading: 'Reading cluster {cluster}…',
@@ -227,11 +237,13 @@ export const en = {
     cardGiven: 'The secret was received.',
   },
   incidents,
+  guests: guestsEn,
   hosts: hostsEn,
   ha: haEn,
   storage: storageEn,
   blueprint: blueprintEn,
   errors: {
+    ...guestErrorsEn,
     ...haErrorsEn,
     ...blueprintErrorsEn,
     ...clusterErrorsEn,

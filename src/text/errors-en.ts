@@ -188,7 +188,7 @@ export const errorsEn = {
   'too-little-space': { says: 'Storage {storage} has {free} free, and {need} is needed.', hint: 'storage list' },
   'guest-locked': {
     says: 'The guest is locked ({lock}): another task is using it, or a task was interrupted.',
-    hint: 'qm unlock {vmid}   # only if no task is using it',
+    hint: 'vm unlock {vmid}   # only if no task is using it',
   },
   'guest-busy': { says: 'Another task is changing the configuration of {vmid}.', hint: 'Try again in half a minute.' },
   'storage-busy': {

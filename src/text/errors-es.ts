@@ -143,7 +143,7 @@ export const errorsEs = translateErrors(errorsEn, {
   'too-little-space': 'El almacenamiento {storage} tiene {free} libres, y se necesitan {need}.',
   'guest-locked': {
     says: 'El guest está bloqueado ({lock}): otra tarea lo está usando, o una tarea quedó interrumpida.',
-    hint: 'qm unlock {vmid}   # solo si ninguna tarea lo está usando',
+    hint: 'vm unlock {vmid}   # solo si ninguna tarea lo está usando',
   },
   'guest-busy': {
     says: 'Otra tarea está cambiando la configuración de {vmid}.',

@@ -1,6 +1,7 @@
 import { accessErrorsEs } from '../access/access-es.ts'
 import { blueprintErrorsEs, blueprintEs } from '../blueprints/blueprint-es.ts'
 import type { Same } from '../core/language.ts'
+import { guestErrorsEs, guestsEs } from '../guests/guests-es.ts'
 import { haErrorsEs, haEs } from '../ha/ha-es.ts'
 import { clusterErrorsEs } from '../hosts/cluster-es.ts'
 import { hostsEs } from '../hosts/nodes-es.ts'
@@ -89,6 +90,15 @@ export const es: Same<typeof en> = {
     choice: 'uno de {options}',
     job: 'el id de un trabajo',
     command: 'un comando',
+    template: 'una plantilla de contenedor, como debian-13',
+    word: 'una sola palabra de letras, dígitos, puntos y guiones',
+    tag: 'una etiqueta de letras, dígitos y guiones, sin tildes',
+    tags: 'una lista de palabras sin tildes, separadas por comas',
+    snapshot: 'un nombre de snapshot: de 2 a 40 letras, dígitos y guiones, con una letra al inicio y sin tildes',
+    lifetime: 'una duración como 30min, 12h, 7d o 2w',
+    newSize: 'un tamaño como 64G, o un aumento como +10G',
+    address: 'dhcp, o una dirección IPv4 con su prefijo como 192.168.1.50/24',
+    ip: 'una dirección IPv4 como 192.168.1.1',
   },
   say: {
     reading: 'Leyendo el clúster {cluster}…',
@@ -224,11 +234,13 @@ export const es: Same<typeof en> = {
     cardGiven: 'Se recibió el secreto.',
   },
   incidents,
+  guests: guestsEs,
   hosts: hostsEs,
   ha: haEs,
   storage: storageEs,
   blueprint: blueprintEs,
   errors: {
+    ...guestErrorsEs,
     ...haErrorsEs,
     ...blueprintErrorsEs,
     ...clusterErrorsEs,

@@ -1,9 +1,5 @@
 import type { Same } from '../core/language.ts'
-
-interface Sentence {
-  says: string
-  hint: string
-}
+import type { Sentence } from '../core/refusal.ts'
 
 /** The errors in a second language. For most of them a text is enough: the next step is the same command. */
 export const translateErrors = <E extends Readonly<Record<string, Sentence>>>(

@@ -13,7 +13,8 @@ interface Layer {
 
 /** One folder per subject: its rules, its stored state, its cards and its texts. Subjects may use each other. */
 const subjects = [
-  ...['access', 'audit', 'blueprints', 'doctor', 'drills', 'guests', 'ha', 'hosts', 'incidents', 'storage'],
+  ...['access', 'audit', 'backups', 'blueprints', 'charts', 'doctor', 'drills'],
+  ...['guests', 'ha', 'hosts', 'incidents', 'storage'],
 ].map((name) => `src/${name}/`)
 
 const sharedByChats = ['cards', 'answer-cache', 'time-limit', 'words'].map((name) => `src/chat/${name}.ts`)

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { draw } from '../../src/drills/picture/draw.ts'
+import { draw } from '../../src/charts/draw.ts'
 import type { DrillReport } from '../../src/drills/report.ts'
 import { drillPicture } from '../../src/drills/report-picture.ts'
 import { en } from '../../src/text/en.ts'

@@ -11,7 +11,7 @@ const timeoutMs = 120_000
 const prefix = 'many'
 
 /** Following tasks, finding them and watching: reads that all jobs share. Plans and their lists of guests are counted apart. */
-const isShared = ({ method, path }: Seen): boolean =>
+export const isShared = ({ method, path }: Seen): boolean =>
   method === 'GET' && /^\/(?:cluster\/(?:tasks|status|ha\/.*)|nodes\/[^/]+\/tasks.*)$/.test(path)
 
 /** What 300 orders `vm create` at once cost the cluster, typed in the chat and run by a worker process. */

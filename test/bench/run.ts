@@ -17,6 +17,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'slack-cards': () => import('./slack-cards.ts'),
   'tracked-tasks': () => import('./tracked-tasks.ts'),
   'many-creates': () => import('./many-creates.ts'),
+  'daily-work': () => import('./daily-work.ts'),
   'idle-worker': () => import('./idle-worker.ts'),
   'lab-idle': () => import('./lab-idle.ts'),
   'lab-start': () => import('./lab-start.ts'),

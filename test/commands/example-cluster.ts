@@ -33,11 +33,24 @@ export async function waitForTask(proxmox: ProxmoxWriter, upid: string): Promise
 
 /** What the examples of the commands name, in addition to the contents of the scenario: VMs, HA resources, a user, a realm and a pending network change. */
 export async function prepareExamples(cluster: SimCluster, proxmox: ProxmoxWriter): Promise<void> {
-  await addVm(proxmox, 100, 'web1', { running: true })
-  await addVm(proxmox, 101, 'db1')
+  await addVm(proxmox, 100, 'web1', { running: true, config: { tags: 'lab' } })
+  await addVm(proxmox, 101, 'db1', { config: { tags: 'lab' } })
+  await addDailyWork(proxmox)
   await addHaResources(cluster, proxmox)
   addPeople(cluster)
   await proxmox.createInterface('pve2', { iface: 'vmbr9', type: 'bridge' })
+}
+
+/** The container `dns1`, and the VM `app1` with a snapshot, a backup and a backup job. */
+async function addDailyWork(proxmox: ProxmoxWriter): Promise<void> {
+  const app = { node: 'pve2', kind: 'qemu', vmid: 120 } as const
+  await addVm(proxmox, app.vmid, 'app1', { node: app.node, config: { agent: 1, serial0: 'socket' } })
+  await waitForTask(proxmox, await proxmox.backUp(app, { storage: 'NASAccess' }))
+  await waitForTask(proxmox, await proxmox.createSnapshot(app, { snapname: 'clean' }))
+  await proxmox.createBackupJob({ id: 'nightly', vmid: app.vmid, schedule: '02:30', storage: 'NASAccess' })
+  const ostemplate = 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst'
+  const container = { vmid: 121, hostname: 'dns1', storage: 'local-lvm', net0: 'name=eth0,bridge=vmbr0,ip=dhcp' }
+  await waitForTask(proxmox, await proxmox.createGuest('pve2', 'lxc', { ...container, ostemplate }))
 }
 
 /** `ha1`, `ha2` and `ha3` run under HA; the last one has a rule. */

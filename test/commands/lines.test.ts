@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import { faultOf, linesIn, textsOfCode, textsOfPage } from '../core/suggested-lines.ts'
 import { catalogue } from './stage.ts'
 
-const texts = [...textsOfCode(), ...textsOfPage('README.md')]
+const texts = [
+  ...textsOfCode(),
+  ...['README.md', 'docs/daily-work.md', 'docs/daily-work.es.md'].flatMap((page) => textsOfPage(page)),
+]
 const suggested = texts.flatMap((text) => linesIn(text, catalogue).map((line) => ({ at: text.at, ...line })))
 
 test('every command line that a text, a hint or a report suggests can be typed', () => {
@@ -36,11 +39,13 @@ const leavesChat = new RegExp(
   `(?:^|[\\s\`"(])(?:${shellTools})(?: +[-a-z{/'#]|\\(1\\))|web interface|interfaz web|(?:Datacenter|System|Updates) →`,
 )
 /** Names of what only `--explain` shows. */
-const explains = /shell|click|^(?:explain|packet|resourceCommand|(?:add|create|download|failback)Line)$/i
+const explains =
+  /shell|click|^(?:explain|nextVmid|packet|resourceCommand|(?:add|create|download|failback|restore)Line)$/i
 
 /** Next steps that cannot be a command, by the reason: `NAME` of a text, `PATH NAME`, or `PATH` for all its texts. */
 const outsideOfChat: Record<string, string[]> = {
-  'no command yet': ['only-machines', 'is-protected', 'ha-local-disk', 'ha-passthrough', 'guest-locked'],
+  'no API unlocks a container': ['container-lock'],
+  'the login to a new guest': ['workers/guest-provision.ts fields'],
   'no API for the maintenance mode': ['maintenanceIs'],
   'no API sets up or removes a QDevice': ['commands/quorum.ts two', 'commands/quorum.ts even', 'leave-qdevice'],
   'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],

@@ -53,6 +53,8 @@ const people: Person[] = [{ name: 'ana', ids: ['web:ana', 'slack:U1'], language:
 class MemoryOutbox implements Outbox {
   readonly cards = new Map<string, Card>()
 
+  find = async (key: string) => this.cards.get(key)
+
   async put(card: Card): Promise<boolean> {
     const before = this.cards.get(card.key)
     if (before && before.order > card.order) return false
@@ -219,6 +221,7 @@ export class Stage {
         all: this.own,
         access: sim.accessToken.id,
       }),
+      volumes: () => this.proxmox,
       measureHosts: async () => this.lone,
       oncall: this.oncall,
       drills: this.drills,

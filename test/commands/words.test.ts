@@ -54,8 +54,10 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
   })
 })
 
-/** Where a worker's work is done in rooms of its own. */
+/** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
+  'commands/vm/create': ['src/guests/provision'],
+  'commands/vm/set': ['src/guests/settings'],
   'workers/cluster-join': ['src/hosts/joined-node', 'src/hosts/start-join'],
   'workers/drill': readdirSync(`${root}src/drills`)
     .filter((file) => file.endsWith('.ts'))
@@ -72,7 +74,9 @@ describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({
   })
 
   test('throws every refusal and says every word that it has', () => {
-    for (const refusal of Object.keys(own.refusals ?? {}))
+    // Thrown by what follows: new Refused(`migrate-${why}`).
+    const prefix = /Refused\(`([\w-]+)\$\{/.exec(code)?.[1]
+    for (const refusal of Object.keys(own.refusals ?? {}).filter((one) => !prefix || !one.startsWith(prefix)))
       expect(code).toMatch(new RegExp(`Refused\\(\\s*'${refusal}'`))
     // Said by what follows: say(`how-${restore}`).
     const begun = [...code.matchAll(/say\(`([\w-]+)\$\{/g)].map(([, start]) => start!)
@@ -103,11 +107,11 @@ describe.each(commands)('$path', ({ path, command }) => {
     }
   })
 
-  test('describes every argument, and takes at most two without their names', () => {
+  test('describes every argument, and takes at most three without their names', () => {
     expect(Object.keys(command.text.en.args).sort()).toEqual(shape.map(([name]) => name).sort())
     for (const [, schema] of shape) expect(() => describeArg(schema as z.ZodType)).not.toThrow()
     const positionals = command.positionals ?? []
-    expect(positionals.length).toBeLessThanOrEqual(2)
+    expect(positionals.length).toBeLessThanOrEqual(3)
     for (const name of positionals) expect(Object.keys(command.args.shape)).toContain(name)
   })
 

@@ -87,6 +87,20 @@ const calls: Record<string, string[]> = {
     (action) => `POST /nodes/{node}/qemu/{vmid}/status/${action}`,
   ),
   deleteGuest: ['DELETE /nodes/{node}/qemu/{vmid}'],
+  snapshots: ['GET /nodes/{node}/qemu/{vmid}/snapshot'],
+  snapshotConfig: ['GET /nodes/{node}/qemu/{vmid}/snapshot/{snapname}/config'],
+  canSnapshot: ['GET /nodes/{node}/qemu/{vmid}/feature'],
+  createSnapshot: ['POST /nodes/{node}/qemu/{vmid}/snapshot'],
+  describeSnapshot: ['PUT /nodes/{node}/qemu/{vmid}/snapshot/{snapname}/config'],
+  rollBack: ['POST /nodes/{node}/qemu/{vmid}/snapshot/{snapname}/rollback'],
+  deleteSnapshot: ['DELETE /nodes/{node}/qemu/{vmid}/snapshot/{snapname}'],
+  guestUsage: ['GET /nodes/{node}/qemu/{vmid}/rrddata'],
+  guestAddresses: ['GET /nodes/{node}/qemu/{vmid}/agent/network-get-interfaces'],
+  moveDisk: ['POST /nodes/{node}/qemu/{vmid}/move_disk'],
+  convertToTemplate: ['POST /nodes/{node}/qemu/{vmid}/template'],
+  backupJobs: ['GET /cluster/backup'],
+  createBackupJob: ['POST /cluster/backup'],
+  deleteBackupJob: ['DELETE /cluster/backup/{id}'],
   pendingChanges: ['GET /nodes/{node}/qemu/{vmid}/pending'],
   updateGuest: ['PUT /nodes/{node}/qemu/{vmid}/config'],
 }
@@ -142,9 +156,10 @@ describe.each(own)('$path', (entry) => {
   test('names only privileges that there are, and paths as the schema writes them', () => {
     for (const need of [...read, ...act, ...access]) {
       if ('rootOnly' in need) {
-        const [verb = '', path = ''] = need.rootOnly.split(' ')
+        const [verb = '', path = '', parameter] = need.rootOnly.split(' ')
         expect(schema.endpoints[path]?.[verb], need.rootOnly).toBeDefined()
-        expect(schema.endpoints[path]![verb]!.permissions, need.rootOnly).toBeUndefined()
+        // Of other calls, only a parameter is reserved for root.
+        if (parameter === undefined) expect(schema.endpoints[path]![verb]!.permissions, need.rootOnly).toBeUndefined()
         continue
       }
       for (const privilege of need.privileges) expect(BUILT_IN_ROLES.Administrator).toContain(privilege)

@@ -92,7 +92,8 @@ function house() {
     doctor: { examine: async () => acted('doctor', []), ownServicesAt: async () => acted('doctor', []) },
     audit: async (entry) => void audited.push(entry),
     trail: new Trail(new Chain(randomBytes(32), 'matrix'), log, () => []),
-    outbox: { put: async (card) => Boolean(cards.set(card.key, card)) },
+    outbox: { put: async (card) => Boolean(cards.set(card.key, card)), find: async (key) => cards.get(key) },
+    volumes: () => ({ storageContents: async () => acted('volumes', []) }),
     pendingOrders: {
       find: async (card) => pendingOrders.get(card),
       save: async (pending) => Boolean(pendingOrders.set(pending.order.card, pending)),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { draw } from '../../src/drills/picture/draw.ts'
+import { draw } from '../../src/charts/draw.ts'
 import { chartOf } from '../../src/drills/picture/options.ts'
 import type { Bands } from '../../src/drills/report-picture.ts'
 

@@ -12,6 +12,7 @@ import type { Card } from '../../src/core/outbox.ts'
 import { replan } from '../../src/core/replan.ts'
 import { stillAllowed } from '../../src/core/rights.ts'
 import type { Membership } from '../../src/core/roles.ts'
+import { ExpiryStore } from '../../src/guests/expiry-store.ts'
 import { JobRunner } from '../../src/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../../src/jobs/task-board.ts'
 import { OutcomeUnknown, PveError } from '../../src/proxmox/errors.ts'
@@ -69,7 +70,7 @@ export async function startWorkerProcess(options: {
   await auditedEnds.catchUp()
   const schedules = openDrillSchedules(runtime)
   const drills = openDrills(runtime, schedules, environment)
-  const planning = openPlanning(runtime, { ...options, jobs: desk, schedules, ends: auditedEnds })
+  const planning = openPlanning(runtime, { ...options, jobs: desk, schedules, ends: auditedEnds, writers })
   const report = (error: unknown) => {
     onFault(error)
     return 'q-proof'
@@ -84,7 +85,7 @@ export async function startWorkerProcess(options: {
       secrets: openSecrets(runtime, queueRedis),
       root: openRoot(config, runtime.nodes),
       access,
-      services: { drills },
+      services: { drills, expiries: new ExpiryStore({ ...runtime, redis: queueRedis }) },
       words,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>

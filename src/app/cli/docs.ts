@@ -6,6 +6,7 @@ import type { Catalogue } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
 import { reference } from '../../core/reference.ts'
+import { errorReference } from '../../proxmox/error-reference.ts'
 
 export function configure(command: Command): void {
   command.action(async () => {
@@ -19,5 +20,7 @@ export const generatedDocs = (catalogue: Catalogue, words: Record<Language, Word
   new Map([
     ['commands.md', reference(catalogue, 'en', words.en)],
     ['comandos.md', reference(catalogue, 'es', words.es)],
+    ['errors.md', errorReference('en', words.en)],
+    ['errores.md', errorReference('es', words.es)],
     ['least-privilege.md', leastPrivilege(catalogue)],
   ])

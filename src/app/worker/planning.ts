@@ -5,6 +5,7 @@ import { HostMeasurer } from '../../jobs/host-looks.ts'
 import type { JobService } from '../../jobs/job-service.ts'
 import { RedisPreferences } from '../../jobs/preferences.ts'
 import { RightsBoard } from '../../jobs/rights-board.ts'
+import type { Clusters } from '../../proxmox/port.ts'
 import { openViews } from '../clusters.ts'
 import { dispatchServices } from '../dispatch-services.ts'
 import { openDoctor } from '../doctor.ts'
@@ -21,6 +22,8 @@ export function openPlanning(
     jobs: JobService
     schedules: ReturnType<typeof openDrillSchedules>
     ends: Pick<AuditedJobEnds, 'of'>
+    /** The clients with the acting token. */
+    writers: Pick<Clusters, 'get'>
     lab?: boolean
   },
 ): { services: DispatchServices; close(): Promise<void> } {
@@ -41,6 +44,7 @@ export function openPlanning(
     doctor,
     rights,
     hostLooks,
+    volumes: (cluster) => parts.writers.get(cluster),
     ends,
     lab,
   })

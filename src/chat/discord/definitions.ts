@@ -22,7 +22,17 @@ export const mostCharacters = 8000
 const descriptionLengths = [100, 80, 60, 45, 30, 0]
 
 /** Arguments that are completed while one types. */
-const completedKinds = new Set<ArgKind>(['guest', 'node', 'storage', 'iso', 'pool', 'job', 'command'])
+const completedKinds = new Set<ArgKind>([
+  'guest',
+  'node',
+  'storage',
+  'iso',
+  'pool',
+  'tag',
+  'template',
+  'job',
+  'command',
+])
 
 const common = {
   explain: { en: 'Show the plan, do nothing', es: 'Mostrar el plan, sin hacer nada' },

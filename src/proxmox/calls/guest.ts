@@ -1,9 +1,21 @@
-import { type Client, guestAt, send, startTask } from '../api.ts'
+import { type Api, type Client, guestAt, parseWritten, send, startTask } from '../api.ts'
 import { PveError } from '../errors.ts'
 import type { CallOptions, GuestRef, Params } from '../port.ts'
-import { GuestConfigReply, GuestStateReply, PendingReply } from '../replies/guest.ts'
+import {
+  AgentAddressesReply,
+  ContainerAddressesReply,
+  FeatureReply,
+  GuestConfigReply,
+  GuestStateReply,
+  PendingReply,
+  SnapshotsReply,
+  UsageReply,
+} from '../replies/guest.ts'
 import { MigrationCheckReply } from '../replies/host.ts'
 import { NextIdReply } from '../replies/resources.ts'
+import { UpidReply } from '../replies/task.ts'
+
+const containerAt = (api: Api, { node, vmid }: GuestRef) => api.nodes.$(node).lxc.$(vmid)
 
 export const guestReads = ({ api, read }: Client) => ({
   guestConfig: (guest: GuestRef, o?: CallOptions) => read(GuestConfigReply, guestAt(api(o), guest).config.$get()),
@@ -13,6 +25,21 @@ export const guestReads = ({ api, read }: Client) => ({
   /** Only for VMs: Proxmox has no such call for containers. */
   migrationCheck: (guest: GuestRef, target: string, o?: CallOptions) =>
     read(MigrationCheckReply, guestAt(api(o), guest).migrate.$get({ target })),
+  /** Oldest first. */
+  snapshots: (guest: GuestRef, o?: CallOptions) => read(SnapshotsReply, guestAt(api(o), guest).snapshot.$get()),
+  snapshotConfig: (guest: GuestRef, name: string, o?: CallOptions) =>
+    read(GuestConfigReply, guestAt(api(o), guest).snapshot.$(name).config.$get()),
+  /** Whether the storages of all its disks support snapshots. */
+  canSnapshot: (guest: GuestRef, o?: CallOptions) =>
+    read(FeatureReply, guestAt(api(o), guest).feature.$get({ feature: 'snapshot' })),
+  /** The last 24 hours. */
+  guestUsage: (guest: GuestRef, o?: CallOptions) =>
+    read(UsageReply, guestAt(api(o), guest).rrddata.$get({ timeframe: 'day' })),
+  /** A VM is asked through its guest agent. If that does not run, Proxmox refuses after 3 s. */
+  guestAddresses: (guest: GuestRef, o?: CallOptions) =>
+    guest.kind === 'lxc'
+      ? read(ContainerAddressesReply, containerAt(api(o), guest).interfaces.$get())
+      : read(AgentAddressesReply, guestAt(api(o), guest).agent['network-get-interfaces'].$get()),
   /** The lowest free VMID, or whether the given one is free. It is not reserved. */
   async nextId(vmid?: number, o?: CallOptions): Promise<{ vmid: number; free: boolean }> {
     try {
@@ -37,5 +64,24 @@ export const guestWrites = ({ api }: Client) => ({
   migrateGuest: (guest: GuestRef, params: Params, o?: CallOptions) =>
     startTask(guestAt(api(o), guest).migrate.$post(params)),
   updateGuest: (guest: GuestRef, params: Params, o?: CallOptions) => send(guestAt(api(o), guest).config.$put(params)),
+  /** Undefined for a VM before Proxmox VE 8, which resizes without a task. */
+  resizeDisk: (guest: GuestRef, params: Params, o?: CallOptions) =>
+    parseWritten(UpidReply.nullish(), guestAt(api(o), guest).resize.$put(params)),
+  moveDisk: (guest: GuestRef, disk: string, params: Params, o?: CallOptions) =>
+    startTask(
+      guest.kind === 'lxc'
+        ? containerAt(api(o), guest).move_volume.$post({ volume: disk, ...params })
+        : guestAt(api(o), guest).move_disk.$post({ disk, ...params }),
+    ),
+  /** Starts a task, but for a container Proxmox does not say which. */
+  convertToTemplate: (guest: GuestRef, o?: CallOptions) => send(guestAt(api(o), guest).template.$post()),
+  createSnapshot: (guest: GuestRef, params: Params, o?: CallOptions) =>
+    startTask(guestAt(api(o), guest).snapshot.$post(params)),
+  describeSnapshot: (guest: GuestRef, name: string, description: string, o?: CallOptions) =>
+    send(guestAt(api(o), guest).snapshot.$(name).config.$put({ description })),
+  rollBack: (guest: GuestRef, name: string, params: Params, o?: CallOptions) =>
+    startTask(guestAt(api(o), guest).snapshot.$(name).rollback.$post(params)),
+  deleteSnapshot: (guest: GuestRef, name: string, o?: CallOptions) =>
+    startTask(guestAt(api(o), guest).snapshot.$(name).$delete()),
   deleteGuest: (guest: GuestRef, params?: Params, o?: CallOptions) => startTask(guestAt(api(o), guest).$delete(params)),
 })

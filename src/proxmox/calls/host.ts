@@ -13,7 +13,7 @@ import {
   TimeReply,
   UpdatesReply,
 } from '../replies/host.ts'
-import { AddressesReply, NetworkReply } from '../replies/network.ts'
+import { AddressesReply, BridgesReply, NetworkReply } from '../replies/network.ts'
 
 export const hostReads = ({ api, read }: Client) => ({
   hostStatus: (node: string, o?: CallOptions) => read(HostStatusReply, api(o).nodes.$(node).status.$get()),
@@ -33,6 +33,9 @@ export const hostReads = ({ api, read }: Client) => ({
     ),
   hostNetwork: (node: string, o?: CallOptions) =>
     read(NetworkReply, api(o).nodes.$(node).network.$get(), ({ data, changes }) => ({ interfaces: data, changes })),
+  /** The names of the bridges and SDN networks that guests on this node can use. */
+  bridges: (node: string, o?: CallOptions) =>
+    read(BridgesReply, api(o).nodes.$(node).network.$get({ type: 'any_bridge' })),
   addresses: (node: string, o?: CallOptions) => read(AddressesReply, api(o).nodes.$(node).network.$get()),
   hostCards: (node: string, o?: CallOptions) =>
     read(CardsReply, api(o).nodes.$(node).hardware.pci.$get({ 'pci-class-blacklist': '' })),

@@ -72,3 +72,76 @@ export const PendingReply: z.ZodType<PendingChange[]> = z
       .filter((row) => row.pending !== undefined || (row.delete ?? 0) > 0)
       .map(({ key, value, pending }) => present({ key, now: value, next: pending })),
   )
+
+export interface GuestSnapshot {
+  name: string
+  description: string
+  /** Seconds since the epoch. */
+  takenAt: number
+  hasMemory: boolean
+  /** The present state of the guest is based on it. */
+  isCurrent: boolean
+}
+
+/** Proxmox lists the present state as a snapshot with the name `current`. */
+export const SnapshotsReply: z.ZodType<GuestSnapshot[]> = z
+  .array(
+    z.object({
+      name: Text,
+      description: Text.default(''),
+      snaptime: Num.default(0),
+      vmstate: Flag,
+      parent: Text.optional(),
+    }),
+  )
+  .transform((rows) => {
+    const current = rows.find(({ name }) => name === 'current')
+    return rows
+      .filter((row) => row !== current)
+      .map(({ name, description, snaptime, vmstate }) => ({
+        name,
+        description: description.trim(),
+        takenAt: snaptime,
+        hasMemory: vmstate,
+        isCurrent: name === current?.parent,
+      }))
+      .sort((a, b) => a.takenAt - b.takenAt)
+  })
+
+export const FeatureReply: z.ZodType<boolean> = z.object({ hasFeature: Flag }).transform(({ hasFeature }) => hasFeature)
+
+const Measured = Num.optional().catch(undefined)
+
+/** `time` in seconds, `cpu` from 0 to 1, memory in bytes, the rest in bytes a second. Absent while the guest was stopped. */
+export type UsageSample = z.output<typeof UsageReply>[number]
+
+export const UsageReply = z.array(
+  z.object({
+    time: Num,
+    cpu: Measured,
+    mem: Measured,
+    diskread: Measured,
+    diskwrite: Measured,
+    netin: Measured,
+    netout: Measured,
+  }),
+)
+
+/** Without loopback and link-local addresses, IPv4 first. */
+const reachable = (addresses: string[]): string[] =>
+  addresses
+    .filter((address) => !/^(?:$|127\.|169\.254\.|::1$|fe80:)/i.test(address))
+    .sort((a, b) => Number(a.includes(':')) - Number(b.includes(':')))
+
+const AgentInterface = z.object({ 'ip-addresses': z.array(z.object({ 'ip-address': Text.default('') })).default([]) })
+
+export const AgentAddressesReply: z.ZodType<string[]> = z
+  .object({ result: z.array(AgentInterface).catch([]) })
+  .transform(({ result }) => reachable(result.flatMap((one) => one['ip-addresses']).map((one) => one['ip-address'])))
+
+export const ContainerAddressesReply: z.ZodType<string[]> = z
+  .array(z.object({ inet: Text.default(''), inet6: Text.default('') }))
+  .nullish()
+  .transform((rows) =>
+    reachable((rows ?? []).flatMap(({ inet, inet6 }) => [inet, inet6]).map((cidr) => cidr.split('/')[0]!)),
+  )

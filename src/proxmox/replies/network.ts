@@ -64,3 +64,7 @@ export const AddressesReply: z.ZodType<NetworkAddress[]> = z
       ...(address6 ? [present({ iface, address: address6, cidr: cidr6 })] : []),
     ]),
   )
+
+export const BridgesReply: z.ZodType<string[]> = z
+  .array(z.object({ iface: z.string() }))
+  .transform((rows) => rows.map(({ iface }) => iface).sort())

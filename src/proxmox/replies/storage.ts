@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { Flag, ListText, Num, present } from './parse.ts'
+import { Flag, ListText, Num, present, Text } from './parse.ts'
 
 /** A section of `storage.cfg`. */
 export interface StorageConfig {
@@ -53,6 +53,10 @@ export const VolumesReply = z.array(
       /** Bytes. */
       size: Num.default(0),
       vmid: Num.optional(),
+      /** Seconds since the epoch. */
+      ctime: Num.optional(),
+      /** Of a backup: the first line of its notes. */
+      notes: Text.optional(),
     })
     .transform(present),
 )

@@ -103,6 +103,10 @@ async function requireAgent(ctx: Context): Promise<GuestProcess> {
   throw fail('QEMU guest agent is not running')
 }
 
+/** The address that a network card of this guest gets by DHCP. Those of the nodes are lower. */
+export const dhcpAddress = ({ node, vmid }: Context, card: number) =>
+  `${node.ip.replace(/\d+$/, '')}${150 + ((vmid + card) % 100)}/24`
+
 /** Fixed addresses are those of cloud-init. Others are from the network of the node. */
 function showInterfaces(ctx: Context, { vmid, keys }: GuestProcess): Json {
   const { netin, netout } = guestFigures(ctx.sim, ctx.node, findGuest(ctx, vmid))
@@ -111,8 +115,7 @@ function showInterfaces(ctx: Context, { vmid, keys }: GuestProcess): Json {
     .map((key, i) => {
       const mac = (parseNet(String(keys[key])).mac ?? '').toLowerCase()
       const { ip } = parseProperties(String(keys[`ipconfig${key.slice(3)}`] ?? ''))
-      const dynamic = `${ctx.node.ip.replace(/\d+$/, '')}${100 + ((vmid + i) % 100)}/24`
-      const addresses = [ip?.includes('/') ? ip : dynamic, `${linkLocal(mac)}/64`]
+      const addresses = [ip?.includes('/') ? ip : dhcpAddress(ctx, i), `${linkLocal(mac)}/64`]
       return showInterface(`eth${i}`, mac, addresses, i === 0 ? netin : 0, i === 0 ? netout : 0)
     })
   return [showInterface('lo', '00:00:00:00:00:00', ['127.0.0.1/8', '::1/128'], 0, 0), ...cards]

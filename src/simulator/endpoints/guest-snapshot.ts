@@ -1,6 +1,7 @@
 /** Snapshots of VMs and containers. Except for reserved names, errors are reported in the task (daily/snapshot.jsonl.gz). */
+
 import { fail } from '../fault.ts'
-import { disksOf, sizeOfDrive } from '../model/drives.ts'
+import { disksOf, isCloudinit, sizeOfDrive } from '../model/drives.ts'
 import type { GuestConfig, GuestSnapshot, GuestType } from '../model/guests.ts'
 import type { NodeContext } from '../model.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
@@ -110,7 +111,7 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   await whileLocked(ctx, vmid, 'rollback', async () => {
     kill(ctx, vmid)
     await task.sleep(0.5)
-    for (const { drive } of disksOf(snapshot.keys)) {
+    for (const { drive } of disksOf(snapshot.keys).filter((disk) => !isCloudinit(disk.drive))) {
       await task.sleep(0.3)
       requireVolume(ctx, drive.file).volume.size = sizeOfDrive(drive)
     }

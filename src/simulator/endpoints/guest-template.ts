@@ -1,6 +1,7 @@
 /** POST `template`, and `feature`: whether a guest can be cloned, copied or have snapshots. */
+
 import { badParams, fail } from '../fault.ts'
-import { disksOf, driveValue } from '../model/drives.ts'
+import { disksOf, driveValue, isCloudinit } from '../model/drives.ts'
 import type { ConfigKeys, GuestConfig, GuestType } from '../model/guests.ts'
 import { clusterNodes, type NodeContext } from '../model.ts'
 import { bit, type Context, type Routes } from '../router.ts'
@@ -53,9 +54,10 @@ const convert = (ctx: Context, type: GuestType, disk?: string) =>
     }),
   )
 
-/** Whether all volumes of the guest have the feature. */
+/** Whether all disks of the guest have the feature. A cloud-init drive counts as a CD-ROM. */
 export const areSupported = (place: NodeContext, keys: ConfigKeys, feature: Feature, snapname?: string) =>
   disksOf(keys).every(({ drive }) => {
+    if (isCloudinit(drive)) return true
     const { entry, volume } = requireVolume(place, drive.file)
     return hasFeature(entry, volume, feature, snapname)
   })

@@ -3,7 +3,7 @@
  * for a guest that is off, and some of them while it runs.
  */
 import { badParams, fail } from '../fault.ts'
-import { isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, parseDrive, parseNet } from '../model/drives.ts'
+import { isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, parseDrive } from '../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
 import type { NodeContext } from '../model.ts'
 import { splitList } from '../properties.ts'
@@ -167,7 +167,7 @@ export function addUnused(guest: GuestConfig, volid: string): string {
 const hasBridge = ({ node }: NodeContext, key: string, value: Value) =>
   !isNetKey(key) ||
   value === null ||
-  node.interfaces.some(({ iface }) => iface === (parseNet(String(value)).options.bridge ?? iface))
+  node.interfaces.some(({ iface }) => iface === (/\bbridge=([^,]+)/.exec(String(value))?.[1] ?? iface))
 
 /** A running VM cannot get a network card on a bridge that does not exist. The change stays pending. */
 async function checkBridges(place: NodeContext, { vmid, type, pending }: GuestConfig, worker: Worker) {

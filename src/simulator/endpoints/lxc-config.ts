@@ -1,22 +1,25 @@
 /** Changes the configuration and the volumes of containers. Recorded in test/recordings/daily/lxc.jsonl.gz. */
+
 import { badParams, fail, forbidden, PveFault } from '../fault.ts'
-import { driveValue, isMountKey, parseDrive } from '../model/drives.ts'
+import { driveValue, isMountKey, parseDrive, printDrive, sizeOfDrive } from '../model/drives.ts'
 import type { Context, Json, Routes } from '../router.ts'
 import { checkDigest } from '../router.ts'
-import { parseSize } from '../sizes.ts'
+import { GIB, parseSize } from '../sizes.ts'
 import type { TaskHandle } from '../tasks.ts'
 import { checkLock, editGuest, findGuest, guestDigest } from './guest-configs.ts'
 import { withGuestLock } from './guest-locks.ts'
-import { changeConfig } from './guest-update.ts'
+import { addUnused, changeConfig } from './guest-update.ts'
 import { configKeysIn, isConfigKey } from './guest-values.ts'
-import { makeMounts } from './lxc-volumes.ts'
+import { checkContainerStorage, makeMounts } from './lxc-volumes.ts'
 import type { MadeDrives } from './qemu-volumes.ts'
 import { requireVolume } from './storage-access.ts'
+import { copySeconds } from './storage-copy.ts'
 import { discardVolumes, resizeVolume } from './storage-volumes.ts'
 
 export const routes: Routes = {
   'PUT /nodes/{node}/lxc/{vmid}/config': update,
   'PUT /nodes/{node}/lxc/{vmid}/resize': resize,
+  'POST /nodes/{node}/lxc/{vmid}/move_volume': move,
 }
 
 const READ_ONLY = ['unprivileged', 'arch', 'ostype']
@@ -77,5 +80,31 @@ function grow(ctx: Context, task: TaskHandle, key: string) {
   resizeVolume(found, size, task.log)
   editGuest(ctx, ctx.vmid, ({ keys }) => {
     keys[key] = driveValue(mount.file, volume.size, mount)
+  })
+}
+
+/** To another storage. Not recorded. */
+function move(ctx: Context): Json {
+  const { vmid } = ctx
+  const [key, storage] = [ctx.str('volume'), ctx.str('storage')]
+  const guest = findGuest(ctx, vmid, 'lxc')
+  checkContainerStorage(ctx, storage)
+  checkDigest(ctx, guestDigest(guest))
+  checkLock(guest)
+  if (ctx.node.processes.has(vmid)) throw fail('cannot move volumes of a running container')
+  const mount = parseDrive(String(guest.keys[key]))
+  return ctx.task('move_volume', vmid, async (task) => {
+    const made: MadeDrives = { keys: {}, volids: [] }
+    await makeMounts(
+      ctx,
+      vmid,
+      { [key]: printDrive({ ...mount, file: `${storage}:${sizeOfDrive(mount) / GIB}` }) },
+      task,
+      made,
+    )
+    await task.sleep(copySeconds(sizeOfDrive(mount)))
+    editGuest(ctx, vmid, ({ keys }) => Object.assign(keys, made.keys))
+    if (ctx.flag('delete')) discardVolumes(ctx, [mount.file], task.log)
+    else editGuest(ctx, vmid, (edited) => addUnused(edited, mount.file))
   })
 }

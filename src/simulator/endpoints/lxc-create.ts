@@ -2,6 +2,7 @@
  * POST `/nodes/{node}/lxc`: creates a container from a template, or with `restore` from a backup. Recorded in
  * test/recordings/daily/lxc.jsonl.gz and backup.jsonl.gz.
  */
+
 import { fail, forbidden } from '../fault.ts'
 import { disksOf, isMountKey, isUnusedKey, printDrive, sizeOfDrive } from '../model/drives.ts'
 import { type ConfigKeys, guestName } from '../model/guests.ts'
@@ -11,7 +12,7 @@ import { canCleanUp, type TaskHandle } from '../tasks.ts'
 import { volumesForBackup } from './backup-jobs.ts'
 import { addGuest, editGuest, forgetGuest, lookUp } from './guest-configs.ts'
 import { withGuestLock } from './guest-locks.ts'
-import { configKeysIn } from './guest-values.ts'
+import { configKeysIn, withNewMacs } from './guest-values.ts'
 import { archivePath, checkContainerStorage, makeMounts } from './lxc-volumes.ts'
 import { startInTask } from './qemu-power.ts'
 import { checkPool } from './qemu-rights.ts'
@@ -92,7 +93,8 @@ function archivedKeys(ctx: Context, task: TaskHandle, archive: string, storage: 
   const mounts = volumes
     .filter(({ included }) => included)
     .map(({ key, drive }) => [key, printDrive({ ...drive, file: `${storage}:${sizeOfDrive(drive) / GIB}` })])
-  return Object.fromEntries([...others, ...mounts])
+  const keys = Object.fromEntries([...others, ...mounts])
+  return ctx.flag('unique') ? withNewMacs(ctx, keys) : keys
 }
 
 async function extract(task: TaskHandle, path: string, size: number) {

@@ -1,10 +1,12 @@
 /** Reads containers: the list, `status/current` and their network interfaces. */
+
 import { isNetKey } from '../model/drives.ts'
 import { type GuestConfig, guestsOn } from '../model/guests.ts'
 import { parseProperties } from '../properties.ts'
 import type { Context, Json, Routes } from '../router.ts'
 import { MIB } from '../sizes.ts'
 import { guestFigures } from '../stats.ts'
+import { dhcpAddress } from './guest-agent.ts'
 import { findGuest } from './guest-configs.ts'
 import { haStatus } from './qemu-list.ts'
 
@@ -41,16 +43,19 @@ const address = (cidr: string, type: 'inet' | 'inet6') => {
   return { 'ip-address': ip, 'ip-address-type': type, prefix }
 }
 
-/** The loopback interface, and the network cards with their fixed addresses. */
+/** The loopback interface, and the network cards with their addresses. */
 function interfaces(ctx: Context): Json {
   const { keys } = findGuest(ctx, ctx.vmid, 'lxc')
   const loopback = { name: 'lo', inet: '127.0.0.1/8', inet6: '::1/128' }
   const nets = Object.keys(keys)
     .filter(isNetKey)
     .map((key) => parseProperties(String(keys[key])))
-  const cards = nets.map(({ name, hwaddr = '', ip, ip6 }) => ({
+  const cards = nets.map(({ name, hwaddr = '', ip, ip6 }, i) => ({
     ...{ name: name!, hwaddr: hwaddr.toLowerCase() },
-    ...{ inet: ip?.includes('/') ? ip : undefined, inet6: ip6?.includes('/') ? ip6 : undefined },
+    ...{
+      inet: ip === 'dhcp' ? dhcpAddress(ctx, i) : ip?.includes('/') ? ip : undefined,
+      inet6: ip6?.includes('/') ? ip6 : undefined,
+    },
   }))
   return [{ ...loopback, hwaddr: '00:00:00:00:00:00' }, ...cards].map((card) => ({
     ...card,

@@ -1,6 +1,7 @@
 /** The parameter `archive` of POST `/nodes/{node}/qemu`: creates a VM from a backup of vzdump, or overwrites one. */
+
 import { badParams, fail } from '../fault.ts'
-import { type DriveEntry, disksOf, driveValue, sizeOfDrive } from '../model/drives.ts'
+import { type DriveEntry, disksOf, driveValue, isCloudinit, sizeOfDrive } from '../model/drives.ts'
 import type { ConfigKeys } from '../model/guests.ts'
 import { type Context, checkQuorum, type Json } from '../router.ts'
 import { canCleanUp, type TaskHandle } from '../tasks.ts'
@@ -9,7 +10,7 @@ import { withGuestLock } from './guest-locks.ts'
 import { configKeysIn, identityKeys, withNewMacs } from './guest-values.ts'
 import { supportedFormat } from './qemu-copy.ts'
 import { startInTask } from './qemu-power.ts'
-import { ownVolume } from './qemu-volumes.ts'
+import { makeCloudinit, ownVolume } from './qemu-volumes.ts'
 import { type FoundVolume, requireVolume, splitVolid, storageHere } from './storage-access.ts'
 import { copySeconds, waitInSteps } from './storage-copy.ts'
 import { volumePath } from './storage-types.ts'
@@ -63,12 +64,16 @@ async function extract(
     task.log(
       `restore vma archive: zstd -q -d -c ${path} | vma extract -v -r /var/tmp/vzdumptmp.fifo - /var/tmp/vzdumptmp`,
     )
-    const disks = disksOf(archived)
+    const disks = disksOf(archived).filter(({ drive }) => !isCloudinit(drive))
     for (const [i, { key, drive }] of disks.entries()) {
       task.log(`DEV: dev_id=${i + 1} size: ${sizeOfDrive(drive)} devname: drive-${key}`)
     }
     const keys: ConfigKeys = { ...archived }
     for (const disk of disks) keys[disk.key] = await createDisk(ctx, task, disk, made)
+    if (volume.isCorrupt) {
+      task.log('vma: restore failed - wrong vma extent header chechsum')
+      throw fail(`command 'set -o pipefail && zstd -q -d -c ${path} | vma extract -v -' failed: exit code 133`)
+    }
     await readArchive(
       task,
       disks.reduce((sum, { drive }) => sum + sizeOfDrive(drive), 0),
@@ -77,6 +82,10 @@ async function extract(
     task.log('rescan volumes...')
     const old = disksOf(overwritten ?? {}).flatMap(({ drive }) => ownVolume(ctx, vmid, drive.file) ?? [])
     discardVolumes(ctx, old, task.log)
+    // A backup does not contain the cloud-init drive: it is generated again.
+    for (const { key, drive } of disksOf(archived).filter((disk) => isCloudinit(disk.drive))) {
+      keys[key] = await makeCloudinit(ctx, vmid, ctx.optStr('storage') ?? splitVolid(drive.file)[0], task, made)
+    }
     editGuest(ctx, vmid, (guest) => {
       guest.keys = { ...(ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys), ...configKeysIn(ctx) }
       guest.pending = {}

@@ -72,7 +72,13 @@ async function makeDisk(
   return driveValue(volid, volume.size, { options: kept })
 }
 
-async function makeCloudinit(place: NodeContext, vmid: number, storage: string, worker: Worker, volids: string[]) {
+export async function makeCloudinit(
+  place: NodeContext,
+  vmid: number,
+  storage: string,
+  worker: Worker,
+  volids: string[],
+) {
   const entry = storageHere(place, storage)
   const format = imageFormats(entry).includes('qcow2') ? 'qcow2' : 'raw'
   const name = imageName(entry, vmid, `vm-${vmid}-cloudinit`, format)

@@ -24,9 +24,15 @@ function list(ctx: Context): Json {
   return activate(ctx, entry)
     .volumes.filter((volume) => (content === undefined ? isListed(entry, volume) : volume.content === content))
     .filter((volume) => vmid === undefined || volume.vmid === vmid)
+    .filter((volume) => volume.content !== 'backup' || canSeeBackup(ctx, entry, volume))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map((volume) => show(entry, volume))
 }
+
+/** An auditor gets a list without backups, and no error. */
+const canSeeBackup = (ctx: Context, { storage }: StorageEntry, { vmid }: Volume) =>
+  ctx.can(`/storage/${storage}`, 'Datastore.Allocate') ||
+  (ctx.can(`/storage/${storage}`, 'Datastore.AllocateSpace') && ctx.can(`/vms/${vmid}`, 'VM.Backup'))
 
 const isListed = (entry: StorageEntry, { content }: Volume) =>
   entry.content.includes(content) || (layoutOf(entry) === 'iscsi' && content === 'images')
@@ -38,7 +44,7 @@ function show(entry: StorageEntry, volume: Volume) {
     ...{ volid: `${entry.storage}:${name}`, content, format, size, vmid },
     ctime: layoutOf(entry) === 'iscsi' ? undefined : ctime,
     ...(isImageFile && { used: volume.used ?? size, parent: parent === undefined ? null : `../${ownName(parent)}` }),
-    subtype: content === 'backup' ? (name.includes('vzdump-lxc') ? 'lxc' : 'qemu') : undefined,
+    subtype: content === 'backup' ? (/^backup\/(?:vzdump-lxc|ct\/)/.test(name) ? 'lxc' : 'qemu') : undefined,
     notes: notes?.split('\n')[0],
     protected: volume.protected ? 1 : undefined,
   }

@@ -67,9 +67,7 @@ async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, 
   const backing = activate(ctx, entry)
   const written = volumes.reduce((sum, { size, used = size }) => sum + used, 0)
   const suffix = SUFFIXES[ctx.optStr('compress') ?? ''] ?? ''
-  const time = logTime(ctx.node, ctx.sim.clock.now()).replace(/[-:]/g, '_').replace(' ', '-')
-  const format = `${guest.type === 'lxc' ? 'tar' : 'vma'}${suffix}`
-  const name = `backup/vzdump-${guest.type}-${guest.vmid}-${time}.${format}`
+  const { name, format } = entry.type === 'pbs' ? nameOnServer(ctx, guest) : nameOfFile(ctx, guest, suffix)
   const size = Math.max(MIB, Math.round(written * (suffix === '' ? 1 : 0.45)))
   const archive: Volume = {
     ...{ name, content: 'backup', format, size, vmid: guest.vmid, notes: notesFor(ctx, guest) },
@@ -78,12 +76,30 @@ async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, 
     protected: ctx.flag('protected'),
   }
   task.log(`INFO: creating vzdump archive '${volumePath(entry, name)}'`)
-  if (size > freeOn(backing)) throw fail('vma_queue_write: write error - Broken pipe')
+  const checkSpace = () => {
+    if (size > freeOn(backing)) throw fail('vma_queue_write: write error - Broken pipe')
+  }
+  checkSpace()
   await (guest.type === 'lxc' ? readFiles(task, written) : readDisks(ctx, task, volumes, written))
+  // Something else may have filled the storage meanwhile.
+  checkSpace()
   task.log(`INFO: archive file size: ${size < GIB ? `${Math.floor(size / MIB)}MB` : `${(size / GIB).toFixed(2)}GB`}`)
   backing.volumes.push(archive)
   if (archive.notes !== undefined) task.log('INFO: adding notes to backup')
   if (archive.protected) task.log('INFO: marking backup as protected')
+}
+
+function nameOfFile({ node, sim }: Context, { type, vmid }: GuestConfig, suffix: string) {
+  const time = logTime(node, sim.clock.now()).replace(/[-:]/g, '_').replace(' ', '-')
+  const format = `${type === 'lxc' ? 'tar' : 'vma'}${suffix}`
+  return { name: `backup/vzdump-${type}-${vmid}-${time}.${format}`, format }
+}
+
+/** On a Proxmox Backup Server. Not recorded. */
+function nameOnServer({ sim }: Context, { type, vmid }: GuestConfig) {
+  const group = type === 'lxc' ? 'ct' : 'vm'
+  const time = new Date(sim.clock.now() * 1000).toISOString().replace(/\.\d+/, '')
+  return { name: `backup/${group}/${vmid}/${time}`, format: `pbs-${group}` }
 }
 
 function notesFor(ctx: Context, { keys, vmid }: GuestConfig) {

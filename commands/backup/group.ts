@@ -1,0 +1,9 @@
+import { defineGroup } from '../../src/core/command.ts'
+
+export default defineGroup({
+  aliases: { es: ['respaldo'] },
+  text: {
+    en: { summary: 'Backups of VMs and containers' },
+    es: { summary: 'Respaldos de VM y contenedores' },
+  },
+})

@@ -1,0 +1,106 @@
+import { z } from 'zod'
+import { backupId, readBackups, vmidOf } from '../../src/backups/backups.ts'
+import { arg, formatSize } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { readResources } from '../../src/core/find.ts'
+import { fill } from '../../src/core/language.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { moment } from '../../src/core/time.ts'
+import { guestButton } from '../../src/guests/guest-job.ts'
+import { listNames } from '../../src/guests/selection.ts'
+import { storageLabel } from '../../src/storage/volumes.ts'
+
+const mostRows = 100
+
+/** The backups of one guest, or the newest one of each, with the guests that have none. */
+export default defineCommand({
+  aliases: { es: ['listar'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.guests, reads.nodes, reads.storages],
+  args: z.object({ guest: arg.guest().optional() }),
+  positionals: ['guest'],
+  text: {
+    en: {
+      summary: 'List the backups of a guest, or the newest of each',
+      args: { guest: 'Name or VMID; for a deleted guest its VMID' },
+      words: {
+        ofGuest: 'Backups of {guest}: {count}',
+        ofAll: 'Guests with a backup in {cluster}: {count}',
+        made: 'Made',
+        without: 'No backup found',
+        next: 'To restore one as a copy: `/pve backup restore {vmid} {id}`',
+        more: 'Showing the newest {count}.',
+      },
+    },
+    es: {
+      summary: 'Listar los respaldos de un guest, o el más reciente de cada uno',
+      args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
+      words: {
+        ofGuest: 'Respaldos de {guest}: {count}',
+        ofAll: 'Guests con respaldo en {cluster}: {count}',
+        made: 'Creado',
+        without: 'Sin respaldo encontrado',
+        next: 'Para restaurar uno como copia: `/pve backup restore {vmid} {id}`',
+        more: 'Se muestran los {count} más recientes.',
+      },
+    },
+  },
+  examples: [
+    { say: 'backup list', answers: true },
+    { say: 'backup list app1', answers: true },
+  ],
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
+    const words = services.words[asker.language]
+    const resources = await readResources(proxmox, signal)
+    const vmid = args.guest === undefined ? undefined : vmidOf(resources, args.guest, cluster)
+    const { backups, unread } = await readBackups(context, resources)
+    if (backups.length === 0 && unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
+    const newest = new Map(backups.toReversed().map((backup) => [backup.vmid, backup]))
+    const listed = backups.filter((backup) =>
+      vmid === undefined ? newest.get(backup.vmid) === backup : backup.vmid === vmid,
+    )
+    const without =
+      vmid === undefined ? resources.guests.filter((guest) => !guest.template && !newest.has(guest.vmid)) : []
+    const title = say(vmid === undefined ? 'ofAll' : 'ofGuest', { cluster, guest: args.guest, count: listed.length })
+    const fields = [
+      ...optionalField(say('without'), listNames(without, words)),
+      ...optionalField(
+        words.say.warning,
+        unread.length > 0 && fill(words.guests.backupsUnread, { storages: unread.join(', ') }),
+      ),
+    ]
+    const [first] = listed
+    if (!first)
+      return answer({ title, fields, actions: vmid === undefined ? [] : [guestButton('backup run', vmid, words)] })
+    const more = listed.length > mostRows ? `${say('more', { count: mostRows })} ` : ''
+    return answer({
+      title,
+      text: more + say('next', { vmid: first.vmid, id: backupId(first) }),
+      fields,
+      table: {
+        columns: [
+          'VMID',
+          words.guests.notes,
+          say('made'),
+          words.labels.size,
+          words.labels.storage,
+          words.guests.backup,
+        ],
+        rows: listed
+          .slice(0, mostRows)
+          .map((backup) => [
+            String(backup.vmid),
+            backup.notes,
+            moment(backup.madeAt * 1000, asker),
+            formatSize(backup.bytes),
+            storageLabel(backup.storage),
+            backupId(backup),
+          ]),
+      },
+    })
+  },
+})

@@ -1,0 +1,110 @@
+import { z } from 'zod'
+import { chooseBackupStorage } from '../../src/backups/backups.ts'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { parseOptions } from '../../src/guests/config-change.ts'
+import { disksOf } from '../../src/guests/disks.ts'
+import { readUnlockedGuest, runOnGuest, shellOptions } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import { guestsEn } from '../../src/guests/guests-en.ts'
+import { guestsEs } from '../../src/guests/guests-es.ts'
+import { someNode } from '../../src/guests/ha-state.ts'
+import { changesGuests, runOnSelection, selectGuests, selectionArgs, singleGuest } from '../../src/guests/selection.ts'
+import type { Guest } from '../../src/proxmox/port.ts'
+import backupRun from '../../workers/backup-run.ts'
+import guestBulk from '../../workers/guest-bulk.ts'
+
+/** Backs up one guest or many now. It deletes no older backup. */
+export default defineCommand({
+  ...changesGuests,
+  also: [],
+  aliases: { es: ['crear', 'ejecutar'] },
+  args: z.object({
+    ...selectionArgs,
+    storage: arg.storage().optional(),
+    mode: arg.choice(['snapshot', 'suspend', 'stop']).prefault('snapshot'),
+  }),
+  positionals: ['guest'],
+  text: {
+    en: {
+      summary: 'Back up a VM or container now',
+      args: {
+        ...guestsEn.selectionArgs,
+        storage: 'Default: a Proxmox Backup Server, else a shared storage',
+        mode: 'snapshot: it keeps running; suspend and stop interrupt it',
+      },
+      words: {
+        title: 'Back up {guest} to {storage}',
+        running: 'Backing up {guest} to {storage}',
+        click: 'Under "Backup" click "Backup now" and choose {storage}',
+        interrupts: 'The backup interrupts a running guest (mode {mode}).',
+        containerPauses: 'A container on a storage without snapshots is paused for a moment.',
+        local: '{storage}, on the same node as the guest',
+        excluded: 'Not included',
+      },
+    },
+    es: {
+      summary: 'Respaldar ahora una VM o un contenedor',
+      args: {
+        ...guestsEs.selectionArgs,
+        storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',
+        mode: 'snapshot: sigue en ejecución; suspend y stop lo interrumpen',
+      },
+      words: {
+        title: 'Respaldar {guest} en {storage}',
+        running: 'Respaldando {guest} en {storage}',
+        click: 'En «Backup», clic en «Backup now» y elige {storage}',
+        interrupts: 'El respaldo interrumpe un guest en ejecución (modo {mode}).',
+        containerPauses: 'Un contenedor en un almacenamiento sin snapshots se pausa un momento.',
+        local: '{storage}, en el mismo nodo que el guest',
+        excluded: 'No se incluye',
+      },
+    },
+  },
+  examples: [
+    { say: 'backup run web1', plans: 'backup-run' },
+    { say: 'backup run tag:lab storage:NASAccess', plans: 'guest-bulk' },
+    { say: 'backup run web1 storage:Storage', refuses: 'not-for-backups' },
+  ],
+  async plan(context) {
+    const { args, say, services, asker } = context
+    const { mode } = args
+    const given = singleGuest(args)
+    const facts = given === undefined ? undefined : await readUnlockedGuest(context, given)
+    const selected = facts ? { ...facts, guests: [facts.guest] } : await selectGuests(context)
+    const { storage, shared } = chooseBackupStorage(
+      selected.storages,
+      facts?.guest.node ?? args.node ?? someNode(selected),
+      args.storage,
+    )
+    const hasContainer = selected.guests.some(({ kind }) => kind === 'lxc')
+    const plan = {
+      values: { storage },
+      shows: [
+        { name: services.words[asker.language].labels.storage, value: shared ? storage : say('local', { storage }) },
+      ],
+      warnings: hasContainer ? [say('containerPauses')] : [],
+      ...(mode !== 'snapshot' && { risk: 'endangers' as const, warnings: [say('interrupts', { mode })] }),
+    }
+    const shell = ({ vmid }: Guest) =>
+      `vzdump ${vmid} ${shellOptions({ storage, mode, compress: 'zstd', remove: false })}`
+    if (!facts)
+      return runOnSelection(context, selected, guestBulk, {
+        ...plan,
+        worker: 'backup-run',
+        options: { storage, mode },
+        shell,
+      })
+    const { guest, config } = facts
+    // Mount points are left out by default, all other disks included.
+    const excluded = disksOf(config).filter(
+      ({ key }) => (parseOptions(config[key]).backup ?? (key.startsWith('mp') ? '0' : '1')) === '0',
+    )
+    return runOnGuest(context, facts, backupRun.job({ ...idOf(guest), storage, mode }), {
+      ...plan,
+      shows: [...plan.shows, ...optionalField(say('excluded'), excluded.map(({ key }) => key).join(', '))],
+      shell: shell(guest),
+    })
+  },
+})

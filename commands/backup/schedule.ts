@@ -1,0 +1,154 @@
+import { z } from 'zod'
+import { chooseBackupStorage } from '../../src/backups/backups.ts'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { readResources } from '../../src/core/find.ts'
+import { reads } from '../../src/core/needs.ts'
+import { moment } from '../../src/core/time.ts'
+import { shellOptions } from '../../src/guests/guest-command.ts'
+import { guestsNamed, someNode } from '../../src/guests/ha-state.ts'
+import { filterText, listNames } from '../../src/guests/selection.ts'
+import backupSchedule from '../../workers/backup-schedule.ts'
+
+/** The words of a calendar event. Proxmox checks the rest. */
+const calendarWords = /\b(?:mon|tue|wed|thu|fri|sat|sun|hourly|daily|weekly|monthly|quarterly|yearly|utc)\b/gi
+
+/** Lists the backup jobs of Proxmox, or creates one. One that deletes old backups needs an approval. */
+export default defineCommand({
+  aliases: { es: ['programar'] },
+  role: 'operator',
+  risk: 'changes',
+  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  args: z.object({
+    guests: arg.tags().optional(),
+    at: arg.text({ longest: 128 }).optional(),
+    pool: arg.pool().optional(),
+    storage: arg.storage().optional(),
+    keep: arg.integer({ min: 1, max: 1000 }).optional(),
+  }),
+  positionals: ['guests', 'at'],
+  dependentArguments: (values) => ({
+    required: Object.keys(values).length === 0 ? [] : 'pool' in values ? ['at'] : ['guests', 'at'],
+    hidden: [],
+  }),
+  text: {
+    en: {
+      summary: 'List the backup jobs, or schedule one',
+      args: {
+        guests: 'Names or VMIDs with commas, or all',
+        at: 'In the time zone of the nodes: 02:30, sat 22:00, mon..fri 21:00',
+        pool: 'All guests in this pool',
+        storage: 'Default: a Proxmox Backup Server, else a shared storage',
+        keep: 'Backups to keep of each guest. Default: as the storage is set',
+      },
+      words: {
+        title: 'Schedule backups to {storage}: {at}',
+        click: 'Datacenter, "Backup", "Add"',
+        list: 'Backup jobs: {count}',
+        add: 'To add one: `/pve backup schedule all 02:30`',
+        schedule: 'Schedule',
+        all: 'all',
+        except: 'except {vmids}',
+        disabled: 'disabled',
+        retention: 'Retention',
+        ofStorage: 'as the storage is set',
+        last: 'the last {keep}',
+        prunes: 'Each run deletes the older backups of these guests on {storage}, also those made by hand.',
+      },
+      refusals: {
+        'bad-schedule': {
+          says: '"{at}" is not a schedule of Proxmox.',
+          hint: 'Write it like 02:30, sat 22:00 or mon..fri 21:00.',
+        },
+      },
+    },
+    es: {
+      summary: 'Listar los trabajos de respaldo, o programar uno',
+      args: {
+        guests: 'Nombres o VMID con comas, o all',
+        at: 'En la zona horaria de los nodos: 02:30, sat 22:00, mon..fri 21:00',
+        pool: 'Todos los guests de este pool',
+        storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',
+        keep: 'Respaldos que se conservan de cada guest. Por defecto: según el almacenamiento',
+      },
+      words: {
+        title: 'Programar respaldos en {storage}: {at}',
+        click: 'Datacenter, «Backup», «Add»',
+        list: 'Trabajos de respaldo: {count}',
+        add: 'Para agregar uno: `/pve backup schedule all 02:30`',
+        schedule: 'Horario',
+        all: 'todos',
+        except: 'excepto {vmids}',
+        disabled: 'desactivado',
+        retention: 'Retención',
+        ofStorage: 'según el almacenamiento',
+        last: 'los últimos {keep}',
+        prunes:
+          'Cada ejecución elimina los respaldos más antiguos de estos guests en {storage}, también los hechos a mano.',
+      },
+      refusals: {
+        'bad-schedule': {
+          says: '«{at}» no es un horario de Proxmox.',
+          hint: 'Escríbelo como 02:30, sat 22:00 o mon..fri 21:00, con los días en inglés.',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'backup schedule', answers: true },
+    { say: 'backup schedule all 02:30', plans: 'backup-schedule' },
+    { say: 'backup schedule web1,db1 sat 22:00 keep:4', plans: 'backup-schedule' },
+    { say: 'backup schedule web1 whenever', refuses: 'bad-schedule' },
+  ],
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
+    const words = services.words[asker.language]
+    const { at, pool, keep } = args
+    if (at === undefined) {
+      const rows = (await proxmox.backupJobs({ signal })).map(
+        ({ id, schedule, storage, enabled, 'next-run': next, ...job }) => {
+          const guests = [
+            job.all && say('all'),
+            job.vmid.join(', '),
+            filterText(job),
+            job.exclude.length > 0 && say('except', { vmids: job.exclude.join(', ') }),
+          ]
+          const nextRun = next ? moment(next * 1000, asker) : words.say.unknown
+          return [id, guests.filter(Boolean).join(' '), schedule, storage, enabled ? nextRun : say('disabled')]
+        },
+      )
+      const columns = ['ID', words.labels.guests, say('schedule'), words.labels.storage, words.guests.nextRun]
+      return answer({
+        title: say('list', { count: rows.length }),
+        text: say('add'),
+        ...(rows.length > 0 && { table: { columns, rows } }),
+      })
+    }
+    if (!/^[\d\s*:,./-]*$/.test(at.replace(calendarWords, ''))) throw new Refused('bad-schedule', { arg: 'at', at })
+    if (pool !== undefined && args.guests !== undefined)
+      throw new Refused('guest-and-filter', { guest: args.guests, filter: filterText({ pool }) })
+    const resources = await readResources(proxmox, signal)
+    const node = someNode(resources)
+    const all = ['all', 'todos'].includes(args.guests ?? '') || undefined
+    const guests = all ? [] : guestsNamed(resources, args.guests ?? '', cluster)
+    const { storage } = chooseBackupStorage(resources.storages, guests[0]?.node ?? node, args.storage)
+    const params = {
+      ...{ all, pool, vmid: guests.map(({ vmid }) => vmid).join(',') || undefined },
+      ...{ schedule: at, storage, mode: 'snapshot', compress: 'zstd' },
+      'prune-backups': keep === undefined ? undefined : `keep-last=${keep}`,
+    }
+    return run(backupSchedule.job(params), {
+      title: say('title', { storage, at }),
+      node,
+      shows: [
+        { name: words.labels.guests, value: all ? say('all') : filterText({ pool }) || listNames(guests, words) },
+        { name: say('schedule'), value: at },
+        { name: words.labels.storage, value: storage },
+        { name: say('retention'), value: keep === undefined ? say('ofStorage') : say('last', { keep }) },
+      ],
+      ...(keep !== undefined && { risk: 'destroys', warnings: [say('prunes', { storage })] }),
+      explain: { shell: [`pvesh create /cluster/backup ${shellOptions(params)}`], clicks: [say('click')] },
+    })
+  },
+})

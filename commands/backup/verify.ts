@@ -1,0 +1,87 @@
+import { z } from 'zod'
+import { planRestore, restoreArgs, restoreLine } from '../../src/backups/restore.ts'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { toolOf } from '../../src/guests/guest.ts'
+import backupVerify from '../../workers/backup-verify.ts'
+
+/** Tests a backup by booting a temporary copy without network. The original is not touched. */
+export default defineCommand({
+  aliases: { es: ['verificar'] },
+  role: 'operator',
+  risk: 'changes',
+  needs: [reads.guests, reads.nodes, reads.storages],
+  args: z.object({ ...restoreArgs, timeout: arg.integer({ min: 5, max: 1800 }).prefault('300') }),
+  positionals: ['guest', 'backup'],
+  text: {
+    en: {
+      summary: 'Test a backup: restore it without network, boot it, delete the copy',
+      args: {
+        guest: 'Name or VMID; for a deleted guest its VMID',
+        backup: 'As in the list of backups. Default: the newest',
+        node: 'Default: the node of the original',
+        storage: 'For its disks. Default: that of the original',
+        timeout: 'Seconds to wait for the guest agent',
+      },
+      words: {
+        title: 'Verify the backup of {guest}',
+        running: 'Verifying the backup of {guest}',
+        click: 'Restore the backup with a new VMID, disconnect its network cards, start it, then stop and remove it',
+      },
+      refusals: {
+        'no-memory-for-copy': {
+          says: 'Node {node} has {free} of free memory, and the copy may use {need}.',
+          hint: 'backup verify {guest} node:NODE',
+        },
+      },
+    },
+    es: {
+      summary: 'Probar un respaldo: restaurarlo sin red, arrancarlo y eliminar la copia',
+      args: {
+        guest: 'Nombre o VMID; de un guest eliminado, su VMID',
+        backup: 'Como en la lista de respaldos. Por defecto: el más reciente',
+        node: 'Por defecto: el nodo del original',
+        storage: 'Para sus discos. Por defecto: el del original',
+        timeout: 'Segundos que se espera al guest agent',
+      },
+      words: {
+        title: 'Verificar el respaldo de {guest}',
+        running: 'Verificando el respaldo de {guest}',
+        click:
+          'Restaura el respaldo con otro VMID, desconecta sus tarjetas de red, inícialo, y luego detenlo y elimínalo',
+      },
+      refusals: {
+        'no-memory-for-copy': {
+          says: 'El nodo {node} tiene {free} de memoria libre, y la copia puede usar {need}.',
+          hint: 'backup verify {guest} node:NODE',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'backup verify app1', plans: 'backup-verify' },
+    { say: 'backup verify web1', refuses: 'no-backup' },
+  ],
+  async plan(context) {
+    const { args, say, services, asker } = context
+    const { resources, original, order, title, nameWith, shows, warnings } = await planRestore(context)
+    const { memory, maxMemory } = resources.nodes.find(({ name }) => name === order.node)!
+    const [freeBytes, needBytes] = [maxMemory - memory, original?.maxMemory ?? 0]
+    if (maxMemory > 0 && freeBytes < needBytes)
+      throw new Refused('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
+    const payload = { ...order, name: nameWith('verify'), original: title, timeoutSeconds: args.timeout }
+    const steps = ['set VMID --delete net0', 'start VMID', 'stop VMID', 'destroy VMID'].map(
+      (step) => `${toolOf(order)} ${step}`,
+    )
+    return run(backupVerify.job(payload), {
+      title: say('title', { guest: title }),
+      running: say('running', { guest: title }),
+      node: order.node,
+      shows: [...shows, { name: services.words[asker.language].labels.storage, value: order.storage }],
+      warnings,
+      explain: { shell: [restoreLine(payload, undefined, { unique: true }), ...steps], clicks: [say('click')] },
+    })
+  },
+})

@@ -1,0 +1,117 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand, run } from '../../src/core/command.ts'
+import { reads } from '../../src/core/needs.ts'
+import { printOptions } from '../../src/guests/config-change.ts'
+import { shellOptions } from '../../src/guests/guest-command.ts'
+import { guestsEn } from '../../src/guests/guests-en.ts'
+import { guestsEs } from '../../src/guests/guests-es.ts'
+import { addressOptions } from '../../src/guests/network.ts'
+import { newGuestArgs, planNewGuest } from '../../src/guests/new-guest.ts'
+import { findTemplate, provisionOf } from '../../src/guests/provision.ts'
+import { nextVmid } from '../../src/guests/vmid.ts'
+import guestProvision from '../../workers/guest-provision.ts'
+
+/** Creates a container from a template, which is downloaded if the node lacks it, and starts it. */
+export default defineCommand({
+  aliases: { es: ['crear'] },
+  role: 'operator',
+  risk: 'changes',
+  pools: ['pool'],
+  needs: [reads.guests, reads.nodes, reads.storages],
+  args: z.object({
+    name: arg.name(),
+    template: arg.template().prefault('debian'),
+    node: arg.node().optional(),
+    storage: arg.storage().optional(),
+    cores: arg.integer({ min: 1, max: 512 }).prefault('1'),
+    memory: arg.size({ bare: 'M' }).prefault('512M'),
+    disk: arg.disk().prefault('8G'),
+    ...newGuestArgs,
+    privileged: arg.boolean().prefault('false'),
+  }),
+  positionals: ['name', 'template'],
+  text: {
+    en: {
+      summary: 'Create a container',
+      args: {
+        name: 'Name',
+        template: 'Template, such as debian-13; the newest that matches',
+        node: 'Default: the node with the most free memory',
+        storage: 'For its disk. Default: the first shared one',
+        cores: 'CPU cores',
+        memory: 'Memory',
+        disk: 'Disk size',
+        ...guestsEn.newGuestArgs,
+        ...guestsEn.nicArgs,
+        privileged: 'Privileged; needs the role admin',
+      },
+      words: {
+        title: 'Create container {name} on {node}',
+        running: 'Creating container {name} on {node}',
+        click: 'Click "Create CT" at the top right and enter these values',
+        unprivileged: 'Unprivileged',
+        privileged: 'Root in a privileged container can become root on the node.',
+      },
+    },
+    es: {
+      summary: 'Crear un contenedor',
+      args: {
+        name: 'Nombre',
+        template: 'Plantilla, como debian-13; la más reciente que coincida',
+        node: 'Por defecto: el nodo con más memoria libre',
+        storage: 'Para su disco. Por defecto: el primero compartido',
+        cores: 'Núcleos de CPU',
+        memory: 'Memoria',
+        disk: 'Tamaño del disco',
+        ...guestsEs.newGuestArgs,
+        ...guestsEs.nicArgs,
+        privileged: 'Privilegiado; necesita el rol admin',
+      },
+      words: {
+        title: 'Crear el contenedor {name} en {node}',
+        running: 'Creando el contenedor {name} en {node}',
+        click: 'Clic en «Create CT», arriba a la derecha, y escribe estos valores',
+        unprivileged: 'Sin privilegios',
+        privileged: 'El root de un contenedor privilegiado puede llegar a ser root en el nodo.',
+      },
+    },
+  },
+  examples: [
+    { say: 'ct create proxy1', plans: 'guest-provision' },
+    { say: 'ct create wiki ubuntu-24.04 memory:1G ip:10.0.0.8/24 gateway:10.0.0.1 for:3d', plans: 'guest-provision' },
+    { say: 'ct create proxy1 windows', refuses: 'unknown-template' },
+    { say: 'ct create', asks: true },
+  ],
+  async plan(context) {
+    const { args, proxmox, say, services, asker } = context
+    const words = services.words[asker.language]
+    const { name, privileged } = args
+    const planned = await planNewGuest(context, 'lxc', args)
+    const { storage, diskGiB, sshKeys } = planned
+    const system = await findTemplate(proxmox, planned, args.template)
+    const params = {
+      ...{ hostname: name, cores: planned.cores, memory: planned.memoryMiB, pool: args.pool, tags: planned.tags },
+      ...{ storage, rootfs: `${storage}:${diskGiB}`, unprivileged: !privileged, nameserver: args.dns },
+      // Recent versions of systemd need it. For a privileged container only root@pam may set it.
+      features: privileged ? undefined : 'nesting=1',
+      net0: printOptions({ name: 'eth0', bridge: planned.bridge, tag: planned.vlan, ...addressOptions(args) }),
+    }
+    const { order, shows, warnings } = provisionOf(args, planned, { ...system, user: 'root' }, words)
+    return run(
+      guestProvision.job({ ...order, params: { ...params, ostemplate: system.volid, 'ssh-public-keys': sshKeys } }),
+      {
+        ...planned.plan,
+        shows: [...shows, { name: say('unprivileged'), value: privileged ? words.say.no : words.say.yes }],
+        warnings: [...warnings, ...(privileged ? [say('privileged')] : [])],
+        ...(privileged && { risk: 'endangers', role: 'admin' }),
+        explain: {
+          shell: [
+            `pct create ${args.vmid ?? nextVmid} ${system.volid} ${shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })}`,
+          ],
+          clicks: [say('click')],
+        },
+      },
+    )
+  },
+})

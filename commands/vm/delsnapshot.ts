@@ -1,0 +1,70 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { toolOf } from '../../src/guests/guest.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import { guestsEn } from '../../src/guests/guests-en.ts'
+import { guestsEs } from '../../src/guests/guests-es.ts'
+import { changesGuests, runOnSelection, selectGuests, selectionArgs, singleGuest } from '../../src/guests/selection.ts'
+import { findSnapshot } from '../../src/guests/snapshots.ts'
+import type { Guest } from '../../src/proxmox/port.ts'
+import guestBulk from '../../workers/guest-bulk.ts'
+import snapshotDelete from '../../workers/snapshot-delete.ts'
+
+/** Deletes a snapshot of one guest or of many. The name is that of `qm delsnapshot`. */
+export default defineCommand({
+  ...changesGuests,
+  aliases: { es: ['borrar-snapshot'] },
+  risk: 'endangers',
+  args: z.object({ ...selectionArgs, name: arg.snapshot() }),
+  positionals: ['guest', 'name'],
+  text: {
+    en: {
+      summary: 'Delete a snapshot',
+      args: { ...guestsEn.selectionArgs, name: 'Name of the snapshot' },
+      words: {
+        title: 'Delete snapshot {snapshot} of {guest}',
+        running: 'Deleting snapshot {snapshot} of {guest}',
+        click: 'Under "Snapshots" select {snapshot}, then "Remove"',
+        final: 'A rollback to it is no longer possible. The present data stays.',
+      },
+    },
+    es: {
+      summary: 'Eliminar un snapshot',
+      args: { ...guestsEs.selectionArgs, name: 'Nombre del snapshot' },
+      words: {
+        title: 'Eliminar el snapshot {snapshot} de {guest}',
+        running: 'Eliminando el snapshot {snapshot} de {guest}',
+        click: 'En «Snapshots» selecciona {snapshot}, luego «Remove»',
+        final: 'Ya no se podrá revertir a él. Los datos actuales se conservan.',
+      },
+    },
+  },
+  examples: [
+    { say: 'vm delsnapshot app1 clean', plans: 'snapshot-delete' },
+    { say: 'vm delsnapshot tag:lab name:clean', plans: 'guest-bulk' },
+  ],
+  async plan(context) {
+    const { args, proxmox, say, signal } = context
+    const options = { snapshot: args.name }
+    const plan = { values: options, warnings: [say('final')] }
+    const shell = (guest: Guest) => `${toolOf(guest)} delsnapshot ${guest.vmid} ${args.name}`
+    const given = singleGuest(args)
+    if (given === undefined) {
+      return runOnSelection(context, await selectGuests(context), guestBulk, {
+        ...plan,
+        worker: 'snapshot-delete',
+        options,
+        shell,
+      })
+    }
+    const facts = await readUnlockedGuest(context, given)
+    const { guest } = facts
+    findSnapshot(await proxmox.snapshots(guest, { signal }), args.name, guest.vmid)
+    return runOnGuest(context, facts, snapshotDelete.job({ ...idOf(guest), ...options }), {
+      ...plan,
+      shell: shell(guest),
+    })
+  },
+})

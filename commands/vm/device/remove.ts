@@ -1,0 +1,58 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { Refused } from '../../../src/core/errors.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
+import { idOf } from '../../../src/guests/guest-job.ts'
+import { passthrough } from '../../../src/ha/start-blockers.ts'
+import guestUnset from '../../../workers/guest-unset.ts'
+
+/** Removes a PCI, USB or serial device of the node from a guest. Proxmox allows that only to root@pam. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['quitar'] },
+  role: 'admin',
+  risk: 'endangers',
+  args: z.object({ guest: arg.guest(), device: arg.device() }),
+  positionals: ['guest', 'device'],
+  text: {
+    en: {
+      summary: 'Remove a passed-through device',
+      args: { guest: 'Name or VMID', device: 'Such as hostpci0 or usb0' },
+      words: {
+        title: 'Remove {key} from {guest}',
+        running: 'Removing {key} from {guest}',
+        click: 'As root@pam, under "Hardware" select {key}, then "Remove"',
+      },
+      refusals: { 'unknown-device': { says: 'The guest has no passed-through device {key}.', hint: 'vm show {vmid}' } },
+    },
+    es: {
+      summary: 'Quitar un dispositivo con passthrough',
+      args: { guest: 'Nombre o VMID', device: 'Como hostpci0 o usb0' },
+      words: {
+        title: 'Quitar {key} de {guest}',
+        running: 'Quitando {key} de {guest}',
+        click: 'Como root@pam, en «Hardware» selecciona {key}, luego «Remove»',
+      },
+      refusals: {
+        'unknown-device': { says: 'El guest no tiene un dispositivo {key} con passthrough.', hint: 'vm show {vmid}' },
+      },
+    },
+  },
+  examples: [
+    { say: 'vm device remove app1 serial0', plans: 'guest-unset' },
+    { say: 'vm device remove web1 scsi0', refuses: 'unknown-device' },
+  ],
+  async plan(context) {
+    const facts = await readUnlockedGuest(context, context.args.guest)
+    const { guest, config, tool } = facts
+    const key = context.args.device
+    if (!passthrough.test(key) || config[key] === undefined)
+      throw new Refused('unknown-device', { key, vmid: guest.vmid })
+    return runOnGuest(context, facts, guestUnset.job({ ...idOf(guest), key, digest: config.digest }), {
+      values: { key },
+      shows: [{ name: key, value: `${config[key]} → -` }],
+      shell: `${tool} set ${guest.vmid} --delete ${key}`,
+    })
+  },
+})

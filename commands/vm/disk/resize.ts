@@ -1,0 +1,69 @@
+import { z } from 'zod'
+import { arg, formatSize, MiB } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { Refused } from '../../../src/core/errors.ts'
+import { findStorage, refuseUnfitStorage } from '../../../src/guests/choose-storage.ts'
+import { findDisk } from '../../../src/guests/disks.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
+import { idOf } from '../../../src/guests/guest-job.ts'
+import diskResize from '../../../workers/disk-resize.ts'
+
+/** Grows a disk. It never shrinks one. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['ampliar'] },
+  args: z.object({ guest: arg.guest(), disk: arg.device().optional(), size: arg.newSize() }),
+  positionals: ['guest', 'disk', 'size'],
+  text: {
+    en: {
+      summary: 'Grow a disk',
+      args: { guest: 'Name or VMID', disk: 'Such as scsi0. Default: its only disk', size: '64G, or +10G' },
+      words: {
+        title: 'Grow disk {disk} of {guest}',
+        running: 'Growing disk {disk} of {guest}',
+        click: 'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Resize"',
+      },
+      refusals: {
+        'not-larger': {
+          says: 'Disk {disk} has {size} already, and a disk cannot shrink.',
+          hint: 'vm disk resize {vmid} disk:{disk} size:SIZE   # a larger size, or an increase such as +10G',
+        },
+      },
+    },
+    es: {
+      summary: 'Ampliar un disco',
+      args: { guest: 'Nombre o VMID', disk: 'Como scsi0. Por defecto: su único disco', size: '64G, o +10G' },
+      words: {
+        title: 'Ampliar el disco {disk} de {guest}',
+        running: 'Ampliando el disco {disk} de {guest}',
+        click: 'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Resize»',
+      },
+      refusals: {
+        'not-larger': {
+          says: 'El disco {disk} ya tiene {size}, y un disco no se puede reducir.',
+          hint: 'vm disk resize {vmid} disk:{disk} size:TAMAÑO   # un tamaño mayor, o un aumento como +10G',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'vm disk resize web1 scsi0 64G', plans: 'disk-resize' },
+    { say: 'vm disk resize web1 +10G', plans: 'disk-resize' },
+    { say: 'vm disk resize web1 512M', refuses: 'not-larger' },
+  ],
+  async plan(context) {
+    const { args } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    const { guest, config, storages, tool } = facts
+    const { key: disk, bytes: before = 0, storage = '' } = findDisk(facts, args.disk)
+    const bytes = Math.ceil((args.size.bytes + (args.size.isRelative ? before : 0)) / MiB) * MiB
+    if (bytes <= before) throw new Refused('not-larger', { vmid: guest.vmid, disk, size: formatSize(before) })
+    const holding = findStorage(storages, guest.node, storage)
+    if (holding) refuseUnfitStorage(holding, bytes - before, guest.kind)
+    return runOnGuest(context, facts, diskResize.job({ ...idOf(guest), disk, bytes, digest: config.digest }), {
+      values: { disk },
+      shows: [{ name: disk, value: `${formatSize(before)} → ${formatSize(bytes)}` }],
+      shell: `${tool} resize ${guest.vmid} ${disk} ${bytes / MiB}M`,
+    })
+  },
+})

@@ -1,0 +1,90 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { expiryIn, lifetimeField } from '../../src/guests/expiry.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import { guestsEn } from '../../src/guests/guests-en.ts'
+import { guestsEs } from '../../src/guests/guests-es.ts'
+import { changesGuests, runOnSelection, selectGuests, selectionArgs, singleGuest } from '../../src/guests/selection.ts'
+import { findSnapshot } from '../../src/guests/snapshots.ts'
+import type { Guest } from '../../src/proxmox/port.ts'
+import guestBulk from '../../workers/guest-bulk.ts'
+import guestKeep from '../../workers/guest-keep.ts'
+
+/** Sets or removes the expiry date of a guest or snapshot. A new or earlier date for a guest needs a confirmation. */
+export default defineCommand({
+  ...changesGuests,
+  aliases: { es: ['conservar'] },
+  args: z.object({ ...selectionArgs, snapshot: arg.snapshot().optional(), for: arg.lifetime().optional() }),
+  positionals: ['guest', 'snapshot'],
+  text: {
+    en: {
+      summary: 'Change when a guest or snapshot expires',
+      args: { ...guestsEn.selectionArgs, snapshot: 'Default: the guest itself', for: 'From now. Default: no expiry' },
+      words: {
+        title: 'Change the expiry of {what}{guest}',
+        running: 'Changing the expiry of {what}{guest}',
+        click: 'To remove an expiry date, delete the line "Quorum expiry" from the notes',
+        snapshotOf: 'snapshot {snapshot} of ',
+        never: 'never',
+        shutsDown: 'A guest is shut down when it expires.',
+      },
+    },
+    es: {
+      summary: 'Cambiar cuándo vence un guest o un snapshot',
+      args: {
+        ...guestsEs.selectionArgs,
+        snapshot: 'Por defecto: el propio guest',
+        for: 'Desde ahora. Por defecto: no vence',
+      },
+      words: {
+        title: 'Cambiar el vencimiento de {what}{guest}',
+        running: 'Cambiando el vencimiento de {what}{guest}',
+        click: 'Para quitar un vencimiento, borra la línea «Quorum expiry» de las notas',
+        snapshotOf: '{snapshot}, snapshot de ',
+        never: 'nunca',
+        shutsDown: 'Un guest se apaga cuando vence.',
+      },
+    },
+  },
+  examples: [
+    { say: 'vm keep app1 snapshot:clean for:2w', plans: 'guest-keep' },
+    { say: 'vm keep web1 for:3d', plans: 'guest-keep' },
+  ],
+  async plan(context) {
+    const { args, proxmox, say, services, asker, signal } = context
+    const words = services.words[asker.language]
+    const { snapshot, for: lifetime } = args
+    const options = { snapshot, lifetime }
+    const plan = {
+      values: { what: snapshot === undefined ? '' : say('snapshotOf', { snapshot }) },
+      shows:
+        lifetime === undefined ? [{ name: words.guests.expires, value: say('never') }] : lifetimeField(lifetime, words),
+    }
+    const shutdown = snapshot === undefined &&
+      lifetime !== undefined && { risk: 'endangers' as const, warnings: [say('shutsDown')] }
+    const shell = ({ node, kind, vmid }: Guest) =>
+      `pvesh set /nodes/${node}/${kind}/${vmid}${snapshot ? `/snapshot/${snapshot}` : ''}/config --description TEXT`
+    const given = singleGuest(args)
+    if (given === undefined) {
+      return runOnSelection(context, await selectGuests(context), guestBulk, {
+        ...plan,
+        ...shutdown,
+        worker: 'guest-keep',
+        options,
+        shell,
+      })
+    }
+    const facts = await readUnlockedGuest(context, given)
+    const { guest, config } = facts
+    if (snapshot !== undefined) findSnapshot(await proxmox.snapshots(guest, { signal }), snapshot, guest.vmid)
+    const now = await proxmox.nodeTime(guest.node, { signal })
+    const isEarlier = now + (lifetime ?? Infinity) < (expiryIn(config.description) ?? Infinity)
+    return runOnGuest(context, facts, guestKeep.job({ ...idOf(guest), ...options }), {
+      ...plan,
+      ...(isEarlier && shutdown),
+      shell: shell(guest),
+    })
+  },
+})

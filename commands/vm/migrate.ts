@@ -1,0 +1,229 @@
+import { z } from 'zod'
+import { arg, formatSize } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused, refuseAll } from '../../src/core/errors.ts'
+import { findNode } from '../../src/core/find.ts'
+import { fill } from '../../src/core/language.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { chooseStorage } from '../../src/guests/choose-storage.ts'
+import { type GuestFacts, guestTitle } from '../../src/guests/guest.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import { refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
+import { findObstacles, type MigrationFacts, migrationLine, readMigrationFacts } from '../../src/guests/migration.ts'
+import { planDrain } from '../../src/ha/drain.ts'
+import guestMigrate from '../../workers/guest-migrate.ts'
+import haMigrate from '../ha/migrate.ts'
+
+/** Migrates a guest to another node, through HA if HA manages it. What would prevent that is said first. */
+export default defineCommand({
+  also: ['ct'],
+  aliases: { es: ['migrar'] },
+  role: 'operator',
+  risk: 'changes',
+  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  args: z.object({
+    guest: arg.guest(),
+    node: arg.node().optional(),
+    local: arg.boolean().prefault('false'),
+    storage: arg.storage().optional(),
+  }),
+  positionals: ['guest', 'node'],
+  text: {
+    en: {
+      summary: 'Migrate to another node',
+      args: {
+        guest: 'Name or VMID',
+        node: 'Default: by free memory and affinity',
+        local: 'Copy local disks too',
+        storage: 'Target storage for local disks',
+      },
+      words: {
+        title: 'Migrate {guest} to {node}',
+        running: 'Migrating {guest} to {node}',
+        click: 'Click "Migrate" at the top right and choose {node}',
+        there: '{guest} is on {node} already',
+        mode: 'Mode',
+        live: 'live',
+        offline: 'offline',
+        restart: 'restart: containers cannot migrate live',
+        copied: 'Local disks copied',
+        tight: 'Node {node} has only {free} of free memory, and the guest may use {memory}.',
+      },
+      refusals: {
+        'migrate-local-disk': {
+          says: 'Disk {key} is on the local storage {storage}: it has to be copied, which takes longer.',
+          hint: 'vm migrate {vmid} {node} local:true',
+          button: 'Migrate with its disks',
+        },
+        'migrate-cdrom': {
+          says: 'The disc in {key} is on {storage}, which {node} cannot read.',
+          hint: 'vm cdrom {vmid} eject drive:{key}',
+          button: 'Eject',
+        },
+        'migrate-storage': {
+          says: 'Disk {key} is on {storage}, which {node} does not have.',
+          hint: 'vm disk move {vmid} {key}',
+          button: 'Move the disk',
+        },
+        'migrate-host-file': {
+          says: '{key} is {storage}, a file or device of its node.',
+          hint: 'vm show {vmid}',
+          button: 'Show',
+        },
+        'migrate-passthrough': {
+          says: '{key} is a device of its node.',
+          hint: 'vm device remove {vmid} {key}',
+          button: 'Remove the device',
+        },
+        'migrate-snapshots': {
+          says: 'Disk {key} on the local storage {storage} has snapshots, which cannot be copied.',
+          hint: 'vm snapshots {vmid}',
+          button: 'Show snapshots',
+        },
+        'migrate-cpu': {
+          says: 'The VM uses all features of its present CPU, and {node} lacks some. It can migrate there only while stopped.',
+          hint: 'vm shutdown {vmid}',
+          button: 'Shut down',
+        },
+        'storage-under-ha': {
+          says: 'HA migrates this guest, and HA cannot change its storage.',
+          hint: 'vm disk move {vmid} storage:{storage}',
+        },
+        'no-other-node': { says: 'No other node is online.', hint: 'node list' },
+      },
+    },
+    es: {
+      summary: 'Migrar a otro nodo',
+      args: {
+        guest: 'Nombre o VMID',
+        node: 'Por defecto: según memoria libre y afinidad',
+        local: 'Copiar también los discos locales',
+        storage: 'Destino de los discos locales',
+      },
+      words: {
+        title: 'Migrar {guest} a {node}',
+        running: 'Migrando {guest} a {node}',
+        click: 'Clic en «Migrate», arriba a la derecha, y elige {node}',
+        there: '{guest} ya está en {node}',
+        mode: 'Modo',
+        live: 'en vivo',
+        offline: 'fuera de línea',
+        restart: 'con reinicio: los contenedores no migran en vivo',
+        copied: 'Discos locales que se copian',
+        tight: 'El nodo {node} solo tiene {free} de memoria libre, y el guest puede usar {memory}.',
+      },
+      refusals: {
+        'migrate-local-disk': {
+          says: 'El disco {key} está en el almacenamiento local {storage}: hay que copiarlo, y eso tarda más.',
+          hint: 'vm migrate {vmid} {node} local:true',
+          button: 'Migrar con sus discos',
+        },
+        'migrate-cdrom': {
+          says: 'La imagen de {key} está en {storage}, que {node} no puede leer.',
+          hint: 'vm cdrom {vmid} eject drive:{key}',
+          button: 'Expulsar',
+        },
+        'migrate-storage': {
+          says: 'El disco {key} está en {storage}, que {node} no tiene.',
+          hint: 'vm disk move {vmid} {key}',
+          button: 'Mover el disco',
+        },
+        'migrate-host-file': {
+          says: '{key} es {storage}, un archivo o dispositivo de su nodo.',
+          hint: 'vm show {vmid}',
+          button: 'Ver',
+        },
+        'migrate-passthrough': {
+          says: '{key} es un dispositivo de su nodo.',
+          hint: 'vm device remove {vmid} {key}',
+          button: 'Quitar el dispositivo',
+        },
+        'migrate-snapshots': {
+          says: 'El disco {key} en el almacenamiento local {storage} tiene snapshots, que no se pueden copiar.',
+          hint: 'vm snapshots {vmid}',
+          button: 'Ver snapshots',
+        },
+        'migrate-cpu': {
+          says: 'La VM usa todas las funciones de su CPU actual, y a {node} le faltan algunas. Solo puede migrar ahí detenida.',
+          hint: 'vm shutdown {vmid}',
+          button: 'Apagar',
+        },
+        'storage-under-ha': {
+          says: 'HA migra este guest, y HA no puede cambiar su almacenamiento.',
+          hint: 'vm disk move {vmid} storage:{storage}',
+        },
+        'no-other-node': { says: 'No hay otro nodo en línea.', hint: 'node list' },
+      },
+    },
+  },
+  examples: [
+    { say: 'vm migrate db1', plans: 'guest-migrate' },
+    { say: 'vm migrate web1 pve2 local:true', plans: 'guest-migrate' },
+    { say: 'vm migrate ha1 pve2', plans: 'ha-move' },
+    { say: 'vm migrate web1 pve2', refuses: 'migrate-local-disk' },
+    { say: 'vm migrate web1 pve1', answers: true },
+  ],
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    const { guest, state, sid, nodes } = facts
+    const { vmid, kind } = guest
+    const migrationFacts = await readMigrationFacts(proxmox, (one) => one.vmid === vmid, signal)
+    refuseWithoutQuorum(migrationFacts.site.ha, cluster)
+    const target = findNode(nodes, args.node ?? chooseTarget(migrationFacts, facts), cluster)
+    const node = target.name
+    if (node === guest.node) return answer({ title: say('there', { guest: guestTitle(guest), node }), state: 'ok' })
+
+    const running = state.status !== 'stopped'
+    const mode = !running ? 'offline' : kind === 'qemu' ? 'live' : 'restart'
+    const storage =
+      args.storage && chooseStorage(facts.storages, node, { kind, storage: args.storage, disk: { bytes: 0 } }).storage
+    // Proxmox copies local disks without being asked, except in a live migration.
+    const copy = { isAllowed: args.local || storage !== undefined || mode !== 'live', storage }
+    const blockers = migrationFacts.model.guests.find((one) => one.sid === sid)?.startBlockers ?? []
+    const obstacles = findObstacles(
+      migrationFacts,
+      { sid, running, node: guest.node, startBlockers: blockers },
+      node,
+      copy,
+    )
+    // The button is that of the first one, and copying the disks works only once the others are solved.
+    obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
+    refuseAll(obstacles.map(({ why, ...values }) => new Refused(`migrate-${why}`, { ...values, vmid, node })))
+
+    if (migrationFacts.model.managed.some((one) => one.sid === sid && one.wanted !== 'ignored')) {
+      if (storage !== undefined) throw new Refused('storage-under-ha', { vmid, storage })
+      const { words } = haMigrate.text[asker.language]
+      return haMigrate.plan({
+        ...context,
+        args: { guest: String(vmid), node },
+        say: (key, values) => fill(words?.[key] ?? '', values),
+      })
+    }
+    const localDisks = blockers.filter(({ code }) => code === 'ha-local-disk').map(({ values }) => values.key)
+    const migration = { target: node, running, localDisks: args.local || localDisks.length > 0, storage }
+    const free = target.maxMemory - target.memory
+    const isTight = running && target.maxMemory > 0 && free < guest.maxMemory
+    return runOnGuest(context, facts, guestMigrate.job({ ...idOf(guest), ...migration }), {
+      values: { node },
+      shows: [
+        { name: services.words[asker.language].labels.node, value: `${guest.node} → ${node}` },
+        { name: say('mode'), value: say(mode) },
+        ...optionalField(say('copied'), localDisks.map((key) => (storage ? `${key} → ${storage}` : key)).join(', ')),
+      ],
+      warnings: isTight ? [say('tight', { node, free: formatSize(free), memory: formatSize(guest.maxMemory) })] : [],
+      risk: mode === 'restart' || isTight ? 'endangers' : undefined,
+      shell: migrationLine(guest, migration),
+    })
+  },
+})
+
+/** The node that `node drain` would choose. If none can take the guest, any other one, so that the plan can say why. */
+function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts): string {
+  const [move] = planDrain(migrationFacts, guest.node, true, sid).moves
+  const target = move?.target ?? nodes.find(({ name, status }) => name !== guest.node && status === 'online')?.name
+  if (target === undefined) throw new Refused('no-other-node')
+  return target
+}

@@ -1,0 +1,48 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { freeSlot, planConfigChanges } from '../../../src/guests/config-change.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
+import { guestsEn } from '../../../src/guests/guests-en.ts'
+import { guestsEs } from '../../../src/guests/guests-es.ts'
+import { defaultBridge, nicArgs, nicChanges, requireBridge } from '../../../src/guests/network.ts'
+import guestConfig from '../../../workers/guest-config.ts'
+
+/** Adds a network card: VirtIO for a VM, with DHCP by default for a container. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['agregar'] },
+  args: z.object({ guest: arg.guest(), ...nicArgs }),
+  positionals: ['guest', 'bridge'],
+  text: {
+    en: {
+      summary: 'Add a network card',
+      args: { guest: 'Name or VMID', ...guestsEn.nicArgs },
+      words: {
+        title: 'Add a network card to {guest}',
+        running: 'Adding a network card to {guest}',
+        click: 'Under "Hardware" or "Network": "Add", "Network Device"',
+      },
+    },
+    es: {
+      summary: 'Agregar una tarjeta de red',
+      args: { guest: 'Nombre o VMID', ...guestsEs.nicArgs },
+      words: {
+        title: 'Agregar una tarjeta de red a {guest}',
+        running: 'Agregando una tarjeta de red a {guest}',
+        click: 'En «Hardware» o «Network»: «Add», «Network Device»',
+      },
+    },
+  },
+  examples: [
+    { say: 'vm nic add web1 vmbr0 vlan:20', plans: 'guest-config' },
+    { say: 'vm nic add web1 vmbr9', refuses: 'unknown-bridge' },
+  ],
+  async plan(context) {
+    const { args, proxmox, services, asker } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    await requireBridge(proxmox, facts.guest.node, args.bridge ?? defaultBridge)
+    const changes = nicChanges(facts, freeSlot(facts, 'net'), args, services.words[asker.language])
+    return planConfigChanges(context, facts, guestConfig, { changes })
+  },
+})

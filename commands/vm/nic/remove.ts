@@ -1,0 +1,54 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { planConfigChanges } from '../../../src/guests/config-change.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
+import { describeNic, findNic, nicsOf } from '../../../src/guests/network.ts'
+import guestConfig from '../../../workers/guest-config.ts'
+
+/** Removes a network card. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['quitar'] },
+  risk: 'endangers',
+  args: z.object({ guest: arg.guest(), nic: arg.device().optional() }),
+  positionals: ['guest', 'nic'],
+  text: {
+    en: {
+      summary: 'Remove a network card',
+      args: { guest: 'Name or VMID', nic: 'Such as net0. Default: its only one' },
+      words: {
+        title: 'Remove {nic} from {guest}',
+        running: 'Removing {nic} from {guest}',
+        click: 'Under "Hardware" or "Network" select {nic}, then "Remove"',
+        last: 'This is its only network card.',
+      },
+    },
+    es: {
+      summary: 'Quitar una tarjeta de red',
+      args: { guest: 'Nombre o VMID', nic: 'Como net0. Por defecto: la única' },
+      words: {
+        title: 'Quitar {nic} de {guest}',
+        running: 'Quitando {nic} de {guest}',
+        click: 'En «Hardware» o «Network» selecciona {nic}, luego «Remove»',
+        last: 'Es su única tarjeta de red.',
+      },
+    },
+  },
+  examples: [
+    { say: 'vm nic remove db1 net0', plans: 'guest-config' },
+    { say: 'vm nic remove db1 net5', refuses: 'which-nic' },
+  ],
+  async plan(context) {
+    const { args, say, services, asker } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    const nic = findNic(facts, args.nic)
+    return planConfigChanges(context, facts, guestConfig, {
+      values: { nic },
+      changes: [
+        { key: nic, label: nic, before: describeNic(facts.config[nic], services.words[asker.language]), after: '-' },
+      ],
+      warnings: nicsOf(facts.config).length === 1 ? [say('last')] : [],
+    })
+  },
+})

@@ -1,0 +1,68 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { Refused } from '../../../src/core/errors.ts'
+import { planConfigChanges } from '../../../src/guests/config-change.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
+import { guestsEn } from '../../../src/guests/guests-en.ts'
+import { guestsEs } from '../../../src/guests/guests-es.ts'
+import { findNic, nicArgs, nicChanges, requireBridge } from '../../../src/guests/network.ts'
+import guestConfig from '../../../workers/guest-config.ts'
+
+/** Changes a network card. For a running guest this needs a confirmation, because it can become unreachable. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['cambiar'] },
+  args: z.object({ guest: arg.guest(), nic: arg.device().optional(), ...nicArgs, connected: arg.boolean().optional() }),
+  positionals: ['guest', 'nic'],
+  text: {
+    en: {
+      summary: 'Change a network card',
+      args: {
+        guest: 'Name or VMID',
+        nic: 'Such as net0. Default: its only one',
+        ...guestsEn.nicArgs,
+        connected: 'false: disconnect it',
+      },
+      words: {
+        title: 'Change {nic} of {guest}',
+        running: 'Changing {nic} of {guest}',
+        click: 'Under "Hardware" or "Network" double-click {nic}',
+        interrupts: 'Open connections of the guest can break.',
+      },
+    },
+    es: {
+      summary: 'Cambiar una tarjeta de red',
+      args: {
+        guest: 'Nombre o VMID',
+        nic: 'Como net0. Por defecto: la única',
+        ...guestsEs.nicArgs,
+        connected: 'false: desconectarla',
+      },
+      words: {
+        title: 'Cambiar {nic} de {guest}',
+        running: 'Cambiando {nic} de {guest}',
+        click: 'En «Hardware» o «Network», doble clic en {nic}',
+        interrupts: 'Las conexiones abiertas del guest pueden cortarse.',
+      },
+    },
+  },
+  examples: [
+    { say: 'vm nic set web1 net0 vlan:30', plans: 'guest-config' },
+    { say: 'ct nic set dns1 ip:10.0.0.53/24 gateway:10.0.0.1', plans: 'guest-config' },
+    { say: 'vm nic set web1 ip:dhcp', refuses: 'no-cloud-init' },
+  ],
+  async plan(context) {
+    const { args, proxmox, say, services, asker } = context
+    const { guest, nic: given, ...settings } = args
+    if (Object.keys(settings).length === 0) throw new Refused('nothing-to-change')
+    const facts = await readUnlockedGuest(context, guest)
+    const nic = findNic(facts, given)
+    await requireBridge(proxmox, facts.guest.node, args.bridge)
+    return planConfigChanges(context, facts, guestConfig, {
+      values: { nic },
+      changes: nicChanges(facts, nic, settings, services.words[asker.language]),
+      ...(facts.state.status !== 'stopped' && { risk: 'endangers', warnings: [say('interrupts')] }),
+    })
+  },
+})

@@ -1,0 +1,98 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { formatDuration, moment } from '../../src/core/time.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import { findSnapshot } from '../../src/guests/snapshots.ts'
+import snapshotRollback from '../../workers/snapshot-rollback.ts'
+
+/** Keys that describe a snapshot, or that a rollback keeps or renews. */
+const notSettings = /^(?:digest|description|parent|snaptime|vmstate|vmgenid|running.*|unused\d+)$/
+
+/** Rolls a guest back to a snapshot. What it has written since is lost for good, so this needs an approval. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['revertir'] },
+  risk: 'destroys',
+  args: z.object({ guest: arg.guest(), name: arg.snapshot().optional(), start: arg.boolean().optional() }),
+  positionals: ['guest', 'name'],
+  text: {
+    en: {
+      summary: 'Roll back to a snapshot',
+      args: {
+        guest: 'Name or VMID',
+        name: 'Snapshot. Default: the last one',
+        start: 'Start it. Default: if it is running',
+      },
+      words: {
+        title: 'Roll back {guest} to {snapshot}',
+        running: 'Rolling back {guest} to {snapshot}',
+        click: 'Under "Snapshots" select {snapshot}, then "Rollback"',
+        lost: 'Lost',
+        since: 'Everything written to its disks since {time} ({age})',
+        settings: 'Settings that are reverted',
+        resumes: 'It continues with the memory of the snapshot.',
+        boots: 'It boots from the snapshot, as after a power loss.',
+        stays: 'It is stopped afterwards.',
+      },
+    },
+    es: {
+      summary: 'Revertir a un snapshot',
+      args: {
+        guest: 'Nombre o VMID',
+        name: 'Snapshot. Por defecto: el último',
+        start: 'Iniciar. Por defecto: si está en ejecución',
+      },
+      words: {
+        title: 'Revertir {guest} a {snapshot}',
+        running: 'Revirtiendo {guest} a {snapshot}',
+        click: 'En «Snapshots» selecciona {snapshot}, luego «Rollback»',
+        lost: 'Se pierde',
+        since: 'Todo lo escrito en sus discos desde el {time} ({age})',
+        settings: 'Ajustes que se revierten',
+        resumes: 'Continúa con la memoria del snapshot.',
+        boots: 'Arranca desde el snapshot, como tras un corte de energía.',
+        stays: 'Después queda sin iniciar.',
+      },
+    },
+  },
+  examples: [
+    { say: 'vm rollback app1 clean', plans: 'snapshot-rollback' },
+    { say: 'vm rollback app1 other', refuses: 'unknown-snapshot' },
+    { say: 'vm rollback web1', refuses: 'no-snapshots' },
+  ],
+  async plan(context) {
+    const { args, proxmox, say, asker, signal } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    const { guest, config, state, tool } = facts
+    const {
+      name: snapshot,
+      takenAt,
+      hasMemory,
+    } = findSnapshot(await proxmox.snapshots(guest, { signal }), args.name, guest.vmid)
+    const [saved, now, { version }] = await Promise.all([
+      proxmox.snapshotConfig(guest, snapshot, { signal }),
+      proxmox.nodeTime(guest.node, { signal }),
+      proxmox.capabilities(),
+    ])
+    const reverted = Object.keys({ ...config, ...saved }).filter(
+      (key) => !notSettings.test(key) && config[key] !== saved[key],
+    )
+    // Proxmox VE 7.2 has no parameter `start`; the card offers a button then.
+    const start = !hasMemory && version.major >= 8 && (args.start ?? state.status !== 'stopped')
+    return runOnGuest(context, facts, snapshotRollback.job({ ...idOf(guest), snapshot, start }), {
+      values: { snapshot },
+      shows: [
+        {
+          name: say('lost'),
+          value: say('since', { time: moment(takenAt * 1000, asker), age: formatDuration(now - takenAt) }),
+        },
+        ...optionalField(say('settings'), reverted.sort().join(', ')),
+      ],
+      warnings: [say(hasMemory ? 'resumes' : start ? 'boots' : 'stays')],
+      shell: `${tool} rollback ${guest.vmid} ${snapshot}${start ? ' --start 1' : ''}`,
+    })
+  },
+})

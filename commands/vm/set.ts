@@ -1,0 +1,140 @@
+import { z } from 'zod'
+import { arg, MiB } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { planConfigChanges } from '../../src/guests/config-change.ts'
+import { memoryMiBOf } from '../../src/guests/guest.ts'
+import { changesGuest, readUnlockedGuest, warnOfNamesakes } from '../../src/guests/guest-command.ts'
+import { settingArgs, settingChanges } from '../../src/guests/settings.ts'
+import guestConfig from '../../workers/guest-config.ts'
+
+/** Changes the hardware and options of a guest. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['cambiar', 'configurar'] },
+  args: z.object({ guest: arg.guest(), ...settingArgs }),
+  positionals: ['guest'],
+  text: {
+    en: {
+      summary: 'Change cores, memory, name, tags and other settings',
+      args: {
+        guest: 'Name or VMID',
+        cores: 'CPU cores',
+        memory: 'Memory',
+        balloon: 'Minimum memory, or off',
+        name: 'New name',
+        tags: 'All its tags, or none',
+        onboot: 'Start at boot',
+        boot: 'Boot order: scsi0,ide2',
+        agent: 'Guest agent',
+        cpu: 'CPU type, such as host',
+        protection: 'Protect from deletion',
+        user: 'cloud-init user',
+        key: 'cloud-init: all SSH keys',
+      },
+      words: {
+        title: 'Change {guest}',
+        running: 'Changing {guest}',
+        click: 'Under "Hardware", "Resources" or "Options", double-click each setting',
+        cores: 'Cores',
+        memory: 'Memory',
+        balloon: 'Ballooning',
+        name: 'Name',
+        tags: 'Tags',
+        onboot: 'Start at boot',
+        boot: 'Boot order',
+        agent: 'Guest agent',
+        cpu: 'CPU type',
+        protection: 'Protection',
+        user: 'User',
+        key: 'SSH key',
+        lessMemory: 'A running container loses the memory at once: processes that use it are killed.',
+      },
+      refusals: {
+        'larger-than-node': {
+          says: 'Node {node} has only {cores} cores and {memory} of memory: the guest could not start.',
+          hint: 'node list',
+        },
+        'unknown-boot-device': { says: 'The VM has no device {given}. It has: {devices}.', hint: 'vm show {vmid}' },
+      },
+    },
+    es: {
+      summary: 'Cambiar núcleos, memoria, nombre, etiquetas y otros ajustes',
+      args: {
+        guest: 'Nombre o VMID',
+        cores: 'Núcleos de CPU',
+        memory: 'Memoria',
+        balloon: 'Memoria mínima, u off',
+        name: 'Nombre nuevo',
+        tags: 'Todas sus etiquetas, o none',
+        onboot: 'Iniciar al arrancar el nodo',
+        boot: 'Orden de arranque: scsi0,ide2',
+        agent: 'Guest agent',
+        cpu: 'Tipo de CPU, como host',
+        protection: 'Proteger contra eliminación',
+        user: 'Usuario de cloud-init',
+        key: 'cloud-init: todas las claves SSH',
+      },
+      words: {
+        title: 'Cambiar {guest}',
+        running: 'Cambiando {guest}',
+        click: 'En «Hardware», «Resources» u «Options», doble clic en cada ajuste',
+        cores: 'Núcleos',
+        memory: 'Memoria',
+        balloon: 'Ballooning',
+        name: 'Nombre',
+        tags: 'Etiquetas',
+        onboot: 'Iniciar al arrancar el nodo',
+        boot: 'Orden de arranque',
+        agent: 'Guest agent',
+        cpu: 'Tipo de CPU',
+        protection: 'Protección',
+        user: 'Usuario',
+        key: 'Clave SSH',
+        lessMemory: 'Un contenedor en ejecución pierde la memoria de inmediato: se matan los procesos que la usan.',
+      },
+      refusals: {
+        'larger-than-node': {
+          says: 'El nodo {node} solo tiene {cores} núcleos y {memory} de memoria: el guest no podría iniciar.',
+          hint: 'node list',
+        },
+        'unknown-boot-device': {
+          says: 'La VM no tiene el dispositivo {given}. Tiene: {devices}.',
+          hint: 'vm show {vmid}',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'vm set web1 memory:4G cores:2', plans: 'guest-config' },
+    { say: 'vm set db1 name:db2 tags:lab,sql onboot:true boot:scsi0,net0', plans: 'guest-config' },
+    { say: 'vm set web1', refuses: 'nothing-to-change' },
+    { say: 'vm set web1 memory:100T', refuses: 'larger-than-node' },
+    { say: 'vm set web1 boot:scsi9', refuses: 'unknown-boot-device' },
+    { say: 'ct set dns1 agent:true', refuses: 'not-for-containers' },
+  ],
+  async plan(context) {
+    const { args, say, services, asker } = context
+    const words = services.words[asker.language]
+    const facts = await readUnlockedGuest(context, args.guest)
+    const { guest, config, state } = facts
+    const changes = settingChanges(facts, args, words).map(({ setting, ...change }) => ({
+      ...change,
+      label: say(setting),
+    }))
+    if (changes.length === 0) throw new Refused('nothing-to-change')
+    const others = facts.guests.filter(({ vmid }) => vmid !== guest.vmid)
+    const losesMemory =
+      guest.kind === 'lxc' && state.status !== 'stopped' && (args.memory ?? Infinity) < memoryMiBOf(config) * MiB
+    const warnings = [
+      ...(args.name === undefined ? [] : warnOfNamesakes(others, args.name, words)),
+      ...(losesMemory ? [say('lessMemory')] : []),
+    ]
+    const needsConfirmation = warnings.length > 0 || args.protection === false || args.key !== undefined
+    return planConfigChanges(context, facts, guestConfig, {
+      changes,
+      warnings,
+      risk: needsConfirmation ? 'endangers' : undefined,
+    })
+  },
+})

@@ -1,0 +1,118 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { disksOf } from '../../src/guests/disks.ts'
+import { lifetimeField } from '../../src/guests/expiry.ts'
+import { toolOf } from '../../src/guests/guest.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import { guestsEn } from '../../src/guests/guests-en.ts'
+import { guestsEs } from '../../src/guests/guests-es.ts'
+import { changesGuests, runOnSelection, selectGuests, selectionArgs, singleGuest } from '../../src/guests/selection.ts'
+import { readGuestSnapshot, whyNoSnapshots } from '../../src/guests/snapshots.ts'
+import type { Guest } from '../../src/proxmox/port.ts'
+import guestBulk from '../../workers/guest-bulk.ts'
+import snapshotCreate from '../../workers/snapshot-create.ts'
+
+/** Takes a snapshot of one guest or of many. */
+export default defineCommand({
+  ...changesGuests,
+  aliases: { es: ['instantánea'] },
+  args: z.object({
+    ...selectionArgs,
+    name: arg.snapshot(),
+    memory: arg.boolean().prefault('false'),
+    keep: arg.lifetime().optional(),
+    description: arg.text({ longest: 255 }).optional(),
+  }),
+  positionals: ['guest', 'name'],
+  text: {
+    en: {
+      summary: 'Take a snapshot',
+      args: {
+        ...guestsEn.selectionArgs,
+        name: 'Name of the snapshot',
+        memory: 'Include the memory of a VM',
+        keep: 'Expires after, such as 7d',
+        description: 'Description',
+      },
+      words: {
+        title: 'Take snapshot {snapshot} of {guest}',
+        running: 'Taking snapshot {snapshot} of {guest}',
+        click: 'Under "Snapshots" click "Take Snapshot"',
+        withMemory: 'With memory',
+        able: '{storages} (snapshots supported)',
+      },
+      refusals: {
+        'template-snapshot': { says: 'A template cannot have snapshots.', hint: 'vm clone {vmid} name:NEW' },
+      },
+    },
+    es: {
+      summary: 'Tomar un snapshot',
+      args: {
+        ...guestsEs.selectionArgs,
+        name: 'Nombre del snapshot',
+        memory: 'Incluir la memoria de una VM',
+        keep: 'Vence tras, por ejemplo, 7d',
+        description: 'Descripción',
+      },
+      words: {
+        title: 'Tomar el snapshot {snapshot} de {guest}',
+        running: 'Tomando el snapshot {snapshot} de {guest}',
+        click: 'En «Snapshots», clic en «Take Snapshot»',
+        withMemory: 'Con memoria',
+        able: '{storages} (admite snapshots)',
+      },
+      refusals: {
+        'template-snapshot': { says: 'Una plantilla no puede tener snapshots.', hint: 'vm clone {vmid} name:NEW' },
+      },
+    },
+  },
+  examples: [
+    { say: 'vm snapshot web1 before-upgrade memory:true keep:7d', plans: 'snapshot-create' },
+    { say: 'vm snapshot tag:lab name:before-upgrade', plans: 'guest-bulk' },
+    { say: 'vm snapshot ha1 before-upgrade', refuses: 'disk-without-snapshots' },
+    { say: 'vm snapshot app1 clean', refuses: 'snapshot-exists' },
+  ],
+  async plan(context) {
+    const { args, proxmox, say, services, asker, signal } = context
+    const words = services.words[asker.language]
+    const { name: snapshot, keep: lifetime, description } = args
+    const options = { snapshot, lifetime, description, withMemory: args.memory }
+    const fields = (withMemory: boolean) => [
+      { name: say('withMemory'), value: withMemory ? words.say.yes : words.say.no },
+      ...lifetimeField(lifetime, words),
+    ]
+    const shell = (guest: Guest) =>
+      `${toolOf(guest)} snapshot ${guest.vmid} ${snapshot}${args.memory && guest.kind === 'qemu' ? ' --vmstate 1' : ''}`
+    const values = { snapshot }
+    const given = singleGuest(args)
+    if (given === undefined) {
+      return runOnSelection(context, await selectGuests(context), guestBulk, {
+        worker: 'snapshot-create',
+        options,
+        values,
+        shows: fields(args.memory),
+        shell,
+      })
+    }
+    const facts = await readUnlockedGuest(context, given)
+    const { guest, config, state } = facts
+    if (guest.template) throw new Refused('template-snapshot', { vmid: guest.vmid })
+    const [isPossible, existing] = await Promise.all([
+      proxmox.canSnapshot(guest, { signal }),
+      readGuestSnapshot(proxmox, guest, snapshot),
+    ])
+    if (existing) throw new Refused('snapshot-exists', { snapshot, vmid: guest.vmid })
+    if (!isPossible) throw whyNoSnapshots(facts)
+    const withMemory = args.memory && guest.kind === 'qemu' && state.status !== 'stopped'
+    const storages = [...new Set(disksOf(config).map(({ storage }) => storage))].join(', ')
+    return runOnGuest(context, facts, snapshotCreate.job({ ...idOf(guest), ...options, withMemory }), {
+      values,
+      shows: [...optionalField(words.labels.storage, storages && say('able', { storages })), ...fields(withMemory)],
+      shell: shell(guest),
+    })
+  },
+})

@@ -1,0 +1,68 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { guestTitle, refuseRunning } from '../../src/guests/guest.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import guestTemplate from '../../workers/guest-template.ts'
+
+/** Converts a stopped guest to a template. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['plantilla'] },
+  risk: 'endangers',
+  args: z.object({ guest: arg.guest() }),
+  positionals: ['guest'],
+  text: {
+    en: {
+      summary: 'Convert to a template',
+      args: { guest: 'Name or VMID' },
+      words: {
+        title: 'Convert {guest} to a template',
+        running: 'Converting {guest} to a template',
+        click: 'Click "More" at the top right, then "Convert to template"',
+        already: '{guest} is a template already',
+        final: 'This cannot be undone: a template can be cloned, but never started.',
+      },
+      refusals: {
+        'template-under-ha': { says: 'HA manages this guest, and cannot manage a template.', hint: 'ha remove {vmid}' },
+      },
+    },
+    es: {
+      summary: 'Convertir en plantilla',
+      args: { guest: 'Nombre o VMID' },
+      words: {
+        title: 'Convertir {guest} en plantilla',
+        running: 'Convirtiendo {guest} en plantilla',
+        click: 'Clic en «More», arriba a la derecha, luego en «Convert to template»',
+        already: '{guest} ya es una plantilla',
+        final: 'No se puede deshacer: una plantilla se puede clonar, pero nunca iniciar.',
+      },
+      refusals: {
+        'template-under-ha': {
+          says: 'HA administra este guest, y no puede administrar una plantilla.',
+          hint: 'ha remove {vmid}',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'vm template db1', plans: 'guest-template' },
+    { say: 'vm template web1', refuses: 'must-be-stopped' },
+  ],
+  async plan(context) {
+    const { args, say } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    const { guest, config, state, tool } = facts
+    const { vmid } = guest
+    if (guest.template) return answer({ title: say('already', { guest: guestTitle(guest) }), state: 'ok' })
+    refuseRunning(facts)
+    if (state.haManaged) throw new Refused('template-under-ha', { vmid })
+    if (config.parent !== undefined) throw new Refused('has-snapshots', { vmid })
+    return runOnGuest(context, facts, guestTemplate.job(idOf(guest)), {
+      warnings: [say('final')],
+      shell: `${tool} template ${vmid}`,
+    })
+  },
+})

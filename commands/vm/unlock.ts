@@ -1,0 +1,94 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { guestTitle, readGuest } from '../../src/guests/guest.ts'
+import { changesGuest, runOnGuest } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import guestUnset from '../../workers/guest-unset.ts'
+
+/** Removes the lock that an interrupted task has left. Proxmox allows that only to root@pam. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['desbloquear'] },
+  role: 'admin',
+  risk: 'endangers',
+  workers: [guestUnset],
+  args: z.object({ guest: arg.guest() }),
+  positionals: ['guest'],
+  text: {
+    en: {
+      summary: 'Remove the lock of an interrupted task',
+      args: { guest: 'Name or VMID' },
+      words: {
+        title: 'Unlock {guest}',
+        running: 'Unlocking {guest}',
+        click: 'The web interface cannot unlock a guest',
+        notLocked: '{guest} is not locked',
+        unfinished: 'What the interrupted task ({lock}) has left unfinished is not repaired.',
+      },
+      refusals: {
+        'lock-in-use': {
+          says: 'The task {type} is still running on {node}. It removes the lock when it ends.',
+          hint: 'vm show {vmid}',
+        },
+        'is-hibernated': { says: 'The VM is hibernated. Starting it removes the lock.', hint: 'vm start {vmid}' },
+        'container-lock': {
+          says: 'Proxmox has no API to unlock a container.',
+          hint: 'pct unlock {vmid}   # on {node}',
+        },
+      },
+    },
+    es: {
+      summary: 'Quitar el bloqueo de una tarea interrumpida',
+      args: { guest: 'Nombre o VMID' },
+      words: {
+        title: 'Desbloquear {guest}',
+        running: 'Desbloqueando {guest}',
+        click: 'La interfaz web no puede desbloquear un guest',
+        notLocked: '{guest} no tiene ningún bloqueo',
+        unfinished: 'No se repara lo que la tarea interrumpida ({lock}) dejó sin terminar.',
+      },
+      refusals: {
+        'lock-in-use': {
+          says: 'La tarea {type} sigue en ejecución en {node}. Quita el bloqueo al terminar.',
+          hint: 'vm show {vmid}',
+        },
+        'is-hibernated': { says: 'La VM está hibernada. Al iniciarla se quita el bloqueo.', hint: 'vm start {vmid}' },
+        'container-lock': {
+          says: 'Proxmox no tiene API para desbloquear un contenedor.',
+          hint: 'pct unlock {vmid}   # en {node}',
+        },
+      },
+    },
+  },
+  examples: [{ say: 'vm unlock web1', answers: true }],
+  async plan(context) {
+    const { args, proxmox, cluster, say, signal } = context
+    const facts = await readGuest(proxmox, args.guest, cluster, signal)
+    const { guest, config } = facts
+    const { vmid, node } = guest
+    const { lock, digest } = config
+    if (lock === undefined) return answer({ title: say('notLocked', { guest: guestTitle(guest) }), state: 'ok' })
+    if (lock === 'suspended') throw new Refused('is-hibernated', { vmid })
+    // A migration runs on the previous node, a clone is filed under its source, and a backup of several guests under none.
+    const lists = await Promise.all([
+      proxmox.tasks(node, { source: 'active' }, { signal }),
+      proxmox.clusterTasks({ signal }),
+    ])
+    const task = lists
+      .flat()
+      .filter(({ endtime, type }) => endtime === undefined && !type.endsWith('proxy'))
+      .find(
+        ({ id, type, node: on }) =>
+          id === String(vmid) ||
+          (lock === 'backup' ? type === 'vzdump' && id === '' && on === node : type.endsWith(lock)),
+      )
+    if (task) throw new Refused('lock-in-use', { type: task.type, node: task.node, vmid })
+    if (guest.kind === 'lxc') throw new Refused('container-lock', { vmid, node })
+    return runOnGuest(context, facts, guestUnset.job({ ...idOf(guest), key: 'lock', digest }), {
+      warnings: [say('unfinished', { lock })],
+      shell: `qm unlock ${vmid}`,
+    })
+  },
+})

@@ -1,0 +1,19 @@
+import type { DispatchServices } from '../../core/events.ts'
+import { checkExpiries } from '../../guests/expiry-check.ts'
+import { ExpiryStore } from '../../guests/expiry-store.ts'
+import { repeat } from '../../incidents/repeat.ts'
+import type { Runtime } from '../runtime.ts'
+
+const checkEveryMs = 5000
+
+/** Checks the expiry dates of snapshots and temporary guests until `stop` is called. */
+export function startExpiryChecks(runtime: Runtime, services: DispatchServices) {
+  const store = new ExpiryStore({ ...runtime, redis: runtime.queueRedis })
+  const stopping = new AbortController()
+  void repeat(() => checkExpiries(store, services, runtime.now() / 1000), {
+    everyMs: checkEveryMs,
+    signal: stopping.signal,
+    onError: (error) => runtime.log.warn({ error: error.message }, 'expiry dates'),
+  })
+  return { store, stop: () => stopping.abort() }
+}

@@ -1,0 +1,94 @@
+import { formatSize } from '../core/args.ts'
+import { Refused } from '../core/errors.ts'
+import { findGuest, seenNow } from '../core/find.ts'
+import type { Locale } from '../core/language.ts'
+import { redact } from '../core/redact.ts'
+import { moment } from '../core/time.ts'
+import { findStorage, storagesFor } from '../guests/choose-storage.ts'
+import type { WithWords } from '../guests/guest-command.ts'
+import type { GuestRef, Resources, StorageOnNode } from '../proxmox/port.ts'
+import { readVolumes, storageLabel } from '../storage/volumes.ts'
+
+/** An archive of vzdump, or a snapshot on a Proxmox Backup Server. */
+export interface Backup {
+  volid: string
+  vmid: number
+  kind: GuestRef['kind']
+  /** Seconds since the epoch. */
+  madeAt: number
+  bytes: number
+  notes: string
+  storage: StorageOnNode
+}
+
+export interface BackupList {
+  /** Newest first. */
+  backups: Backup[]
+  /** The storages that could not be read. They may have more. */
+  unread: string[]
+}
+
+/** What a worker's token needs to see backups and to make them. */
+export const backupNeeds = [
+  { path: '/vms/{vmid}', privileges: ['VM.Backup'] },
+  { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
+]
+
+/** The backups of a cluster, with one request for each storage that holds backups. */
+export async function readBackups(
+  { services, cluster, signal }: Pick<WithWords<never>, 'services' | 'cluster' | 'signal'>,
+  { storages, nodes }: Resources,
+): Promise<BackupList> {
+  const forBackups = seenNow(storages, nodes).filter(({ content }) => content.includes('backup'))
+  const { volumes, unread } = await readVolumes(services.volumes(cluster), forBackups, { content: 'backup', signal })
+  const backups = volumes.flatMap(({ storage, volume: { volid, vmid, ctime = 0, size, notes = '' } }): Backup[] => {
+    const kind = /:backup\/(?:vzdump-lxc-|ct\/)/.test(volid) ? 'lxc' : 'qemu'
+    return vmid === undefined
+      ? []
+      : [{ volid, vmid, kind, madeAt: ctime, bytes: size, notes: redact(notes.slice(0, 255)), storage }]
+  })
+  return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()] }
+}
+
+/** The VMID that a person means. A deleted guest has no name any more, but may have backups. @throws Refused as `findGuest` */
+export const vmidOf = ({ guests }: Resources, given: string, cluster: string): number =>
+  /^\d{3,9}$/.test(given) ? Number(given) : findGuest(guests, given, cluster).vmid
+
+/** What people type to choose a backup: the time in its name, such as `2026_12_17-07_26_12`. */
+export const backupId = ({ volid }: Pick<Backup, 'volid'>): string =>
+  /\d{4}[-_]\d\d[-_]\d\d[-T][\d_:]{8}/.exec(volid)?.[0] ?? volid
+
+/**
+ * The newest backup of a guest that has `given` in its name.
+ * @throws Refused `no-backup`, `unknown-backup`; `storages-unread` if it may be on a storage that does not answer
+ */
+export function findBackup({ backups, unread }: BackupList, vmid: number, given = ''): Backup {
+  const found = backups.find((backup) => backup.vmid === vmid && backup.volid.includes(given))
+  if (found) return found
+  if (unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
+  throw new Refused(given === '' ? 'no-backup' : 'unknown-backup', { vmid, given })
+}
+
+/** `17 Dec, 03:12, 4 GiB, NASAccess` */
+export const describeBackup = ({ madeAt, bytes, storage }: Backup, reader: Locale): string =>
+  `${moment(madeAt * 1000, reader)}, ${formatSize(bytes)}, ${storageLabel(storage)}`
+
+/** The given storage for backups; by default a Proxmox Backup Server, else a shared one. @throws Refused `no-storage-for` */
+export function chooseBackupStorage(
+  storages: readonly StorageOnNode[],
+  node: string,
+  given: string | undefined,
+): StorageOnNode {
+  const possible = storagesFor(storages, node, 'backup')
+  const chosen =
+    given === undefined
+      ? (possible.find(({ type }) => type === 'pbs') ?? possible[0])
+      : findStorage(possible, node, given)
+  if (chosen) return chosen
+  if (given === undefined) throw new Refused('no-storage-for', { node, content: 'backup' })
+  throw new Refused('not-for-backups', {
+    given,
+    node,
+    storages: possible.map(({ storage }) => storage).join(', ') || '-',
+  })
+}

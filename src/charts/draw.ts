@@ -1,0 +1,46 @@
+import { once } from 'node:events'
+import { Worker } from 'node:worker_threads'
+import type { Chart } from './draw-thread.ts'
+
+/** The thread needs a second to load its libraries, and much memory to keep them. */
+const keepIdleMs = 60_000
+
+let thread: Worker | undefined
+let idleTimer: NodeJS.Timeout | undefined
+let previous: Promise<unknown> = Promise.resolve()
+
+/**
+ * A PNG of the chart. Charts are drawn one after the other in a thread, so that the process goes on meanwhile.
+ * @param signal if it has aborted when the chart's turn comes, the chart is not drawn
+ */
+export function draw(chart: Chart, signal?: AbortSignal): Promise<Buffer> {
+  const png = previous.then(() => {
+    signal?.throwIfAborted()
+    return drawInThread(chart)
+  })
+  previous = png.catch(() => {})
+  return png
+}
+
+export const dataUrlOf = (png: Buffer): string => `data:image/png;base64,${png.toString('base64')}`
+
+async function drawInThread(chart: Chart): Promise<Buffer> {
+  clearTimeout(idleTimer)
+  thread ??= new Worker(new URL('./draw-thread.js', import.meta.url))
+  try {
+    thread.ref()
+    thread.postMessage(chart)
+    const [png] = await once(thread, 'message')
+    thread.unref()
+    idleTimer = setTimeout(endThread, keepIdleMs).unref()
+    return Buffer.from(png)
+  } catch (error) {
+    endThread()
+    throw error
+  }
+}
+
+function endThread(): void {
+  void thread?.terminate()
+  thread = undefined
+}

@@ -1,0 +1,63 @@
+import { LostJob } from '../core/errors.ts'
+import type { Order } from '../core/order.ts'
+import type { Redis } from '../jobs/redis.ts'
+import type { Installation } from '../jobs/remote-answers.ts'
+import type { Runs } from '../jobs/runs.ts'
+import type { Seal } from '../jobs/seal.ts'
+import type { Expiry } from './expiry.ts'
+import { filterText } from './selection.ts'
+
+/** An expiry date that Quorum waits for. Times are seconds since the epoch. */
+export interface ScheduledExpiry extends Expiry {
+  /** The order that set it: its channel is asked, and its requester's role is needed to shut a guest down. */
+  order: Pick<Order, 'card' | 'cluster' | 'requester' | 'target' | 'language' | 'tz'>
+  /** The filters of an order for many guests: `tag:lab`. */
+  filter: string
+  next: 'ask' | 'shut-down'
+  dueAt: number
+}
+
+const fieldOf = ({ order, vmid }: ScheduledExpiry) => `${order.card}:${vmid}`
+
+/** How long before its end the channel is asked about a guest: a quarter of its lifetime, at most a day. */
+export const noticeSeconds = ({ lifetime }: Expiry): number => Math.min(lifetime / 4, 86_400)
+
+/** The scheduled expiry dates in Redis. They are signed; others are ignored. */
+export class ExpiryStore {
+  readonly #redis: Redis
+  readonly #seal: Seal
+  readonly #runs: Runs
+  readonly #key: string
+
+  constructor({ redis, seal, runs, prefix }: Omit<Installation, 'now'> & { runs: Runs }) {
+    this.#redis = redis
+    this.#seal = seal
+    this.#runs = runs
+    this.#key = `${prefix}:expiries`
+  }
+
+  /** @throws LostJob if Redis no longer has the job */
+  async add(job: string, expiry: Expiry): Promise<void> {
+    const record = await this.#runs.record(job)
+    if (!record) throw new LostJob(`job ${job} is no longer stored`)
+    const { card, cluster, requester, target, language, tz, values } = record
+    const order = { card, cluster, requester, target, language, tz }
+    const dueAt = expiry.at - (expiry.snapshot === undefined ? noticeSeconds(expiry) : 0)
+    await this.save({ ...expiry, order, filter: filterText(values), next: 'ask', dueAt })
+  }
+
+  async save(expiry: ScheduledExpiry): Promise<void> {
+    await this.#redis.hset(this.#key, fieldOf(expiry), this.#seal.wrap('expiry', fieldOf(expiry), expiry))
+  }
+
+  async remove(expiry: ScheduledExpiry): Promise<void> {
+    await this.#redis.hdel(this.#key, fieldOf(expiry))
+  }
+
+  /** Sorted by VMID. */
+  async list(): Promise<ScheduledExpiry[]> {
+    return Object.entries(await this.#redis.hgetall(this.#key))
+      .flatMap(([field, sealed]) => this.#seal.unwrap<ScheduledExpiry>('expiry', field, sealed) ?? [])
+      .sort((a, b) => a.vmid - b.vmid)
+  }
+}

@@ -1,0 +1,99 @@
+import type { z } from 'zod'
+import { arg, type Disk, formatSize, GiB, MiB } from '../core/args.ts'
+import { Refused } from '../core/errors.ts'
+import { readResources } from '../core/find.ts'
+import { fill } from '../core/language.ts'
+import { optionalField } from '../core/message.ts'
+import type { GuestRef } from '../proxmox/port.ts'
+import { chooseNode } from './choose-node.ts'
+import { chooseStorage } from './choose-storage.ts'
+import { parseSshKeys } from './cloud-init.ts'
+import { printOptions } from './config-change.ts'
+import { lifetimeField } from './expiry.ts'
+import { type WithWords, warnOfNamesakes } from './guest-command.ts'
+import { defaultBridge, describeNic, nicArgs, requireBridge } from './network.ts'
+import { printTags } from './settings.ts'
+import { refuseTakenVmid } from './vmid.ts'
+
+/** The arguments that `vm create` and `ct create` have with the same meaning and default. */
+export const newGuestArgs = {
+  key: arg.text().optional(),
+  vmid: arg.vmid().optional(),
+  pool: arg.pool().optional(),
+  tags: arg.tags().optional(),
+  for: arg.lifetime().optional(),
+  ...nicArgs,
+  dns: arg.ip().optional(),
+  start: arg.boolean().optional(),
+}
+
+export interface NewGuestArgs extends z.output<z.ZodObject<typeof newGuestArgs>> {
+  name: string
+  node?: string | undefined
+  storage?: string | undefined
+}
+
+export type PlannedGuest = Awaited<ReturnType<typeof planNewGuest>>
+
+/**
+ * Chooses the node and the storage of a new guest. `plan` is the part of the card that all new guests have.
+ * @throws Refused if it fits nowhere, or if its VMID, bridge or SSH key cannot be used
+ */
+export async function planNewGuest(
+  { args, proxmox, cluster, say, services, asker, signal }: WithWords<'title' | 'running', NewGuestArgs>,
+  kind: GuestRef['kind'],
+  { cores, memory, disk, iso: wantedIso }: { cores: number; memory: number; disk: Disk; iso?: string | undefined },
+) {
+  const words = services.words[asker.language]
+  const { name, bridge = defaultBridge } = args
+  const sshKeys = args.key && parseSshKeys(args.key)
+  const memoryMiB = Math.floor(memory / MiB)
+  if (memoryMiB < 16) throw new Refused('too-little-memory')
+  const resources = await readResources(proxmox, signal)
+  const { storages, guests } = resources
+  const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso: wantedIso }
+  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster })
+  const node = chosen.node.name
+  const { storage, shared } = chooseStorage(storages, node, { kind, storage: args.storage, disk })
+  await Promise.all([refuseTakenVmid(proxmox, args.vmid, signal), requireBridge(proxmox, node, args.bridge)])
+  const diskGiB = Math.ceil(disk.bytes / GiB)
+  const tags = printTags(args.tags)
+  const vlan = args.vlan || undefined
+  const namesakes = warnOfNamesakes(guests, name, words)
+  const plan = {
+    title: say('title', { name, node }),
+    running: say('running', { name, node }),
+    node,
+    shows: [
+      ...optionalField('VMID', args.vmid?.toString()),
+      { name: words.labels.node, value: node },
+      { name: words.guests.cores, value: String(cores) },
+      { name: words.labels.memory, value: formatSize(memoryMiB * MiB) },
+      { name: words.guests.disk, value: `${storage}, ${formatSize(diskGiB * GiB)}` },
+      {
+        name: words.guests.network,
+        value: describeNic(printOptions({ bridge, tag: vlan, ip: args.ip, gw: args.gateway }), words),
+      },
+      ...optionalField('Pool', args.pool),
+      ...optionalField(words.guests.tags, tags?.replaceAll(';', ', ')),
+      ...lifetimeField(args.for, words),
+    ],
+    warnings: [...namesakes, ...(shared ? [] : [fill(words.guests.notShared, { storage })])],
+    ...(namesakes.length > 0 && { risk: 'endangers' as const }),
+  }
+  return {
+    kind,
+    node,
+    storage,
+    storages,
+    iso: chosen.iso,
+    cores,
+    memoryMiB,
+    diskGiB,
+    tags,
+    bridge,
+    vlan,
+    sshKeys,
+    plan,
+  }
+}

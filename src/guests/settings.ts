@@ -1,0 +1,127 @@
+import { unescape as decodeUrlText } from 'node:querystring'
+import type { z } from 'zod'
+import { arg, formatSize, MiB, parseSize } from '../core/args.ts'
+import { Refused } from '../core/errors.ts'
+import type { Words } from '../core/ports.ts'
+import { isLargeEnough } from './choose-node.ts'
+import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
+import { type ConfigChange, parseOptions, printOptions } from './config-change.ts'
+import { drivesOf, type GuestFacts, memoryMiBOf, nameKey } from './guest.ts'
+import { nicsOf } from './network.ts'
+
+/** The arguments of `vm set`. */
+export const settingArgs = {
+  cores: arg.integer({ min: 1, max: 512 }).optional(),
+  memory: arg.size({ bare: 'M' }).optional(),
+  balloon: arg.word().optional(),
+  name: arg.name().optional(),
+  tags: arg.tags().optional(),
+  onboot: arg.boolean().optional(),
+  boot: arg.tags().optional(),
+  agent: arg.boolean().optional(),
+  cpu: arg.word().optional(),
+  protection: arg.boolean().optional(),
+  user: arg.word().optional(),
+  key: arg.text().optional(),
+}
+type Settings = z.output<z.ZodObject<typeof settingArgs>>
+type SettingChange = Omit<ConfigChange, 'label'> & { setting: keyof Settings }
+
+const vmOnly = ['balloon', 'boot', 'agent', 'cpu', 'user', 'key'] as const
+
+const splitList = (list: string) => [...new Set(list.toLowerCase().split(/[,; ]+/))].filter(Boolean)
+
+/** As Proxmox stores them. Undefined for `none`. */
+export const printTags = (typed = 'none'): string | undefined =>
+  typed === 'none' ? undefined : splitList(typed).sort().join(';')
+
+export const bootOrderOf = (boot: string | undefined): string[] => splitList(parseOptions(boot).order ?? '')
+
+/**
+ * The change of the configuration for each setting that was given. Other options in the same key stay, such as CPU flags.
+ * @throws Refused if the guest cannot have a setting, or could not start with it
+ */
+export function settingChanges(facts: GuestFacts, settings: Settings, { say }: Words): SettingChange[] {
+  refuseUnfit(facts, settings)
+  const { config, guest } = facts
+  const changes: SettingChange[] = []
+  const yesOrNo = (value: string | undefined) => (value === '1' ? say.yes : say.no)
+  const size = (mib: string | undefined) =>
+    mib === undefined ? '-' : mib === '0' ? 'off' : formatSize(Number(mib) * MiB)
+  const withOption = (key: string, mainKey: string, value: string | number) =>
+    printOptions({ ...parseOptions(config[key], mainKey), [mainKey]: value }, mainKey)
+
+  function add<S extends keyof Settings>(
+    setting: S,
+    print: (typed: NonNullable<Settings[S]>) => string | number | undefined,
+    show: (value: string | undefined) => string | undefined = (value) => value,
+    key: string = setting,
+  ): void {
+    const typed = settings[setting]
+    if (typed === undefined) return
+    const value = print(typed)?.toString()
+    changes.push({ setting, key, value, before: show(config[key]) || '-', after: show(value) || '-' })
+  }
+
+  // By default a container may use all cores.
+  add('cores', String, (cores) => cores ?? (guest.kind === 'qemu' ? '1' : undefined))
+  add(
+    'memory',
+    (bytes) => Math.floor(bytes / MiB),
+    (memory = '') => formatSize(memoryMiBOf({ memory }) * MiB),
+  )
+  add('balloon', balloonMiB, size)
+  add('name', String, undefined, nameKey(guest.kind))
+  add('tags', printTags, (tags = '') => splitList(tags).join(', '))
+  add('onboot', Number, yesOrNo)
+  add(
+    'boot',
+    (devices) => `order=${splitList(devices).join(';')}`,
+    (boot) => bootOrderOf(boot).join(', '),
+  )
+  add(
+    'agent',
+    (isOn) => withOption('agent', 'enabled', Number(isOn)),
+    (agent) => yesOrNo(parseOptions(agent, 'enabled').enabled),
+  )
+  add(
+    'cpu',
+    (type) => withOption('cpu', 'cputype', type),
+    (cpu) => parseOptions(cpu, 'cputype').cputype ?? 'kvm64',
+  )
+  add('protection', Number, yesOrNo)
+  add('user', String, undefined, 'ciuser')
+  add(
+    'key',
+    (keys) => encodeURIComponent(parseSshKeys(keys)),
+    (keys = '') => describeSshKeys(decodeUrlText(keys)),
+    'sshkeys',
+  )
+  return changes
+}
+
+/** 0 switches ballooning off. @throws Refused `bad-argument` */
+function balloonMiB(typed: string): number {
+  const bytes = /^(?:0|off|false|no)$/i.test(typed) ? 0 : parseSize(typed, 'M')
+  if (bytes === undefined) throw new Refused('bad-argument', { arg: 'balloon', given: typed, kind: 'size' })
+  return Math.floor(bytes / MiB)
+}
+
+function refuseUnfit(facts: GuestFacts, settings: Settings): void {
+  const { guest, config, nodes } = facts
+  const { vmid, node } = guest
+  const { cores = 0, memory, balloon = config.balloon ?? '0', boot = '' } = settings
+  const misplaced = guest.kind === 'lxc' && vmOnly.find((name) => settings[name] !== undefined)
+  if (misplaced) throw new Refused('not-for-containers', { arg: misplaced })
+  if (settings.user !== undefined || settings.key !== undefined) requireCloudInit(facts)
+  if (memory !== undefined && memory < 16 * MiB) throw new Refused('too-little-memory')
+  const host = nodes.find(({ name }) => name === node)!
+  if (!isLargeEnough(host, { cores: cores * Number(config.sockets ?? 1), memoryBytes: memory ?? 0 })) {
+    throw new Refused('larger-than-node', { node, cores: host.cpus, memoryBytes: host.maxMemory })
+  }
+  if (balloonMiB(balloon) * MiB > (memory ?? memoryMiBOf(config) * MiB))
+    throw new Refused('balloon-too-large', { vmid })
+  const devices = [...drivesOf(config).map(({ key }) => key), ...nicsOf(config)]
+  const given = splitList(boot).find((device) => !devices.includes(device))
+  if (given !== undefined) throw new Refused('unknown-boot-device', { given, devices: devices.join(', '), vmid })
+}

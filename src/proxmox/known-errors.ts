@@ -1,0 +1,146 @@
+/**
+ * Messages of Proxmox's API and task logs, the code of our explanation, and an example. The first match wins. Named groups become
+ * the values of the text. docs/errors.md is made from this table.
+ */
+export const knownErrors: readonly [message: RegExp, code: string, example: string][] = [
+  [
+    /unable to create (?:VM|CT) (?<vmid>\d+)[\s\S]*already exists/i,
+    'vmid-taken',
+    "unable to create VM 100 - VM 100 already exists on node 'pve1'",
+  ],
+  [/(?:VM|CT) (?<vmid>\d+) already exists/i, 'vmid-taken', "CT 100 already exists on node 'pve1'"],
+  [/checksum mismatch \(file change by other user/i, 'guest-changed', 'checksum mismatch (file change by other user?)'],
+  [
+    /detected modified configuration/i,
+    'changed-at-once',
+    'detected modified configuration - file changed by other user? Try again.',
+  ],
+  [/ha groups have not been migrated yet/i, 'ha-groups-not-migrated', 'ha groups have not been migrated yet'],
+  [
+    /service '(?<name>\w+:(?<guest>\d+))' in error state, must be disabled/i,
+    'ha-error-first',
+    "service 'vm:100' in error state, must be disabled and fixed first",
+  ],
+  [
+    /nodes\/(?<node>[^/']+)\/pve-ssl\.pem' does not exist/,
+    'node-without-certificate',
+    "'/etc/pve/nodes/pve2/pve-ssl.pem' does not exist!",
+  ],
+  [/no quorum|cluster not ready/i, 'no-quorum', 'cluster not ready - no quorum?'],
+  [/is locked \((?<lock>[\w-]+)\)/i, 'guest-locked', 'VM is locked (backup)'],
+  // Locks that all nodes share. Each task holds them only for moments.
+  [
+    /cfs-lock 'storage-(?<storage>[^']+)' error: got lock request timeout/i,
+    'storage-busy',
+    "cfs-lock 'storage-nas' error: got lock request timeout",
+  ],
+  [
+    /cfs-lock '(?<lock>[^']+)' error: got lock request timeout/i,
+    'cluster-busy',
+    "cfs-lock 'domain-ha' error: got lock request timeout",
+  ],
+  // The lock of a configuration, up to 30 s after a quick stop and start. `qm unlock` does not release it.
+  [
+    /can't lock file '[^']*-(?<vmid>\d+)\.(?:conf|lock)'/i,
+    'guest-busy',
+    "can't lock file '/var/lock/qemu-server/lock-100.conf' - got timeout",
+  ],
+  [/(?:VM|CT) (?<vmid>\d+) already running/i, 'already-running', 'VM 100 already running'],
+  [/No QEMU guest agent configured/, 'no-agent', 'No QEMU guest agent configured'],
+  [/guest agent is not running/, 'agent-not-running', 'QEMU guest agent is not running'],
+  [/(?:(?:VM|CT) (?<vmid>\d+) )?not running/i, 'not-running', 'CT 100 not running'],
+  [/VM quit\/powerdown failed|shutdown.*timeout/i, 'shutdown-timeout', 'VM quit/powerdown failed - got timeout'],
+  [/checksum mismatch: got/i, 'checksum-mismatch', "checksum mismatch: got '…' != expect '…'"],
+  [/download failed: exit code 3/i, 'no-space', 'download failed: exit code 3'],
+  [/download failed: exit code/i, 'download-failed', 'download failed: exit code 8'],
+  [
+    /already used by volume group '(?<vg>[^']+)'/i,
+    'vg-of-another',
+    "device '/dev/sdb' is already used by volume group 'vg0'",
+  ],
+  [/used as base of another storage/i, 'storage-base-used', 'storage is used as base of another storage'],
+  [
+    /NT_STATUS_(?:LOGON_FAILURE|ACCESS_DENIED)|mount error\(13\)|error fetching datastores - 401/i,
+    'storage-login',
+    'NT_STATUS_LOGON_FAILURE',
+  ],
+  [/Cannot find datastore '(?<datastore>[^']+)'/i, 'no-datastore', "Cannot find datastore 'store1'"],
+  [
+    /error fetching datastores - .*(?:fingerprint|certificate verify failed)/i,
+    'storage-fingerprint',
+    "error fetching datastores - fingerprint '…' not verified",
+  ],
+  [
+    /error fetching datastores - 5|couldn't connect to the cluster/i,
+    'storage-not-online',
+    "error fetching datastores - 500 Can't connect",
+  ],
+  [/still in use by linked clone/i, 'volume-linked', "base volume '…' is still in use by linked cloned"],
+  [
+    /can(?:'t|not) remove protected volume '(?<volume>[^']+)' on '(?<storage>[^']+)'/i,
+    'volume-protected',
+    "cannot remove protected volume '…' on 'nas'",
+  ],
+  [
+    /does not support content type '(?<content>[^']+)'/i,
+    'content-not-taken',
+    "storage 'nas' does not support content type 'iso'",
+  ],
+  [/no such volume group '?(?<vg>[^'\s]+)/i, 'no-volume-group', "no such volume group 'vg0'"],
+  [/cannot import '(?<pool>[^']+)'/i, 'no-zfs-pool', "cannot import 'tank': no such pool available"],
+  [
+    /directory '(?<path>[^']+)' does not exist or is unreachable/i,
+    'no-folder',
+    "directory '/mnt/data' does not exist or is unreachable",
+  ],
+  [/access denied by server while mounting/i, 'mount-refused', 'access denied by server while mounting'],
+  [/storage '[^']*' is not online|portal .* is not reachable/i, 'storage-not-online', "storage 'nas' is not online"],
+  [
+    /insufficient free space|no space left|out of space|disk quota exceeded|not enough (?:free )?space|too large for/i,
+    'no-space',
+    'No space left on device',
+  ],
+  [
+    /storage '[^']*' does not exist|storage .* is not (?:available|active)/i,
+    'no-such-storage',
+    "storage 'nas' does not exist",
+  ],
+  [
+    /volume '[^']*' does not exist|no such volume|no such logical volume/i,
+    'no-such-volume',
+    "volume 'nas:iso/debian-12.iso' does not exist",
+  ],
+  [/user != root@pam|need proper ticket/, 'root-only', 'Permission check failed (user != root@pam)'],
+  [/only root can set '(?<key>\w+)'/, 'root-only-setting', "only root can set 'usb0' config for real devices"],
+  [/protection mode enabled/, 'guest-protected', "can't remove VM 100 - protection mode enabled"],
+  [/hotplug problem/, 'hotplug-failed', "hotplug problem - VM 100 qmp command 'netdev_add' failed"],
+  [/balloon value too large/, 'balloon-too-large', 'balloon value too large (must be smaller than assigned memory)'],
+  [/bridge '(?<bridge>[\w.-]+)' does not exist/, 'missing-bridge', "bridge 'vmbr1' does not exist"],
+  [/shrinking disks is not supported|unable to shrink disk/, 'never-shrinks', 'shrinking disks is not supported'],
+  [/SSH public key validation error/, 'bad-key', 'SSH public key validation error'],
+  [/snapshot feature is not available/, 'snapshots-unsupported', 'snapshot feature is not available'],
+  [/snapshot name '(?<snapshot>[\w-]+)' already used/, 'snapshot-exists', "snapshot name 'clean' already used"],
+  [/snapshot '(?<snapshot>[\w-]+)' does not exist/, 'unknown-snapshot', "snapshot 'clean' does not exist"],
+  [/is not most recent snapshot/, 'snapshot-not-newest', "can't rollback, 'clean' is not most recent snapshot"],
+  [
+    /contains snapshots|a disk with snapshots/,
+    'has-snapshots',
+    'unable to create template, because VM contains snapshots',
+  ],
+  [/vma_queue_write: write error/, 'backup-write-failed', 'vma_queue_write: write error - Broken pipe'],
+  [
+    /Decoding error|wrong vma extent|short vma extent|Unexpected EOF in archive/,
+    'backup-corrupt',
+    'vma: restore failed - wrong vma extent header chechsum',
+  ],
+  [
+    /can't migrate (?:local|VM which uses local)|can't live migrate attached local/,
+    'migration-blocked',
+    "can't migrate VM which uses local devices: hostpci0",
+  ],
+  [
+    /in negative affinity|not allowed on target node/,
+    'affinity-conflict',
+    "resource 'vm:101' on target node 'pve2' in negative affinity with resource 'vm:100'",
+  ],
+]

@@ -1,0 +1,134 @@
+import { z } from 'zod'
+import { findSharedDevices, isolationParams } from '../src/backups/isolation.ts'
+import { RestoreOrder, restoreCopy, restoreNeeds } from '../src/backups/restore.ts'
+import { Refused } from '../src/core/errors.ts'
+import { defineWorker } from '../src/core/worker.ts'
+import { hasAgent } from '../src/guests/guest.ts'
+import { runTask, taskType } from '../src/guests/guest-job.ts'
+import { asksAgent } from '../src/guests/network.ts'
+import { describeLeftGuests, isCreatedBy } from '../src/guests/vmid.ts'
+import { PveError } from '../src/proxmox/errors.ts'
+
+/** Restores a backup as a copy without network, boots the copy, and deletes it again, also if it does not start. */
+export default defineWorker({
+  payload: RestoreOrder.extend({
+    /** The title of the guest that the backup is of. */
+    original: z.string(),
+    /** How long the guest agent may take to answer. */
+    timeoutSeconds: z.int(),
+  }),
+  needs: [...restoreNeeds, asksAgent, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  locks: () => [],
+  text: {
+    en: {
+      steps: {
+        choose: 'Choose a VMID',
+        create: 'Restore a copy',
+        isolate: 'Disconnect it from the network',
+        start: 'Start it',
+        boot: 'Wait for its guest agent',
+        stop: 'Stop it',
+        delete: 'Delete the copy',
+      },
+      done: 'Backup of {original}: {result}',
+      words: {
+        booted: 'restored and booted',
+        started: 'started, boot not verified',
+        restored: 'restored, not started',
+        noAgent: 'It has no guest agent that could confirm the boot.',
+        noAnswer: 'Its guest agent did not answer within {seconds} s: {reason}',
+        shared: 'It would use the same devices or disks as the original: {keys}.',
+        deleted: '{vmid} (the copy was deleted)',
+      },
+    },
+    es: {
+      steps: {
+        choose: 'Elegir un VMID',
+        create: 'Restaurar una copia',
+        isolate: 'Desconectarla de la red',
+        start: 'Iniciarla',
+        boot: 'Esperar a su guest agent',
+        stop: 'Detenerla',
+        delete: 'Eliminar la copia',
+      },
+      done: 'Respaldo de {original}: {result}',
+      words: {
+        booted: 'se restauró y arrancó',
+        started: 'se inició, arranque sin verificar',
+        restored: 'se restauró, no se inició',
+        noAgent: 'No tiene un guest agent que confirme el arranque.',
+        noAnswer: 'Su guest agent no respondió en {seconds} s: {reason}',
+        shared: 'Usaría los mismos dispositivos o discos que el original: {keys}.',
+        deleted: '{vmid} (la copia se eliminó)',
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, job, step, change, until, say } = context
+    const guest = await restoreCopy(context)
+    const { vmid } = guest
+    const readIsolation = async () => isolationParams(guest, await proxmox.guestConfig(guest))
+    const isIsolated = async () => Object.keys(await readIsolation()).length === 0
+    const power = (action: 'start' | 'stop') =>
+      runTask(context, action, { guest, type: taskType(guest, action), send: () => proxmox.guestPower(guest, action) })
+
+    const { result, warnings } = await boot().catch(async (error) => {
+      if (error instanceof Refused) await deleteCopy()
+      throw error
+    })
+    await deleteCopy()
+    return {
+      values: { original: payload.original, result },
+      fields: [{ name: 'VMID', value: say('deleted', { vmid }) }],
+      warnings,
+    }
+
+    async function boot() {
+      await change('isolate', {
+        call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
+        id: String(vmid),
+        isDone: isIsolated,
+        send: async () => proxmox.updateGuest(guest, await readIsolation()),
+      })
+      const { shared, canAnswer } = await step('start', async () => {
+        if (!(await isIsolated())) throw new Refused('not-there-after', { what: 'link_down=1' })
+        const config = await proxmox.guestConfig(guest)
+        return {
+          shared: findSharedDevices(guest, config),
+          canAnswer: guest.kind === 'qemu' && hasAgent({ guest, config }),
+        }
+      })
+      if (shared.length > 0) return { result: say('restored'), warnings: [say('shared', { keys: shared.join(', ') })] }
+      await power('start')
+      return canAnswer ? step('boot', waitForAgent) : { result: say('started'), warnings: [say('noAgent')] }
+    }
+
+    async function waitForAgent() {
+      const seconds = payload.timeoutSeconds
+      let reason = ''
+      const ask = () =>
+        proxmox.guestAddresses(guest).catch((error: Error) => {
+          reason = error instanceof PveError ? error.text : error.message
+          return undefined
+        })
+      if (await until(ask, { everyMs: 2000, withinMs: seconds * 1000 })) return { result: say('booted'), warnings: [] }
+      return { result: say('started'), warnings: [say('noAnswer', { seconds, reason })] }
+    }
+
+    /** Nobody approves this deletion, so the description must prove that this job has created the guest. */
+    async function deleteCopy() {
+      const isRunning = await step('stop', async () => {
+        if (!(await isCreatedBy(proxmox, guest, job.id))) throw new Refused('vmid-taken', { vmid })
+        return (await proxmox.guestState(guest)).status !== 'stopped'
+      })
+      if (isRunning) await power('stop')
+      await runTask(context, 'delete', {
+        guest,
+        type: taskType(guest, 'destroy'),
+        send: () => proxmox.deleteGuest(guest),
+      })
+      if (await isCreatedBy(proxmox, guest, job.id)) throw new Refused('still-set', { what: payload.name, vmid })
+    }
+  },
+  leftovers: describeLeftGuests,
+})

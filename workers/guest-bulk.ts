@@ -1,0 +1,86 @@
+import { optionalField } from '../src/core/message.ts'
+import { reads } from '../src/core/needs.ts'
+import { defineWorker, inRound, type JobRequest, type PartResult } from '../src/core/worker.ts'
+import { guestTitle } from '../src/guests/guest.ts'
+import { lockGuest } from '../src/guests/guest-job.ts'
+import { BulkOrder, listNames } from '../src/guests/selection.ts'
+import backupRun from './backup-run.ts'
+import guestKeep from './guest-keep.ts'
+import guestPower from './guest-power.ts'
+import snapshotCreate from './snapshot-create.ts'
+import snapshotDelete from './snapshot-delete.ts'
+
+const workers = {
+  'guest-power': guestPower,
+  'guest-keep': guestKeep,
+  'snapshot-create': snapshotCreate,
+  'snapshot-delete': snapshotDelete,
+  'backup-run': backupRun,
+}
+
+const partsOf = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
+  guests.map((guest) => workers[worker].job({ ...options, ...guest } as never))
+
+/** Runs the same job on many guests, a few at a time. One that fails does not stop the others: the card lists it with the reason. */
+export default defineWorker({
+  payload: BulkOrder,
+  // Each command also names the worker for a single guest, with its privileges.
+  needs: [reads.guests],
+  parts: partsOf,
+  locks: ({ guests }) => guests.flatMap(lockGuest),
+  text: {
+    en: {
+      steps: { each: 'Guests' },
+      done: '{title}: {done} of {count} done',
+      words: {
+        skipped: 'Nothing to do for',
+        problems: 'Guests with a problem: {count}',
+        problem: 'Problem',
+        leftDone: 'Done: {names}',
+        leftFailed: 'Failed: {names}',
+        leftBegun: 'Begun, result unknown: {names}',
+        leftWaiting: 'Not begun: {names}',
+      },
+    },
+    es: {
+      steps: { each: 'Guests' },
+      done: '{title}: {done} de {count} listos',
+      words: {
+        skipped: 'Nada que hacer en',
+        problems: 'Guests con un problema: {count}',
+        problem: 'Problema',
+        leftDone: 'Listos: {names}',
+        leftFailed: 'Fallaron: {names}',
+        leftBegun: 'Empezados, con resultado desconocido: {names}',
+        leftWaiting: 'Sin empezar: {names}',
+      },
+    },
+  },
+  async run({ payload, parallelParts, say, words }) {
+    const { guests, title, limit } = payload
+    const results = await parallelParts('each', partsOf(payload), limit)
+    const rows = results.flatMap(({ error, warnings = [] }, i) => {
+      const problem = (error ? [error.says, error.raw ?? ''] : warnings).join(' ').trim()
+      return problem === '' ? [] : [[guestTitle(guests[i]!), problem, error?.hint ?? '']]
+    })
+    const skipped = guests.filter((_, i) => results[i]?.isSkipped)
+    const outcome = {
+      values: { title, done: guests.length - rows.length, count: guests.length },
+      fields: optionalField(say('skipped'), listNames(skipped, words)),
+    }
+    if (rows.length === 0) return outcome
+    const table = { columns: ['Guest', say('problem'), words.guests.nextStep], rows }
+    return { ...outcome, table, warnings: [say('problems', { count: rows.length })] }
+  },
+  async leftovers({ payload, results, say, words }) {
+    const stateOf = (n: number) => {
+      const stored = results[inRound('each', n)] as { result: PartResult } | undefined
+      if (stored) return stored.result.error ? 'leftFailed' : 'leftDone'
+      return `${n}/find` in results ? 'leftBegun' : 'leftWaiting'
+    }
+    return (['leftDone', 'leftFailed', 'leftBegun', 'leftWaiting'] as const).flatMap((state) => {
+      const guests = payload.guests.filter((_, i) => stateOf(i + 1) === state)
+      return guests.length === 0 ? [] : say(state, { names: listNames(guests, words) })
+    })
+  },
+})

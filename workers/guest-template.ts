@@ -1,0 +1,40 @@
+import { Refused } from '../src/core/errors.ts'
+import { defineWorker } from '../src/core/worker.ts'
+import { guestTitle } from '../src/guests/guest.ts'
+import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest } from '../src/guests/guest-job.ts'
+
+const convertsWithinMs = 120_000
+
+/** Converts a stopped guest to a template. Proxmox names no task for containers, so the configuration is watched instead. */
+export default defineWorker({
+  payload: GuestId,
+  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', convert: 'Convert it', check: 'Check the template' },
+      done: '{guest} is a template now',
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', convert: 'Convertir', check: 'Comprobar la plantilla' },
+      done: '{guest} ahora es una plantilla',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, change, until, words } = context
+    const guest = await locateGuest(context)
+    const isDone = async () => (await proxmox.guestConfig(guest)).template === '1'
+    const call = `POST /nodes/{node}/${guest.kind}/{vmid}/template`
+    await change('convert', { call, id: String(guest.vmid), isDone, send: () => proxmox.convertToTemplate(guest) })
+    return step('check', async () => {
+      const isConverted = await until(async () => (await isDone()) || undefined, {
+        everyMs: 1000,
+        withinMs: convertsWithinMs,
+      })
+      if (!isConverted)
+        throw new Refused('not-there-after', { what: `${guestTitle(payload)}: ${words.guestStates.template}` })
+      return { values: { guest: guestTitle(payload) }, actions: [guestButton('vm clone', guest.vmid, words)] }
+    })
+  },
+  leftovers: describeGuestNow,
+})
