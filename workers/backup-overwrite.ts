@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { RestoreOrder, restoreNeeds, restoreParams } from '../src/backups/restore.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { guestTitle } from '../src/guests/guest.ts'
+import { findSameGuest, guestTitle } from '../src/guests/guest.ts'
 import { describeGuestNow, guestButton, lockGuest, runTask, taskType } from '../src/guests/guest-job.ts'
 
 /** Restores a backup over its stopped guest. Proxmox deletes the old disks first, so a cancelled job lets the restore end. */
@@ -32,7 +32,10 @@ export default defineWorker({
     const { payload, proxmox, step, words } = context
     const { node, kind, vmid } = payload
     const guest = { node, kind, vmid }
-    const send = () => proxmox.createGuest(node, kind, { vmid, force: true, ...restoreParams(payload) })
+    const send = async () => {
+      await findSameGuest(proxmox, payload, context.job.cluster)
+      return proxmox.createGuest(node, kind, { vmid, force: true, ...restoreParams(payload) })
+    }
     await runTask(context, 'restore', { guest, type: taskType(guest, 'restore'), send })
     return step('check', async () => {
       const { name, status } = await proxmox.guestState(guest)

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { RestoreOrder, restoreCopy, restoreNeeds } from '../src/backups/restore.ts'
 import { defineWorker } from '../src/core/worker.ts'
+import { describeLeftGuests } from '../src/guests/create-guest.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { guestButton, lockGuest } from '../src/guests/guest-job.ts'
-import { describeLeftGuests } from '../src/guests/vmid.ts'
 
 /** Restores a backup as a new guest, which stays stopped. */
 export default defineWorker({

@@ -4,7 +4,7 @@ import { Refused } from '../src/core/errors.ts'
 import { optionalField } from '../src/core/message.ts'
 import { moment } from '../src/core/time.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { markOf } from '../src/guests/vmid.ts'
+import { markOf } from '../src/guests/create-guest.ts'
 
 /** Creates a backup job of Proxmox, which runs it by its schedule, with or without Quorum. */
 export default defineWorker({

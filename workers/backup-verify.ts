@@ -3,10 +3,10 @@ import { findSharedDevices, isolationParams } from '../src/backups/isolation.ts'
 import { RestoreOrder, restoreCopy, restoreNeeds } from '../src/backups/restore.ts'
 import { Refused } from '../src/core/errors.ts'
 import { defineWorker } from '../src/core/worker.ts'
+import { describeLeftGuests, isCreatedBy } from '../src/guests/create-guest.ts'
 import { hasAgent } from '../src/guests/guest.ts'
 import { runTask, taskType } from '../src/guests/guest-job.ts'
 import { asksAgent } from '../src/guests/network.ts'
-import { describeLeftGuests, isCreatedBy } from '../src/guests/vmid.ts'
 import { PveError } from '../src/proxmox/errors.ts'
 
 /** Restores a backup as a copy without network, boots the copy, and deletes it again, also if it does not start. */

@@ -31,8 +31,10 @@ export default defineWorker({
   text: {
     en: {
       steps: { each: 'Guests' },
-      done: '{title}: {done} of {count} done',
+      done: '{title}: {result}',
       words: {
+        count: '{done} of {count} done',
+        nothing: 'nothing to do',
         skipped: 'Nothing to do for',
         problems: 'Guests with a problem: {count}',
         problem: 'Problem',
@@ -44,8 +46,10 @@ export default defineWorker({
     },
     es: {
       steps: { each: 'Guests' },
-      done: '{title}: {done} de {count} listos',
+      done: '{title}: {result}',
       words: {
+        count: '{done} de {count} listos',
+        nothing: 'nada que hacer',
         skipped: 'Nada que hacer en',
         problems: 'Guests con un problema: {count}',
         problem: 'Problema',
@@ -65,7 +69,13 @@ export default defineWorker({
     })
     const skipped = guests.filter((_, i) => results[i]?.isSkipped)
     const outcome = {
-      values: { title, done: guests.length - rows.length, count: guests.length },
+      values: {
+        title,
+        result: say(skipped.length === guests.length ? 'nothing' : 'count', {
+          done: guests.length - rows.length,
+          count: guests.length,
+        }),
+      },
       fields: optionalField(say('skipped'), listNames(skipped, words)),
     }
     if (rows.length === 0) return outcome

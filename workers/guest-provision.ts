@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { optionalField } from '../src/core/message.ts'
 import { defineWorker } from '../src/core/worker.ts'
+import { createGuest, describeLeftGuests } from '../src/guests/create-guest.ts'
 import { growDisk } from '../src/guests/disks.ts'
 import { scheduleExpiry } from '../src/guests/expiry.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { createNeeds, guestButton, lockGuest, runTask, taskType } from '../src/guests/guest-job.ts'
 import { asksAgent, readAddresses } from '../src/guests/network.ts'
-import { createGuest, describeLeftGuests } from '../src/guests/vmid.ts'
 import storageDownload, { downloadEffect } from './storage-download.ts'
 
 const addressWithinMs = 60_000

@@ -1,7 +1,7 @@
 import { Refused } from '../src/core/errors.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { guestTitle } from '../src/guests/guest.ts'
-import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest } from '../src/guests/guest-job.ts'
+import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest, runTask } from '../src/guests/guest-job.ts'
 
 const convertsWithinMs = 120_000
 
@@ -9,6 +9,7 @@ const convertsWithinMs = 120_000
 export default defineWorker({
   payload: GuestId,
   needs: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
+  unstoppable: true,
   locks: lockGuest,
   text: {
     en: {
@@ -24,8 +25,11 @@ export default defineWorker({
     const { payload, proxmox, step, change, until, words } = context
     const guest = await locateGuest(context)
     const isDone = async () => (await proxmox.guestConfig(guest)).template === '1'
-    const call = `POST /nodes/{node}/${guest.kind}/{vmid}/template`
-    await change('convert', { call, id: String(guest.vmid), isDone, send: () => proxmox.convertToTemplate(guest) })
+    const send = () => proxmox.convertToTemplate(guest)
+    if (guest.kind === 'qemu')
+      await runTask(context, 'convert', { guest, type: 'qmtemplate', send: async () => (await send())! })
+    else
+      await change('convert', { call: 'POST /nodes/{node}/lxc/{vmid}/template', id: String(guest.vmid), isDone, send })
     return step('check', async () => {
       const isConverted = await until(async () => (await isDone()) || undefined, {
         everyMs: 1000,

@@ -1,8 +1,6 @@
 import { z } from 'zod'
 import { findGuest } from '../src/core/find.ts'
 import { defineWorker, type RunContext } from '../src/core/worker.ts'
-import { guestTitle, nameKey } from '../src/guests/guest.ts'
-import { guestButton, lockGuest, taskType } from '../src/guests/guest-job.ts'
 import {
   checkNewGuest,
   chooseVmid,
@@ -11,7 +9,9 @@ import {
   listOwnTasks,
   markOf,
   retryTakenVmid,
-} from '../src/guests/vmid.ts'
+} from '../src/guests/create-guest.ts'
+import { guestTitle, nameKey } from '../src/guests/guest.ts'
+import { guestButton, lockGuest, taskType } from '../src/guests/guest-job.ts'
 import type { Proxmox, Task } from '../src/proxmox/port.ts'
 
 const Payload = z.object({

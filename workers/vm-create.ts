@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { optionalField } from '../src/core/message.ts'
 import { defineWorker } from '../src/core/worker.ts'
+import { createGuest, describeLeftGuests } from '../src/guests/create-guest.ts'
 import { scheduleExpiry } from '../src/guests/expiry.ts'
 import { createNeeds, guestButton, lockGuest } from '../src/guests/guest-job.ts'
 import { driversUrl, presets, vmOptions, wantsDrivers } from '../src/guests/presets.ts'
-import { createGuest, describeLeftGuests } from '../src/guests/vmid.ts'
 import type { GuestRef } from '../src/proxmox/port.ts'
 import { findDrivers } from '../src/storage/iso.ts'
 

@@ -6,9 +6,11 @@ import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { moment } from '../../src/core/time.ts'
+import { chooseStorage } from '../../src/guests/choose-storage.ts'
+import { refuseTakenVmid } from '../../src/guests/create-guest.ts'
+import { disksOf } from '../../src/guests/disks.ts'
 import { refuseRunning } from '../../src/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest, warnOfNamesakes } from '../../src/guests/guest-command.ts'
-import { refuseTakenVmid } from '../../src/guests/vmid.ts'
 import { storageLabel } from '../../src/storage/volumes.ts'
 import backupOverwrite from '../../workers/backup-overwrite.ts'
 import backupRestore from '../../workers/backup-restore.ts'
@@ -102,7 +104,16 @@ export default defineCommand({
         throw new Refused('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })
       refuseRunning(facts)
       if (facts.config.protection === '1') throw new Refused('guest-protected', { vmid })
+      // The disks of a VM return to their own storages. All volumes of a container go to one, which must have room for them.
       const storage = kind === 'qemu' && args.storage === undefined ? undefined : order.storage
+      if (storage !== undefined) {
+        const moved = disksOf(facts.config).filter((disk) => disk.storage !== storage)
+        chooseStorage(facts.storages, node, {
+          kind,
+          storage,
+          disk: { bytes: moved.reduce((sum, { bytes = 0 }) => sum + bytes, 0) },
+        })
+      }
       const payload = { ...order, name, vmid, storage }
       return runOnGuest(context, facts, backupOverwrite.job(payload), {
         shows: [...shows, ...optionalField(words.labels.storage, storage)],
@@ -118,14 +129,14 @@ export default defineCommand({
     await refuseTakenVmid(proxmox, args.vmid, signal)
     const name = args.name ?? nameWith('restored')
     const payload = { ...order, name, vmid: args.vmid }
-    const doubts = [...warnings, ...warnOfNamesakes(resources.guests, name, words)]
+    const allWarnings = [...warnings, ...warnOfNamesakes(resources.guests, name, words)]
     return run(backupRestore.job(payload), {
       title: say('copyTitle', { guest: title, name }),
       running: say('copyRunning', { guest: title, name }),
       node: order.node,
       shows: [...shows, { name: words.labels.storage, value: order.storage }],
-      warnings: doubts,
-      ...(doubts.length > 0 && { risk: 'endangers' }),
+      warnings: allWarnings,
+      ...(allWarnings.length > 0 && { risk: 'endangers' }),
       explain: { shell: [restoreLine(payload, args.vmid, { unique: true })], clicks: [say('copyClick')] },
     })
   },

@@ -10,14 +10,20 @@ import { idOf } from '../../src/guests/guest-job.ts'
 import { guestsEn } from '../../src/guests/guests-en.ts'
 import { guestsEs } from '../../src/guests/guests-es.ts'
 import { someNode } from '../../src/guests/ha-state.ts'
-import { changesGuests, runOnSelection, selectGuests, selectionArgs, singleGuest } from '../../src/guests/selection.ts'
+import {
+  changesOneOrMany,
+  runOnSelection,
+  selectGuests,
+  selectionArgs,
+  singleGuest,
+} from '../../src/guests/selection.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import backupRun from '../../workers/backup-run.ts'
 import guestBulk from '../../workers/guest-bulk.ts'
 
 /** Backs up one guest or many now. It deletes no older backup. */
 export default defineCommand({
-  ...changesGuests,
+  ...changesOneOrMany,
   also: [],
   aliases: { es: ['crear', 'ejecutar'] },
   args: z.object({

@@ -40,7 +40,7 @@ export default defineCommand({
         at: 'In the time zone of the nodes: 02:30, sat 22:00, mon..fri 21:00',
         pool: 'All guests in this pool',
         storage: 'Default: a Proxmox Backup Server, else a shared storage',
-        keep: 'Backups to keep of each guest. Default: as the storage is set',
+        keep: 'Backups to keep of each guest. Default: all',
       },
       words: {
         title: 'Schedule backups to {storage}: {at}',
@@ -52,7 +52,7 @@ export default defineCommand({
         except: 'except {vmids}',
         disabled: 'disabled',
         retention: 'Retention',
-        ofStorage: 'as the storage is set',
+        keepsAll: 'all backups are kept; keep: sets a limit',
         last: 'the last {keep}',
         prunes: 'Each run deletes the older backups of these guests on {storage}, also those made by hand.',
       },
@@ -70,7 +70,7 @@ export default defineCommand({
         at: 'En la zona horaria de los nodos: 02:30, sat 22:00, mon..fri 21:00',
         pool: 'Todos los guests de este pool',
         storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',
-        keep: 'Respaldos que se conservan de cada guest. Por defecto: según el almacenamiento',
+        keep: 'Respaldos que se conservan de cada guest. Por defecto: todos',
       },
       words: {
         title: 'Programar respaldos en {storage}: {at}',
@@ -82,7 +82,7 @@ export default defineCommand({
         except: 'excepto {vmids}',
         disabled: 'desactivado',
         retention: 'Retención',
-        ofStorage: 'según el almacenamiento',
+        keepsAll: 'se conservan todos; keep: fija un límite',
         last: 'los últimos {keep}',
         prunes:
           'Cada ejecución elimina los respaldos más antiguos de estos guests en {storage}, también los hechos a mano.',
@@ -136,16 +136,18 @@ export default defineCommand({
     const params = {
       ...{ all, pool, vmid: guests.map(({ vmid }) => vmid).join(',') || undefined },
       ...{ schedule: at, storage, mode: 'snapshot', compress: 'zstd' },
-      'prune-backups': keep === undefined ? undefined : `keep-last=${keep}`,
+      // Without it the retention of the storage would delete backups, which nobody has approved.
+      'prune-backups': keep === undefined ? 'keep-all=1' : `keep-last=${keep}`,
     }
     return run(backupSchedule.job(params), {
       title: say('title', { storage, at }),
       node,
+      isCumulative: true,
       shows: [
         { name: words.labels.guests, value: all ? say('all') : filterText({ pool }) || listNames(guests, words) },
         { name: say('schedule'), value: at },
         { name: words.labels.storage, value: storage },
-        { name: say('retention'), value: keep === undefined ? say('ofStorage') : say('last', { keep }) },
+        { name: say('retention'), value: keep === undefined ? say('keepsAll') : say('last', { keep }) },
       ],
       ...(keep !== undefined && { risk: 'destroys', warnings: [say('prunes', { storage })] }),
       explain: { shell: [`pvesh create /cluster/backup ${shellOptions(params)}`], clicks: [say('click')] },

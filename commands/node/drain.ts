@@ -89,7 +89,7 @@ export default defineCommand({
     const facts = await readMigrationFacts(proxmox, (guest) => guest.node === node, signal)
     const { ha } = facts.site
     refuseWithoutQuorum(ha, cluster)
-    const { moves, stays } = planDrain(facts, node, args.local)
+    const { moves, stays } = planDrain(facts, node, { copies: args.local })
     const templates = ha.guests.filter((guest) => guest.node === node && guest.template)
     const staying = [
       ...stays,

@@ -5,6 +5,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { findStorage, refuseUnfitStorage } from '../../src/guests/choose-storage.ts'
+import { nextVmid, refuseTakenVmid } from '../../src/guests/create-guest.ts'
 import {
   type Drive,
   drivesOf,
@@ -15,7 +16,6 @@ import {
   refuseRunning,
 } from '../../src/guests/guest.ts'
 import { warnOfNamesakes } from '../../src/guests/guest-command.ts'
-import { nextVmid, refuseTakenVmid } from '../../src/guests/vmid.ts'
 import type { GuestRef, StorageOnNode } from '../../src/proxmox/port.ts'
 import { refusesLinks } from '../../src/storage/storage-features.ts'
 import vmClone from '../../workers/vm-clone.ts'
@@ -51,8 +51,8 @@ export default defineCommand({
         pool: 'Pool of the new VM',
       },
       words: {
-        qemu: 'VM',
-        lxc: 'container',
+        vm: 'VM',
+        container: 'container',
         linkedTitle: 'Create {what} {name} on {node} as a linked clone of {source}',
         fullTitle: 'Create {what} {name} on {node} as a full clone of {source}',
         running: 'Cloning {source} as {name} on {node}',
@@ -105,8 +105,8 @@ export default defineCommand({
         pool: 'Pool de la VM nueva',
       },
       words: {
-        qemu: 'la VM',
-        lxc: 'el contenedor',
+        vm: 'la VM',
+        container: 'el contenedor',
         linkedTitle: 'Crear {what} {name} en {node} como clon enlazado de {source}',
         fullTitle: 'Crear {what} {name} en {node} como clon completo de {source}',
         running: 'Clonando {source} como {name} en {node}',
@@ -183,7 +183,12 @@ export default defineCommand({
       pool: args.pool,
     }
     const namesakes = warnOfNamesakes(facts.guests, args.name, words)
-    const title = { what: say(guest.kind), source: guest.name, name: args.name, node: target }
+    const title = {
+      what: say(guest.kind === 'qemu' ? 'vm' : 'container'),
+      source: guest.name,
+      name: args.name,
+      node: target,
+    }
     const isLocal = storage !== undefined && !storage.shared
     return run(vmClone.job(payload), {
       title: say(full ? 'fullTitle' : 'linkedTitle', title),

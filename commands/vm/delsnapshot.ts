@@ -6,7 +6,13 @@ import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts
 import { idOf } from '../../src/guests/guest-job.ts'
 import { guestsEn } from '../../src/guests/guests-en.ts'
 import { guestsEs } from '../../src/guests/guests-es.ts'
-import { changesGuests, runOnSelection, selectGuests, selectionArgs, singleGuest } from '../../src/guests/selection.ts'
+import {
+  changesOneOrMany,
+  runOnSelection,
+  selectGuests,
+  selectionArgs,
+  singleGuest,
+} from '../../src/guests/selection.ts'
 import { findSnapshot } from '../../src/guests/snapshots.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guest-bulk.ts'
@@ -14,7 +20,7 @@ import snapshotDelete from '../../workers/snapshot-delete.ts'
 
 /** Deletes a snapshot of one guest or of many. The name is that of `qm delsnapshot`. */
 export default defineCommand({
-  ...changesGuests,
+  ...changesOneOrMany,
   aliases: { es: ['borrar-snapshot'] },
   risk: 'endangers',
   args: z.object({ ...selectionArgs, name: arg.snapshot() }),

@@ -222,7 +222,7 @@ export default defineCommand({
 
 /** The node that `node drain` would choose. If none can take the guest, any other one, so that the plan can say why. */
 function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts): string {
-  const [move] = planDrain(migrationFacts, guest.node, true, sid).moves
+  const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid }).moves
   const target = move?.target ?? nodes.find(({ name, status }) => name !== guest.node && status === 'online')?.name
   if (target === undefined) throw new Refused('no-other-node')
   return target

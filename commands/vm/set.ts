@@ -3,7 +3,7 @@ import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { planConfigChanges } from '../../src/guests/config-change.ts'
-import { memoryMiBOf } from '../../src/guests/guest.ts'
+import { drivesOf, isCloudInit, memoryMiBOf } from '../../src/guests/guest.ts'
 import { changesGuest, readUnlockedGuest, warnOfNamesakes } from '../../src/guests/guest-command.ts'
 import { settingArgs, settingChanges } from '../../src/guests/settings.ts'
 import guestConfig from '../../workers/guest-config.ts'
@@ -91,7 +91,8 @@ export default defineCommand({
         protection: 'Protección',
         user: 'Usuario',
         key: 'Clave SSH',
-        lessMemory: 'Un contenedor en ejecución pierde la memoria de inmediato: se matan los procesos que la usan.',
+        lessMemory:
+          'Un contenedor en ejecución pierde la memoria de inmediato: pueden terminarse los procesos que la usan.',
       },
       refusals: {
         'larger-than-node': {
@@ -126,11 +127,13 @@ export default defineCommand({
     const others = facts.guests.filter(({ vmid }) => vmid !== guest.vmid)
     const losesMemory =
       guest.kind === 'lxc' && state.status !== 'stopped' && (args.memory ?? Infinity) < memoryMiBOf(config) * MiB
+    const changesCloudInit = (args.name ?? args.user ?? args.key) !== undefined && drivesOf(config).some(isCloudInit)
     const warnings = [
+      ...(changesCloudInit ? [words.guests.newHostKeys] : []),
       ...(args.name === undefined ? [] : warnOfNamesakes(others, args.name, words)),
       ...(losesMemory ? [say('lessMemory')] : []),
     ]
-    const needsConfirmation = warnings.length > 0 || args.protection === false || args.key !== undefined
+    const needsConfirmation = warnings.length > 0 || args.protection === false
     return planConfigChanges(context, facts, guestConfig, {
       changes,
       warnings,

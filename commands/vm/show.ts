@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { describeBackup, readBackups } from '../../src/backups/backups.ts'
+import { describeBackup, isOfEarlierGuest, readBackups } from '../../src/backups/backups.ts'
 import { dataUrlOf, draw } from '../../src/charts/draw.ts'
 import { arg, formatSize, MiB } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -130,7 +130,7 @@ export default defineCommand({
         return hasRun ? draw({ kind: 'usage', samples, labels: all.guests.chart }, limit) : undefined
       }),
     ])
-    const backup = backups?.backups.find(({ vmid }) => vmid === guest.vmid)
+    const backup = backups?.backups.find((one) => one.vmid === guest.vmid && !isOfEarlierGuest(one, config))
     const expiresAt = expiryIn(config.description)
     const words = { say: say as Say, labels }
     const now = guest.template ? guestStates.template : guestStates[state.status]

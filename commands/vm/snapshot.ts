@@ -10,7 +10,13 @@ import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts
 import { idOf } from '../../src/guests/guest-job.ts'
 import { guestsEn } from '../../src/guests/guests-en.ts'
 import { guestsEs } from '../../src/guests/guests-es.ts'
-import { changesGuests, runOnSelection, selectGuests, selectionArgs, singleGuest } from '../../src/guests/selection.ts'
+import {
+  changesOneOrMany,
+  runOnSelection,
+  selectGuests,
+  selectionArgs,
+  singleGuest,
+} from '../../src/guests/selection.ts'
 import { readGuestSnapshot, whyNoSnapshots } from '../../src/guests/snapshots.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guest-bulk.ts'
@@ -18,7 +24,7 @@ import snapshotCreate from '../../workers/snapshot-create.ts'
 
 /** Takes a snapshot of one guest or of many. */
 export default defineCommand({
-  ...changesGuests,
+  ...changesOneOrMany,
   aliases: { es: ['instantánea'] },
   args: z.object({
     ...selectionArgs,

@@ -51,7 +51,7 @@ export default defineCommand({
       },
       refusals: {
         'lock-in-use': {
-          says: 'La tarea {type} sigue en ejecución en {node}. Quita el bloqueo al terminar.',
+          says: 'La tarea {type} sigue en ejecución en {node}. El bloqueo se quitará cuando termine.',
           hint: 'vm show {vmid}',
         },
         'is-hibernated': { says: 'La VM está hibernada. Al iniciarla se quita el bloqueo.', hint: 'vm start {vmid}' },

@@ -5,8 +5,9 @@ import type { Locale } from '../core/language.ts'
 import { redact } from '../core/redact.ts'
 import { moment } from '../core/time.ts'
 import { findStorage, storagesFor } from '../guests/choose-storage.ts'
+import { parseOptions } from '../guests/config-change.ts'
 import type { WithWords } from '../guests/guest-command.ts'
-import type { GuestRef, Resources, StorageOnNode } from '../proxmox/port.ts'
+import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../proxmox/port.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
 
 /** An archive of vzdump, or a snapshot on a Proxmox Backup Server. */
@@ -92,3 +93,7 @@ export function chooseBackupStorage(
     storages: possible.map(({ storage }) => storage).join(', ') || '-',
   })
 }
+
+/** VMIDs are used again. A VM records when it was created; for containers and clones this cannot be told. */
+export const isOfEarlierGuest = ({ madeAt }: Backup, config: GuestConfig): boolean =>
+  madeAt < Number(parseOptions(config.meta).ctime ?? 0)

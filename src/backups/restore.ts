@@ -5,14 +5,14 @@ import { findNode, readResources, seenNow } from '../core/find.ts'
 import { fill } from '../core/language.ts'
 import { optionalField } from '../core/message.ts'
 import { chooseStorage } from '../guests/choose-storage.ts'
+import { createGuest, nextVmid } from '../guests/create-guest.ts'
 import { disksOf } from '../guests/disks.ts'
 import { guestTitle, nameKey } from '../guests/guest.ts'
 import { shellOptions, type WithWords } from '../guests/guest-command.ts'
 import { createNeeds, type WithSteps } from '../guests/guest-job.ts'
-import { createGuest, nextVmid } from '../guests/vmid.ts'
 import type { GuestRef, Params } from '../proxmox/port.ts'
 import { isSameStorage, storageLabel } from '../storage/volumes.ts'
-import { backupNeeds, describeBackup, findBackup, readBackups, vmidOf } from './backups.ts'
+import { backupNeeds, describeBackup, findBackup, isOfEarlierGuest, readBackups, vmidOf } from './backups.ts'
 
 /** What to restore, and where. */
 export const RestoreOrder = z.object({
@@ -79,7 +79,11 @@ export async function planRestore(context: WithWords<never, RestoreArgs>) {
     cluster,
   ).name
   if (!nodes.includes(node)) throw new Refused('backup-elsewhere', { storage: storageLabel(source), node, vmid })
-  const disks = original?.node === node ? disksOf(await proxmox.guestConfig(original, { signal })) : []
+  const isOnline = resources.nodes.some(({ name, status }) => name === original?.node && status === 'online')
+  const config = original && isOnline ? await proxmox.guestConfig(original, { signal }) : {}
+  if (args.backup === undefined && isOfEarlierGuest(backup, config))
+    throw new Refused('backup-of-earlier-guest', { vmid })
+  const disks = original?.node === node ? disksOf(config) : []
   // The size of the disks in a backup is unknown here; Proxmox refuses those that do not fit.
   const { storage } = chooseStorage(storages, node, {
     kind,

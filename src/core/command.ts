@@ -64,6 +64,8 @@ export interface RunPlan {
   risk?: Risk
   /** What this plan asks of its requester beyond its command's role. */
   role?: Role
+  /** Planned again, it would add once more what it has added, such as 10 GiB to a disk. Its job cannot be retried. */
+  isCumulative?: boolean | undefined
 }
 
 /** A small change that Quorum makes itself, at once: no job, and nothing is sent to a cluster. */

@@ -20,7 +20,7 @@ import { moment } from './time.ts'
 interface Attempt {
   identity: Identity
   target: Target
-  thread?: string
+  thread?: string | undefined
   /** The card for the answer. */
   card: string
   /** What was typed; for a click the command that would do the same. */
@@ -65,7 +65,9 @@ export class Dispatch {
       if (click.isRepeatable) await click.take()
       else await this.#services.once(about, click.take)
     } catch (thrown) {
-      await this.#answerError(thrown, attempt)
+      // The command of a button may have a card already, which says that the cluster is being read.
+      const begun = await this.#services.outbox.find(cardOf(clicked, this.#services))
+      await this.#answerError(thrown, begun ? { ...attempt, card: begun.key, thread: begun.thread } : attempt)
     }
   }
 

@@ -110,6 +110,7 @@ export async function startJob(
     payload: job.payload,
     plan: planHash(order, plan, services),
     ...(role === undefined ? {} : { role }),
+    isNotRetried: agreement !== undefined || plan.isCumulative === true,
     approvedBy,
     ...(approvedIn === undefined ? {} : { approvedIn }),
     title,

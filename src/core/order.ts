@@ -92,6 +92,8 @@ export interface OrderedJob extends Order, Approved {
   payload: unknown
   /** Hash of the plan that it was ordered with. Absent: no command has planned it. */
   plan?: string
+  /** Instead of a retry it has to be typed again: somebody had to confirm it, or its plan is cumulative. */
+  isNotRetried?: boolean
   /** It must not begin later, in milliseconds. Absent: within a day. */
   startBy?: number
   /** The role that the plan asks of the requester, where that is more than the command's. */

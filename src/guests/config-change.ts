@@ -6,7 +6,7 @@ import type { JobRequest } from '../core/worker.ts'
 import type { GuestConfig, Params } from '../proxmox/port.ts'
 import { type GuestFacts, guestTitle } from './guest.ts'
 import { type GuestPlan, runOnGuest, shellOptions, type WithWords } from './guest-command.ts'
-import { type GuestId, idOf } from './guest-job.ts'
+import { type GuestId, guestButton, idOf } from './guest-job.ts'
 
 /** The change of one key in the configuration of a guest. */
 export const ConfigChange = z.object({
@@ -45,20 +45,24 @@ export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
  * Plans the changes that the guest does not have yet, or answers that there are none.
  * @param worker `guest-config`
  */
-export function planConfigChanges(
+export async function planConfigChanges(
   context: WithWords<'title' | 'running' | 'click'>,
   facts: GuestFacts,
   worker: { job(payload: GuestId & { digest: string | undefined; changes: ConfigChange[] }): JobRequest },
   { changes: wanted, ...plan }: Omit<GuestPlan, 'shell' | 'shows'> & { changes: ConfigChange[] },
-): Plan {
+): Promise<Plan> {
   const { guest, config, tool } = facts
   const changes = wanted.filter((change) => !hasChange(config, change))
   if (changes.length === 0) {
-    const { alreadySet } = context.services.words[context.asker.language].guests
-    return answer({ title: fill(alreadySet, { guest: guestTitle(guest) }), state: 'ok' })
+    const words = context.services.words[context.asker.language]
+    const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
+    const isPending = pending.some(({ key }) => wanted.some((change) => change.key === key))
+    const title = fill(words.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
+    return answer({ title, state: 'ok', actions: isPending ? [guestButton('vm reboot', guest.vmid, words)] : [] })
   }
   return runOnGuest(context, facts, worker.job({ ...idOf(guest), digest: config.digest, changes }), {
     ...plan,
+    isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
     shows: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),
     shell: `${tool} set ${guest.vmid} ${shellOptions(paramsOfChanges(changes))}`,
   })

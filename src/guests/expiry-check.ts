@@ -14,9 +14,11 @@ import { expiryIn } from './expiry.ts'
 import { type ExpiryStore, noticeSeconds, type ScheduledExpiry } from './expiry-store.ts'
 import { guestTitle } from './guest.ts'
 import { guestButton } from './guest-job.ts'
-import { listNames } from './selection.ts'
+import { filterText, listNames } from './selection.ts'
 import { readGuestSnapshot } from './snapshots.ts'
 
+/** Their VMIDs must fit into the command of a button. */
+const guestsPerQuestion = 150
 const askAgainSeconds = 7 * 86_400
 /** A shutdown that is later than this is announced again instead. */
 const mostLateSeconds = 3600
@@ -38,12 +40,8 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
         services,
       )
       const isAnnounced = ({ next, dueAt }: ScheduledExpiry) => next === 'shut-down' && now - dueAt < mostLateSeconds
-      await ask(
-        expiries.filter((expiry) => !isAnnounced(expiry)),
-        store,
-        services,
-        now,
-      )
+      const unasked = expiries.filter((expiry) => !isAnnounced(expiry))
+      while (unasked.length > 0) await ask(unasked.splice(0, guestsPerQuestion), store, services, now)
       for (const expiry of expiries.filter(isAnnounced)) await shutDown(expiry, store, services)
     } catch (error) {
       // A cluster that does not answer is asked again with the next check.
@@ -79,8 +77,10 @@ async function ask(expiries: ScheduledExpiry[], store: ExpiryStore, services: Di
   const { snapshot, order } = first
   const words = services.words[order.language]
   const { expiry: texts } = words.guests
+  // By VMID: tags and nodes may have changed since the order.
+  const several = filterText({ pool: first.pool, vmids: expiries.map(({ vmid }) => vmid).join() })
   const [subject, guest] =
-    expiries.length === 1 ? [first.vmid, guestTitle(first)] : [first.filter, listNames(expiries, words)]
+    expiries.length === 1 ? [first.vmid, guestTitle(first)] : [several, listNames(expiries, words)]
   const keep = `vm keep ${subject}${snapshot === undefined ? '' : ` snapshot:${snapshot}`}`
   const actions = [commandButton(`${keep} for:7d`, texts.keepWeek), commandButton(keep, texts.keepForever)]
   if (snapshot === undefined) {

@@ -5,14 +5,14 @@ import type { Installation } from '../jobs/remote-answers.ts'
 import type { Runs } from '../jobs/runs.ts'
 import type { Seal } from '../jobs/seal.ts'
 import type { Expiry } from './expiry.ts'
-import { filterText } from './selection.ts'
 
 /** An expiry date that Quorum waits for. Times are seconds since the epoch. */
 export interface ScheduledExpiry extends Expiry {
   /** The order that set it: its channel is asked, and its requester's role is needed to shut a guest down. */
   order: Pick<Order, 'card' | 'cluster' | 'requester' | 'target' | 'language' | 'tz'>
-  /** The filters of an order for many guests: `tag:lab`. */
-  filter: string
+  /** Named by the order. A role that is limited to pools needs it in a command for several guests. */
+  pool: string | undefined
+  /** What happens at `dueAt`. */
   next: 'ask' | 'shut-down'
   dueAt: number
 }
@@ -43,7 +43,7 @@ export class ExpiryStore {
     const { card, cluster, requester, target, language, tz, values } = record
     const order = { card, cluster, requester, target, language, tz }
     const dueAt = expiry.at - (expiry.snapshot === undefined ? noticeSeconds(expiry) : 0)
-    await this.save({ ...expiry, order, filter: filterText(values), next: 'ask', dueAt })
+    await this.save({ ...expiry, order, pool: values.pool, next: 'ask', dueAt })
   }
 
   async save(expiry: ScheduledExpiry): Promise<void> {

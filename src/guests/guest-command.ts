@@ -1,4 +1,4 @@
-import { type CommandWords, type Plan, type PlanContext, type Risk, run } from '../core/command.ts'
+import { type CommandWords, type Plan, type PlanContext, type Risk, type RunPlan, run } from '../core/command.ts'
 import { guestsCalled } from '../core/find.ts'
 import { fill, type Values } from '../core/language.ts'
 import type { Field } from '../core/message.ts'
@@ -32,7 +32,7 @@ export async function readUnlockedGuest(
   return facts
 }
 
-export interface GuestPlan {
+export interface GuestPlan extends Pick<RunPlan, 'isCumulative'> {
   /** For the words `title`, `running` and `click` of the command, in addition to `{guest}`. */
   values?: Values
   shows?: Field[]
@@ -47,7 +47,7 @@ export function runOnGuest(
   { say, services, asker }: WithWords<'title' | 'running' | 'click'>,
   facts: GuestFacts,
   job: JobRequest,
-  { values, shows = [], warnings = [], shell, risk }: GuestPlan,
+  { values, shows = [], warnings = [], shell, risk, isCumulative }: GuestPlan,
 ): Plan {
   const { vmid, name, node } = facts.guest
   const all = { guest: guestTitle(facts.guest), ...values }
@@ -60,6 +60,7 @@ export function runOnGuest(
     warnings,
     explain: { shell: [`${shell}   # ${node}`], clicks: [select, say('click', all)] },
     state: decidedOn(facts),
+    isCumulative,
     ...(risk && { risk }),
   })
 }

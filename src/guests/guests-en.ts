@@ -3,6 +3,9 @@ export const guestsEn = {
   clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
   clickEach: 'Select each guest in the tree on the left',
   alreadySet: '{guest} has these settings already',
+  alreadyPending: '{guest} gets these settings with its next reboot',
+  newHostKeys:
+    'At the next boot cloud-init generates new SSH host keys. Users and SSH keys that the VM has are not removed.',
   stateNow: '{guest} on {node}: {status}',
   stillLocked: 'It is locked ({lock}). If no task is using it: `vm unlock {vmid}`',
   deleted: '{guest} no longer exists',
@@ -20,7 +23,7 @@ export const guestsEn = {
   tags: 'Tags',
   system: 'System',
   download: 'Download',
-  noKey: 'Without key: nobody can log in by SSH.',
+  noKey: 'Without an SSH key (`key:`), nobody can log in by SSH.',
   notShared: 'Storage {storage} is not shared: HA cannot start this guest on another node.',
   backup: 'Backup',
   notes: 'Notes',
@@ -69,6 +72,7 @@ export const guestsEn = {
     tag: 'All guests with this tag',
     node: 'All guests on this node',
     pool: 'All guests in this pool',
+    vmids: 'Several VMIDs, with commas',
     limit: 'How many at a time',
   },
   nicArgs: {
@@ -180,6 +184,10 @@ export const guestErrorsEn = {
     hint: 'vm snapshots {vmid}',
   },
   'no-backup': { says: 'There is no backup of {vmid}.', hint: 'backup run {vmid}', button: 'Back up' },
+  'backup-of-earlier-guest': {
+    says: 'The newest backup of VMID {vmid} is older than this VM: it is of a deleted guest with the same VMID.',
+    hint: 'backup list {vmid}   # name a backup to use it anyway',
+  },
   'unknown-backup': { says: 'There is no backup "{given}" of {vmid}.', hint: 'backup list {vmid}' },
   'not-for-backups': {
     says: 'Node {node} cannot write backups to "{given}". It can to: {storages}.',

@@ -6,6 +6,9 @@ export const guestsEs: Same<typeof guestsEn> = {
   clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
   clickEach: 'Selecciona cada guest en el árbol de la izquierda',
   alreadySet: '{guest} ya tiene esa configuración',
+  alreadyPending: '{guest} recibe esa configuración en su próximo reinicio',
+  newHostKeys:
+    'En el próximo arranque cloud-init genera nuevas claves SSH de host. No se quitan los usuarios ni las claves SSH que la VM ya tiene.',
   stateNow: '{guest} en {node}: {status}',
   stillLocked: 'Tiene un bloqueo ({lock}). Si ninguna tarea lo usa: `vm unlock {vmid}`',
   deleted: '{guest} ya no existe',
@@ -23,7 +26,7 @@ export const guestsEs: Same<typeof guestsEn> = {
   tags: 'Etiquetas',
   system: 'Sistema',
   download: 'Descarga',
-  noKey: 'Sin key: nadie puede entrar por SSH.',
+  noKey: 'Sin clave SSH (`key:`), nadie puede entrar por SSH.',
   notShared: 'El almacenamiento {storage} no es compartido: HA no puede iniciar este guest en otro nodo.',
   backup: 'Respaldo',
   notes: 'Notas',
@@ -34,8 +37,8 @@ export const guestsEs: Same<typeof guestsEn> = {
   expiry: {
     snapshotTitle: 'Venció el snapshot {snapshot} de {guest}: ¿conservar o eliminar?',
     snapshotText: 'Sin respuesta se conserva, y se pregunta otra vez en una semana.',
-    guestTitle: 'Vence pronto: {guest}. ¿Todavía hace falta?',
-    guestText: 'Sin respuesta se apaga el {time}. No se elimina nada.',
+    guestTitle: 'Por vencer: {guest}. ¿Conservar?',
+    guestText: 'Sin respuesta: apagado el {time}. No se elimina nada.',
     expiredTitle: 'Venció {guest}',
     expiredText: 'Sus discos se conservan hasta que alguien los elimine.',
     notShutDown: 'No se pudo apagar.',
@@ -72,6 +75,7 @@ export const guestsEs: Same<typeof guestsEn> = {
     tag: 'Todos los guests con esta etiqueta',
     node: 'Todos los guests de este nodo',
     pool: 'Todos los guests de este pool',
+    vmids: 'Varios VMID, con comas',
     limit: 'Cuántos a la vez',
   },
   nicArgs: {
@@ -164,6 +168,10 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
   },
   'snapshot-not-newest': 'ZFS solo puede revertir al snapshot más reciente. Elimina primero los más nuevos.',
   'no-backup': { says: 'No hay ningún respaldo de {vmid}.', hint: 'backup run {vmid}', button: 'Respaldar' },
+  'backup-of-earlier-guest': {
+    says: 'El respaldo más reciente del VMID {vmid} es anterior a esta VM: es de un guest eliminado con el mismo VMID.',
+    hint: 'backup list {vmid}   # indica un respaldo para usarlo de todos modos',
+  },
   'unknown-backup': 'No hay un respaldo «{given}» de {vmid}.',
   'not-for-backups': 'El nodo {node} no puede guardar respaldos en «{given}». Sí puede en: {storages}.',
   'backup-elsewhere': {

@@ -9,11 +9,11 @@ import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
 import { parseSshKeys } from './cloud-init.ts'
 import { printOptions } from './config-change.ts'
+import { refuseTakenVmid } from './create-guest.ts'
 import { lifetimeField } from './expiry.ts'
 import { type WithWords, warnOfNamesakes } from './guest-command.ts'
 import { defaultBridge, describeNic, nicArgs, requireBridge } from './network.ts'
 import { printTags } from './settings.ts'
-import { refuseTakenVmid } from './vmid.ts'
 
 /** The arguments that `vm create` and `ct create` have with the same meaning and default. */
 export const newGuestArgs = {

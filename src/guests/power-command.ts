@@ -12,7 +12,7 @@ import { decidedOn, type GuestFacts, guestTitle, hasAgent, readGuest, refuseLock
 import { guestsEn } from './guests-en.ts'
 import { guestsEs } from './guests-es.ts'
 import {
-  changesGuests,
+  changesOneOrMany,
   filterText,
   runOnSelection,
   type SelectionArgs,
@@ -86,7 +86,7 @@ export function powerCommand(
     ...(vmOnly.includes(action) ? {} : { also: ['ct'] }),
     role: 'operator',
     ...(bulk
-      ? { pools: changesGuests.pools, dependentArguments: changesGuests.dependentArguments }
+      ? { pools: changesOneOrMany.pools, dependentArguments: changesOneOrMany.dependentArguments }
       : { pools: ['guest'] }),
     needs: [reads.guests, reads.nodes],
     workers: [worker],

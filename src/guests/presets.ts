@@ -1,5 +1,5 @@
+import { nextVmid } from './create-guest.ts'
 import { shellOptions } from './guest-command.ts'
-import { nextVmid } from './vmid.ts'
 
 /**
  * Hardware for a guest system. `thesis`: a Windows VM with emulated disk and network card, which needs no drivers.

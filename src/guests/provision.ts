@@ -10,11 +10,11 @@ import { readVolumes } from '../storage/volumes.ts'
 import { storagesFor } from './choose-storage.ts'
 import { type CloudImage, cloudImages, describeSshKeys } from './cloud-init.ts'
 import { printOptions } from './config-change.ts'
+import { nextVmid } from './create-guest.ts'
 import { shellOptions, type WithWords } from './guest-command.ts'
 import { addressOptions } from './network.ts'
 import type { NewGuestArgs, PlannedGuest } from './new-guest.ts'
 import { vmOptions } from './presets.ts'
-import { nextVmid } from './vmid.ts'
 
 /** The cloud image or container template of a new guest. */
 interface SystemFile {

@@ -18,18 +18,19 @@ export const selectionArgs = {
   tag: arg.tag().optional(),
   node: arg.node().optional(),
   pool: arg.pool().optional(),
+  vmids: arg.text().optional(),
   limit: arg.integer({ min: 1, max: 50 }).prefault('5'),
 }
 export type SelectionArgs = z.output<z.ZodObject<typeof selectionArgs>>
 
-const filters = ['tag', 'node', 'pool'] as const
+const filters = ['tag', 'node', 'pool', 'vmids'] as const
 
 /** The filters as they are typed: `tag:lab node:pve1`. Empty if there is none. */
 export const filterText = (values: { [Name in (typeof filters)[number]]?: string | undefined }): string =>
   filters.flatMap((name) => (values[name] === undefined ? [] : `${name}:${values[name]}`)).join(' ')
 
 /** What such commands have in common. A role that is limited to pools must name a guest or a pool. */
-export const changesGuests = {
+export const changesOneOrMany = {
   ...changesGuest,
   pools: ['guest', 'pool'],
   dependentArguments: (values: Readonly<Record<string, string>>): DependentArguments<keyof SelectionArgs> =>
@@ -68,9 +69,10 @@ export async function selectGuests({
 
 export const matchesFilters = (
   guest: Guest,
-  { tag, node, pool }: Pick<SelectionArgs, (typeof filters)[number]>,
+  { tag, node, pool, vmids }: Pick<SelectionArgs, (typeof filters)[number]>,
 ): boolean =>
   (node === undefined || guest.node === node) &&
+  (vmids === undefined || vmids.split(/[, ]+/).includes(String(guest.vmid))) &&
   (pool === undefined || guest.pool === pool) &&
   (tag === undefined || guest.tags.some((one) => one.toLowerCase() === tag.toLowerCase()))
 
@@ -95,7 +97,10 @@ export function runOnSelection(
   const { guests } = selected
   const { worker, options, shows = [], warnings = [] } = plan
   const words = services.words[asker.language]
-  const many = fill(words.guests.selected, { count: guests.length, filter: filterText(args) })
+  const many = fill(words.guests.selected, {
+    count: guests.length,
+    filter: filterText(args).replace(/^(.{60}).+/, '$1…'),
+  })
   const values = { ...plan.values, guest: guests.length === 1 ? guestTitle(guests[0]!) : many }
   const title = say('title', values)
   return run(bulk.job({ worker, options, guests: guests.map(idOf), limit: args.limit, title }), {

@@ -51,6 +51,7 @@ export function settingChanges(facts: GuestFacts, settings: Settings, { say }: W
   const withOption = (key: string, mainKey: string, value: string | number) =>
     printOptions({ ...parseOptions(config[key], mainKey), [mainKey]: value }, mainKey)
 
+  /** `print` makes the value for Proxmox of what was typed, and `show` the text for the card of such a value. */
   function add<S extends keyof Settings>(
     setting: S,
     print: (typed: NonNullable<Settings[S]>) => string | number | undefined,

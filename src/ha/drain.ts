@@ -36,7 +36,11 @@ export interface Drain {
  * @param copies disks on local storages may be copied to the storage of the same name on the target node
  * @param only the HA id of a guest, to find a node for that one alone
  */
-export function planDrain(facts: MigrationFacts, node: string, copies: boolean, only?: string): Drain {
+export function planDrain(
+  facts: MigrationFacts,
+  node: string,
+  { copies, only }: { copies: boolean; only?: string },
+): Drain {
   const { model } = facts
   const { predictions } = impactOf(model, { node, kind: 'migrate' })
   const others = model.nodes.filter(({ name, online }) => online && name !== node)

@@ -197,7 +197,7 @@ export class JobService implements Jobs {
     if (view.endedAt === undefined || view.state === 'ok' || view.state === 'warning') return undefined
     // A confirmation or an approval is valid for one run, as the cluster may have changed since.
     const command = this.#o.catalogue.get(record.path)?.command
-    if (!command || approvalClasses(command).length > 0 || record.approvedBy.length > 0)
+    if (!command || approvalClasses(command).length > 0 || record.approvedBy.length > 0 || record.isNotRetried)
       throw new Refused('decide-again', { line: record.line })
     const words = this.#o.words[record.language]
     const { decision, retriedBy } = words.say

@@ -1,4 +1,4 @@
-import { Refused } from '../core/errors.ts'
+import { Refused, type Unavailable } from '../core/errors.ts'
 import { fill } from '../core/language.ts'
 import type { Field } from '../core/message.ts'
 import { mapParallel } from '../core/parallel.ts'
@@ -21,6 +21,7 @@ type Context = RunContext<unknown, WorkerWords>
 /** The run of a job that is made of other jobs. */
 interface Parent {
   record: JobRecord
+  request: JobRequest
   card: RunCard
   ports: RunPorts
   /** The context of this run, with the payload and the rights of a part. */
@@ -46,8 +47,7 @@ export async function runParallelParts(
   requests: readonly JobRequest[],
   atOnce: number,
 ): Promise<PartResult[]> {
-  if (!requests[0]) return []
-  const { step, proxmox } = parent.contextFor(requests[0])
+  const { step, proxmox } = parent.contextFor(parent.request)
   const shared = withSharedResources(proxmox)
   let ended = 0
   parent.card.showCount(stepName, ended, requests.length)
@@ -66,12 +66,14 @@ async function tryPart({ record, ports }: Parent, { worker }: JobRequest, contex
     return { warnings, ...(isSkipped && { isSkipped }) }
   } catch (thrown) {
     const error = ports.explain(thrown)
-    if (!error || !(error instanceof Refused || ['node-unreachable', 'outcome-unknown'].includes(error.code)))
-      throw thrown
+    if (!error || !concernsOnePart(error)) throw thrown
     const { refusals } = worker.text[record.language] as WorkerWords
     return { error: errorOf(context.words, refusals, error, { job: record.id, command: record.path }) }
   }
 }
+
+const concernsOnePart = (error: Refused | Unavailable): boolean =>
+  error instanceof Refused || ['node-unreachable', 'outcome-unknown'].includes(error.code)
 
 /** The steps of part 2 are stored under names that begin with `2/`. */
 function contextOfPart({ record, contextFor }: Parent, n: number, request: JobRequest): Context {

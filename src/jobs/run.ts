@@ -176,7 +176,13 @@ export class Run {
   #context(attempt: number, request: JobRequest): RunContext<unknown, WorkerWords> {
     const { record, signal } = this
     const { ports, proxmox } = this.#options
-    const parent = { record, card: this.card, ports, contextFor: (job: JobRequest) => this.#context(attempt, job) }
+    const parent = {
+      record,
+      request,
+      card: this.card,
+      ports,
+      contextFor: (job: JobRequest) => this.#context(attempt, job),
+    }
     return {
       payload: request.payload,
       job: this.#job(attempt),

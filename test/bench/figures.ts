@@ -6,7 +6,7 @@ export interface Figure {
   unit: 'ms' | 'MB' | 'requests' | 'requests a second' | 'pages' | 'seconds'
   samples: number
   measured: Record<string, number>
-  floor: Record<string, number>
+  floor?: Record<string, number>
   target: string
   holds: boolean
   details?: Record<string, unknown>

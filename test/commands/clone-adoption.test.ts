@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
-import { markOf } from '../../src/guests/vmid.ts'
+import { markOf } from '../../src/guests/create-guest.ts'
 import vmClone from '../../workers/vm-clone.ts'
 import { Stage } from './stage.ts'
 

@@ -56,7 +56,7 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
 
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
-  'commands/vm/create': ['src/guests/provision'],
+  'commands/vm/create': ['src/guests/new-guest', 'src/guests/provision'],
   'commands/vm/set': ['src/guests/settings'],
   'workers/cluster-join': ['src/hosts/joined-node', 'src/hosts/start-join'],
   'workers/drill': readdirSync(`${root}src/drills`)

@@ -74,7 +74,7 @@ describe.concurrent('settings', { timeout: 120_000 }, () => {
     expect(fieldOf(card, 'Tags')).toBe('- → lab, web (in effect now)')
     expect(fieldOf(card, 'CPU type')).toBe('kvm64 → host (after a reboot)')
     expect(guest('tuned').pending).toEqual({ cores: 2, cpu: 'host,flags=+aes', agent: '1,fstrim_cloned_disks=1' })
-    expect((await channel.done(line)).title).toContain('has these settings already')
+    expect((await channel.done(line)).title).toContain('gets these settings with its next reboot')
     await channel.done('vm set tuned name:tuned2 tags:none')
     expect(guest('tuned2').keys.tags).toBeUndefined()
   })
@@ -87,6 +87,20 @@ describe.concurrent('settings', { timeout: 120_000 }, () => {
     expect(error).toMatchObject({ code: 'guest-changed', raw: expect.stringContaining('checksum mismatch') })
     expect(guest('raced').keys.memory).toBe('256')
   })
+
+  test.for(['vm disk resize retried1 +1G', 'vm nic set retried2 vlan:5'])(
+    'Retry neither adds twice nor skips a confirmation: %s',
+    async (line) => {
+      const name = line.split(' ')[3]!
+      const channel = await withVms(name, { running: true })
+      const { vmid, config } = guest(name)
+      beforeChange.push(({ path }) => path.includes(`/${vmid}/`) && Object.assign(config.keys, { cores: 2 }))
+      expect((await channel.press(await channel.type(line), 'Retry')).error).toMatchObject({
+        code: 'decide-again',
+        hint: line,
+      })
+    },
+  )
 
   test('disks and network cards of a running VM', async () => {
     const channel = await withVms('parts', { running: true })
@@ -227,6 +241,15 @@ describe.concurrent('backups and migrations', { timeout: 120_000 }, () => {
     await channel.done('vm delete 900')
   })
 
+  test('the backup of a deleted VM does not count for the next one with its VMID', async () => {
+    const channel = await withVms('former')
+    const { vmid } = guest('former')
+    await channel.done('backup run former')
+    await channel.done('vm delete former')
+    await addVm(proxmox, vmid, 'successor')
+    expect((await channel.type(`backup verify ${vmid}`)).error?.code).toBe('backup-of-earlier-guest')
+  })
+
   test('a deleted VM is restored from a Proxmox Backup Server', async () => {
     const { shared, nodes } = crew.sim.cluster
     shared.set('pbs:172.16.1.40:store1', { total: 2 ** 40, baseUsed: 0, volumes: [] })
@@ -342,6 +365,7 @@ describe.concurrent('many guests, and expiry dates', { timeout: 120_000 }, () =>
       ({ title }) => title === 'Snapshot s1 of old1, old2 has expired: keep or delete?',
     )
     expect(guest('old1').snapshots).toMatchObject([{ vmstate: true }])
+    guest('old1').keys.tags = 'renamed'
     await channel.press({ id, ...message }, 'Keep without expiry')
     expect(guest('old1').snapshots).toMatchObject([{ description: '' }])
     expect((await channel.press({ id, ...message }, 'Delete')).decisions).toEqual(['confirm'])

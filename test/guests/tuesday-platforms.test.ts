@@ -61,7 +61,13 @@ const inSlack = (slack: SlackStandIn) =>
 
 const inDiscord = (discord: DiscordStandIn) =>
   personIn({
-    messages: () => [...discord.messages('ops'), ...discord.ephemerals('ana')],
+    messages() {
+      const threads = discord
+        .calls()
+        .filter(({ operation, outcome }) => operation === 'create_thread_from_message' && outcome === 'ok')
+      const channels = ['ops', ...threads.map(({ params }) => params.message_id!)]
+      return [...channels.flatMap((channel) => discord.messages(channel)), ...discord.ephemerals('ana')]
+    },
     textOf: (message) => textOf(message).replace(/[\\\u200b]/g, ''),
     buttonsOf: ({ components }) => buttonsIn(components).map(({ customId }) => customId),
     type(line) {

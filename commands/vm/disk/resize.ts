@@ -62,6 +62,7 @@ export default defineCommand({
     if (holding) refuseUnfitStorage(holding, bytes - before, guest.kind)
     return runOnGuest(context, facts, diskResize.job({ ...idOf(guest), disk, bytes, digest: config.digest }), {
       values: { disk },
+      isCumulative: args.size.isRelative,
       shows: [{ name: disk, value: `${formatSize(before)} → ${formatSize(bytes)}` }],
       shell: `${tool} resize ${guest.vmid} ${disk} ${bytes / MiB}M`,
     })

@@ -64,7 +64,7 @@ export const guestWrites = ({ api }: Client) => ({
   migrateGuest: (guest: GuestRef, params: Params, o?: CallOptions) =>
     startTask(guestAt(api(o), guest).migrate.$post(params)),
   updateGuest: (guest: GuestRef, params: Params, o?: CallOptions) => send(guestAt(api(o), guest).config.$put(params)),
-  /** Undefined for a VM before Proxmox VE 8, which resizes without a task. */
+  /** Null for a VM before Proxmox VE 8, which resizes without a task. */
   resizeDisk: (guest: GuestRef, params: Params, o?: CallOptions) =>
     parseWritten(UpidReply.nullish(), guestAt(api(o), guest).resize.$put(params)),
   moveDisk: (guest: GuestRef, disk: string, params: Params, o?: CallOptions) =>
@@ -73,8 +73,9 @@ export const guestWrites = ({ api }: Client) => ({
         ? containerAt(api(o), guest).move_volume.$post({ volume: disk, ...params })
         : guestAt(api(o), guest).move_disk.$post({ disk, ...params }),
     ),
-  /** Starts a task, but for a container Proxmox does not say which. */
-  convertToTemplate: (guest: GuestRef, o?: CallOptions) => send(guestAt(api(o), guest).template.$post()),
+  /** Starts a task. For a container Proxmox does not say which, so the result is null. */
+  convertToTemplate: (guest: GuestRef, o?: CallOptions) =>
+    parseWritten(UpidReply.nullish(), guestAt(api(o), guest).template.$post()),
   createSnapshot: (guest: GuestRef, params: Params, o?: CallOptions) =>
     startTask(guestAt(api(o), guest).snapshot.$post(params)),
   describeSnapshot: (guest: GuestRef, name: string, description: string, o?: CallOptions) =>
