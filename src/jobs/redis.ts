@@ -7,7 +7,8 @@ function options(at: RedisAddress): RedisOptions {
   if (at.password !== undefined) login.password = at.password.reveal()
   if (at.kind === 'unix') return { ...login, path: at.path }
   if (at.kind === 'tcp') return { ...login, host: at.host, port: at.port, ...(at.tls ? { tls: {} } : {}) }
-  const sentinel: RedisOptions = { ...login, sentinels: at.sentinels, name: at.master }
+  // A master whose host has failed closes no connection: only the Sentinels say that it was replaced.
+  const sentinel: RedisOptions = { ...login, sentinels: at.sentinels, name: at.master, failoverDetector: true }
   if (at.sentinelPassword) sentinel.sentinelPassword = at.sentinelPassword.reveal()
   return at.tls ? { ...sentinel, tls: {}, enableTLSForSentinelMode: true } : sentinel
 }
