@@ -16,6 +16,8 @@ const downWithinMs = 3600_000
 const backWithinMs = 1800_000
 /** A longer boot sends an alert, although the job keeps waiting. */
 const bootsWithinMs = 900_000
+/** After a crash the command is not repeated while guests are still shutting down. */
+const showsWithinMs = 300_000
 /** HA may take this much longer than predicted. */
 const slackSeconds = 60
 
@@ -130,8 +132,7 @@ export default defineWorker({
         isSent = true
         await proxmox.hostPower(node, action)
       },
-      // After a crash of the worker the command is not repeated while guests are still shutting down.
-      showsWithinMs: 300_000,
+      showsWithinMs,
     })
     const { seenBy } = await step('down', async () => {
       const state = await waitFor(({ isDown }) => isDown, downWithinMs)
@@ -160,6 +161,12 @@ export default defineWorker({
       return { values: { node, now: say('back', { votes: state.votes, expected: state.expected }) } }
     })
   },
+  async hasActed({ payload, job, proxmox }) {
+    const { uptime, lacksApi } = await readNodeState(proxmox, payload.node, payload.lone)
+    if (uptime === undefined) return !lacksApi
+    return uptime < (await proxmox.nodeTime(job.ordered.node)) - job.ordered.at
+  },
+  showsWithinMs,
   async leftovers({ payload, proxmox, say }) {
     const { online } = await readNodeState(proxmox, payload.node, payload.lone)
     return [say('left', { node: payload.node, state: say(online ? 'on' : 'offline') })]

@@ -6,6 +6,7 @@ import {
   chooseVmid,
   createVm,
   findLeftVms,
+  hasCreatedVm,
   isCreatedBy,
   listOwnTasks,
   markOf,
@@ -92,6 +93,7 @@ export default defineWorker({
       },
     )
   },
+  hasActed: hasCreatedVm,
   next: offerStart,
   leftovers: async ({ say, ...context }) =>
     (await findLeftVms(context)).map(({ vmid, node }) => say('left', { vmid, name: context.payload.name, node })),

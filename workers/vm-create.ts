@@ -8,6 +8,7 @@ import {
   createVm,
   findCreatedVm,
   findLeftVms,
+  hasCreatedVm,
   markOf,
   mayBeCreatedBy,
   type NewVm,
@@ -127,6 +128,7 @@ export default defineWorker({
       }
     }
   },
+  hasActed: hasCreatedVm,
   next: offerStart,
   leftovers: async ({ say, ...context }) =>
     (await findLeftVms(context)).map(({ vmid, node }) => say('left', { vmid, name: context.payload.name, node })),

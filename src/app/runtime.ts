@@ -8,6 +8,7 @@ import { Catalogue } from '../core/catalogue.ts'
 import type { Command, Group } from '../core/command.ts'
 import { Access, type Membership } from '../core/roles.ts'
 import type { Worker } from '../core/worker.ts'
+import { readLossTime } from '../jobs/data-loss.ts'
 import { EndedJobs } from '../jobs/ended-jobs.ts'
 import { Expectations } from '../jobs/expectations.ts'
 import { JobService } from '../jobs/job-service.ts'
@@ -115,6 +116,8 @@ export async function openRuntime(options: {
   const subscriber = connect(at, 'queue', onError)
   subscriber.setMaxListeners(0)
   const { prefix } = config.redis
+  // A restart of Redis is dated by the first call after it.
+  queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
   const seal = new Seal(options.key)
   const access = new Access(config.roles, config.people, options.membership)
   const outbox = new BullOutbox(queueRedis, prefix, seal)

@@ -167,6 +167,10 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
    * again, so that only a command of the stored job can run, whatever the card says.
    */
   next?(payload: z.output<S>, results: Results): { line: string; label: keyof E['words'] & string }[]
+  /** Asked when Redis may have lost the job's steps: true if the cluster proves that it has made its change. It then keeps its plan. */
+  hasActed?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
+  /** How long that proof may take to appear. @default 30_000 */
+  showsWithinMs?: number
   /** What exists on the cluster because of a job that did not end well; asked after a failure or a cancel. */
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'say'> & { results: Results },

@@ -98,6 +98,10 @@ export async function findCreatedVm(
   return undefined
 }
 
+/** A new plan would take the job's own VM for another one of the same name. */
+export const hasCreatedVm = async (context: Pick<Context, 'proxmox' | 'job'> & { payload: { name: string } }) =>
+  (await findCreatedVm(context, context.payload.name)) !== undefined
+
 /** Running and ended tasks that were started with our own token. */
 export async function listOwnTasks(proxmox: Proxmox, node: string, filter: TaskFilter): Promise<Task[]> {
   const { user, tokenid } = proxmox.identity

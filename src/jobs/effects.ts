@@ -55,7 +55,7 @@ export class Effects {
     const stored = this.#options.stored.read<string>(`upid:${field}`)
     if (stored) return { upid: stored, adopted: false }
     const before = this.#options.stored.read<Intent>(`intent:${field}`)
-    const found = await this.#findEarlierTask(look, before)
+    const found = (await this.#findEarlierTask(look, before)) ?? (await this.findAfterLoss(() => this.#findTask(look)))
     if (found === undefined && before?.state === 'unanswered') throw this.#outcomeUnknown()
     const upid = found ?? (await this.#startTask(field, look))
     await runs.claimTask(cluster, upid, id)
@@ -74,6 +74,7 @@ export class Effects {
     if (await look.isDone()) return 'there'
     const before = this.#options.stored.read<Intent>(`intent:${field}`)
     if (before && (await this.#showsUp(look, leftOf(before, now())))) return 'there'
+    if (await this.findAfterLoss(() => hasShown(look), look.showsWithinMs)) return 'there'
     if (before?.state === 'unanswered') throw this.#outcomeUnknown()
     const intent: Intent = { sentAt: now(), state: 'sent' }
     try {
@@ -110,10 +111,17 @@ export class Effects {
 
   /** Waits until a change that was sent shows. False if it does not in time. */
   async #showsUp(look: ChangeEffect, atLeastMs = 0): Promise<boolean> {
-    const isDone = async () => ((await look.isDone().catch(() => false)) ? true : undefined)
     const withinMs = Math.max(atLeastMs, look.showsWithinMs ?? showsWithinMs)
     const { ports, signal } = this.#options
-    return (await until(isDone, { everyMs: checkEveryMs, withinMs }, { signal, now: ports.now })) === true
+    return (await until(() => hasShown(look), { everyMs: checkEveryMs, withinMs }, { signal, now: ports.now })) === true
+  }
+
+  /** Redis may have lost an intent: looks for the result for as long as a request from before the loss may take to show. */
+  async findAfterLoss<T>(find: () => Promise<T | undefined>, takesMs = 0): Promise<T | undefined> {
+    const { ports, signal, stored } = this.#options
+    if (stored.lossAt === undefined) return undefined
+    const withinMs = Math.max(requestLivesMs, takesMs) - Math.max(0, ports.now() - stored.lossAt)
+    return until(find, { everyMs: checkEveryMs, withinMs }, { signal, now: ports.now })
   }
 
   #storeIntent = (field: string, intent: Intent): Promise<number> =>
@@ -250,6 +258,8 @@ export class Effects {
   #outcomeUnknown = (cause?: unknown) =>
     new Unavailable('outcome-unknown', { service: `Proxmox ${this.#options.record.cluster}`, cause })
 }
+
+const hasShown = async (look: ChangeEffect) => ((await look.isDone().catch(() => false)) ? true : undefined)
 
 const effectOf = (step: string, { node, types, id }: TaskEffect) => ({ step, node, types, id })
 

@@ -15,7 +15,7 @@ import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
 import type { Locks } from './locks.ts'
-import { postpone, startQueueWorker } from './queues.ts'
+import { postpone, repeatAfterReconnect, startQueueWorker } from './queues.ts'
 import type { Redis } from './redis.ts'
 import { Run } from './run.ts'
 import type { RunPorts } from './run-options.ts'
@@ -73,6 +73,7 @@ export class JobRunner {
       settings: { backoffStrategy: (attemptsMade, _type, error) => backoffMs(attemptsMade, error) },
       onError: (error) => options.log.error({ error: error.message }, 'job runner'),
     })
+    repeatAfterReconnect(this.bull, options.redis)
     this.bull.on('lockRenewalFailed', (ids) => {
       for (const id of ids) this.#runs.get(id)?.abort(new LostJob(`job ${id}`))
     })
@@ -238,7 +239,7 @@ export class JobRunner {
 
   /** Undefined: the job may run. One that was taken up again after a crash goes on with the plan that it has. */
   async #planAgain(run: Run): Promise<JobEvent | undefined> {
-    if (run.hasBegun) return undefined
+    if ((await run.hasActedBeforeLoss()) || run.hasBegun) return undefined
     const mayGoOn = async () => {
       run.signal.throwIfAborted()
       await run.requireOwner()

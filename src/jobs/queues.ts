@@ -8,6 +8,7 @@ import {
   Worker,
   type WorkerOptions,
 } from 'bullmq'
+import { watchReconnect } from './data-loss.ts'
 import type { Redis } from './redis.ts'
 
 interface Installation {
@@ -39,6 +40,15 @@ export function startQueueWorker<T>(
   const worker = new Worker<T>(name, work, { connection: redis as never, prefix, ...takeover, ...rest })
   worker.on('error', onError)
   return worker
+}
+
+/** Queues a completed job again if Redis may have stored its completion and lost what it wrote before. */
+export function repeatAfterReconnect(worker: Worker, redis: Redis): void {
+  const reconnects = new WeakMap<Job, () => boolean>()
+  worker.on('active', (job) => reconnects.set(job, watchReconnect(redis)))
+  worker.on('completed', (job) => {
+    if (reconnects.get(job)?.()) job.retry('completed').catch((error) => worker.emit('error', error))
+  })
 }
 
 /** Puts the running job back into its queue and runs it again after `ms`. Not counted as an attempt. */

@@ -92,6 +92,16 @@ export class Run {
     return this.#effects.audit(kind, more)
   }
 
+  /** True if the job has made its change although Redis has lost all of its steps. Waits for requests that may still run. */
+  async hasActedBeforeLoss(): Promise<boolean> {
+    const { worker, proxmox, stored } = this.#options
+    const { hasActed, showsWithinMs } = worker
+    if (!hasActed || stored.hasBegun) return false
+    const find = async () =>
+      (await hasActed({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })) || undefined
+    return (await this.#effects.findAfterLoss(find, showsWithinMs)) === true
+  }
+
   /** Goes on with a newer plan, also after a crash. */
   async usePlan(plan: PlannedJob): Promise<void> {
     await this.#options.ports.runs.write(this.record.id, this.#options.token, 'plan', plan)
@@ -166,7 +176,7 @@ export class Run {
   #job(attempt: number): RunContext<unknown, WorkerWords>['job'] {
     const { id, cluster, requester, language, node, since, run = 0 } = this.record
     // What an earlier job of the same order has made may belong to this one.
-    const mayHaveActed = this.hasBegun || run > 0
+    const mayHaveActed = this.hasBegun || run > 0 || this.#options.stored.lossAt !== undefined
     return { id, cluster, requester, language, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 

@@ -5,6 +5,7 @@ import { type Card, stageOf } from '../core/outbox.ts'
 import type { PlannedJob } from '../core/replan.ts'
 import type { Identity } from '../core/roles.ts'
 import type { JobView } from '../core/worker.ts'
+import { readLossTime } from './data-loss.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -85,6 +86,8 @@ export interface StoredRun {
   hasEnded: boolean
   /** A step has stored something. */
   hasBegun: boolean
+  /** When Redis may have lost data (ms), if that was after the order. The job may have sent more than is stored. */
+  lossAt?: number
   read<T>(field: RunField): T | undefined
 }
 
@@ -148,11 +151,16 @@ export class Runs {
     return ordered && { ...ordered, ...this.#seal.unwrap<{ value: PlannedJob }>('run plan', id, plan)?.value }
   }
 
-  /** Reads everything that is stored of a job, in one request. */
+  /** Reads everything that is stored of a job, in one round trip. */
   async open(id: string): Promise<StoredRun> {
-    const fields = await this.redis.hgetall(this.#run(id))
+    const [fields, lossAt] = await Promise.all([
+      this.redis.hgetall(this.#run(id)),
+      readLossTime(this.redis, this.prefix),
+    ])
+    const record = this.#readRecord(id, fields.record, fields.plan)
     return {
-      record: this.#readRecord(id, fields.record, fields.plan),
+      record,
+      ...(record && record.askedAt <= lossAt ? { lossAt } : {}),
       hasBegun: Object.keys(fields).some(isProgress),
       hasEnded: this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined,
       read: <T>(field: RunField) => this.#seal.unwrap<{ value: T }>(`run ${field}`, id, fields[field])?.value,
