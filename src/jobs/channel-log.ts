@@ -1,4 +1,5 @@
 import type { ListedMessage, Message } from '../core/message.ts'
+import { lossKey, lossTimeLua } from './data-loss.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -9,12 +10,14 @@ const keepChannels = 200
 const keepForSeconds = 90 * 24 * 3600
 
 /**
- * Stores a message or its new state. Does nothing if the state has not changed.
- * KEYS counter order bodies revisions times channels; ARGV id body keep now channel isForAll keepForSeconds
+ * Stores a message or its new state. Does nothing if the state has not changed. After a loss of data the numbers go on
+ * from its time, because readers have seen higher ones than Redis remembers.
+ * KEYS counter order bodies revisions times channels loss; ARGV id body keep now channel isForAll keepForSeconds
  */
-const writeScript = `
+const writeScript = `${lossTimeLua}
 if redis.call('HGET', KEYS[3], ARGV[1]) == ARGV[2] then return 0 end
-local seq = redis.call('INCR', KEYS[1])
+local seq = math.max(redis.call('INCR', KEYS[1]), readLossTime(KEYS[7]))
+redis.call('SET', KEYS[1], string.format('%.0f', seq))
 redis.call('HSET', KEYS[3], ARGV[1], ARGV[2])
 redis.call('HINCRBY', KEYS[4], ARGV[1], 1)
 redis.call('ZADD', KEYS[2], seq, ARGV[1])
@@ -97,13 +100,14 @@ export class ChannelLog {
     const { id, ...body } = entry
     const seq = await this.#redis.eval(
       writeScript,
-      6,
+      7,
       counter,
       order,
       bodies,
       revisions,
       times,
       this.#channels,
+      lossKey(this.#prefix),
       id,
       this.#seal.wrap('message', `${channel}/${id}`, body),
       keep,

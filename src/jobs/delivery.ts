@@ -1,4 +1,5 @@
 import { DelayedError } from 'bullmq'
+import { watchReconnect } from './data-loss.ts'
 import { type BullOutbox, type CardStore, deliveryQueue, laneOf, type StoredCard } from './outbox.ts'
 import { type Job, postpone, startQueueWorker, type Worker } from './queues.ts'
 import type { Redis } from './redis.ts'
@@ -121,6 +122,7 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
   for (let skipped = 0; ; ) {
     const key = await cards.first(lane, skipped)
     if (key === undefined) break
+    const hasReconnected = watchReconnect(options.redis)
     const card = await cards.get(key)
     if (!card) {
       const reason = await cards.drop(lane, key)
@@ -130,6 +132,8 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
     }
     try {
       await deliverCard(card, options)
+      // Redis may have lost the message of the web chat, or have given the version that was sent to a newer state.
+      if (hasReconnected()) await cards.requeue(lane, key)
     } catch (error) {
       if (error instanceof Throttled && card.posted !== undefined && carrier.passing?.(card)) {
         heldBack = error

@@ -2,7 +2,7 @@ import type { WriteAudit } from '../core/audit.ts'
 import type { Click, TypedLine } from '../core/events.ts'
 import { replaceMomentMarks } from '../core/time.ts'
 import { eventLivesMs } from './ended-jobs.ts'
-import { openQueue, type Queue, startQueueWorker, type Worker } from './queues.ts'
+import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from './queues.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -95,6 +95,7 @@ export function startInbox(options: {
       onError: (error) => options.log.error({ error: error.message }, 'inbox worker'),
     },
   )
+  repeatAfterReconnect(worker, options.redis)
   worker.on('failed', (job, error) =>
     options.log.error({ job: job?.id, error: error.message }, 'an event could not be handled'),
   )

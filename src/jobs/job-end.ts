@@ -1,4 +1,5 @@
 import type { Identity } from '../core/roles.ts'
+import { watchReconnect } from './data-loss.ts'
 import { cardOf, viewOf } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
 import type { EndState } from './job-state.ts'
@@ -80,9 +81,13 @@ export async function showState(
   const cancelledBy = by === undefined ? words.say.unknown : ports.nameOf(by)
   card.end()
   const next = state.name === 'ok' || state.name === 'warning' ? await nextSteps(record, { catalogue, ports }) : []
-  await ports.outbox.put(cardOf(state, { record, card, catalogue, words, left, cancelledBy, next }))
+  const shown = cardOf(state, { record, card, catalogue, words, left, cancelledBy, next })
+  const hasReconnected = watchReconnect(ports.runs.redis)
+  await ports.outbox.put(shown)
   const progress = card.progress && { progress: card.progress }
   await run.setView({ ...progress, ...viewOf(state, ports.now()) })
+  // Redis may have lost the card and stored the end, after which nobody shows the job again.
+  if (hasReconnected()) await ports.outbox.put(shown)
 }
 
 /** The commands that an ended job suggests, as buttons of its card. */

@@ -174,6 +174,15 @@ export class CardStore {
     )
   }
 
+  /** Puts a card back at the front of its lane. */
+  async requeue(lane: string, key: string): Promise<void> {
+    await this.#redis
+      .multi()
+      .zadd(this.#lane(lane), 0, key)
+      .sadd(this.#lanes(platformOf(lane)), lane)
+      .exec()
+  }
+
   /** Removes a card that `get` cannot read. `forged`: it was there, but this installation had not signed it. */
   async drop(lane: string, key: string): Promise<'forged' | 'absent' | 'readable'> {
     const sealed = (await this.#redis.hget(this.#card(key), 'sealed')) ?? ''

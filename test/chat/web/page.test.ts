@@ -43,6 +43,8 @@ test('replies find their card whatever the order, and a circle of replies loses 
     threads(map).map(({ card, replies }) => [card.message.title, ...replies.map((reply) => reply.id)])
   expect(shape(timeline)).toEqual([['a2', 'r', 'rr'], ['x1']])
   expect(shape(merge(timeline, [entry('a')]))).toEqual(shape(timeline))
+  // After a rollback of Redis, a later change has a lower revision.
+  expect(merge(timeline, [{ ...entry('a'), seq: 2 }]).get('a')?.revision).toBe(1)
   expect(
     shape(merge(new Map(), [entry('p', 'q'), entry('q', 'p')]))
       .flat()

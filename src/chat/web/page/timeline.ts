@@ -14,7 +14,8 @@ export function merge(timeline: Timeline, listed: readonly Listed[]): Timeline {
   const next = new Map(timeline)
   for (const entry of listed) {
     const known = next.get(entry.id)
-    if (!known || entry.revision >= known.revision) next.set(entry.id, entry)
+    // Revisions go back when Redis loses data; `seq` does not.
+    if (!known || entry.seq > known.seq || entry.revision >= known.revision) next.set(entry.id, entry)
   }
   // The server lists messages by their latest change.
   return new Map([...next].sort(([, a], [, b]) => (a.at ?? '').localeCompare(b.at ?? '')))
