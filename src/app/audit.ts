@@ -11,6 +11,7 @@ import { CardStage } from '../core/outbox.ts'
 import type { Access } from '../core/roles.ts'
 import { AuditLog } from '../jobs/audit-log.ts'
 import { AuditedJobEnds } from '../jobs/audited-job-ends.ts'
+import { recordLoss } from '../jobs/data-loss.ts'
 import { EndedJobs } from '../jobs/ended-jobs.ts'
 import type { Redis } from '../jobs/redis.ts'
 import { en } from '../text/en.ts'
@@ -52,9 +53,11 @@ export function openAudit(options: {
 }
 
 /** Ended jobs of all hosts, according to the audit trail. An entry that was changed is logged and recorded. */
-export function readEnds({ audit, log, report, actedJobs }: Runtime, dataDir: string): AuditedJobEnds {
+export function readEnds(runtime: Runtime, dataDir: string): AuditedJobEnds {
+  const { audit, log, report, actedJobs } = runtime
   return new AuditedJobEnds({
     trail: audit.trail,
+    log: audit.log,
     ended: new EndedJobs(dataDir, Date.now, 'told-ends'),
     acted: actedJobs,
     now: Date.now,
@@ -62,7 +65,26 @@ export function readEnds({ audit, log, report, actedJobs }: Runtime, dataDir: st
       log.error({ entry: at }, 'the audit trail does not go on from what was read of it: quorum audit verify')
       audit.log.append({ kind: 'forged', result: 'trail-broken' }).catch((error) => report(error, { entry: at }))
     },
+    lost: (head) => void reportLoss(runtime, head).catch((error) => report(error, { head })),
   })
+}
+
+/** Every process may notice the same loss; within this time only the first one posts it. */
+const lossNoticeSeconds = 60
+
+/** Says in the log and the channels that Redis has lost an entry, and saves it for `audit verify`. */
+async function reportLoss({ audit, config, log, outbox, prefix, queueRedis }: Runtime, head: Head): Promise<void> {
+  log.error({ head }, 'Redis has lost entries of the audit trail: quorum audit verify')
+  audit.file.add(new Date().toISOString(), head)
+  await recordLoss(queueRedis, prefix)
+  if (!(await audit.log.first('loss', lossNoticeSeconds))) return
+  for (const { post, language } of config.channels) {
+    const say = texts[language ?? 'en']
+    const message: Message = { title: say.lossTitle, state: 'warning', text: say.lossText }
+    for (const target of post) {
+      await outbox.put({ key: `data-loss-${head}-${target}`, target, message, order: CardStage.final })
+    }
+  }
 }
 
 /**

@@ -58,6 +58,8 @@ interface Waiting {
  * meanwhile.
  */
 export class AuditLog {
+  /** Heads that this process has written. `AuditedJobEnds` removes each when it reads it back. */
+  readonly unread = new Set<Head>()
   readonly #o: Options
   readonly #keys: { stream: string; head: string; floor: string }
   readonly #waiting: Waiting[] = []
@@ -105,7 +107,10 @@ export class AuditLog {
       const { rows, next } = this.#linked(some, before)
       const now = String(await redis.eval(addScript, 2, stream, head, before, next, lookBack, ...rows).catch(gone))
       this.#head = now === '' ? next : validHead(now)
-      if (now === '') return
+      if (now === '') {
+        this.unread.add(next)
+        return
+      }
       // Somebody else has written an invalid head. A new chain begins, and `audit verify` reports the gap.
       if (this.#head !== now) await redis.eval(replaceHeadScript, 1, head, now, this.#head).catch(gone)
     }
@@ -151,6 +156,12 @@ export class AuditLog {
     }
   }
 
+  /** True if an entry is neither in Redis nor among the old ones that were moved to files. */
+  async hasLost({ id, seq }: { id: string; seq: number }): Promise<boolean> {
+    if ((await this.#o.redis.xrange(this.#keys.stream, id, id)).length > 0) return false
+    return seq > (Number.parseInt((await this.floor()) ?? '', 10) || 0)
+  }
+
   /** How many entries are in Redis. */
   async length(): Promise<number> {
     return this.#o.redis.xlen(this.#keys.stream)
@@ -163,9 +174,9 @@ export class AuditLog {
     await this.#o.redis.eval(trimScript, 2, stream, key, id, `${ms}-${Number(n) + 1}`, floor)
   }
 
-  /** True for the first process that asks for this name within two days. */
-  async first(name: string): Promise<boolean> {
-    return (await this.#o.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', 2 * 24 * 3600, 'NX')) === 'OK'
+  /** True for the first process that asks for this name within that time. */
+  async first(name: string, withinSeconds = 2 * 24 * 3600): Promise<boolean> {
+    return (await this.#o.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', withinSeconds, 'NX')) === 'OK'
   }
 }
 

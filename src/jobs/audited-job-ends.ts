@@ -1,4 +1,5 @@
-import type { AuditRecord, ReadEntry } from '../core/audit.ts'
+import type { AuditRecord, Head, ReadEntry } from '../core/audit.ts'
+import type { AuditLog } from './audit-log.ts'
 import { begunOrderLivesMs, type EndedJobs, eventLivesMs } from './ended-jobs.ts'
 
 /** Entries are returned with their id in Redis, oldest first. */
@@ -11,12 +12,15 @@ interface Trail {
 
 interface Parts {
   trail: Trail
+  log: Pick<AuditLog, 'hasLost' | 'unread'>
   /** Where this host remembers what it has read: how jobs have ended, and which have sent something to Proxmox. */
   ended: EndedJobs
   acted: Pick<EndedJobs, 'of' | 'add'>
   now(): number
   /** Called with the number of an entry that does not follow the one that was read before. */
   broken(at: number): void
+  /** Called with an entry that this process has read or written, and that Redis no longer has. */
+  lost(head: Head): void
 }
 
 const readEveryMs = 1000
@@ -29,7 +33,7 @@ const readBackMs = begunOrderLivesMs + eventLivesMs
  */
 export class AuditedJobEnds {
   readonly #o: Parts
-  #last: { id: string; seq: number; mac: string } | undefined
+  #last: { id: string; seq: number; mac: string; isLost?: true } | undefined
   #running: Promise<void> = Promise.resolve()
   #next: Promise<void> | undefined
   readonly #timer: NodeJS.Timeout
@@ -59,7 +63,12 @@ export class AuditedJobEnds {
   }
 
   async #read(): Promise<void> {
-    const { trail, now, broken } = this.#o
+    const { trail, log, now, broken, lost } = this.#o
+    const written = [...log.unread]
+    if (this.#last && !this.#last.isLost && (await log.hasLost(this.#last))) {
+      this.#last.isLost = true
+      lost(`${this.#last.seq}.${this.#last.mac}`)
+    }
     const entries = this.#last ? trail.entriesAfter(this.#last.id) : trail.entries(now() - readBackMs)
     for await (const { id, seq, prev, mac, record } of entries) {
       if (!record) {
@@ -68,9 +77,12 @@ export class AuditedJobEnds {
       }
       const isNext = this.#last === undefined || (seq === this.#last.seq + 1 && prev === this.#last.mac)
       if (!isNext) broken(seq)
+      log.unread.delete(`${seq}.${mac}`)
       await this.#remember(record)
       this.#last = { id, seq, mac }
     }
+    const [unread] = written.filter((head) => log.unread.delete(head))
+    if (unread !== undefined) lost(unread)
   }
 
   async #remember({ kind, job, card, result }: AuditRecord): Promise<void> {

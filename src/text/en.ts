@@ -193,6 +193,9 @@ export const en = {
     },
     absent:
       'Entries {from} to {to} are not on this machine, because it was not running at that time. To check them, use a machine that was.',
+    lossTitle: 'Redis has lost data',
+    lossText:
+      'Redis crashed, failed over or was rolled back, or somebody deleted data. Recent commands may be lost and their cards out of date. Check the cluster and `job list` before you repeat one. Details: `audit verify`',
     headTitle: 'Audit trail: head of {day}',
     headText:
       'Keep this line to detect later whether entries were removed or rewritten: `audit verify head:{head}` here, or `quorum audit verify --head {head}` on the server.',

@@ -190,6 +190,9 @@ export const es: Same<typeof en> = {
     },
     absent:
       'Las entradas de la {from} a la {to} no están en esta máquina, porque entonces no estaba en marcha. Para revisarlas, usa una máquina que sí lo estaba.',
+    lossTitle: 'Redis perdió datos',
+    lossText:
+      'Redis se cayó, hizo failover o volvió a una copia anterior, o alguien eliminó datos. Pueden faltar comandos recientes y sus tarjetas pueden estar desactualizadas. Revisa el clúster y `job list` antes de repetir uno. Detalles: `audit verify`',
     headTitle: 'Auditoría: sello del {day}',
     headText:
       'Guarda esta línea para detectar después si alguien eliminó o reescribió entradas: `audit verify head:{head}` aquí, o `quorum audit verify --head {head}` en el servidor.',
