@@ -213,10 +213,10 @@ export class Crew {
   }
 
   /** A worker in a process of its own, as in production. */
-  async worker(prefix: string, more: object = {}, flags: '--root'[] = []): Promise<WorkerProcess> {
+  async worker(prefix: string, more: object = {}, flags: '--root'[] = [], env: object = {}): Promise<WorkerProcess> {
     return this.#process(
       [`${program}/src/cli.js`, 'worker', ...flags],
-      await this.environment(prefix, more),
+      { ...(await this.environment(prefix, more)), ...env },
       'worker ready',
     )
   }
@@ -250,9 +250,13 @@ export class Crew {
   }
 
   /** A bot in a process of its own, to be killed; `http`: where it serves health and webhooks. */
-  async botProcess(prefix: string, more: object = {}): Promise<Chat & { http: string; kill9(): Promise<void> }> {
+  async botProcess(
+    prefix: string,
+    more: object = {},
+    env: object = {},
+  ): Promise<Chat & { http: string; kill9(): Promise<void> }> {
     const child = spawn(process.execPath, [`${program}/src/cli.js`, 'bot'], {
-      env: await this.environment(prefix, more),
+      env: { ...(await this.environment(prefix, more)), ...env },
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     this.#children.add(child)

@@ -5,8 +5,10 @@ import { examplesOf, workerNames } from './examples.ts'
 import { scenarios } from './scenarios.ts'
 
 describe.each(scenarios)('$name: $what', ({ cases, run }) => {
-  test('holds', async () => {
-    for (const name of await cases({ short: true })) {
+  test('holds', async ({ skip }) => {
+    const names = await cases({ short: true })
+    skip(names.length === 0, 'only in npm run proof')
+    for (const name of names) {
       const { points, failures } = await run(name)
       expect(failures).toEqual([])
       expect(points).toBeGreaterThan(0)

@@ -1,6 +1,7 @@
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import { prepareExamples } from '../commands/example-cluster.ts'
+import type { Crew } from '../crew.ts'
 import { World } from './world.ts'
 
 /** A cluster in which examples are typed. Some commands refuse all of theirs while everything is in order. */
@@ -27,9 +28,9 @@ export const situations = {
 
 export type SituationName = keyof typeof situations
 
-export async function openSituation(name: SituationName): Promise<World> {
+export async function openSituation(name: SituationName, settings: object = {}): Promise<World> {
   const { scenario, hasExamples, before }: Situation = situations[name]
-  const world = await World.open({ scenario }, async ({ sim }) => {
+  const prepare = async ({ sim }: Crew) => {
     for (const [i, node] of sim.cluster.nodes.entries()) {
       node.wakeonlan = `02:00:00:00:00:0${i}`
       // The same order must choose the same node each time.
@@ -43,7 +44,8 @@ export async function openSituation(name: SituationName): Promise<World> {
     const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
     await prepareExamples(sim.cluster, proxmox)
     await proxmox.close()
-  })
+  }
+  const world = await World.open({ scenario }, prepare, settings)
   if (before.length === 0) return world
   await world.startWorker()
   for (const line of before) {

@@ -40,6 +40,8 @@ export class World {
   /** Stands between the clients and the cluster, for changes only. */
   intercept: (call: InterceptedCall, carryOut: () => Promise<Reply>) => Promise<Reply> = (_, carryOut) => carryOut()
   bot!: Chat & { close(): Promise<void> }
+  /** Variables for the next worker process, such as the `QUORUM_DATA` of another host. */
+  workerEnv: Record<string, string> = {}
   readonly #settings: object
   #worker: WorkerProcess | undefined
   #killed = () => {}
@@ -53,10 +55,14 @@ export class World {
     this.#settings = settings
   }
 
-  static async open(options: SimOptions = {}, prepare: (crew: Crew) => Promise<void> = async () => {}) {
+  static async open(
+    options: SimOptions = {},
+    prepare: (crew: Crew) => Promise<void> = async () => {},
+    settings: object = {},
+  ) {
     const crew = await Crew.start({ ...options, speed: 0 })
     crew.isLab = true
-    const world = new World(crew, settingsOf(crew))
+    const world = new World(crew, { ...settingsOf(crew), ...settings })
     void world.#tick()
     await prepare(crew)
     crew.sim.cluster.intercept = (call, carryOut) => world.#intercept(call, carryOut)
@@ -85,7 +91,7 @@ export class World {
 
   async startWorker(): Promise<void> {
     const { clock } = this.crew.sim.cluster
-    const env = await this.crew.environment(prefix, this.#settings)
+    const env = { ...(await this.crew.environment(prefix, this.#settings)), ...this.workerEnv }
     const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(env.REDIS_URL!) }
     const aheadMs = Date.now() - clock.now() * 1000
     this.#worker = await startWorkerProcess({
@@ -133,6 +139,13 @@ export class World {
     await this.crew.lapse(prefix)
     await this.crew.sim.cluster.clock.advance(takeover.lockDuration / 1000)
     await this.startWorker()
+    this.#isPaused = false
+  }
+
+  /** No time passes on the cluster during `work`. */
+  async whilePaused(work: () => Promise<void>): Promise<void> {
+    this.#isPaused = true
+    await work()
     this.#isPaused = false
   }
 

@@ -1,0 +1,11 @@
+import { en } from '../../src/text/en.ts'
+import { type Chat, until } from '../crew.ts'
+
+/** Settings with a channel in which a loss of data is reported. */
+export const withAlerts = { channels: [{ cluster: 'main', post: ['web:alerts'] }] }
+
+export const countLossNotices = async (chat: Chat): Promise<number> =>
+  (await chat.messages('alerts')).filter(({ message }) => message.title === en.audit.lossTitle).length
+
+export const untilLossNotice = (chat: Chat) =>
+  until(async () => (await countLossNotices(chat)) > 0, 'the notice that Redis has lost data', 30_000)

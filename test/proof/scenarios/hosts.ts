@@ -1,0 +1,39 @@
+import { join } from 'node:path'
+import { Crew } from '../../crew.ts'
+import { countLossNotices, withAlerts } from '../loss-notice.ts'
+import type { Scenario } from '../scenario.ts'
+import { Workload } from '../workload.ts'
+
+export const hosts: Scenario = {
+  name: 'hosts',
+  what: 'Three workers and two bots, as processes with the data folders of three hosts; the bot and worker of one are killed. A point is a `vm create` in flight',
+  // Starting five processes and waiting for locks to expire takes too long for `npm test`.
+  cases: async ({ short }) => (short ? [] : ['changes unanswered', 'tasks running']),
+  async run(name) {
+    const crew = await Crew.start({ speed: 0 })
+    try {
+      const envOf = (host: string) => ({ QUORUM_DATA: join(crew.folder, host) })
+      const startBot = (host: string) => crew.botProcess('proof', withAlerts, envOf(host))
+      const startWorker = (host: string) => crew.worker('proof', withAlerts, [], envOf(host))
+      // Host a starts first, so that it has jobs and polls the tasks of all.
+      const [botA, workerA] = await Promise.all([startBot('a'), startWorker('a')])
+      const jobs = new Workload(crew)
+      await jobs.order(botA, 3)
+      await jobs.untilSent()
+      const [botB] = await Promise.all([startBot('b'), startWorker('b'), startWorker('c')])
+      const answer = name === 'changes unanswered' ? jobs.holdAnswers() : undefined
+      await Promise.all([jobs.order(botA, 6), jobs.order(botB, 6)])
+      await jobs.untilSent()
+      // These are in the inbox or being planned.
+      await jobs.order(botA, 5)
+      await Promise.all([botA.kill9(), workerA.kill9()])
+      answer?.()
+      crew.sim.cluster.clock.setSpeed(5)
+      const failures = await jobs.findFailures(botB)
+      if ((await countLossNotices(botB)) > 0) failures.push('a loss of data was reported')
+      return { points: jobs.size, failures: failures.map((failure) => `${name}: ${failure}`) }
+    } finally {
+      await crew.close()
+    }
+  },
+}

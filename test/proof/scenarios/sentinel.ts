@@ -1,0 +1,104 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, writeFile } from 'node:fs/promises'
+import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
+import { parseRedisUrl } from '../../../src/config.ts'
+import { connect, type Redis } from '../../../src/jobs/redis.ts'
+import { Crew, until } from '../../crew.ts'
+import { untilLossNotice, withAlerts } from '../loss-notice.ts'
+import type { Scenario, Tried } from '../scenario.ts'
+import { Workload } from '../workload.ts'
+
+interface Server {
+  port: number
+  child: ChildProcess
+  redis: Redis
+}
+
+type StartServer = (config: string[], ...flags: string[]) => Promise<Server>
+
+export const sentinel: Scenario = {
+  name: 'sentinel',
+  what: 'Sentinel replaces a Redis master that is killed, frozen, or killed together with a worker while its replica is behind. A point is a `vm create` in flight',
+  // A failover takes too long for `npm test`.
+  cases: async ({ short }) => (short ? [] : ['killed', 'frozen', 'replica behind']),
+  async run(name) {
+    const crew = await Crew.start({ speed: 0 })
+    const servers: Server[] = []
+    try {
+      return await failOver(name, crew, async (config, ...flags) => {
+        const server = await startServer(crew.folder, config, flags)
+        servers.push(server)
+        await until(() => server.redis.status === 'ready', 'redis-server')
+        return server
+      })
+    } finally {
+      for (const { child, redis } of servers) {
+        redis.disconnect()
+        child.kill('SIGKILL')
+      }
+      await crew.close()
+    }
+  },
+}
+
+async function failOver(name: string, crew: Crew, start: StartServer): Promise<Tried> {
+  const master = await start(['repl-diskless-sync-delay 0'])
+  const replica = await start([`replicaof 127.0.0.1 ${master.port}`])
+  await untilReplicated(master, replica)
+  const monitor = await start([`sentinel monitor main 127.0.0.1 ${master.port} 1`], '--sentinel')
+  const envOf = (host: string) => ({
+    REDIS_URL: `redis+sentinel://127.0.0.1:${monitor.port}/main`,
+    QUORUM_DATA: join(crew.folder, host),
+  })
+  const startWorker = (host: string) => crew.worker('proof', withAlerts, [], envOf(host))
+  const [bot, worker] = await Promise.all([crew.botProcess('proof', withAlerts, envOf('a')), startWorker('b')])
+  const jobs = new Workload(crew)
+  await jobs.order(bot, 3)
+  await jobs.untilSent()
+
+  const isBehind = name === 'replica behind'
+  const answer = jobs.holdAnswers()
+  process.kill(worker.pid, 'SIGSTOP')
+  await jobs.order(bot, 3)
+  await until(async () => (await master.redis.llen('proof:jobs:wait')) >= 3, 'the jobs to be queued')
+  if (isBehind) {
+    await untilReplicated(master, replica)
+    await master.redis.call('ACL', 'SETUSER', 'default', '-psync', '-sync')
+    await master.redis.call('CLIENT', 'KILL', 'TYPE', 'replica')
+    // Only a process that survives can report the loss: this makes the bot write to the audit trail.
+    await bot.say('viewer', 'vm create refused')
+    await bot.card(({ state }) => state === 'refused', 'the refusal')
+  }
+  process.kill(worker.pid, 'SIGCONT')
+  await jobs.untilSent()
+  if (isBehind) await worker.kill9()
+  else await untilReplicated(master, replica)
+
+  master.child.kill(name === 'frozen' ? 'SIGSTOP' : 'SIGKILL')
+  // Only now, so that a busy machine causes no failover before.
+  await monitor.redis.call('SENTINEL', 'SET', 'main', 'down-after-milliseconds', 3000)
+  answer()
+  crew.sim.cluster.clock.setSpeed(5)
+  if (isBehind) await Promise.all([startWorker('c'), untilLossNotice(bot)])
+  const failures = await jobs.findFailures(bot)
+  return { points: jobs.size, failures: failures.map((failure) => `${name}: ${failure}`) }
+}
+
+async function untilReplicated(master: Server, replica: Server): Promise<void> {
+  const mark = await master.redis.incr('mark')
+  await until(async () => Number(await replica.redis.get('mark').catch(() => 0)) === mark, 'the replica')
+}
+
+async function startServer(folder: string, config: string[], flags: string[]): Promise<Server> {
+  const probe = createServer().listen(0, '127.0.0.1')
+  await once(probe, 'listening')
+  const { port } = probe.address() as AddressInfo
+  const cwd = await mkdtemp(join(folder, 'server-'))
+  await writeFile(join(cwd, 'redis.conf'), ['bind 127.0.0.1', `port ${port}`, ...config].join('\n'))
+  await once(probe.close(), 'close')
+  const script = 'exec "$(command -v redis-server || command -v valkey-server)" redis.conf "$@"'
+  const child = spawn('/bin/sh', ['-c', script, 'sh', ...flags], { cwd, stdio: 'ignore' })
+  return { port, child, redis: connect(parseRedisUrl(`redis://127.0.0.1:${port}`)!, 'queue', () => {}) }
+}
