@@ -48,6 +48,8 @@ async function failOver(name: string, crew: Crew, start: StartServer): Promise<T
   const replica = await start([`replicaof 127.0.0.1 ${master.port}`])
   await untilReplicated(master, replica)
   const monitor = await start([`sentinel monitor main 127.0.0.1 ${master.port} 1`], '--sentinel')
+  // By default, a failover that was aborted is tried again only after six minutes.
+  await monitor.redis.call('SENTINEL', 'SET', 'main', 'failover-timeout', 10_000)
   const envOf = (host: string) => ({
     REDIS_URL: `redis+sentinel://127.0.0.1:${monitor.port}/main`,
     QUORUM_DATA: join(crew.folder, host),
@@ -81,6 +83,9 @@ async function failOver(name: string, crew: Crew, start: StartServer): Promise<T
   await monitor.redis.call('SENTINEL', 'SET', 'main', 'down-after-milliseconds', 3000)
   answer()
   crew.sim.cluster.clock.setSpeed(5)
+  const masterPort = async () =>
+    ((await monitor.redis.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'main')) as string[])[1]
+  await until(async () => Number(await masterPort()) === replica.port, 'Sentinel to promote the replica', 120_000)
   if (isBehind) await Promise.all([startWorker('c'), untilLossNotice(bot)])
   const failures = await jobs.findFailures(bot)
   return { points: jobs.size, failures: failures.map((failure) => `${name}: ${failure}`) }
