@@ -7,8 +7,9 @@ function options(at: RedisAddress): RedisOptions {
   if (at.password !== undefined) login.password = at.password.reveal()
   if (at.kind === 'unix') return { ...login, path: at.path }
   if (at.kind === 'tcp') return { ...login, host: at.host, port: at.port, ...(at.tls ? { tls: {} } : {}) }
-  // A master whose host has failed closes no connection: only the Sentinels say that it was replaced.
-  const sentinel: RedisOptions = { ...login, sentinels: at.sentinels, name: at.master, failoverDetector: true }
+  // A master whose host has failed closes no connection; BullMQ blocks for 10 s at most. Not `failoverDetector`: it ends a
+  // connection for good if the failover is announced while it reconnects.
+  const sentinel: RedisOptions = { ...login, sentinels: at.sentinels, name: at.master, socketTimeout: 15_000 }
   if (at.sentinelPassword) sentinel.sentinelPassword = at.sentinelPassword.reveal()
   return at.tls ? { ...sentinel, tls: {}, enableTLSForSentinelMode: true } : sentinel
 }
