@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { RestoreOrder, restoreCopy, restoreNeeds } from '../src/backups/restore.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { describeLeftGuests } from '../src/guests/create-guest.ts'
+import { describeLeftGuests, hasCreatedGuest } from '../src/guests/create-guest.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { guestButton, lockGuest } from '../src/guests/guest-job.ts'
 
@@ -10,6 +10,7 @@ export default defineWorker({
   payload: RestoreOrder.extend({ vmid: z.int().min(100).optional() }),
   needs: restoreNeeds,
   locks: lockGuest,
+  hasActed: hasCreatedGuest,
   text: {
     en: {
       steps: { choose: 'Choose a VMID', create: 'Restore the disks' },

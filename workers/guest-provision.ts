@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { optionalField } from '../src/core/message.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { createGuest, describeLeftGuests } from '../src/guests/create-guest.ts'
+import { createGuest, describeLeftGuests, hasCreatedGuest } from '../src/guests/create-guest.ts'
 import { growDisk } from '../src/guests/disks.ts'
 import { scheduleExpiry } from '../src/guests/expiry.ts'
 import { guestTitle } from '../src/guests/guest.ts'
@@ -39,6 +39,7 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
   locks: (payload) => [...lockGuest(payload), ...(payload.download ? storageDownload.locks(payload.download) : [])],
+  hasActed: hasCreatedGuest,
   text: {
     en: {
       steps: {

@@ -5,6 +5,7 @@ import {
   checkNewGuest,
   chooseVmid,
   describeLeftGuests,
+  hasCreatedGuest,
   isCreatedBy,
   listOwnTasks,
   markOf,
@@ -43,6 +44,7 @@ export default defineWorker({
     { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 },
   ],
   locks: lockGuest,
+  hasActed: hasCreatedGuest,
   text: {
     en: {
       steps: { find: 'Find the source', choose: 'Choose a VMID', clone: 'Clone the disks', check: 'Check the new VM' },

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { optionalField } from '../src/core/message.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { createGuest, describeLeftGuests } from '../src/guests/create-guest.ts'
+import { createGuest, describeLeftGuests, hasCreatedGuest } from '../src/guests/create-guest.ts'
 import { scheduleExpiry } from '../src/guests/expiry.ts'
 import { createNeeds, guestButton, lockGuest } from '../src/guests/guest-job.ts'
 import { driversUrl, presets, vmOptions, wantsDrivers } from '../src/guests/presets.ts'
@@ -34,6 +34,7 @@ export default defineWorker({
   }),
   needs: createNeeds,
   locks: lockGuest,
+  hasActed: hasCreatedGuest,
   text: {
     en: {
       steps: {

@@ -177,6 +177,10 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   locks(payload: z.output<S>): string[]
   text: Bilingual<E>
   run(context: RunContext<z.output<S>, E>): Promise<Outcome>
+  /** Asked when Redis may have lost the job's steps: true if the cluster proves that it has made its change. It then keeps its plan. */
+  hasActed?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
+  /** How long that proof may take to appear. @default 30_000 */
+  showsWithinMs?: number
   /** What exists on the cluster because of a job that did not end well; asked after a failure or a cancel. */
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'say' | 'words'> & { results: Results },

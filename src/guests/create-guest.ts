@@ -1,5 +1,6 @@
 import { Refused } from '../core/errors.ts'
 import { fill } from '../core/language.ts'
+import { requestEach } from '../core/parallel.ts'
 import type { Results, RunContext } from '../core/worker.ts'
 import { PveError } from '../proxmox/errors.ts'
 import type { GuestConfig, GuestRef, Params, Proxmox, Task, TaskFilter } from '../proxmox/port.ts'
@@ -111,7 +112,7 @@ export function createGuest(
   const type = taskType({ kind }, action)
   const description = withExpiry(markOf(job.id), expiryOf(context))
   const choose = async (round: number) =>
-    (await findCreatedGuest(context, kind, type)) ?? {
+    (await findCreatedGuest(context, type)) ?? {
       vmid: await chooseVmid(context, payload.vmid, round),
       node: payload.node,
     }
@@ -135,22 +136,34 @@ export function createGuest(
   )
 }
 
-/** The guest that this job has created before Redis lost its state, on whichever node that was. */
-async function findCreatedGuest(
-  { payload, proxmox, job, claim }: WithSteps<never, NewGuestOrder>,
-  kind: GuestRef['kind'],
-  type: string,
-): Promise<NewGuest | undefined> {
-  if (!job.mayHaveActed) return undefined
-  const { guests } = await proxmox.resources()
-  // Proxmox lists a new guest without its name at first; `resources` then calls it by its VMID.
-  const candidates = guests.filter((guest) => guest.kind === kind && (guest.name === payload.name || isUnnamed(guest)))
-  for (const { vmid, node } of candidates) {
-    const config = await readConfig(proxmox, { node, kind, vmid })
-    if (config?.description?.includes(markOf(job.id))) return { vmid, node }
-    if (config?.lock !== 'create' || config.description !== undefined || (payload.vmid ?? vmid) !== vmid) continue
-    // A restore writes the description last. If another job has claimed the VMID, the task is that job's.
+type Search = Pick<WithSteps<never, NewGuestOrder>, 'payload' | 'proxmox' | 'job'>
+
+/** The guests that this job may have created before Redis lost its state, on whichever node, with their configuration. */
+async function readCandidates({ payload, proxmox, job }: Search) {
+  if (!job.mayHaveActed) return []
+  const guests = (await proxmox.resources()).guests.filter((guest) => guest.name === payload.name || isUnnamed(guest))
+  return requestEach(guests, async (guest) => {
+    const config = await readConfig(proxmox, guest)
+    return { ...guest, config, hasMark: config?.description?.includes(markOf(job.id)) === true }
+  })
+}
+
+/** The `hasActed` of workers that create a guest: a new plan would take it for another guest of the same name. */
+export const hasCreatedGuest = async (context: Search): Promise<boolean> =>
+  (await readCandidates(context)).some(({ hasMark }) => hasMark)
+
+/** The guest with the mark of this job, or else one that a task of this type is still restoring: the description comes last. */
+async function findCreatedGuest(context: WithSteps<never, NewGuestOrder>, type: string): Promise<NewGuest | undefined> {
+  const { payload, proxmox, claim } = context
+  const candidates = await readCandidates(context)
+  const marked = candidates.find(({ hasMark }) => hasMark)
+  if (marked) return { vmid: marked.vmid, node: marked.node }
+  for (const { vmid, node, config } of candidates) {
+    const isUnfinished = config?.lock === 'create' && config.description === undefined
+    const isWantedVmid = payload.vmid === undefined || payload.vmid === vmid
+    if (!isUnfinished || !isWantedVmid) continue
     const tasks = await listOwnTasks(proxmox, node, { vmid, typefilter: type, source: 'active' })
+    // If another job has claimed the VMID, the task is that job's.
     if (tasks.length > 0 && (await claim(`vmid:${vmid}`))) return { vmid, node }
   }
   return undefined

@@ -1,4 +1,5 @@
 import type { Identity } from '../core/roles.ts'
+import { watchReconnect } from './data-loss.ts'
 import { cardOf, viewOf } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
 import type { EndState } from './job-state.ts'
@@ -79,7 +80,11 @@ export async function showState(
   const words = ports.words[record.language]
   const cancelledBy = by === undefined ? words.say.unknown : ports.nameOf(by)
   card.end()
-  await ports.outbox.put(cardOf(state, { record, card, catalogue, words, left, cancelledBy }))
+  const shown = cardOf(state, { record, card, catalogue, words, left, cancelledBy })
+  const hasReconnected = watchReconnect(ports.runs.redis)
+  await ports.outbox.put(shown)
   const progress = card.progress && { progress: card.progress }
   await run.setView({ ...progress, ...viewOf(state, ports.now()) })
+  // Redis may have lost the card and stored the end, after which nobody shows the job again.
+  if (hasReconnected()) await ports.outbox.put(shown)
 }

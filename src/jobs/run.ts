@@ -95,6 +95,24 @@ export class Run {
     return this.#effects.audit(kind, more)
   }
 
+  /**
+   * Whether a job whose steps Redis may have lost must keep its plan, because a new one would count the job's own change as
+   * somebody else's. Waits for requests that may still run.
+   * @throws Refused `decide-again` for a cumulative plan that was made only after the loss
+   */
+  async keepsPlanAfterLoss(): Promise<boolean> {
+    const { worker, proxmox, stored } = this.#options
+    const { hasActed, showsWithinMs } = worker
+    if (stored.lossAt === undefined || stored.hasBegun) return false
+    const { isCumulative, createdAt, line } = this.record
+    if (isCumulative && createdAt > stored.lossAt) throw new Refused('decide-again', { line })
+    if (isCumulative) return true
+    if (!hasActed) return false
+    const find = async () =>
+      (await hasActed({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })) || undefined
+    return (await this.#effects.findAfterLoss(find, showsWithinMs)) === true
+  }
+
   /** Goes on with a newer plan, also after a crash. */
   async usePlan(plan: PlannedJob): Promise<void> {
     await this.#options.ports.runs.write(this.record.id, this.#options.token, 'plan', plan)
@@ -167,7 +185,7 @@ export class Run {
   #job(attempt: number): RunContext<unknown, WorkerWords>['job'] {
     const { id, cluster, requester, language, tz, node, since, run = 0 } = this.record
     // What an earlier job of the same order has made may belong to this one.
-    const mayHaveActed = this.hasBegun || run > 0
+    const mayHaveActed = this.hasBegun || run > 0 || this.#options.stored.lossAt !== undefined
     return { id, cluster, requester, language, tz, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 

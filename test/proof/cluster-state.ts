@@ -5,6 +5,7 @@ const random = [
   /\bj-[\w-]{20}(?:\.\d{3})?\b/g,
   /\b(?:[0-9A-F]{2}:){5,}[0-9A-F]{2}\b/gi,
   /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g,
+  /\d{4}[-_]\d\d[-_]\d\d[-T][\d_:]{8}/g,
   /\bctime=\d+/g,
   /\b[\da-f]{40}\b/g,
 ]
@@ -22,10 +23,12 @@ export function clusterState({ nodes, shared }: SimCluster): string[] {
   return linesOf(state).map(withoutRandom).sort()
 }
 
-function configured({ corosync, storages, guests, access, options, ha }: ClusterConfig) {
+function configured({ corosync, storages, guests, access, options, ha, backupJobs }: ClusterConfig) {
   const { users, groups, acl, realms, roles } = access
   const members = corosync?.nodes.map(({ name, votes }) => ({ name, votes }))
-  const config = [...guests.values()].map(({ vmid, node, keys, lock, template }) => ({
+  const config = [...guests.values()].map(({ vmid, node, keys, lock, template, pending, snapshots }) => ({
+    pending,
+    snapshots: snapshots.map(({ name, description }) => ({ name, description })),
     vmid,
     node,
     keys,
@@ -35,7 +38,7 @@ function configured({ corosync, storages, guests, access, options, ha }: Cluster
   return {
     members,
     guests: new Map(config.map((guest) => [guest.vmid, guest])),
-    ...{ storages, options, users, groups, acl, realms, roles: [...roles.keys()] },
+    ...{ storages, options, backupJobs, users, groups, acl, realms, roles: [...roles.keys()] },
     resources: ha.resources,
     rules: ha.rules,
   }

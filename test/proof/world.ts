@@ -4,8 +4,10 @@ import type { Message } from '../../src/core/message.ts'
 import { takeover } from '../../src/jobs/queues.ts'
 import { connect, type Redis } from '../../src/jobs/redis.ts'
 import { Runs } from '../../src/jobs/runs.ts'
+import { createProxmox } from '../../src/proxmox/client.ts'
 import type { InterceptedCall, Reply } from '../../src/simulator/router.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
+import { answerVolumeLists } from '../../src/storage/volume-lists.ts'
 import { type Chat, Crew, type Listed, until } from '../crew.ts'
 import { withoutRandom } from './cluster-state.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
@@ -40,7 +42,11 @@ export class World {
   /** Stands between the clients and the cluster, for changes only. */
   intercept: (call: InterceptedCall, carryOut: () => Promise<Reply>) => Promise<Reply> = (_, carryOut) => carryOut()
   bot!: Chat & { close(): Promise<void> }
+  /** Variables for the next worker process, such as the `QUORUM_DATA` of another host. */
+  workerEnv: Record<string, string> = {}
   readonly #settings: object
+  /** Orders are planned before the first worker starts, and some plans ask a worker for the contents of storages. */
+  readonly #volumeLists: { close(): Promise<void> }
   #worker: WorkerProcess | undefined
   #killed = () => {}
   readonly #decided = new Set<string>()
@@ -51,12 +57,20 @@ export class World {
     this.crew = crew
     this.redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
     this.#settings = settings
+    const { endpoints, token, ca } = crew.sim
+    const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
+    const installation = { redis: this.redis, prefix, seal: crew.seal, now: Date.now }
+    this.#volumeLists = answerVolumeLists(installation, { get: () => proxmox }, () => {})
   }
 
-  static async open(options: SimOptions = {}, prepare: (crew: Crew) => Promise<void> = async () => {}) {
+  static async open(
+    options: SimOptions = {},
+    prepare: (crew: Crew) => Promise<void> = async () => {},
+    settings: object = {},
+  ) {
     const crew = await Crew.start({ ...options, speed: 0 })
     crew.isLab = true
-    const world = new World(crew, settingsOf(crew))
+    const world = new World(crew, { ...settingsOf(crew), ...settings })
     void world.#tick()
     await prepare(crew)
     crew.sim.cluster.intercept = (call, carryOut) => world.#intercept(call, carryOut)
@@ -85,7 +99,7 @@ export class World {
 
   async startWorker(): Promise<void> {
     const { clock } = this.crew.sim.cluster
-    const env = await this.crew.environment(prefix, this.#settings)
+    const env = { ...(await this.crew.environment(prefix, this.#settings)), ...this.workerEnv }
     const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(env.REDIS_URL!) }
     const aheadMs = Date.now() - clock.now() * 1000
     this.#worker = await startWorkerProcess({
@@ -133,6 +147,13 @@ export class World {
     await this.crew.lapse(prefix)
     await this.crew.sim.cluster.clock.advance(takeover.lockDuration / 1000)
     await this.startWorker()
+    this.#isPaused = false
+  }
+
+  /** No time passes on the cluster during `work`. */
+  async whilePaused(work: () => Promise<void>): Promise<void> {
+    this.#isPaused = true
+    await work()
     this.#isPaused = false
   }
 
@@ -188,6 +209,7 @@ export class World {
   async close(): Promise<void> {
     this.#isOpen = false
     this.#worker?.kill()
+    await this.#volumeLists.close()
     this.redis.disconnect()
     await this.crew.close()
   }

@@ -49,6 +49,9 @@ async function killEverywhere(example: Typed): Promise<Tried> {
   for (let round = 0; round < mostRounds && points.some((point) => !tried.has(point)); round++) {
     const { before, outcome } = await runExample(example, (world) => killOnceAt(world, tried))
     for (const fault of faultsOf(outcome, calm.outcome, before)) failures.add(`${example.line}: ${fault}`)
+    // An interrupted drill restores the cluster and stops. Every other job must end as if nothing had happened.
+    const mayStop = example.worker === 'drill' || example.worker === 'blueprint-validate'
+    if (outcome.end !== calm.outcome.end && !mayStop) failures.add(`${example.line}: ended as "${outcome.end}"`)
   }
   for (const point of points) if (!tried.has(point)) failures.add(`${example.line}: never came to ${point}`)
   return { points: tried.size, failures: [...failures] }
