@@ -154,6 +154,8 @@ async function deliverCard(card: StoredCard, { cards, carrier, outbox }: Deliver
   if (card.posted === undefined) {
     if (!card.posting) await cards.posting(card.key)
     posted = await carrier.post(card, card.posting, root)
+    // The message of an earlier try may show the first state: the card stays in its lane and is edited next.
+    if (card.posting && card.version > 1) return cards.sent({ ...card, version: 1 }, posted)
   } else {
     posted = (await carrier.edit(card, card.posted, root)) ?? card.posted
   }
