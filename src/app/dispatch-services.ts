@@ -7,7 +7,7 @@ import { incidentClicks } from '../incidents/incident-clicks.ts'
 import type { AuditedJobEnds } from '../jobs/audited-job-ends.ts'
 import type { HostMeasurer } from '../jobs/host-looks.ts'
 import type { JobService } from '../jobs/job-service.ts'
-import { RedisPendingOrders } from '../jobs/pending-orders.ts'
+import { droppedOrderOf, RedisPendingOrders } from '../jobs/pending-orders.ts'
 import type { RedisPreferences } from '../jobs/preferences.ts'
 import type { RightsBoard } from '../jobs/rights-board.ts'
 import { explainLine } from '../proxmox/explain.ts'
@@ -40,6 +40,7 @@ export function dispatchServices(parts: {
 }): DispatchServices {
   const { runtime, readers, jobs } = parts
   const { config, queueRedis, prefix, seal } = runtime
+  const hasEnded = async (id: string) => ((await runtime.ended.of(id)) ?? (await parts.ends.of(id))) !== undefined
   return {
     catalogue: runtime.catalogue,
     access: runtime.access,
@@ -53,7 +54,12 @@ export function dispatchServices(parts: {
     jobs,
     enqueue: jobs.enqueue,
     doctor: parts.doctor,
-    audit: runtime.audit.log.append,
+    async audit(entry) {
+      await runtime.audit.log.append(entry)
+      // The entry could be deleted from Redis before this host reads it there.
+      const dropped = droppedOrderOf(entry)
+      if (dropped) await runtime.ended.add(dropped, entry.kind)
+    },
     trail: runtime.audit.trail,
     drafts: new RedisDrafts(queueRedis, prefix, seal),
     installs: openInstalls(runtime),
@@ -66,13 +72,12 @@ export function dispatchServices(parts: {
     drills: openDrills(runtime, parts.schedules, parts.environment),
     outbox: runtime.outbox,
     async once(about, change) {
-      const isMade = (await runtime.ended.of(about.card)) ?? (await parts.ends.of(about.card))
-      if (isMade !== undefined) return
+      if (await hasEnded(about.card)) return
       await change()
       await runtime.audit.log.append({ ...about, kind: 'ended', result: 'ok' })
       await runtime.ended.add(about.card, 'ok')
     },
-    pendingOrders: new RedisPendingOrders(queueRedis, prefix, seal),
+    pendingOrders: new RedisPendingOrders(queueRedis, prefix, seal, hasEnded),
     approvals: (of) => config.approvals[of],
     soloMs: config.approvals.soloMs,
     explain: explainer(config),

@@ -14,7 +14,7 @@ import { actNow, followPlan, startJob } from './execute.ts'
 import { formCard } from './form.ts'
 import { fill, type Language } from './language.ts'
 import type { Message } from './message.ts'
-import type { Decision, Order, PendingOrder } from './order.ts'
+import { type Decision, jobIdOf, type Order, type PendingOrder } from './order.ts'
 import { type Agreement, shortTitle, showOnCard } from './order-card.ts'
 import { CardStage } from './outbox.ts'
 import { argumentFaults } from './parse.ts'
@@ -59,7 +59,7 @@ async function drop(click: Click, pending: PendingOrder, services: DispatchServi
   const { order } = pending
   if (!(await services.pendingOrders.remove(pending, decisionOf(click, services)))) throw new Refused('nothing-waits')
   const isRejected = click.action === 'reject'
-  await auditOrder(isRejected ? 'rejected' : 'dropped', order, services, clickedBy(click))
+  await auditOrder(isRejected ? 'rejected' : 'dropped', order, services, { ...clickedBy(click), job: jobIdOf(order) })
   const who = services.access.nameOf(click.identity)
   await closeCards(pending, services, ({ say }) => ({
     title: fill(isRejected ? say.rejectedTitle : say.droppedTitle, { title: shortTitle(order.line) }),

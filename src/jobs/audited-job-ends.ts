@@ -1,5 +1,6 @@
 import type { AuditRecord, ReadEntry } from '../core/audit.ts'
 import { begunOrderLivesMs, type EndedJobs, eventLivesMs } from './ended-jobs.ts'
+import { droppedOrderOf } from './pending-orders.ts'
 
 /** Entries are returned with their id in Redis, oldest first. */
 interface Trail {
@@ -79,6 +80,8 @@ export class AuditedJobEnds {
     if (kind === 'effect' && job !== undefined && (await this.#o.acted.of(job)) === undefined) {
       await this.#o.acted.add(job, 'acted')
     }
+    const dropped = droppedOrderOf({ kind, job })
+    if (dropped && (await this.#o.ended.of(dropped)) === undefined) await this.#o.ended.add(dropped, kind)
     if (id === undefined || (kind !== 'ended' && kind !== 'cancelled')) return
     const state = kind === 'cancelled' ? kind : (result ?? kind)
     if ((await this.#o.ended.of(id)) !== state) await this.#o.ended.add(id, state)

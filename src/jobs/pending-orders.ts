@@ -1,4 +1,5 @@
-import type { Decision, PendingOrder, PendingOrders } from '../core/order.ts'
+import type { AuditEntry } from '../core/audit.ts'
+import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../core/order.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -18,13 +19,22 @@ if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then return 0 end
 if ARGV[2] ~= '' then redis.call('SET', KEYS[2], ARGV[2], 'EX', ARGV[3]) end
 return redis.call('DEL', KEYS[1])`
 
+const orderId = (job: string) => `order-${job}`
+
+/** If this entry says that an order was rejected or cancelled: the id under which hosts remember that. */
+export const droppedOrderOf = ({ kind, job }: Pick<AuditEntry, 'kind' | 'job'>): string | undefined =>
+  (kind === 'rejected' || kind === 'dropped') && job !== undefined ? orderId(job) : undefined
+
 /** Orders that wait for a click, in Redis, signed. */
 export class RedisPendingOrders implements PendingOrders {
   readonly #redis: Redis
   readonly #prefix: string
   readonly #seal: Seal
+  readonly #hasEnded: (id: string) => Promise<boolean>
 
-  constructor(redis: Redis, prefix: string, seal: Seal) {
+  /** @param hasEnded from outside Redis; without it, anyone who can write to Redis can put a rejected order back */
+  constructor(redis: Redis, prefix: string, seal: Seal, hasEnded = async (_id: string) => false) {
+    this.#hasEnded = hasEnded
     this.#redis = redis
     this.#prefix = prefix
     this.#seal = seal
@@ -37,7 +47,8 @@ export class RedisPendingOrders implements PendingOrders {
     const sealed = await this.#redis.hget(this.#key(card), 'sealed')
     const pending = this.#seal.unwrap<PendingOrder>('pending', card, sealed)
     // An order of a version that did not store its time would match every task.
-    return pending?.order.askedAt === undefined ? undefined : pending
+    if (pending?.order.askedAt === undefined) return undefined
+    return (await this.#hasEnded(orderId(jobIdOf(pending.order)))) ? undefined : pending
   }
 
   async save(pending: PendingOrder): Promise<boolean> {
