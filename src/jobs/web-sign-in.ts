@@ -1,4 +1,5 @@
 import type { Identity } from '../core/roles.ts'
+import type { EndedJobs } from './ended-jobs.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -55,7 +56,7 @@ export class WebSignIn {
     const [id = '', secret = ''] = token.split('.')
     if (!/^[\da-f]{16}\.[\da-f]{64}$/.test(token)) return this.#stray()
     const link = this.#o.seal.unwrap<Link>('web-link', id, await this.#o.redis.get(this.#link(id)))
-    if (!link || link.until <= this.#o.now()) return this.#stray()
+    if (!link || link.until <= this.#o.now() || (await this.#o.ended?.of(id))) return this.#stray()
     if (link.hash === this.#hash(id, secret)) return { identity: link.identity }
     await this.#o.redis.eval(wrongScript, 2, this.#link(id), this.#tries(id), triesPerLink, linkLivesMs / 1000)
     return this.#stray()
@@ -65,7 +66,9 @@ export class WebSignIn {
   async redeem(token: string): Promise<(Session & { cookie: string }) | NoLink> {
     const found = await this.look(token)
     if (typeof found === 'string') return found
-    if ((await this.#o.redis.del(this.#link(token.split('.')[0]!))) !== 1) return 'gone'
+    const [id = ''] = token.split('.')
+    if ((await this.#o.redis.del(this.#link(id))) !== 1) return 'gone'
+    await this.#o.ended?.add(id, 'used')
     return this.#open(found.identity)
   }
 
@@ -92,12 +95,15 @@ export class WebSignIn {
   async who(cookie: string | undefined): Promise<Session | undefined> {
     const ticket = this.#read(cookie)
     if (!ticket || (await this.#o.redis.exists(this.#session(ticket.id))) !== 1) return undefined
+    if (await this.#o.ended?.of(ticket.id)) return undefined
     return { identity: ticket.identity, until: ticket.until }
   }
 
   async end(cookie: string | undefined): Promise<void> {
     const ticket = this.#read(cookie)
-    if (ticket) await this.#o.redis.del(this.#session(ticket.id))
+    if (!ticket) return
+    await this.#o.redis.del(this.#session(ticket.id))
+    if (!(await this.#o.ended?.of(ticket.id))) await this.#o.ended?.add(ticket.id, 'signed-out')
   }
 
   #read(cookie: string | undefined): Ticket | undefined {
@@ -114,6 +120,8 @@ interface Options {
   redis: Redis
   prefix: string
   seal: Seal
+  /** Links that were used and sessions that were ended on this host, in case somebody puts them back into Redis. */
+  ended?: Pick<EndedJobs, 'of' | 'add'>
   now: () => number
   random: (bytes: number) => Buffer
 }

@@ -40,6 +40,9 @@ export async function openWeb(parts: {
   return { url, close: server.close }
 }
 
+export const openSignIn = ({ requestRedis, prefix, seal, ended }: Runtime): WebSignIn =>
+  new WebSignIn({ redis: requestRedis, prefix, seal, ended, now: Date.now, random: randomBytes })
+
 function openChat({ config, environment, runtime, readers, inbox, incidents }: Parameters<typeof openWeb>[0]) {
   const { requestRedis, subscriber, prefix, seal, access } = runtime
   // HTTP requests must fail at once while Redis does not answer, so they use `requestRedis`.
@@ -64,7 +67,7 @@ function openChat({ config, environment, runtime, readers, inbox, incidents }: P
     labControl: environment.labControl,
     labWasReset: (locales) => closeAll(incidents, words[spoken(...locales) ?? 'en'].say.labReset),
     signIn: config.chat.web!.signIn,
-    sessions: new WebSignIn({ redis: requestRedis, prefix, seal, now: Date.now, random: randomBytes }),
+    sessions: openSignIn(runtime),
     publicUrl: config.http.publicUrl,
     newId: () => randomUUID().replaceAll('-', '').slice(0, 20),
     explain: explainer(config),
