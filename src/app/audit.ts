@@ -51,6 +51,22 @@ export function openAudit(options: {
   return { log, file, archive, trail: new Trail(chain, log, () => file.heads(), archive) }
 }
 
+const reportEveryMs = 3600_000
+
+/** Logs and records a value with a wrong signature. Each kind once an hour, since a forged value is read again and again. */
+export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log'>): (purpose: string) => void {
+  const reportedAt = new Map<string, number>()
+  return (purpose) => {
+    // The rest can be the name of a field, which the forger has chosen.
+    const [kind = ''] = purpose.split(' ')
+    // A cookie does not come from Redis: anybody can send a wrong one.
+    if (kind === 'web-session' || Date.now() - (reportedAt.get(kind) ?? 0) < reportEveryMs) return
+    reportedAt.set(kind, Date.now())
+    log.error({ kind }, 'a value in Redis was not signed by this installation; ignored')
+    audit.log.append({ kind: 'forged', result: `bad-signature-${kind}` }).catch(() => {})
+  }
+}
+
 /** Ended jobs of all hosts, according to the audit trail. An entry that was changed is logged and recorded. */
 export function readEnds({ audit, log, report, actedJobs }: Runtime, dataDir: string): AuditedJobEnds {
   return new AuditedJobEnds({

@@ -21,7 +21,7 @@ import type { KnownNodes } from '../proxmox/known-nodes.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
-import { type Audit, openAudit } from './audit.ts'
+import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
 import { openNodes } from './clusters.ts'
 
 /** Every text in both languages. */
@@ -115,8 +115,9 @@ export async function openRuntime(options: {
   const subscriber = connect(at, 'queue', onError)
   subscriber.setMaxListeners(0)
   const { prefix } = config.redis
-  const seal = new Seal(options.key)
   const access = new Access(config.roles, config.people, options.membership)
+  const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
+  const seal = new Seal(options.key, reportBadSignatures({ audit, log }))
   const outbox = new BullOutbox(queueRedis, prefix, seal)
   return {
     config,
@@ -136,7 +137,7 @@ export async function openRuntime(options: {
     expectations: new Expectations({ redis: queueRedis, prefix, seal, now: Date.now }),
     ended: new EndedJobs(environment.dataDir, Date.now),
     actedJobs: new EndedJobs(environment.dataDir, Date.now, 'acted-jobs'),
-    audit: openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access }),
+    audit,
     process: randomUUID(),
     labTime: options.labTime,
     now: options.labTime ?? Date.now,

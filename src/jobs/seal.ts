@@ -9,10 +9,12 @@ import { canonical } from '../core/canonical.ts'
 export class Seal {
   readonly #root: Buffer
   readonly #key: Buffer
+  readonly #onBadSignature: (purpose: string) => void
 
   /** @param key 32 bytes, `QUORUM_KEY` */
-  constructor(key: Buffer) {
+  constructor(key: Buffer, onBadSignature = (_purpose: string) => {}) {
     if (key.length !== 32) throw new RangeError('the key must have 32 bytes')
+    this.#onBadSignature = onBadSignature
     this.#root = key
     this.#key = Buffer.from(hkdfSync('sha256', key, '', 'quorum sign v1', 32))
   }
@@ -31,15 +33,15 @@ export class Seal {
 
   /** The value, or undefined if it was not signed by this installation for this purpose and id. */
   unwrap<T>(purpose: string, id: string, raw: unknown): T | undefined {
-    if (typeof raw !== 'string') return undefined
+    if (typeof raw !== 'string' || raw === '') return undefined
     const dot = raw.indexOf('.')
-    if (dot < 0) return undefined
     const body = raw.slice(dot + 1)
     // Compared as text, because the same bytes can be written in several ways in base64url.
     const given = Buffer.from(raw.slice(0, dot))
     const mac = Buffer.from(this.#mac(purpose, id, body).toString('base64url'))
-    if (given.length !== mac.length || !timingSafeEqual(given, mac)) return undefined
-    return JSON.parse(body) as T
+    if (dot >= 0 && given.length === mac.length && timingSafeEqual(given, mac)) return JSON.parse(body) as T
+    this.#onBadSignature(purpose)
+    return undefined
   }
 
   /**
