@@ -16,7 +16,8 @@ export async function acquireLocks(
   // All jobs acquire their locks in alphabetical order, so that no two jobs can wait for each other.
   for (const lock of parts.jobs.lockNames(record)) {
     const holder = await acquireLock(lock, record, parts)
-    if (holder !== undefined) return { lock, holder }
+    // Locks are not signed, and the holder is shown to people.
+    if (holder !== undefined) return { lock, holder: (await parts.runs.record(holder)) ? holder : '?' }
   }
   return undefined
 }

@@ -10,7 +10,7 @@ const keepForSeconds = 90 * 24 * 3600
 
 /**
  * Stores a message or its new state. Does nothing if the state has not changed.
- * KEYS counter order bodies revisions times channels; ARGV id body keep now channel isForAll keepForSeconds
+ * KEYS counter order bodies revisions times channels; ARGV id body keep now channel signedNow keepForSeconds
  */
 const writeScript = `
 if redis.call('HGET', KEYS[3], ARGV[1]) == ARGV[2] then return 0 end
@@ -19,7 +19,7 @@ redis.call('HSET', KEYS[3], ARGV[1], ARGV[2])
 redis.call('HINCRBY', KEYS[4], ARGV[1], 1)
 redis.call('ZADD', KEYS[2], seq, ARGV[1])
 local isNew = redis.call('HSETNX', KEYS[5], ARGV[1], ARGV[4]) == 1
-if isNew and ARGV[6] == '1' then redis.call('HSET', KEYS[6], ARGV[5], ARGV[4]) end
+if isNew and ARGV[6] ~= '' then redis.call('HSET', KEYS[6], ARGV[5], ARGV[6]) end
 local old = redis.call('ZRANGE', KEYS[2], 0, -1 - tonumber(ARGV[3]))
 for _, id in ipairs(old) do
   redis.call('ZREM', KEYS[2], id)
@@ -75,7 +75,7 @@ export class ChannelLog {
   }
 
   get #channels(): string {
-    return `${this.#prefix}:channels`
+    return `${this.#prefix}:channel-times`
   }
 
   #keys = (channel: string) => {
@@ -95,6 +95,7 @@ export class ChannelLog {
   ): Promise<void> {
     const { counter, order, bodies, revisions, times } = this.#keys(channel)
     const { id, ...body } = entry
+    const now = this.#now()
     const seq = await this.#redis.eval(
       writeScript,
       6,
@@ -107,9 +108,9 @@ export class ChannelLog {
       id,
       this.#seal.wrap('message', `${channel}/${id}`, body),
       keep,
-      this.#now(),
+      now,
       channel,
-      entry.onlyTo === undefined ? 1 : 0,
+      entry.onlyTo === undefined ? this.#seal.wrap('channel', channel, now) : '',
       keepForSeconds,
     )
     if (seq === 0) return
@@ -127,7 +128,10 @@ export class ChannelLog {
   /** All channels, with the time of the newest message that everybody may see. */
   async list(): Promise<{ name: string; at: string }[]> {
     const times = await this.#redis.hgetall(this.#channels)
-    return Object.entries(times).map(([name, at]) => ({ name, at: new Date(Number(at)).toISOString() }))
+    return Object.entries(times).flatMap(([name, sealed]) => {
+      const at = this.#seal.unwrap<number>('channel', name, sealed)
+      return at === undefined ? [] : [{ name, at: new Date(at).toISOString() }]
+    })
   }
 
   async has(channel: string, id: string): Promise<boolean> {

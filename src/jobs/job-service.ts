@@ -102,7 +102,7 @@ export class JobService implements Jobs {
     const held = await Promise.all(
       this.lockNames(record).map(async (name) => {
         const owner = await locks.holderOf(name)
-        return { name, ...(owner === undefined ? {} : { owner }) }
+        return { name, ...(owner !== undefined && (await runs.record(owner)) ? { owner } : {}) }
       }),
     )
     const hasEndedWell = view.state === 'ok' || view.state === 'warning'
