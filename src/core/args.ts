@@ -202,6 +202,10 @@ export interface ArgFacts extends ArgMeta {
   default?: string
 }
 
+/** The argument with a name that somebody has sent, which may be `constructor`. */
+export const findArg = ({ shape }: z.ZodObject, name: string): z.ZodType | undefined =>
+  Object.hasOwn(shape, name) ? shape[name] : undefined
+
 /** What is known of one argument: its kind, whether it must be given, its default. */
 export function describeArg(schema: z.ZodType): ArgFacts {
   let inner = schema

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { type ArgFacts, describeArg } from './args.ts'
+import { type ArgFacts, describeArg, findArg } from './args.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
 import { byNeed } from './everyday.ts'
 import type { Language } from './language.ts'
@@ -84,7 +84,7 @@ export async function complete(
   const shape = entry.command.args.shape
   const labels = entry.command.text[ask.language].args as Record<string, string>
   const pair = /^([a-z][\w-]*)[:=](.*)$/i.exec(typed)
-  const schema = pair ? (shape[pair[1]!] as z.ZodType | undefined) : undefined
+  const schema = pair ? findArg(entry.command.args, pair[1]!) : undefined
   const used = new Set(words.map((word) => /^([a-z][\w-]*)[:=]/i.exec(word)?.[1]))
   const matching = (choice: Choice, start: string) => choice.label.toLowerCase().includes(start.toLowerCase())
   if (pair && schema) {

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { describeArg } from './args.ts'
+import { describeArg, findArg } from './args.ts'
 import type { Command } from './command.ts'
 import { type Choice, choices } from './complete.ts'
 import { Refused } from './errors.ts'
@@ -93,7 +93,7 @@ export class Forms {
     const order = await this.#waiting(card)
     if (!order) return []
     const command = this.#services.catalogue.commandAt(order.path)
-    const schema = command.args.shape[field] as z.ZodType | undefined
+    const schema = findArg(command.args, field)
     if (!schema || command.cluster === false) return []
     const place = { cluster: order.cluster, channel: target }
     const { role, pools } = await rightsFor(this.#services.access, command, identity, place)

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { describeArg } from './args.ts'
+import { describeArg, findArg } from './args.ts'
 import { closestMatches } from './closest-matches.ts'
 import type { Command } from './command.ts'
 import { Refused, refuseAll } from './errors.ts'
@@ -230,7 +230,7 @@ const missingFaults = (given: WithValues, command: Command): Refused[] =>
 /** What is wrong with each value: `long-argument`, or `bad-argument` with the expected kind, which the message names. */
 function valueFaults({ values }: WithValues, command: Command): Refused[] {
   return Object.entries(values).flatMap(([arg, given]) => {
-    const schema = command.args.shape[arg] as z.ZodType | undefined
+    const schema = findArg(command.args, arg)
     if (!schema) return unknownArgument(arg, Object.keys(command.args.shape))
     if (schema.safeParse(given).success) return []
     const { kind, longest, min, max, options } = describeArg(schema)
