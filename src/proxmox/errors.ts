@@ -148,6 +148,9 @@ export class BadReply extends CallFailed {
   }
 }
 
+/** A name, typed or from an answer, that would change the path of a call, such as `..`. Nothing was sent. */
+export class InvalidName extends TypeError {}
+
 /** The account requires a second factor at login, which a program cannot provide. */
 export class TfaRequired extends Error {
   override readonly name = 'TfaRequired'

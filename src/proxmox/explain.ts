@@ -4,6 +4,7 @@ import {
   BadReply,
   CertificateMismatch,
   CertificateUntrusted,
+  InvalidName,
   OutcomeUnknown,
   PveError,
   TfaRequired,
@@ -72,6 +73,7 @@ export function explain(error: unknown, who: { cluster: string; user: string }):
   if (error instanceof OutcomeUnknown) return new Unavailable('outcome-unknown', { service, cause: error })
   if (error instanceof TfaRequired) return new Refused('tfa', { user: error.user }, { cause: error })
   if (error instanceof BadReply) return new Refused('bad-reply', { service }, { raw: error.message, cause: error })
+  if (error instanceof InvalidName) return new Refused('invalid-name', {}, { raw: error.message, cause: error })
   if (!(error instanceof PveError)) return undefined
   return explainPve(error, service, who)
 }

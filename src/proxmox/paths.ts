@@ -1,3 +1,5 @@
+import { InvalidName } from './errors.ts'
+
 /** A volume, such as `local:iso/debian.iso`, is the only argument that may have a slash. */
 const volumePath = /\/storage\/\*\/content\/\*$/
 
@@ -5,7 +7,7 @@ const volumePath = /\/storage\/\*\/content\/\*$/
  * Escapes the arguments in the path of a call.
  * @param path as proxmox-api builds it: in the arguments only `/` is escaped
  * @param template the same path with `*` for each argument
- * @throws TypeError for an argument that is empty, `.` or `..`, or contains a slash, a control character or half of a
+ * @throws InvalidName for an argument that is empty, `.` or `..`, or contains a slash, a control character or half of a
  * character, escaped or not: no node, guest, storage or UPID does
  */
 export function escapePath(path: string, template: string): string {
@@ -28,7 +30,7 @@ function fixed(part: string, position: number): string {
 
 function segment(value: string): string {
   if (isUnusable(value) || isUnusable(unescaped(value))) {
-    throw new TypeError(`not usable in a path: ${JSON.stringify(value)}`)
+    throw new InvalidName(`not usable in a path: ${JSON.stringify(value)}`)
   }
   return encodeURIComponent(value)
 }

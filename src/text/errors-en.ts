@@ -134,6 +134,7 @@ export const errorsEn = {
     says: '{service}: the other nodes cannot reach the node that this is about.',
     hint: 'node list',
   },
+  'invalid-name': { says: 'A name is not valid in Proxmox, so the request was not sent.', hint: 'doctor' },
   'bad-reply': {
     says: '{service} sent an answer that is not from Proxmox; there may be a proxy in between.',
     hint: 'Check the address under `endpoints:` in quorum.yaml.',
