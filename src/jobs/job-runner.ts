@@ -197,6 +197,8 @@ export class JobRunner {
       run.askToStop('lock-lost')
       return { type: 'locks-acquired' }
     }
+    // It was cancelled in a moment in which a process had it, so it could not be removed from the queue.
+    if (blocker && (await ports.runs.read(id, 'cancel'))) return { type: 'cancelled' }
     return blocker ? { type: 'lock-held', ...blocker } : { type: 'locks-acquired' }
   }
 

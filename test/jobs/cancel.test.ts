@@ -49,6 +49,18 @@ describe.concurrent('cancelling', () => {
     expect(await desk.get(second)).toMatchObject({ state: 'cancelled' })
   })
 
+  test('a job that could not be removed from the queue ends without waiting for its lock', async () => {
+    const middle = gate()
+    const { worker, order, ended, runs } = crewWith({ look: () => middle.pass() })
+    worker()
+    await order({ worker: 'start', payload: { vmid: 100 } })
+    await middle.arrived
+    const second = await order({ worker: 'start', payload: { vmid: 100 } })
+    await runs.askToCancel(second, 'web:ana')
+    expect(await ended(second)).toMatchObject({ state: 'cancelled' })
+    middle.open()
+  })
+
   test('a running job stops its Proxmox task, in whatever process, and lists what was left behind', async () => {
     const { worker, order, ended, desk, card, cluster, runs, locks } = crewWith()
     cluster.endsAtOnce = false
