@@ -6,6 +6,7 @@ import type { Tried } from './scenario.ts'
 export interface Task {
   scenario: string
   name: string
+  isIdle: boolean
 }
 
 /** A case that takes longer hangs. */
@@ -15,8 +16,7 @@ const processes = availableParallelism() * 2
 
 /** Runs the cases in several processes. `program` is started for each: it runs the cases that it gets as messages. */
 export async function runAll(program: string, tasks: readonly Task[], done: (task: Task, tried: Tried) => void) {
-  const waiting = [...tasks]
-  const serve = async () => {
+  const serve = async (waiting: Task[]) => {
     let child: ChildProcess | undefined
     for (let task = waiting.shift(); task; task = waiting.shift()) {
       child ??= fork(program, ['--case'])
@@ -28,7 +28,9 @@ export async function runAll(program: string, tasks: readonly Task[], done: (tas
     }
     child?.disconnect()
   }
-  await Promise.all(Array.from({ length: processes }, serve))
+  const busy = tasks.filter(({ isIdle }) => !isIdle)
+  const idle = tasks.filter(({ isIdle }) => isIdle)
+  await Promise.all([...idle.map((task) => serve([task])), ...Array.from({ length: processes }, () => serve(busy))])
 }
 
 async function ask(child: ChildProcess, task: Task): Promise<Tried | { crashed: string }> {

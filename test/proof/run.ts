@@ -18,8 +18,8 @@ async function main(names: readonly string[]): Promise<void> {
   const chosen = scenarios.filter(({ name }) => names.length === 0 || names.includes(name))
   const rows = chosen.map((scenario) => ({ scenario, points: 0, failures: [] as string[] }))
   const tasks = await Promise.all(
-    chosen.map(async ({ name, cases }) =>
-      (await cases({ short: false })).map((one) => ({ scenario: name, name: one })),
+    chosen.map(async ({ name, cases, isIdle = false }) =>
+      (await cases({ short: false })).map((one) => ({ scenario: name, name: one, isIdle })),
     ),
   )
   await runAll(import.meta.filename, tasks.flat(), ({ scenario, name }, { points, failures }) => {

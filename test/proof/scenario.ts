@@ -4,6 +4,8 @@ export interface Scenario {
   name: string
   /** What is done to the installation, and what must hold nevertheless. */
   what: string
+  /** Its cases wait nearly all the time, so they run in addition to the others. */
+  isIdle?: boolean
   /** Independent parts, each for a process of its own. `short`: the few that `npm test` has time for. */
   cases(options: { short: boolean }): Promise<readonly string[]>
   run(name: string): Promise<Tried>

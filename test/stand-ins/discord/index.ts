@@ -29,7 +29,7 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const port = (server.address() as AddressInfo).port
   let offsetMs = 0
-  let isOut = false
+  let outage: boolean | 'silent' = false
   let isRevoked = false
   const now = () => Date.now() + offsetMs
 
@@ -69,7 +69,8 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
   })
 
   async function route(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (isOut) return void request.socket.resetAndDestroy()
+    if (outage === 'silent') return
+    if (outage) return void request.socket.resetAndDestroy()
     try {
       await handle(request, response)
     } catch (error) {
@@ -78,7 +79,7 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
     }
   }
   server.on('upgrade', (request, socket, head) => {
-    if (isOut) socket.destroy()
+    if (outage) socket.destroy()
     else gateway.upgrade(request, socket, head)
   })
 
@@ -103,7 +104,7 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
     calls: (operation) => transcript.calls.filter((call) => operation === undefined || call.operation === operation),
     until: transcript.until,
     outage(on) {
-      isOut = on
+      outage = on
       if (on) gateway.dropSockets()
     },
     revokeToken() {

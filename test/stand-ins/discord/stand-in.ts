@@ -57,8 +57,8 @@ export interface DiscordStandIn extends Person, FaultControls, GatewayControls {
   calls(operation?: Operation): ApiCall[]
   /** Waits until `check` gives something; looks again whenever anything changed. Rejects after 10 s unless told. */
   until<T>(check: () => T | undefined | null | false, timeoutMs?: number): Promise<T>
-  /** on: no connection succeeds and all sockets are cut. */
-  outage(on: boolean): void
+  /** on: no connection succeeds and all sockets are cut. `silent`: requests get no answer instead of a reset. */
+  outage(on: boolean | 'silent'): void
   /** The token is worth nothing any more: 401, and 4004 on the gateway. */
   revokeToken(): void
   /** Moves the stand-in's clock ahead: interaction tokens expire by it. */

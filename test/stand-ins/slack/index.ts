@@ -35,7 +35,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   const signingSecret = 'stand-in-signing-secret'
   const usergroups = options.usergroups ?? []
   let offsetMs = 0
-  let isOut = false
+  let outage: boolean | 'silent' = false
   const now = () => Date.now() + offsetMs
 
   const transcript = createTranscript()
@@ -70,7 +70,8 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
 
   async function route(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = request.url ?? '/'
-    if (isOut) return void request.socket.resetAndDestroy()
+    if (outage === 'silent') return
+    if (outage) return void request.socket.resetAndDestroy()
     try {
       if (path.startsWith('/api/')) await webApi(request, response)
       else if (path.startsWith('/response/')) await respondTo(path.slice('/response/'.length), request, response)
@@ -81,7 +82,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     }
   }
   server.on('upgrade', (request, socket, head) => {
-    if (isOut) socket.destroy()
+    if (outage) socket.destroy()
     else socketMode.upgrade(request, socket, head)
   })
 
@@ -115,7 +116,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     calls: (method) => transcript.calls.filter((call) => method === undefined || call.method === method),
     until: transcript.until,
     outage(on) {
-      isOut = on
+      outage = on
       if (on) socketMode.dropSockets()
     },
     advance(ms) {

@@ -54,8 +54,8 @@ export interface SlackStandIn extends Person, Modal, FaultControls, SocketModeCo
   calls(method?: string): ApiCall[]
   /** Waits until `check` gives something; looks again whenever anything changed. Rejects after 10 s unless told. */
   until<T>(check: () => T | undefined | null | false, timeoutMs?: number): Promise<T>
-  /** on: no connection succeeds and all sockets are cut. */
-  outage(on: boolean): void
+  /** on: no connection succeeds and all sockets are cut. `silent`: requests get no answer instead of a reset. */
+  outage(on: boolean | 'silent'): void
   /** Moves the stand-in's clock ahead: triggers and response_urls expire by it. */
   advance(ms: number): void
   /** The bytes of an uploaded file, from where its message says. */
