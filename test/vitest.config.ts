@@ -21,6 +21,7 @@ const ownProcess = [
   'test/chat/{slack,discord}/!(pace|render|stand-in-discord-answers).test.ts',
   'test/chat/{vm-create-everywhere,story-delete,guides}.test.ts',
   'test/{incidents/incidents-platforms,incidents/oncall-story,drills/picture-story,proxmox/exit,doctor/platforms}.test.ts',
+  'test/proof/proof.test.ts',
 ]
 
 /** Kill processes again and again, or wait for minutes: `npm run test:long` runs these, `npm test` all others. */
