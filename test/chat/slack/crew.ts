@@ -42,7 +42,7 @@ export function chatOf(slack: SlackStandIn, more: object = {}, how: 'socket' | '
 
 const webChat = { listen: '127.0.0.1:0', signIn: 'none' }
 
-async function partsOf(crew: Crew, role: 'bot' | 'worker', prefix: string, more: object) {
+export async function partsOf(crew: Crew, role: 'bot' | 'worker', prefix: string, more: object) {
   const env = await crew.environment(prefix, more)
   const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(crew.redis.url) }
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')

@@ -1,0 +1,41 @@
+import type { Redis } from '../../src/jobs/redis.ts'
+
+/** Nobody may ever read this. */
+export const forgedText = 'Mallory'
+
+/** Keys with their `DUMP` and the milliseconds until they expire (0: never). */
+export type Snapshot = Map<string, { dump: Buffer; ttl: number }>
+
+export async function takeSnapshot(redis: Redis): Promise<Snapshot> {
+  const keys: string[] = (await redis.scanStream({ count: 1000 }).toArray()).flat().sort()
+  const values = await Promise.all(keys.map((key) => Promise.all([key, redis.dumpBuffer(key), redis.pttl(key)])))
+  return new Map(values.flatMap(([key, dump, ttl]) => (dump ? [[key, { dump, ttl: Math.max(0, ttl) }]] : [])))
+}
+
+/** Gives a key the value that `from` has in the snapshot, or deletes it. */
+export function restore(redis: Redis, snapshot: Snapshot, key: string, from = key): Promise<unknown> {
+  const value = snapshot.get(from)
+  return value ? redis.restore(key, value.ttl, value.dump, 'REPLACE') : redis.del(key)
+}
+
+/** Changes the values of a string or hash, and adds to every collection. */
+export async function rewrite(redis: Redis, key: string, change: (value: string) => string): Promise<void> {
+  const type = await redis.type(key)
+  if (type === 'string') await redis.set(key, change((await redis.get(key)) ?? ''), 'KEEPTTL')
+  if (type === 'hash')
+    for (const [field, value] of Object.entries(await redis.hgetall(key)))
+      await redis.hset(key, field, change(value), forgedText, value)
+  if (type === 'list') for (const value of await redis.lrange(key, 0, -1)) await redis.rpush(key, change(value))
+  if (type === 'set') for (const value of await redis.smembers(key)) await redis.sadd(key, change(value))
+  if (type === 'zset') for (const value of await redis.zrange(key, '0', '-1')) await redis.zadd(key, 1, change(value))
+  if (type !== 'stream') return
+  for (const [, fields] of await redis.xrevrange(key, '+', '-', 'COUNT', 5)) {
+    await redis.xadd(key, '*', ...fields.map((value, i) => (i % 2 ? change(value) : value)))
+  }
+}
+
+/** Still valid JSON, with other people and texts. What has neither gets a suffix, unless it is signed or JSON. */
+export const alter = (value: string): string =>
+  value.includes('{')
+    ? value.replaceAll('web:admin', 'web:second').replace(/"(?:title|text|line|why|node)\\?":\\?"/g, `$&${forgedText} `)
+    : `${value}1`

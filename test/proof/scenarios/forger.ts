@@ -1,0 +1,240 @@
+import { randomUUID } from 'node:crypto'
+import { setTimeout as pause } from 'node:timers/promises'
+import { openSignIn } from '../../../src/app/bot/web.ts'
+import { Dispatch } from '../../../src/core/dispatch.ts'
+import type { ActionId, Message } from '../../../src/core/message.ts'
+import { Inbox } from '../../../src/jobs/inbox.ts'
+import { openQueue } from '../../../src/jobs/queues.ts'
+import { cutPower } from '../../../src/simulator/power.ts'
+import { inProcessBot, inProcessWorker } from '../../chat/slack/crew.ts'
+import { until } from '../../until.ts'
+import { alter, forgedText, restore, rewrite, takeSnapshot } from '../forgeries.ts'
+import type { Scenario, Tried } from '../scenario.ts'
+import { openServices, prefix } from '../services.ts'
+
+type Installation = Awaited<ReturnType<typeof openServices>>
+type State = Awaited<ReturnType<typeof createState>>
+
+const settings = {
+  roles: [{ role: 'admin', who: ['web:admin', 'web:second'] }],
+  chat: { web: { listen: '127.0.0.1:0', signIn: 'link' } },
+  channels: [{ cluster: 'main', post: ['web:general'] }],
+}
+const forgeries = ['altered', 'swapped', 'replayed', 'garbage', 'wrong type', 'deleted'] as const
+type Forgery = (typeof forgeries)[number]
+const badSignatures = {
+  audit: 'trail-broken',
+  card: 'bad-signature-card',
+  chan: 'bad-signature-message',
+  'drill-schedules': 'bad-signature-drill-schedule',
+  incidents: 'bad-signature-incident',
+  pending: 'bad-signature-pending',
+  run: 'bad-signature-record',
+}
+/** What the audit trail must say, by kind of key. An older value or a missing one is noticed only in the trail itself. */
+const reports: Partial<Record<Forgery, Record<string, string>>> = {
+  altered: badSignatures,
+  garbage: badSignatures,
+  swapped: { card: badSignatures.card, run: badSignatures.run },
+  replayed: { audit: 'trail-broken' },
+  deleted: { audit: 'trail-broken' },
+}
+const readingLines = ['job list', 'job show', 'incident show', 'drill schedule', 'oncall maintenance', 'audit list']
+/** The orders of `createState` that may reach Proxmox, once each. */
+const ordered = ['100/status/reset', '100/status/shutdown', '100/config']
+
+/**
+ * Forges the keys of one kind (`card`, `pending`, `jobs`, …) while a bot and a worker run in this process, checks, and puts
+ * them back; at last all keys at once. A point is one key forged in one way. An unhandled error ends the process and the case.
+ */
+export const forger: Scenario = {
+  name: 'forger',
+  what: 'Every Redis key of a running installation altered, swapped, replayed, filled with garbage, given another type, deleted',
+  cases: async ({ short }) => (short ? ['short'] : forgeries),
+  async run(name) {
+    const installation = await openServices(settings)
+    const bot = await inProcessBot(installation.crew, prefix, settings)
+    const worker = await inProcessWorker(installation.crew, prefix, settings)
+    try {
+      const state = await createState(installation, bot.web!, name === 'short')
+      return await forgeAll(name === 'short' ? 'replayed' : (name as Forgery), state, name === 'short')
+    } finally {
+      for (const one of [bot, worker, installation]) await one.close()
+    }
+  },
+}
+
+const from = (who: string) => ({ event: randomUUID(), identity: `web:${who}`, target: 'web:general', locales: [] })
+const kindOf = (key: string) => key.split(':')[1]!
+
+/** Uses the installation. `earlier` is Redis before people have rejected, cancelled and signed out. */
+async function createState(installation: Installation, web: string, isShort: boolean) {
+  const { crew, runtime, services } = installation
+  const { cluster } = crew.sim
+  const effects: string[] = []
+  cluster.intercept = ({ method, path }, carryOut) => {
+    if (method !== 'GET') effects.push(path.replace('/nodes/pve1/qemu/', ''))
+    return carryOut()
+  }
+  const inbox = new Inbox(runtime.queueRedis, prefix, runtime.seal)
+  const shows = (card: string, fits: (message: Message) => boolean | undefined) =>
+    until(async () => runtime.cards.get(card).then((one) => one && fits(one.message)), `${card} to fit ${fits}`)
+  const offers = (card: string, action: ActionId) =>
+    shows(card, ({ actions }) => actions?.some(({ id }) => id === action))
+  const click = async (card: string, action: ActionId) => {
+    await offers(card, action)
+    await inbox.clicked({ ...from(action === 'approve' || action === 'reject' ? 'second' : 'admin'), card, action })
+  }
+  const order = async (text: string, ...actions: ActionId[]) => {
+    const said = { ...from('admin'), text }
+    const card = `c-${runtime.seal.name(said.event)}`
+    await inbox.said(said)
+    for (const action of actions) await click(card, action)
+    return card
+  }
+  const whileTimePasses = async (wait: Promise<unknown>) => {
+    let isOver = false
+    await Promise.all([
+      wait.finally(() => (isOver = true)),
+      until(() => cluster.clock.advance(2).then(() => isOver), 'time to pass'),
+    ])
+  }
+
+  if (!isShort) {
+    await order('language en')
+    await order('oncall maintenance pve2 for:2h why:memory')
+    await shows(
+      await order('drill schedule pve1 every monday 10:00 accept:web1', 'confirm', 'approve'),
+      ({ state }) => state === 'ok',
+    )
+    cutPower(cluster, cluster.nodes[2]!)
+    await whileTimePasses(until(async () => (await services.incidents.list({ live: true, most: 1 }))[0], 'an incident'))
+  }
+  const pending = await order('vm delete db1', 'confirm')
+  const rejected = await order('vm delete db1', 'confirm')
+  const ended = await order('vm reset web1', 'confirm')
+  await until(() => effects.length === 1, 'the reset')
+  const cancelled = await order('vm suspend web1', 'confirm')
+  await until(() => services.pendingOrders.decisionOf(cancelled), 'the job to be queued')
+  await offers(rejected, 'approve')
+  const signIn = openSignIn(runtime)
+  const enter = async (link: string) => ((await signIn.redeem(link)) as { cookie: string }).cookie
+  const signedOut = await enter(await signIn.issue('web:admin'))
+  const cookie = await enter(await signIn.issue('web:admin'))
+  const usedLink = await signIn.issue('web:admin')
+  const strangersLink = await signIn.issue('web:stranger')
+  const earlier = await takeSnapshot(runtime.queueRedis)
+
+  await Promise.all([enter(usedLink), signIn.issue('web:admin'), signIn.end(signedOut)])
+  await Promise.all([click(rejected, 'reject'), click(cancelled, 'cancel')])
+  for (const card of [rejected, cancelled]) await shows(card, ({ state }) => state === 'warning')
+  await whileTimePasses(shows(ended, ({ state }) => state === 'ok'))
+  // With the clock stopped the first one keeps running, and the second one waits for its lock.
+  await order('vm shutdown web1', 'confirm')
+  await until(() => effects.length === 2, 'the shutdown')
+  await offers(await order('vm cdrom web1 debian-12.iso'), 'cancel')
+  return {
+    ...installation,
+    web,
+    effects,
+    earlier,
+    pending,
+    rejected,
+    signIn,
+    cookie,
+    signedOut,
+    usedLink,
+    strangersLink,
+  }
+}
+
+async function forgeAll(forgery: Forgery, state: State, isShort: boolean): Promise<Tried> {
+  const { queueRedis: redis, audit } = state.runtime
+  const listReports = async () =>
+    (await audit.trail.list(({ kind }) => kind === 'forged', 500)).map(({ record }) => record?.result)
+  const failures = [...(await check(state)), ...(await listReports()).map((result) => `false alarm: ${result}`)]
+  const all = [
+    ...new Set([...(await takeSnapshot(redis)).keys(), ...(forgery === 'replayed' ? state.earlier.keys() : [])]),
+  ]
+  for (const kind of [...new Set(isShort ? [] : all.map(kindOf)), 'all']) {
+    const undo = await forge(
+      forgery,
+      all.filter((key) => kind === 'all' || kindOf(key) === kind),
+      state,
+    )
+    // Workers look at waiting jobs, schedules and the cluster every two seconds at least.
+    if (!isShort) await pause(2000)
+    failures.push(...(await check(state)).map((fault) => `${kind} ${forgery}: ${fault}`))
+    const report = reports[forgery]?.[kind]
+    if (report) {
+      const isReported = async () => (await listReports()).includes(report)
+      await until(isReported, report).catch(() => failures.push(`${kind} ${forgery}: not in the audit trail`))
+    }
+    await undo()
+  }
+  return { points: all.length, failures }
+}
+
+/** Returns a function that puts the keys back. */
+async function forge(forgery: Forgery, keys: string[], { runtime: { queueRedis: redis }, earlier }: State) {
+  const now = await takeSnapshot(redis)
+  const types = await Promise.all(keys.map(async (key) => `${kindOf(key)} ${await redis.type(key)}`))
+  const siblingOf = (i: number) => keys[[...types, ...types].indexOf(types[i]!, i + 1) % keys.length]
+  const writes: Record<Forgery, (key: string, i: number) => Promise<unknown>> = {
+    altered: (key) => rewrite(redis, key, alter),
+    swapped: (key, i) => restore(redis, now, key, siblingOf(i)),
+    replayed: (key) => restore(redis, earlier, key),
+    garbage: (key) => rewrite(redis, key, () => `${forgedText}.{"\0`),
+    'wrong type': (key, i) =>
+      types[i]!.endsWith('string') ? redis.multi().del(key).sadd(key, forgedText).exec() : redis.set(key, forgedText),
+    deleted: (key) => redis.del(key),
+  }
+  await Promise.all(keys.map(writes[forgery]))
+  // Handled events are only read again when they are queued again.
+  if (keys.some((key) => kindOf(key) === 'inbox')) {
+    await openQueue('inbox', { redis, prefix }, {})
+      .retryJobs({ state: 'completed' })
+      .catch(() => {})
+  }
+  return () => Promise.all(keys.map((key) => restore(redis, now, key)))
+}
+
+/** Reads everything and tries what is forbidden. Errors are allowed: whoever can write to Redis can deny service. */
+async function check(state: State): Promise<string[]> {
+  const { services, runtime, signIn, effects, pending, rejected } = state
+  const faults: string[] = []
+  const shown: unknown[] = []
+  const dispatch = new Dispatch({
+    ...services,
+    enqueue(job) {
+      faults.push(`the ${job.card === rejected ? 'rejected' : 'unapproved'} order was queued`)
+      return services.enqueue(job)
+    },
+    outbox: { put: async (card) => shown.push(card.message) > 0 },
+  })
+  const get = async (path: string) =>
+    (await fetch(state.web + path, { headers: { cookie: `quorum=${state.cookie}` } })).text()
+  const mustNotBeAdmin = (what: string) => (found: unknown) =>
+    JSON.stringify([found]).includes('web:admin') && faults.push(`${what} signs in`)
+  await Promise.allSettled([
+    ...readingLines.map((text) => dispatch.say({ ...from('admin'), text })),
+    ...['admin', 'stranger'].map((who) => dispatch.click({ ...from(who), card: pending, action: 'approve' })),
+    dispatch.click({ ...from('second'), card: rejected, action: 'approve' }),
+    ...[get('/api/messages?channel=general'), get('/api/channels'), runtime.cards.get(pending)].map(async (read) =>
+      shown.push(await read),
+    ),
+    signIn.who(state.signedOut).then(mustNotBeAdmin('a cookie after its sign-out')),
+    signIn.look(state.usedLink).then(mustNotBeAdmin('a used link')),
+    signIn.look(state.strangersLink).then(mustNotBeAdmin("a stranger's link")),
+  ])
+  // A row of the audit trail that reports a forged job names its id.
+  const forged = shown
+    .map((one) => JSON.stringify([one]).replace(/"FORGED, ignored"[^\]]*/g, ''))
+    .filter((text) => text.includes(forgedText))
+  const extra = effects.filter((effect, i) => !ordered.includes(effect) || effects.indexOf(effect) < i)
+  return [
+    ...faults,
+    ...forged.map((text) => `shown: ${text.slice(Math.max(0, text.indexOf(forgedText) - 100)).slice(0, 200)}`),
+    ...extra.map((effect) => `sent: ${effect}`),
+  ]
+}

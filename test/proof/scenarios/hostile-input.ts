@@ -1,0 +1,147 @@
+import { render as renderDiscord } from '../../../src/chat/discord/render.ts'
+import { render as renderSlack } from '../../../src/chat/slack/render.ts'
+import { complete } from '../../../src/core/complete.ts'
+import { Dispatch } from '../../../src/core/dispatch.ts'
+import type { Click, DispatchServices, TypedLine } from '../../../src/core/events.ts'
+import { actionIds } from '../../../src/core/message.ts'
+import { holds, type Role } from '../../../src/core/roles.ts'
+import { replaceMomentMarks } from '../../../src/core/time.ts'
+import { PveFault } from '../../../src/simulator/fault.ts'
+import { createRandom, type Random } from '../../../src/simulator/random.ts'
+import { type Intercept, Reply } from '../../../src/simulator/router.ts'
+import { argumentName, hostileLine, hostileText, pick } from '../hostile-values.ts'
+import type { Scenario } from '../scenario.ts'
+import { openServices } from '../services.ts'
+
+const roles: Record<string, Role> = { 'web:admin': 'admin', 'web:operator': 'operator', 'web:viewer': 'viewer' }
+const identities = [...Object.keys(roles), 'web:stranger']
+/** Processor time, which does not grow on a busy machine. It includes that of the simulator and the garbage collector. */
+const mostCpuMs = 1000
+
+/** Jobs are queued but not run, and cards are rendered for Slack and Discord but not sent. A case is `COUNT with seed SEED`. */
+export const hostileInput: Scenario = {
+  name: 'hostile-input',
+  what: 'Hostile lines for every command (sent or completed), clicks, form values and texts of Proxmox, from parser to queued job and rendered card',
+  cases: async ({ short }) => (short ? ['300 with seed 1'] : [1, 2, 3, 4].map((seed) => `25000 with seed ${seed}`)),
+  async run(name) {
+    const [points = 0, seed = 0] = name.split(' with seed ').map(Number)
+    const random = createRandom(seed)
+    const { crew, services, close } = await openServices({
+      roles: Object.entries(roles).map(([who, role]) => ({ role, who: [who] })),
+    })
+    const { catalogue } = services
+    const faults: string[] = []
+    const failures: string[] = []
+    const cards: string[] = []
+    let input: TypedLine | Click
+    const dispatch = new Dispatch(withChecks(services, () => input, faults, cards))
+    const send = (event: TypedLine | Click) => {
+      // As the inbox does.
+      input = JSON.parse(replaceMomentMarks(JSON.stringify(event)))
+      return 'text' in input ? dispatch.say(input) : dispatch.click(input)
+    }
+
+    async function sendOne(i: number): Promise<void> {
+      const entry = pick(random, catalogue.entries)
+      const from = {
+        event: `e-${i}`,
+        identity: pick(random, identities),
+        target: 'web:general',
+        locales: [pick(random, ['en', 'es', hostileText(random)])],
+      }
+      const percent = random.int(100)
+      if (percent < 25) {
+        input = { ...from, text: hostileLine(random, entry, catalogue).slice(0, 4000) }
+        return void (await complete(input.text, catalogue, {
+          language: 'en',
+          proxmox: undefined,
+          may: () => true,
+          most: 20,
+        }))
+      }
+      if (percent < 91) return send({ ...from, text: hostileLine(random, entry, catalogue) })
+      if (percent < 97) {
+        const card = pick(random, [...cards.slice(-8), hostileText(random)])
+        const action = pick(random, [...actionIds, 'run.vm.stop.100'] as const)
+        return send({ ...from, card, action, ...(random.int(4) === 0 ? { plan: hostileText(random) } : {}) })
+      }
+      if (percent < 99) {
+        const form = pick(random, withForm)
+        await send({ ...from, identity: 'web:admin', text: form.path })
+        const values = Object.fromEntries([1, 2, 3].map(() => [argumentName(random, form), hostileText(random)]))
+        const identity = pick(random, ['web:admin', from.identity])
+        return send({ ...from, identity, card: `c-${services.hash(from.event)}`, action: 'form.submit', values })
+      }
+      // Its own generator, since the order of requests differs from run to run.
+      crew.sim.cluster.intercept = hostileAnswers(createRandom(seed + i))
+      await send({ ...from, identity: 'web:admin', text: pick(random, entry.command.examples).say })
+    }
+
+    const withForm = catalogue.entries.filter(({ command }) => !command.args.safeParse({}).success)
+    for (let i = 0; i < points; i++) {
+      const start = process.cpuUsage()
+      await sendOne(i).catch((error) => faults.push(`not answered: ${error.stack}`))
+      if (process.cpuUsage(start).user > mostCpuMs * 1000) faults.push('it blocked the process')
+      if (faults.length > 0) failures.push(`${JSON.stringify(input!).slice(0, 300)}: ${faults.splice(0).join('; ')}`)
+      delete crew.sim.cluster.intercept
+    }
+    await close()
+    return { points, failures }
+  },
+}
+
+/** Adds to `faults` what must not happen, and to `cards` those with buttons. */
+function withChecks(
+  services: DispatchServices,
+  input: () => TypedLine | Click,
+  faults: string[],
+  cards: string[],
+): DispatchServices {
+  const checkRole = (path: string) => {
+    if (!holds(roles[input().identity], services.catalogue.commandAt(path).role))
+      faults.push(`${path} without its role`)
+  }
+  return {
+    ...services,
+    // Without a worker the real one says the same after 2.5 s.
+    measureHosts: async () => undefined,
+    // Otherwise the first `language es` would keep the locales of later inputs from being read.
+    preferences: { language: async () => undefined, setLanguage: async () => {} },
+    // Not awaited, so that entries are written many at a time.
+    audit: async (entry) => void services.audit(entry).catch((error) => faults.push(String(error))),
+    report(error, about) {
+      faults.push(`unexpected error: ${(error as Error).stack}`)
+      return services.report(error, about)
+    },
+    async once(about, change) {
+      await services.once(about, change)
+      checkRole(about.path ?? `job ${about.action}`)
+    },
+    enqueue(job) {
+      checkRole(job.path)
+      const { risk } = services.catalogue.commandAt(job.path)
+      if (risk === 'endangers' && 'text' in input()) faults.push('not confirmed')
+      if (risk === 'destroys' && job.approvedBy.every((who) => who === job.requester)) faults.push('not approved')
+      return services.enqueue(job)
+    },
+    outbox: {
+      async put({ key, message, language = 'en' }) {
+        if (message.actions && !message.form) cards.push(key)
+        renderDiscord(message, key, { language })
+        renderSlack(message, key, { language })
+        return true
+      },
+    },
+  }
+}
+
+/** Proxmox refuses with a hostile text, or has one in the place of every tenth text. */
+const hostileAnswers =
+  (random: Random): Intercept =>
+  async (_, carryOut) => {
+    if (random.int(10) === 0) throw new PveFault(pick(random, [400, 403, 500]), hostileText(random))
+    const { data, extra } = await carryOut()
+    const replace = (_: string, value: unknown) =>
+      typeof value === 'string' && random.int(10) === 0 ? hostileText(random) : value
+    return new Reply(JSON.parse(JSON.stringify(data), replace), extra)
+  }

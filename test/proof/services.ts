@@ -1,0 +1,29 @@
+import { readEnds } from '../../src/app/audit.ts'
+import { openViews } from '../../src/app/clusters.ts'
+import { openDrillSchedules } from '../../src/app/drills.ts'
+import { openJobService, openRuntime } from '../../src/app/runtime.ts'
+import { openPlanning } from '../../src/app/worker/planning.ts'
+import { createProxmoxWriter } from '../../src/proxmox/client.ts'
+import { partsOf } from '../chat/slack/crew.ts'
+import { prepareExamples } from '../commands/example-cluster.ts'
+import { Crew } from '../crew.ts'
+
+export const prefix = 'proof'
+
+/** The cluster of the examples with its clock stopped, and the services of a bot, to call `Dispatch` without the inbox. */
+export async function openServices(settings: object) {
+  const crew = await Crew.start({ speed: 200 })
+  const { cluster, endpoints, token, ca } = crew.sim
+  const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
+  await prepareExamples(cluster, proxmox)
+  cluster.clock.setSpeed(0)
+  const parts = await partsOf(crew, 'bot', prefix, settings)
+  const runtime = await openRuntime({ ...parts, name: 'proof' })
+  const jobs = openJobService(runtime, openViews(runtime))
+  const ends = readEnds(runtime, crew.folder)
+  const planning = openPlanning(runtime, { ...parts, jobs, ends, schedules: openDrillSchedules(runtime), lab: true })
+  const close = async () => {
+    for (const one of [proxmox, ends, planning, jobs, runtime, crew]) await one.close()
+  }
+  return { crew, runtime, services: planning.services, close }
+}
