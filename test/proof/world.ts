@@ -130,6 +130,8 @@ export class World {
   /** The next process takes over when the locks of the killed one have expired: after ten seconds of the cluster's time. */
   async #takeOver(): Promise<void> {
     this.#isPaused = true
+    // The bot was not killed: without its lock it would handle a click a second time.
+    await until(async () => (await this.redis.llen(`${prefix}:inbox:active`)) === 0, 'the inbox')
     await this.crew.lapse(prefix)
     await this.crew.sim.cluster.clock.advance(takeover.lockDuration / 1000)
     await this.startWorker()
