@@ -22,7 +22,9 @@ const mostCpuMs = 1000
 export const hostileInput: Scenario = {
   name: 'hostile-input',
   what: 'Hostile lines for every command (sent or completed), clicks, form values and texts of Proxmox, from parser to queued job and rendered card',
-  cases: async ({ short }) => (short ? ['300 with seed 1'] : [1, 2, 3, 4].map((seed) => `25000 with seed ${seed}`)),
+  // Small cases, since `audit verify` and `audit list` take longer with each refusal in the trail.
+  cases: async ({ short }) =>
+    short ? ['300 with seed 1'] : Array.from({ length: 20 }, (_, seed) => `5000 with seed ${seed}`),
   async run(name) {
     const [points = 0, seed = 0] = name.split(' with seed ').map(Number)
     const random = createRandom(seed)

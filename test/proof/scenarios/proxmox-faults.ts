@@ -10,7 +10,7 @@ import type { World } from '../world.ts'
 
 /**
  * `before`, `after`: a change fails before or after Proxmox has carried it out. `late`: Proxmox carries it out after the client has
- * seen it fail. `reads`: from the first change on, each read fails at first.
+ * seen it fail. `reads`: for a while after the first change, each read fails at first.
  */
 type Moment = 'before' | 'after' | 'late' | 'reads'
 
@@ -47,6 +47,8 @@ const examples: Typed[] = [
   { worker: 'ha-move', line: 'ha migrate ha1 pve2' },
 ].map((example) => ({ ...example, situation: 'in order' }))
 const lateSeconds = 12
+/** Less than the three minutes after which `node network` rightly says that the node is not back. */
+const readsFailSeconds = 120
 
 export const proxmoxFaults: Scenario = {
   name: 'proxmox-faults',
@@ -105,9 +107,12 @@ function failReads({ crew, effects }: World, { answer, requests = 1 }: Fault): v
   const { cluster } = crew.sim
   const intercept = cluster.intercept!
   const counts = new Map<string, number>()
+  let endsAt: number | undefined
   cluster.intercept = (call, carryOut) => {
     const count = counts.get(call.path) ?? 0
     if (call.method !== 'GET' || effects.length === 0 || count === requests) return intercept(call, carryOut)
+    endsAt ??= cluster.clock.now() + readsFailSeconds
+    if (cluster.clock.now() > endsAt) return intercept(call, carryOut)
     counts.set(call.path, count + 1)
     return answer(call.socket)
   }
