@@ -3,7 +3,9 @@ import type { AuditRecord, ReadEntry } from '../core/audit.ts'
 const longestDetails = 120
 
 /** The details that identify an entry: its job, and the task, the call or the typed line. */
-export function describeEntry({ job, upids = [], effect, line, path, plan, kind, card }: AuditRecord): string {
+export function describeEntry({ job, upids = [], effect, line, path, plan, kind, card, result }: AuditRecord): string {
+  // A forger has chosen these ids.
+  if (result === 'forged-job' || result === 'forged-event') return ''
   const details = () => {
     if (kind === 'upid' || kind === 'ended') return upids
     if (effect) return [effect.types.join('|') || effect.step, effect.id, effect.node]

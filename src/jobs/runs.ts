@@ -162,7 +162,10 @@ export class Runs {
     return {
       record,
       ...(record && record.askedAt <= lossAt ? { lossAt } : {}),
-      hasBegun: Object.keys(fields).some(isProgress),
+      // Only signed steps count: a job that has begun is not planned again.
+      hasBegun: Object.entries(fields).some(
+        ([field, raw]) => isProgress(field) && this.#seal.unwrap(`run ${field}`, id, raw),
+      ),
       hasEnded: this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined,
       read: <T>(field: RunField) => this.#seal.unwrap<{ value: T }>(`run ${field}`, id, fields[field])?.value,
     }

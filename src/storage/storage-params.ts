@@ -70,7 +70,7 @@ const types: Readonly<Record<StorageType, TypeArgs>> = {
   pbs: { required: ['server', 'datastore', 'username'], may: ['namespace', 'fingerprint'], content: 'backup' },
 }
 
-const isType = (type: string | undefined): type is StorageType => type !== undefined && type in types
+const isType = (type: string | undefined): type is StorageType => type !== undefined && Object.hasOwn(types, type)
 const argsOf = (type: StorageType): StorageArg[] => [...types[type].required, ...types[type].may]
 
 /** The arguments that a type requires and those that it does not support. */

@@ -75,16 +75,6 @@ export class Channel {
     }
     const message = await until(findEnd, 'the end of the card', 90_000)
     expect(JSON.stringify(message), 'a placeholder that was not filled').not.toMatch(/\{[a-z]\w*\}/i)
-    if (process.env.SHOW)
-      console.log(
-        JSON.stringify({
-          ...message,
-          image: message.image?.alt,
-          job: undefined,
-          fields: message.fields?.map((f) => `${f.name}: ${f.value}`).join(' | '),
-          actions: message.actions?.map((a) => a.label).join(),
-        }),
-      ) // DEBUG
     return { ...message, id, decisions: [...decisions.values()] }
   }
 }

@@ -31,6 +31,12 @@ describe.concurrent('what a job stores', () => {
     expect(await runs.results('j1')).toEqual({ a: { result: 1 } })
   })
 
+  test('counts as begun only if it is signed, so that a forged step does not skip the second plan', async () => {
+    const { runs, redis, prefix } = crewWith()
+    await redis.hset(`${prefix}:run:j1`, 'step:a', 'forged')
+    expect((await runs.open('j1')).hasBegun).toBe(false)
+  })
+
   test('tells for how long this process owns it', async () => {
     const { runs, redis, prefix } = crewWith()
     const lock = `${prefix}:jobs:j1:lock`

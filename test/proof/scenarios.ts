@@ -1,8 +1,21 @@
 import type { Scenario } from './scenario.ts'
+import { chatOutage } from './scenarios/chat-outage.ts'
+import { forger } from './scenarios/forger.ts'
+import { hostileInput } from './scenarios/hostile-input.ts'
 import { hosts } from './scenarios/hosts.ts'
 import { kill } from './scenarios/kill.ts'
+import { proxmoxFaults } from './scenarios/proxmox-faults.ts'
 import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
 
 /** In the order of the table. */
-export const scenarios: readonly Scenario[] = [kill, rollback, sentinel, hosts]
+export const scenarios: readonly Scenario[] = [
+  kill,
+  rollback,
+  sentinel,
+  hosts,
+  proxmoxFaults,
+  chatOutage,
+  forger,
+  hostileInput,
+]
