@@ -130,6 +130,12 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
       if (reason === 'forged') log.error({ card: key }, 'a card was not signed by this installation; not shown')
       continue
     }
+    if (laneOf(card) !== lane) {
+      // Sending removes a card only from its own lane, so it would be sent forever.
+      log.error({ card: key }, 'a card was in the lane of another thread; removed from it')
+      await cards.removeFromLane(lane, key)
+      continue
+    }
     try {
       await deliverCard(card, options)
       // Redis may have lost the message of the web chat, or have given the version that was sent to a newer state.

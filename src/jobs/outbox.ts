@@ -40,11 +40,16 @@ redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
 redis.call('SADD', KEYS[3], ARGV[4])
 return 2`
 
-/** KEYS card lane; ARGV key version posted. The card leaves its lane unless a newer state was stored meanwhile. */
+/**
+ * KEYS card lane; ARGV key version posted. The card leaves its lane unless a newer state was stored meanwhile. A forged
+ * version never equals the number that was read from it, so the card would be sent forever.
+ */
 const sentScript = `
 redis.call('HSET', KEYS[1], 'sent', ARGV[2], 'posted', ARGV[3])
 redis.call('HDEL', KEYS[1], 'posting')
-if redis.call('HGET', KEYS[1], 'version') == ARGV[2] then redis.call('ZREM', KEYS[2], ARGV[1]) end`
+local version = redis.call('HGET', KEYS[1], 'version') or ''
+local isForged = #version > 15 or not string.match(version, '^[1-9]%d*$')
+if version == ARGV[2] or isForged then redis.call('ZREM', KEYS[2], ARGV[1]) end`
 
 /** KEYS card lane; ARGV key sealed. Removes a card that cannot be read, unless a new state was stored meanwhile. */
 const dropScript = `
@@ -191,9 +196,13 @@ export class CardStore {
     return sealed === '' ? 'absent' : 'forged'
   }
 
+  async removeFromLane(lane: string, key: string): Promise<void> {
+    await this.#redis.zrem(this.#lane(lane), key)
+  }
+
   /** Removes a card that nobody can see any more: its message was deleted, or its channel archived. */
   async gone(card: StoredCard): Promise<void> {
-    await this.#redis.zrem(this.#lane(laneOf(card)), card.key)
+    await this.removeFromLane(laneOf(card), card.key)
   }
 }
 
