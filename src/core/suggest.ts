@@ -29,10 +29,9 @@ export const wordsLike = (word: string): readonly string[] => synonyms.find((wor
 
 /** Commands that people look for in another place. */
 export const elsewhere: Readonly<Record<string, string>> = {
-  'vm migrate': 'ha migrate',
-  'vm move': 'ha migrate',
-  'ct migrate': 'ha migrate',
-  'ct move': 'ha migrate',
+  'vm backup': 'backup run',
+  'vm restore': 'backup restore',
+  'vm rename': 'vm set',
   'node start': 'node wake',
   'drill start': 'drill run',
 }
@@ -88,11 +87,14 @@ function inGroup(group: string, typed: string, catalogue: Catalogue): Entry[] {
   const entries = catalogue.entries.filter((entry) => entry.group === group)
   const same = wordsLike(word)
   const meant = entries.filter((entry) => lastWords(entry).some((own) => same.includes(own)))
-  if (meant.length > 0) return closest(meant)
-  // A word that means something is no typing error: `ct create` does not mean `ct delete`.
+  if (meant.length > 0) return closest(meant.some(hasTwoWords) ? meant.filter(hasTwoWords) : meant)
+  // A word that means something is no typing error: `ct reset` does not mean `ct set`.
   const isWord = same.length > 1 || known !== undefined
-  return isWord ? [] : closest(nearest(word, entries))
+  return isWord ? [] : closest(nearest(word, entries.filter(hasTwoWords)))
 }
+
+/** `vm remove` is about the VM, so it means `vm delete` rather than `vm nic remove`. */
+const hasTwoWords = ({ path }: Entry): boolean => path.split(' ').length === 2
 
 /** Commands whose last word is close to this one, the closest first, of equally close ones the one that risks least. */
 function nearest(word: string, entries: readonly Entry[]): Entry[] {

@@ -162,10 +162,14 @@ async function deliverCard(card: StoredCard, { cards, carrier, outbox }: Deliver
   const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
   let posted: string
   if (card.posted === undefined) {
-    if (!card.posting) await cards.posting(card.key)
-    posted = await carrier.post(card, card.posting, root)
+    const mayBeShown = card.posting && !card.wasThrottled
+    if (!mayBeShown) await cards.posting(card.key)
+    posted = await carrier.post(card, card.posting, root).catch(async (error) => {
+      if (error instanceof Throttled && !mayBeShown) await cards.posting(card.key, 'throttled')
+      throw error
+    })
     // The message of an earlier try may show the first state: the card stays in its lane and is edited next.
-    if (card.posting && card.version > 1) return cards.sent({ ...card, version: 1 }, posted)
+    if (mayBeShown && card.version > 1) return cards.sent({ ...card, version: 1 }, posted)
   } else {
     posted = (await carrier.edit(card, card.posted, root)) ?? card.posted
   }

@@ -14,6 +14,8 @@ export interface StoredCard extends Card {
   posted?: string
   /** Posting has begun. After a crash the message may exist although its id is not stored. */
   posting: boolean
+  /** Every try to post it has met a rate limit. */
+  wasThrottled?: boolean
   /** Its files have been shown. */
   attached: boolean
 }
@@ -124,7 +126,8 @@ export class CardStore {
       version: Number(hash.version),
       sent: Number(hash.sent ?? 0),
       ...(posted === undefined ? {} : { posted }),
-      posting: hash.posting === '1',
+      posting: hash.posting !== undefined,
+      ...(hash.posting === 'throttled' && { wasThrottled: true }),
       attached: hash.attached === '1',
     }
   }
@@ -159,8 +162,8 @@ export class CardStore {
     await this.#redis.eval(script, 2, this.#lane(lane), this.#lanes(platform), lane)
   }
 
-  async posting(key: string): Promise<void> {
-    await this.#redis.hset(this.#card(key), 'posting', '1')
+  async posting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
+    await this.#redis.hset(this.#card(key), 'posting', state)
   }
 
   async attached(key: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { replaceMomentMarks } from '../core/time.ts'
-import { BadReply, type Call, PveError } from './errors.ts'
+import { BadReply, type Call, PveError, TruncatedReply } from './errors.ts'
 import type { Answer } from './exchange.ts'
 
 /** A successful answer. `data` must still be parsed with a schema of replies/. */
@@ -23,7 +23,8 @@ export function readAnswer(call: Call, answer: Answer, redact: (text: string) =>
   if (answer.status !== 200) throw refusal(call, answer, body, redact)
   if (!body || !('data' in body)) {
     const bytes = Buffer.byteLength(answer.body)
-    throw new BadReply({ method, path }, `${answer.endpoint} answered with ${bytes} bytes of ${kindOf(answer)}`)
+    const Failure = !body && answer.body.startsWith('{') ? TruncatedReply : BadReply
+    throw new Failure({ method, path }, `${answer.endpoint} answered with ${bytes} bytes of ${kindOf(answer)}`)
   }
   return { method, path, endpoint: answer.endpoint, data: body.data, total: body.total, changes: body.changes }
 }

@@ -135,13 +135,9 @@ interface Target {
   isSlow: boolean
 }
 
-/**
- * For a moment after a join, other nodes do not trust the certificate of the new one: 596, and nothing was forwarded. And a proxy
- * may have truncated the answer to a read.
- */
+/** For a moment after a join, other nodes do not trust the certificate of the new one: 596, and nothing was forwarded. */
 const isTemporary = (error: unknown): boolean =>
-  (error instanceof PveError && error.status === 596 && !error.mayHaveTakenEffect) ||
-  (error instanceof BadReply && error.method === 'GET')
+  error instanceof PveError && error.status === 596 && !error.mayHaveTakenEffect
 
 function outgoingFor({ call, url, form, isSlow }: Target, auth: Record<string, string>, repeatable: boolean): Outgoing {
   // Proxmox refuses a body with DELETE (501) and chunked bodies; undici sends the length of a text.

@@ -150,6 +150,8 @@ export class BadReply extends CallFailed {
 
 /** A name, typed or from an answer, that would change the path of a call, such as `..`. Nothing was sent. */
 export class InvalidName extends TypeError {}
+/** The body begins as JSON and cannot be parsed. Reading again may help. */
+export class TruncatedReply extends BadReply {}
 
 /** The account requires a second factor at login, which a program cannot provide. */
 export class TfaRequired extends Error {

@@ -8,6 +8,7 @@ import {
   OutcomeUnknown,
   PveError,
   TfaRequired,
+  TruncatedReply,
   Unreachable,
 } from './errors.ts'
 import { knownErrors } from './known-errors.ts'
@@ -30,6 +31,7 @@ export function explain(error: unknown, who: { cluster: string; user: string }):
   if (error instanceof CertificateMismatch || error instanceof CertificateUntrusted) return explainCertificate(error)
   if (error instanceof OutcomeUnknown) return new Unavailable('outcome-unknown', { service, cause: error })
   if (error instanceof TfaRequired) return new Refused('tfa', { user: error.user }, { cause: error })
+  if (error instanceof TruncatedReply) return new Unavailable('bad-reply', { service, cause: error })
   if (error instanceof BadReply) return new Refused('bad-reply', { service }, { raw: error.message, cause: error })
   if (error instanceof InvalidName) return new Refused('invalid-name', {}, { raw: error.message, cause: error })
   if (!(error instanceof PveError)) return undefined

@@ -21,7 +21,6 @@ import type { nodeReads } from './find-nodes.ts'
 import type { Version } from './replies/cluster.ts'
 
 export type * from './replies/access.ts'
-export type * from './replies/backup.ts'
 export type * from './replies/cluster.ts'
 export type * from './replies/guest.ts'
 export type * from './replies/ha.ts'

@@ -78,7 +78,7 @@ export function guestFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfi
   const isStale = visible ? !process && last?.node !== guest.node : true
   const live = isStale && last ? last : liveFigures(sim, guest, visible ? node : undefined)
   const { node: _, type: __, ...current } = live
-  return { ...staticFigures(guest), ...current }
+  return Object.assign(staticFigures(guest), current)
 }
 
 function staticFigures(guest: GuestConfig) {
@@ -99,13 +99,13 @@ function liveFigures(sim: SimCluster, guest: GuestConfig, node: SimNode | undefi
   const now = sim.clock.now()
   const idle = { status: 'stopped', uptime: 0, mem: 0, cpu: 0, netin: 0, netout: 0, diskread: 0, diskwrite: 0 }
   const place = { node: guest.node, type: guest.type }
-  if (!process) return { ...place, ...idle }
+  if (!process) return Object.assign(place, idle)
   const uptime = Math.max(0, Math.floor(now - process.startedAt))
   const { share } = guestLoad(guest.vmid, process.keys, now)
   const memory = memoryOf(process.keys)
   return {
-    ...place,
     status: 'running',
+    ...place,
     uptime,
     cpu: share,
     mem: Math.round(memory * Math.min(0.62, 0.2 + uptime / 300)),

@@ -62,7 +62,7 @@ describe('what is in the way is refused with the next step', () => {
       async () =>
         expect(await refused('vm delete db1')).toMatchObject({
           code: 'is-protected',
-          hint: 'qm set 101 --protection 0',
+          hint: 'vm set 101 protection:false',
         }),
     ))
 

@@ -19,7 +19,7 @@ const refused = async (line: string, who = 'operator') => (await stage.say(line,
 
 test.each([
   ['ha add local1', 'ha-local-disk', 'local-lvm', 'anyway:true'],
-  ['ha add gpu1', 'ha-passthrough', 'hostpci0', 'qm set 105 --delete hostpci0'],
+  ['ha add gpu1', 'ha-passthrough', 'hostpci0', 'vm device remove 105 hostpci0'],
   ['ha add 9000', 'ha-template', 'template', 'vm clone 9000'],
   ['ha add web prefer:nothing', 'ha-no-rule', 'nothing', 'ha rules'],
   ['ha set web restart:2', 'ha-not-under', 'web', 'ha add 100'],

@@ -84,10 +84,12 @@ describe('find', () => {
     ['vm sta', ['vm start']],
     ['strage list', ['storage list']],
     ['stats', ['status']],
-    ['vm migrar web1', ['ha migrate']],
+    ['vm mover web1', ['vm migrate']],
+    ['vm resize web1', ['vm disk resize']],
+    ['vm backup web1', ['backup run']],
     ['vm quitar web1', ['vm delete']],
-    ['ct create', []],
-    ['vm set', []],
+    ['ct reset', []],
+    ['backup delete', []],
     ['xyzzy plugh', []],
   ])('%s may mean %j', (line, close) => expect(find(line)).toEqual({ unknown: expect.any(String), near: close }))
 
@@ -161,7 +163,7 @@ describe('readLine', () => {
   })
 
   test.each([
-    ['ct create web1', 'unknown-command-in-group', undefined],
+    ['ct reset web1', 'unknown-command-in-group', undefined],
     ['vm strat web1', 'unknown-command-near', 'vm start web1'],
     ['vm lst name:web1 cores:2', 'unknown-command-near', 'vm list'],
     ['xyzzy', 'unknown-command', undefined],
@@ -182,7 +184,7 @@ describe('complete', () => {
     const all = await complete('/pve vm ', catalogue, { ...ask, may: () => true })
     expect(all.map(({ label }) => label)).toContain('vm delete')
     const few = await complete('/pve vm ', catalogue, { ...ask, may: ({ command }) => holds('viewer', command.role) })
-    expect(few.map(({ label }) => label)).toEqual(['vm list', 'vm show'])
+    expect(few.map(({ label }) => label)).toEqual(['vm list', 'vm show', 'vm snapshots'])
   })
 
   test('a slash alone offers what people do most, and is kept', async () => {

@@ -1,9 +1,7 @@
 import { z } from 'zod'
 import { Flag, FlagOn, ListText, Num, Text } from './parse.ts'
 
-/** A schedule by which Proxmox backs up guests. */
-export type BackupJob = z.output<typeof BackupJobsReply>[number]
-
+/** The schedules by which Proxmox backs up guests. */
 export const BackupJobsReply = z.array(
   z.object({
     id: Text,

@@ -74,8 +74,8 @@ const GuestRow: z.ZodType<Guest> = z
   })
   .transform(({ type, name, maxmem, maxcpu, hastate, ...row }) =>
     present({
-      ...row,
       kind: type,
+      ...row,
       // Proxmox's own name for a guest without one.
       name: name ?? `${type === 'qemu' ? 'VM' : 'CT'} ${row.vmid}`,
       maxMemory: maxmem,

@@ -65,7 +65,8 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
   const hastate = haState(ctx, guest)
   if (!nodeByName(ctx.sim, node)?.reporting || !hasFigures(guest, ctx.now))
     return { ...base, hastate, status: 'unknown' }
-  return { ...base, hastate, template: bit(template), ...guestFigures(ctx.sim, ctx.node, guest) }
+  // Not spread: for 10,000 guests that takes several times as long.
+  return Object.assign(base, { hastate, template: bit(template) }, guestFigures(ctx.sim, ctx.node, guest))
 }
 
 /** The state in the CRM's status, or the requested one until the CRM has added the guest. */

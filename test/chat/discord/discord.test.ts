@@ -69,7 +69,7 @@ describe('what people do', () => {
   test('Discord itself asks for the required options', async () => {
     const { discord } = await adapter()
     await expect(discord.slash('vm create', { node: 'pve2' }, inGeneral)).rejects.toThrow('name must be filled in')
-    await expect(discord.slash('vm start', {}, inGeneral)).rejects.toThrow('guest must be filled in')
+    await expect(discord.slash('vm show', {}, inGeneral)).rejects.toThrow('guest must be filled in')
   })
 
   test('a form for what other options make necessary, in the language of the person', async () => {

@@ -35,8 +35,8 @@ export function threads(timeline: Timeline): Thread[] {
   for (const entry of timeline.values()) {
     const { author, message } = entry
     if (author !== 'quorum') typed.add(message.title)
-    if (cardOf(entry, timeline) !== entry) continue
-    byCard.set(entry.id, { card: entry, replies: [], isEcho: author === 'quorum' && typed.has(message.title) })
+    if (cardOf(entry, timeline) === entry)
+      byCard.set(entry.id, { card: entry, replies: [], isEcho: author === 'quorum' && typed.has(message.title) })
   }
   for (const entry of timeline.values()) {
     const card = cardOf(entry, timeline)
@@ -46,9 +46,8 @@ export function threads(timeline: Timeline): Thread[] {
 }
 
 /** The thread whose first message has this id, or the first that is about this incident. */
-export function findThread(all: readonly Thread[], id: string): Thread | undefined {
-  return all.find(({ card }) => card.id === id) ?? all.find(({ card }) => card.message.incident === id)
-}
+export const findThread = (all: readonly Thread[], id: string): Thread | undefined =>
+  all.find(({ card }) => card.id === id) ?? all.find(({ card }) => card.message.incident === id)
 
 /** The first card of a thread: a reply can be to a reply. A message that replies to itself, directly or not, is its own card. */
 function cardOf(entry: Listed, timeline: Timeline): Listed {
