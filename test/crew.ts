@@ -221,6 +221,11 @@ export class Crew {
     )
   }
 
+  /** A worker of another build. `cli`: the path of its program. */
+  async workerFrom(cli: string, prefix: string): Promise<WorkerProcess> {
+    return this.#process([cli, 'worker'], await this.environment(prefix), 'worker ready')
+  }
+
   /** The workers of several worlds, in one process that dies for all of them. */
   async workers(prefixes: readonly string[]): Promise<WorkerProcess> {
     const envs = await Promise.all(prefixes.map((prefix) => this.environment(prefix)))

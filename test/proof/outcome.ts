@@ -19,15 +19,16 @@ export async function outcomeOf(world: World, { message }: Listed): Promise<Outc
   await world.settle()
   const shown = await world.messages()
   return {
-    end: `${message.state}: ${withoutTimes(message.title)}${message.error ? ` (${message.error.code})` : ''}`,
+    end: `${message.state}: ${comparable(message.title)}${message.error ? ` (${message.error.code})` : ''}`,
     effects: world.effects.map(({ call, params }) => withoutRandom(`${call} ${JSON.stringify(params)}`)),
     errors: world.faults.map(String),
     cluster: clusterState(world.crew.sim.cluster),
-    messages: shown.map((one) => `${one.threadId === undefined ? '' : '> '}${withoutTimes(one.message.title)}`),
+    messages: shown.map((one) => `${one.threadId === undefined ? '' : '> '}${comparable(one.message.title)}`),
   }
 }
 
-const withoutTimes = (title: string): string => title.replace(/\b\d+ (?:s|min)\b/g, '…')
+/** Without what differs from run to run: durations, and the id of a drill schedule. */
+const comparable = (title: string): string => title.replace(/\b\d+ (?:s|min)\b|\w+(?=, next on)/g, '…')
 
 /** Calls that do the same when they are made twice, and those that change nothing. */
 const harmlessTwice = [/^POST \/nodes\/\w+\/wakeonlan /, /^POST \/access\/domains\/\w+\/sync .*"dry-run":"?1/]

@@ -7,6 +7,7 @@ import { kill } from './scenarios/kill.ts'
 import { proxmoxFaults } from './scenarios/proxmox-faults.ts'
 import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
+import { upgrade } from './scenarios/upgrade.ts'
 
 /** In the order of the table. */
 export const scenarios: readonly Scenario[] = [
@@ -14,6 +15,7 @@ export const scenarios: readonly Scenario[] = [
   rollback,
   sentinel,
   hosts,
+  upgrade,
   proxmoxFaults,
   chatOutage,
   forger,

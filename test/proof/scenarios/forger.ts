@@ -201,7 +201,7 @@ async function forge(forgery: Forgery, keys: string[], { runtime: { queueRedis: 
   return () => Promise.all(keys.map((key) => restore(redis, now, key)))
 }
 
-/** Reads everything and tries what is forbidden. Errors are allowed: whoever can write to Redis can deny service. */
+/** Reads everything and tries what is forbidden. Errors are allowed: anybody who can write to Redis can deny service. */
 async function check(state: State): Promise<string[]> {
   const { services, runtime, signIn, effects, pending, rejected } = state
   const faults: string[] = []

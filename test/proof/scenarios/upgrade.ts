@@ -1,0 +1,52 @@
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { Crew } from '../../crew.ts'
+import type { Scenario } from '../scenario.ts'
+import { Workload } from '../workload.ts'
+
+const run = promisify(execFile)
+
+/** The commit of the previous version, and a command for which it has no worker. Update both after a release. */
+const previous = { commit: '2f06620f69', unknownCommand: 'vm set load0 memory:256M' }
+
+export const upgrade: Scenario = {
+  name: 'upgrade',
+  what: 'A worker of the previous version runs beside a new one and is then killed. A point is a job in flight',
+  // Needs the history of the repository, and installs the packages of the previous version.
+  cases: async ({ short }) => (short ? [] : [previous.commit]),
+  async run(commit) {
+    const crew = await Crew.start({ speed: 5 })
+    try {
+      const cli = await build(commit, join(crew.folder, 'previous'))
+      const [bot, oldWorker] = await Promise.all([crew.bot('proof'), crew.workerFrom(cli, 'proof')])
+      const jobs = new Workload(crew)
+      await jobs.order(bot, 1)
+      await bot.card(({ state }) => state === 'ok', 'the first VM', 'load0', 90_000)
+
+      crew.sim.cluster.clock.setSpeed(0)
+      await bot.say('operator', previous.unknownCommand)
+      await jobs.order(bot, 3)
+      await jobs.untilSent()
+      await bot.card(({ state }) => state === 'queued', 'the job that waits for a new worker')
+      await crew.worker('proof')
+      await jobs.order(bot, 6)
+      await jobs.untilSent()
+      await oldWorker.kill9()
+
+      crew.sim.cluster.clock.setSpeed(5)
+      await bot.card(({ state }) => state === 'ok', previous.unknownCommand, 'general', 90_000)
+      return { points: jobs.size, failures: await jobs.findFailures(bot) }
+    } finally {
+      await crew.close()
+    }
+  },
+}
+
+/** Returns the path of the program. */
+async function build(commit: string, folder: string): Promise<string> {
+  await run('git', ['clone', '--no-checkout', '.', folder])
+  await run('git', ['checkout', commit], { cwd: folder })
+  await run('npm', ['run', 'build'], { cwd: folder })
+  return join(folder, 'dist/src/cli.js')
+}
