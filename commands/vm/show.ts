@@ -24,6 +24,7 @@ import { asksAgent, nicsOf } from '../../src/guests/network.ts'
 import { listNames } from '../../src/guests/selection.ts'
 import { passthrough } from '../../src/ha/start-blockers.ts'
 import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
+import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 import { discIn } from '../../src/storage/cdrom.ts'
 
 /** What takes longer is shown as unknown: Proxmox waits 3 s for a guest agent that does not run. */
@@ -117,7 +118,7 @@ export default defineCommand({
     const all = services.words[asker.language]
     const { labels, guestStates, say: shared } = all
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
-    const { guest, config, state } = facts
+    const { guest, state } = facts
     const isRunning = state.status === 'running'
     const [addresses, backups, snapshots, pending, picture] = await Promise.all([
       isRunning && hasAgent(facts) ? within(detailsWithinMs, () => proxmox.guestAddresses(guest)) : undefined,
@@ -130,6 +131,7 @@ export default defineCommand({
         return hasRun ? draw({ kind: 'usage', samples, labels: all.guests.chart }, limit) : undefined
       }),
     ])
+    const config = withoutPending(facts.config, pending)
     const backup = backups?.backups.find((one) => one.vmid === guest.vmid && !isOfEarlierGuest(one, config))
     const expiresAt = expiryIn(config.description)
     const words = { say: say as Say, labels }
@@ -157,7 +159,7 @@ export default defineCommand({
           value: snapshots ? listNames(snapshots.toReversed(), all) || shared.none : shared.unknown,
         },
         ...optionalField(all.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
-        ...optionalField(say('pending'), pending?.map(({ key }) => key).join(', ')),
+        ...optionalField(say('pending'), pending?.map(({ key, next }) => `${key}: ${next ?? shared.none}`).join('\n')),
         ...(isRunning ? [{ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }] : []),
         ...hardware(config, guest.kind, words),
         ...networks(config, words.say),
@@ -186,6 +188,16 @@ function within<T>(ms: number, request: (signal: AbortSignal) => Promise<T>): Pr
   const signal = AbortSignal.timeout(ms)
   const timeout = new Promise<undefined>((resolve) => signal.addEventListener('abort', () => resolve(undefined)))
   return Promise.race([request(signal).catch(() => undefined), timeout])
+}
+
+/** Proxmox lists the configuration as it will be after the next reboot. */
+function withoutPending(config: GuestConfig, pending: readonly PendingChange[] = []): GuestConfig {
+  const current = { ...config }
+  for (const { key, now } of pending) {
+    if (now === undefined) delete current[key]
+    else current[key] = now
+  }
+  return current
 }
 
 function actionsFor({ guest, config, state }: GuestFacts): Parameters<typeof guestButton>[0][] {

@@ -183,7 +183,7 @@ export const en = {
     },
     whole: 'The audit trail is intact: {entries} entries, none changed, missing or inserted.',
     empty: 'The audit trail has no entries yet.',
-    broken: 'The audit trail has been tampered with.',
+    broken: 'Entries of the audit trail were lost or changed.',
     held: 'Compared with heads saved outside of Redis: {heads}.',
     unheld:
       'There was no head saved outside of Redis to compare with, so missing entries at the end cannot be detected.',

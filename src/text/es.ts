@@ -181,7 +181,7 @@ export const es: Same<typeof en> = {
     },
     whole: 'La auditoría está íntegra: {entries} entradas, ninguna alterada, eliminada ni agregada.',
     empty: 'La auditoría todavía no tiene entradas.',
-    broken: 'Alguien manipuló la auditoría.',
+    broken: 'Se perdieron o se modificaron entradas de la auditoría.',
     held: 'Se comparó con los sellos guardados fuera de Redis: {heads}.',
     unheld:
       'No había ningún sello guardado fuera de Redis para comparar, así que no se puede detectar si faltan entradas al final.',

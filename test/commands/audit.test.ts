@@ -104,7 +104,7 @@ test('the list shows what somebody has changed, in the place where it stands', a
   const markdown = await stage.say('audit export', 'admin')
   expect(markdown.log?.every((line) => line.split(/(?<!\\)\|/).length === 13)).toBe(true)
   const verified = await stage.say('audit verify', 'admin')
-  expect(verified).toMatchObject({ state: 'failed', title: 'The audit trail has been tampered with.' })
+  expect(verified).toMatchObject({ state: 'failed', title: 'Entries of the audit trail were lost or changed.' })
 })
 
 test('an admin of one cluster reads the trail of that cluster alone', async () => {

@@ -156,9 +156,18 @@ describe.concurrent('settings', { timeout: 120_000 }, () => {
     })
   })
 
+  test('a pending change takes effect at the start after a crash', async () => {
+    const channel = await withVms('crashed', { running: true })
+    await channel.done('vm set crashed cores:3')
+    crew.sim.cluster.nodes[0]!.processes.delete(guest('crashed').vmid)
+    await channel.done('vm start crashed')
+    expect(guest('crashed').keys.cores).toBe(3)
+  })
+
   test('vm show has addresses, backup, picture, console and buttons, which give no rights', async () => {
     const channel = await withVms('shown', { running: true, config: { agent: 1 } })
     await channel.done('backup run shown')
+    await channel.done('vm set shown cores:3')
     // On a busy machine the first picture is not ready in time.
     const card = await until(
       async () => {
@@ -171,6 +180,7 @@ describe.concurrent('settings', { timeout: 120_000 }, () => {
     expect(card.image?.url).toMatch(/^data:image\/png;base64,iVBOR/)
     expect(fieldOf(card, 'IP address')).toMatch(/^172\.16\.1\.\d+$/)
     expect(fieldOf(card, 'Last backup')).toContain('NASAccess')
+    expect([fieldOf(card, 'CPU'), fieldOf(card, 'After a reboot')]).toEqual(['cores: 1', 'cores: 3'])
     expect(card.fields?.find(({ url }) => url)?.url).toContain(
       `?console=kvm&novnc=1&vmid=${guest('shown').vmid}&node=pve1`,
     )

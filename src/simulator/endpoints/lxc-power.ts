@@ -1,4 +1,5 @@
 /** Starts and stops containers. Unlike for VMs, a wrong state is an error of the call: test/recordings/daily/lxc.jsonl.gz. */
+
 import { fail } from '../fault.ts'
 import { storagesOf } from '../model/drives.ts'
 import type { NodeContext } from '../model.ts'
@@ -7,6 +8,7 @@ import type { TaskRun } from '../tasks.ts'
 import { checkLock, findGuest } from './guest-configs.ts'
 import { haSid, haStart, haStop } from './guest-ha.ts'
 import { withGuestLock } from './guest-locks.ts'
+import { applyPending } from './guest-update.ts'
 import { kill, launch, powerDown } from './qemu-process.ts'
 import { activate, storageHere } from './storage-access.ts'
 
@@ -31,6 +33,7 @@ export const containerStart =
       const guest = findGuest(place, vmid, 'lxc')
       if (guest.template) throw fail(`you can't start a CT if it's a template`)
       checkLock(guest)
+      applyPending(place, guest)
       for (const storage of storagesOf(guest.keys)) activate(place, storageHere(place, storage))
       await task.sleep(2)
       launch(place, guest)

@@ -2,6 +2,7 @@
  * Starts and stops VMs. Which errors come before the task and which in it: test/recordings/qemu.jsonl.gz, locked2.jsonl.gz.
  * For VMs under HA the calls only send a request to HA: ha.jsonl.gz.
  */
+
 import { fail } from '../fault.ts'
 import { isRunning, type NodeContext } from '../model.ts'
 import { type Context, checkQuorum, type Json, type Routes } from '../router.ts'
@@ -9,6 +10,7 @@ import { isTaskRunning, startTask, stopTask, type TaskHandle, type TaskRun } fro
 import { checkLock, findGuest, lookUp, requireGuest, requireRunning } from './guest-configs.ts'
 import { haSid, haStart, haStop } from './guest-ha.ts'
 import { withGuestLock } from './guest-locks.ts'
+import { applyPending } from './guest-update.ts'
 import { containerStart } from './lxc-power.ts'
 import { checkStartable, kill, launch, powerDown } from './qemu-process.ts'
 import { checkRootOnly } from './qemu-rights.ts'
@@ -41,6 +43,8 @@ export const startWorker =
       const isSuspended = guest.lock === 'suspended'
       if (!o.skipLock && !isSuspended) checkLock(guest)
       if (place.node.processes.has(vmid)) throw fail(`VM ${vmid} already running`)
+      // Changes are still pending if the node lost its power.
+      if (!isSuspended) applyPending(place, guest)
       checkStartable(place, guest, task)
       await task.sleep(isSuspended ? 3 : 1.8)
       if (isSuspended) resumeFromDisk(place, vmid, task)
