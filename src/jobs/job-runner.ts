@@ -97,6 +97,8 @@ export class JobRunner {
       const attempt = job.attemptsMade + 1
       let state = transition(attempt, await this.#prepare(run))
       if (state.name === 'running') {
+        // After a freeze or a loss of data in Redis, this process can get a job that it is still running.
+        this.#runs.get(job.id!)?.abort(new LostJob(`job ${job.id}`))
         this.#runs.set(job.id!, run)
         if (this.#isClosing) run.abort(new LostJob('this process is stopping'))
         state = transition(attempt, await this.#work(run, attempt))
@@ -122,7 +124,7 @@ export class JobRunner {
       throw error
     } finally {
       run.card.end()
-      // After a freeze this process may already run the same job again: that newer run stays.
+      // A newer run of the same job stays.
       if (this.#runs.get(job.id!) === run) this.#runs.delete(job.id!)
     }
   }

@@ -200,6 +200,20 @@ describe.concurrent('a job', () => {
     expect(cluster.sent('guestPower')).toBe(1)
   })
 
+  test('that Redis gives to the same process again ends its earlier run', async () => {
+    const { worker, order, ended, cluster, redis, prefix, runs, letGo } = crewWith()
+    cluster.endsAtOnce = false
+    worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await until(async () => (await runs.upids(id)).length > 0, 'the task to be followed')
+    const queue = `${prefix}:jobs`
+    await redis.multi().rpoplpush(`${queue}:active`, `${queue}:wait`).zadd(`${queue}:marker`, 0, '0').exec()
+    await until(() => letGo.includes(id), 'the earlier run to end', 20_000)
+    cluster.endsAtOnce = true
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+  })
+
   test('of a kind that an older process does not know stays in the queue until a newer one comes', async () => {
     const { worker, order, ended, card, cluster, trail } = crewWith()
     const older = worker({ catalogue: new Catalogue({ commands: new Map(), groups: new Map(), workers: new Map() }) })

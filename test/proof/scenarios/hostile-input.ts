@@ -1,3 +1,4 @@
+import { draw } from '../../../src/charts/draw.ts'
 import { render as renderDiscord } from '../../../src/chat/discord/render.ts'
 import { render as renderSlack } from '../../../src/chat/slack/render.ts'
 import { complete } from '../../../src/core/complete.ts'
@@ -80,6 +81,8 @@ export const hostileInput: Scenario = {
       await send({ ...from, identity: 'web:admin', text: pick(random, entry.command.examples).say })
     }
 
+    // Starting the thread for charts takes processor time, but does not block the process.
+    await draw({ kind: 'usage', samples: [], labels: services.words.en.guests.chart })
     const withForm = catalogue.entries.filter(({ command }) => !command.args.safeParse({}).success)
     for (let i = 0; i < points; i++) {
       const start = process.cpuUsage()
