@@ -95,8 +95,9 @@ test('ten minutes without Slack: afterwards every card is in its final state, on
     .filter(({ method, outcome }) => method === 'chat.update' && outcome === 'ok')
     .map(({ args }) => ({ ts: args.ts, isFinal: String(args.text).startsWith('✅') }))
   const finals = edits.filter(({ isFinal }) => isFinal)
-  expect(finals).toHaveLength(jobs + 1)
-  expect(new Set(finals.map(({ ts }) => ts)).size).toBe(jobs + 1)
+  // Also the incidents whose first post got no answer: Slack may have shown their first state.
+  expect(finals).toHaveLength(wanted)
+  expect(new Set(finals.map(({ ts }) => ts)).size).toBe(wanted)
   expect([...new Map(edits.map((edit) => [edit.ts, edit])).values()].filter(({ isFinal }) => !isFinal)).toEqual([])
   expect(slack.violations).toEqual([])
   expect(unhandled).toEqual([])
