@@ -7,15 +7,13 @@ type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 type Guest = Resources['guests'][number]
 
 const newGuestTimeoutMs = 3000
-/** Of more new guests than these, the others stay as Proxmox lists them, so that many at once do not cost a request each. */
-const mostNewGuests = 3
 
 /** Lists whose new guests have been asked for their names: plans that share a list share the answers too. */
 const named = new WeakMap<Resources, Promise<Resources>>()
 
 /**
  * Guests, nodes and storages of a cluster. For up to 10 s Proxmox lists a new guest without name, size and power state
- * (status `unknown`); name and state of those are read from their own node, so that a guest is found by name at once.
+ * (status `unknown`); name and state of those are read from the list of their node, so that a guest is found by name at once.
  */
 export async function readResources(proxmox: ProxmoxPort, signal?: AbortSignal): Promise<Resources> {
   const resources = await proxmox.resources(signal === undefined ? {} : { signal })
@@ -27,11 +25,14 @@ export async function readResources(proxmox: ProxmoxPort, signal?: AbortSignal):
 async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promise<Resources> {
   const online = new Set(resources.nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
   const isNew = ({ status, maxMemory, node }: Guest) => status === 'unknown' && maxMemory === 0 && online.has(node)
-  const newest = new Set(resources.guests.filter(isNew).slice(-mostNewGuests))
-  const guests = await requestEach(resources.guests, async (guest) => {
-    if (!newest.has(guest)) return guest
-    const state = await proxmox.guestState(guest, { timeoutMs: newGuestTimeoutMs }).catch(() => undefined)
-    return state ? { ...guest, name: state.name || guest.name, status: state.status } : guest
+  const lists = new Map(resources.guests.filter(isNew).map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
+  const answers = await requestEach([...lists.values()], ({ node, kind }) =>
+    proxmox.nodeGuests(node, kind, { timeoutMs: newGuestTimeoutMs }).catch(() => []),
+  )
+  const byVmid = new Map(answers.flat().map((guest) => [guest.vmid, guest]))
+  const guests = resources.guests.map((guest) => {
+    const current = isNew(guest) && byVmid.get(guest.vmid)
+    return current ? { ...guest, name: current.name || guest.name, status: current.status } : guest
   })
   return { ...resources, guests }
 }

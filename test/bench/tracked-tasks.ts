@@ -106,7 +106,10 @@ export function busiest(requests: readonly Seen[]): number {
 export function byKind(requests: readonly Seen[]): Record<string, number> {
   const counts: Record<string, number> = {}
   for (const { method, path } of requests) {
-    const kind = `${method} ${path.replace(/^\/nodes\/[^/]+/, '/nodes/{node}').replace(/UPID:[^/]*|UPID%3A[^/]*/i, '{upid}')}`
+    const kind = `${method} ${path
+      .replace(/^\/nodes\/[^/]+/, '/nodes/{node}')
+      .replace(/\/\d+(?=\/|$)/, '/{vmid}')
+      .replace(/UPID:[^/]*|UPID%3A[^/]*/i, '{upid}')}`
     counts[kind] = (counts[kind] ?? 0) + 1
   }
   return counts

@@ -7,6 +7,7 @@ import {
   FeatureReply,
   GuestConfigReply,
   GuestStateReply,
+  NodeGuestsReply,
   PendingReply,
   SnapshotsReply,
   UsageReply,
@@ -18,6 +19,9 @@ import { UpidReply } from '../replies/task.ts'
 const containerAt = (api: Api, { node, vmid }: GuestRef) => api.nodes.$(node).lxc.$(vmid)
 
 export const guestReads = ({ api, read }: Client) => ({
+  /** The VMs or containers of one node. Unlike `resources`, it has the name of a new guest at once. */
+  nodeGuests: (node: string, kind: GuestRef['kind'], o?: CallOptions) =>
+    read(NodeGuestsReply, api(o).nodes.$(node)[kind].$get()),
   guestConfig: (guest: GuestRef, o?: CallOptions) => read(GuestConfigReply, guestAt(api(o), guest).config.$get()),
   guestState: (guest: GuestRef, o?: CallOptions) => read(GuestStateReply, guestAt(api(o), guest).status.current.$get()),
   /** The settings that take effect with the next start. */

@@ -53,6 +53,8 @@ export const GuestStateReply: z.ZodType<GuestState> = z
     }),
   )
 
+export const NodeGuestsReply = z.array(z.object({ vmid: Num, name: Text.default(''), status: GuestStatus }))
+
 /** A setting that a running guest does not have yet: it takes effect with the next start. */
 export interface PendingChange {
   key: string
