@@ -24,6 +24,7 @@ import { dispatchServices } from './dispatch-services.ts'
 import { openDoctor } from './doctor.ts'
 import { openDrillSchedules } from './drills.ts'
 import { openIncidents } from './incidents.ts'
+import { watchForLostRecords } from './lost-records.ts'
 import { createMembership } from './membership.ts'
 import { openJobService, openRuntime } from './runtime.ts'
 import { openEventLog, watchMetrics } from './watch.ts'
@@ -98,6 +99,7 @@ export async function startBot(options: {
     () => doctor.close(),
     keepNodesKnown(readers),
     keepAudit(runtime),
+    watchForLostRecords(runtime),
   )
 
   const ends = readEnds(runtime, environment.dataDir)

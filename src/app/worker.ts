@@ -18,6 +18,7 @@ import { reportRights } from './doctor.ts'
 import { openDrillSchedules, openDrills } from './drills.ts'
 import { explainer } from './explain-error.ts'
 import { openIncidents } from './incidents.ts'
+import { watchForLostRecords } from './lost-records.ts'
 import { createMembership } from './membership.ts'
 import { startOncall } from './oncall.ts'
 import { openJobService, openRuntime, openSecrets, words } from './runtime.ts'
@@ -142,6 +143,7 @@ export async function startWorker(options: {
     jobs: jobService,
   })
   const stopAudit = keepAudit(runtime)
+  const stopMonitor = watchForLostRecords(runtime)
   const stopLearning = keepNodesKnown(writers)
   const reports = reportRights({
     config,
@@ -154,6 +156,7 @@ export async function startWorker(options: {
   return {
     async close() {
       stopAudit()
+      stopMonitor()
       expiries.stop()
       stopLearning()
       auditedEnds.close()

@@ -1,5 +1,6 @@
 import type { Redis } from '../jobs/redis.ts'
 import type { Seal } from '../jobs/seal.ts'
+import { SealedHash } from '../jobs/sealed-hash.ts'
 
 /**
  * A node affinity rule without guests. Proxmox VE 9 does not accept such a rule, so it is stored here until a guest
@@ -19,9 +20,6 @@ export interface Drafts {
   forget(cluster: string, name: string): Promise<void>
 }
 
-/** In seconds. */
-const keepForSeconds = 30 * 24 * 3600
-
 /** Stores the drafts in Redis, signed so that they cannot be forged. */
 export class RedisDrafts implements Drafts {
   readonly #redis: Redis
@@ -34,27 +32,21 @@ export class RedisDrafts implements Drafts {
     this.#seal = seal
   }
 
-  #key = (cluster: string) => `${this.#prefix}:ha-drafts:${cluster}`
-  #place = (cluster: string, name: string) => `${cluster}/${name}`
+  #hash(cluster: string): SealedHash<Draft> {
+    const key = `${this.#prefix}:ha-drafts:${cluster}`
+    return new SealedHash({ redis: this.#redis, seal: this.#seal, key, cluster, kind: 'ha-draft', purpose: 'ha draft' })
+  }
 
   async list(cluster: string): Promise<Draft[]> {
-    const kept = Object.entries(await this.#redis.hgetall(this.#key(cluster)))
-    return kept
-      .flatMap(([name, raw]) => this.#seal.unwrap<Draft>('ha draft', this.#place(cluster, name), raw) ?? [])
-      .sort((a, b) => a.name.localeCompare(b.name))
+    return (await this.#hash(cluster).values()).sort((a, b) => a.name.localeCompare(b.name))
   }
 
-  async keep(cluster: string, draft: Draft): Promise<void> {
-    const sealed = this.#seal.wrap('ha draft', this.#place(cluster, draft.name), draft)
-    await this.#redis
-      .multi()
-      .hset(this.#key(cluster), draft.name, sealed)
-      .expire(this.#key(cluster), keepForSeconds)
-      .exec()
+  keep(cluster: string, draft: Draft): Promise<void> {
+    return this.#hash(cluster).set(draft.name, draft)
   }
 
-  async forget(cluster: string, name: string): Promise<void> {
-    await this.#redis.hdel(this.#key(cluster), name)
+  forget(cluster: string, name: string): Promise<void> {
+    return this.#hash(cluster).delete(name)
   }
 }
 

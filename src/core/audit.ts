@@ -9,7 +9,8 @@ import type { Services } from './services.ts'
  * The kinds of entry. `asked`: somebody requested a change; the entry has its plan. `ordered`, `retried`: a job was queued.
  * `effect`: a call to Proxmox is about to be sent; `unsent`: it was not sent after all. `cancelled`: somebody cancelled a
  * job. `acknowledged`, `noted`, `resolved`: what somebody did about an incident. `forged`: Redis held something that this
- * installation had not signed. `trimmed`: a host has deleted its oldest entries after their retention time.
+ * installation had not signed. `lost`: a record in Redis was missing, or older than one seen before.
+ * `trimmed`: a host has deleted its oldest entries after their retention time.
  */
 export const auditKinds = [
   'asked',
@@ -31,6 +32,7 @@ export const auditKinds = [
   'noted',
   'resolved',
   'forged',
+  'lost',
   'trimmed',
 ] as const
 export type AuditKind = (typeof auditKinds)[number]

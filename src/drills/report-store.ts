@@ -1,6 +1,7 @@
 import type { Identity } from '../core/roles.ts'
 import type { Redis } from '../jobs/redis.ts'
 import type { Seal } from '../jobs/seal.ts'
+import { SealedHash } from '../jobs/sealed-hash.ts'
 import type { DrillReport } from './report.ts'
 
 const reportsPerCluster = 200
@@ -21,23 +22,31 @@ export class ReportStore {
     this.#seal = seal
   }
 
-  #reports = (cluster: string) => `${this.#prefix}:drills:${cluster}`
   #helpAsked = (drill: string) => `${this.#prefix}:drill-asked:${drill}`
   #handled = (drill: string) => `${this.#prefix}:drill-seen-to:${drill}`
 
+  #reports(cluster: string): SealedHash<DrillReport> {
+    const key = `${this.#prefix}:drills:${cluster}`
+    return new SealedHash({
+      redis: this.#redis,
+      seal: this.#seal,
+      key,
+      cluster,
+      kind: 'drill-report',
+      purpose: 'drill',
+    })
+  }
+
   async save(report: DrillReport): Promise<void> {
-    const { id, cluster } = report
-    await this.#redis.hset(this.#reports(cluster), id, this.#seal.wrap('drill', `${cluster}/${id}`, report))
-    const old = (await this.list(cluster)).slice(reportsPerCluster).map((one) => one.id)
-    if (old.length > 0) await this.#redis.hdel(this.#reports(cluster), ...old)
+    const reports = this.#reports(report.cluster)
+    await reports.set(report.id, report)
+    const old = (await this.list(report.cluster)).slice(reportsPerCluster)
+    await reports.delete(...old.map(({ id }) => id))
   }
 
   /** Newest first. */
   async list(cluster: string): Promise<DrillReport[]> {
-    const records = Object.entries(await this.#redis.hgetall(this.#reports(cluster)))
-    return records
-      .flatMap(([id, raw]) => this.#seal.unwrap<DrillReport>('drill', `${cluster}/${id}`, raw) ?? [])
-      .sort((a, b) => b.startedAt - a.startedAt)
+    return (await this.#reports(cluster).values()).sort((a, b) => b.startedAt - a.startedAt)
   }
 
   async noteHelpAsked(drill: string): Promise<void> {

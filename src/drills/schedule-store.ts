@@ -2,6 +2,7 @@ import type { WriteAudit } from '../core/audit.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Redis } from '../jobs/redis.ts'
 import type { Seal } from '../jobs/seal.ts'
+import { SealedHash } from '../jobs/sealed-hash.ts'
 import { type DrillSchedule, nextOpenRun, type RunOutcome, type ScheduledRun } from './schedule.ts'
 
 type ScheduleKey = Pick<DrillSchedule, 'cluster' | 'id'>
@@ -10,12 +11,6 @@ type ScheduleKey = Pick<DrillSchedule, 'cluster' | 'id'>
 const maxRuns = 24
 /** If the worker that has reserved a schedule crashes, another one continues after this time. */
 const reserveForMs = 60_000
-
-/** Replaces a record only if nobody else has changed it since it was read. */
-const replaceScript = `
-if redis.call('hget', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
-redis.call('hset', KEYS[1], ARGV[1], ARGV[3])
-return 1`
 
 interface Options {
   redis: Redis
@@ -39,29 +34,33 @@ export class ScheduleStore {
     this.#options = options
   }
 
-  #hash = ({ cluster }: Pick<ScheduleKey, 'cluster'>) => `${this.#options.prefix}:drill-schedules:${cluster}`
-  #reservation = (key: ScheduleKey) => `${this.#hash(key)}:reserved:${key.id}`
+  #key = (cluster: string) => `${this.#options.prefix}:drill-schedules:${cluster}`
+  #reservation = ({ cluster, id }: ScheduleKey) => `${this.#key(cluster)}:reserved:${id}`
+
+  #hash(cluster: string): SealedHash<DrillSchedule> {
+    const { redis, seal } = this.#options
+    const key = this.#key(cluster)
+    return new SealedHash({ redis, seal, key, cluster, kind: 'drill-schedule', purpose: 'drill-schedule' })
+  }
 
   /** Adding the same schedule twice changes nothing. */
   async add(schedule: DrillSchedule): Promise<void> {
-    if (await this.get(schedule)) return
-    await this.#options.redis.hset(this.#hash(schedule), schedule.id, this.#sign(schedule))
+    await this.#hash(schedule.cluster).update(schedule.id, (stored) => stored ?? schedule)
   }
 
-  async get(key: ScheduleKey): Promise<DrillSchedule | undefined> {
-    return this.#open(key, await this.#options.redis.hget(this.#hash(key), key.id))
+  get({ cluster, id }: ScheduleKey): Promise<DrillSchedule | undefined> {
+    return this.#hash(cluster).get(id)
   }
 
   /** All schedules of a cluster, by their next run; ended ones until a worker has deleted them. */
   async list(cluster: string): Promise<DrillSchedule[]> {
     const now = this.#options.now()
-    const records = Object.entries(await this.#options.redis.hgetall(this.#hash({ cluster })))
     const next = (schedule: DrillSchedule) => nextOpenRun(schedule, now) ?? Number.POSITIVE_INFINITY
-    return records.flatMap(([id, raw]) => this.#open({ cluster, id }, raw) ?? []).sort((a, b) => next(a) - next(b))
+    return (await this.#hash(cluster).values()).sort((a, b) => next(a) - next(b))
   }
 
   async delete(key: ScheduleKey): Promise<void> {
-    await this.#options.redis.hdel(this.#hash(key), key.id)
+    await this.#hash(key.cluster).delete(key.id)
   }
 
   /** True for one worker at a time, until `release` or for a minute. */
@@ -112,30 +111,12 @@ export class ScheduleStore {
     return true
   }
 
-  async #update(
-    key: ScheduleKey,
-    change: (schedule: DrillSchedule) => DrillSchedule,
-  ): Promise<DrillSchedule | undefined> {
-    const { redis } = this.#options
-    for (;;) {
-      const raw = await redis.hget(this.#hash(key), key.id)
-      const schedule = this.#open(key, raw)
-      if (raw === null || !schedule) return undefined
-      const changed = change(schedule)
-      const isReplaced = await redis.eval(replaceScript, 1, this.#hash(key), key.id, raw, this.#sign(changed))
-      if (isReplaced === 1) return changed
-    }
+  #update({ cluster, id }: ScheduleKey, change: (schedule: DrillSchedule) => DrillSchedule) {
+    return this.#hash(cluster).update(id, (stored) => stored && change(stored))
   }
 
   async #writeAudit(path: string, { cluster, id }: ScheduleKey, who: Identity, result: string): Promise<void> {
     await this.#options.audit({ kind: 'rejected', who, cluster, path, line: `${path} ${id}`, result })
     await this.#options.note()
   }
-
-  #sign = (schedule: DrillSchedule) =>
-    this.#options.seal.wrap('drill-schedule', `${schedule.cluster}/${schedule.id}`, schedule)
-
-  /** Undefined for a record that this installation has not signed. */
-  #open = ({ cluster, id }: ScheduleKey, raw: unknown): DrillSchedule | undefined =>
-    this.#options.seal.unwrap<DrillSchedule>('drill-schedule', `${cluster}/${id}`, raw)
 }

@@ -1,9 +1,8 @@
 import { LostJob } from '../core/errors.ts'
 import type { Order } from '../core/order.ts'
-import type { Redis } from '../jobs/redis.ts'
 import type { Installation } from '../jobs/remote-answers.ts'
 import type { Runs } from '../jobs/runs.ts'
-import type { Seal } from '../jobs/seal.ts'
+import { SealedHash } from '../jobs/sealed-hash.ts'
 import type { Expiry } from './expiry.ts'
 
 /** An expiry date that Quorum waits for. Times are seconds since the epoch. */
@@ -24,16 +23,12 @@ export const noticeSeconds = ({ lifetime }: Expiry): number => Math.min(lifetime
 
 /** The scheduled expiry dates in Redis. They are signed; others are ignored. */
 export class ExpiryStore {
-  readonly #redis: Redis
-  readonly #seal: Seal
   readonly #runs: Runs
-  readonly #key: string
+  readonly #hash: SealedHash<ScheduledExpiry>
 
   constructor({ redis, seal, runs, prefix }: Omit<Installation, 'now'> & { runs: Runs }) {
-    this.#redis = redis
-    this.#seal = seal
     this.#runs = runs
-    this.#key = `${prefix}:expiries`
+    this.#hash = new SealedHash({ redis, seal, key: `${prefix}:expiries`, kind: 'expiry', purpose: 'expiry' })
   }
 
   /** @throws LostJob if Redis no longer has the job */
@@ -47,17 +42,15 @@ export class ExpiryStore {
   }
 
   async save(expiry: ScheduledExpiry): Promise<void> {
-    await this.#redis.hset(this.#key, fieldOf(expiry), this.#seal.wrap('expiry', fieldOf(expiry), expiry))
+    await this.#hash.set(fieldOf(expiry), expiry)
   }
 
   async remove(expiry: ScheduledExpiry): Promise<void> {
-    await this.#redis.hdel(this.#key, fieldOf(expiry))
+    await this.#hash.delete(fieldOf(expiry))
   }
 
   /** Sorted by VMID. */
   async list(): Promise<ScheduledExpiry[]> {
-    return Object.entries(await this.#redis.hgetall(this.#key))
-      .flatMap(([field, sealed]) => this.#seal.unwrap<ScheduledExpiry>('expiry', field, sealed) ?? [])
-      .sort((a, b) => a.vmid - b.vmid)
+    return (await this.#hash.values()).sort((a, b) => a.vmid - b.vmid)
   }
 }

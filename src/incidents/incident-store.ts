@@ -1,3 +1,4 @@
+import type { RecordState, TrackRecord } from '../jobs/record-monitor.ts'
 import type { Redis } from '../jobs/redis.ts'
 import type { Seal } from '../jobs/seal.ts'
 import { type Incident, isActive } from './incidents.ts'
@@ -70,6 +71,7 @@ export class IncidentStore {
   readonly #redis: Redis
   readonly #base: string
   readonly #seal: Seal
+  readonly #track: TrackRecord
   readonly #now: () => number
 
   /** @param now this host's clock, also in the lab, whose simulated clock can stop */
@@ -77,6 +79,7 @@ export class IncidentStore {
     this.#redis = redis
     this.#base = `${prefix}:incidents`
     this.#seal = seal
+    this.#track = seal.monitor.register('incident', (id) => this.#readRevision(id))
     this.#now = now
   }
 
@@ -85,6 +88,15 @@ export class IncidentStore {
 
   async get(id: string): Promise<Incident | undefined> {
     return this.#seal.unwrap<Incident>('incident', id, await this.#redis.hget(this.#one(id), 'sealed'))
+  }
+
+  /** An unresolved incident also counts as missing if the list of its cluster lacks it: nobody would be paged for it. */
+  async #readRevision(id: string): Promise<RecordState | undefined> {
+    const incident = await this.get(id)
+    if (!incident) return undefined
+    const { state, cluster, version } = incident
+    const isListed = state === 'resolved' || (await this.#redis.sismember(this.#key(`live:${cluster}`), id)) === 1
+    return isListed ? { revision: version } : undefined
   }
 
   /** Those that exist. */
@@ -99,6 +111,7 @@ export class IncidentStore {
   async recent(cluster: string, now: number): Promise<Incident[]> {
     const key = this.#key(`live:${cluster}`)
     const all = await this.getAll(await this.#redis.smembers(key))
+    for (const { id, version } of all) this.#track(id, { revision: version })
     const finished = all.filter((incident) => isFinished(incident, now))
     if (finished.length > 0) await this.#redis.srem(key, ...finished.map(({ id }) => id))
     return all.filter((incident) => !finished.includes(incident))
@@ -130,7 +143,9 @@ export class IncidentStore {
     const keys = [...shared, ...changes.map(({ after }) => this.#one(after.id))]
     const next = read ? this.#seal.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending }) : ''
     const head = [read ? read.from.raw : '-', next, this.#now(), keepSeconds]
-    return (await this.#redis.eval(commitScript, keys.length, ...keys, ...head, ...rows)) === 1
+    if ((await this.#redis.eval(commitScript, keys.length, ...keys, ...head, ...rows)) !== 1) return false
+    for (const { after } of changes) this.#track(after.id, { revision: after.version })
+    return true
   }
 
   /** Newest first. */

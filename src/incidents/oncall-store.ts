@@ -3,6 +3,7 @@ import type { WriteAudit } from '../core/audit.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Redis } from '../jobs/redis.ts'
 import type { Seal } from '../jobs/seal.ts'
+import { SealedHash } from '../jobs/sealed-hash.ts'
 import type { Oncall, OncallPlan, Swap, Window } from './oncall.ts'
 
 /** Ended swaps and windows are kept this long, because incidents that they delayed may still be open. */
@@ -21,10 +22,22 @@ interface Options {
 export class OncallStore implements Oncall {
   readonly plan: OncallPlan
   readonly #options: Options
+  readonly #swaps: SealedHash<Swap>
+  readonly #windows: SealedHash<Window>
 
   constructor(options: Options) {
     this.#options = options
     this.plan = options.plan
+    const { redis, seal, prefix } = options
+    const base = `${prefix}:oncall`
+    this.#swaps = new SealedHash({ redis, seal, key: `${base}:swap`, kind: 'oncall-swap', purpose: 'oncall-swap' })
+    this.#windows = new SealedHash({
+      redis,
+      seal,
+      key: `${base}:window`,
+      kind: 'maintenance-window',
+      purpose: 'oncall-window',
+    })
   }
 
   now(): number {
@@ -32,23 +45,23 @@ export class OncallStore implements Oncall {
   }
 
   swaps(): Promise<Swap[]> {
-    return this.#all<Swap>('swap')
+    return this.#all(this.#swaps)
   }
 
   async addSwap(swap: Omit<Swap, 'id'>): Promise<Swap> {
     // Swaps that begin at the same time are sorted by id, and the last one counts.
     const added = { ...swap, id: `s-${this.now().toString(36)}${randomUUID().slice(0, 4)}` }
-    await this.#store('swap', added, `oncall swap ${swap.person}`, swap.by)
+    await this.#store(this.#swaps, added, `oncall swap ${swap.person}`, swap.by)
     return added
   }
 
   windows(): Promise<Window[]> {
-    return this.#all<Window>('window')
+    return this.#all(this.#windows)
   }
 
   async openWindow(window: Omit<Window, 'id'>, once: string): Promise<Window> {
     const opened = { ...window, id: `w-${createHash('sha256').update(once).digest('hex').slice(0, 6)}` }
-    await this.#store('window', opened, `oncall maintenance ${window.node ?? window.cluster}`, window.by)
+    await this.#store(this.#windows, opened, `oncall maintenance ${window.node ?? window.cluster}`, window.by)
     return opened
   }
 
@@ -56,25 +69,20 @@ export class OncallStore implements Oncall {
     const now = this.#options.now()
     const window = (await this.windows()).find((one) => one.id === id && one.until > now)
     if (!window) return false
-    await this.#store('window', { ...window, until: now }, `oncall maintenance end:${id}`, by)
+    await this.#store(this.#windows, { ...window, until: now }, `oncall maintenance end:${id}`, by)
     return true
   }
 
-  #key = (kind: string) => `${this.#options.prefix}:oncall:${kind}`
-
-  async #store(kind: 'swap' | 'window', one: Swap | Window, line: string, who: Identity): Promise<void> {
-    const { audit, redis, seal } = this.#options
+  async #store<T extends Swap | Window>(hash: SealedHash<T>, one: T, line: string, who: Identity): Promise<void> {
     const cluster = 'cluster' in one ? { cluster: one.cluster } : {}
-    await audit({ kind: 'asked', who, line, path: line.split(' ').slice(0, 2).join(' '), ...cluster })
-    await redis.hset(this.#key(kind), one.id, seal.wrap(`oncall-${kind}`, one.id, one))
+    await this.#options.audit({ kind: 'asked', who, line, path: line.split(' ').slice(0, 2).join(' '), ...cluster })
+    await hash.set(one.id, one)
   }
 
-  async #all<T extends { id: string; from: number; until: number }>(kind: 'swap' | 'window'): Promise<T[]> {
-    const { redis, seal, now } = this.#options
-    const rows = Object.entries(await redis.hgetall(this.#key(kind)))
-    const all = rows.flatMap(([id, raw]) => seal.unwrap<T>(`oncall-${kind}`, id, raw) ?? [])
-    const old = all.filter(({ until }) => until < now() - keepEndedMs).map(({ id }) => id)
-    if (old.length > 0) await redis.hdel(this.#key(kind), ...old)
+  async #all<T extends Swap | Window>(hash: SealedHash<T>): Promise<T[]> {
+    const all = await hash.values()
+    const old = all.filter(({ until }) => until < this.now() - keepEndedMs).map(({ id }) => id)
+    await hash.delete(...old)
     return all.filter(({ id }) => !old.includes(id)).sort((a, b) => a.from - b.from || (a.id < b.id ? -1 : 1))
   }
 }

@@ -1,5 +1,6 @@
 import type { ListedMessage, Message } from '../core/message.ts'
 import { lossKey, lossTimeLua } from './data-loss.ts'
+import { monitorForMs, type RecordState, type TrackRecord } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -57,6 +58,7 @@ export class ChannelLog {
   readonly #subscriber: Redis
   readonly #prefix: string
   readonly #seal: Seal
+  readonly #track: TrackRecord
   readonly #now: () => number
   readonly #listeners = new Map<string, Set<() => void>>()
 
@@ -64,6 +66,7 @@ export class ChannelLog {
   constructor(redis: Redis, subscriber: Redis, prefix: string, seal: Seal, now: () => number) {
     this.#now = now
     this.#seal = seal
+    this.#track = seal.monitor.register('web-channel', (channel) => this.#readRevision(channel))
     this.#redis = redis
     this.#subscriber = subscriber
     this.#prefix = prefix
@@ -118,6 +121,7 @@ export class ChannelLog {
       keepForSeconds,
     )
     if (seq === 0) return
+    this.#track(channel, { revision: Number(seq) })
     await this.#redis.publish(`${this.#prefix}:chan`, channel)
     if ((await this.#redis.hlen(this.#channels)) > keepChannels) await this.#forgetOldest()
   }
@@ -125,8 +129,22 @@ export class ChannelLog {
   async #forgetOldest(): Promise<void> {
     const [oldest] = (await this.list()).sort((a, b) => a.at.localeCompare(b.at))
     if (!oldest) return
+    const { counter, ...messages } = this.#keys(oldest.name)
     await this.#redis.hdel(this.#channels, oldest.name)
-    await this.#redis.del(...Object.values(this.#keys(oldest.name)))
+    await this.#redis.del(...Object.values(messages))
+    // Other processes still compare it with the number that they have seen.
+    await this.#redis.pexpire(counter, monitorForMs)
+  }
+
+  /** Undefined if the counter is missing, or the messages of a channel that is still listed. */
+  async #readRevision(channel: string): Promise<RecordState | undefined> {
+    const { counter, order, bodies } = this.#keys(channel)
+    const [seq, found, isListed] = await Promise.all([
+      this.#redis.get(counter),
+      this.#redis.exists(order, bodies),
+      this.#redis.hexists(this.#channels, channel),
+    ])
+    return seq === null || (isListed && found < 2) ? undefined : { revision: Number(seq) }
   }
 
   /** All channels, with the time of the newest message that everybody may see. */

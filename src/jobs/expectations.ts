@@ -1,6 +1,7 @@
 import type { Expectation } from '../core/expected.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
+import { SealedHash } from './sealed-hash.ts'
 
 /** How long a problem that a job has caused and ended may still be reported: Proxmox checks storages every 10 s. */
 const settlesWithinMs = 60_000
@@ -18,12 +19,13 @@ export class Expectations {
     this.#o = options
   }
 
-  #key = (cluster: string) => `${this.#o.prefix}:expected:${cluster}`
-
-  async #save(expectation: Expectation): Promise<void> {
-    const { cluster, job } = expectation
-    await this.#o.redis.hset(this.#key(cluster), job, this.#o.seal.wrap('expected', `${cluster}/${job}`, expectation))
+  #hash(cluster: string): SealedHash<Expectation> {
+    const { redis, seal, prefix } = this.#o
+    const key = `${prefix}:expected:${cluster}`
+    return new SealedHash({ redis, seal, key, cluster, kind: 'expectation', purpose: 'expected' })
   }
+
+  #save = (expectation: Expectation) => this.#hash(expectation.cluster).set(expectation.job, expectation)
 
   /** Replaces what the same job expected before. Ends by itself after `forMs`, in case the job never does. */
   async begin(about: Omit<Expectation, 'from' | 'until' | 'overBy'>, forMs: number): Promise<void> {
@@ -43,11 +45,10 @@ export class Expectations {
   }
 
   async list(cluster: string): Promise<Expectation[]> {
-    const { redis, seal, now } = this.#o
-    const rows = Object.entries(await redis.hgetall(this.#key(cluster)))
-    const all = rows.flatMap(([job, raw]) => seal.unwrap<Expectation>('expected', `${cluster}/${job}`, raw) ?? [])
-    const old = all.filter(({ overBy }) => overBy < now() - rememberMs).map(({ job }) => job)
-    if (old.length > 0) await redis.hdel(this.#key(cluster), ...old)
+    const hash = this.#hash(cluster)
+    const all = await hash.values()
+    const old = all.filter(({ overBy }) => overBy < this.#o.now() - rememberMs).map(({ job }) => job)
+    await hash.delete(...old)
     return all.filter(({ job }) => !old.includes(job))
   }
 }

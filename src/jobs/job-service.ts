@@ -15,6 +15,7 @@ import type { EndedJobs } from './ended-jobs.ts'
 import { attemptsAllowed } from './job-state.ts'
 import type { Locks } from './locks.ts'
 import { openQueue, type Queue } from './queues.ts'
+import type { RecordState, TrackRecord } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
 import { firstJobOf, type JobRecord, jobCard, type Runs } from './runs.ts'
 
@@ -41,9 +42,11 @@ interface Options {
 export class JobService implements Jobs {
   readonly queue: Queue
   readonly #o: Options
+  readonly #track: TrackRecord
 
   constructor(options: Options) {
     this.#o = options
+    this.#track = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
     this.queue = openQueue(jobsQueue, options, {
       attempts: attemptsAllowed,
       backoff: { type: 'unavailable' },
@@ -66,6 +69,15 @@ export class JobService implements Jobs {
   async #addToQueue(record: JobRecord): Promise<void> {
     for (const lock of this.lockNames(record)) await this.#o.locks.joinLine(lock, record.id, record.createdAt)
     await this.queue.add(record.worker, {}, { jobId: record.id })
+    this.#track(record.id, { revision: 0 })
+  }
+
+  /** Undefined if no worker will get the job, although it has neither ended nor been cancelled. */
+  async #readQueueEntry(id: string): Promise<RecordState | undefined> {
+    const { runs } = this.#o
+    if (!['completed', 'failed', 'unknown'].includes(await this.queue.getJobState(id))) return { revision: 0 }
+    const isFinished = (await runs.view(id)).endedAt !== undefined || (await runs.read(id, 'cancel')) !== undefined
+    return isFinished ? { revision: 0, isFinished } : undefined
   }
 
   /** The locks that a job needs, in alphabetical order. */

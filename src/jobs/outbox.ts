@@ -1,6 +1,7 @@
 import type { State } from '../core/message.ts'
 import type { Card, Outbox } from '../core/outbox.ts'
 import { openQueue, type Queue } from './queues.ts'
+import type { RecordState, TrackRecord } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -30,17 +31,17 @@ const keepForSeconds = 14 * 24 * 3600
  */
 const putScript = `
 local order = redis.call('HGET', KEYS[1], 'order')
-if order and tonumber(order) > tonumber(ARGV[3]) then return 0 end
+if order and tonumber(order) > tonumber(ARGV[3]) then return {'outdated'} end
 if redis.call('HGET', KEYS[1], 'sealed') == ARGV[2] then
   redis.call('HSET', KEYS[1], 'order', ARGV[3])
-  return 1
+  return {'unchanged'}
 end
 redis.call('HSET', KEYS[1], 'sealed', ARGV[2], 'order', ARGV[3])
-redis.call('HINCRBY', KEYS[1], 'version', 1)
+local version = redis.call('HINCRBY', KEYS[1], 'version', 1)
 redis.call('EXPIRE', KEYS[1], ARGV[5])
 redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
 redis.call('SADD', KEYS[3], ARGV[4])
-return 2`
+return {'stored', version}`
 
 /**
  * KEYS card lane; ARGV key version posted. The card leaves its lane unless a newer state was stored meanwhile. A forged
@@ -77,11 +78,13 @@ export class CardStore {
   readonly #redis: Redis
   readonly #prefix: string
   readonly #seal: Seal
+  readonly #track: TrackRecord
 
   constructor(redis: Redis, prefix: string, seal: Seal) {
     this.#redis = redis
     this.#prefix = prefix
     this.#seal = seal
+    this.#track = seal.monitor.register('card', (key) => this.#readRevision(key))
   }
 
   #card = (key: string) => `${this.#prefix}:card:${key}`
@@ -97,7 +100,7 @@ export class CardStore {
     const lane = laneOf(card)
     const platform = platformOf(card.target)
     const { key, order, ...shown } = card
-    const done = await this.#redis.eval(
+    const reply = await this.#redis.eval(
       putScript,
       4,
       this.#card(key),
@@ -110,7 +113,19 @@ export class CardStore {
       lane,
       keepForSeconds,
     )
-    return done === 0 ? { stored: false } : done === 1 ? { stored: true } : { stored: true, lane }
+    const [result, version] = reply as ['outdated' | 'unchanged' | 'stored', number]
+    if (result !== 'stored') return { stored: result === 'unchanged' }
+    this.#track(key, { revision: version })
+    return { stored: true, lane }
+  }
+
+  async #readRevision(key: string): Promise<RecordState | undefined> {
+    const card = this.#card(key)
+    const [version, hasText] = await Promise.all([
+      this.#redis.hget(card, 'version'),
+      this.#redis.hexists(card, 'sealed'),
+    ])
+    return hasText ? { revision: Number(version) } : undefined
   }
 
   /** Undefined for a card that is not stored, or that this installation has not signed. */

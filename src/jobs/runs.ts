@@ -6,6 +6,7 @@ import type { PlannedJob } from '../core/replan.ts'
 import type { Identity } from '../core/roles.ts'
 import type { JobView } from '../core/worker.ts'
 import { readLossTime } from './data-loss.ts'
+import type { RecordMonitor, RecordState, TrackRecord } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -63,7 +64,8 @@ redis.call('SET', KEYS[3], ARGV[3], 'EX', ARGV[5])
 for _, id in ipairs(redis.call('ZRANGE', KEYS[2], 0, -1 - ARGV[4])) do
   local run = ARGV[6] .. id
   if redis.call('HGET', run, 'ended') == '1' or redis.call('EXISTS', run) == 0 then
-    redis.call('DEL', run)
+    -- Not at once: other processes must see that the job has ended, or they report it as missing.
+    redis.call('EXPIRE', run, 600)
     redis.call('ZREM', KEYS[2], id)
   end
 end
@@ -110,12 +112,16 @@ function ownedFor(id: string, ms: number): number {
 export class Runs {
   readonly redis: Redis
   readonly prefix: string
+  readonly monitor: RecordMonitor
   readonly #seal: Seal
+  readonly #track: TrackRecord
 
   constructor(redis: Redis, prefix: string, seal: Seal) {
     this.redis = redis
     this.prefix = prefix
+    this.monitor = seal.monitor
     this.#seal = seal
+    this.#track = seal.monitor.register('job', async (id) => this.#revisionOf(id, await redis.hgetall(this.#run(id))))
   }
 
   #run = (id: string) => `${this.prefix}:run:${id}`
@@ -138,7 +144,18 @@ export class Runs {
       keepForSeconds,
       this.#run(''),
     )
+    this.#track(record.id, { revision: 0 })
     return created === 1
+  }
+
+  /** Counts the signed values that a job only gains: its steps, the request to cancel it, and its end. */
+  #revisionOf(id: string, fields: Record<string, string>): RecordState | undefined {
+    if (!this.#seal.unwrap('record', id, fields.record)) return undefined
+    const signed = Object.entries(fields).filter(
+      ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#seal.unwrap(`run ${field}`, id, raw),
+    )
+    const isFinished = this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined
+    return { revision: signed.length + Number(isFinished), isFinished }
   }
 
   /** The job with its newest plan. Undefined if it is absent, or not signed by this installation. */
@@ -159,6 +176,7 @@ export class Runs {
       readLossTime(this.redis, this.prefix),
     ])
     const record = this.#readRecord(id, fields.record, fields.plan)
+    if (record) this.#track(id, { revision: 0 })
     return {
       record,
       ...(record && record.askedAt <= lossAt ? { lossAt } : {}),

@@ -1,5 +1,6 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, timingSafeEqual } from 'node:crypto'
 import { canonical } from '../core/canonical.ts'
+import { RecordMonitor } from './record-monitor.ts'
 
 /**
  * Signs what this installation stores in Redis, so that nobody who can write to Redis can order, approve or report
@@ -7,6 +8,8 @@ import { canonical } from '../core/canonical.ts'
  * `wrap` signs and does not hide; secrets need `encrypt`.
  */
 export class Seal {
+  /** An older copy of a record has a valid signature too. Stores register here to have that, and deletions, detected. */
+  readonly monitor = new RecordMonitor()
   readonly #root: Buffer
   readonly #key: Buffer
   readonly #onBadSignature: (purpose: string) => void

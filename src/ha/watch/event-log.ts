@@ -1,3 +1,4 @@
+import type { RecordState, TrackRecord } from '../../jobs/record-monitor.ts'
 import type { Redis } from '../../jobs/redis.ts'
 import type { Seal } from '../../jobs/seal.ts'
 import type { ClusterEvent } from '../event.ts'
@@ -97,6 +98,7 @@ interface Options {
 export class EventLog<S extends object = object> {
   readonly #redis: Redis
   readonly #seal: Seal
+  readonly #track: TrackRecord
   readonly #base: string
   readonly #onEvent = new Set<() => void>()
   readonly #onWake = new Set<() => void>()
@@ -104,6 +106,7 @@ export class EventLog<S extends object = object> {
   constructor({ redis, subscriber, prefix, cluster, seal }: Options) {
     this.#redis = redis
     this.#seal = seal
+    this.#track = seal.monitor.register('cluster-events', () => this.#readRevision())
     this.#base = `${prefix}:watch:${cluster}`
     const listeners = new Map([
       [this.#key('events'), this.#onEvent],
@@ -137,6 +140,7 @@ export class EventLog<S extends object = object> {
     if (!sealed) return position
     const sealedFor = this.#position(position.revision, position.lastCursor)
     const state = this.#seal.unwrap<S>('watch-memory', sealedFor, sealed)
+    if (state) this.#track(this.#base, { revision: position.revision })
     return state ? { ...position, state } : { ...position, isForged: true }
   }
 
@@ -155,7 +159,17 @@ export class EventLog<S extends object = object> {
     )
     const keys = ['lease', 'kept', 'stream', 'events'].map(this.#key)
     const values = [lease.token, revision, sealedState, lastCursor, mostEvents, ...sealedEvents]
-    return (await this.#redis.eval(appendScript, keys.length, ...keys, ...values)) === 1 ? next : undefined
+    if ((await this.#redis.eval(appendScript, keys.length, ...keys, ...values)) !== 1) return undefined
+    this.#track(this.#base, { revision: next.revision })
+    return next
+  }
+
+  /** Undefined if the state or the newest event is missing. */
+  async #readRevision(): Promise<RecordState | undefined> {
+    const [revision, last] = await this.#redis.hmget(this.#key('kept'), 'revision', 'last')
+    if (!revision) return undefined
+    const hasNewest = last === '0' || (await this.read(Number(last) - 1, 1)).length > 0
+    return hasNewest ? { revision: Number(revision) } : undefined
   }
 
   /** Whether another process asked for snapshots lately. */

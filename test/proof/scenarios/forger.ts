@@ -1,10 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { openSignIn } from '../../../src/app/bot/web.ts'
+import { openDrillSchedules } from '../../../src/app/drills.ts'
 import { Dispatch } from '../../../src/core/dispatch.ts'
 import type { ActionId, Message } from '../../../src/core/message.ts'
 import { Inbox } from '../../../src/jobs/inbox.ts'
 import { openQueue } from '../../../src/jobs/queues.ts'
+import type { RecordKind } from '../../../src/jobs/record-monitor.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { inProcessBot, inProcessWorker } from '../../chat/slack/crew.ts'
 import { until } from '../../until.ts'
@@ -31,13 +33,29 @@ const badSignatures = {
   pending: 'bad-signature-pending',
   run: 'bad-signature-record',
 }
-/** What the audit trail must say, by kind of key. An older value or a missing one is noticed only in the trail itself. */
+/** The kind of record in each kind of key. */
+const monitored: Record<string, RecordKind> = {
+  card: 'card',
+  chan: 'web-channel',
+  'drill-schedules': 'drill-schedule',
+  expiries: 'expiry',
+  'ha-drafts': 'ha-draft',
+  incidents: 'incident',
+  jobs: 'queue-entry',
+  oncall: 'maintenance-window',
+  pending: 'pending-order',
+  run: 'job',
+  watch: 'cluster-events',
+}
+/** As `card-missing` or `card-rolled-back`: a deleted record may have been written again before the next check. */
+const losses = { ...monitored, audit: 'trail-broken' }
+/** How an entry in the audit trail must begin, by kind of key. */
 const reports: Partial<Record<Forgery, Record<string, string>>> = {
   altered: badSignatures,
   garbage: badSignatures,
   swapped: { card: badSignatures.card, run: badSignatures.run },
-  replayed: { audit: 'trail-broken' },
-  deleted: { audit: 'trail-broken' },
+  replayed: losses,
+  deleted: losses,
 }
 const readingLines = ['job list', 'job show', 'incident show', 'drill schedule', 'oncall maintenance', 'audit list']
 /** The orders of `createState` that may reach Proxmox, once each. */
@@ -104,6 +122,7 @@ async function createState(installation: Installation, web: string, isShort: boo
     await order('language en')
     await whileTimePasses(shows(await order('vm keep app1 clean for:2w'), ({ state }) => state === 'ok'))
     effects.length = 0
+    await order('ha prefer spare pve1:2 pve2:1')
     await order('oncall maintenance pve2 for:2h why:memory')
     await shows(
       await order('drill schedule pve1 every monday 10:00 accept:web1', 'confirm', 'approve'),
@@ -131,6 +150,20 @@ async function createState(installation: Installation, web: string, isShort: boo
   await Promise.all([click(rejected, 'reject'), click(cancelled, 'cancel')])
   for (const card of [rejected, cancelled]) await shows(card, ({ state }) => state === 'warning')
   await whileTimePasses(shows(ended, ({ state }) => state === 'ok'))
+  if (!isShort) {
+    // Every kind of record changes, so that its earlier copy is out of date.
+    const [window] = await services.oncall.windows()
+    const [schedule] = await openDrillSchedules(runtime).list('main')
+    await order(`oncall maintenance end:${window!.id}`)
+    await order(`drill skip ${schedule!.id}`)
+    await order('ha prefer spare pve1:1 pve2:2')
+    await order('incident ack')
+    await whileTimePasses(shows(await order('vm keep app1 clean for:3w'), ({ state }) => state === 'ok'))
+    effects.splice(
+      effects.findIndex((effect) => effect.includes('/snapshot/')),
+      1,
+    )
+  }
   // With the clock stopped the first one keeps running, and the second one waits for its lock.
   await order('vm shutdown web1', 'confirm')
   await until(() => effects.length === 2, 'the shutdown')
@@ -153,12 +186,14 @@ async function createState(installation: Installation, web: string, isShort: boo
 async function forgeAll(forgery: Forgery, state: State, isShort: boolean): Promise<Tried> {
   const { queueRedis: redis, audit } = state.runtime
   const listReports = async () =>
-    (await audit.trail.list(({ kind }) => kind === 'forged', 500)).map(({ record }) => record?.result)
+    (await audit.trail.list(({ kind }) => kind === 'forged' || kind === 'lost', 500)).map(
+      ({ record }) => record?.result,
+    )
   const failures = [...(await check(state)), ...(await listReports()).map((result) => `false alarm: ${result}`)]
   const all = [
     ...new Set([...(await takeSnapshot(redis)).keys(), ...(forgery === 'replayed' ? state.earlier.keys() : [])]),
   ]
-  for (const kind of [...new Set(isShort ? [] : all.map(kindOf)), 'all']) {
+  for (const kind of [...new Set(isShort ? [] : [...all.map(kindOf), ...Object.keys(monitored)]), 'all']) {
     const undo = await forge(
       forgery,
       all.filter((key) => kind === 'all' || kindOf(key) === kind),
@@ -169,7 +204,7 @@ async function forgeAll(forgery: Forgery, state: State, isShort: boolean): Promi
     failures.push(...(await check(state)).map((fault) => `${kind} ${forgery}: ${fault}`))
     const report = reports[forgery]?.[kind]
     if (report) {
-      const isReported = async () => (await listReports()).includes(report)
+      const isReported = async () => (await listReports()).some((result) => result?.startsWith(report))
       await until(isReported, report).catch(() => failures.push(`${kind} ${forgery}: not in the audit trail`))
     }
     await undo()

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { Crew } from '../../crew.ts'
-import { countLossNotices, withAlerts } from '../loss-notice.ts'
+import { findFalseAlarms, withAlerts } from '../loss-notice.ts'
 import type { Scenario } from '../scenario.ts'
 import { Workload } from '../workload.ts'
 
@@ -29,8 +29,7 @@ export const hosts: Scenario = {
       await Promise.all([botA.kill9(), workerA.kill9()])
       answer?.()
       crew.sim.cluster.clock.setSpeed(5)
-      const failures = await jobs.findFailures(botB)
-      if ((await countLossNotices(botB)) > 0) failures.push('a loss of data was reported')
+      const failures = [...(await jobs.findFailures(botB)), ...(await findFalseAlarms(botB))]
       return { points: jobs.size, failures: failures.map((failure) => `${name}: ${failure}`) }
     } finally {
       await crew.close()

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Crew } from '../../crew.ts'
+import { findFalseAlarms, withAlerts } from '../loss-notice.ts'
 import type { Scenario } from '../scenario.ts'
 import { Workload } from '../workload.ts'
 
@@ -19,7 +20,7 @@ export const upgrade: Scenario = {
     const crew = await Crew.start({ speed: 5 })
     try {
       const cli = await build(commit, join(crew.folder, 'previous'))
-      const [bot, oldWorker] = await Promise.all([crew.bot('proof'), crew.workerFrom(cli, 'proof')])
+      const [bot, oldWorker] = await Promise.all([crew.bot('proof', withAlerts), crew.workerFrom(cli, 'proof')])
       const jobs = new Workload(crew)
       await jobs.order(bot, 1)
       await bot.card(({ state }) => state === 'ok', 'the first VM', 'load0', 90_000)
@@ -29,14 +30,14 @@ export const upgrade: Scenario = {
       await jobs.order(bot, 3)
       await jobs.untilSent()
       await bot.card(({ state }) => state === 'queued', 'the job that waits for a new worker')
-      await crew.worker('proof')
+      await crew.worker('proof', withAlerts)
       await jobs.order(bot, 6)
       await jobs.untilSent()
       await oldWorker.kill9()
 
       crew.sim.cluster.clock.setSpeed(5)
       await bot.card(({ state }) => state === 'ok', previous.unknownCommand, 'general', 90_000)
-      return { points: jobs.size, failures: await jobs.findFailures(bot) }
+      return { points: jobs.size, failures: [...(await jobs.findFailures(bot)), ...(await findFalseAlarms(bot))] }
     } finally {
       await crew.close()
     }

@@ -1,0 +1,53 @@
+import { randomUUID } from 'node:crypto'
+import type { Message } from '../core/message.ts'
+import { CardStage } from '../core/outbox.ts'
+import { pause } from '../jobs/pause.ts'
+import type { LostRecord, RecordKind } from '../jobs/record-monitor.ts'
+import { type Runtime, words } from './runtime.ts'
+
+const checkEveryMs = 2000
+/** Every process may notice the same loss. Within this time, each kind of record is posted once. */
+const noticeEverySeconds = 600
+
+/** Reports records that Redis has lost, in the log, the audit trail and the channels. Returns the function that stops it. */
+export function watchForLostRecords(runtime: Runtime): () => void {
+  const stop = new AbortController()
+  void checkUntil(stop.signal, runtime)
+  return () => stop.abort()
+}
+
+async function checkUntil(stop: AbortSignal, runtime: Runtime): Promise<void> {
+  const { seal, log } = runtime
+  const onError = (error: unknown) => log.error({ err: error }, 'lost records could not be reported')
+  while (!stop.aborted) {
+    const lost = await seal.monitor.check()
+    if (lost.length > 0) {
+      log.error({ records: lost }, 'records in Redis are missing or were replaced by an older copy')
+      await Promise.all([writeAudit(lost, runtime).catch(onError), postNotice(lost, runtime).catch(onError)])
+    }
+    await pause(checkEveryMs, stop)
+  }
+}
+
+async function writeAudit(lost: LostRecord[], { audit }: Runtime): Promise<void> {
+  const results = new Set(lost.map(({ kind, problem }) => `${kind}-${problem}`))
+  await Promise.all([...results].map((result) => audit.log.append({ kind: 'lost', result })))
+}
+
+/** Names only the kinds: a record may belong to a cluster that the readers of a channel may not see. */
+async function postNotice(lost: LostRecord[], { audit, config, outbox }: Runtime): Promise<void> {
+  const kinds: RecordKind[] = []
+  for (const kind of new Set(lost.map((record) => record.kind))) {
+    if (await audit.log.first(`lost-${kind}`, noticeEverySeconds)) kinds.push(kind)
+  }
+  if (kinds.length === 0) return
+  const id = randomUUID()
+  for (const { post, language } of config.channels) {
+    const say = words[language ?? 'en'].audit.lostRecords
+    const text = [say.text, ...kinds.map((kind) => `• ${say.kinds[kind]}`), say.hint].join('\n')
+    const message: Message = { title: say.title, state: 'warning', text }
+    for (const target of post) {
+      await outbox.put({ key: `lost-records-${id}-${target}`, target, message, order: CardStage.final })
+    }
+  }
+}

@@ -1,0 +1,114 @@
+import { monitorForMs, type RecordKind, type RecordState, type TrackRecord } from './record-monitor.ts'
+import type { Redis } from './redis.ts'
+import type { Seal } from './seal.ts'
+
+/**
+ * Replaces a record, or deletes it if `sealed` is empty. Returns 0 if another process has changed it since it was read.
+ * KEYS hash tombstone; ARGV field checksumBefore sealed tombstone tombstoneMs
+ */
+const writeScript = `
+if redis.sha1hex(redis.call('HGET', KEYS[1], ARGV[1]) or '') ~= ARGV[2] then return 0 end
+if ARGV[3] ~= '' then
+  redis.call('HSET', KEYS[1], ARGV[1], ARGV[3])
+else
+  redis.call('HDEL', KEYS[1], ARGV[1])
+  redis.call('SET', KEYS[2], ARGV[4], 'PX', ARGV[5])
+end
+return 1`
+
+/** KEYS hash tombstone; ARGV field. The checksum is made here because a forged value need not be valid UTF-8. */
+const readScript = `
+local sealed = redis.call('HGET', KEYS[1], ARGV[1]) or ''
+return {sealed, redis.sha1hex(sealed), redis.call('MGET', KEYS[2])[1] or ''}`
+
+interface Options {
+  redis: Redis
+  seal: Seal
+  key: string
+  kind: RecordKind
+  /** Part of each signature; see `Seal`. */
+  purpose: string
+  /** If each cluster has such a hash. A record is then valid only in the hash of its cluster. */
+  cluster?: string
+}
+
+/**
+ * Signed records in a Redis hash. Forged records are ignored. Each record has a revision, and deleting one leaves a signed
+ * tombstone, so that `RecordMonitor` can tell Quorum's changes from those of others.
+ */
+export class SealedHash<T extends object> {
+  readonly #options: Options
+  readonly #idPrefix: string
+  readonly #track: TrackRecord
+
+  constructor(options: Options) {
+    const { seal, kind, cluster } = options
+    this.#options = options
+    this.#idPrefix = cluster === undefined ? '' : `${cluster}/`
+    this.#track = seal.monitor.register(kind, async (id) => (await this.#read(id.slice(this.#idPrefix.length))).state)
+  }
+
+  #id = (field: string) => this.#idPrefix + field
+  #tombstoneKey = (field: string) => `${this.#options.key}:deleted:${field}`
+
+  async get(field: string): Promise<T | undefined> {
+    return (await this.#read(field)).value
+  }
+
+  async values(): Promise<T[]> {
+    const { redis, key } = this.#options
+    return Object.entries(await redis.hgetall(key)).flatMap(([field, sealed]) => {
+      const record = this.#unwrap(field, sealed)
+      if (record) this.#track(this.#id(field), record.state)
+      return record ? [record.value] : []
+    })
+  }
+
+  async set(field: string, value: T): Promise<void> {
+    await this.update(field, () => value)
+  }
+
+  async delete(...fields: string[]): Promise<void> {
+    await Promise.all(fields.map((field) => this.update(field, () => undefined)))
+  }
+
+  /** Stores and returns the result of `change`; undefined deletes. `change` is called again if another process was faster. */
+  async update(field: string, change: (current: T | undefined) => T | undefined): Promise<T | undefined> {
+    const { redis, seal, key, purpose } = this.#options
+    const id = this.#id(field)
+    const tombstoneKey = this.#tombstoneKey(field)
+    for (;;) {
+      const current = await this.#read(field)
+      const value = change(current.value)
+      if (value === current.value) return value
+      // With the time, a record that is created again continues above its old revisions after its tombstone has expired.
+      const revision = Math.max((current.state?.revision ?? 0) + 1, Date.now())
+      const sealed = value ? seal.wrap(purpose, id, { ...value, revision }) : ''
+      const tombstone = value ? '' : seal.wrap('tombstone', tombstoneKey, revision)
+      const args = [field, current.checksum, sealed, tombstone, monitorForMs]
+      if ((await redis.eval(writeScript, 2, key, tombstoneKey, ...args)) === 0) continue
+      this.#track(id, { revision, isFinished: !value })
+      return value
+    }
+  }
+
+  async #read(field: string): Promise<{ checksum: string; value?: T; state?: RecordState }> {
+    const { redis, seal, key } = this.#options
+    const tombstoneKey = this.#tombstoneKey(field)
+    const reply = await redis.eval(readScript, 2, key, tombstoneKey, field)
+    const [sealed, checksum, tombstone] = reply as [string, string, string]
+    const record = this.#unwrap(field, sealed)
+    if (record) return { checksum, ...record }
+    const revision = seal.unwrap<number>('tombstone', tombstoneKey, tombstone)
+    return revision === undefined ? { checksum } : { checksum, state: { revision, isFinished: true } }
+  }
+
+  #unwrap(field: string, sealed: string): { value: T; state: RecordState } | undefined {
+    const { seal, purpose } = this.#options
+    const stored = seal.unwrap<{ revision?: number }>(purpose, this.#id(field), sealed)
+    if (!stored) return undefined
+    // Earlier versions of Quorum stored no revision.
+    const { revision = 0, ...value } = stored
+    return { value: value as T, state: { revision } }
+  }
+}
