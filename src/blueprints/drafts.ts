@@ -20,6 +20,8 @@ export interface Drafts {
   forget(cluster: string, name: string): Promise<void>
 }
 
+const keepForMs = 30 * 24 * 3600_000
+
 /** Stores the drafts in Redis, signed so that they cannot be forged. */
 export class RedisDrafts implements Drafts {
   readonly #redis: Redis
@@ -32,17 +34,27 @@ export class RedisDrafts implements Drafts {
     this.#seal = seal
   }
 
-  #hash(cluster: string): SealedHash<Draft> {
-    const key = `${this.#prefix}:ha-drafts:${cluster}`
+  #key = (cluster: string) => `${this.#prefix}:ha-drafts:${cluster}`
+
+  #hash(cluster: string): SealedHash<Draft & { expiresAt?: number }> {
+    const key = this.#key(cluster)
     return new SealedHash({ redis: this.#redis, seal: this.#seal, key, cluster, kind: 'ha-draft', purpose: 'ha draft' })
   }
 
   async list(cluster: string): Promise<Draft[]> {
-    return (await this.#hash(cluster).values()).sort((a, b) => a.name.localeCompare(b.name))
+    const hash = this.#hash(cluster)
+    const drafts: Draft[] = []
+    for (const { expiresAt = Infinity, ...draft } of await hash.values()) {
+      if (expiresAt > Date.now()) drafts.push(draft)
+      else await hash.delete(draft.name)
+    }
+    return drafts.sort((a, b) => a.name.localeCompare(b.name))
   }
 
-  keep(cluster: string, draft: Draft): Promise<void> {
-    return this.#hash(cluster).set(draft.name, draft)
+  async keep(cluster: string, draft: Draft): Promise<void> {
+    // Earlier versions of Quorum let the whole hash expire.
+    await this.#redis.persist(this.#key(cluster))
+    await this.#hash(cluster).set(draft.name, { ...draft, expiresAt: Date.now() + keepForMs })
   }
 
   forget(cluster: string, name: string): Promise<void> {

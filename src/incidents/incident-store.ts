@@ -111,7 +111,7 @@ export class IncidentStore {
   async recent(cluster: string, now: number): Promise<Incident[]> {
     const key = this.#key(`live:${cluster}`)
     const all = await this.getAll(await this.#redis.smembers(key))
-    for (const { id, version } of all) this.#track(id, { revision: version })
+    for (const { id, version, state } of all) if (state !== 'resolved') this.#track(id, { revision: version })
     const finished = all.filter((incident) => isFinished(incident, now))
     if (finished.length > 0) await this.#redis.srem(key, ...finished.map(({ id }) => id))
     return all.filter((incident) => !finished.includes(incident))

@@ -47,6 +47,11 @@ for i = 1, #rows, 2 do
 end
 return out`
 
+/** KEYS counter order bodies channels; ARGV channel. Returns the counter, or nil if a listed channel has lost its messages. */
+const revisionScript = `
+if redis.call('HEXISTS', KEYS[4], ARGV[1]) == 1 and redis.call('EXISTS', KEYS[2], KEYS[3]) < 2 then return nil end
+return redis.call('GET', KEYS[1])`
+
 type Body = Pick<ListedMessage, 'author' | 'threadId' | 'onlyTo' | 'message'>
 
 /**
@@ -130,21 +135,19 @@ export class ChannelLog {
     const [oldest] = (await this.list()).sort((a, b) => a.at.localeCompare(b.at))
     if (!oldest) return
     const { counter, ...messages } = this.#keys(oldest.name)
-    await this.#redis.hdel(this.#channels, oldest.name)
-    await this.#redis.del(...Object.values(messages))
-    // Other processes still compare it with the number that they have seen.
-    await this.#redis.pexpire(counter, monitorForMs)
+    // The counter stays for a while: other processes compare it with the number that they have seen.
+    await this.#redis
+      .multi()
+      .hdel(this.#channels, oldest.name)
+      .del(...Object.values(messages))
+      .pexpire(counter, monitorForMs)
+      .exec()
   }
 
-  /** Undefined if the counter is missing, or the messages of a channel that is still listed. */
   async #readRevision(channel: string): Promise<RecordState | undefined> {
     const { counter, order, bodies } = this.#keys(channel)
-    const [seq, found, isListed] = await Promise.all([
-      this.#redis.get(counter),
-      this.#redis.exists(order, bodies),
-      this.#redis.hexists(this.#channels, channel),
-    ])
-    return seq === null || (isListed && found < 2) ? undefined : { revision: Number(seq) }
+    const seq = await this.#redis.eval(revisionScript, 4, counter, order, bodies, this.#channels, channel)
+    return seq === null ? undefined : { revision: Number(seq) }
   }
 
   /** All channels, with the time of the newest message that everybody may see. */

@@ -76,8 +76,8 @@ export class JobService implements Jobs {
   async #readQueueEntry(id: string): Promise<RecordState | undefined> {
     const { runs } = this.#o
     if (!['completed', 'failed', 'unknown'].includes(await this.queue.getJobState(id))) return { revision: 0 }
-    const isFinished = (await runs.view(id)).endedAt !== undefined || (await runs.read(id, 'cancel')) !== undefined
-    return isFinished ? { revision: 0, isFinished } : undefined
+    const mayBeDeleted = (await runs.view(id)).endedAt !== undefined || (await runs.read(id, 'cancel')) !== undefined
+    return mayBeDeleted ? { revision: 0, mayBeDeleted } : undefined
   }
 
   /** The locks that a job needs, in alphabetical order. */

@@ -25,10 +25,12 @@ return redis.call('DEL', KEYS[1])`
 /** KEYS entry tombstone. */
 const readScript = `return {redis.call('HGET', KEYS[1], 'sealed'), redis.call('GET', KEYS[2])}`
 
-/** A card can ask several times, each time from version 1. So each question is monitored by itself, as open or closed. */
-const questionId = ({ order, version, expiresAt }: PendingOrder) => `${order.card} ${version} ${expiresAt}`
+/** A card can ask several times, each time from version 1. So each question is monitored by itself. */
+const questionId = ({ order, version, expiresAt }: PendingOrder) =>
+  `${order.card} ${jobIdOf(order)} ${version} ${expiresAt}`
+const notYetAsked: RecordState = { revision: 0 }
 const open: RecordState = { revision: 1 }
-const closed: RecordState = { revision: 2, isFinished: true }
+const closed: RecordState = { revision: 2, mayBeDeleted: true }
 
 const orderId = (job: string) => `order-${job}`
 
@@ -87,12 +89,15 @@ export class RedisPendingOrders implements PendingOrders {
   }
 
   async #readRevision(id: string): Promise<RecordState | undefined> {
-    const [card = ''] = id.split(' ')
+    const [card = '', job, version, expiresAt] = id.split(' ')
     const tombstoneKey = this.#tombstoneKey(card)
     const [sealed, tombstone] = (await this.#redis.eval(readScript, 2, this.#key(card), tombstoneKey)) as unknown[]
     const pending = this.#seal.unwrap<PendingOrder>('pending', card, sealed)
-    if (pending) return questionId(pending) === id ? open : closed
-    return this.#seal.unwrap('tombstone', tombstoneKey, tombstone) ? closed : undefined
+    if (!pending) return this.#seal.unwrap('tombstone', tombstoneKey, tombstone) ? closed : undefined
+    if (questionId(pending) === id) return open
+    const isEarlier =
+      jobIdOf(pending.order) === job && pending.version < Number(version) && pending.expiresAt <= Number(expiresAt)
+    return isEarlier ? notYetAsked : closed
   }
 
   async decisionOf(card: string): Promise<Decision | undefined> {

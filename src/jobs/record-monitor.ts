@@ -18,13 +18,13 @@ export interface RecordState {
   /** Never goes down while only Quorum writes the record. */
   revision: number
   /** Quorum may delete the record from now on, or has done so. */
-  isFinished?: boolean
+  mayBeDeleted?: boolean
 }
 
 /** Reads a record from Redis. Undefined if it is missing. */
 type ReadRecord = (id: string) => Promise<RecordState | undefined>
 
-/** A store calls this after it has written or read a record. */
+/** Starts or continues to monitor a record. A store calls this with a state that it has just written or read. */
 export type TrackRecord = (id: string, state: RecordState) => void
 
 export interface LostRecord {
@@ -104,7 +104,7 @@ export class RecordMonitor {
       record.state = stored
       return undefined
     }
-    if (!stored && known.isFinished) return undefined
+    if (!stored && known.mayBeDeleted) return undefined
     records.delete(id)
     return stored ? 'rolled-back' : 'missing'
   }

@@ -154,8 +154,8 @@ export class Runs {
     const signed = Object.entries(fields).filter(
       ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#seal.unwrap(`run ${field}`, id, raw),
     )
-    const isFinished = this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined
-    return { revision: signed.length + Number(isFinished), isFinished }
+    const mayBeDeleted = this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined
+    return { revision: signed.length + Number(mayBeDeleted), mayBeDeleted }
   }
 
   /** The job with its newest plan. Undefined if it is absent, or not signed by this installation. */

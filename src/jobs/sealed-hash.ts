@@ -28,7 +28,7 @@ interface Options {
   kind: RecordKind
   /** Part of each signature; see `Seal`. */
   purpose: string
-  /** If each cluster has such a hash. A record is then valid only in the hash of its cluster. */
+  /** Set where each cluster has its own hash, so that a record cannot be copied to another cluster. */
   cluster?: string
 }
 
@@ -81,13 +81,13 @@ export class SealedHash<T extends object> {
       const current = await this.#read(field)
       const value = change(current.value)
       if (value === current.value) return value
-      // With the time, a record that is created again continues above its old revisions after its tombstone has expired.
+      // At least the current time, so that revisions still grow if a record is created again after its tombstone has expired.
       const revision = Math.max((current.state?.revision ?? 0) + 1, Date.now())
       const sealed = value ? seal.wrap(purpose, id, { ...value, revision }) : ''
       const tombstone = value ? '' : seal.wrap('tombstone', tombstoneKey, revision)
       const args = [field, current.checksum, sealed, tombstone, monitorForMs]
       if ((await redis.eval(writeScript, 2, key, tombstoneKey, ...args)) === 0) continue
-      this.#track(id, { revision, isFinished: !value })
+      this.#track(id, { revision, mayBeDeleted: !value })
       return value
     }
   }
@@ -100,7 +100,7 @@ export class SealedHash<T extends object> {
     const record = this.#unwrap(field, sealed)
     if (record) return { checksum, ...record }
     const revision = seal.unwrap<number>('tombstone', tombstoneKey, tombstone)
-    return revision === undefined ? { checksum } : { checksum, state: { revision, isFinished: true } }
+    return revision === undefined ? { checksum } : { checksum, state: { revision, mayBeDeleted: true } }
   }
 
   #unwrap(field: string, sealed: string): { value: T; state: RecordState } | undefined {

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { RedisDrafts } from '../../src/blueprints/drafts.ts'
 import type { PendingOrder } from '../../src/core/order.ts'
 import { RedisPendingOrders } from '../../src/jobs/pending-orders.ts'
 import { monitorForMs, RecordMonitor } from '../../src/jobs/record-monitor.ts'
@@ -92,9 +93,30 @@ describe('a record in a sealed hash', () => {
   })
 })
 
+test('an HA rule without guests expires after 30 days, which is not reported', async () => {
+  const { redis, prefix, seal } = ground.plot()
+  const drafts = new RedisDrafts(redis, prefix, seal)
+  await drafts.keep('main', { name: 'spare', nodes: [], strict: false })
+  const later = Date.now() + 31 * 24 * 3600_000
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(later)
+  onTestFinished(() => clock.mockRestore())
+  expect(await drafts.list('main')).toEqual([])
+  expect(await seal.monitor.check()).toEqual([])
+})
+
+const question = (expiresAt: number, version = 1) => ({ order: { card: 'c-1' }, version, expiresAt }) as PendingOrder
+
+test('an order that is put back to before its confirmation is reported', async () => {
+  const { redis, prefix, bot, worker } = openProcesses()
+  await worker.orders.save(question(1000))
+  const older = await redis.hgetall(`${prefix}:pending:c-1`)
+  await bot.orders.save(question(2000, 2))
+  await redis.hset(`${prefix}:pending:c-1`, older)
+  expect(await bot.monitor.check()).toMatchObject([{ kind: 'pending-order', problem: 'rolled-back' }])
+})
+
 test('a card may ask a second question, but that question may not disappear', async () => {
   const { redis, prefix, bot, worker } = openProcesses()
-  const question = (expiresAt: number) => ({ order: { card: 'c-1' }, version: 1, expiresAt }) as PendingOrder
   await bot.orders.save(question(1000))
   await worker.orders.remove(question(1000))
   expect(await bot.monitor.check()).toEqual([])

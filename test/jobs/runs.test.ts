@@ -71,13 +71,15 @@ describe.concurrent('what a job stores', () => {
   })
 
   test('is forgotten for the oldest ended ones of more than 5,000 jobs, never for one that waits', async () => {
-    const { runs } = crewWith()
+    const { runs, redis, prefix } = crewWith()
     const create = (id: string, createdAt: number) => runs.create({ id, createdAt, card: `c-${id}` } as JobRecord)
     await create('ended', 1)
     await create('waits', 2)
     await runs.setView('ended', { state: 'ok', endedAt: 3 })
     await Promise.all(Array.from({ length: 5000 }, (_, i) => create(`j${i}`, 10 + i)))
-    expect([await runs.record('ended'), (await runs.record('waits'))?.id]).toEqual([undefined, 'waits'])
+    expect((await runs.ids(6000)).slice(5000)).toEqual(['waits'])
+    expect(await redis.ttl(`${prefix}:run:ended`)).toBeCloseTo(600, -2)
+    expect(await redis.ttl(`${prefix}:run:waits`)).toBeGreaterThan(86_400)
   })
 
   test('of an ended job stays as it is, whatever a late process writes', async () => {
