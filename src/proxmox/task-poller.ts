@@ -66,6 +66,7 @@ export class TaskPoller {
   readonly #busyNodes = new Set<string>()
   readonly #statusTurns = new Turns<FollowedTask>()
   readonly #logTurns = new Turns<FollowedTask>()
+  #isReadingBoard = false
   #running: { stop: AbortController; ended: Promise<void> } | undefined
 
   constructor(options: TaskPollerOptions) {
@@ -93,13 +94,9 @@ export class TaskPoller {
 
   /** Sends half of the requests after `halfway`, so that no second has more requests than a round. */
   async #round(halfway: () => Promise<void>): Promise<number> {
-    const { board } = this.#options
-    if (!(await board.lead(leaseMs))) {
-      this.#tasks.clear()
-      this.#published.clear()
-      return 0
-    }
-    this.#follow(await board.tracked())
+    // While Redis is down, rounds would pile up and then all send their requests at once.
+    if (this.#isReadingBoard) return 0
+    await this.#readBoard()
     if (this.#tasks.size === 0) return 0
     const ended = this.#all((task) => !task.isRunning).map((task) => this.#publish(task))
     const lists = this.#readLists()
@@ -132,6 +129,19 @@ export class TaskPoller {
       await clock.wait(roundMs, pause.signal)
     }
     unsubscribe()
+  }
+
+  /** Updates the tasks to follow: none if another process polls. */
+  async #readBoard(): Promise<void> {
+    const { board } = this.#options
+    this.#isReadingBoard = true
+    try {
+      if (await board.lead(leaseMs)) return this.#follow(await board.tracked())
+      this.#tasks.clear()
+      this.#published.clear()
+    } finally {
+      this.#isReadingBoard = false
+    }
   }
 
   #follow(tracked: readonly TrackedTask[]): void {

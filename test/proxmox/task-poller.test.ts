@@ -11,6 +11,7 @@ import {
 } from '../../src/proxmox/task-poller.ts'
 import { parseUpid } from '../../src/proxmox/upid.ts'
 import { formatUpid } from '../fixtures/format-upid.ts'
+import { gate } from '../fixtures/ground.ts'
 
 /** Time that passes when the test says so. */
 class ManualClock implements PollerClock {
@@ -399,6 +400,21 @@ describe('requests', () => {
     await poller.stop()
     await clock.advance(5_000)
     expect(counts('list')).toBe(2)
+  })
+
+  test('do not pile up while Redis is down, to reach Proxmox all at once afterwards', async () => {
+    for (let i = 0; i < 300; i++) board.track(cluster.add('pve1').upid, true)
+    const redis = gate()
+    board.lead = () => redis.pass().then(() => true)
+    poller.start()
+    for (let i = 0; i < 60; i++) await clock.advance(1_000)
+    redis.open()
+    await settle()
+    await clock.advance(999)
+    expect(cluster.requests.length).toBe(4)
+    await clock.advance(1)
+    expect(counts('list')).toBe(2)
+    await poller.stop()
   })
 
   test('go on after the board has failed', async () => {
