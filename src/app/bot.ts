@@ -137,7 +137,7 @@ export async function startBot(options: {
     closers.push(() => worker.close(true))
   }
   if (config.heartbeat) deliver(probeCarrier)
-  const web = await openWeb({ config, environment, runtime, readers, inbox, incidents, deliver, lab })
+  const web = await openWeb({ config, environment, runtime, readers, inbox, incidents, ends, deliver, lab })
   if (web) closers.push(web.close)
   const cached = withCompletionCache(readers)
   const note: NoteForm = (asker) => noteForm(asker, services)

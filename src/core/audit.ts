@@ -31,6 +31,8 @@ export const auditKinds = [
   'acknowledged',
   'noted',
   'resolved',
+  'signed-in',
+  'signed-out',
   'forged',
   'lost',
   'trimmed',
@@ -55,6 +57,8 @@ export interface AuditEntry {
   job?: string | undefined
   effect?: { step: string; node: string; types: readonly string[]; id?: string | undefined } | undefined
   upids?: readonly string[] | undefined
+  /** The id of a sign-in link or session of the web chat that is no longer valid. It is not secret. */
+  revoked?: string | undefined
   /** `ok`, `warning`, `cancelled`, or the code of an error. */
   result?: string | undefined
 }

@@ -86,7 +86,8 @@ export class AuditedJobEnds {
     if (unread !== undefined) lost(unread)
   }
 
-  async #remember({ kind, job, card, result }: AuditRecord): Promise<void> {
+  async #remember({ kind, job, card, result, revoked }: AuditRecord): Promise<void> {
+    if (revoked && (await this.#o.ended.of(revoked)) === undefined) await this.#o.ended.add(revoked, kind)
     // A change that was made at once has no job; its card stands for it.
     const id = job ?? card
     if (kind === 'effect' && job !== undefined && (await this.#o.acted.of(job)) === undefined) {

@@ -1,5 +1,4 @@
 import type { Identity } from '../core/roles.ts'
-import type { EndedJobs } from './ended-jobs.ts'
 import type { Redis } from './redis.ts'
 import type { Seal } from './seal.ts'
 
@@ -56,7 +55,7 @@ export class WebSignIn {
     const [id = '', secret = ''] = token.split('.')
     if (!/^[\da-f]{16}\.[\da-f]{64}$/.test(token)) return this.#stray()
     const link = this.#o.seal.unwrap<Link>('web-link', id, await this.#o.redis.get(this.#link(id)))
-    if (!link || link.until <= this.#o.now() || (await this.#o.ended?.of(id))) return this.#stray()
+    if (!link || link.until <= this.#o.now() || (await this.#o.history?.has(id))) return this.#stray()
     if (link.hash === this.#hash(id, secret)) return { identity: link.identity }
     await this.#o.redis.eval(wrongScript, 2, this.#link(id), this.#tries(id), triesPerLink, linkLivesMs / 1000)
     return this.#stray()
@@ -68,7 +67,7 @@ export class WebSignIn {
     if (typeof found === 'string') return found
     const [id = ''] = token.split('.')
     if ((await this.#o.redis.del(this.#link(id))) !== 1) return 'gone'
-    await this.#o.ended?.add(id, 'used')
+    await this.#o.history?.add('signed-in', id, found.identity)
     return this.#open(found.identity)
   }
 
@@ -95,7 +94,7 @@ export class WebSignIn {
   async who(cookie: string | undefined): Promise<Session | undefined> {
     const ticket = this.#read(cookie)
     if (!ticket || (await this.#o.redis.exists(this.#session(ticket.id))) !== 1) return undefined
-    if (await this.#o.ended?.of(ticket.id)) return undefined
+    if (await this.#o.history?.has(ticket.id)) return undefined
     return { identity: ticket.identity, until: ticket.until }
   }
 
@@ -103,7 +102,8 @@ export class WebSignIn {
     const ticket = this.#read(cookie)
     if (!ticket) return
     await this.#o.redis.del(this.#session(ticket.id))
-    if (!(await this.#o.ended?.of(ticket.id))) await this.#o.ended?.add(ticket.id, 'signed-out')
+    if (await this.#o.history?.has(ticket.id)) return
+    await this.#o.history?.add('signed-out', ticket.id, ticket.identity)
   }
 
   #read(cookie: string | undefined): Ticket | undefined {
@@ -120,8 +120,11 @@ interface Options {
   redis: Redis
   prefix: string
   seal: Seal
-  /** Links that were used and sessions that were ended on this host, in case somebody puts them back into Redis. */
-  ended?: Pick<EndedJobs, 'of' | 'add'>
+  /** Links that were used and sessions that were ended, in case somebody puts them back into Redis. */
+  history?: {
+    has(id: string): Promise<boolean>
+    add(kind: 'signed-in' | 'signed-out', id: string, who: Identity): Promise<void>
+  }
   now: () => number
   random: (bytes: number) => Buffer
 }

@@ -178,6 +178,8 @@ export const en = {
       acknowledged: 'incident acknowledged',
       noted: 'note on incident',
       resolved: 'incident resolved',
+      'signed-in': 'signed in to the web chat',
+      'signed-out': 'signed out of the web chat',
       forged: 'FORGED, ignored',
       lost: 'LOST from Redis',
       trimmed: 'oldest entries deleted',

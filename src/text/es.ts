@@ -176,6 +176,8 @@ export const es: Same<typeof en> = {
       acknowledged: 'incidente reconocido',
       noted: 'nota en un incidente',
       resolved: 'incidente resuelto',
+      'signed-in': 'inició sesión en el chat web',
+      'signed-out': 'cerró sesión en el chat web',
       forged: 'FALSIFICADO, ignorado',
       lost: 'PERDIDO en Redis',
       trimmed: 'se borraron las entradas más antiguas',

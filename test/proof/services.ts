@@ -32,5 +32,5 @@ export async function openServices(settings: object) {
   const close = async () => {
     for (const one of [proxmox, ends, planning, jobs, runtime, crew]) await one.close()
   }
-  return { crew, runtime, services: planning.services, close }
+  return { crew, runtime, ends, services: planning.services, close }
 }

@@ -8,6 +8,7 @@ import { limitToPools } from '../../core/rights.ts'
 import { holds } from '../../core/roles.ts'
 import { type HttpServer, serveHttp } from '../../http/serve.ts'
 import type { Incidents } from '../../incidents/incidents.ts'
+import type { AuditedJobEnds } from '../../jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../jobs/channel-log.ts'
 import type { Carrier } from '../../jobs/delivery.ts'
 import type { Inbox } from '../../jobs/inbox.ts'
@@ -26,6 +27,7 @@ export async function openWeb(parts: {
   readers: Readers
   inbox: Inbox
   incidents: Incidents
+  ends: AuditedJobEnds
   deliver: (carrier: Carrier) => void
   lab: boolean
 }): Promise<{ url: string; close(): Promise<void> } | undefined> {
@@ -40,10 +42,24 @@ export async function openWeb(parts: {
   return { url, close: server.close }
 }
 
-export const openSignIn = ({ requestRedis, prefix, seal, ended }: Runtime): WebSignIn =>
-  new WebSignIn({ redis: requestRedis, prefix, seal, ended, now: Date.now, random: randomBytes })
+/** Other hosts learn of used links and ended sessions from the audit trail, through `ends`. */
+export const openSignIn = ({ requestRedis, prefix, seal, ended, audit }: Runtime, ends: AuditedJobEnds): WebSignIn =>
+  new WebSignIn({
+    redis: requestRedis,
+    prefix,
+    seal,
+    now: Date.now,
+    random: randomBytes,
+    history: {
+      has: async (id) => ((await ended.of(id)) ?? (await ends.of(id))) !== undefined,
+      async add(kind, id, who) {
+        await ended.add(id, kind)
+        await audit.log.append({ kind, who, revoked: id })
+      },
+    },
+  })
 
-function openChat({ config, environment, runtime, readers, inbox, incidents }: Parameters<typeof openWeb>[0]) {
+function openChat({ config, environment, runtime, readers, inbox, incidents, ends }: Parameters<typeof openWeb>[0]) {
   const { requestRedis, subscriber, prefix, seal, access } = runtime
   // HTTP requests must fail at once while Redis does not answer, so they use `requestRedis`.
   const channels = new ChannelLog(requestRedis, subscriber, prefix, seal, runtime.now)
@@ -67,7 +83,7 @@ function openChat({ config, environment, runtime, readers, inbox, incidents }: P
     labControl: environment.labControl,
     labWasReset: (locales) => closeAll(incidents, words[spoken(...locales) ?? 'en'].say.labReset),
     signIn: config.chat.web!.signIn,
-    sessions: openSignIn(runtime),
+    sessions: openSignIn(runtime, ends),
     publicUrl: config.http.publicUrl,
     newId: () => randomUUID().replaceAll('-', '').slice(0, 20),
     explain: explainer(config),

@@ -12,6 +12,7 @@ import { Crew, type Listed, program, until } from '../../crew.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
 import { ask, form } from '../../fixtures/http.ts'
 import { barriers } from '../../fixtures/readable.ts'
+import { restore, takeSnapshot } from '../../proof/forgeries.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 
 const run = promisify(execFile)
@@ -200,6 +201,21 @@ describe('a session', () => {
       expect(status).toBe(401)
       expect(JSON.parse(body).error).toMatchObject({ code: 'sign-in', hint: expect.stringContaining('web-login') })
     }
+  })
+
+  test('and its link stay invalid on another host when they are put back into Redis after the sign-out', async () => {
+    const { url, enter, signIn, prefix } = await bot()
+    const headers = await enter('web:ana')
+    const link = await signIn.issue('web:ana')
+    const earlier = await takeSnapshot(redis)
+    await ask(`${url}/sign-in`, form({ link }))
+    await ask(`${url}/api/sign-out`, { method: 'POST', headers: { ...json, ...headers }, body: '{}' })
+    for (const key of earlier.keys()) if (key.startsWith(`${prefix}:web-`)) await restore(redis, earlier, key)
+
+    const other = await crew.botProcess(prefix, house, { QUORUM_DATA: `${crew.folder}/other-host` })
+    expect((await ask(`${other.url}/api/me`, { headers })).status).toBe(401)
+    expect((await ask(`${other.url}/sign-in`, form({ link }))).status).toBe(404)
+    expect((await ask(`${other.url}/api/me`, { headers: await enter('web:ana') })).status).toBe(200)
   })
 
   test('ends with sign-out, open streams included', async () => {

@@ -138,7 +138,7 @@ async function createState(installation: Installation, web: string, isShort: boo
   const cancelled = await order('vm suspend web1', 'confirm')
   await until(() => services.pendingOrders.decisionOf(cancelled), 'the job to be queued')
   await offers(rejected, 'approve')
-  const signIn = openSignIn(runtime)
+  const signIn = openSignIn(runtime, installation.ends)
   const enter = async (link: string) => ((await signIn.redeem(link)) as { cookie: string }).cookie
   const signedOut = await enter(await signIn.issue('web:admin'))
   const cookie = await enter(await signIn.issue('web:admin'))
