@@ -222,8 +222,8 @@ export class Crew {
   }
 
   /** A worker of another build. `cli`: the path of its program. */
-  async workerFrom(cli: string, prefix: string): Promise<WorkerProcess> {
-    return this.#process([cli, 'worker'], await this.environment(prefix), 'worker ready')
+  async workerFrom(cli: string, prefix: string, more: object): Promise<WorkerProcess> {
+    return this.#process([cli, 'worker'], await this.environment(prefix, more), 'worker ready')
   }
 
   /** The workers of several worlds, in one process that dies for all of them. */

@@ -16,6 +16,7 @@ import { EndedJobs } from '../jobs/ended-jobs.ts'
 import type { Redis } from '../jobs/redis.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
+import { postWarning } from './post-warning.ts'
 import type { Runtime } from './runtime.ts'
 
 const texts = { en: en.audit, es: es.audit }
@@ -89,18 +90,16 @@ export function readEnds(runtime: Runtime, dataDir: string): AuditedJobEnds {
 const lossNoticeSeconds = 60
 
 /** Says in the log and the channels that Redis has lost an entry, and saves it for `audit verify`. */
-async function reportLoss({ audit, config, log, outbox, prefix, queueRedis }: Runtime, head: Head): Promise<void> {
+async function reportLoss(runtime: Runtime, head: Head): Promise<void> {
+  const { audit, log, prefix, queueRedis } = runtime
   log.error({ head }, 'Redis has lost entries of the audit trail: quorum audit verify')
   audit.file.add(new Date().toISOString(), head)
   await recordLoss(queueRedis, prefix)
   if (!(await audit.log.first('loss', lossNoticeSeconds))) return
-  for (const { post, language } of config.channels) {
-    const say = texts[language ?? 'en']
-    const message: Message = { title: say.lossTitle, state: 'warning', text: say.lossText }
-    for (const target of post) {
-      await outbox.put({ key: `data-loss-${head}-${target}`, target, message, order: CardStage.final })
-    }
-  }
+  await postWarning(runtime, `data-loss-${head}`, (language) => ({
+    title: texts[language].lossTitle,
+    text: texts[language].lossText,
+  }))
 }
 
 /**

@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import type { Message } from '../core/message.ts'
-import { CardStage } from '../core/outbox.ts'
 import { pause } from '../jobs/pause.ts'
 import type { LostRecord, RecordKind } from '../jobs/record-monitor.ts'
+import { postWarning } from './post-warning.ts'
 import { type Runtime, words } from './runtime.ts'
 
 const checkEveryMs = 2000
@@ -35,19 +34,14 @@ async function writeAudit(lost: LostRecord[], { audit }: Runtime): Promise<void>
 }
 
 /** Names only the kinds: a record may belong to a cluster that the readers of a channel may not see. */
-async function postNotice(lost: LostRecord[], { audit, config, outbox }: Runtime): Promise<void> {
+async function postNotice(lost: LostRecord[], runtime: Runtime): Promise<void> {
   const kinds: RecordKind[] = []
   for (const kind of new Set(lost.map((record) => record.kind))) {
-    if (await audit.log.first(`lost-${kind}`, noticeEverySeconds)) kinds.push(kind)
+    if (await runtime.audit.log.first(`lost-${kind}`, noticeEverySeconds)) kinds.push(kind)
   }
   if (kinds.length === 0) return
-  const id = randomUUID()
-  for (const { post, language } of config.channels) {
-    const say = words[language ?? 'en'].audit.lostRecords
-    const text = [say.text, ...kinds.map((kind) => `• ${say.kinds[kind]}`), say.hint].join('\n')
-    const message: Message = { title: say.title, state: 'warning', text }
-    for (const target of post) {
-      await outbox.put({ key: `lost-records-${id}-${target}`, target, message, order: CardStage.final })
-    }
-  }
+  await postWarning(runtime, `lost-records-${randomUUID()}`, (language) => {
+    const say = words[language].audit.lostRecords
+    return { title: say.title, text: [say.text, ...kinds.map((kind) => `• ${say.kinds[kind]}`), say.hint].join('\n') }
+  })
 }

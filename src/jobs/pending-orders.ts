@@ -6,7 +6,10 @@ import type { Seal } from './seal.ts'
 
 const keepForSeconds = 7 * 24 * 3600
 
-/** KEYS entry tombstone; ARGV version next sealed seconds. The version is also stored outside of the sealed entry, for Redis to compare. */
+/**
+ * The version is also stored outside of the sealed entry, for Redis to compare.
+ * KEYS entry tombstone; ARGV version next sealed seconds
+ */
 const saveScript = `
 local version = redis.call('HGET', KEYS[1], 'version') or '0'
 if version ~= ARGV[1] then return 0 end

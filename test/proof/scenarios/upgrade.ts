@@ -20,7 +20,8 @@ export const upgrade: Scenario = {
     const crew = await Crew.start({ speed: 5 })
     try {
       const cli = await build(commit, join(crew.folder, 'previous'))
-      const [bot, oldWorker] = await Promise.all([crew.bot('proof', withAlerts), crew.workerFrom(cli, 'proof')])
+      const bot = await crew.bot('proof', withAlerts)
+      const oldWorker = await crew.workerFrom(cli, 'proof', withAlerts)
       const jobs = new Workload(crew)
       await jobs.order(bot, 1)
       await bot.card(({ state }) => state === 'ok', 'the first VM', 'load0', 90_000)
