@@ -18,8 +18,14 @@ const processes = availableParallelism() * 2
 export async function runAll(program: string, tasks: readonly Task[], done: (task: Task, tried: Tried) => void) {
   const serve = async (waiting: Task[]) => {
     let child: ChildProcess | undefined
+    let scenario: string | undefined
     for (let task = waiting.shift(); task; task = waiting.shift()) {
-      child ??= fork(program, ['--case'])
+      // A scenario that measures processor time must not pay for the garbage of earlier ones.
+      if (!child || task.scenario !== scenario) {
+        child?.disconnect()
+        child = fork(program, ['--case'])
+        scenario = task.scenario
+      }
       const tried = await ask(child, task)
       done(task, 'crashed' in tried ? { points: 1, failures: [`${task.name}: ${tried.crashed}`] } : tried)
       if (!('crashed' in tried)) continue
