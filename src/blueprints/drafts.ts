@@ -1,6 +1,6 @@
-import type { Redis } from '../jobs/redis.ts'
-import type { Seal } from '../jobs/seal.ts'
-import { SealedHash } from '../jobs/sealed-hash.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+import { SealedHash } from '../store/sealed-hash.ts'
 
 /**
  * A node affinity rule without guests. Proxmox VE 9 does not accept such a rule, so it is stored here until a guest

@@ -2,9 +2,9 @@ import { setMaxListeners } from 'node:events'
 import type { Fault } from '../config/faults.ts'
 import type { Catalogue } from '../core/catalogue.ts'
 import { needsOf, type TokenKind } from '../core/needs.ts'
-import type { RedisLook } from '../jobs/redis-look.ts'
 import type { CertificateLook } from '../proxmox/certificate.ts'
 import type { ClusterStatus, Proxmox } from '../proxmox/port.ts'
+import type { RedisLook } from '../store/redis-look.ts'
 import { type ChatLooks, chatChecks } from './chat-checks.ts'
 import {
   clockCheck,

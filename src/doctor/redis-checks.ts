@@ -1,5 +1,5 @@
 import type { RedisAddress } from '../config/redis-url.ts'
-import type { RedisLook } from '../jobs/redis-look.ts'
+import type { RedisLook } from '../store/redis-look.ts'
 import { type Found, reason, result, type Say } from './say.ts'
 
 /** The oldest version that BullMQ supports. */

@@ -1,5 +1,5 @@
-import { pause } from '../jobs/pause.ts'
-import type { Redis } from '../jobs/redis.ts'
+import { pause } from '../store/pause.ts'
+import type { Redis } from '../store/redis.ts'
 import { readSnapshot } from './observe.ts'
 import { type Drill, guestsWithoutHa } from './prepare.ts'
 import { undoFault } from './restore.ts'

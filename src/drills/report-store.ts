@@ -1,7 +1,7 @@
 import type { Identity } from '../core/roles.ts'
-import type { Redis } from '../jobs/redis.ts'
-import type { Seal } from '../jobs/seal.ts'
-import { SealedHash } from '../jobs/sealed-hash.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+import { SealedHash } from '../store/sealed-hash.ts'
 import type { DrillReport } from './report.ts'
 
 const reportsPerCluster = 200

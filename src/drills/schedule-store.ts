@@ -1,8 +1,8 @@
 import type { WriteAudit } from '../core/audit.ts'
 import type { Identity } from '../core/roles.ts'
-import type { Redis } from '../jobs/redis.ts'
-import type { Seal } from '../jobs/seal.ts'
-import { SealedHash } from '../jobs/sealed-hash.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+import { SealedHash } from '../store/sealed-hash.ts'
 import { type DrillSchedule, nextOpenRun, type RunOutcome, type ScheduledRun } from './schedule.ts'
 
 type ScheduleKey = Pick<DrillSchedule, 'cluster' | 'id'>

@@ -3,7 +3,7 @@ import type { Language } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
 import type { OrderedJob } from '../core/order.ts'
 import type { Identity } from '../core/roles.ts'
-import { nextTime } from '../jobs/queues.ts'
+import { nextTime } from '../store/queues.ts'
 import { drillOrder } from './order.ts'
 
 /** What people approved. A run that would do more is skipped. */

@@ -1,8 +1,8 @@
 import { LostJob } from '../core/errors.ts'
 import type { Order } from '../core/order.ts'
-import type { Installation } from '../jobs/remote-answers.ts'
 import type { Runs } from '../jobs/runs.ts'
-import { SealedHash } from '../jobs/sealed-hash.ts'
+import type { Installation } from '../messaging/remote-answers.ts'
+import { SealedHash } from '../store/sealed-hash.ts'
 import type { Expiry } from './expiry.ts'
 
 /** An expiry date that Quorum waits for. Times are seconds since the epoch. */

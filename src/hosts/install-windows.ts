@@ -1,5 +1,5 @@
-import type { Redis } from '../jobs/redis.ts'
-import type { Seal } from '../jobs/seal.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 import type { Window } from './install.ts'
 
 /** After fetching the answer file, a host has this long to report its installation, in ms. */

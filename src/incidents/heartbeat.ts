@@ -1,6 +1,6 @@
 import type { Outbox } from '../core/outbox.ts'
-import type { CardStore } from '../jobs/outbox.ts'
-import type { Redis } from '../jobs/redis.ts'
+import type { CardStore } from '../messaging/outbox.ts'
+import type { Redis } from '../store/redis.ts'
 
 interface Options {
   redis: Redis

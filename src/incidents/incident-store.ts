@@ -1,6 +1,6 @@
-import type { RecordState, TrackRecord } from '../jobs/record-monitor.ts'
-import type { Redis } from '../jobs/redis.ts'
-import type { Seal } from '../jobs/seal.ts'
+import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 import { type Incident, isActive } from './incidents.ts'
 import type { PendingProblem } from './separate-expected.ts'
 

@@ -1,9 +1,9 @@
 import { createHash, randomUUID } from 'node:crypto'
 import type { WriteAudit } from '../core/audit.ts'
 import type { Identity } from '../core/roles.ts'
-import type { Redis } from '../jobs/redis.ts'
-import type { Seal } from '../jobs/seal.ts'
-import { SealedHash } from '../jobs/sealed-hash.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+import { SealedHash } from '../store/sealed-hash.ts'
 import type { Oncall, OncallPlan, Swap, Window } from './oncall.ts'
 
 /** Ended swaps and windows are kept this long, because incidents that they delayed may still be open. */

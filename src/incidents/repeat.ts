@@ -1,4 +1,4 @@
-import { pause } from '../jobs/pause.ts'
+import { pause } from '../store/pause.ts'
 
 interface Options {
   everyMs: number

@@ -1,7 +1,7 @@
 import { Refused } from '../core/errors.ts'
 import type { Secret } from '../core/secret.ts'
 import type { Secrets } from '../core/secrets.ts'
-import { pause } from './pause.ts'
+import { pause } from '../store/pause.ts'
 import type { JobRecord, Runs, StoredRun } from './runs.ts'
 
 /** How often to check whether the person has typed the secret. */

@@ -1,6 +1,7 @@
 import type { AuditRecord, Head, ReadEntry } from '../core/audit.ts'
-import type { AuditLog } from './audit-log.ts'
-import { begunOrderLivesMs, type EndedJobs, eventLivesMs } from './ended-jobs.ts'
+import { eventLivesMs } from '../messaging/inbox.ts'
+import type { AuditLog } from '../store/audit-log.ts'
+import { begunOrderLivesMs, type EndedJobs } from './ended-jobs.ts'
 import { droppedOrderOf } from './pending-orders.ts'
 
 /** Entries are returned with their id in Redis, oldest first. */

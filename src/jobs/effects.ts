@@ -3,7 +3,7 @@ import { LostJob, Unavailable } from '../core/errors.ts'
 import type { ProxmoxWriterPort } from '../core/ports.ts'
 import type { ChangeEffect, TaskEffect } from '../core/worker.ts'
 import { withSendCheck } from '../proxmox/send-check.ts'
-import { until } from './pause.ts'
+import { until } from '../store/pause.ts'
 import type { RunOptions } from './run-options.ts'
 import type { Intent } from './runs.ts'
 

@@ -1,13 +1,12 @@
 import { appendFile, mkdir, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { eventLivesMs } from '../messaging/inbox.ts'
 
 const dayMs = 24 * 3600_000
 /** An order that is older is not started any more. */
 export const orderLivesMs = dayMs
 /** A job that has caused a task is continued for longer, as tasks may take days. */
 export const begunOrderLivesMs = 7 * dayMs
-/** A message or click in the inbox that is older is ignored. */
-export const eventLivesMs = dayMs
 /** As long as a signed message or order could start the job again, and two days more for clocks that differ. */
 const keepDays = (begunOrderLivesMs + eventLivesMs) / dayMs + 2
 

@@ -1,7 +1,7 @@
 import type { Expectation } from '../core/expected.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
-import { SealedHash } from './sealed-hash.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+import { SealedHash } from '../store/sealed-hash.ts'
 
 /** How long a problem that a job has caused and ended may still be reported: Proxmox checks storages every 10 s. */
 const settlesWithinMs = 60_000

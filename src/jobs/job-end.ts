@@ -1,5 +1,5 @@
 import type { Identity } from '../core/roles.ts'
-import { watchReconnect } from './data-loss.ts'
+import { watchReconnect } from '../store/data-loss.ts'
 import { cardOf, viewOf } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
 import type { EndState } from './job-state.ts'

@@ -1,4 +1,4 @@
-import type { Redis } from './redis.ts'
+import type { Redis } from '../store/redis.ts'
 
 /** A lock that nobody extends ends after this time, so that a job that is never run again holds up nobody for long. */
 const holdMs = 30_000

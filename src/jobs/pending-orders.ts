@@ -1,8 +1,8 @@
 import type { AuditEntry } from '../core/audit.ts'
 import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../core/order.ts'
-import { monitorForMs, type RecordState, type TrackRecord } from './record-monitor.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 const keepForSeconds = 7 * 24 * 3600
 

@@ -20,9 +20,9 @@ import {
   type WorkerWords,
 } from '../core/worker.ts'
 import { readTaskError } from '../proxmox/task-error.ts'
+import { until } from '../store/pause.ts'
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
-import { until } from './pause.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
 import { runParallelParts, runPart } from './run-parts.ts'

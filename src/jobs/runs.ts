@@ -5,10 +5,10 @@ import { type Card, stageOf } from '../core/outbox.ts'
 import type { PlannedJob } from '../core/replan.ts'
 import type { Identity } from '../core/roles.ts'
 import type { JobView } from '../core/worker.ts'
-import { readLossTime } from './data-loss.ts'
-import type { RecordMonitor, RecordState, TrackRecord } from './record-monitor.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import { readLossTime } from '../store/data-loss.ts'
+import type { RecordMonitor, RecordState, TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 /** A job as it was ordered. It is signed and never changes. */
 export interface JobRecord extends OrderedJob {

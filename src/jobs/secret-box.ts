@@ -4,8 +4,8 @@ import { CardStage, type Outbox } from '../core/outbox.ts'
 import type { Words } from '../core/ports.ts'
 import { Secret } from '../core/secret.ts'
 import type { SecretAsk, Secrets } from '../core/secrets.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 /** How long the link, the code and `quorum secret set` are valid. */
 const askedForMs = 10 * 60_000

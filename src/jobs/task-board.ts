@@ -1,8 +1,8 @@
 import { redact } from '../core/redact.ts'
 import type { TaskBoard, TaskState } from '../proxmox/task-poller.ts'
-import { pause } from './pause.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import { pause } from '../store/pause.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 interface Tracked {
   upid: string

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto'
 import type { Services } from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
 import { redact } from '../core/redact.ts'
-import type { Installation } from '../jobs/remote-answers.ts'
-import { answerQuestions, RemoteAnswers, type Topic } from '../jobs/remote-answers.ts'
+import type { Installation } from '../messaging/remote-answers.ts'
+import { answerQuestions, RemoteAnswers, type Topic } from '../messaging/remote-answers.ts'
 import type { Clusters, Proxmox, Volume } from '../proxmox/port.ts'
 
 declare module '../core/services.ts' {

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect } from '../../src/jobs/redis.ts'
+import { connect } from '../../src/store/redis.ts'
 import { Crew } from '../crew.ts'
 
 test('a maintenance window that is deleted from Redis is reported to each channel in its language, and audited', async () => {

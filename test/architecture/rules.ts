@@ -17,18 +17,22 @@ const subjects = [
   ...['guests', 'ha', 'hosts', 'incidents', 'storage'],
 ].map((name) => `src/${name}/`)
 
+const onRedis = ['src/jobs/', 'src/messaging/', 'src/store/']
+
 const sharedByChats = ['cards', 'answer-cache', 'time-limit', 'words'].map((name) => `src/chat/${name}.ts`)
 
-/** From the outside to the inside: app → commands → workers → subjects → jobs and proxmox → core. */
+/** From the outside to the inside: app → commands → workers → subjects → jobs → messaging → store and proxmox → core. */
 export const layers: readonly Layer[] = [
   { name: 'core', files: /^src\/core\//, may: ['HERE/', 'src/text/', 'zod'] },
   { name: 'texts', files: /^src\/text\//, may: ['HERE/', 'src/core/', ...subjects] },
-  { name: 'jobs', files: /^src\/jobs\//, may: ['HERE/', 'src/core/', 'src/proxmox/', 'src/config/', 'node:', '*'] },
+  { name: 'store', files: /^src\/store\//, may: ['HERE/', 'src/core/', 'src/config/', 'node:', '*'] },
+  { name: 'messaging', files: /^src\/messaging\//, may: ['HERE/', 'src/store/', 'src/core/', 'node:', '*'] },
+  { name: 'jobs', files: /^src\/jobs\//, may: [...onRedis, 'src/core/', 'src/proxmox/', 'src/config/', 'node:', '*'] },
   { name: 'proxmox', files: /^src\/proxmox\//, may: ['HERE/', 'src/core/', 'src/config/', 'node:', '*'] },
   {
     name: 'a subject',
     files: new RegExp(`^(?:${subjects.join('|')})`),
-    may: [...subjects, 'src/core/', 'src/jobs/', 'src/proxmox/', 'src/config/', 'src/text/', 'node:', '*'],
+    may: [...subjects, ...onRedis, 'src/core/', 'src/proxmox/', 'src/config/', 'src/text/', 'node:', '*'],
   },
   { name: 'workers', files: /^workers\//, may: ['HERE/', ...subjects, 'src/core/', 'src/proxmox/', 'zod'] },
   {
@@ -61,8 +65,8 @@ export const layers: readonly Layer[] = [
 export const homes: Readonly<Record<string, readonly string[]>> = {
   '@slack/': ['src/chat/slack/'],
   'discord.js': ['src/chat/discord/'],
-  bullmq: ['src/jobs/'],
-  ioredis: ['src/jobs/'],
+  bullmq: onRedis,
+  ioredis: ['src/store/'],
   'proxmox-api': ['src/proxmox/'],
   undici: ['src/proxmox/', 'src/chat/'],
 }

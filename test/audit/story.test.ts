@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openAudit } from '../../src/app/audit.ts'
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect, type Redis } from '../../src/jobs/redis.ts'
+import { connect, type Redis } from '../../src/store/redis.ts'
 import { Crew, program, until } from '../crew.ts'
 
 const prefix = 'audited'

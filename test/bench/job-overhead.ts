@@ -1,6 +1,6 @@
 import { Queue } from 'bullmq'
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect } from '../../src/jobs/redis.ts'
+import { connect } from '../../src/store/redis.ts'
 import { Crew, until } from '../crew.ts'
 import { bareQueue, type Started } from './bare-bullmq.ts'
 import type { HttpsTimes } from './bare-https.ts'

@@ -14,7 +14,7 @@ import { OncallStore } from '../../src/incidents/oncall-store.ts'
 import { PagerSync } from '../../src/incidents/pager-sync.ts'
 import { pagerClient } from '../../src/incidents/pagerduty.ts'
 import { repeat } from '../../src/incidents/repeat.ts'
-import { CardStore } from '../../src/jobs/outbox.ts'
+import { CardStore } from '../../src/messaging/outbox.ts'
 import { Ground } from '../fixtures/ground.ts'
 import { type Figure, percentiles } from './figures.ts'
 

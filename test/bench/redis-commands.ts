@@ -1,5 +1,5 @@
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect } from '../../src/jobs/redis.ts'
+import { connect } from '../../src/store/redis.ts'
 import { until } from '../crew.ts'
 import type { Stage } from './stage.ts'
 

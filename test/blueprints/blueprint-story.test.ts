@@ -1,7 +1,7 @@
 /** examples/azuay.yaml from three lone hosts on: real Redis, real processes, the simulated site. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { labBlueprints, parseRedisUrl } from '../../src/config.ts'
-import { connect, type Redis } from '../../src/jobs/redis.ts'
+import { connect, type Redis } from '../../src/store/redis.ts'
 import { onRequests } from '../bench/requests.ts'
 import { type Chat, Crew, until, type WorkerProcess } from '../crew.ts'
 

@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
-import { connect } from '../../src/jobs/redis.ts'
+import { connect } from '../../src/store/redis.ts'
 import { until, type WorkerProcess } from '../crew.ts'
 import { DrillWorld, hasAction } from './world.ts'
 

@@ -6,8 +6,8 @@ import { type DrillSchedule, nextOpenRun, type RunOutcome, skipped } from '../..
 import { announcedRun, announcementId } from '../../src/drills/schedule-cards.ts'
 import { ScheduleManager } from '../../src/drills/schedule-manager.ts'
 import { ScheduleStore } from '../../src/drills/schedule-store.ts'
-import { nextTime } from '../../src/jobs/queues.ts'
-import type { Redis } from '../../src/jobs/redis.ts'
+import { nextTime } from '../../src/store/queues.ts'
+import type { Redis } from '../../src/store/redis.ts'
 import { Ground } from '../fixtures/ground.ts'
 import { until } from '../until.ts'
 

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { labRoles } from '../../src/app/membership.ts'
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect } from '../../src/jobs/redis.ts'
 import { isQuorate, type SimNode } from '../../src/simulator/model.ts'
 import { cutPower } from '../../src/simulator/power.ts'
+import { connect } from '../../src/store/redis.ts'
 import { type Chat, Crew, program, until, type WorkerProcess } from '../crew.ts'
 
 let crew: Crew

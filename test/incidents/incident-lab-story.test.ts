@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
-import { connect, type Redis } from '../../src/jobs/redis.ts'
 import { cutNetwork, healNetwork } from '../../src/simulator/power.ts'
+import { connect, type Redis } from '../../src/store/redis.ts'
 import { type Chat, Crew, until } from '../crew.ts'
 import { Caller } from '../simulator/calls.ts'
 

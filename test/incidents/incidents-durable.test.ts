@@ -9,7 +9,7 @@ import { IncidentService } from '../../src/incidents/incident-service.ts'
 import { IncidentUpdater } from '../../src/incidents/incident-updater.ts'
 import { cardKey } from '../../src/incidents/post-incident.ts'
 import { severityOf } from '../../src/incidents/severity.ts'
-import type { Redis } from '../../src/jobs/redis.ts'
+import type { Redis } from '../../src/store/redis.ts'
 import { Ground } from '../fixtures/ground.ts'
 import { Installation, killedRedis } from './installation.ts'
 

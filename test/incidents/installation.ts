@@ -4,8 +4,8 @@ import type { Access } from '../../src/core/roles.ts'
 import { IncidentService } from '../../src/incidents/incident-service.ts'
 import { IncidentStore } from '../../src/incidents/incident-store.ts'
 import type { Post } from '../../src/incidents/post-incident.ts'
-import { CardStore } from '../../src/jobs/outbox.ts'
-import type { Redis } from '../../src/jobs/redis.ts'
+import { CardStore } from '../../src/messaging/outbox.ts'
+import type { Redis } from '../../src/store/redis.ts'
 import type { Ground } from '../fixtures/ground.ts'
 
 /** One installation, with as many processes as a test wants. Its clock moves only when the test lets it. */

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterEvent } from '../../src/ha/event.ts'
 import { EventLog } from '../../src/ha/watch/event-log.ts'
-import { Seal } from '../../src/jobs/seal.ts'
+import { Seal } from '../../src/store/seal.ts'
 import { Ground } from '../fixtures/ground.ts'
 
 let ground: Ground

@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
-import { connect } from '../../src/jobs/redis.ts'
+import { connect } from '../../src/store/redis.ts'
 import { type Chat, Crew, until } from '../crew.ts'
 
 const crews: Crew[] = []

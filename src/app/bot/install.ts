@@ -11,7 +11,7 @@ import { installEs } from '../../hosts/install-es.ts'
 import { installListener, type Machine, type Refusal } from '../../hosts/install-listener.ts'
 import { InstallWindows, installToken, type State } from '../../hosts/install-windows.ts'
 import { serveHttp } from '../../http/serve.ts'
-import type { Seal } from '../../jobs/seal.ts'
+import type { Seal } from '../../store/seal.ts'
 import type { Runtime } from '../runtime.ts'
 
 type Ready = Config['hosts'][number] & { install: NonNullable<Config['hosts'][number]['install']>; mac: string }

@@ -1,8 +1,8 @@
 import type { Config } from '../../config.ts'
 import type { Forms } from '../../core/forms.ts'
 import type { NoteForm } from '../../incidents/incident-clicks.ts'
-import { type Carrier, deliveryErrors } from '../../jobs/delivery.ts'
-import type { Inbox } from '../../jobs/inbox.ts'
+import { type Carrier, deliveryErrors } from '../../messaging/delivery.ts'
+import type { Inbox } from '../../messaging/inbox.ts'
 import type { Runtime } from '../runtime.ts'
 import { cardLookOf } from './channels.ts'
 

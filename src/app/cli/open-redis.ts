@@ -1,6 +1,6 @@
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
-import { connect, ready } from '../../jobs/redis.ts'
-import { Seal } from '../../jobs/seal.ts'
+import { connect, ready } from '../../store/redis.ts'
+import { Seal } from '../../store/seal.ts'
 import { UserError } from './user-error.ts'
 
 const answerWithinMs = 3000

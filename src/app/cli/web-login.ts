@@ -7,7 +7,7 @@ import { UserError } from './user-error.ts'
 export function configure(command: Command): void {
   command.action(async (name: string) => {
     const { openRedis } = await import('./open-redis.ts')
-    const { WebSignIn } = await import('../../jobs/web-sign-in.ts')
+    const { WebSignIn } = await import('../../access/web-sign-in.ts')
     const { config, redis, seal } = await openRedis()
     try {
       const identity = webIdentity(name, config.people)

@@ -1,7 +1,7 @@
 import { CardStage } from '../../core/outbox.ts'
 import type { DrillServices } from '../../drills/drills.ts'
 import { overdueCard, readProvenGroups } from '../../drills/overdue.ts'
-import { nextTime } from '../../jobs/queues.ts'
+import { nextTime } from '../../store/queues.ts'
 import { openViews } from '../clusters.ts'
 import { openIncidents } from '../incidents.ts'
 import type { Runtime } from '../runtime.ts'

@@ -1,4 +1,4 @@
-import { pause } from '../../jobs/pause.ts'
+import { pause } from '../../store/pause.ts'
 import type { Comparison } from './compare.ts'
 import type { EventLog, Lease, StoredState } from './event-log.ts'
 import type { ClusterSnapshot, PollTime } from './snapshot.ts'

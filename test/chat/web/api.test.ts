@@ -1,8 +1,8 @@
 import { request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
-import { ChannelLog } from '../../../src/jobs/channel-log.ts'
-import { connect } from '../../../src/jobs/redis.ts'
+import { ChannelLog } from '../../../src/messaging/channel-log.ts'
+import { connect } from '../../../src/store/redis.ts'
 import { type Chat, Crew, until } from '../../crew.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
 

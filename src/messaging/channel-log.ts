@@ -1,8 +1,8 @@
 import type { ListedMessage, Message } from '../core/message.ts'
-import { lossKey, lossTimeLua } from './data-loss.ts'
-import { monitorForMs, type RecordState, type TrackRecord } from './record-monitor.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import { lossKey, lossTimeLua } from '../store/data-loss.ts'
+import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 const keep = 2000
 /** Of more channels than these, the one that was quiet for longest is forgotten. */

@@ -1,8 +1,8 @@
 import { DelayedError } from 'bullmq'
-import { watchReconnect } from './data-loss.ts'
+import { watchReconnect } from '../store/data-loss.ts'
+import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
+import type { Redis } from '../store/redis.ts'
 import { type BullOutbox, type CardStore, deliveryQueue, laneOf, type StoredCard } from './outbox.ts'
-import { type Job, postpone, startQueueWorker, type Worker } from './queues.ts'
-import type { Redis } from './redis.ts'
 
 /** What a chat platform does to deliver a card. */
 export interface Carrier {

@@ -1,9 +1,9 @@
 import type { State } from '../core/message.ts'
 import type { Card, Outbox } from '../core/outbox.ts'
-import { openQueue, type Queue } from './queues.ts'
-import type { RecordState, TrackRecord } from './record-monitor.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import { openQueue, type Queue } from '../store/queues.ts'
+import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 /** A card as it is stored: its newest state, and which version people see. */
 export interface StoredCard extends Card {

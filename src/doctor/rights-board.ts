@@ -1,5 +1,5 @@
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 /** Three reports may be lost before the last one expires. */
 const keepSeconds = 20 * 60

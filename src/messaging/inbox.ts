@@ -1,10 +1,12 @@
 import type { WriteAudit } from '../core/audit.ts'
 import type { Click, TypedLine } from '../core/events.ts'
 import { replaceMomentMarks } from '../core/time.ts'
-import { eventLivesMs } from './ended-jobs.ts'
-import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from './queues.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from '../store/queues.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+
+/** A message or click in the inbox that is older is ignored. */
+export const eventLivesMs = 24 * 3600_000
 
 type Event = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
 /** With its time, so that nobody can put an old event back into Redis later. */

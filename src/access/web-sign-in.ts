@@ -1,6 +1,6 @@
 import type { Identity } from '../core/roles.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 export interface Session {
   identity: Identity

@@ -1,5 +1,5 @@
 import type { Identity, Membership } from '../core/roles.ts'
-import { answerQuestions, type Installation, RemoteAnswers, type Topic } from './remote-answers.ts'
+import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../messaging/remote-answers.ts'
 
 /** Waits long enough for a bot that restarts. */
 const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000, checkEveryMs: 200 }

@@ -1,7 +1,7 @@
-import { pause } from './pause.ts'
-import { openQueue, type Queue, startQueueWorker } from './queues.ts'
-import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import { pause } from '../store/pause.ts'
+import { openQueue, type Queue, startQueueWorker } from '../store/queues.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
 
 /** A kind of question that one process asks another, because only the other one holds the secret that it takes. */
 export interface Topic {

@@ -1,5 +1,5 @@
 import type { HostMeasurements } from '../core/services.ts'
-import { answerQuestions, type Installation, RemoteAnswers, type Topic } from './remote-answers.ts'
+import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../messaging/remote-answers.ts'
 
 const topic: Topic = { queue: 'host-looks', freshMs: 10_000, waitMs: 2500, checkEveryMs: 50 }
 

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { Redis } from 'ioredis'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { parseRedisUrl } from '../../src/config/redis-url.ts'
-import { type PrivateRedis, startPrivateRedis } from '../../src/jobs/private-redis.ts'
+import { type PrivateRedis, startPrivateRedis } from '../../src/store/private-redis.ts'
 
 let dir: string
 let started: PrivateRedis[]

@@ -1,7 +1,7 @@
 import { type Language, spoken } from '../core/language.ts'
 import type { Access, Identity } from '../core/roles.ts'
 import type { Preferences } from '../core/services.ts'
-import type { Redis } from './redis.ts'
+import type { Redis } from '../store/redis.ts'
 
 /** What people have set for themselves. One setting for all accounts of a person that the configuration names. */
 export class RedisPreferences implements Preferences {
