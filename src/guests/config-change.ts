@@ -2,10 +2,11 @@ import { z } from 'zod'
 import { answer, type Plan } from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
 import { fill } from '../core/language.ts'
+import { shellOptions } from '../core/shell.ts'
 import type { JobRequest } from '../core/worker.ts'
 import type { GuestConfig, Params } from '../proxmox/port.ts'
 import { type GuestFacts, guestTitle } from './guest.ts'
-import { type GuestPlan, runOnGuest, shellOptions, type WithWords } from './guest-command.ts'
+import { type GuestPlan, runOnGuest, type WithWords } from './guest-command.ts'
 import { type GuestId, guestButton, idOf } from './guest-job.ts'
 
 /** The change of one key in the configuration of a guest. */

@@ -5,7 +5,7 @@ import type { Field } from '../core/message.ts'
 import { reads } from '../core/needs.ts'
 import type { Words } from '../core/ports.ts'
 import type { JobRequest } from '../core/worker.ts'
-import type { Guest, Params } from '../proxmox/port.ts'
+import type { Guest } from '../proxmox/port.ts'
 import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from './guest.ts'
 
 /** What the commands that change one guest have in common. */
@@ -70,13 +70,3 @@ export function warnOfNamesakes(guests: readonly Guest[], name: string, { say }:
   const vmids = guestsCalled(guests, name).join(', ')
   return vmids === '' ? [] : [fill(say.nameInUse, { name, vmids })]
 }
-
-/** Parameters of the API as options of `qm`, `pct` or `pvesh`. */
-export const shellOptions = (params: Params): string =>
-  Object.entries(params)
-    .filter(([, value]) => value !== undefined)
-    .map(([key, value]) => `--${key} ${quoteForShell(String(typeof value === 'boolean' ? Number(value) : value))}`)
-    .join(' ')
-
-const quoteForShell = (value: string) =>
-  /^[\w.,:=/@%+-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`

@@ -1,4 +1,5 @@
 import { requestEach } from '../core/parallel.ts'
+import { shellOptions } from '../core/shell.ts'
 import type { TaskEnd } from '../core/worker.ts'
 import { type ClusterModel, type ModelGuest, modelCluster } from '../ha/cluster-model.ts'
 import { findBlocker } from '../ha/start-blockers.ts'
@@ -6,7 +7,6 @@ import type { Guest, GuestConfig, GuestRef, Params, Proxmox } from '../proxmox/p
 import { findStorage } from './choose-storage.ts'
 import { parseOptions } from './config-change.ts'
 import { toolOf } from './guest.ts'
-import { shellOptions } from './guest-command.ts'
 import { runTask, type WithSteps } from './guest-job.ts'
 import { numberOf } from './ha-state.ts'
 import { readSite, type SiteLook } from './prediction.ts'

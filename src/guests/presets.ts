@@ -1,5 +1,5 @@
+import { shellOptions } from '../core/shell.ts'
 import { nextVmid } from './create-guest.ts'
-import { shellOptions } from './guest-command.ts'
 
 /**
  * Hardware for a guest system. `thesis`: a Windows VM with emulated disk and network card, which needs no drivers.
