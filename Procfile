@@ -1,3 +1,3 @@
-bot: node dist/src/cli.js bot
-worker: node dist/src/cli.js worker
+web: node dist/src/cli.js bot --require-key
+worker: node dist/src/cli.js worker --require-key
 release: node dist/src/cli.js register

@@ -1,16 +1,17 @@
-import { readFileSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import type { Config } from './config/assemble.ts'
 import { assemble } from './config/assemble.ts'
 import { crossChecks } from './config/cross-checks.ts'
+import { readEnvFile } from './config/env-file.ts'
 import { examineEnvironment, readEnvironment as read } from './config/environment.ts'
 import { ConfigFaults, type Fault, type Finding, outside, pathText } from './config/faults.ts'
 import { faultsOf } from './config/issues.ts'
 import { loadKey as load, lookAtKey as look } from './config/key.ts'
-import { type Env, fillReferences, unreadable } from './config/references.ts'
+import { type Env, fillReferences } from './config/references.ts'
 import { fileSchema } from './config/schema.ts'
 import type { ProcessRole } from './config/secret-places.ts'
 import { readSource, type Source } from './config/source.ts'
+import { describeFileProblem, readTextFile } from './config/text-file.ts'
 
 export type { Config } from './config/assemble.ts'
 export { labBlueprints, openBlueprints } from './config/blueprint-files.ts'
@@ -49,14 +50,20 @@ chat:
   discord: { token: \${DISCORD_TOKEN} }
 `
 
+const largestConfigBytes = 1024 * 1024
+
+const hintsOfFile = {
+  'too-large': 'Check that this is the right file; QUORUM_CONFIG names another.',
+  'not-text': 'Save it as plain text in UTF-8.',
+  unreadable:
+    'Run quorum setup, copy examples/quorum.yaml to ./quorum.yaml, or set QUORUM_CONFIG to the path of yours.',
+}
+
 function textOf(file: string, faults: Fault[]): string | undefined {
-  try {
-    return readFileSync(file, 'utf8')
-  } catch (error) {
-    const hint = 'Copy examples/quorum.yaml to ./quorum.yaml and fill it in, or set QUORUM_CONFIG to the path of yours.'
-    faults.push(outside(file, unreadable(error), hint))
-    return undefined
-  }
+  const read = readTextFile(file, largestConfigBytes)
+  if ('text' in read) return read.text
+  faults.push(outside(file, describeFileProblem(read, largestConfigBytes), hintsOfFile[read.cause]))
+  return undefined
 }
 
 function examine(text: string, role: ProcessRole, env: Env, folder: string) {
@@ -97,3 +104,18 @@ export const loadKey = ({ env = process.env, dataDir }: { env?: Env | undefined;
 /** Says where the key is, without creating one. */
 export const lookAtKey = ({ env = process.env, dataDir }: { env?: Env | undefined; dataDir: string }) =>
   look({ env, dataDir })
+
+/** Adds the variables of quorum.env to the environment of this process. @throws ConfigFaults */
+export function applyEnvFile(): void {
+  Object.assign(process.env, readEnvFile(process.env))
+}
+
+export const hasRedisUrl = (): boolean => Boolean(process.env.REDIS_URL)
+
+/** Makes everything in this process use the Redis that Quorum has started itself. */
+export function setRedisUrl(url: string): void {
+  process.env.REDIS_URL = url
+}
+
+/** The data folder, also when other variables have faults that `doctor` is about to report. */
+export const readDataDir = (): string => examineEnvironment(process.env).environment.dataDir

@@ -1,4 +1,5 @@
 import { type ChildProcess, fork } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClockReading } from './lab-time.ts'
 
@@ -17,6 +18,8 @@ export interface LabSettings {
   control: string
   redisUrl: string | undefined
   prefix: string
+  /** The JSON log of bot and worker goes here, so that the terminal stays readable. */
+  logFile: string
 }
 
 /** The first message to a child has the settings too; later ones only report a new speed of the clock. */
@@ -56,7 +59,9 @@ export class LabChild {
   #start(resolve: (chatUrl: string | undefined) => void, reject: (error: Error) => void): void {
     let isReady = false
     const program = join(import.meta.dirname, '../cli.js')
-    this.#process = fork(program, [this.#name], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+    const log = openSync(this.#settings.logFile, 'a')
+    this.#process = fork(program, [this.#name], { stdio: ['ignore', log, 'inherit', 'ipc'] })
+    closeSync(log)
     this.#process.send({ ...this.#settings, clock: this.#readClock() } satisfies LabSettings & ClockMessage)
     this.#process.on('message', ({ chatUrl }: ReadyMessage) => {
       isReady = true

@@ -25,6 +25,8 @@ export async function runLab(options: {
   const sim = await startSim(options.simulator)
   const ca = join(folder, 'pve-root-ca.pem')
   writeFileSync(ca, sim.ca)
+  const logFile = join(folder, 'lab.log')
+  writeFileSync(logFile, '')
   const settings: LabSettings = {
     cluster: {
       // Servers without a cluster each answer for themselves, so only one of them can be the endpoint.
@@ -36,6 +38,7 @@ export async function runLab(options: {
     },
     hosts: sim.cluster.nodes.map(({ name }, i) => ({ name, endpoint: sim.endpoints[i]! })),
     rootPassword: sim.root.password,
+    logFile,
     control: sim.control,
     redisUrl: redis?.url,
     // Each lab starts with a new cluster, so what an earlier lab stored in Redis must not be read.
@@ -49,7 +52,7 @@ export async function runLab(options: {
     for (const child of [bot, worker]) child.sendClock()
   })
   const [chatUrl] = await Promise.all([bot.ready, worker.ready])
-  printWelcome(options.print, sim, chatUrl)
+  printWelcome(options.print, sim, chatUrl, logFile)
   const stopWatching = options.isWatching
     ? onBuild(() => {
         options.print('New build: restarting the bot and the worker.')
@@ -68,7 +71,12 @@ export async function runLab(options: {
 
 const isClustered = ({ cluster }: RunningSim): boolean => cluster.nodes.some(({ config }) => config.corosync)
 
-function printWelcome(print: (line: string) => void, sim: RunningSim, chatUrl: string | undefined): void {
+function printWelcome(
+  print: (line: string) => void,
+  sim: RunningSim,
+  chatUrl: string | undefined,
+  logFile: string,
+): void {
   const firstCommand = isClustered(sim)
     ? 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G'
     : 'cluster create office'
@@ -77,5 +85,6 @@ function printWelcome(print: (line: string) => void, sim: RunningSim, chatUrl: s
   print(`  Type     /pve ${firstCommand}`)
   print(`  Nodes    ${sim.endpoints.join('  ')}`)
   print(`  Control  ${sim.control}`)
+  print(`  Log      ${logFile}`)
   print('  Stop     Ctrl-C')
 }

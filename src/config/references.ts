@@ -1,8 +1,9 @@
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { closestMatches } from '../core/closest-matches.ts'
 import type { Finding, Path, Problem } from './faults.ts'
 import { type ProcessRole, useOf } from './secret-places.ts'
+import { describeFileProblem, hasUndecodedBytes, readTextFile, unreadable } from './text-file.ts'
 
 export type Env = Readonly<Record<string, string | undefined>>
 
@@ -89,18 +90,14 @@ function fromFile(name: string, folder: string): string | Problem {
     const found = statSync(file)
     if (!found.isFile()) return refuse('is not a file')
     if (found.size > largestFile) return refuse('is larger than 64 KiB')
-    const text = readFileSync(file, 'utf8').replace(/\r?\n$/, '')
+    const read = readTextFile(file, largestFile)
+    if ('cause' in read) return refuse(describeFileProblem(read, largestFile))
+    if (hasUndecodedBytes(read.text)) return refuse('is not saved as UTF-8')
+    const text = read.text.replace(/\n+$/, '')
     return text === '' ? refuse('is empty') : text
   } catch (error) {
     return refuse(unreadable(error))
   }
 }
 
-/** Why a file could not be read, in words. */
-export function unreadable(error: unknown): string {
-  const code = (error as NodeJS.ErrnoException).code
-  if (code === 'ENOENT' || code === 'ENOTDIR') return 'does not exist'
-  if (code === 'EACCES' || code === 'EPERM') return 'this user may not read'
-  if (code === 'EISDIR') return 'is a folder'
-  return `cannot be read (${code ?? 'unknown reason'})`
-}
+export { unreadable }

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { chmod, lstat, mkdir, rm } from 'node:fs/promises'
 import { createConnection, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { launchRedis, NoPrivateRedis } from './redis-process.ts'
+import { launchRedis, NoPrivateRedis, someoneListens } from './redis-process.ts'
 
 export { NoPrivateRedis }
 
@@ -53,7 +54,7 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
     throw error
   })
   return {
-    url: pathToFileURL(socketPath).href.replace(/^file:/, 'unix:'),
+    url: privateRedisUrl(options.dir),
     socketPath,
     get pid() {
       return server.pid
@@ -71,6 +72,20 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
     },
   }
 }
+
+const socketPathOf = (dir: string): string => join(socketFolder(resolve(dir, 'redis')), 'redis.sock')
+
+/** The address that the server of a data folder has while it runs. */
+export const privateRedisUrl = (dir: string): string => pathToFileURL(socketPathOf(dir)).href.replace(/^file:/, 'unix:')
+
+export const isPrivateRedisRunning = (dir: string): Promise<boolean> => someoneListens(socketPathOf(dir))
+
+/** The server of a process that has just ended answers for a moment longer, so the process itself is asked. */
+export async function isPrivateRedisClaimed(dir: string): Promise<boolean> {
+  return someoneListens(join(dirname(socketPathOf(dir)), 'claim.sock'))
+}
+
+export const hasPrivateRedisData = (dir: string): boolean => existsSync(resolve(dir, 'redis'))
 
 /** The folder of the data. If its path is too long for a socket, a folder for it in the temporary folder. */
 function socketFolder(folder: string): string {

@@ -107,7 +107,7 @@ async function untilNobodyListens(socketPath: string, folder: string): Promise<v
   }
 }
 
-async function someoneListens(socketPath: string): Promise<boolean> {
+export async function someoneListens(socketPath: string): Promise<boolean> {
   const socket = createConnection(socketPath)
   try {
     await once(socket, 'connect')
@@ -152,7 +152,7 @@ async function kill9(pid: number, guard: ChildProcess, end: () => Promise<void>)
 
 async function whyNot(code: number | null, log: string): Promise<string> {
   if (code === 127) {
-    return 'Neither redis-server nor valkey-server is installed: install one, or set REDIS_URL to a Redis that runs.'
+    return 'Neither redis-server nor valkey-server is installed: install one (apt install redis-server, brew install redis), or set REDIS_URL to a Redis that runs.'
   }
   const said = await readFile(log, 'utf8').catch(() => '')
   return `The private Redis ended with code ${code}; the end of ${log}:\n${said.trim().split('\n').slice(-5).join('\n')}`

@@ -57,7 +57,7 @@ export const layers: readonly Layer[] = [
     files: /^src\/config(?=\.ts$|\/)/,
     may: ['HERE', 'src/core/', ...subjects, 'node:', 'zod', 'yaml'],
   },
-  { name: 'app', files: /^src\/(?:app\/|cli\.ts$)/, may: ['src/', 'node:', '*'] },
+  { name: 'app', files: /^src\/(?:app\/|(?:cli|version)\.ts$)/, may: ['src/', 'node:', '*'] },
   { name: 'tests', files: /^test\//, may: ['HERE/', 'src/', 'commands/', 'workers/', 'node:', '*'] },
 ]
 

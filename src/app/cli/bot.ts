@@ -1,9 +1,9 @@
 import type { Command } from 'commander'
-import { loadSettings } from './load-settings.ts'
+import { addRequireKeyOption, loadSettings } from './load-settings.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 
 export function configure(command: Command): void {
-  command.action(async () => {
+  addRequireKeyOption(command).action(async () => {
     const settings = loadSettings('bot')
     const { startBot } = await import('../bot.ts')
     runUntilSignal(await startBot(settings))

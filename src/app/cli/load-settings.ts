@@ -1,4 +1,5 @@
-import { loadConfig, loadKey, type ProcessRole, readEnvironment } from '../../config.ts'
+import type { Command } from 'commander'
+import { loadConfig, loadKey, lookAtKey, type ProcessRole, readDataDir, readEnvironment } from '../../config.ts'
 import { localMembership } from '../membership.ts'
 import { UserError } from './user-error.ts'
 
@@ -6,9 +7,19 @@ import { UserError } from './user-error.ts'
 export function loadSettings(role: ProcessRole) {
   const environment = readEnvironment()
   if (!environment.redis) {
-    throw new UserError('REDIS_URL is not set: give the address of a Redis, such as redis://127.0.0.1:6379.')
+    throw new UserError(
+      'REDIS_URL is not set: give the address of a Redis, such as redis://127.0.0.1:6379, or run quorum start, which brings its own.',
+    )
   }
   const config = loadConfig({ role })
   const key = loadKey({ dataDir: environment.dataDir })
   return { config, environment, key, membership: localMembership(false) }
+}
+
+/** Where the disk does not last, each start would create another key and could read nothing that was stored. */
+export function addRequireKeyOption(command: Command): Command {
+  return command.option('--require-key', 'refuse to start without QUORUM_KEY').hook('preAction', () => {
+    if (!command.opts().requireKey || lookAtKey({ dataDir: readDataDir() }).kind === 'given') return
+    throw new UserError('QUORUM_KEY is not set: give every process the same one. Make it with: openssl rand -hex 32')
+  })
 }

@@ -1,4 +1,6 @@
 import { Command } from 'commander'
+import { readVersion } from '../../version.ts'
+import type { preparations } from './prepare-environment.ts'
 
 interface Subcommand {
   /** As it is typed, with its arguments: `[optional]`, `<required>`. Subcommands of its own are in its file. */
@@ -6,56 +8,114 @@ interface Subcommand {
   summary: string
   /** Adds the options and the action. Called only when this subcommand is used, so that `quorum sim` loads no chat. */
   load: () => Promise<{ configure(command: Command): void }>
+  /** The lab needs nothing, so that it never gets the secrets of a real installation from quorum.env. */
+  needs: keyof typeof preparations | 'nothing'
   /** Started by `quorum lab`, not by people. */
   isHidden?: boolean
 }
 
 /** Every subcommand of `quorum`. To add one, add a row and a file that exports `configure`. */
 const subcommands: readonly Subcommand[] = [
-  { usage: 'bot', summary: 'Connect the chats: answer people and deliver messages', load: () => import('./bot.ts') },
-  { usage: 'worker', summary: 'Run jobs on Proxmox and watch the clusters', load: () => import('./worker.ts') },
-  { usage: 'lab', summary: 'Run a bot, a worker and a simulated cluster', load: () => import('./lab.ts') },
+  {
+    usage: 'start',
+    summary: 'Run the bot and a worker, with a private Redis unless REDIS_URL is set',
+    needs: 'env-file',
+    load: () => import('./start.ts'),
+  },
+  {
+    usage: 'bot',
+    summary: 'Connect the chats: answer people and deliver messages',
+    needs: 'running-redis',
+    load: () => import('./bot.ts'),
+  },
+  {
+    usage: 'worker',
+    summary: 'Run jobs on Proxmox and watch the clusters',
+    needs: 'running-redis',
+    load: () => import('./worker.ts'),
+  },
+  {
+    usage: 'lab',
+    summary: 'Run a bot, a worker and a simulated cluster',
+    needs: 'nothing',
+    load: () => import('./lab.ts'),
+  },
   {
     usage: 'sim',
     summary: 'Run only the simulated cluster, and print how to reach it',
+    needs: 'nothing',
     load: () => import('./sim.ts'),
   },
-  { usage: 'doctor', summary: 'Check the whole installation', load: () => import('./doctor.ts') },
+  {
+    usage: 'doctor',
+    summary: 'Check the whole installation',
+    needs: 'stored-redis',
+    load: () => import('./doctor.ts'),
+  },
   {
     usage: 'register',
     summary: 'Add Quorum to Slack or Discord: register slack, register discord',
+    needs: 'env-file',
     load: () => import('./register.ts'),
   },
   {
     usage: 'audit',
     summary: 'Check, list or export the audit trail: quorum audit verify',
+    needs: 'stored-redis',
     load: () => import('./audit.ts'),
   },
-  { usage: 'secret', summary: 'Enter a secret for a job: quorum secret set HANDLE', load: () => import('./secret.ts') },
+  {
+    usage: 'secret',
+    summary: 'Enter a secret for a job: quorum secret set HANDLE',
+    needs: 'running-redis',
+    load: () => import('./secret.ts'),
+  },
   {
     usage: 'web-login <name>',
     summary: 'Print a link to sign in to the web chat',
+    needs: 'stored-redis',
     load: () => import('./web-login.ts'),
   },
   {
     usage: 'medium <node>',
     summary: 'Print how to prepare the medium for an unattended installation',
+    needs: 'env-file',
     load: () => import('./medium.ts'),
   },
-  { usage: 'docs', summary: 'Write the reference pages in docs/ (development)', load: () => import('./docs.ts') },
-  { usage: 'lab-bot', summary: 'The bot of quorum lab', load: () => import('./lab-process.ts'), isHidden: true },
-  { usage: 'lab-worker', summary: 'The worker of quorum lab', load: () => import('./lab-process.ts'), isHidden: true },
+  {
+    usage: 'docs',
+    summary: 'Write the reference pages in docs/ (development)',
+    needs: 'nothing',
+    load: () => import('./docs.ts'),
+  },
+  {
+    usage: 'lab-bot',
+    summary: 'The bot of quorum lab',
+    needs: 'nothing',
+    load: () => import('./lab-process.ts'),
+    isHidden: true,
+  },
+  {
+    usage: 'lab-worker',
+    summary: 'The worker of quorum lab',
+    needs: 'nothing',
+    load: () => import('./lab-process.ts'),
+    isHidden: true,
+  },
 ]
 
 export function createProgram(): Command {
   const program = new Command('quorum')
     .description('Quorum is a chat-ops bot for Proxmox VE. Options of a command: quorum COMMAND --help')
+    .version(readVersion())
     .helpCommand(false)
     .showHelpAfterError()
   const loaders = new Map<string, Subcommand['load']>()
-  for (const { usage, summary, load, isHidden = false } of subcommands) {
+  for (const { usage, summary, needs, load, isHidden = false } of subcommands) {
     const command = program.command(usage, { hidden: isHidden }).description(summary)
     loaders.set(command.name(), load)
+    if (needs === 'nothing') continue
+    command.hook('preAction', async () => (await import('./prepare-environment.ts')).preparations[needs]())
   }
   // Commander calls this before it parses the options of the subcommand, so they can still be added.
   return program.hook('preSubcommand', async (_program, command) => {

@@ -1,9 +1,9 @@
 import type { Command } from 'commander'
-import { loadSettings } from './load-settings.ts'
+import { addRequireKeyOption, loadSettings } from './load-settings.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 
 export function configure(command: Command): void {
-  command
+  addRequireKeyOption(command)
     .option('--root', "also run the jobs that need root's password, such as joining a cluster")
     .action(async ({ root = false }: { root?: boolean }) => {
       const settings = loadSettings(root ? 'root-worker' : 'worker')

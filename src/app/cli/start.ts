@@ -1,0 +1,58 @@
+import type { Command } from 'commander'
+import { hasRedisUrl, loadConfig, readDataDir, setRedisUrl } from '../../config.ts'
+import { fill, type Language } from '../../core/language.ts'
+import { superviseRedis } from '../supervise-redis.ts'
+import { loadSettings } from './load-settings.ts'
+import { runUntilSignal } from './run-until-signal.ts'
+import { languageOption } from './terminal-language.ts'
+
+const texts = {
+  en: {
+    ready: 'Quorum is ready. Its data folder is {dataDir}. Check it with: quorum doctor. Stop it with Ctrl-C.',
+    web: 'Web chat: {url}',
+  },
+  es: {
+    ready: 'Quorum está listo. Su carpeta de datos es {dataDir}. Revísalo con: quorum doctor. Detenlo con Ctrl-C.',
+    web: 'Chat web: {url}',
+  },
+}
+
+export function configure(command: Command): void {
+  command
+    .option('--root', "also run the jobs that need root's password, such as joining a cluster", false)
+    .addOption(languageOption())
+    .action(start)
+}
+
+/** Bot and worker share one process, which halves the memory. They still talk to each other only through Redis. */
+async function start({ root, language }: { root: boolean; language: Language }): Promise<void> {
+  const workerRole = root ? 'root-worker' : 'worker'
+  // A fault in the configuration is reported before a data folder is created for it.
+  for (const role of ['bot', workerRole] as const) loadConfig({ role })
+  const [stopRedis, { startBot }, { startWorker }] = await Promise.all([
+    provideRedis(),
+    import('../bot.ts'),
+    import('../worker.ts'),
+  ])
+  const [bot, worker] = await Promise.all([
+    startBot(loadSettings('bot')),
+    startWorker({ ...loadSettings(workerRole), root }),
+  ])
+  runUntilSignal({
+    async close(): Promise<void> {
+      await worker.close()
+      await bot.close()
+      await stopRedis()
+    },
+  })
+  if (bot.web) console.log(fill(texts[language].web, { url: bot.web }))
+  console.log(fill(texts[language].ready, { dataDir: readDataDir() }))
+}
+
+/** Returns what stops the server. The one at REDIS_URL is not Quorum's to stop. */
+async function provideRedis(): Promise<() => Promise<void>> {
+  if (hasRedisUrl()) return async () => {}
+  const redis = await superviseRedis(readDataDir(), console.error)
+  setRedisUrl(redis.url)
+  return redis.stop
+}

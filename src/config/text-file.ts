@@ -1,0 +1,65 @@
+import { closeSync, openSync, readSync } from 'node:fs'
+
+/** Why a file gives no text. `unreadable` carries the error of the system. */
+export type FileProblem = { cause: 'too-large' } | { cause: 'not-text' } | { cause: 'unreadable'; error: unknown }
+
+/**
+ * Reads a text file as editors save it: UTF-8 or UTF-16, with or without a byte order mark, with any line end.
+ * It stops reading at the limit, so that a huge file costs neither time nor memory.
+ */
+export function readTextFile(path: string, limitBytes: number): { text: string } | FileProblem {
+  let bytes: Buffer
+  try {
+    bytes = readBeginning(path, limitBytes + 1)
+  } catch (error) {
+    return { cause: 'unreadable', error }
+  }
+  if (bytes.length > limitBytes) return { cause: 'too-large' }
+  const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
+  return text.includes('\0') ? { cause: 'not-text' } : { text: withLineFeeds(text) }
+}
+
+export const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n')
+
+/** Whether the text comes from bytes that are not valid in its encoding, such as an ñ that was saved as Windows-1252. */
+export const hasUndecodedBytes = (text: string): boolean => text.includes('\uFFFD')
+
+/** A pipe has no size and delivers in pieces, so the size of the file is not asked for. */
+function readBeginning(path: string, byteCount: number): Buffer {
+  const buffer = Buffer.alloc(byteCount)
+  const descriptor = openSync(path, 'r')
+  try {
+    let filledBytes = 0
+    while (filledBytes < byteCount) {
+      const readBytes = readSync(descriptor, buffer, filledBytes, byteCount - filledBytes, null)
+      if (readBytes === 0) break
+      filledBytes += readBytes
+    }
+    return buffer.subarray(0, filledBytes)
+  } finally {
+    closeSync(descriptor)
+  }
+}
+
+/** Without a byte order mark, UTF-16 shows in the zero byte of its first ASCII character (YAML 1.2, section 5.2). */
+function encodingOf([first, second]: Buffer): string {
+  if ((first === 0xff && second === 0xfe) || second === 0) return 'utf-16le'
+  if ((first === 0xfe && second === 0xff) || first === 0) return 'utf-16be'
+  return 'utf-8'
+}
+
+/** The end of a sentence that begins with the name of the file. */
+export function describeFileProblem(problem: FileProblem, limitBytes: number): string {
+  if (problem.cause === 'too-large') return `is too large: the limit is ${limitBytes / 1024} KiB`
+  if (problem.cause === 'not-text') return 'is not text in UTF-8 or UTF-16'
+  return unreadable(problem.error)
+}
+
+/** Why a file could not be read, in words. */
+export function unreadable(error: unknown): string {
+  const code = (error as NodeJS.ErrnoException).code
+  if (code === 'ENOENT' || code === 'ENOTDIR') return 'does not exist'
+  if (code === 'EACCES' || code === 'EPERM') return 'this user may not read'
+  if (code === 'EISDIR') return 'is a folder'
+  return `cannot be read (${code ?? 'unknown reason'})`
+}
