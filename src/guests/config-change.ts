@@ -69,21 +69,7 @@ export async function planConfigChanges(
   })
 }
 
-/** The options in a value such as `virtio=BC:24:11:00:00:01,bridge=vmbr0`. One without a name is listed under `mainKey`. */
-export const parseOptions = (value = '', mainKey = ''): Record<string, string> =>
-  Object.fromEntries(
-    value
-      .split(',')
-      .filter((option) => option.trim() !== '')
-      .map((option) => (option.includes('=') ? option.split(/=(.*)/s, 2) : [mainKey, option])),
-  )
-
-/** The opposite of `parseOptions`. Options that are undefined are left out. */
-export const printOptions = (options: Record<string, string | number | undefined>, mainKey = ''): string =>
-  Object.entries(options)
-    .filter(([, value]) => value !== undefined)
-    .map(([key, value]) => (key === mainKey ? value : `${key}=${value}`))
-    .join(',')
+export { parseOptions, printOptions } from './config/grammar.ts'
 
 const slotCounts = { scsi: 31, virtio: 16, sata: 6, ide: 4, mp: 256, net: 32 }
 

@@ -2,6 +2,7 @@ import { parseSize } from '../core/args.ts'
 import { Refused } from '../core/errors.ts'
 import { findGuest, findNode, guestsCalled, readResources } from '../core/find.ts'
 import type { Guest, GuestConfig, GuestState, Proxmox, Resources } from '../proxmox/port.ts'
+import { parseConfig } from './config/parse.ts'
 
 /** A guest with its configuration and state, read from its own node, and the rest of the cluster's resources. */
 export interface GuestFacts extends Resources {
@@ -51,7 +52,7 @@ export async function readGuest(
     proxmox.guestState(listed, { signal }),
   ])
   // The list is up to 10 s old.
-  const guest = { ...listed, name: state.name || listed.name, template: config.template === '1' }
+  const guest = { ...listed, name: state.name || listed.name, template: parseConfig(config).isTemplate }
   const isVm = guest.kind === 'qemu'
   const sid = `${isVm ? 'vm' : 'ct'}:${guest.vmid}`
   const isUnique = guestsCalled(resources.guests, guest.name).length === 1 && !/\s|^\d+$/.test(guest.name)
@@ -93,9 +94,9 @@ export function refuseRunning({ guest, state }: GuestFacts): void {
   if (state.status !== 'stopped') throw new Refused('must-be-stopped', { guest: guestTitle(guest), vmid: guest.vmid })
 }
 
-/** Whether a shutdown can ask the guest agent. Containers need none. The option is `1`, or `fstrim_cloned_disks=1,enabled=1`. */
+/** Whether a shutdown can ask the guest agent. Containers need none. */
 export const hasAgent = ({ guest, config }: { guest: Pick<Guest, 'kind'>; config: GuestConfig }): boolean =>
-  guest.kind === 'lxc' || /(?:^|,)(?:enabled=)?1(?:,|$)/.test(config.agent ?? '')
+  guest.kind === 'lxc' || parseConfig(config).isAgentEnabled
 
 /** A disk or CD-ROM drive in a guest's configuration. */
 export interface Drive {
