@@ -122,7 +122,8 @@ export async function startBot(options: {
     lab,
   })
   const dispatch = new Dispatch(services)
-  const inboxWorker = startInbox({ redis: queueRedis, prefix, seal, audit: runtime.audit.log.append, dispatch, log })
+  const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
+  const inboxWorker = startInbox({ ...queues, seal, audit: runtime.audit.log.append, dispatch, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
   const inbox = new Inbox(requestRedis, prefix, seal)
   closers.push(
@@ -133,7 +134,7 @@ export async function startBot(options: {
 
   const deliver = (carrier: Carrier) => {
     const { cards, outbox } = runtime
-    const worker = startDelivery({ redis: queueRedis, prefix, cards, outbox, carrier, tempo, log })
+    const worker = startDelivery({ ...queues, cards, outbox, carrier, tempo, log })
     closers.push(() => worker.close(true))
   }
   if (config.heartbeat) deliver(probeCarrier)

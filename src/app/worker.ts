@@ -108,6 +108,7 @@ export async function startWorker(options: {
     locks: runtime.locks,
     ports: {
       runs: runtime.runs,
+      takeoverMs: options.environment.takeoverMs,
       actedJobs: runtime.actedJobs,
       expectations: runtime.expectations,
       audit: runtime.audit.log.append,

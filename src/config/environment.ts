@@ -1,3 +1,5 @@
+import { X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { closestMatches } from '../core/closest-matches.ts'
 import { hostOf, isLoopback } from './address.ts'
@@ -25,6 +27,8 @@ export interface Environment {
   port?: number | undefined
   /** `QUORUM_LAB_CONTROL`: the control API of the simulated cluster. Only `quorum lab` sets it. */
   labControl?: string | undefined
+  /** `QUORUM_TAKEOVER_MS`, for tests: how long a silent process keeps its jobs. 10 s unless set. */
+  takeoverMs?: number | undefined
 }
 
 /** Reads the environment. An empty variable counts as unset. Throws `ConfigFaults` with every fault at once. */
@@ -56,7 +60,10 @@ export function examineEnvironment(env: Env): { environment: Environment; faults
     color: !env.NO_COLOR,
     port: read('PORT', port),
     labControl: read('QUORUM_LAB_CONTROL', labControl),
+    takeoverMs: read('QUORUM_TAKEOVER_MS', takeoverMs),
   }
+  const ca = read('REDIS_CA', (text) => redisCa(text, environment.redis))
+  if (environment.redis && ca) environment.redis.ca = ca
   read('QUORUM_KEY', (text) => keyBytes(text) ?? keyFault)
   return { environment, faults }
 }
@@ -73,6 +80,27 @@ function port(text: string): number | Fault {
   const number = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN
   if (number <= 65_535) return number
   return outside('PORT', 'must be a port from 0 to 65535', 'Set PORT=8485, or unset it and write http.listen.')
+}
+
+function takeoverMs(text: string): number | Fault {
+  const ms = /^\d{4,5}$/.test(text) ? Number(text) : 0
+  if (ms >= 1000 && ms <= 10_000) return ms
+  return outside('QUORUM_TAKEOVER_MS', 'must be from 1000 to 10000 milliseconds', 'Unset it: only tests need it.')
+}
+
+/** Takes the certificates themselves too, because some hosts have variables but no files. */
+function redisCa(pemOrPath: string, redis: RedisAddress | undefined): string | Fault {
+  if (redis && !redis.tls) {
+    return outside('REDIS_CA', 'is set, but REDIS_URL has no TLS', 'Begin REDIS_URL with rediss://, or unset REDIS_CA.')
+  }
+  try {
+    const pem = pemOrPath.includes('-----BEGIN') ? pemOrPath : readFileSync(pemOrPath, 'utf8')
+    new X509Certificate(pem)
+    return pem
+  } catch {
+    const hint = "Give the path of the PEM file with the CA of Redis, or that file's text."
+    return outside('REDIS_CA', 'is neither a certificate nor a readable file with one', hint)
+  }
 }
 
 function labControl(text: string): string | Fault {

@@ -21,6 +21,8 @@ interface RedisLogin {
   db: number
   username?: string | undefined
   password?: Secret | undefined
+  /** `REDIS_CA`: the certificates (PEM) to trust in place of the public CAs. */
+  ca?: string | undefined
 }
 
 const forms =

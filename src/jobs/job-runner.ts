@@ -68,7 +68,8 @@ export class JobRunner {
 
   constructor(options: JobRunnerOptions) {
     this.#options = options
-    this.bull = startQueueWorker(jobsQueue, options, (job, token) => this.#process(job, token!), {
+    const installation = { ...options, takeoverMs: options.ports.takeoverMs }
+    this.bull = startQueueWorker(jobsQueue, installation, (job, token) => this.#process(job, token!), {
       concurrency: options.concurrency ?? 400,
       settings: { backoffStrategy: (attemptsMade, _type, error) => backoffMs(attemptsMade, error) },
       onError: (error) => options.log.error({ error: error.message }, 'job runner'),

@@ -14,6 +14,8 @@ import type { RedisTaskBoard } from './task-board.ts'
 /** What the runs of all jobs in a process share. */
 export interface RunPorts {
   runs: Runs
+  /** How long a silent process keeps its jobs. @default takeover.lockDuration */
+  takeoverMs?: number | undefined
   audit: WriteAudit
   outbox: Outbox
   expectations: Expectations

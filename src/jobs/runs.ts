@@ -100,6 +100,11 @@ if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 redis.call('HSET', KEYS[2], ARGV[2], ARGV[3], 'starts', '0')
 return redis.call('PTTL', KEYS[1])`
 
+/** KEYS claim; ARGV job seconds. Returns the owner. Redis 6.2 cannot combine NX and GET in one SET. */
+const claimScript = `
+redis.call('SET', KEYS[1], ARGV[1], 'EX', ARGV[2], 'NX')
+return redis.call('GET', KEYS[1])`
+
 function ownedFor(id: string, ms: number): number {
   if (ms <= 0) throw new LostJob(`job ${id} is run by another process`)
   return ms
@@ -290,8 +295,7 @@ export class Runs {
   /** Reserves a name, such as `vmid:105`, for one job. False if another job has it. */
   async claim(cluster: string, name: string, id: string, forSeconds = claimForSeconds): Promise<boolean> {
     const key = `${this.prefix}:claim:${cluster}:${name}`
-    const owner = await this.redis.set(key, id, 'EX', forSeconds, 'NX', 'GET')
-    return owner === null || owner === id
+    return (await this.redis.eval(claimScript, 1, key, id, forSeconds)) === id
   }
 
   /** Reserves a Proxmox task for the job that has caused it, so that a retry does not take it for its own. */

@@ -7,7 +7,9 @@ export const lossKey = (prefix: string): string => `${prefix}:data-loss`
 /** `readLossTime` for other scripts. */
 export const lossTimeLua = `
 local function readLossTime(key)
-  local server = string.match(redis.call('INFO', 'server'), 'run_id:(%x+)')
+  -- Some hosted services name no run_id or refuse INFO. They count as one server that never restarts.
+  local info = redis.pcall('INFO', 'server')
+  local server = type(info) == 'string' and string.match(info, 'run_id:(%x+)') or '1'
   local time = redis.call('TIME')
   local now = time[1] * 1000 + math.floor(time[2] / 1000)
   local known, at = string.match(redis.call('MGET', key)[1] or '', '^(%x+) (%d+)$')

@@ -14,6 +14,8 @@ import type { Redis } from './redis.ts'
 interface Installation {
   redis: Redis
   prefix: string
+  /** How long a silent process keeps its jobs. @default takeover.lockDuration */
+  takeoverMs?: number | undefined
 }
 
 /**
@@ -32,12 +34,13 @@ export function openQueue<T = unknown>(name: string, { redis, prefix }: Installa
 /** Starts a BullMQ worker, which also takes over the jobs of killed processes. */
 export function startQueueWorker<T>(
   name: string,
-  { redis, prefix }: Installation,
+  { redis, prefix, takeoverMs = takeover.lockDuration }: Installation,
   work: Processor<T>,
   options: Pick<WorkerOptions, 'concurrency' | 'settings'> & { onError?(error: Error): void },
 ): Worker<T> {
   const { onError = () => {}, ...rest } = options
-  const worker = new Worker<T>(name, work, { connection: redis as never, prefix, ...takeover, ...rest })
+  const timing = { ...takeover, lockDuration: takeoverMs, stalledInterval: Math.round(takeoverMs / 2) }
+  const worker = new Worker<T>(name, work, { connection: redis as never, prefix, ...timing, ...rest })
   worker.on('error', onError)
   return worker
 }

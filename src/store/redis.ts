@@ -1,3 +1,5 @@
+import { isIP } from 'node:net'
+import type { ConnectionOptions } from 'node:tls'
 import { Redis, type RedisOptions } from 'ioredis'
 import type { RedisAddress } from '../config/redis-url.ts'
 
@@ -6,12 +8,17 @@ function options(at: RedisAddress): RedisOptions {
   if (at.username !== undefined) login.username = at.username
   if (at.password !== undefined) login.password = at.password.reveal()
   if (at.kind === 'unix') return { ...login, path: at.path }
-  if (at.kind === 'tcp') return { ...login, host: at.host, port: at.port, ...(at.tls ? { tls: {} } : {}) }
+  if (at.kind === 'tcp') return { ...login, host: at.host, port: at.port, ...(at.tls ? { tls: tlsOptions(at) } : {}) }
   // A master whose host has failed closes no connection; BullMQ blocks for 10 s at most. Not `failoverDetector`: it ends a
   // connection for good if the failover is announced while it reconnects.
   const sentinel: RedisOptions = { ...login, sentinels: at.sentinels, name: at.master, socketTimeout: 15_000 }
   if (at.sentinelPassword) sentinel.sentinelPassword = at.sentinelPassword.reveal()
-  return at.tls ? { ...sentinel, tls: {}, enableTLSForSentinelMode: true } : sentinel
+  return at.tls ? { ...sentinel, tls: { ca: at.ca }, enableTLSForSentinelMode: true } : sentinel
+}
+
+/** Hosted services route by the server name (SNI), which ioredis does not send by itself. An IP address is no valid name. */
+function tlsOptions({ host, ca }: { host: string; ca?: string | undefined }): ConnectionOptions {
+  return isIP(host) ? { ca } : { ca, servername: host }
 }
 
 /** 50 ms at first, 2 s at most, so that a Redis that is back is used again within two seconds. */

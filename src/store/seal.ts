@@ -37,13 +37,19 @@ export class Seal {
   /** The value, or undefined if it was not signed by this installation for this purpose and id. */
   unwrap<T>(purpose: string, id: string, raw: unknown): T | undefined {
     if (typeof raw !== 'string' || raw === '') return undefined
+    const value = this.verify(purpose, id, raw)
+    if (value === undefined) this.#onBadSignature(purpose)
+    return value as T | undefined
+  }
+
+  /** The value as it was signed, in whatever format, or undefined if the signature is wrong. Reports nothing. */
+  verify(purpose: string, id: string, raw: string): unknown {
     const dot = raw.indexOf('.')
     const body = raw.slice(dot + 1)
     // Compared as text, because the same bytes can be written in several ways in base64url.
     const given = Buffer.from(raw.slice(0, dot))
     const mac = Buffer.from(this.#mac(purpose, id, body).toString('base64url'))
-    if (dot >= 0 && given.length === mac.length && timingSafeEqual(given, mac)) return JSON.parse(body) as T
-    this.#onBadSignature(purpose)
+    if (dot >= 0 && given.length === mac.length && timingSafeEqual(given, mac)) return JSON.parse(body)
     return undefined
   }
 

@@ -1,0 +1,23 @@
+import type { Redis } from './redis.ts'
+
+export type KeyType = 'string' | 'hash' | 'list' | 'set' | 'zset' | 'stream'
+
+/** Each key of one type that begins with `start`, once. `id` is the rest of its name. */
+export async function* scanKeys(
+  redis: Redis,
+  start: string,
+  type: KeyType,
+): AsyncGenerator<{ key: string; id: string }> {
+  const pattern = `${start.replaceAll(/[\\*?[\]]/g, '\\$&')}*`
+  const seen = new Set<string>()
+  let cursor = '0'
+  do {
+    const [next, keys] = await redis.scan(cursor, 'MATCH', pattern, 'COUNT', 1000, 'TYPE', type)
+    cursor = next
+    for (const key of keys) {
+      if (seen.has(key)) continue
+      seen.add(key)
+      yield { key, id: key.slice(start.length) }
+    }
+  } while (cursor !== '0')
+}
