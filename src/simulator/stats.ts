@@ -84,7 +84,7 @@ export function guestFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfi
 function staticFigures(guest: GuestConfig) {
   const { keys } = guest
   return {
-    name: String(keys.name ?? keys.hostname ?? (guest.type === 'qemu' ? `VM ${guest.vmid}` : `CT${guest.vmid}`)),
+    name: currentName(guest),
     maxcpu: coresOf(keys),
     maxmem: memoryOf(keys),
     // Proxmox shows 4 GiB for a container without a limit.
@@ -123,6 +123,7 @@ export function rememberNode(sim: SimCluster, node: SimNode, config: ClusterConf
 }
 
 export function rememberGuests(sim: SimCluster, node: SimNode, config: ClusterConfig = node.config) {
+  if (config === node.config) node.lastReportAt = sim.clock.now()
   for (const guest of guestsOn(config, node)) config.lastSeen.set(guest.vmid, liveFigures(sim, guest, node))
 }
 
@@ -135,7 +136,27 @@ export function rememberTasks(node: SimNode, config: ClusterConfig = node.config
 
 /** Whether pvestatd has run since the guest was created. */
 export const hasFigures = ({ createdAt }: GuestConfig, now: number) =>
-  createdAt === undefined || Math.floor(now / INTERVAL) > Math.floor(createdAt / INTERVAL)
+  createdAt === undefined || hasUpdatedSince(createdAt, now)
+
+const hasUpdatedSince = (time: number, now: number): boolean => Math.floor(now / INTERVAL) > Math.floor(time / INTERVAL)
+
+export const currentName = ({ keys, type, vmid }: GuestConfig): string =>
+  String(keys.name ?? keys.hostname ?? (type === 'qemu' ? `VM ${vmid}` : `CT${vmid}`))
+
+/** The name that the guest had at pvestatd's last update. */
+export const reportedName = (guest: GuestConfig, now: number): string =>
+  guest.renamed && !hasUpdatedSince(guest.renamed.at, now) ? guest.renamed.oldName : currentName(guest)
+
+/** pmxcfs drops statistics of this age, and the names of guests are part of them. */
+const STATISTICS_EXPIRE_SECONDS = 300
+
+/** Whether `viewer` has statistics of `node`, its guests and its storages. */
+export function hasStatistics(viewer: SimNode, node: SimNode, now: number): boolean {
+  if (!node.reporting) return false
+  if (seesOnline(viewer, node)) return true
+  const disconnected = node.member ? viewer : node
+  return now - (disconnected.lastReportAt ?? now) < STATISTICS_EXPIRE_SECONDS
+}
 
 const guestLoad = (vmid: number, keys: GuestConfig['keys'], now: number) => {
   const share = 0.01 + noise(`vm${vmid}`, now) * 0.08

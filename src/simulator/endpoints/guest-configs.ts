@@ -6,6 +6,7 @@ import { isQuorate, type NodeContext, takePid, viewOf } from '../model.ts'
 import { splitList } from '../properties.ts'
 import { sha1Hex } from '../random.ts'
 import type { Context } from '../router.ts'
+import { currentName, reportedName } from '../stats.ts'
 
 const FOLDERS = { qemu: 'qemu-server', lxc: 'lxc' }
 
@@ -67,7 +68,12 @@ export function checkWritable(place: NodeContext, vmid: number) {
 export function editGuest<T>(place: NodeContext, vmid: number, change: (guest: GuestConfig) => T): T {
   const guest = findGuest(place, vmid, lookUp(place, vmid)?.type)
   checkWritable(place, vmid)
-  return change(guest)
+  const now = place.sim.clock.now()
+  const nameBefore = currentName(guest)
+  const oldName = reportedName(guest, now)
+  const result = change(guest)
+  if (currentName(guest) !== nameBefore) guest.renamed = { oldName, at: now }
+  return result
 }
 
 /** Runs `work` while the configuration has the key `lock`, which other calls respect. */

@@ -3,7 +3,7 @@ import { type GuestConfig, sidOf } from '../model/guests.ts'
 import { backingOf, type StorageEntry, storageOnNode, usedOn } from '../model/storages.ts'
 import { clusterNodes, isPve9, nodeByName, type SimNode, seesOnline } from '../model.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
-import { guestFigures, hasFigures, nodeFigures } from '../stats.ts'
+import { guestFigures, hasFigures, hasStatistics, nodeFigures, reportedName } from '../stats.ts'
 import { isShared } from './storage-types.ts'
 
 export const routes: Routes = {
@@ -35,8 +35,8 @@ const nodeResource = (ctx: Context, node: SimNode) => ({
 /** Without Sys.Audit there are no figures; before pvestatd has run there is no status either. */
 function showNode(ctx: Context, node: SimNode, more: Record<string, Json> = {}) {
   const base = { id: `node/${node.name}`, node: node.name, type: 'node', ...more }
-  if (!node.reporting) return { ...base, status: 'unknown' }
   const isOnline = seesOnline(ctx.node, node)
+  if (!hasStatistics(ctx.node, node, ctx.now)) return { ...base, status: isOnline ? 'unknown' : 'offline' }
   const { maxcpu, maxmem, maxdisk, ...live } = nodeFigures(ctx.sim, node)
   return {
     ...base,
@@ -63,10 +63,15 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
   const pool = [...ctx.config.access.pools.values()].find(({ vmids }) => vmids.has(vmid))
   const base = { id: `${type}/${vmid}`, type, vmid, node, lock, tags: keys.tags, pool: pool?.poolid }
   const hastate = haState(ctx, guest)
-  if (!nodeByName(ctx.sim, node)?.reporting || !hasFigures(guest, ctx.now))
+  const host = nodeByName(ctx.sim, node)
+  if (!host || !hasStatistics(ctx.node, host, ctx.now) || !hasFigures(guest, ctx.now))
     return { ...base, hastate, status: 'unknown' }
   // Not spread: for 10,000 guests that takes several times as long.
-  return Object.assign(base, { hastate, template: bit(template) }, guestFigures(ctx.sim, ctx.node, guest))
+  return Object.assign(base, guestFigures(ctx.sim, ctx.node, guest), {
+    hastate,
+    template: bit(template),
+    name: reportedName(guest, ctx.now),
+  })
 }
 
 /** The state in the CRM's status, or the requested one until the CRM has added the guest. */
@@ -86,7 +91,7 @@ const storages = (ctx: Context, members: SimNode[]) =>
 /** Also used for the members of a pool. */
 export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
   const { storage, type, content } = entry
-  const backing = node.reporting ? backingOf(ctx.sim, node, entry) : undefined
+  const backing = hasStatistics(ctx.node, node, ctx.now) ? backingOf(ctx.sim, node, entry) : undefined
   return {
     ...{ id: `storage/${node.name}/${storage}`, type: 'storage', storage, node: node.name, plugintype: type },
     content: content.join(','),

@@ -19,6 +19,8 @@ export interface GuestConfig {
   template: boolean
   /** Until pvestatd's next update, other nodes show only that the guest exists. */
   createdAt?: number
+  /** Until pvestatd's next update, `/cluster/resources` has the old name. */
+  renamed?: { oldName: string; at: number }
   /** Changes that take effect at the next start: a value, or null for "delete". */
   pending: Record<string, string | number | null>
   snapshots: GuestSnapshot[]
