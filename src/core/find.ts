@@ -6,7 +6,7 @@ import type { ProxmoxPort } from './ports.ts'
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 type Guest = Resources['guests'][number]
 
-const newGuestTimeoutMs = 3000
+const nodeListTimeoutMs = 3000
 
 /** Lists whose new guests have been asked for their names: plans that share a list share the answers too. */
 const named = new WeakMap<Resources, Promise<Resources>>()
@@ -25,11 +25,7 @@ export async function readResources(proxmox: ProxmoxPort, signal?: AbortSignal):
 async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promise<Resources> {
   const online = new Set(resources.nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
   const isNew = ({ status, maxMemory, node }: Guest) => status === 'unknown' && maxMemory === 0 && online.has(node)
-  const lists = new Map(resources.guests.filter(isNew).map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
-  const answers = await requestEach([...lists.values()], ({ node, kind }) =>
-    proxmox.nodeGuests(node, kind, { timeoutMs: newGuestTimeoutMs }).catch(() => []),
-  )
-  const byVmid = new Map(answers.flat().map((guest) => [guest.vmid, guest]))
+  const byVmid = await readFromNodes(proxmox, resources.guests.filter(isNew))
   const guests = resources.guests.map((guest) => {
     const current = isNew(guest) && byVmid.get(guest.vmid)
     return current ? { ...guest, name: current.name || guest.name, status: current.status } : guest
@@ -37,14 +33,44 @@ async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promis
   return { ...resources, guests }
 }
 
+/** The current name and state of guests by VMID, in at most two requests for each node. Nodes that do not answer are left out. */
+export async function readFromNodes(
+  proxmox: ProxmoxPort,
+  guests: readonly Guest[],
+): Promise<Map<number, Pick<Guest, 'name' | 'status'>>> {
+  const lists = new Map(guests.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
+  const answers = await requestEach([...lists.values()], ({ node, kind }) =>
+    proxmox.nodeGuests(node, kind, { timeoutMs: nodeListTimeoutMs }).catch(() => []),
+  )
+  return new Map(answers.flat().map((guest) => [guest.vmid, guest]))
+}
+
 interface Named {
   vmid: number
   name: string
+  node?: string
+  status?: string
+}
+
+/** Five minutes after the last report of a node, Proxmox lists its guests without name and state. */
+const isNameUnknown = ({ name, status }: Named): boolean => status === 'unknown' && /^(?:VM|CT) \d+$/.test(name)
+
+const mostListedVmids = 20
+
+/** @throws Refused `guest-names-unknown` if `given` may be the name of a guest whose name Proxmox does not report */
+function refuseUnknownNames(guests: readonly Named[], given: string): void {
+  const unnamed = guests.filter(isNameUnknown)
+  const [first] = unnamed
+  if (!first) return
+  const vmids = unnamed.slice(0, mostListedVmids).map(({ vmid }) => String(vmid))
+  if (unnamed.length > mostListedVmids) vmids.push('…')
+  const nodes = [...new Set(unnamed.map(({ node }) => node))].join(', ')
+  throw new Refused('guest-names-unknown', { given, nodes, node: first.node, vmids: vmids.join(', ') })
 }
 
 /**
  * The guest that a person means by its VMID, `vm:100`, or its name.
- * @throws Refused `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`
+ * @throws Refused `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `guest-names-unknown`
  */
 export function findGuest<G extends Named>(guests: readonly G[], given: string, cluster: string): G {
   const number = /^(?:(?:vm|ct):)?(\d+)$/i.exec(given.trim())?.[1]
@@ -60,6 +86,7 @@ export function findGuest<G extends Named>(guests: readonly G[], given: string, 
       first: found[0]!.vmid,
     })
   }
+  if (number === undefined) refuseUnknownNames(guests, given)
   const close = closestMatches(given, guests.map(({ name }) => name).filter(Boolean))
   if (close.length > 0) throw new Refused('unknown-guest-near', { given, cluster, near: close.join(', ') })
   throw new Refused('unknown-guest', { given, cluster })

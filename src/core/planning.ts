@@ -7,6 +7,8 @@ import type { Order } from './order.ts'
 import { shortTitle, showOnCard } from './order-card.ts'
 import { CardStage } from './outbox.ts'
 import { convert } from './parse.ts'
+import type { ProxmoxPort } from './ports.ts'
+import { retryWithCurrentNames } from './renamed-guests.ts'
 import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
 
 /** After this time the card says that the cluster is being read. */
@@ -20,10 +22,9 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   const { path, cluster, language } = order
   const command = services.catalogue.commandAt(path)
   const { role, pools } = await requesterRights(order, services)
-  const proxmox = cluster === '' ? undefined : services.clusters.get(cluster)
   const words = command.text[language].words as Record<string, string> | undefined
   const signal = AbortSignal.timeout(planTimeoutMs)
-  const planning = async () =>
+  const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> =>
     command.plan({
       args: convert(order, command),
       // Lists show the requester's pools only; other commands see all guests, to notice whom they would affect.
@@ -36,7 +37,8 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
       services,
       signal,
     })
-  const plan = await planning().catch((error) => {
+  const planning = cluster === '' ? planWith() : retryWithCurrentNames(services.clusters.get(cluster), planWith)
+  const plan = await planning.catch((error) => {
     if (error !== signal.reason) throw error
     throw new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error })
   })

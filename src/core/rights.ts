@@ -7,6 +7,7 @@ import type { Language } from './language.ts'
 import type { Target } from './message.ts'
 import type { Order, OrderedJob } from './order.ts'
 import type { ProxmoxPort } from './ports.ts'
+import { retryWithCurrentNames } from './renamed-guests.ts'
 import { type Access, holds, type Identity, type Needed, type Place, type Role } from './roles.ts'
 import type { Services } from './services.ts'
 
@@ -78,7 +79,7 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
   const { pools: limit } = await requesterRights(order, services)
   // For somebody who is limited to pools, guests outside of them do not exist.
   const proxmox = limitToPools(services.clusters.get(order.cluster), limit)
-  const { guests } = await readResources(proxmox, AbortSignal.timeout(planTimeoutMs))
+  const signal = AbortSignal.timeout(planTimeoutMs)
   const within = { guests: [] as Within['guests'][number][], pools: [] as string[] }
   const values = { ...order.values }
   const hidden = dependentArguments?.(values).hidden ?? []
@@ -93,7 +94,9 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
       }
       within.pools.push(given)
     } else {
-      const { vmid, pool } = findGuest(guests, given, order.cluster)
+      const { vmid, pool } = await retryWithCurrentNames(proxmox, async (client) =>
+        findGuest((await readResources(client, signal)).guests, given, order.cluster),
+      )
       within.guests.push({ vmid, ...(pool === undefined ? {} : { pool }) })
       values[arg] = String(vmid)
     }

@@ -1,5 +1,7 @@
 /** What storages of each type can do, from the Proxmox documentation. Nothing is refused for an unknown type. */
 
+import type { Version } from '../proxmox/port.ts'
+
 const onDisksOfTheNode: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'zfspool'])
 const onAnyDisks: ReadonlySet<string> = new Set(['dir', 'lvm'])
 const forFilesOnly: ReadonlySet<string> = new Set(['cephfs', 'pbs'])
@@ -24,4 +26,13 @@ const withImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs',
 export function snapshotSupport(type: string): 'always' | 'qcow2' | 'never' {
   if (withSnapshots.has(type)) return 'always'
   return withImageFiles.has(type) ? 'qcow2' : 'never'
+}
+
+/**
+ * Whether a VM's disk with this key should be a qcow2 image on a storage of this type, as the web interface chooses. The API's
+ * default is raw, which prevents snapshots there. A TPM state is always raw before Proxmox VE 9.1.
+ */
+export function prefersQcow2(key: string, type: string, { major, minor }: Pick<Version, 'major' | 'minor'>): boolean {
+  if (snapshotSupport(type) !== 'qcow2') return false
+  return key !== 'tpmstate0' || major > 9 || (major === 9 && minor >= 1)
 }

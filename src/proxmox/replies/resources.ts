@@ -129,4 +129,44 @@ export const ResourcesReply: z.ZodType<Resources> = listsOf({
   storages,
 }))
 
+/** `GET /nodes/{node}/status`, in the terms of `Node`. */
+export const NodeStatisticsReply: z.ZodType<Omit<Node, 'name' | 'status'>> = z
+  .object({
+    cpu: Num.default(0),
+    uptime: Num.default(0),
+    cpuinfo: z.object({ cpus: Num }),
+    memory: z.object({ used: Num, total: Num }),
+  })
+  .transform(({ cpu, uptime, cpuinfo, memory }) => ({
+    cpu,
+    uptime,
+    cpus: cpuinfo.cpus,
+    memory: memory.used,
+    maxMemory: memory.total,
+  }))
+
+/** `GET /nodes/{node}/qemu` and `/lxc`, in the terms of `Guest`. */
+export const GuestStatisticsReply: z.ZodType<(Pick<Guest, 'vmid'> & Partial<Guest>)[]> = z.array(
+  z
+    .object({
+      vmid: Num,
+      name: Text.optional(),
+      status: GuestStatus,
+      template: Flag,
+      maxmem: Num.default(0),
+      cpus: Num.default(0),
+      uptime: Num.default(0),
+    })
+    .transform(({ maxmem, ...row }) => present({ ...row, maxMemory: maxmem })),
+)
+
+/** The active storages of `GET /nodes/{node}/storage`, in the terms of `StorageOnNode`. */
+export const StorageStatisticsReply: z.ZodType<Pick<StorageOnNode, 'storage' | 'status' | 'used' | 'total'>[]> = z
+  .array(z.object({ storage: z.string(), active: Flag, used: Num.default(0), total: Num.default(0) }))
+  .transform((rows) =>
+    rows
+      .filter(({ active }) => active)
+      .map(({ storage, used, total }) => ({ storage, used, total, status: 'available' as const })),
+  )
+
 export const NextIdReply: z.ZodType<number> = Num

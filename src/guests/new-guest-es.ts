@@ -1,0 +1,41 @@
+import type { Same } from '../core/language.ts'
+import { translateErrors } from '../text/translate.ts'
+import { type newGuestEn, newGuestErrorsEn } from './new-guest-en.ts'
+
+export const newGuestEs: Same<typeof newGuestEn> = {
+  drainedNode: 'El nodo {node} está vaciado por mantenimiento. Para volver a usarlo: `node undrain {node}`',
+  bridgesUnknown:
+    'El nodo {node} no le muestra ningún bridge a Quorum. Si no tiene {bridge}, el guest no podrá iniciar.',
+  source: 'Origen',
+  clone: 'Clon',
+  linked: 'enlazado: listo en segundos, siempre necesita la plantilla',
+  full: 'completo: copia todos los datos, independiente del origen',
+  copies: 'Datos por copiar',
+  login: 'Para entrar',
+  noAddress:
+    'No informó ninguna dirección IP en un minuto. Busca {name} en tu servidor DHCP, o asigna una: `vm nic set {vmid} ip:DIRECCIÓN gateway:DIRECCIÓN`',
+  onlyStartLeft: 'La creación terminó y solo falta iniciar: `vm start {vmid}`',
+}
+
+export const newGuestErrorsEs: Same<typeof newGuestErrorsEn> = translateErrors(newGuestErrorsEn, {
+  'guest-names-unknown':
+    'Se desconocen los nombres de los guests de {nodes} (fuera de línea o sin respuesta), así que «{given}» puede ser uno de ellos. Sus VMID: {vmids}. Ningún otro guest tiene ese nombre.',
+  'guests-unread':
+    'Estos guests podrían usar {what}, y no se pueden leer mientras su nodo no responda: {guests}. No se cambió nada.',
+  'unknown-vmids': 'vmids: nombra guests que este comando no encuentra: {vmids}. No se hizo nada.',
+  'template-in-vmids': 'vmids: nombra plantillas, que no se pueden seleccionar: {vmids}. No se hizo nada.',
+  'all-nodes-drained': 'Todos los nodos en línea están vaciados por mantenimiento: {nodes}.',
+  'clone-of-node-path': 'Proxmox no puede clonar {source}: {key} es una carpeta o un dispositivo de su nodo ({path}).',
+  'clone-to-local-storage': 'Proxmox solo clona hacia otro nodo en un almacenamiento compartido, y {storage} no lo es.',
+  'not-on-target': 'El nodo {node} no llega al almacenamiento {storage}.',
+  'raw-disk-without-snapshots': {
+    says: 'En {storage} solo las imágenes qcow2 admiten snapshots. Estos discos tienen otro formato: {disks}. Se pueden convertir ahí mismo, uno por uno; el estado del TPM solo con la VM detenida.',
+    hint: '`vm disk move {vmid} disk:{disk} storage:{storage} format:qcow2`, o en lugar de un snapshot: `backup run {vmid}`',
+    button: 'Convertir el disco',
+  },
+  'no-shared-snapshot-storage': {
+    says: 'El disco {disk} en {storage} no admite snapshots, y ningún almacenamiento compartido lo haría. En uno local, HA no podría recuperar este guest.',
+    hint: 'backup run {vmid}',
+    button: 'Respaldar en su lugar',
+  },
+})
