@@ -46,17 +46,29 @@ interface Parts {
 }
 
 /** Receives messages from Discord and delivers cards there. A failed connection is tried again, at least every 5 min. */
-export async function openDiscord(parts: Parts): Promise<{ connected(): boolean; close(): Promise<void> }> {
+export async function openDiscord(
+  parts: Parts,
+): Promise<{ connected(): boolean; troubles(): string[]; close(): Promise<void> }> {
   const { config, lab, runtime } = parts
   const ended = new AbortController()
   let discord: DiscordConnection | undefined
+  let unregisteredServers: string[] = []
+  const keepRegistering = async (connection: DiscordConnection, onFirstTry: () => void): Promise<void> => {
+    for (let waitMs = firstWaitMs; !ended.signal.aborted; waitMs = Math.min(waitMs * 2, longestWaitMs)) {
+      unregisteredServers = (await connection.register()).failed
+      onFirstTry()
+      if (unregisteredServers.length === 0) return
+      await pause(waitMs, ended.signal)
+    }
+  }
   const keepTrying = async (onFirstTry: () => void) => {
     for (let waitMs = firstWaitMs; !ended.signal.aborted; waitMs = Math.min(waitMs * 2, longestWaitMs)) {
       try {
         discord = await connect(parts)
         if (ended.signal.aborted) return discord.close()
         parts.deliver(discord.carrier(deliveryErrors, cardLookOf(config, lab)))
-        return onFirstTry()
+        // Registration comes second, since Discord can refuse or delay it for hours and alerts must not wait.
+        return await keepRegistering(discord, onFirstTry)
       } catch (error) {
         onFirstTry()
         runtime.log.error({ error: (error as Error).message, againInMs: waitMs }, 'no connection to Discord')
@@ -67,6 +79,7 @@ export async function openDiscord(parts: Parts): Promise<{ connected(): boolean;
   await Promise.race([new Promise<void>((resolve) => void keepTrying(resolve)), pause(startWithinMs, ended.signal)])
   return {
     connected: () => discord?.connected() ?? false,
+    troubles: () => unregisteredServers.map((server) => `commands are not registered: ${server}`),
     async close() {
       ended.abort()
       await discord?.close()

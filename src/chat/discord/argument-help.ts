@@ -77,12 +77,21 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     return jobs.map(({ id, title }) => ({ value: id, label: `${id} ${title}` }))
   }
 
+  async function allowedClusters(ask: Question): Promise<Choice[]> {
+    const found = await Promise.all(ports.clusters.map((cluster) => allowed({ ...ask, values: { cluster } })))
+    return ports.clusters.filter((_, i) => found[i]).map((value) => ({ value, label: value }))
+  }
+
+  async function allowedValues(ask: Question, argument: string): Promise<Choice[]> {
+    if (argument === 'cluster') return allowedClusters(ask)
+    const found = await allowed(ask)
+    return found ? valuesOf(found, argument) : []
+  }
+
   return {
     async complete(ask) {
-      const found = await allowed(ask)
-      if (!found) return []
       const start = ask.typed.trim().toLowerCase()
-      const all = await valuesOf(found, ask.argument)
+      const all = await allowedValues(ask, ask.argument)
       return all.filter(({ value, label }) => `${value} ${label}`.toLowerCase().includes(start)).slice(0, ask.most)
     },
     async missingFields(ask) {

@@ -45,7 +45,7 @@ export async function takeCommand(interaction: ChatInputCommandInteraction, port
   const path = commandPathOf(interaction)
   const values = valuesOf(interaction)
   const entry = ports.catalogue.get(path)
-  const isIncomplete = entry !== undefined && missing({ values }, entry.command).length > 0
+  const isIncomplete = entry !== undefined && !('more' in values) && missing({ values }, entry.command).length > 0
   if (isIncomplete && (await openForm(interaction, ports, path, values))) return
   const event = eventOf(interaction)
   await acknowledgeAndStore(interaction, ports.cardOf.said(event), ports, () =>

@@ -9,17 +9,17 @@ import type { z } from 'zod'
 import { type ArgFacts, type ArgKind, describeArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
-import { partName } from './line.ts'
+import { groupByWord, type SlashCommand, slashCommands, splitArguments, wordAt } from './layout.ts'
 import { cut } from './text.ts'
 
 export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
 
-const mostOptions = 25
 const mostChoices = 25
 /** Discord's limit for all names, descriptions and values of a command together. */
 export const mostCharacters = 8000
-/** Descriptions are cut to the first of these lengths with which a command is within that limit. */
-const descriptionLengths = [100, 80, 60, 45, 30, 0]
+const longestDescription = 100
+/** Descriptions of options are shortened to the first of these lengths with which a command is within that limit. */
+const descriptionLengths = [longestDescription, 80, 70, 60, 50, 45, 40, 35, 30, 25, 20, 15, 10, 5]
 
 /** Arguments that are completed while one types. */
 const completedKinds = new Set<ArgKind>([
@@ -35,8 +35,16 @@ const completedKinds = new Set<ArgKind>([
 ])
 
 const common = {
-  explain: { en: 'Show the plan, do nothing', es: 'Mostrar el plan, sin hacer nada' },
+  explain: { en: 'Only show plan', es: 'Solo ver el plan' },
   cluster: { en: 'Cluster', es: 'Clúster' },
+}
+
+/** The options that select several guests are repeated in many subcommands, so long texts would crowd out all others. */
+const selectorWords: Readonly<Record<string, Words>> = {
+  tag: { en: 'All with a tag', es: 'Toda una etiqueta' },
+  node: { en: 'All on a node', es: 'Todo un nodo' },
+  pool: { en: 'All in a pool', es: 'Todo un pool' },
+  vmids: { en: 'As 100,101', es: 'Como 100,101' },
 }
 
 type Words = Readonly<Record<Language, string>>
@@ -45,17 +53,11 @@ type Words = Readonly<Record<Language, string>>
  * Every command of the catalogue as a slash command: `vm create` is the subcommand `create` of `/vm`. Discord asks for
  * required options itself; options that only some values require are asked for in a form. Everybody in a channel sees the
  * commands, and Quorum's roles decide who may run them.
- * @throws Error if a command has more than 8,000 characters even without descriptions
  */
 export function definitions(catalogue: Catalogue, clusters: readonly string[] = []): Definition[] {
-  return groupByWord(catalogue.entries, 0).flatMap(([name, entries]) => ofGroup(name, entries, { catalogue, clusters }))
-}
-
-const wordAt = ({ path }: Entry, index: number): string => path.split(' ')[index] ?? ''
-
-function groupByWord(entries: readonly Entry[], index: number): [word: string, entries: Entry[]][] {
-  const words = new Set(entries.map((entry) => wordAt(entry, index)))
-  return [...words].map((word) => [word, entries.filter((entry) => wordAt(entry, index) === word)])
+  return slashCommands(catalogue).map((command) =>
+    fitted((most) => definitionOf(command, most, { catalogue, clusters })),
+  )
 }
 
 interface Context {
@@ -63,22 +65,12 @@ interface Context {
   clusters: readonly string[]
 }
 
-function ofGroup(name: string, entries: readonly Entry[], context: Context): Definition[] {
+function definitionOf({ name, word, entries }: SlashCommand, most: number, context: Context): Definition {
   const [only] = entries
-  if (entries.length === 1 && only && only.path === name) {
-    return [fitted(name, (most) => definition(name, summaryOf(only), most, optionsOf(only, most, context)))]
-  }
-  const children = groupByWord(entries, 1)
-  const parts = Array.from({ length: Math.ceil(children.length / mostOptions) }, (_, i) =>
-    children.slice(i * mostOptions, (i + 1) * mostOptions),
-  )
-  const words = groupWords(name, context.catalogue)
-  return parts.map((part, i) =>
-    fitted(partName(name, i), (most) => {
-      const options = part.map(([word, inside]) => subcommandOrGroup(word, inside, most, context))
-      return definition(partName(name, i), words, most, options)
-    }),
-  )
+  if (entries.length === 1 && only?.path === word)
+    return definition(name, summaryOf(only), optionsOf(only, most, context))
+  const options = groupByWord(entries, 1).map(([child, inside]) => subcommandOrGroup(child, inside, most, context))
+  return definition(name, groupWords(word, context.catalogue), options)
 }
 
 const summaryOf = ({ command }: Entry): Words => ({ en: command.text.en.summary, es: command.text.es.summary })
@@ -88,29 +80,30 @@ function groupWords(name: string, { groups }: Catalogue): Words {
   return group ? { en: group.text.en.summary, es: group.text.es.summary } : { en: name, es: name }
 }
 
-function fitted(name: string, make: (most: number) => Definition): Definition {
+function fitted(make: (most: number) => Definition): Definition {
   for (const most of descriptionLengths) {
     const made = make(most)
     if (characters(made) <= mostCharacters) return made
   }
-  throw new Error(`/${name} has more than ${mostCharacters} characters even without descriptions`)
+  return make(1)
 }
 
-/** A name with its description in English and Spanish. If `most` is 0, the name is also the description. */
-function described(name: string, { en, es }: Words, most: number) {
-  const description = most === 0 ? name : cut(en, most) || name
-  const spanish = most === 0 ? name : cut(es, most) || name
+/** Leaves out the last sentences or clauses, and cuts within one only if the first is too long. */
+function shorten(text: string, most: number): string {
+  if (text.length <= most) return text
+  return /^(.+)[.;] /.exec(text.slice(0, most + 2))?.[1] ?? cut(text, most)
+}
+
+/** A name with its description in English and Spanish. */
+function described(name: string, { en, es }: Words, most = longestDescription) {
+  const description = shorten(en, most) || name
+  const spanish = shorten(es, most) || name
   if (spanish === description) return { name, description }
   return { name, description, description_localizations: { 'es-ES': spanish, 'es-419': spanish } }
 }
 
-const definition = (
-  name: string,
-  words: Words,
-  most: number,
-  options: NonNullable<Definition['options']>,
-): Definition => ({
-  ...described(name, words, most),
+const definition = (name: string, words: Words, options: NonNullable<Definition['options']>): Definition => ({
+  ...described(name, words),
   default_member_permissions: String(PermissionFlagsBits.UseApplicationCommands),
   options,
 })
@@ -126,27 +119,35 @@ function subcommandOrGroup(name: string, entries: readonly Entry[], most: number
 
 function subcommand(name: string, entry: Entry, most: number, context: Context): APIApplicationCommandSubcommandOption {
   const options = optionsOf(entry, most, context)
-  return { type: OptionType.Subcommand, ...described(name, summaryOf(entry), most), options }
+  return { type: OptionType.Subcommand, ...described(name, summaryOf(entry)), options }
 }
 
 function optionsOf(entry: Entry, most: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
-  const { args, text, cluster } = entry.command
-  const own = Object.entries(args.shape)
-    .map(([name, schema]) => ({ name, facts: describeArg(schema as z.ZodType) }))
-    .sort((a, b) => Number(b.facts.required) - Number(a.facts.required))
-    .map(({ name, facts }) => {
-      const words = { en: text.en.args[name] ?? name, es: text.es.args[name] ?? name }
-      return { ...option(facts, described(name, words, most)), ...(facts.required ? { required: true } : {}) }
-    })
-  const choices = clusters.slice(0, mostChoices).map((value) => ({ name: value, value }))
-  const which = described('cluster', common.cluster, most)
-  return [
-    ...own,
-    ...(cluster === false || clusters.length < 2 ? [] : [{ type: OptionType.String as const, ...which, choices }]),
-    ...(entry.command.risk === 'reads'
-      ? []
-      : [{ type: OptionType.Boolean as const, ...described('explain', common.explain, most) }]),
-  ].slice(0, mostOptions)
+  const { own, shared } = splitArguments(entry)
+  const options = own.map((name) => argumentOption(entry, name, most))
+  if (shared.length > 0) {
+    const usage = shared.map((name) => `${name}:…`).join(' ')
+    options.push({ type: OptionType.String, ...described('more', { en: usage, es: usage }) })
+  }
+  if (entry.command.cluster !== false && clusters.length > 1) {
+    // As choices, the names would count towards the limit once in every subcommand.
+    options.push({ type: OptionType.String, ...described('cluster', common.cluster, most), autocomplete: true })
+  }
+  if (entry.command.risk !== 'reads')
+    options.push({ type: OptionType.Boolean, ...described('explain', common.explain, most) })
+  return options
+}
+
+function argumentOption(entry: Entry, name: string, most: number): APIApplicationCommandBasicOption {
+  const facts = describeArg(entry.command.args.shape[name] as z.ZodType)
+  const made = option(facts, described(name, argumentWords(entry, name), most))
+  return facts.required ? { ...made, required: true } : made
+}
+
+function argumentWords({ command: { args, text } }: Entry, name: string): Words {
+  const selector = selectorWords[name]
+  if (selector && 'vmids' in args.shape) return selector
+  return { en: text.en.args[name] ?? name, es: text.es.args[name] ?? name }
 }
 
 function option(facts: ArgFacts, about: ReturnType<typeof described>): APIApplicationCommandBasicOption {

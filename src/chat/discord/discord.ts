@@ -26,6 +26,8 @@ export interface DiscordOptions extends Access, Omit<ListenPorts, 'tokens' | 'lo
 export interface DiscordConnection {
   /** Shows cards in Discord, for `startDelivery`. */
   carrier(errors: DeliveryErrors, lookOf: LookOf): DiscordCarrier
+  /** Registers the commands if they have changed. Never rejects: `failed` names the servers that did not take them. */
+  register(): Promise<{ failed: string[] }>
   /** False while no events arrive, and forever once Discord has ended the session for good. */
   connected(): boolean
   close(): Promise<void>
@@ -41,8 +43,7 @@ export const discordMembership = (options: Access & Pick<MembershipOptions, 'now
   new DiscordMembership({ ...options, rest: restOf(options) })
 
 /**
- * Connects to Discord's gateway, with the one intent that commands and buttons need, and registers the commands if they have
- * changed.
+ * Connects to Discord's gateway, with the one intent that commands and buttons need.
  * @throws Error if the token is wrong or Discord does not answer
  */
 export async function connectDiscord(options: DiscordOptions): Promise<DiscordConnection> {
@@ -59,14 +60,17 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
   const ready = new Promise<string>((resolve) => {
     client.once(Events.ClientReady, ({ application }) => resolve(application.id))
   })
-  await client.login(token.reveal())
+  await client.login(token.reveal()).catch(async (error: unknown) => {
+    await client.destroy()
+    throw error
+  })
   const applicationId = await ready
   log.info({ servers: client.guilds.cache.size }, 'Discord is connected')
-  await registerDiscord(options)
   // Neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it.
   const rest = new REST({ ...apiOf(options), retries: 0, rejectOnRateLimit: () => true }).setToken(token.reveal())
   return {
     carrier: (errors, lookOf) => new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf }),
+    register: () => registerDiscord(options),
     connected: () => client.isReady() && client.ws.shards.every(({ status }) => status === Status.Ready),
     close: () => client.destroy(),
   }
@@ -77,8 +81,8 @@ export async function registerDiscord(
   options: Access & { catalogue: Catalogue; clusters: readonly string[]; log: Pick<Log, 'info' | 'error'> },
 ): Promise<{ changed: string[]; failed: string[] }> {
   const { guilds, log } = options
-  const commands = definitions(options.catalogue, options.clusters)
   try {
+    const commands = definitions(options.catalogue, options.clusters)
     return await register({ rest: restOf(options), guilds, commands, log })
   } catch (error) {
     log.error({ error: (error as Error).message }, 'the commands could not be registered with Discord')

@@ -7,10 +7,10 @@ function quoted(value: string): string {
   return `${open}${close === '"' ? value.replaceAll('"', '”') : value}${close}`
 }
 
-/** The line that one would type for a slash command: `/vm create name:web1`. */
+/** The line that one would type for a slash command: `/vm create name:web1`. The option `more` holds typed arguments. */
 export function lineOf(path: string, values: Readonly<Record<string, string>>): string {
   const given = Object.entries(values).filter(([, value]) => value.trim() !== '')
-  return [`/${path}`, ...given.map(([name, value]) => `${name}:${quoted(value)}`)].join(' ')
+  return [`/${path}`, ...given.map(([name, value]) => (name === 'more' ? value : `${name}:${quoted(value)}`))].join(' ')
 }
 
 /** Adds the values of a form to a line. */

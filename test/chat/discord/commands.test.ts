@@ -71,7 +71,12 @@ describe('definitions', () => {
     expect(problemsOf(made)).toEqual([])
     const vm = made.find(({ name }) => name === 'vm')!
     expect(Object.keys(vm.description_localizations ?? {})).toEqual(['es-ES', 'es-419'])
-    expect(made.flatMap(pathsOf).sort()).toEqual(catalogue.entries.map(({ path }) => path).sort())
+    expect(
+      made
+        .filter(({ name }) => name !== 'host')
+        .flatMap(pathsOf)
+        .sort(),
+    ).toEqual(catalogue.entries.map(({ path }) => path).sort())
     for (const command of made) {
       expect(command.default_member_permissions).toBe('2147483648')
       expect(characters(command)).toBeLessThanOrEqual(mostCharacters)
@@ -86,7 +91,7 @@ describe('definitions', () => {
       { type: 3, name: 'many', autocomplete: true },
       { type: 4, name: 'count', min_value: 1, max_value: 9 },
       { type: 5, name: 'force' },
-      { type: 3, name: 'cluster', choices: [{ value: 'main' }, { value: 'second' }] },
+      { type: 3, name: 'cluster', autocomplete: true },
       { type: 5, name: 'explain' },
     ])
   })

@@ -120,6 +120,7 @@ export async function connect(discord: DiscordStandIn, guilds: string[], command
     }),
   })
   onTestFinished(() => connection.close())
+  await connection.register()
   return {
     discord,
     connection,
