@@ -17,6 +17,7 @@ import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import { quoteForShell } from '../../src/core/shell.ts'
 import { someNode } from '../../src/guests/ha-state.ts'
 import accessChange from '../../workers/access-change.ts'
 
@@ -172,7 +173,7 @@ export default defineCommand({
       ],
       explain: {
         shell: [
-          `pveum acl modify ${path} --${type}s '${who}' --roles ${role.name}${args.propagate ? '' : ' --propagate 0'}`,
+          `pveum acl modify ${quoteForShell(path)} --${type}s ${quoteForShell(who)} --roles ${quoteForShell(role.name)}${args.propagate ? '' : ' --propagate 0'}`,
         ],
         clicks: [
           `Datacenter → Permissions → Add → ${dialogs[type]}`,

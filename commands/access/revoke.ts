@@ -12,6 +12,7 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import { shellLine } from '../../src/core/shell.ts'
 import { someNode } from '../../src/guests/ha-state.ts'
 import accessChange from '../../workers/access-change.ts'
 
@@ -111,7 +112,7 @@ export default defineCommand({
         ...tokenWarnings(own.access, language),
       ],
       explain: {
-        shell: [`pveum acl delete ${path} --${type}s '${who}' --roles ${roles.join(',')}`],
+        shell: [shellLine`pveum acl delete ${path} --${type}s ${who} --roles ${roles.join(',')}`],
         clicks: [...roles.map((role) => say('clickSelect', { path, who, role })), say('clickRemove')],
       },
       state: { before, after },

@@ -3,6 +3,7 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import { shellLine } from '../../src/core/shell.ts'
 import { refuseForeignLinks } from '../../src/hosts/join-rules.ts'
 import clusterCreate from '../../workers/cluster-create.ts'
 
@@ -102,7 +103,7 @@ export default defineCommand({
     const addresses = await proxmox.addresses(first, { signal })
     refuseForeignLinks({ name: first, addresses }, { link0, link1 })
     const links = [link0, link1].flatMap((link, i) => (link === undefined ? [] : [`link${i}: ${link}`]))
-    const flags = [link0, link1].flatMap((link, i) => (link === undefined ? [] : [` --link${i} ${link}`]))
+    const flags = [link0, link1].flatMap((link, i) => (link === undefined ? [] : [shellLine` --link${i} ${link}`]))
     return run(clusterCreate.job({ name, first, link0, link1 }), {
       title: say('title', { name, first }),
       node: first,

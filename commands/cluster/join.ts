@@ -3,6 +3,7 @@ import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import { shellLine } from '../../src/core/shell.ts'
 import { type Membership, readMembership, readTargetCluster } from '../../src/hosts/join-facts.ts'
 import clusterJoin from '../../workers/cluster-join.ts'
 
@@ -98,7 +99,9 @@ export default defineCommand({
     const { name: cluster, member } = target
     if (!target.quorate) throw new Refused('no-quorum', { cluster })
     const entry = info?.members.find(({ name }) => name === member)
-    const flags = [link0, link1].flatMap((link, i) => (link === undefined ? [] : [` --link${i} ${link}`])).join('')
+    const flags = [link0, link1]
+      .flatMap((link, i) => (link === undefined ? [] : [shellLine` --link${i} ${link}`]))
+      .join('')
     return run(clusterJoin.job({ host, link0, link1, lose }), {
       title: say('title', { host, cluster }),
       node: member,

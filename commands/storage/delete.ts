@@ -5,6 +5,7 @@ import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode, seenNow } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { shellLine } from '../../src/core/shell.ts'
 import { findStorage } from '../../src/storage/find-storage.ts'
 import { refuseUsedVolume } from '../../src/storage/storage-users.ts'
 import { readVolumes } from '../../src/storage/volumes.ts'
@@ -131,8 +132,8 @@ export default defineCommand({
       warnings: [say('forGood'), ...(unprotect ? [say('protected')] : [])],
       explain: {
         shell: [
-          ...(unprotect ? [`pvesh set /nodes/${node}/storage/${storage}/content/${volid} --protected 0`] : []),
-          `pvesm free ${volid}   # ${node}`,
+          ...(unprotect ? [shellLine`pvesh set /nodes/${node}/storage/${storage}/content/${volid} --protected 0`] : []),
+          shellLine`pvesm free ${volid}   # ${node}`,
         ],
         clicks: [say('clickMenu', { storage, node, name: rest })],
       },

@@ -5,6 +5,7 @@ import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode, seenNow } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { shellLine } from '../../src/core/shell.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 import { contentOf, downloadLine, nameIn, parseAddress, parseChecksum } from '../../src/storage/download.ts'
 import { findVolume } from '../../src/storage/volumes.ts'
@@ -162,7 +163,9 @@ export default defineCommand({
       ],
       explain: {
         shell: [
-          address ? downloadLine({ node, storage, content, name, url, checksum }) : `pveam download ${storage} ${name}`,
+          address
+            ? downloadLine({ node, storage, content, name, url, checksum })
+            : shellLine`pveam download ${storage} ${name}`,
         ],
         clicks: [
           say('clickStorage', { storage, node, panel: panels[content] }),

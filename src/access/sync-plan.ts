@@ -1,5 +1,6 @@
 import type { CommandWords, PlanContext } from '../core/command.ts'
 import { type Bilingual, fill } from '../core/language.ts'
+import { shellOptions } from '../core/shell.ts'
 import { someNode } from '../guests/ha-state.ts'
 import { findDirectory, syncParams } from './realms.ts'
 
@@ -48,9 +49,7 @@ export async function planSync({ args, proxmox, asker, signal }: Omit<Context, '
     proxmox.version({ signal }),
   ])
   const { realm } = findDirectory(args.realm, realms)
-  const options = Object.entries(syncParams({ ...args, dry }, version)).map(
-    ([name, value]) => `--${name} '${Number(value) || value}'`,
-  )
+  const options = shellOptions(syncParams({ ...args, dry }, version))
   return {
     realm,
     node: someNode({ nodes }),
@@ -59,7 +58,7 @@ export async function planSync({ args, proxmox, asker, signal }: Omit<Context, '
       { name: say.gone, value: args.remove ? say.removed : say.kept },
     ],
     explain: {
-      shell: [`pveum realm sync ${realm} ${options.join(' ')}`],
+      shell: [`pveum realm sync ${realm} ${options}`],
       clicks: [fill(say.click, { realm, button: dry ? 'Preview' : 'Sync' })],
     },
   }

@@ -1,3 +1,4 @@
+import { shellLine } from '../core/shell.ts'
 import { isInNetwork } from '../hosts/ipv4.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
@@ -30,7 +31,7 @@ export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, host
       // never deleted.
       payload: { host, lose: false, more },
       command: `cluster join ${host}`,
-      shell: `pvecm add ${contact ?? first}   # ${host}`,
+      shell: shellLine`pvecm add ${contact ?? first}   # ${host}`,
     })
   }
 }
@@ -51,6 +52,6 @@ function createStep(title: StepTitle, cluster: NonNullable<Blueprint['cluster']>
     worker: 'cluster-create',
     payload: { name, first, ...Object.fromEntries(links), more: join.length > 0 },
     command: ['cluster create', name, `first:${first}`, ...links.map(([link, at]) => `${link}:${at}`)].join(' '),
-    shell: `pvecm create ${name}${links.map(([link, at]) => ` --${link} ${at}`).join('')}   # ${first}`,
+    shell: `pvecm create ${name}${links.map(([link, at]) => shellLine` --${link} ${at}`).join('')}   # ${first}`,
   })
 }

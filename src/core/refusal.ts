@@ -6,6 +6,7 @@ import type { Message, MessageError } from './message.ts'
 import { type Action, commandButton } from './message.ts'
 import { assignArguments, convert, missing, tokenize } from './parse.ts'
 import type { Words } from './ports.ts'
+import { fillHint } from './shell.ts'
 
 /**
  * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
@@ -48,7 +49,7 @@ export function errorOf(words: Words, own: OwnWords, error: Refused | Unavailabl
   return {
     code: error.code,
     says: faults.length > 1 ? faults.map(tell).join('\n') : fill(says, spell(words, { ...context, ...values })),
-    hint: readHint(fill(next, spell(words, { ...context, ...values }))),
+    hint: readHint(fillHint(next, spell(words, { ...context, ...values }))),
     ...(fields.length === 0 ? {} : { fields: Object.fromEntries(fields) }),
     ...(raw === undefined ? {} : { raw }),
   }

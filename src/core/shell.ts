@@ -1,6 +1,29 @@
+import { fill, type Values } from './language.ts'
+
 /** One word of a shell line that people paste. Single quotes also prevent the history expansion of `!`. */
-export const quoteForShell = (value: string): string =>
-  /^[\w.,:=/@%+-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`
+export function quoteForShell(value: string): string {
+  if (/^[\w.,:=/@%+-]+$/.test(value)) return value
+  // Empty quotes separate backticks, because three in a row would end the code block that a chat shows the line in.
+  return `'${value.replaceAll("'", `'\\''`).replace(/`(?=`)/g, "`''")}'`
+}
+
+/** A template tag that quotes every value: shellLine`pvesm free ${volid}`. */
+export const shellLine = (parts: TemplateStringsArray, ...values: (string | number)[]): string =>
+  String.raw({ raw: parts }, ...values.map((value) => quoteForShell(String(value))))
+
+/** The programs that next steps suggest. None of them is also a command in the chat. */
+const shellProgram =
+  /^(?:pve(?:sh|sm|um|cm|am|node|ceph)|qm|pct|ha-manager|vzdump|ssh|nc|ping|ls|rm|curl|showmount|smbclient|iscsiadm|zfs|zpool|lvs|pvs|vgs|systemctl|journalctl) /
+
+/** `fill` for a next step. Values are quoted in its shell lines: the step itself up to `   # `, or parts in backticks. */
+export function fillHint(template: string, values: Values): string {
+  const given = Object.entries(values).filter(([, value]) => value !== undefined)
+  const quoted = Object.fromEntries(given.map(([key, value]) => [key, quoteForShell(String(value))]))
+  return template
+    .split(/(`| {2,}# )/)
+    .map((part) => fill(part, shellProgram.test(part) ? quoted : values))
+    .join('')
+}
 
 /** Parameters of the API as options of `qm`, `pct` or `pvesh`. */
 export const shellOptions = (params: Readonly<Record<string, string | number | boolean | undefined>>): string =>

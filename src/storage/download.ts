@@ -1,4 +1,5 @@
 import { Refused } from '../core/errors.ts'
+import { quoteForShell, shellOptions } from '../core/shell.ts'
 
 /** Loopback, link-local and unspecified addresses. */
 const isLocal = (host: string) =>
@@ -70,5 +71,8 @@ interface Download {
 }
 
 /** The shell command that lets a node download a file. */
-export const downloadLine = ({ node, storage, content, name, url, checksum }: Download): string =>
-  `pvesh create /nodes/${node}/storage/${storage}/download-url --content ${content} --filename ${name} --url ${url}${checksum ? ` --checksum-algorithm ${checksum.algorithm} --checksum ${checksum.sum}` : ''}`
+export function downloadLine({ node, storage, content, name, url, checksum }: Download): string {
+  const path = quoteForShell(`/nodes/${node}/storage/${storage}/download-url`)
+  const params = { content, filename: name, url, 'checksum-algorithm': checksum?.algorithm, checksum: checksum?.sum }
+  return `pvesh create ${path} ${shellOptions(params)}`
+}

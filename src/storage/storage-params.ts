@@ -1,5 +1,6 @@
 import { Refused } from '../core/errors.ts'
 import { findAnyNode } from '../core/find.ts'
+import { quoteForShell, shellOptions } from '../core/shell.ts'
 import { sharingOf } from './storage-features.ts'
 
 /** The types of storage that Quorum can add, their arguments in `storage add`, and the names of these in the Proxmox API. */
@@ -139,9 +140,7 @@ export const dataKeys = (type: string): string[] | undefined =>
 
 /** The `pvesm` command that adds a storage. */
 export const addLine = (type: string, id: string, params: StorageParams): string =>
-  ['pvesm add', type, id, ...Object.entries(params).map(([name, value]) => `--${name} ${shellValue(value)}`)].join(' ')
-
-const shellValue = (value: string | boolean) => (typeof value === 'boolean' ? Number(value) : value)
+  `pvesm add ${type} ${quoteForShell(id)} ${shellOptions(params)}`
 
 /**
  * The arguments that would create an existing storage. Undefined for an unknown type, or if a required option is

@@ -4,6 +4,7 @@ import { arg } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { reads } from '../../../src/core/needs.ts'
+import { shellOptions } from '../../../src/core/shell.ts'
 import { someNode } from '../../../src/guests/ha-state.ts'
 import realmAdd from '../../../workers/realm-add.ts'
 
@@ -159,7 +160,6 @@ export default defineCommand({
     const tries = version.major >= 8
     const node = someNode({ nodes })
     const fields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
-    const shell = fields.map(({ name, value }) => `--${name} '${value === 'true' ? 1 : value === 'false' ? 0 : value}'`)
     return run(realmAdd.job({ realm, type, params, node, tries }), {
       title: say('title', { realm, type, server }),
       node,
@@ -173,7 +173,7 @@ export default defineCommand({
       ],
       explain: {
         shell: [
-          `pveum realm add ${realm} --type ${type} ${shell.join(' ')}${args.bind === undefined ? '' : ' --password …'}`,
+          `pveum realm add ${realm} --type ${type} ${shellOptions(params)}${args.bind === undefined ? '' : ' --password …'}`,
         ],
         clicks: [
           `Datacenter → Permissions → Realms → Add → ${type === 'ad' ? 'Active Directory Server' : 'LDAP Server'}`,
