@@ -4,6 +4,7 @@ import type { ProxmoxWriterPort } from '../core/ports.ts'
 import type { ChangeEffect, TaskEffect } from '../core/worker.ts'
 import { withSendCheck } from '../proxmox/send-check.ts'
 import { until } from '../store/pause.ts'
+import { takeover } from '../store/queues.ts'
 import type { RunOptions } from './run-options.ts'
 import type { Intent } from './runs.ts'
 
@@ -19,8 +20,8 @@ const showsWithinMs = 10_000
 const clockSlackSeconds = 2
 /** The same for the hosts of Quorum, which nothing keeps in step. */
 const hostSlackSeconds = 30
-/** With less time left, the job may be another process's before Proxmox has the request. */
-const leastOwnedMs = 3000
+/** With a smaller share of its lock's time left, the job may be another process's before Proxmox has the request. */
+const leastOwnedShare = 0.3
 
 /** Thrown instead of sending anything for a job that has ended before. */
 export class AlreadyEnded extends Error {
@@ -242,6 +243,7 @@ export class Effects {
     try {
       const askedAt = performance.now()
       const ownedUntil = askedAt + (await store())
+      const leastOwnedMs = leastOwnedShare * (ports.takeoverMs ?? takeover.lockDuration)
       if (ownedUntil - performance.now() < leastOwnedMs) throw new LostJob(`job ${record.id} may be lost any moment`)
       checkSignal()
       const checkOwner = () => {
