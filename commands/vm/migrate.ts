@@ -11,7 +11,14 @@ import { type GuestFacts, guestTitle } from '../../src/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
 import { idOf } from '../../src/guests/guest-job.ts'
 import { refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
-import { findObstacles, type MigrationFacts, migrationLine, readMigrationFacts } from '../../src/guests/migration.ts'
+import {
+  findObstacles,
+  localDisksOf,
+  type MigrationFacts,
+  migrationLine,
+  readMigrationFacts,
+} from '../../src/guests/migration.ts'
+import { modelGuest } from '../../src/ha/cluster-model.ts'
 import { planDrain } from '../../src/ha/drain.ts'
 import guestMigrate from '../../workers/guest-migrate.ts'
 import haMigrate from '../ha/migrate.ts'
@@ -69,8 +76,7 @@ export default defineCommand({
         },
         'migrate-host-file': {
           says: '{key} is {storage}, a file or device of its node.',
-          hint: 'vm show {vmid}',
-          button: 'Show',
+          hint: 'vm disk detach {vmid} {key}   # or, if every node has it, set shared=1 on it as root@pam',
         },
         'migrate-passthrough': {
           says: '{key} is a device of its node.',
@@ -86,6 +92,19 @@ export default defineCommand({
           says: 'The VM uses all features of its present CPU, and {node} lacks some. It can migrate there only while stopped.',
           hint: 'vm shutdown {vmid}',
           button: 'Shut down',
+        },
+        'migrate-mapping': {
+          says: '{key} uses the mapping {storage}, which has no entry for {node}.',
+          hint: 'vm device remove {vmid} {key}   # or add {node} under "Resource Mappings" in Proxmox',
+        },
+        'migrate-mapped-live': {
+          says: 'With the mapped device {key}, the VM can migrate only while stopped.',
+          hint: 'vm shutdown {vmid}',
+          button: 'Shut down',
+        },
+        'migrate-unknown': {
+          says: 'Whether the guest can run on {node} is unknown: the details of {key} cannot be read.',
+          hint: 'vm show {vmid}   # to see a mapping, the read token needs Mapping.Audit',
         },
         'storage-under-ha': {
           says: 'HA migrates this guest, and HA cannot change its storage.',
@@ -132,8 +151,7 @@ export default defineCommand({
         },
         'migrate-host-file': {
           says: '{key} es {storage}, un archivo o dispositivo de su nodo.',
-          hint: 'vm show {vmid}',
-          button: 'Ver',
+          hint: 'vm disk detach {vmid} {key}   # o, si todos los nodos lo tienen, ponle shared=1 como root@pam',
         },
         'migrate-passthrough': {
           says: '{key} es un dispositivo de su nodo.',
@@ -149,6 +167,19 @@ export default defineCommand({
           says: 'La VM usa todas las funciones de su CPU actual, y a {node} le faltan algunas. Solo puede migrar ahí detenida.',
           hint: 'vm shutdown {vmid}',
           button: 'Apagar',
+        },
+        'migrate-mapping': {
+          says: '{key} usa el mapeo {storage}, que no incluye a {node}.',
+          hint: 'vm device remove {vmid} {key}   # o agrega {node} en «Resource Mappings» de Proxmox',
+        },
+        'migrate-mapped-live': {
+          says: 'Con el dispositivo mapeado {key}, la VM solo puede migrar detenida.',
+          hint: 'vm shutdown {vmid}',
+          button: 'Apagar',
+        },
+        'migrate-unknown': {
+          says: 'No se sabe si el guest puede funcionar en {node}: no se pueden leer los detalles de {key}.',
+          hint: 'vm show {vmid}   # para ver un mapeo, el token de lectura necesita Mapping.Audit',
         },
         'storage-under-ha': {
           says: 'HA migra este guest, y HA no puede cambiar su almacenamiento.',
@@ -182,13 +213,7 @@ export default defineCommand({
       args.storage && chooseStorage(facts.storages, node, { kind, storage: args.storage, disk: { bytes: 0 } }).storage
     // Proxmox copies local disks without being asked, except in a live migration.
     const copy = { isAllowed: args.local || storage !== undefined || mode !== 'live', storage }
-    const blockers = migrationFacts.model.guests.find((one) => one.sid === sid)?.startBlockers ?? []
-    const obstacles = findObstacles(
-      migrationFacts,
-      { sid, running, node: guest.node, startBlockers: blockers },
-      node,
-      copy,
-    )
+    const obstacles = findObstacles(migrationFacts, { ...modelGuest(guest, migrationFacts.site), running }, node, copy)
     // The button is that of the first one, and copying the disks works only once the others are solved.
     obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
     refuseAll(obstacles.map(({ why, ...values }) => new Refused(`migrate-${why}`, { ...values, vmid, node })))
@@ -202,7 +227,7 @@ export default defineCommand({
         say: (key, values) => fill(words?.[key] ?? '', values),
       })
     }
-    const localDisks = blockers.filter(({ code }) => code === 'ha-local-disk').map(({ values }) => values.key)
+    const localDisks = localDisksOf(migrationFacts.site, vmid).map(({ key }) => key)
     const migration = { target: node, running, localDisks: args.local || localDisks.length > 0, storage }
     const free = target.maxMemory - target.memory
     const isTight = running && target.maxMemory > 0 && free < guest.maxMemory

@@ -206,5 +206,17 @@ export const guestErrorsEn = {
     says: 'A local disk, disc or device prevents the migration.',
     hint: 'vm migrate {vmid} --explain',
   },
+  'ha-no-replica': {
+    says: '{key} of {name} on {storage} has no replica on {nodes}: it cannot start there.',
+    hint: 'ha add {guest} anyway:true   # or first add a replication job to {nodes} in Proxmox',
+  },
+  'ha-mapping': {
+    says: '{key} of {name} uses the mapping {storage}, which has no entry for {nodes}: it cannot start there.',
+    hint: 'ha add {guest} anyway:true   # or first add {nodes} under "Resource Mappings" in Proxmox',
+  },
+  'ha-start-unknown': {
+    says: 'Whether {name} can start on {nodes} is unknown: the mapping or replication of {key} ({storage}) cannot be read.',
+    hint: 'ha add {guest} anyway:true   # or first give the read token the role PVEAuditor on /',
+  },
   'affinity-conflict': { says: 'An HA affinity rule does not allow this.', hint: 'ha rules' },
 } as const

@@ -181,5 +181,17 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
   'backup-write-failed': 'No se pudo terminar de escribir el respaldo. Por lo general el almacenamiento está lleno.',
   'backup-corrupt': 'El respaldo está dañado y no se puede restaurar. Elige uno anterior.',
   'migration-blocked': 'Un disco, una imagen ISO o un dispositivo local impide la migración.',
+  'ha-no-replica': {
+    says: '{key} de {name} en {storage} no tiene réplica en {nodes}: ahí no se puede iniciar.',
+    hint: 'ha add {guest} anyway:true   # o agrega antes en Proxmox un trabajo de replicación hacia {nodes}',
+  },
+  'ha-mapping': {
+    says: '{key} de {name} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',
+    hint: 'ha add {guest} anyway:true   # o agrega antes {nodes} en «Resource Mappings» de Proxmox',
+  },
+  'ha-start-unknown': {
+    says: 'No se sabe si {name} se puede iniciar en {nodes}: no se puede leer el mapeo o la replicación de {key} ({storage}).',
+    hint: 'ha add {guest} anyway:true   # o da antes al token de lectura el rol PVEAuditor en /',
+  },
   'affinity-conflict': 'Una regla de afinidad de HA no lo permite.',
 })

@@ -2,10 +2,11 @@ import { requestEach } from '../core/parallel.ts'
 import { shellOptions } from '../core/shell.ts'
 import type { TaskEnd } from '../core/worker.ts'
 import { type ClusterModel, type ModelGuest, modelCluster } from '../ha/cluster-model.ts'
-import { findBlocker } from '../ha/start-blockers.ts'
+import { findBlocker, isLocalDisk, isLocalStorage, type StartBlocker } from '../ha/start-blockers.ts'
 import type { Guest, GuestConfig, GuestRef, Params, Proxmox } from '../proxmox/port.ts'
 import { findStorage } from './choose-storage.ts'
-import { parseOptions } from './config-change.ts'
+import type { Disk } from './config/drives.ts'
+import { parseConfig } from './config/parse.ts'
 import { toolOf } from './guest.ts'
 import { runTask, type WithSteps } from './guest-job.ts'
 import { numberOf } from './ha-state.ts'
@@ -17,9 +18,11 @@ export interface MigrationFacts {
   model: ClusterModel
   /** The CPU features of each node. Read only if a VM has the CPU type `host`. */
   cpuFlags: ReadonlyMap<string, readonly string[]>
+  /** The VMIDs of the guests that have both local disks and snapshots. */
+  withSnapshots: ReadonlySet<number>
 }
 
-const hasHostCpu = (config: GuestConfig) => ['host', 'max'].includes(parseOptions(config.cpu, 'cputype').cputype ?? '')
+const hasHostCpu = (config: GuestConfig) => ['host', 'max'].includes(parseConfig(config).cpuType)
 
 /** Proxmox's own check of a migration is not used: it needs the privilege to migrate, and plans are made with the read token. */
 export async function readMigrationFacts(
@@ -29,18 +32,27 @@ export async function readMigrationFacts(
 ): Promise<MigrationFacts> {
   const site = await readSite(proxmox, isWanted, signal)
   const cpuFlags = new Map<string, string[]>()
-  if ([...site.configs.values()].some(({ config }) => hasHostCpu(config))) {
+  if ([...site.configs.values()].some(hasHostCpu)) {
     const online = site.ha.nodes.filter(({ status }) => status === 'online')
     await requestEach(online, async ({ name }) =>
       cpuFlags.set(name, (await proxmox.hostStatus(name, { signal })).flags),
     )
   }
-  return { site, model: modelCluster(site), cpuFlags }
+  const withSnapshots = new Set<number>()
+  const withLocalDisks = site.ha.guests.filter(({ vmid }) => localDisksOf(site, vmid).length > 0)
+  await requestEach(withLocalDisks, async (guest) => {
+    if ((await proxmox.snapshots(guest, { signal })).length > 0) withSnapshots.add(guest.vmid)
+  })
+  return { site, model: modelCluster(site), cpuFlags, withSnapshots }
 }
+
+/** The attached disks that a migration copies. Of a replicated one it copies only the changes, but needs `localDisks` too. */
+export const localDisksOf = (site: SiteLook, vmid: number): Disk[] =>
+  parseConfig(site.configs.get(vmid) ?? {}).disks.filter((disk) => isLocalDisk(disk, site))
 
 /** Something that prevents a migration. `key` is the drive or device. */
 export interface Obstacle {
-  why: (typeof reasons)[keyof typeof reasons] | 'snapshots' | 'cpu'
+  why: (typeof reasons)[keyof typeof reasons] | 'snapshots' | 'cpu' | 'mapped-live'
   key: string
   storage: string
 }
@@ -52,6 +64,9 @@ const reasons = {
   'ha-storage': 'storage',
   'ha-host-file': 'host-file',
   'ha-passthrough': 'passthrough',
+  'ha-no-replica': 'local-disk',
+  'ha-mapping': 'mapping',
+  'ha-start-unknown': 'unknown',
 } as const
 
 /**
@@ -59,29 +74,44 @@ const reasons = {
  * @param copy whether disks on local storages may be copied, and to which storage. Default: the one of the same name
  */
 export function findObstacles(
-  { site, cpuFlags }: MigrationFacts,
-  guest: Pick<ModelGuest, 'sid' | 'node' | 'running' | 'startBlockers'>,
+  { site, cpuFlags, withSnapshots }: MigrationFacts,
+  guest: ModelGuest,
   target: string,
   copy: { isAllowed: boolean; storage?: string | undefined },
 ): Obstacle[] {
-  const config = site.configs.get(numberOf(guest.sid))?.config ?? {}
+  const vmid = numberOf(guest.sid)
+  const config = site.configs.get(vmid) ?? {}
+  const { unusedDisks, cloudInit } = parseConfig(config)
   const isLive = guest.running && guest.sid.startsWith('vm:')
-  const obstacles = guest.startBlockers
-    .filter((blocker) => findBlocker([blocker], target))
-    .flatMap(({ code, values: { key, storage } }): Obstacle[] => {
-      const why = code === 'ha-local-disk' ? whyNotCopied(storage) : reasons[code]
-      return why === undefined ? [] : [{ why, key, storage }]
-    })
+  const obstacles: Obstacle[] = []
+  for (const blocker of guest.startBlockers.filter((one) => findBlocker([one], target))) {
+    const why = whyNotMigrated(blocker)
+    if (why !== undefined) obstacles.push({ why, key: blocker.values.key, storage: blocker.values.storage })
+  }
+  for (const { key, storage } of unusedDisks) {
+    if (isLocalStorage(storage, site) && !hasTargetStorage(storage)) obstacles.push({ why: 'storage', key, storage })
+  }
+  if (!isLive) return obstacles
+  for (const key of guest.offlineOnlyDevices ?? []) {
+    if (!obstacles.some((one) => one.key === key)) obstacles.push({ why: 'mapped-live', key, storage: '' })
+  }
   const lacksFeatures = cpuFlags.get(guest.node)?.some((flag) => cpuFlags.get(target)?.includes(flag) === false)
-  return isLive && hasHostCpu(config) && lacksFeatures
-    ? [...obstacles, { why: 'cpu', key: 'cpu', storage: '' }]
-    : obstacles
+  if (hasHostCpu(config) && lacksFeatures) obstacles.push({ why: 'cpu', key: 'cpu', storage: '' })
+  return obstacles
 
-  function whyNotCopied(storage: string): Obstacle['why'] | undefined {
-    if (!findStorage(site.ha.storages, target, copy.storage ?? storage)) return 'storage'
-    const type = findStorage(site.ha.storages, guest.node, storage)?.type
-    // Thin LVM cannot export snapshots. While the VM runs only ZFS can, if it is replicated.
-    if (config.parent !== undefined && (type === 'lvmthin' || (isLive && type !== 'zfspool'))) return 'snapshots'
+  function hasTargetStorage(storage: string): boolean {
+    return findStorage(site.ha.storages, target, copy.storage ?? storage) !== undefined
+  }
+
+  /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
+  function whyNotMigrated({ code, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
+    if (code === 'ha-template') return undefined
+    if (key === cloudInit?.key && isLocalStorage(storage, site) && hasTargetStorage(storage)) return undefined
+    if (!localDisksOf(site, vmid).some((disk) => disk.key === key)) return reasons[code]
+    if (!hasTargetStorage(storage)) return 'storage'
+    // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.
+    const isThinLvm = findStorage(site.ha.storages, guest.node, storage)?.type === 'lvmthin'
+    if (withSnapshots.has(vmid) && (isThinLvm || isLive)) return 'snapshots'
     return copy.isAllowed ? undefined : 'local-disk'
   }
 }

@@ -1,37 +1,20 @@
 import { fill, type Values } from '../core/language.ts'
 import { requestEach } from '../core/parallel.ts'
 import type { Words } from '../core/ports.ts'
-import type {
-  ClusterOptions,
-  ClusterStatus,
-  Guest,
-  GuestConfig,
-  Proxmox,
-  Qdevice,
-  StorageConfig,
-  Votes,
-} from '../proxmox/port.ts'
-import { type Drive, drivesOf } from './guest.ts'
-import { type HaSite, readHa, sidOf, unreachable } from './ha-state.ts'
+import { readStartFacts, type StartFacts } from '../ha/start-facts.ts'
+import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox, Qdevice, Votes } from '../proxmox/port.ts'
+import { type HaSite, readHa, sidOf } from './ha-state.ts'
 
 /** What a prediction needs to know of a cluster. */
-export interface SiteLook {
+export interface SiteLook extends StartFacts {
   ha: HaSite
   status: ClusterStatus
   /** Absent if corosync.conf cannot be read. */
   votes?: Votes[]
   qdevice: Qdevice
   options?: ClusterOptions
-  storages: StorageConfig[]
   /** By VMID. A guest whose configuration cannot be read is missing. */
-  configs: ReadonlyMap<number, Configured>
-}
-
-export interface Configured {
-  config: GuestConfig
-  drives: Drive[]
-  /** The drives that some nodes cannot reach. */
-  lacking: ReturnType<typeof unreachable>
+  configs: ReadonlyMap<number, GuestConfig>
 }
 
 /** Reads the cluster in ten requests, and the configuration of each guest that `wanted` selects in one more. */
@@ -40,29 +23,25 @@ export async function readSite(
   wanted: (guest: Guest, isManaged: boolean) => boolean,
   signal: AbortSignal,
 ): Promise<SiteLook> {
-  const [ha, status, votes, qdevice, options, storages] = await Promise.all([
+  const [ha, status, votes, qdevice, options] = await Promise.all([
     readHa(proxmox, signal),
     proxmox.clusterStatus({ signal }),
     proxmox.votes({ signal }).catch(() => undefined),
     proxmox.qdevice({ signal }).catch(() => ({})),
     proxmox.clusterOptions({ signal }).catch(() => undefined),
-    proxmox.storageConfig({ signal }),
   ])
   const managed = new Set(ha.managed.map(({ sid }) => sid))
-  const asked = ha.guests.filter((guest) => !guest.template && wanted(guest, managed.has(sidOf(guest))))
-  const nodes = ha.nodes.map(({ name }) => name)
-  const configs = new Map<number, Configured>()
+  const asked = ha.guests.filter((guest) => wanted(guest, managed.has(sidOf(guest))))
+  const configs = new Map<number, GuestConfig>()
   await requestEach(asked, async (guest) => {
     const config = await proxmox.guestConfig(guest, { signal }).catch(() => undefined)
-    if (!config) return
-    const drives = drivesOf(config)
-    configs.set(guest.vmid, { config, drives, lacking: unreachable(drives, storages, nodes) })
+    if (config) configs.set(guest.vmid, config)
   })
   return {
     ha,
     status,
     qdevice,
-    storages,
+    ...(await readStartFacts(proxmox, [...configs.values()], signal)),
     configs,
     ...(votes ? { votes } : {}),
     ...(options ? { options } : {}),
@@ -78,16 +57,19 @@ interface Prediction {
   code: keyof Words['ha']['impact']['predictions']
   values: Values
   tight?: true
+  replica?: keyof Words['ha']['impact']['replicas']
 }
 
 /** What happens to the guest, and why. */
 export function describePrediction(prediction: Prediction, words: Words): [then: string, why: string] {
-  const { outcomes, predictions, tight, homeAgain } = words.ha.impact
+  const { outcomes, predictions, tight, homeAgain, replicas } = words.ha.impact
   const values = { ...prediction.values, node: prediction.from, to: prediction.to ?? '', home: prediction.home ?? '' }
   const then = [
     fill(outcomes[prediction.outcome], values),
     ...(prediction.home === undefined ? [] : [fill(homeAgain, values)]),
     ...(prediction.tight ? [fill(tight, values)] : []),
   ]
-  return [then.join('; '), fill(predictions[prediction.code], values)]
+  const why = [fill(predictions[prediction.code], values)]
+  if (prediction.replica) why.push(replicas[prediction.replica])
+  return [then.join('; '), why.join(' ')]
 }

@@ -1,10 +1,12 @@
+import { parseConfig, storagesInUse } from '../guests/config/parse.ts'
 import { hasAgent } from '../guests/guest.ts'
 import { disarmedState, type HaSite, sidOf } from '../guests/ha-state.ts'
-import type { Configured, SiteLook } from '../guests/prediction.ts'
+import type { SiteLook } from '../guests/prediction.ts'
 import type { ShutdownPolicy } from '../proxmox/port.ts'
 import { type Affinities, affinitiesOf } from './affinity.ts'
 import { type Qdevice, qdeviceOf } from './quorum.ts'
-import { type StartBlocker, startBlockers } from './start-blockers.ts'
+import { findOfflineOnlyDevices, findStartBlockers, replicasOf, type StartBlocker } from './start-blockers.ts'
+import type { Replica } from './start-facts.ts'
 
 /** A guest and what limits the nodes it can run on. */
 export interface ModelGuest {
@@ -21,6 +23,10 @@ export interface ModelGuest {
   listens?: boolean
   /** What prevents a start on other nodes: on those in `nodes`, or on all if that is empty. */
   startBlockers: readonly StartBlocker[]
+  /** The copies of its local disks on other nodes. */
+  replicas?: readonly Replica[]
+  /** The keys of the devices that prevent a live migration. */
+  offlineOnlyDevices?: readonly string[]
   /** Its disks and drives; absent: the configuration was not read. */
   drives?: readonly { key: string; storage: string; cdrom: boolean }[]
 }
@@ -53,8 +59,8 @@ export interface ClusterModel {
 }
 
 /** Converts what was read of a cluster. Unreadable parts get Proxmox's defaults. */
-export function modelCluster({ ha, status, votes, qdevice, options, configs }: SiteLook): ClusterModel {
-  const nodes = ha.nodes.map(({ name }) => name)
+export function modelCluster(site: SiteLook): ClusterModel {
+  const { ha, status, votes, qdevice, options } = site
   const device = qdeviceOf(qdevice, status.members.length)
   return {
     // Without statistics, as in the first seconds after its start, the status of an online node is `unknown`.
@@ -73,19 +79,13 @@ export function modelCluster({ ha, status, votes, qdevice, options, configs }: S
       ...ha,
       rules: ha.rules?.filter(({ errors }) => Object.keys(errors).length === 0),
     }),
-    guests: ha.guests
-      .filter(({ template }) => !template)
-      .map((guest) => modelGuest(guest, configs.get(guest.vmid), nodes)),
+    guests: ha.guests.filter(({ template }) => !template).map((guest) => modelGuest(guest, site)),
     managed: modelManaged(ha),
     ...(ha.manager?.master === undefined ? {} : { master: ha.manager.master }),
   }
 }
 
-function modelGuest(
-  guest: HaSite['guests'][number],
-  configured: Configured | undefined,
-  nodes: readonly string[],
-): ModelGuest {
+export function modelGuest(guest: HaSite['guests'][number], site: SiteLook): ModelGuest {
   const common = {
     sid: sidOf(guest),
     name: guest.name,
@@ -93,21 +93,20 @@ function modelGuest(
     running: guest.status !== 'stopped',
     memory: guest.maxMemory,
   }
-  if (!configured) return { ...common, onBoot: false, startBlockers: [] }
-  const { config, drives, lacking } = configured
-  // A local disk exists on no other node.
-  const others = nodes.filter((node) => node !== guest.node)
+  const config = site.configs.get(guest.vmid)
+  if (!config) {
+    const values = { key: `${guest.vmid}.conf`, storage: '', nodes: '' }
+    return { ...common, onBoot: false, startBlockers: [{ code: 'ha-start-unknown', values }] }
+  }
+  const nodes = site.ha.nodes.map(({ name }) => name)
   return {
     ...common,
-    onBoot: config.onboot === '1',
-    drives: drives.flatMap(({ key, storage, cdrom }) => (storage === undefined ? [] : [{ key, storage, cdrom }])),
+    onBoot: parseConfig(config).startsOnBoot,
+    drives: storagesInUse(config),
     listens: hasAgent({ guest, config }),
-    startBlockers: startBlockers({
-      template: false,
-      config,
-      drives,
-      lacking: lacking.map((one) => (one.local ? { ...one, lacking: others } : one)),
-    }),
+    startBlockers: findStartBlockers(guest, config, site, nodes),
+    replicas: replicasOf(guest.vmid, config, site),
+    offlineOnlyDevices: findOfflineOnlyDevices(config, site),
   }
 }
 

@@ -35,8 +35,14 @@ export const impactEn = {
     'local-disk': 'Its {key} is on {storage}, which only {node} has. HA tries {to}, where it cannot start.',
     storage: 'Its {key} is on {storage}, which {nodes} cannot reach. HA tries {to}, where it cannot start.',
     cdrom:
-      'The ISO image in {key} is on {storage}, which {nodes} cannot reach. HA tries {to}, where it cannot start. To eject it: vm cdrom {guest} eject',
+      'The ISO image in {key} is on {storage}, which {nodes} cannot reach. HA tries {to}, where it cannot start. To eject it: vm cdrom {guest} eject drive:{key}',
     passthrough: 'It uses a device of {node} ({key}). HA tries {to}, where it cannot start.',
+    'no-replica': 'Its {key} on {storage} has no replica on {nodes}. HA tries {to}, where it cannot start.',
+    mapping:
+      'Its {key} uses the mapping {storage}, which has no entry for {nodes}. HA tries {to}, where it cannot start.',
+    'mapped-live':
+      'Its mapped device {key} prevents the live migration to {to}. Shut it down first: vm shutdown {guest}',
+    'start-unknown': 'HA tries {to}. Whether it can start there is unknown: the details of {key} cannot be read.',
     'is-off': 'It is stopped.',
     'disk-gone':
       'Its {keys} is on {storage}: programs inside wait for their disk. HA does not notice a lost storage and moves nothing.',
@@ -54,6 +60,10 @@ export const impactEn = {
     network: 'network cut',
     storage: 'storage cut',
   } satisfies Record<DrillKind, string>,
+  replicas: {
+    synced: 'It starts from a replica and loses what was written since the last sync.',
+    stale: 'It starts from a replica whose job is failing or disabled, and loses everything since the last sync.',
+  },
   tight: '{to} may not have enough memory for it',
   homeAgain: 'fails back to {home} when that is online',
   titles: {

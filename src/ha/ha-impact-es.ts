@@ -36,8 +36,13 @@ export const impactEs: Same<typeof impactEn> = {
     'local-disk': 'Su {key} está en {storage}, que solo {node} tiene. HA prueba {to}, donde no se puede iniciar.',
     storage: 'Su {key} está en {storage}, al que {nodes} no llega. HA prueba {to}, donde no se puede iniciar.',
     cdrom:
-      'La imagen ISO de {key} está en {storage}, al que {nodes} no llega. HA prueba {to}, donde no se puede iniciar. Para expulsarla: vm cdrom {guest} eject',
+      'La imagen ISO de {key} está en {storage}, al que {nodes} no llega. HA prueba {to}, donde no se puede iniciar. Para expulsarla: vm cdrom {guest} eject drive:{key}',
     passthrough: 'Usa un dispositivo de {node} ({key}). HA prueba {to}, donde no se puede iniciar.',
+    'no-replica': 'Su {key} en {storage} no tiene réplica en {nodes}. HA prueba {to}, donde no se puede iniciar.',
+    mapping: 'Su {key} usa el mapeo {storage}, que no incluye a {nodes}. HA prueba {to}, donde no se puede iniciar.',
+    'mapped-live':
+      'Su dispositivo mapeado {key} impide la migración en vivo a {to}. Apágala primero: vm shutdown {guest}',
+    'start-unknown': 'HA prueba {to}. No se sabe si se puede iniciar ahí: no se pueden leer los detalles de {key}.',
     'is-off': 'No está en ejecución.',
     'disk-gone':
       'Su {keys} está en {storage}: los programas adentro esperan su disco. HA no nota la pérdida de un almacenamiento y no migra nada.',
@@ -54,6 +59,11 @@ export const impactEs: Same<typeof impactEn> = {
     power: 'corte de energía',
     network: 'corte de red',
     storage: 'corte de almacenamiento',
+  },
+  replicas: {
+    synced: 'Se inicia desde una réplica y pierde lo escrito desde la última sincronización.',
+    stale:
+      'Se inicia desde una réplica cuyo trabajo falla o está desactivado, y pierde todo desde la última sincronización.',
   },
   tight: '{to} quizás no tenga memoria suficiente',
   homeAgain: 'vuelve a {home} cuando esté en línea (failback)',

@@ -61,6 +61,10 @@ export const reasonsEn = {
   'is-template': 'It is a template. To make a VM from it: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignores rule {rule}, which names it, because it cannot be fulfilled:',
   'storage-lacking': '{key} is on storage {storage}, which {nodes} cannot reach: it cannot run there.',
+  'replica-lacking': '{key} has no replica on {nodes}: it cannot run there.',
+  'device-lacking': '{key} is a device or folder of one node: it cannot run on {nodes}.',
+  'mapping-lacking': '{key} uses the mapping {storage}, which has no entry for {nodes}: it cannot run there.',
+  'start-unknown': 'Whether it can run on {nodes} is unknown: the details of {key} cannot be read.',
   locked: 'It is locked ({lock}): a task is working on it, or was interrupted.',
   'last-failure': 'Its last task failed: {type} on {node}. {cause}',
 }

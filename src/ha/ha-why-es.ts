@@ -64,6 +64,10 @@ export const reasonsEs: Same<typeof reasonsEn> = {
   'is-template': 'Es una plantilla. Para crear una VM con ella: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignora la regla {rule}, que la nombra, porque no se puede cumplir:',
   'storage-lacking': '{key} está en el almacenamiento {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
+  'replica-lacking': '{key} no tiene réplica en {nodes}: ahí no se puede iniciar.',
+  'device-lacking': '{key} es un dispositivo o una carpeta de un solo nodo: no se puede iniciar en {nodes}.',
+  'mapping-lacking': '{key} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',
+  'start-unknown': 'No se sabe si se puede iniciar en {nodes}: no se pueden leer los detalles de {key}.',
   locked: 'Está bloqueada ({lock}): una tarea trabaja en ella, o se interrumpió.',
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
 }

@@ -30,7 +30,11 @@ export function nodeImpactCard(
   const predictions = impact.predictions.filter(({ outcome }) => outcome !== 'off')
   const has = (outcome: Prediction['outcome']) => predictions.some((one) => one.outcome === outcome)
   const isBad = !after.quorate || ownParts.length > 0 || has('down')
-  const isOdd = after.margin === 0 || has('waits') || predictions.some(({ tight }) => tight)
+  const isOdd =
+    after.margin === 0 ||
+    has('waits') ||
+    has('unknown') ||
+    predictions.some(({ tight, replica }) => tight || replica === 'stale')
   const isSudden = kind === 'power' || kind === 'network'
   // The same sentences that `why` and the incident card show after the failure.
   const { broken, next } = describeOutlook(

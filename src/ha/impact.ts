@@ -16,7 +16,7 @@ export type DrillKind = (typeof drillKinds)[number]
  * What happens to a guest when its node fails. `moves`: it fails and HA starts it on another node; `migrates`: live;
  * `relocates`: it is stopped and started on another node; `waits`: down until its node is back; `down`: until a person acts;
  * `off`: it was stopped before. When a storage is lost: `stalls`: blocked until the storage is back; `stays`: not affected;
- * `unknown`: its configuration could not be read.
+ * `unknown`: its configuration, or something that it depends on, could not be read.
  */
 export type Outcome = 'moves' | 'migrates' | 'relocates' | 'waits' | 'down' | 'off' | 'stalls' | 'stays' | 'unknown'
 
@@ -36,6 +36,8 @@ export interface Prediction {
   values: Record<string, string | number>
   /** The node may not have the memory for it. */
   tight?: true
+  /** It starts from a replica, so it loses what was written since the last sync. */
+  replica?: 'synced' | 'stale'
 }
 
 export interface Impact {
@@ -118,10 +120,10 @@ function predictDowntime(kind: LossKind, isMaster: boolean): RecoveryTime {
   return { from: isMaster ? 60 : 55, to: recoveryTime(isMaster).to }
 }
 
-/** A prediction as input for `describeOutlook`. Empty: the guest is stopped, or HA has not picked it up yet. */
+/** A prediction as input for `describeOutlook`. Empty: the guest is stopped, HA has not picked it up yet, or nothing can be promised. */
 export function outlookOf({ sid, name, to, outcome, code }: Prediction): OutlookGuest[] {
   const guest = { guest: sid, name }
-  if (outcome === 'off' || code === 'not-taken') return []
+  if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken') return []
   if (code === 'not-ha' || code === 'not-ha-boots' || code === 'ignored') return [guest]
   if (code === 'in-error') return [{ ...guest, haState: 'error' }]
   if (code === 'strict' || code === 'apart' || code === 'no-node') return [{ ...guest, haState: 'recovery' }]

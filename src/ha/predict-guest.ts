@@ -85,6 +85,8 @@ function predictPlacement(
   const mostTries = action === 'recover' ? 1 + managed.maxRelocate : 1
   let to: string | undefined = first
   while (to !== undefined && findBlocker(startBlockers, to)) {
+    const { code, values } = findBlocker(startBlockers, to)!
+    if (code === 'ha-start-unknown') return { outcome: 'unknown', code: 'start-unknown', values: { ...values, to } }
     tried.push(to)
     to = tried.length < mostTries ? choose() : undefined
   }
@@ -93,15 +95,19 @@ function predictPlacement(
     return { outcome: 'down', code: codeOfBlocker[code], values: { ...values, to: first }, to: first }
   }
   const home = managed.failback ? findHome(model, sid, to, failure) : undefined
-  const target = {
+  const target: Partial<Prediction> = {
     to,
     ...(home === undefined ? {} : { home }),
     ...(isTight(model, guest, to) ? { tight: true as const } : {}),
   }
   if (action === 'migrate') {
+    const [key] = guest.offlineOnlyDevices ?? []
+    if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key, to }, to }
     const how = sid.startsWith('ct:') ? 'relocates' : 'migrates'
     return { outcome: how, code: how, values: { to }, ...target }
   }
+  const replica = guest.replicas?.find(({ node }) => node === to)
+  if (replica) target.replica = replica.isStale ? 'stale' : 'synced'
   if (tried.length > 0) return { outcome: 'moves', code: 'after-failed-start', values: { to, first }, ...target }
   if (failure.kind === 'reboot') return { outcome: 'moves', code: 'restarts-if-quick', values: { to }, ...target }
   return { outcome: 'moves', ...reasonForTarget(model, sid, to, failure), ...target }
@@ -141,7 +147,14 @@ const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
   'ha-storage': 'storage',
   'ha-host-file': 'local-disk',
   'ha-passthrough': 'passthrough',
+  'ha-no-replica': 'no-replica',
+  'ha-mapping': 'mapping',
+  'ha-start-unknown': 'start-unknown',
 }
+
+/** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
+export const isBlockedByHardware = ({ code }: Pick<Prediction, 'code'>): boolean =>
+  code === 'mapped-live' || (code !== 'in-error' && Object.values(codeOfBlocker).includes(code))
 
 /** The node to which HA moves the guest back (failback) when the failed node has returned. */
 function findHome({ affinities }: ClusterModel, sid: string, at: string, failure: Failure): string | undefined {

@@ -1,10 +1,12 @@
 import { Unavailable } from '../core/errors.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
-import { drivesOf } from '../guests/guest.ts'
-import { type HaSite, unreachable } from '../guests/ha-state.ts'
+import { parseConfig } from '../guests/config/parse.ts'
+import type { HaSite } from '../guests/ha-state.ts'
 import type { Guest, HaEntry, HaResource, ManagerStatus, Task } from '../proxmox/port.ts'
 import { type Affinities, affinitiesOf } from './affinity.ts'
 import type { reasonsEn } from './ha-why-en.ts'
+import { findStartBlockers, type StartBlocker } from './start-blockers.ts'
+import { readStartFacts } from './start-facts.ts'
 
 /** What is known of a guest and of its cluster. What could not be read is absent. */
 export interface WhyFacts {
@@ -22,8 +24,8 @@ export interface WhyFacts {
   /** Rules that Proxmox ignores, with its reason. */
   ignored: readonly { rule: string; sids: readonly string[]; raw: string }[]
   nodes: readonly { name: string; online: boolean }[]
-  /** Disks and drives whose storage is not available on all nodes. */
-  unreachable: readonly { key: string; storage: string; lacking: readonly string[] }[]
+  /** What prevents its start on other nodes. */
+  startBlockers?: readonly StartBlocker[]
   /** Disks whose storage its own node cannot reach now. */
   lost?: readonly { key: string; storage: string }[]
   /** Its last finished task. */
@@ -81,14 +83,12 @@ export async function readWhyFacts(
   const names = nodes.map(({ name }) => name)
   const asked = nodes.some(({ name, online }) => name === guest?.node && online) ? guest : undefined
   const options = { signal, timeoutMs: nodeTimeoutMs }
-  const [status, config, storages, lastTask] = await Promise.all([
+  const [status, config, lastTask] = await Promise.all([
     asked ? readStatus(proxmox, asked, options) : 'unknown',
     asked ? proxmox.guestConfig(asked, options).catch(() => undefined) : undefined,
-    proxmox.storageConfig({ signal }).catch(() => []),
     readLastTask(proxmox, vmid, signal),
   ])
-  const drives = config ? drivesOf(config) : []
-  const elsewhere = names.filter((node) => node !== guest?.node)
+  const startFacts = config && (await readStartFacts(proxmox, [config], signal).catch(() => undefined))
   const resource = site.managed.find((one) => one.sid === sid)
   const error = lastTask && /^(?:OK$|WARNINGS)/.test(lastTask.exit ?? 'OK') ? undefined : lastTask?.exit
   const cause = error === undefined ? undefined : explainError(error)
@@ -103,13 +103,11 @@ export async function readWhyFacts(
       Object.keys(errors).length === 0 ? [] : [{ rule, sids, raw: Object.values(errors).flat().join('; ') }],
     ),
     nodes,
-    lost: drives.flatMap(({ key, storage, cdrom }) => {
+    lost: parseConfig(config ?? {}).disks.flatMap(({ key, storage }) => {
       const row = site.storages.find((one) => one.storage === storage && one.node === guest?.node)
-      return storage !== undefined && !cdrom && row?.status === 'unknown' ? [{ key, storage }] : []
+      return row?.status === 'unknown' ? [{ key, storage }] : []
     }),
-    unreachable: (storages.length === 0 ? [] : unreachable(drives, storages, names)).map((one) =>
-      one.local ? { ...one, lacking: elsewhere } : one,
-    ),
+    startBlockers: guest && config && startFacts ? findStartBlockers(guest, config, startFacts, names) : [],
     ...(lastTask ? { lastTask } : {}),
     ...(lastTask && error !== undefined
       ? { lastFailed: { ...lastTask, raw: error, ...(cause === undefined ? {} : { cause }) } }

@@ -1,3 +1,4 @@
+import type { StartBlocker } from './start-blockers.ts'
 import {
   entryOf,
   isOffline,
@@ -123,18 +124,26 @@ function explainStart(facts: WhyFacts, node: string, isRunning: boolean): Reason
   return reason(hasNoLock ? 'waits-for-lock' : 'starting', { node })
 }
 
-/** An ignored rule, a storage that is missing on other nodes, a lock, a failed task. */
+const reasonOfBlocker: Record<StartBlocker['code'], Reason['code']> = {
+  'ha-template': 'is-template',
+  'ha-local-disk': 'storage-lacking',
+  'ha-cdrom': 'storage-lacking',
+  'ha-storage': 'storage-lacking',
+  'ha-no-replica': 'replica-lacking',
+  'ha-host-file': 'device-lacking',
+  'ha-passthrough': 'device-lacking',
+  'ha-mapping': 'mapping-lacking',
+  'ha-start-unknown': 'start-unknown',
+}
+
+/** An ignored rule, a storage or device that is missing on other nodes, a lock, a failed task. */
 function additionalReasons(facts: WhyFacts, decisive: readonly Reason[]): Reason[] {
-  const { sid, guest, ignored, unreachable, lastFailed } = facts
+  const { sid, guest, ignored, startBlockers = [], lastFailed } = facts
   if (decisive.some(({ code }) => code === 'no-guest' || code === 'no-quorum')) return []
   const rules = ignored
     .filter(({ sids }) => sids.includes(sid))
     .map(({ rule, raw }) => ({ ...reason('rule-ignored', { rule }), raw }))
-  const storages = entryOf(facts)
-    ? unreachable.map(({ key, storage, lacking }) =>
-        reason('storage-lacking', { key, storage, nodes: lacking.join(', ') }),
-      )
-    : []
+  const storages = entryOf(facts) ? startBlockers.map(({ code, values }) => reason(reasonOfBlocker[code], values)) : []
   const lock = guest?.lock === undefined ? [] : [reason('locked', { lock: guest.lock })]
   if (!lastFailed) return [...rules, ...storages, ...lock]
   const { type, node, cause = '', raw } = lastFailed

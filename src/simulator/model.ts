@@ -31,6 +31,8 @@ export interface Corosync {
   name: string
   version: number
   nodes: CorosyncNode[]
+  /** It has one vote with an even number of nodes, and otherwise one less than there are nodes. */
+  qdevice?: { isConnected: boolean }
 }
 
 interface ClusterLogEntry {
@@ -112,6 +114,8 @@ export interface SimNode {
   member: boolean
   /** Corosync on the node itself has noticed that it lost the others. */
   isolated: boolean
+  /** Set by `pvecm expected`. Corosync never expects fewer votes than are present. */
+  expectedVotes?: number
   /** pmxcfs is being restarted: no ticket or token can be checked. */
   restarting?: boolean
   /** Passwords of the realm pam, which are the node's own. */
@@ -225,6 +229,12 @@ export function isQuorate(sim: SimCluster, node: SimNode): boolean {
     const other = nodeByName(sim, entry.name)
     if (other && seesOnline(node, other)) votes += entry.votes
   }
+  if (corosync.qdevice) {
+    const deviceVotes = corosync.nodes.length % 2 === 0 ? 1 : corosync.nodes.length - 1
+    expected += deviceVotes
+    if (corosync.qdevice.isConnected && !node.isolated) votes += deviceVotes
+  }
+  if (node.expectedVotes !== undefined) expected = Math.max(node.expectedVotes, votes)
   return votes >= Math.floor(expected / 2) + 1
 }
 

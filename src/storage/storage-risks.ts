@@ -1,8 +1,10 @@
 import { fill, type Values } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
-import { drivesOf } from '../guests/guest.ts'
-import { type HaSite, sidOf, unreachable } from '../guests/ha-state.ts'
+import { storagesInUse } from '../guests/config/parse.ts'
+import { type HaSite, sidOf } from '../guests/ha-state.ts'
 import { allowedNodesIn } from '../ha/affinity.ts'
+import { findStartBlockers, isLocalStorage } from '../ha/start-blockers.ts'
+import { readStartFacts } from '../ha/start-facts.ts'
 import type { Node, Proxmox, StorageConfig, StorageOnNode } from '../proxmox/port.ts'
 import { readConfigs } from './storage-users.ts'
 
@@ -45,24 +47,29 @@ interface MissingDisk extends Pick<StorageRisk, 'code' | 'storage'> {
 async function haRisks(proxmox: Proxmox, site: HaSite, sections: readonly StorageConfig[], signal: AbortSignal) {
   const managed = site.guests.filter((guest) => site.managed.some(({ sid }) => sid === sidOf(guest)))
   if (managed.length === 0) return []
-  const [configs, replications] = await Promise.all([
-    readConfigs(proxmox, managed, signal),
-    proxmox.replicationPlans({ signal }).catch(() => []),
-  ])
+  const configs = await readConfigs(proxmox, managed, signal)
+  const current = await readStartFacts(
+    proxmox,
+    configs.map(({ config }) => config),
+    signal,
+  )
+  // The sections may have a change that is only planned.
+  const facts = { ...current, storages: sections }
   const allowedNodes = allowedNodesIn(site)
   const missing = configs.flatMap(({ guest, config }): MissingDisk[] => {
-    const drives = drivesOf(config)
     const targets = allowedNodes(sidOf(guest)).filter((node) => node !== guest.node)
-    const replicas = replications.filter((plan) => plan.guest === guest.vmid).map(({ target }) => target)
     const about = { guest: `${guest.name} (${guest.vmid})`, node: guest.node }
-    const byConfig = unreachable(drives, [...sections], targets)
-    const storages = new Set(drives.flatMap(({ storage }) => storage ?? []))
-    for (const { storage } of byConfig) storages.delete(storage)
+    const inUse = storagesInUse(config)
+    const byConfig = findStartBlockers(guest, config, facts, targets).filter(({ values }) =>
+      inUse.some(({ key }) => key === values.key),
+    )
+    const storages = new Set(inUse.map(({ storage }) => storage))
+    for (const { values } of byConfig) storages.delete(values.storage)
     return [
-      ...byConfig.flatMap(({ storage, local, lacking }): MissingDisk[] => {
-        if (!local) return [{ code: 'limited', storage, nodes: lacking.join(', '), ...about }]
-        const isReplicated = targets.every((node) => replicas.includes(node))
-        return isReplicated ? [] : [{ code: 'local', storage, nodes: '', ...about }]
+      ...byConfig.map(({ code, values: { storage, nodes } }): MissingDisk => {
+        if (code !== 'ha-storage' && isLocalStorage(storage, facts))
+          return { code: 'local', storage, nodes: '', ...about }
+        return { code: 'limited', storage, nodes, ...about }
       }),
       ...[...storages].flatMap((storage): MissingDisk[] => {
         const nodes = unreachedOn(storage, targets, site)

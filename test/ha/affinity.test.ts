@@ -17,7 +17,6 @@ import { planChanges } from '../../src/ha/config-plan.ts'
 import { conflictsOf, conflictsWith } from '../../src/ha/conflicts.ts'
 import { shellCommand } from '../../src/ha/describe-changes.ts'
 import { joinNodeAffinity, leaveRules } from '../../src/ha/rule-members.ts'
-import { startBlockers } from '../../src/ha/start-blockers.ts'
 import { en } from '../../src/text/en.ts'
 import { momentsOf, scenarios } from './timelines.ts'
 
@@ -283,35 +282,6 @@ describe('changes', () => {
       'ha-manager groupadd g --nodes pve1:2 --restricted 1',
     ],
   ])('%# by hand', (change, line) => expect(shellCommand(change)).toBe(line))
-})
-
-test('everything that prevents a start on other nodes is named', () => {
-  const found = startBlockers({
-    template: false,
-    config: {
-      hostpci0: '0000:01:00.0',
-      hostpci1: 'mapping=gpu',
-      usb0: 'spice',
-      usb1: 'host=1234:5678',
-      serial0: 'socket',
-    },
-    drives: [
-      { key: 'ide2', volid: 'cdrom', cdrom: true },
-      { key: 'scsi1', volid: '/dev/sdb', cdrom: false },
-    ],
-    lacking: [
-      { key: 'scsi0', storage: 'local-lvm', cdrom: false, local: true, lacking: [] },
-      { key: 'ide0', storage: 'NAS', cdrom: true, local: false, lacking: ['pve2'] },
-    ],
-  })
-  expect(found.map(({ code, values: { key } }) => `${code} ${key}`)).toEqual([
-    'ha-local-disk scsi0',
-    'ha-cdrom ide0',
-    'ha-cdrom ide2',
-    'ha-host-file scsi1',
-    'ha-passthrough hostpci0',
-    'ha-passthrough usb1',
-  ])
 })
 
 test('a new rule that makes HA restart a running container needs a confirmation; a VM migrates live', () => {

@@ -85,6 +85,5 @@ export function whyFacts(at: Moment, sid: string): WhyFacts {
       Object.keys(errors).length === 0 ? [] : [{ rule, sids, raw: Object.values(errors).flat().join('; ') }],
     ),
     nodes: Object.entries(at.nodes).map(([name, state]) => ({ name, online: state === 'online' })),
-    unreachable: [],
   }
 }

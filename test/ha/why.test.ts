@@ -122,7 +122,6 @@ describe('states that no recording has', () => {
     affinities: { nodeAffinities: [], resourceAffinities: [] },
     ignored: [],
     nodes: ['pve1', 'pve2', 'pve3'].map((name) => ({ name, online: true })),
-    unreachable: [],
     ...more,
   })
 
@@ -168,7 +167,7 @@ describe('states that no recording has', () => {
       'a drive on a storage that others lack, a lock, a failed task',
       {
         guest: { node: 'pve1', status: 'running', template: false, lock: 'backup' },
-        unreachable: [{ key: 'ide2', storage: 'NASAccess', lacking: ['pve2'] }],
+        startBlockers: [{ code: 'ha-cdrom', values: { key: 'ide2', storage: 'NASAccess', nodes: 'pve2' } }],
         lastFailed: { type: 'qmstart', node: 'pve2', raw: "storage 'NASAccess' does not exist" },
       },
       'runs-as-wanted+storage-lacking+locked+last-failure',

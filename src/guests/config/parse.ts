@@ -51,12 +51,19 @@ const parsedConfigs = new WeakMap<GuestConfig, ParsedConfig>()
 
 /** Each answer of Proxmox is parsed once, so call this wherever a configuration is at hand. */
 export function parseConfig(config: GuestConfig): ParsedConfig {
-  const parsed = parsedConfigs.get(config) ?? parseAnew(config)
+  const parsed = parsedConfigs.get(config) ?? parseValues(config)
   parsedConfigs.set(config, parsed)
   return parsed
 }
 
-function parseAnew(config: GuestConfig): ParsedConfig {
+/** The storage of each attached drive. The guest needs them all to start, and those of CD-ROM drives only for that. */
+export const storagesInUse = (config: GuestConfig): { key: string; storage: string; cdrom: boolean }[] =>
+  parseConfig(config).drives.flatMap((drive) => {
+    if (drive.kind === 'unused' || !('storage' in drive) || drive.storage === undefined) return []
+    return [{ key: drive.key, storage: drive.storage, cdrom: drive.kind === 'cdrom' || drive.kind === 'cloud-init' }]
+  })
+
+function parseValues(config: GuestConfig): ParsedConfig {
   const drives = parseDrives(config)
   const disks = drives.filter((drive): drive is Disk => ['disk', 'efi', 'tpm'].includes(drive.kind))
   const bootOrder = parseList(parseOptions(config.boot).order)

@@ -9,6 +9,8 @@ import {
   QdeviceReply,
   ReplicationPlansReply,
   ReplicationReply,
+  ResourceMappingsReply,
+  TagStyleReply,
   VersionReply,
   VotesReply,
 } from '../replies/cluster.ts'
@@ -29,6 +31,10 @@ export const clusterReads = ({ api, read }: Client) => ({
   replication: (node: string, o?: CallOptions) => read(ReplicationReply, api(o).nodes.$(node).replication.$get()),
   /** The configured replication jobs of the whole cluster. */
   replicationPlans: (o?: CallOptions) => read(ReplicationPlansReply, api(o).cluster.replication.$get()),
+  /** From Proxmox VE 8, and for folders from 8.4. The types of proxmox-api lack `dir`, which has the same calls as `usb`. */
+  resourceMappings: (type: 'usb' | 'pci' | 'dir', o?: CallOptions) =>
+    read(ResourceMappingsReply, api(o).cluster.mapping[type as 'usb'].$get()),
+  tagStyle: (o?: CallOptions) => read(TagStyleReply, api(o).cluster.options.$get()),
   /** What a host needs to join. Undefined on a host that is in no cluster. `node`: the member where it should log in. */
   async joinInfo(node?: string, o?: CallOptions): Promise<JoinInfo | undefined> {
     try {

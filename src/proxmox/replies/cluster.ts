@@ -131,21 +131,68 @@ export const JoinInfoReply: z.ZodType<JoinInfo> = z
 /** The id of a replication job is `100-0`. */
 export const ReplicationPlansReply = z.array(
   z
-    .object({ id: z.string(), guest: Num.optional(), target: z.string() })
-    .transform(({ id, guest, target }) => ({ id, guest: guest ?? Number(id.split('-')[0]), target })),
+    .object({
+      id: z.string(),
+      guest: Num.optional(),
+      target: z.string(),
+      source: z.string().optional(),
+      disable: Flag,
+      remove_job: z.string().optional(),
+    })
+    .transform(({ id, guest, target, source, disable, remove_job }) => ({
+      id,
+      guest: guest ?? Number(id.split('-')[0]),
+      target,
+      source,
+      isDisabled: disable,
+      isBeingRemoved: remove_job !== undefined,
+    })),
 )
 
 /** A replication job as its source node sees it. */
 export type ReplicationJob = z.output<typeof ReplicationReply>[number]
 
-/** `fail_count` is 0 after a success. */
+/** `fail_count` is 0 after a success, and `last_sync` is 0 before the first one. */
 export const ReplicationReply = z.array(
   z
-    .object({ id: z.string(), guest: Num.optional(), fail_count: Num.default(0), error: Text.optional() })
-    .transform(({ id, guest, fail_count, error }) =>
-      present({ id, guest: guest ?? Number(id.split('-')[0]), failCount: fail_count, error }),
+    .object({
+      id: z.string(),
+      guest: Num.optional(),
+      fail_count: Num.default(0),
+      last_sync: Num.optional(),
+      error: Text.optional(),
+    })
+    .transform(({ id, guest, fail_count, last_sync, error }) =>
+      present({
+        id,
+        guest: guest ?? Number(id.split('-')[0]),
+        failCount: fail_count,
+        lastSyncSeconds: last_sync,
+        error,
+      }),
     ),
 )
+
+/** One name for a USB device, a PCI device or a folder that some nodes have. */
+export interface ResourceMapping {
+  id: string
+  nodes: string[]
+  allowsLiveMigration: boolean
+}
+
+/** An entry of `map` is such as `id=10c4:ea60,node=pve1`. */
+export const ResourceMappingsReply: z.ZodType<ResourceMapping[]> = z.array(
+  z.object({ id: Text, map: z.array(z.string()).default([]), 'live-migration-capable': Flag }).transform((row) => ({
+    id: row.id,
+    nodes: row.map.flatMap((entry) => /(?:^|,)node=([^,]+)/.exec(entry)?.[1] ?? []),
+    allowsLiveMigration: row['live-migration-capable'],
+  })),
+)
+
+/** `tag-style` in `GET /cluster/options`: an object, or its text from datacenter.cfg. */
+export const TagStyleReply = z
+  .object({ 'tag-style': z.union([z.string(), z.record(z.string(), z.coerce.string())]).default({}) })
+  .transform((options) => options['tag-style'])
 
 const Daemon = z.looseObject({ hostname: z.string().optional() })
 const Daemons = z.record(z.string(), Daemon).default({})
