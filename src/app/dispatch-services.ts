@@ -3,6 +3,7 @@ import { type Environment, labBlueprints, openBlueprints } from '../config.ts'
 import type { DispatchServices } from '../core/events.ts'
 import type { RightsBoard } from '../doctor/rights-board.ts'
 import { drillClicks } from '../drills/schedule-cards.ts'
+import { RedisDrains } from '../hosts/drains.ts'
 import type { HostMeasurer } from '../hosts/host-looks.ts'
 import { incidentClicks } from '../incidents/incident-clicks.ts'
 import type { AuditedJobEnds } from '../jobs/audited-job-ends.ts'
@@ -62,6 +63,7 @@ export function dispatchServices(parts: {
     },
     trail: runtime.audit.trail,
     drafts: new RedisDrafts(queueRedis, prefix, seal),
+    drains: new RedisDrains(queueRedis, prefix, seal),
     installs: openInstalls(runtime),
     blueprints: openBlueprints(config.blueprints ?? (parts.lab ? labBlueprints : undefined)),
     explainLine,

@@ -3,14 +3,16 @@ import type { Seal } from '../store/seal.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
 
 /**
- * A node affinity rule without guests. Proxmox VE 9 does not accept such a rule, so it is stored here until a guest
- * uses it.
+ * What Proxmox VE 9 cannot store of an HA group: it accepts no node affinity rule without guests, and has no failback
+ * setting for a rule. While a rule of this name exists, the nodes and strictness of that rule count.
  */
 export interface Draft {
   name: string
   /** Highest priority first. */
   nodes: { node: string; priority: number }[]
   strict: boolean
+  /** Guests that join get their failback disabled. @default false */
+  nofailback?: boolean
 }
 
 export interface Drafts {
@@ -19,8 +21,6 @@ export interface Drafts {
   keep(cluster: string, draft: Draft): Promise<void>
   forget(cluster: string, name: string): Promise<void>
 }
-
-const keepForMs = 30 * 24 * 3600_000
 
 /** Stores the drafts in Redis, signed so that they cannot be forged. */
 export class RedisDrafts implements Drafts {
@@ -36,25 +36,20 @@ export class RedisDrafts implements Drafts {
 
   #key = (cluster: string) => `${this.#prefix}:ha-drafts:${cluster}`
 
-  #hash(cluster: string): SealedHash<Draft & { expiresAt?: number }> {
+  #hash(cluster: string): SealedHash<Draft> {
     const key = this.#key(cluster)
     return new SealedHash({ redis: this.#redis, seal: this.#seal, key, cluster, kind: 'ha-draft', purpose: 'ha draft' })
   }
 
   async list(cluster: string): Promise<Draft[]> {
-    const hash = this.#hash(cluster)
-    const drafts: Draft[] = []
-    for (const { expiresAt = Infinity, ...draft } of await hash.values()) {
-      if (expiresAt > Date.now()) drafts.push(draft)
-      else await hash.delete(draft.name)
-    }
+    const drafts = await this.#hash(cluster).values()
     return drafts.sort((a, b) => a.name.localeCompare(b.name))
   }
 
   async keep(cluster: string, draft: Draft): Promise<void> {
     // Earlier versions of Quorum let the whole hash expire.
     await this.#redis.persist(this.#key(cluster))
-    await this.#hash(cluster).set(draft.name, { ...draft, expiresAt: Date.now() + keepForMs })
+    await this.#hash(cluster).set(draft.name, draft)
   }
 
   forget(cluster: string, name: string): Promise<void> {
@@ -64,6 +59,12 @@ export class RedisDrafts implements Drafts {
 
 declare module '../core/services.ts' {
   interface Services {
+    drafts: Drafts
+  }
+}
+
+declare module '../core/worker.ts' {
+  interface RunServices {
     drafts: Drafts
   }
 }

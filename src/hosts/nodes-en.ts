@@ -128,6 +128,8 @@ export const hostsEn = {
       reboot: 'Click "Reboot" at the top right, and confirm',
     },
   },
+  drained: 'Node {node} is drained. To use it again: node undrain {node}',
+  drainedState: '{state}, drained',
   stays: {
     template: 'it is a template',
     'local-disk': '{key} is on local storage. To copy it too: node drain {node} local:true',

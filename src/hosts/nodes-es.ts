@@ -111,6 +111,8 @@ export const hostsEs: typeof hostsEn = {
       reboot: 'Clic en «Reboot», arriba a la derecha, y confirma',
     },
   },
+  drained: 'El nodo {node} está vaciado. Para volver a usarlo: node undrain {node}',
+  drainedState: '{state}, vaciado',
   stays: {
     template: 'es una plantilla',
     'local-disk': '{key} está en almacenamiento local. Para copiarlo también: node drain {node} local:true',

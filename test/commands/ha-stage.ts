@@ -47,6 +47,8 @@ export async function runJob(
     },
     secret: async () => new Secret(secret),
     drills: stage.drills,
+    drafts: stage.drafts,
+    drains: stage.drains,
     shows: async () => {},
     expectChanges: async () => {},
     words: words.en,

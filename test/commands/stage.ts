@@ -24,6 +24,7 @@ import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../src/simulator/sim.ts'
 import { MemoryLog } from '../fixtures/memory-log.ts'
 import { addVm, type VmOptions, waitForTask } from './example-cluster.ts'
+import { MemoryDrains } from './memory-drains.ts'
 import { MemoryDrills } from './memory-drills.ts'
 import { MemoryIncidents } from './memory-incidents.ts'
 import { MemoryOncall } from './memory-oncall.ts'
@@ -141,6 +142,7 @@ export class Stage {
   readonly sim: RunningSim
   readonly proxmox: ProxmoxWriter & { close(): Promise<void> }
   readonly jobs = new MemoryJobs()
+  readonly drains = new MemoryDrains()
   readonly drafts = new MemoryDrafts()
   /** A story may name another folder. */
   blueprints = labBlueprints
@@ -209,6 +211,7 @@ export class Stage {
       audit: this.audit.append,
       trail: this.trail,
       drafts: this.drafts,
+      drains: this.drains,
       blueprints: {
         list: () => openBlueprints(this.blueprints).list(),
         read: (name) => openBlueprints(this.blueprints).read(name),

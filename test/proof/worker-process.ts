@@ -85,7 +85,12 @@ export async function startWorkerProcess(options: {
       secrets: openSecrets(runtime, queueRedis),
       root: openRoot(config, runtime.nodes),
       access,
-      services: { drills, expiries: new ExpiryStore({ ...runtime, redis: queueRedis }) },
+      services: {
+        drills,
+        drafts: planning.services.drafts,
+        drains: planning.services.drains,
+        expiries: new ExpiryStore({ ...runtime, redis: queueRedis }),
+      },
       words,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
