@@ -5,7 +5,7 @@ import type { ProxmoxWriterPort } from '../src/core/ports.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { numberOf, titleOfSid } from '../src/guests/ha-state.ts'
 import { nodesText } from '../src/ha/affinity.ts'
-import { areEqual, groupSettings, HaChange, ruleSettings, settingsOf } from '../src/ha/changes.ts'
+import { areEqual, GroupSettings, groupSettings, HaChange, ruleSettings, settingsOf } from '../src/ha/changes.ts'
 
 /** The HA manager works in rounds of 10 s, and a guest may take a minute to stop. */
 const appliedWithinMs = 180_000
@@ -17,6 +17,9 @@ const appliedWithinMs = 180_000
 export default defineWorker({
   payload: z.object({
     changes: z.array(HaChange),
+    /** What Quorum stores of HA groups on Proxmox VE 9 once the changes are made. */
+    savedDrafts: z.array(GroupSettings.extend({ name: z.string() })).optional(),
+    deletedDrafts: z.array(z.string()).optional(),
     /** Wait until HA has brought this guest into this state. */
     awaits: z
       .object({
@@ -34,6 +37,7 @@ export default defineWorker({
       done: '{what}: {now}',
       words: {
         written: 'saved in the HA configuration',
+        deleted: 'deleted from the HA configuration',
         started: 'running, managed by HA',
         enabled: 'running, managed by HA',
         stopped: 'stopped, managed by HA',
@@ -53,6 +57,7 @@ export default defineWorker({
       done: '{what}: {now}',
       words: {
         written: 'guardado en la configuración de HA',
+        deleted: 'se eliminó de la configuración de HA',
         started: 'en ejecución, con HA',
         enabled: 'en ejecución, con HA',
         stopped: 'sin ejecutar, con HA',
@@ -68,7 +73,8 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { changes, awaits }, proxmox, change, step, until, say }) {
+  async run({ payload, job, proxmox, drafts, change, step, until, say }) {
+    const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
     for (const [i, one] of changes.entries()) {
       const verb = one.to ? (one.was ? 'PUT' : 'POST') : 'DELETE'
       const section = {
@@ -79,7 +85,10 @@ export default defineWorker({
       }
       await change('change', section, i + 1)
     }
-    const written = { what: idsOf(changes), now: say('written') }
+    for (const draft of savedDrafts) await drafts.keep(job.cluster, draft)
+    for (const name of deletedDrafts) await drafts.forget(job.cluster, name)
+    if (deletedDrafts.length > 0) return { values: { what: deletedDrafts.join(', '), now: say('deleted') } }
+    const written = { what: idsOf(changes) || savedDrafts.map(({ name }) => name).join(', '), now: say('written') }
     if (!awaits) return { values: written }
     return step('taken', async () => {
       const { sid, name, state: wanted } = awaits

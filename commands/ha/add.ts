@@ -10,8 +10,11 @@ import { disarmedState, readHa, refuseFirst, refuseWithoutQuorum, unreachable } 
 import { allowedNodes, nodeAffinityOf, preferredNodes } from '../../src/ha/affinity.ts'
 import { applyChanges, type HaChange, type ResourceSettings } from '../../src/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
+import { draftsAfter, listGroups, readGroupArgument } from '../../src/ha/groups.ts'
+import { survivesOneFailure } from '../../src/ha/quorum.ts'
 import { joinNodeAffinity } from '../../src/ha/rule-members.ts'
 import { startBlockers } from '../../src/ha/start-blockers.ts'
+import { readVoters } from '../../src/ha/voters.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
 import { describeRisk, redundancyRisks, type StorageRisk, unreachedOn } from '../../src/storage/storage-risks.ts'
 import haConfig from '../../workers/ha-config.ts'
@@ -27,6 +30,7 @@ export default defineCommand({
   needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
   args: z.object({
     guest: arg.guest(),
+    group: arg.text().optional(),
     prefer: arg.text().optional(),
     restart: arg.integer({ min: 0, max: 10 }).prefault('1'),
     relocate: arg.integer({ min: 0, max: 10 }).prefault('1'),
@@ -41,7 +45,8 @@ export default defineCommand({
       summary: 'Add a VM or container to HA',
       args: {
         guest: 'Name or VMID',
-        prefer: 'Name of a node affinity rule: see ha prefer, ha rules',
+        group: 'Name of an HA group: see ha groups',
+        prefer: 'The same as group',
         restart: 'How often HA retries a failed start on the same node',
         relocate: 'How many other nodes HA tries after that',
         state: 'Requested state: started, stopped (recovered but not started), disabled, ignored',
@@ -54,18 +59,20 @@ export default defineCommand({
         running: 'Adding {guest} to HA',
         starts: 'It is stopped: HA starts it.',
         moves: 'HA migrates it from {node} to {target}, which rule {rule} prefers.',
-        tooFewNodes: 'The cluster has only {count} nodes. HA needs three, so that quorum survives the failure of one.',
+        tooFewNodes:
+          'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
         noFailback: 'Before Proxmox VE 9 failback is a setting of the HA group, so it is ignored here.',
       },
       refusals: {
-        'ha-already': { says: '{name} is already managed by HA.', hint: 'ha set {vmid} state:started' },
+        'ha-already': { says: '{name} is already managed by HA.', hint: 'ha set {vmid} {options}' },
       },
     },
     es: {
       summary: 'Agregar una VM o un contenedor a HA',
       args: {
         guest: 'Nombre o VMID',
-        prefer: 'Nombre de una regla de afinidad de nodos: mira ha prefer, ha rules',
+        group: 'Nombre de un grupo de HA: mira ha groups',
+        prefer: 'Lo mismo que group',
         restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
         relocate: 'Cuántos otros nodos prueba HA después',
         state: 'Estado solicitado: started, stopped (se recupera, pero no se inicia), disabled, ignored',
@@ -79,16 +86,17 @@ export default defineCommand({
         starts: 'No está en ejecución: HA hace el inicio.',
         moves: 'HA hace la migración de {node} a {target}, que la regla {rule} prefiere.',
         tooFewNodes:
-          'El clúster solo tiene {count} nodos. HA necesita tres para que el quórum resista la falla de uno.',
+          'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
         noFailback: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que aquí se ignora.',
       },
       refusals: {
-        'ha-already': { says: '{name} ya tiene HA.', hint: 'ha set {vmid} state:started' },
+        'ha-already': { says: '{name} ya tiene HA.', hint: 'ha set {vmid} {options}' },
       },
     },
   },
   examples: [
     { say: 'ha add web1 restart:1 relocate:1 anyway:true', plans: 'ha-config' },
+    { say: 'ha add web1 group:ha-rule anyway:true', plans: 'ha-config' },
     { say: 'ha add web1', refuses: 'ha-local-disk' },
     { say: 'ha add ha1', refuses: 'ha-already' },
     { say: 'ha add 9000', refuses: 'ha-template' },
@@ -96,18 +104,24 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
-    const [site, facts, drafts] = await Promise.all([
+    const [site, facts, drafts, voters] = await Promise.all([
       readHa(proxmox, signal),
       readGuest(proxmox, args.guest, cluster, signal),
       services.drafts.list(cluster),
+      readVoters(proxmox, { signal }),
     ])
     refuseWithoutQuorum(site, cluster)
     const { guest, sid, state, config } = facts
     const { name, vmid, node } = guest
-    if (site.managed.some((one) => one.sid === sid)) throw new Refused('ha-already', { name, vmid })
-    const rule = args.prefer
+    const groups = listGroups(site, drafts)
+    const groupName = readGroupArgument(groups, args)
+    const rule = groupName === 'none' ? undefined : groupName
+    if (site.managed.some((one) => one.sid === sid)) {
+      throw new Refused('ha-already', { name, vmid, options: rule === undefined ? 'state:started' : `group:${rule}` })
+    }
+    const failback = args.failback ?? !groups.find((group) => group.name === rule)?.nofailback
     const joined = rule === undefined ? [] : joinNodeAffinity(site, drafts, sid, rule)
-    const to = resourceOf(args, site.rules !== undefined)
+    const to = resourceOf({ ...args, prefer: rule, failback }, site.rules !== undefined)
     const changes: HaChange[] = [{ what: 'resource', id: sid, was: null, to }, ...joined]
     if (rule !== undefined) refuseConflicts(site, changes, rule)
 
@@ -135,21 +149,28 @@ export default defineCommand({
         ...blockers.map(({ code, values }) => fill(words.errors[code].says, values)),
         ...risks.map((risk) => describeRisk(risk, words)),
         ...(args.state === 'started' && state.status === 'stopped' ? [say('starts')] : []),
-        ...(preferred.includes(node) || preferred.length === 0
+        ...(preferred.includes(node) || preferred.length === 0 || (!failback && targets.includes(node))
           ? []
           : [say('moves', { node, target: preferred.join(', '), rule: nodeAffinityOf(affinities, sid)?.name })]),
-        ...(nodes.length < 3 ? [say('tooFewNodes', { count: nodes.length })] : []),
+        ...(nodes.length < 3 && !survivesOneFailure(voters) ? [say('tooFewNodes', { count: nodes.length })] : []),
         ...(args.failback !== undefined && !site.rules ? [say('noFailback')] : []),
         ...(isDisarmed ? [words.ha.warnings.disarmed] : []),
       ],
     })
-    return run(haConfig.job({ changes, ...(isDisarmed ? {} : { awaits: { sid, name, state: args.state } }) }), {
-      title: say('title', { guest: guestTitle(guest) }),
-      running: say('running', { guest: guestTitle(guest) }),
-      ...plan,
-      node,
-      state: { ha: plan.state, node, config: config.digest },
-    })
+    return run(
+      haConfig.job({
+        changes,
+        savedDrafts: draftsAfter(groups, changes),
+        ...(isDisarmed ? {} : { awaits: { sid, name, state: args.state } }),
+      }),
+      {
+        title: say('title', { guest: guestTitle(guest) }),
+        running: say('running', { guest: guestTitle(guest) }),
+        ...plan,
+        node,
+        state: { ha: plan.state, node, config: config.digest },
+      },
+    )
   },
 })
 

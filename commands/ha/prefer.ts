@@ -17,6 +17,7 @@ import { nodesText, parseNodes } from '../../src/ha/affinity.ts'
 import { groupSettings, type HaChange, ruleSettings, settingsOf, withoutUnchanged } from '../../src/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
 import { shellCommand } from '../../src/ha/describe-changes.ts'
+import { draftsAfter, listGroups } from '../../src/ha/groups.ts'
 import haConfig from '../../workers/ha-config.ts'
 
 /**
@@ -120,8 +121,8 @@ export default defineCommand({
     const listed = nodesText(nodes, ' ')
     const title = say('title', { nodes: listed, rule })
     const clicks = [fill(site.rules ? ha.clicks.rules : ha.clicks.groups, { rule })]
+    const savedDrafts = draftsAfter(listGroups(site, await services.drafts.list(cluster)), changes)
     if (isDraft) {
-      const draft = { name: rule, nodes, strict: args.strict ?? false }
       const example = ruleChange(site, { ...wanted, sids: ['vm:ID'] })
       return act({
         title,
@@ -129,13 +130,13 @@ export default defineCommand({
         warnings: [say('isDraft')],
         explain: { shell: [shellCommand(example)], clicks: [ha.clicks.open, ...clicks] },
         async act() {
-          await services.drafts.keep(cluster, draft)
+          for (const draft of savedDrafts) await services.drafts.keep(cluster, draft)
           return { title: say('draftSaved', { rule, nodes: listed }), text: say('draftNext', { rule }) }
         },
       })
     }
     const isEmptyGroup = !site.rules && sids.length === 0 && site.managed.every(({ group }) => group !== rule)
-    return run(haConfig.job({ changes }), {
+    return run(haConfig.job({ changes, savedDrafts }), {
       title,
       running: say('running', { nodes: listed, rule }),
       ...planChanges(site, changes, words, {

@@ -6,6 +6,7 @@ import { reads } from '../../src/core/needs.ts'
 import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
 import { type HaChange, settingsOf } from '../../src/ha/changes.ts'
 import { planChanges } from '../../src/ha/config-plan.ts'
+import { draftsAfter, listGroups } from '../../src/ha/groups.ts'
 import { leaveRules } from '../../src/ha/rule-members.ts'
 import haConfig from '../../workers/ha-config.ts'
 
@@ -26,6 +27,7 @@ export default defineCommand({
         running: 'Removing {guest} from HA',
         stays: 'If its node fails, it stays down.',
         rule: 'Affinity rule {rule} is deleted too: it would have too few guests left.',
+        emptied: 'Proxmox deletes the rule {rule} with its last guest. Quorum keeps it as an empty group.',
         disarmed: 'HA is disarmed and does not release it until: ha arm',
       },
     },
@@ -37,6 +39,7 @@ export default defineCommand({
         running: 'Quitando {guest} de HA',
         stays: 'Si falla su nodo, deja de funcionar.',
         rule: 'También se elimina la regla de afinidad {rule}: le quedarían muy pocos guests.',
+        emptied: 'Proxmox elimina la regla {rule} con su último guest. Quorum la conserva como grupo vacío.',
         disarmed: 'HA está desarmada y no deja de administrar este guest hasta: ha arm',
       },
     },
@@ -55,17 +58,23 @@ export default defineCommand({
     const rules = leaveRules(site.rules ?? [], sid, () => true)
     const changes: HaChange[] = [...rules, { what: 'resource', id: sid, was, to: null }]
     const isDisarmed = disarmedState(site) !== undefined
-    return run(haConfig.job({ changes, ...(isDisarmed ? {} : { awaits: { sid, name, state: 'gone' } }) }), {
-      title: say('title', { guest: title }),
-      running: say('running', { guest: title }),
-      ...planChanges(site, changes, words, {
-        clicks: [fill(words.ha.clicks.remove, { sid })],
-        warnings: [
-          say('stays'),
-          ...rules.filter(({ to }) => to === null).map(({ id }) => say('rule', { rule: id })),
-          ...(isDisarmed ? [say('disarmed')] : []),
-        ],
-      }),
-    })
+    const savedDrafts = draftsAfter(listGroups(site, await services.drafts.list(cluster)), changes)
+    return run(
+      haConfig.job({ changes, savedDrafts, ...(isDisarmed ? {} : { awaits: { sid, name, state: 'gone' } }) }),
+      {
+        title: say('title', { guest: title }),
+        running: say('running', { guest: title }),
+        ...planChanges(site, changes, words, {
+          clicks: [fill(words.ha.clicks.remove, { sid })],
+          warnings: [
+            say('stays'),
+            ...rules
+              .filter(({ to }) => to === null)
+              .map(({ id }) => say(savedDrafts.some(({ name }) => name === id) ? 'emptied' : 'rule', { rule: id })),
+            ...(isDisarmed ? [say('disarmed')] : []),
+          ],
+        }),
+      },
+    )
   },
 })

@@ -8,6 +8,7 @@ import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../s
 import { nodesText } from '../../src/ha/affinity.ts'
 import { type HaChange, type ResourceSettings, settingsOf, withoutUnchanged } from '../../src/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
+import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/ha/rule-members.ts'
 import haConfig from '../../workers/ha-config.ts'
 
@@ -23,6 +24,7 @@ export default defineCommand({
     restart: arg.integer({ min: 0, max: 10 }).optional(),
     relocate: arg.integer({ min: 0, max: 10 }).optional(),
     failback: arg.boolean().optional(),
+    group: arg.text().optional(),
     prefer: arg.text().optional(),
     comment: arg.text().optional(),
   }),
@@ -36,7 +38,8 @@ export default defineCommand({
         restart: 'How often HA retries a failed start on the same node',
         relocate: 'How many other nodes HA tries after that',
         failback: 'From Proxmox VE 9: migrate it back when its preferred node is online again',
-        prefer: 'Name of a node affinity rule, or none',
+        group: 'Name of an HA group, or none',
+        prefer: 'The same as group',
         comment: 'Comment; none removes it',
       },
       words: {
@@ -59,7 +62,8 @@ export default defineCommand({
         restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
         relocate: 'Cuántos otros nodos prueba HA después',
         failback: 'Desde Proxmox VE 9: vuelve a su nodo preferido cuando está otra vez en línea',
-        prefer: 'Nombre de una regla de afinidad de nodos, o none',
+        group: 'Nombre de un grupo de HA, o none',
+        prefer: 'Lo mismo que group',
         comment: 'Comentario; none lo quita',
       },
       words: {
@@ -77,6 +81,7 @@ export default defineCommand({
   },
   examples: [
     { say: 'ha set ha1 restart:3', plans: 'ha-config' },
+    { say: 'ha set ha1 group:ha-rule', plans: 'ha-config' },
     { say: 'ha set ha1', refuses: 'ha-nothing-to-change' },
     { say: 'ha set db1 state:stopped', refuses: 'ha-not-under' },
   ],
@@ -95,16 +100,22 @@ export default defineCommand({
     const isInError = (entry?.crmState ?? entry?.state) === 'error'
     // In the state "error" HA accepts only "disabled".
     if (isInError && args.state !== 'disabled') throw new Refused('ha-error-first', { name, guest: vmid })
-    const rule = isNone(args.prefer) ? undefined : args.prefer
-    const joined = args.prefer === undefined ? [] : joinNodeAffinity(site, drafts, sid, rule)
+    const groups = listGroups(site, drafts)
+    const prefer = readGroupArgument(groups, args)
+    const rule = isNone(prefer) ? undefined : prefer
+    const joined = prefer === undefined ? [] : joinNodeAffinity(site, drafts, sid, rule)
     const was = settingsOf(resource, rules !== undefined)
-    const to = changeSettings(was, rules ? { ...args, prefer: undefined } : args)
+    const to = changeSettings(was, { ...args, prefer: rules ? undefined : prefer })
+    if (rules && prefer !== undefined) {
+      const group = groups.find(({ name }) => name === rule)
+      to.failback = args.failback ?? failbackAfterJoining(resource, groups, group)
+    }
     const changes = withoutUnchanged([{ what: 'resource', id: sid, was, to }, ...joined] satisfies HaChange[])
     if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: name })
     if (rule !== undefined) refuseConflicts(site, changes, rule)
     const isDisarmed = disarmedState(site) !== undefined
     const awaits = args.state === undefined || isDisarmed ? {} : { awaits: { sid, name, state: args.state } }
-    return run(haConfig.job({ changes, ...awaits }), {
+    return run(haConfig.job({ changes, savedDrafts: draftsAfter(groups, changes), ...awaits }), {
       title: say('title', { guest: title }),
       running: say('running', { guest: title }),
       ...planChanges(site, changes, words, {

@@ -27,7 +27,7 @@ const RuleSettings = z.object({
 export type RuleSettings = z.infer<typeof RuleSettings>
 
 /** Settings of an HA group, before PVE 9. */
-const GroupSettings = z.object({ nodes, strict: z.boolean(), nofailback: z.boolean() })
+export const GroupSettings = z.object({ nodes, strict: z.boolean(), nofailback: z.boolean() })
 export type GroupSettings = z.infer<typeof GroupSettings>
 
 /**

@@ -1,5 +1,6 @@
 import type { Field } from '../core/message.ts'
 import type { Words } from '../core/ports.ts'
+import { quoteForShell } from '../core/shell.ts'
 import { nodesText } from './affinity.ts'
 import type { HaChange } from './changes.ts'
 
@@ -35,13 +36,11 @@ function resourceCommand({ id, was, to }: HaChange & { what: 'resource' }): stri
     ['comment', was?.comment, to.comment],
   ]
   const changed = options.filter(([, before, now]) => before !== now)
-  const set = changed.flatMap(([key, , now]) => (now === undefined ? [] : `--${key} ${quoted(String(now))}`))
+  const set = changed.flatMap(([key, , now]) => (now === undefined ? [] : `--${key} ${quoteForShell(String(now))}`))
   const removed = changed.flatMap(([key, , now]) => (now === undefined ? key : []))
   const removal = removed.length > 0 ? [`--delete ${removed.join(',')}`] : []
   return ['ha-manager', was ? 'set' : 'add', id, ...set, ...removal].join(' ')
 }
-
-const quoted = (text: string) => (/^[\w.:,@/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`)
 
 /** Each changed setting as `before → after`, or just the new value for something new. */
 export function describeChanges(changes: readonly HaChange[], words: Words): Field[] {

@@ -107,6 +107,9 @@ function mostFree(
 /** Added to the HA comment of a guest whose failback was switched off, so that `undrain` finds it in the cluster itself. */
 const markOf = (node: string) => `[quorum: failback off while ${node} is drained]`
 
+/** Whether the drain of any node has disabled the failback that this comment belongs to. */
+export const hasDrainMark = (comment = ''): boolean => comment.includes('[quorum: failback off while ')
+
 export const marked = (comment: string | undefined, node: string): string =>
   [comment, markOf(node)].filter(Boolean).join(' ')
 

@@ -87,6 +87,19 @@ export const haEn = {
     restarts: 'Containers do not migrate live: HA stops {guests}, then starts them on another node.',
     disarmed: 'HA is disarmed and does nothing with it until: ha arm',
   },
+  groups: {
+    save: 'Save HA group {group}',
+    saving: 'Saving HA group {group}',
+    saved: 'HA group {group} saved: {nodes}',
+    isDraft:
+      'Proxmox VE 9 shows it as a node affinity rule once it has a guest; until then only Quorum stores it. To add one: ha add GUEST group:{group}',
+    moves: 'HA migrates its guests to the online node with the highest priority, live where possible.',
+    oneNode: 'It is restricted to {node}: if that node fails, its guests stay down.',
+    delete: 'Delete HA group {group}',
+    deleting: 'Deleting HA group {group}',
+    deleted: 'HA group {group} deleted',
+    inUse: 'It is in use by {guests}. They stay in HA, which may then run them on any node.',
+  },
   reasons: reasonsEn,
   impact: impactEn,
   outlook: outlookEn,
@@ -212,6 +225,11 @@ export const haErrorsEn = {
     hint: 'ha migrate {sid} NODE   # first',
   },
   'ha-nothing-to-change': { says: '{what} is already set like that.', hint: 'ha status' },
+  'ha-no-group': { says: 'There is no HA group {group}.', hint: 'ha groups' },
+  'ha-bad-group-nodes': {
+    says: '"{given}" is not a list of nodes. Name each once, with a priority from 0 to 1000 if you like: pve1:2,pve2:1',
+    hint: 'node list',
+  },
   'ha-no-rule': { says: 'There is no rule {rule}.', hint: 'ha rules' },
   'ha-since-nine': {
     says: 'Rules that keep guests together or apart need Proxmox VE 9. This cluster has {version}.',

@@ -79,6 +79,19 @@ export const haEs: Same<typeof haEn> = {
     restarts: 'Los contenedores no migran en caliente: HA detiene {guests} y luego los inicia en otro nodo.',
     disarmed: 'HA está desarmada y no hace nada hasta: ha arm',
   },
+  groups: {
+    save: 'Guardar el grupo de HA {group}',
+    saving: 'Guardando el grupo de HA {group}',
+    saved: 'Grupo de HA {group} guardado: {nodes}',
+    isDraft:
+      'Proxmox VE 9 lo muestra como regla de afinidad de nodos cuando tiene un guest; hasta entonces solo Quorum lo guarda. Para agregar uno: ha add GUEST group:{group}',
+    moves: 'HA migra sus guests al nodo en línea con la prioridad más alta, en vivo si es posible.',
+    oneNode: 'Está restringido a {node}: si ese nodo falla, sus guests quedan caídos.',
+    delete: 'Eliminar el grupo de HA {group}',
+    deleting: 'Eliminando el grupo de HA {group}',
+    deleted: 'Grupo de HA {group} eliminado',
+    inUse: 'Está en uso por {guests}. Siguen en HA, que podrá ejecutarlos en cualquier nodo.',
+  },
   reasons: reasonsEs,
   impact: impactEs,
   outlook: outlookEs,
@@ -179,6 +192,11 @@ const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: str
     hint: 'ha migrate {sid} NODE   # primero',
   },
   'ha-nothing-to-change': '{what} ya tiene esos ajustes.',
+  'ha-no-group': { says: 'No existe el grupo de HA {group}.', hint: 'ha groups' },
+  'ha-bad-group-nodes': {
+    says: '«{given}» no es una lista de nodos. Nombra cada uno una vez, con una prioridad de 0 a 1000 si quieres: pve1:2,pve2:1',
+    hint: 'node list',
+  },
   'ha-no-rule': 'No hay ninguna regla {rule}.',
   'ha-since-nine': {
     says: 'Las reglas que mantienen guests juntos o separados necesitan Proxmox VE 9. Este clúster tiene {version}.',

@@ -59,6 +59,12 @@ export function quorumWithout(node: string, voters: Voters): Quorum {
   return quorumOf({ ...voters, members, quorate: voters.quorate && present >= needed })
 }
 
+/** Whether the cluster, with all of its nodes online, keeps quorum when any one of them fails. */
+export function survivesOneFailure(voters: Voters): boolean {
+  const members = voters.members.map(({ name }) => ({ name, online: true }))
+  return members.every(({ name }) => quorumWithout(name, { ...voters, members, quorate: true }).quorate)
+}
+
 /**
  * The QDevice as `GET /cluster/config/qdevice` shows it; undefined if the cluster has none. Its votes are in no reply:
  * `pvecm qdevice setup` gives it one for an even number of nodes, else one fewer than there are nodes.

@@ -1,3 +1,4 @@
+import type { Qdevice } from '../ha/quorum.ts'
 import { networkOf } from './ipv4.ts'
 
 /**
@@ -59,6 +60,7 @@ export interface ClusterFacts {
   hosts: readonly NodeFacts[]
   /** Absent on a host without a cluster, or when it could not be read. */
   corosync?: readonly { name: string; votes: number; links: readonly string[] }[]
+  qdevice?: Qdevice | undefined
 }
 
 const GIB = 1024 ** 3
@@ -114,10 +116,12 @@ const checks = {
     const values = { links: links.join(', ') }
     return links.length > 1 ? result('pass', 'links', values) : result('warn', 'links', values, 'second-link')
   },
-  votes(_, { corosync }) {
+  votes(_, { corosync, qdevice }) {
     if (!corosync || corosync.length === 0) return notReadable
-    const values = { nodes: corosync.length, votes: corosync.reduce((sum, { votes }) => sum + votes, 0) }
-    if (corosync.length >= 3) return result('pass', 'votes', values)
+    const deviceVotes = qdevice?.isConnected ? qdevice.votes : 0
+    const values = { nodes: corosync.length, votes: corosync.reduce((sum, { votes }) => sum + votes, deviceVotes) }
+    if (qdevice && !qdevice.isConnected) return result('warn', 'votes', values, 'qdevice')
+    if (corosync.length + deviceVotes >= 3) return result('pass', 'votes', values)
     return result(corosync.length === 1 ? 'fail' : 'warn', 'votes', values, 'third-node')
   },
   clock({ clockOffset }, { hosts }) {

@@ -1,5 +1,6 @@
 import { seenNow } from '../core/find.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
+import { qdeviceOf } from '../ha/quorum.ts'
 import { present } from '../proxmox/replies/parse.ts'
 import type { ClusterFacts } from './node-check.ts'
 
@@ -15,10 +16,11 @@ export async function readNodes(
   withDiskHealth: string | undefined,
   signal: AbortSignal,
 ): Promise<ClusterFacts> {
-  const [{ nodes, guests, storages }, { members }, corosync] = await Promise.all([
+  const [{ nodes, guests, storages }, { members }, corosync, device] = await Promise.all([
     proxmox.resources({ signal }),
     proxmox.clusterStatus({ signal }),
     orUndefined(proxmox.corosyncNodes({ signal })),
+    orUndefined(proxmox.qdevice({ signal })),
   ])
   const online = nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
   const measured = await Promise.all(
@@ -37,7 +39,9 @@ export async function readNodes(
       ...measured[online.indexOf(name)],
     })
   })
-  return corosync && corosync.length > 0 ? { hosts, corosync } : { hosts }
+  return corosync && corosync.length > 0
+    ? { hosts, corosync, qdevice: qdeviceOf(device ?? {}, corosync.length) }
+    : { hosts }
 }
 
 async function readNode(proxmox: ProxmoxPort, node: string, withDiskHealth: boolean, signal: AbortSignal) {

@@ -1,4 +1,6 @@
 import type { ProxmoxPort } from '../core/ports.ts'
+import { quorumOf } from '../ha/quorum.ts'
+import { readVotersOf } from '../ha/voters.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../proxmox/errors.ts'
 
 /** The state of a node in its cluster, as another member reports it. */
@@ -29,9 +31,7 @@ export async function readNodeState(proxmox: ProxmoxPort, node: string, isAlone 
     throw error
   })
   if (!status) return { online: false, lacksApi: false, quorate: false, votes: 0, expected: 1 }
-  const votes = await proxmox.votes({ avoid: [node] }).catch(() => [])
-  const votesOf = (members: typeof status.members) =>
-    members.reduce((sum, { name }) => sum + (votes.find((one) => one.name === name)?.votes ?? 1), 0)
+  const quorum = quorumOf(await readVotersOf(status, proxmox, { avoid: [node] }))
   const isMember = status.members.some((one) => one.name === node && one.online)
   const answer = isMember ? await proxmox.hostStatus(node).catch(() => undefined) : undefined
   const seenBy = status.members.find(({ local }) => local)?.name
@@ -39,8 +39,8 @@ export async function readNodeState(proxmox: ProxmoxPort, node: string, isAlone 
     online: answer !== undefined,
     lacksApi: isMember && answer === undefined,
     quorate: status.cluster?.quorate ?? true,
-    votes: votesOf(status.members.filter(({ online }) => online)),
-    expected: votesOf(status.members),
+    votes: quorum.present,
+    expected: quorum.expected,
     ...(answer === undefined ? {} : { uptime: answer.uptime }),
     ...(seenBy === undefined ? {} : { seenBy }),
   }

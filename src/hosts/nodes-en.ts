@@ -99,6 +99,7 @@ export const hostsEn = {
     'one-range': 'Put all nodes in one network, for corosync and migration: node network',
     'second-link':
       'Add a second link, so that quorum survives the failure of a switch: pvecm(1), "Adding Redundant Links".',
+    qdevice: 'The QDevice is not connected, so its vote is missing. On a node: corosync-qdevice-tool -s',
     'third-node': 'Add a third node or a QDevice: with two nodes, the failure of one loses quorum.',
     chrony: 'Correct its clock: node sync-time {node}',
     'same-version': 'Update all nodes to the same version: node update-check',

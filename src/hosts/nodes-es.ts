@@ -83,6 +83,7 @@ export const hostsEs: typeof hostsEn = {
     'one-range': 'Pon todos los nodos en una red, para corosync y la migración: node network',
     'second-link':
       'Agrega un segundo enlace para conservar el quórum si falla un switch: pvecm(1), «Adding Redundant Links».',
+    qdevice: 'El QDevice no está conectado, así que falta su voto. En un nodo: corosync-qdevice-tool -s',
     'third-node': 'Agrega un tercer nodo o un QDevice: con dos nodos, la falla de uno pierde el quórum.',
     chrony: 'Corrige su reloj: node sync-time {node}',
     'same-version': 'Actualiza todos los nodos a la misma versión: node update-check',

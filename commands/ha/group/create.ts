@@ -1,0 +1,82 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { Refused } from '../../../src/core/errors.ts'
+import { reads } from '../../../src/core/needs.ts'
+import { ruleName } from '../../../src/guests/ha-state.ts'
+import { planSavingGroup, readGroupFacts } from '../../../src/ha/group-plans.ts'
+import { findGroup } from '../../../src/ha/groups.ts'
+import haConfig from '../../../workers/ha-config.ts'
+
+/** Creates an HA group; on Proxmox VE 9 a node affinity rule. It needs no guests yet. */
+export default defineCommand({
+  aliases: { en: ['add'], es: ['crear'] },
+  role: 'operator',
+  risk: 'changes',
+  needs: [reads.cluster, reads.guests, reads.nodes],
+  args: z.object({
+    name: arg.text(),
+    nodes: arg.text(),
+    guests: arg.text().optional(),
+    restricted: arg.boolean().optional(),
+    nofailback: arg.boolean().optional(),
+  }),
+  positionals: ['name', 'nodes'],
+  text: {
+    en: {
+      summary: 'Create an HA group: the nodes that its guests prefer',
+      args: {
+        name: 'Name of the group',
+        nodes: 'Nodes, with a priority if you like; the highest wins: pve1:2,pve2:1',
+        guests: 'Guests managed by HA to add: 100,101',
+        restricted: 'true: its guests never run on other nodes',
+        nofailback: 'true: guests do not migrate back when a preferred node returns',
+      },
+      refusals: {
+        'ha-group-exists': {
+          says: 'HA group {group} already exists.',
+          hint: 'See `ha groups`. To change it: `help ha group set`',
+        },
+        'ha-group-reserved': {
+          says: 'A group cannot be called "none": group:none removes a guest from its group.',
+          hint: 'help ha group create',
+        },
+      },
+    },
+    es: {
+      summary: 'Crear un grupo de HA: los nodos que prefieren sus guests',
+      args: {
+        name: 'Nombre del grupo',
+        nodes: 'Nodos, con prioridad si quieres; gana la más alta: pve1:2,pve2:1',
+        guests: 'Guests con HA que se agregan: 100,101',
+        restricted: 'true: sus guests nunca se ejecutan en otros nodos',
+        nofailback: 'true: los guests no regresan cuando vuelve un nodo preferido',
+      },
+      refusals: {
+        'ha-group-exists': {
+          says: 'El grupo de HA {group} ya existe.',
+          hint: 'Mira `ha groups`. Para cambiarlo: `help ha group set`',
+        },
+        'ha-group-reserved': {
+          says: 'Un grupo no puede llamarse «none»: group:none quita un guest de su grupo.',
+          hint: 'help ha group create',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'ha group create web nodes:pve1:2,pve2:1 guests:ha1 nofailback:true', plans: 'ha-config' },
+    { say: 'ha group create databases pve2 pve3 restricted:true', answers: true },
+    { say: 'ha group create ha-rule pve1', refuses: 'ha-group-exists' },
+    { say: 'ha group create web pve9', refuses: 'unknown-node' },
+  ],
+  async plan(context) {
+    const name = ruleName(context.args.name)
+    if (name.toLowerCase() === 'none') throw new Refused('ha-group-reserved')
+    const facts = await readGroupFacts(context)
+    if (findGroup(facts.groups, name)) throw new Refused('ha-group-exists', { group: name })
+    if (facts.site.rules?.some(({ rule }) => rule === name)) throw new Refused('ha-name-taken', { rule: name })
+    const empty = { name, nodes: [], strict: false, nofailback: false, sids: [] }
+    return planSavingGroup(haConfig, facts, empty, context.args)
+  },
+})

@@ -1,0 +1,29 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { reads } from '../../../src/core/needs.ts'
+import { planDeletingGroup, readGroupFacts } from '../../../src/ha/group-plans.ts'
+import { requireGroup } from '../../../src/ha/groups.ts'
+import haConfig from '../../../workers/ha-config.ts'
+
+/** Deletes an HA group, after a confirmation if it has guests. */
+export default defineCommand({
+  aliases: { en: ['remove'], es: ['eliminar'] },
+  role: 'operator',
+  risk: 'changes',
+  needs: [reads.cluster, reads.guests, reads.nodes],
+  args: z.object({ name: arg.text() }),
+  positionals: ['name'],
+  text: {
+    en: { summary: 'Delete an HA group; its guests stay in HA', args: { name: 'Name of the group' } },
+    es: { summary: 'Eliminar un grupo de HA; sus guests siguen en HA', args: { name: 'Nombre del grupo' } },
+  },
+  examples: [
+    { say: 'ha group delete ha-rule', plans: 'ha-config' },
+    { say: 'ha group delete nothing', refuses: 'ha-no-group' },
+  ],
+  async plan(context) {
+    const facts = await readGroupFacts(context)
+    return planDeletingGroup(haConfig, facts, requireGroup(facts.groups, context.args.name))
+  },
+})

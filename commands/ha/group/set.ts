@@ -1,0 +1,54 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { reads } from '../../../src/core/needs.ts'
+import { planSavingGroup, readGroupFacts } from '../../../src/ha/group-plans.ts'
+import { requireGroup } from '../../../src/ha/groups.ts'
+import haConfig from '../../../workers/ha-config.ts'
+
+/** Changes the settings of an HA group that are given, and leaves the others. */
+export default defineCommand({
+  aliases: { es: ['ajustar'] },
+  role: 'operator',
+  risk: 'changes',
+  needs: [reads.cluster, reads.guests, reads.nodes],
+  args: z.object({
+    name: arg.text(),
+    nodes: arg.text().optional(),
+    guests: arg.text().optional(),
+    restricted: arg.boolean().optional(),
+    nofailback: arg.boolean().optional(),
+  }),
+  positionals: ['name', 'nodes'],
+  text: {
+    en: {
+      summary: 'Change an HA group, or add guests to it',
+      args: {
+        name: 'Name of the group',
+        nodes: 'Nodes, with a priority if you like; the highest wins: pve1:2,pve2:1',
+        guests: 'Guests managed by HA to add: 100,101',
+        restricted: 'true: its guests never run on other nodes',
+        nofailback: 'true: guests do not migrate back when a preferred node returns',
+      },
+    },
+    es: {
+      summary: 'Cambiar un grupo de HA, o agregarle guests',
+      args: {
+        name: 'Nombre del grupo',
+        nodes: 'Nodos, con prioridad si quieres; gana la más alta: pve1:2,pve2:1',
+        guests: 'Guests con HA que se agregan: 100,101',
+        restricted: 'true: sus guests nunca se ejecutan en otros nodos',
+        nofailback: 'true: los guests no regresan cuando vuelve un nodo preferido',
+      },
+    },
+  },
+  examples: [
+    { say: 'ha group set ha-rule nodes:pve2:2,pve3:1 restricted:true', plans: 'ha-config' },
+    { say: 'ha group set ha-rule nofailback:true', plans: 'ha-config' },
+    { say: 'ha group set nothing pve1', refuses: 'ha-no-group' },
+  ],
+  async plan(context) {
+    const facts = await readGroupFacts(context)
+    return planSavingGroup(haConfig, facts, requireGroup(facts.groups, context.args.name), context.args)
+  },
+})
