@@ -1,5 +1,8 @@
-import type { CardClicks } from './events.ts'
+import type { CardClicks, DispatchServices } from './events.ts'
 import { executeOrder } from './execute.ts'
+import { readVmidEvents } from './guest-history.ts'
+import type { Order } from './order.ts'
+import { bindToSeenGuests, readNamedVmids } from './order-guests.ts'
 import { readOrder } from './read-order.ts'
 
 /** Runs the command of a button as if the person who clicked had typed it. The line is taken from the signed card. */
@@ -16,6 +19,34 @@ export const commandClicks: CardClicks = async (clicked, locale, services) => {
   return {
     line,
     isRepeatable: true,
-    take: async () => executeOrder(await readOrder(typed, locale, services), services),
+    async take() {
+      const order = await readOrder(typed, locale, services)
+      const seenAtSeconds = card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services))
+      await executeOrder(await bindToSeenGuests(order, seenAtSeconds, services), services)
+    },
   }
+}
+
+/** Older cards are no longer stored. */
+const cardLifetimeSeconds = 14 * 86_400
+
+/**
+ * Dates a card that has no date, such as one of an earlier release, by the end of its job's last task. Any other card is taken to
+ * be older than the last deletion of its guests, so that its buttons never reach a successor.
+ */
+async function estimateSeenAt(card: string, order: Order, services: DispatchServices): Promise<number> {
+  const vmids = await readNamedVmids(order, services)
+  if (vmids.length === 0) return services.now() / 1000
+  const proxmox = services.clusters.get(order.cluster)
+  const upids = (await services.jobs.ofCard(card))?.upids ?? []
+  const node = upids.at(-1)?.split(':')[1]
+  const tasks = node === undefined ? [] : await proxmox.tasks(node, { source: 'all', limit: 1000 }).catch(() => [])
+  const endSeconds = tasks.find(({ upid }) => upids.includes(upid))?.endtime
+  if (endSeconds !== undefined) return endSeconds
+  const nowSeconds = await proxmox.nodeTime('localhost')
+  const eventsByVmid = await readVmidEvents(proxmox, await proxmox.resources(), vmids)
+  const deletions = [...eventsByVmid.values()]
+    .flat()
+    .filter(({ kind, atSeconds }) => kind === 'deleted' && atSeconds > nowSeconds - cardLifetimeSeconds)
+  return Math.min(nowSeconds, ...deletions.map(({ atSeconds }) => atSeconds))
 }

@@ -16,6 +16,7 @@ import { fill, type Language } from './language.ts'
 import type { Message } from './message.ts'
 import { type Decision, jobIdOf, type Order, type PendingOrder } from './order.ts'
 import { type Agreement, shortTitle, showOnCard } from './order-card.ts'
+import { checkWaitingOrder } from './order-guests.ts'
 import { CardStage } from './outbox.ts'
 import { argumentFaults } from './parse.ts'
 import { auditOrder, planForReaders, planHash, planOrder } from './planning.ts'
@@ -88,7 +89,7 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
   if (click.plan !== undefined && click.plan !== asked.plan) throw new Refused('old-plan')
   // An approval does not replace the requester's own role.
   await requireRequesterRole(asked.order, services)
-  const order = await locateOrder(asked.order, services)
+  const order = await locateOrder(await checkWaitingOrder(asked.order, services), services)
   const pending = { ...asked, order }
   const plan = await planOrder(order, services)
   if (plan.kind === 'answer') {

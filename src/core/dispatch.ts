@@ -4,6 +4,7 @@ import { decide } from './decisions.ts'
 import { Refused, Unavailable } from './errors.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from './events.ts'
 import { executeOrder } from './execute.ts'
+import { dateButtons } from './guest-identity.ts'
 import { jobClicks } from './job.ts'
 import type { Locale } from './language.ts'
 import type { ActionId, Target } from './message.ts'
@@ -99,7 +100,7 @@ export class Dispatch {
 
   /** Answers with a card that says why nothing was done, and writes that to the audit trail. */
   async #answerError(thrown: unknown, attempt: Attempt): Promise<void> {
-    const { catalogue, outbox, words: allWords } = this.#services
+    const { catalogue, channels, clusters, outbox, words: allWords } = this.#services
     const { identity, target, thread, card, line, action, locale } = attempt
     const error = this.#expectedError(thrown, attempt)
     // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
@@ -118,14 +119,17 @@ export class Dispatch {
     if (fix.length > 0) message.actions = fix
     if (error.code === 'internal') message.state = 'failed'
     const inThread = thread === undefined ? {} : { thread }
+    // Only a line that could be read has a button, so its arguments can be read again.
+    const cluster = read && fix.length > 0 ? assignArguments(read.rest, read.entry.command).cluster : undefined
+    const proxmox = () => clusters.get(cluster ?? channels.clusterOf(target) ?? clusters.names[0]!)
     await outbox.put({
       key: card,
       target,
       ...inThread,
       message: { ...message, ...inThread },
       language: locale.language,
-      // Only a line that could be read has a button, so its arguments can be read again.
-      cluster: read && fix.length > 0 ? assignArguments(read.rest, read.entry.command).cluster : undefined,
+      cluster,
+      seenAtSeconds: await dateButtons(message, proxmox),
       order: CardStage.waiting,
       ...(error instanceof Refused && error.code !== 'internal' ? { onlyTo: identity } : {}),
     })

@@ -2,10 +2,12 @@ import { askToConfirm } from './approvals.ts'
 import { type ActPlan, approvalClasses, type Plan, type RunPlan } from './command.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { askForArguments } from './form.ts'
+import { requireSameGuests } from './guest-identity.ts'
 import type { Locale } from './language.ts'
 import type { Message } from './message.ts'
 import { jobIdOf, type Order, type PendingOrder } from './order.ts'
 import { type Agreement, agreementField, explainedCard, planFields, showOnCard } from './order-card.ts'
+import { bindToSeenGuests, readPlannedGuests } from './order-guests.ts'
 import { CardStage } from './outbox.ts'
 import { convert, missing } from './parse.ts'
 import { auditOrder, planForReaders, planHash, withProgress } from './planning.ts'
@@ -28,15 +30,21 @@ export async function executeOrder(order: Order, services: DispatchServices): Pr
   await followPlan(planned, services)
 }
 
-/** Runs a line as if the person who clicked had typed it in the card's thread. */
+/**
+ * Runs a line as if the person who clicked had typed it in the card's thread.
+ * @param seenAtSeconds for a line about guests: when the card saw them, on the cluster's clock
+ */
 export async function executeLine(
   line: string,
   { event, identity, target, card, locales }: Click,
   locale: Locale,
   services: DispatchServices,
+  seenAtSeconds?: number,
 ): Promise<void> {
   const said = { event, identity, target, thread: card, text: `/pve ${line}`, locales }
-  await executeOrder(await readOrder(said, locale, services), services)
+  const order = await readOrder(said, locale, services)
+  if (seenAtSeconds === undefined) return executeOrder(order, services)
+  await executeOrder(await bindToSeenGuests(order, seenAtSeconds, services), services)
 }
 
 /**
@@ -55,12 +63,22 @@ export async function followPlan(
   }
   if (plan.kind === 'answer') return show({ state: 'info', ...plan.answer })
   if (order.explain) return show(explainedCard(plan, services.words[order.language]))
+  if (form && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
   await auditOrder('asked', order, services, { of: plan, ...(form ? { action: 'form.submit' } : {}) })
   if (approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0) {
-    return askToConfirm(order, plan, services, { after: form })
+    return askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: form })
   }
   if (plan.kind === 'act') return actNow(order, plan, services)
   await startJob(order, plan, services)
+}
+
+/** People decide about the guests of this plan, whichever guests have their VMIDs by the time they click. */
+async function withSeenGuests(order: Order, plan: ActPlan | RunPlan, services: DispatchServices): Promise<Order> {
+  if (plan.kind === 'act') return order
+  const planned = await readPlannedGuests(order, plan.job, services)
+  if (planned.vmids.length === 0) return order
+  const atSeconds = await services.clusters.get(order.cluster).nodeTime(plan.node)
+  return { ...order, seen: { ...planned, atSeconds } }
 }
 
 /**
@@ -94,7 +112,9 @@ export async function startJob(
   const title = plan.running ?? plan.title
   const id = jobIdOf(order)
   const waitedMs = Math.max(0, services.now() - order.askedAt)
-  const since = (await services.clusters.get(order.cluster).nodeTime(node)) - waitedMs / 1000
+  const atSeconds = await services.clusters.get(order.cluster).nodeTime(node)
+  const since = atSeconds - waitedMs / 1000
+  const seen = { ...(await readPlannedGuests(order, job, services)), atSeconds }
   const shows = [...planFields(plan, words), ...(agreement ? [agreementField(agreement, order, services)] : [])]
   const { approvedBy = [], approvedIn } = agreement ?? {}
   await auditOrder('ordered', order, services, { of: plan, approvals: approvedBy, job: id })
@@ -118,5 +138,6 @@ export async function startJob(
     shows,
     node,
     since,
+    seen,
   })
 }

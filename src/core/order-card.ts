@@ -1,5 +1,6 @@
 import type { ChangePlan } from './command.ts'
 import type { DispatchServices } from './events.ts'
+import { dateButtons } from './guest-identity.ts'
 import { fill, type Language } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { Approved, Order, PendingOrder } from './order.ts'
@@ -16,12 +17,22 @@ export async function showOnCard(
   order: Order,
   message: Message,
   stage: number,
-  { outbox }: Pick<DispatchServices, 'outbox'>,
+  { outbox, clusters }: Pick<DispatchServices, 'outbox' | 'clusters'>,
 ): Promise<boolean> {
   const { card, target, thread, language, cluster } = order
   const inThread = thread === undefined ? {} : { thread }
   const shown = { ...message, ...inThread }
-  return outbox.put({ key: card, target, ...inThread, message: shown, language, cluster, order: stageOf(order, stage) })
+  const seenAtSeconds = await dateButtons(message, () => clusters.get(cluster))
+  return outbox.put({
+    key: card,
+    target,
+    ...inThread,
+    message: shown,
+    language,
+    cluster,
+    seenAtSeconds,
+    order: stageOf(order, stage),
+  })
 }
 
 /** A line as a title: without line breaks, at most 150 characters. */

@@ -1,3 +1,4 @@
+import type { SeenGuests } from './guest-identity.ts'
 import type { Language } from './language.ts'
 import type { Field, Target } from './message.ts'
 import type { Within } from './rights.ts'
@@ -27,6 +28,8 @@ export interface Order {
   everything?: true
   /** The guests and pools that it acts on; known only where somebody's role is limited to pools. */
   within?: Within
+  /** The guests that it means, from the moment that it waits for people or for a worker. */
+  seen?: SeenGuests
   requester: Identity
   /**
    * When the message arrived, in milliseconds. What a job has caused since then may be its own, also if the message is handled,

@@ -18,6 +18,8 @@ export interface Card {
   order: number
   /** The cluster in which the commands of its buttons run. */
   cluster?: string | undefined
+  /** Its buttons mean the guests and snapshots of this moment, on the cluster's clock. */
+  seenAtSeconds?: number | undefined
   /** Absent: the language of its channel. */
   language?: Language
   /** Shown to this person only, where the platform can do that. */

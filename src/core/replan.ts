@@ -2,8 +2,10 @@ import { askToConfirm } from './approvals.ts'
 import { type Answer, approvalClasses, type RunPlan } from './command.ts'
 import type { DispatchServices } from './events.ts'
 import { startJob } from './execute.ts'
+import { requireSameGuests } from './guest-identity.ts'
 import type { Order, OrderedJob } from './order.ts'
 import { planFields } from './order-card.ts'
+import { guestsOfJob, pinGuest } from './order-guests.ts'
 import { planHash, planOrder } from './planning.ts'
 import type { Jobs } from './services.ts'
 
@@ -30,7 +32,9 @@ export async function replan(
   const services = { ...allServices, jobs: withoutJob(allServices.jobs, job.id) }
   const entry = services.catalogue.get(job.path)
   if (job.plan === undefined || !entry || entry.command.isPlannedOnce) return { kind: 'go', job }
-  const plan = await planOrder(job, services)
+  const seen = guestsOfJob(job, services.catalogue.worker(job.worker)!)
+  await requireSameGuests(services.clusters.get(job.cluster), seen)
+  const plan = await planOrder(pinGuest(job, seen, services), services)
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
   if (plan.kind === 'act') throw new Error(`${job.path} plans no job any more`)
   const next = orderAgain(job)

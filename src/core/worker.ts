@@ -167,6 +167,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   payload: S
   /** What its calls ask of the acting token, beyond what every job does; `quorum doctor` looks for them. */
   needs?: readonly Need[]
+  /** For a worker of which only some jobs need root@pam: whether this one does. */
+  needsRoot?(payload: z.output<S>): boolean
   /** Its Proxmox tasks, begun, are left to end also when the job is cancelled: broken off they would do more harm. */
   unstoppable?: true
   /** The jobs that one of these is made of, in their order; each keeps its own rules: who may run it, what may be stopped. */
@@ -181,6 +183,11 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   hasActed?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
   /** How long that proof may take to appear. @default 30_000 */
   showsWithinMs?: number
+  /**
+   * Removes what a failed or cancelled job has made for temporary use. Its steps need names or rounds that `run` does not use.
+   * @param upids the tasks that the job has caused
+   */
+  cleanUp?(context: RunContext<z.output<S>, E>, upids: readonly string[]): Promise<void>
   /** What exists on the cluster because of a job that did not end well; asked after a failure or a cancel. */
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'say' | 'words'> & { results: Results },

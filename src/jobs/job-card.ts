@@ -22,6 +22,8 @@ interface About {
   /** What exists on the cluster because of a job that did not end well. */
   left: string
   cancelledBy: string
+  /** Of the tasks that had ended before the job failed or was cancelled. */
+  taskWarnings: string[]
 }
 
 /** The card of a job in each state. */
@@ -29,6 +31,7 @@ export function cardOf(state: ShownState, about: About): Card {
   const { record, card, words } = about
   const { say, actions } = words
   const left = { name: say.left, value: about.left }
+  const taskWarnings = about.taskWarnings.map((value) => ({ name: say.warning, value }))
   const cancel = { id: 'cancel' as const, label: actions.cancel }
   const log = { id: 'log' as const, label: actions.log }
   const show = (order: number, shown: State, more: Partial<Message>) =>
@@ -67,7 +70,7 @@ export function cardOf(state: ShownState, about: About): Card {
       const error = explainError(state.error, about)
       const fix = fixButtons(words, refusalsOf(about), error)
       return show(CardStage.final, 'failed', {
-        fields: [...card.fields(), left],
+        fields: [...card.fields(), ...taskWarnings, left],
         error,
         actions: [...fix, { id: 'retry', label: actions.retry, style: 'primary' }, log],
       })
@@ -76,7 +79,7 @@ export function cardOf(state: ShownState, about: About): Card {
       return show(CardStage.final, 'warning', {
         title: fill(say.droppedTitle, { title: record.title }),
         text: fill(say.stopped, { who: about.cancelledBy }),
-        fields: [...card.fields(), left],
+        fields: [...card.fields(), ...taskWarnings, left],
         actions: [log],
       })
     case 'ended-before':

@@ -21,6 +21,7 @@ export async function endJob(state: EndState, run: Run, parts: Parts): Promise<v
       break
     case 'failed': {
       await run.endExpectation({ succeeded: false })
+      await run.cleanUp()
       const left = await run.leftovers()
       await auditEnd(run, { result: state.error.code }, parts)
       await showState(state, run, parts, { left })
@@ -29,6 +30,7 @@ export async function endJob(state: EndState, run: Run, parts: Parts): Promise<v
     case 'cancelled': {
       const by = await ports.runs.read<Identity>(id, 'cancel')
       const problems = await run.stopTasks()
+      await run.cleanUp()
       const left = [...problems, await run.leftovers()].join('\n')
       await run.requireOwner()
       await run.endExpectation({ succeeded: false })
@@ -80,7 +82,16 @@ export async function showState(
   const words = ports.words[record.language]
   const cancelledBy = by === undefined ? words.say.unknown : ports.nameOf(by)
   card.end()
-  const shown = cardOf(state, { record, card, catalogue, words, left, cancelledBy })
+  const shown = cardOf(state, {
+    record,
+    card,
+    catalogue,
+    words,
+    left,
+    cancelledBy,
+    taskWarnings: run.takeUnreportedWarnings(),
+  })
+  shown.seenAtSeconds = await run.dateButtons(shown.message)
   const hasReconnected = watchReconnect(ports.runs.redis)
   await ports.outbox.put(shown)
   const progress = card.progress && { progress: card.progress }

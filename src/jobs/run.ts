@@ -1,14 +1,17 @@
 import type { AuditEntry } from '../core/audit.ts'
-import { type Cancelled, LostJob, Refused } from '../core/errors.ts'
+import { Cancelled, LostJob, Refused } from '../core/errors.ts'
 import type { ExpectedChange } from '../core/expected.ts'
+import { dateButtons, requireSameGuests } from '../core/guest-identity.ts'
 import { fill, type Values } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import { isForAccess, isForRoot } from '../core/needs.ts'
+import { guestsOfJob } from '../core/order-guests.ts'
 import { requestEach } from '../core/parallel.ts'
 import type { PlannedJob } from '../core/replan.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Secret } from '../core/secret.ts'
 import {
+  type ChangeEffect,
   inRound,
   type JobRequest,
   mustRestore,
@@ -20,6 +23,7 @@ import {
   type WorkerWords,
 } from '../core/worker.ts'
 import { readTaskError } from '../proxmox/task-error.ts'
+import { readTaskWarnings } from '../proxmox/task-warnings.ts'
 import { until } from '../store/pause.ts'
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
@@ -30,6 +34,9 @@ import { firstJobOf, type JobRecord, type View } from './runs.ts'
 
 /** How long a stopped task may take to end. */
 const stopWithinMs = 60_000
+const cleanUpWithinMs = 120_000
+/** For this long after the job was planned again, its guests are taken to be the same. */
+const planFreshMs = 30_000
 
 /**
  * One run of a job in this process. It gives the worker's `run` function its context: steps that are stored, effects
@@ -42,6 +49,9 @@ export class Run {
   readonly #effects: Effects
   readonly #words: WorkerWords
   readonly #abort = new AbortController()
+  /** The warnings of the tasks that have ended, by UPID. After a crash the tasks are followed again. */
+  readonly #taskWarnings = new Map<string, { step: string; warnings: string[] }>()
+  readonly #openedAtMs = performance.now()
   #stopCode: string | undefined
 
   constructor(options: RunOptions) {
@@ -122,7 +132,37 @@ export class Run {
 
   /** Runs the worker's own code. @param attempt counts from 1 */
   async work(attempt: number): Promise<Outcome> {
-    return this.#options.worker.run(this.#context(attempt, this.#request))
+    const outcome = await this.#options.worker.run(this.#context(attempt, this.#request))
+    return { ...outcome, warnings: [...new Set([...(outcome.warnings ?? []), ...this.#takeTaskWarnings('')])] }
+  }
+
+  /** Returns the warnings of the steps with this prefix once, so that those of a part are not repeated for the whole job. */
+  #takeTaskWarnings(stepPrefix: string): string[] {
+    const taken = [...this.#taskWarnings].filter(([, { step }]) => step.startsWith(stepPrefix))
+    for (const [upid] of taken) this.#taskWarnings.delete(upid)
+    return taken.flatMap(([, { warnings }]) => warnings)
+  }
+
+  /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
+  takeUnreportedWarnings(): string[] {
+    return this.#takeTaskWarnings('')
+  }
+
+  /** The `seenAtSeconds` of the job's card. */
+  dateButtons(message: Message): Promise<number | undefined> {
+    return dateButtons(message, this.#options.proxmox)
+  }
+
+  /** A job that is resumed, or has run for a while, checks before each change that its guest was not replaced meanwhile. */
+  #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
+    if (!this.hasBegun && performance.now() - this.#openedAtMs < planFreshMs) return effect
+    const seen = guestsOfJob(this.record, this.#options.worker)
+    const vmids = seen.vmids.filter((vmid) => String(vmid) === effect.id?.replace(/^(?:vm|ct):/, ''))
+    const send = async (): Promise<unknown> => {
+      await requireSameGuests(this.#options.proxmox(), { ...seen, vmids })
+      return effect.send()
+    }
+    return { ...effect, send }
   }
 
   /** From now on, problems in the cluster are no longer expected because of this job. */
@@ -157,6 +197,23 @@ export class Run {
     if ((await proxmox().task(upid)).exit !== undefined) return
     await this.#effects.stop(upid)
     await board.follow(upid, AbortSignal.timeout(stopWithinMs), () => {})
+  }
+
+  /** Lets the worker remove what is temporary. If that fails, `leftovers` tells people what to remove. */
+  async cleanUp(): Promise<void> {
+    const { worker, ports } = this.#options
+    if (!worker.cleanUp) return
+    // A cancelled run sends nothing any more, so this takes a new one.
+    const run = new Run(this.#options)
+    run.card.end()
+    const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpWithinMs)
+    try {
+      await worker.cleanUp(run.#context(1, this.#request), await ports.runs.upids(this.record.id))
+    } catch (error) {
+      if (error instanceof LostJob) throw error
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
   /** Says what exists on the cluster because of this job. */
@@ -199,6 +256,7 @@ export class Run {
       request,
       card: this.card,
       ports,
+      takeTaskWarnings: (part: number) => this.#takeTaskWarnings(`${part}/`),
       contextFor: (job: JobRequest) => this.#context(attempt, job),
     }
     return {
@@ -212,7 +270,8 @@ export class Run {
         : unavailablePort(`${record.worker} does not declare that it changes rights`),
       step: (name, work, round) => this.#step(name, work, round),
       effect: (name, look, round) => this.#effect(name, look, round),
-      change: (name, look, round) => this.#step(name, () => this.#effects.change(inRound(name, round), look), round),
+      change: (name, look, round) =>
+        this.#step(name, () => this.#effects.change(inRound(name, round), this.#withGuestCheck(look)), round),
       secret: (name, ask) => this.#secret(name, ask),
       expectChanges: (changes, { forMs }) => this.#expectChanges(changes, forMs),
       endExpectation: (how) => this.endExpectation(how),
@@ -250,7 +309,7 @@ export class Run {
 
   async #effect(name: string, look: TaskEffect, round?: number): Promise<string> {
     this.#beginStep(name)
-    const { upid, adopted } = await this.#effects.cause(inRound(name, round), look)
+    const { upid, adopted } = await this.#effects.cause(inRound(name, round), this.#withGuestCheck(look))
     if (adopted) this.card.note = this.#options.ports.words[this.record.language].say.adopted
     return upid
   }
@@ -284,6 +343,7 @@ export class Run {
       const values = { type, job: this.record.id, vmid, cluster: this.record.cluster, ...cause?.values }
       throw new Refused(cause?.code ?? 'task-failed', values, { raw })
     }
+    this.#taskWarnings.set(upid, { step, warnings: await readTaskWarnings(this.#options.proxmox(), { ...end, exit }) })
     return { upid, exit, log: logTail, starttime, ...(endtime === undefined ? {} : { endtime }) }
   }
 

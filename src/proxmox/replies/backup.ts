@@ -19,3 +19,10 @@ export const BackupJobsReply = z.array(
     'next-run': Num.optional(),
   }),
 )
+
+/** The configuration file of the guest in a backup. */
+export const BackupConfigReply = z.string()
+
+export const UtcOffsetReply = z
+  .object({ time: Num, localtime: Num })
+  .transform(({ time, localtime }) => localtime - time)
