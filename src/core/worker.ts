@@ -188,6 +188,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
    * @param upids the tasks that the job has caused
    */
   cleanUp?(context: RunContext<z.output<S>, E>, upids: readonly string[]): Promise<void>
+  /** Asked before a retry: true if it can finish what the failed run has made. It then keeps its plan. */
+  canResume?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
   /** What exists on the cluster because of a job that did not end well; asked after a failure or a cancel. */
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'say' | 'words'> & { results: Results },

@@ -123,6 +123,13 @@ export class Run {
     return (await this.#effects.findAfterLoss(find, showsWithinMs)) === true
   }
 
+  /** Whether this is a retry that finishes the work of the failed run. A new plan would do that work a second time. */
+  async canResume(): Promise<boolean> {
+    const { worker, proxmox } = this.#options
+    if (!this.record.run || !worker.canResume) return false
+    return worker.canResume({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })
+  }
+
   /** Goes on with a newer plan, also after a crash. */
   async usePlan(plan: PlannedJob): Promise<void> {
     await this.#options.ports.runs.write(this.record.id, this.#options.token, 'plan', plan)
@@ -204,7 +211,7 @@ export class Run {
     const { worker, ports } = this.#options
     if (!worker.cleanUp) return
     // A cancelled run sends nothing any more, so this takes a new one.
-    const run = new Run(this.#options)
+    const run = new Run({ ...this.#options, endedInAudit: undefined })
     run.card.end()
     const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpWithinMs)
     try {
