@@ -2,9 +2,11 @@
  * `node src/setup.mjs lab|test|bench|proof|build [arguments]`: installs and builds what is missing, then runs the command with its
  * arguments and exits with its code. Plain JavaScript without dependencies, since it runs before packages are installed.
  */
+
 import { build } from './setup/build.mjs'
 import { handOver } from './setup/children.mjs'
 import { Fault, nodeFault } from './setup/fault.mjs'
+import { unlinkTemporaryClone } from './setup/global-install.mjs'
 import { installPackages } from './setup/packages.mjs'
 import { ensureProgram } from './setup/programs.mjs'
 import { buildOnChange } from './setup/watch.mjs'
@@ -32,6 +34,7 @@ async function main([name, ...args]) {
   for (const program of needs) await ensureProgram(program)
   await installPackages()
   await build()
+  unlinkTemporaryClone(env)
   if (name === 'lab' && args.includes('--watch')) buildOnChange()
   return command.run ? await handOver([...command.run, ...args], env) : 0
 }

@@ -31,7 +31,9 @@ export async function installPackages() {
   const npm = cli.endsWith('npm-cli.js') ? [process.execPath, cli] : [findProgram(['npm'])]
   if (npm[0] === undefined) throw new Fault('npm is missing: it comes with Node from https://nodejs.org.')
   const flags = ['--include=dev', '--include=optional', '--ignore-scripts', '--no-audit', '--no-fund']
-  const { ok, output } = await step(npm[0], [...npm.slice(1), 'ci', ...flags, '--no-progress'])
+  // As a script of `npm install -g` or `npm pack --dry-run`, this npm would inherit their options.
+  const here = ['--global=false', '--location=project', '--dry-run=false', `--prefix=${root}`]
+  const { ok, output } = await step(npm[0], [...npm.slice(1), 'ci', ...flags, ...here, '--no-progress'])
   if (!ok) throw new Fault(`npm could not install the packages:\n${npmErrors(output)}`)
 }
 
