@@ -119,3 +119,5 @@ export function setRedisUrl(url: string): void {
 
 /** The data folder, also when other variables have faults that `doctor` is about to report. */
 export const readDataDir = (): string => examineEnvironment(process.env).environment.dataDir
+
+export const readVariables = (): Env => process.env

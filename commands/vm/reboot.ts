@@ -9,7 +9,7 @@ export default powerCommand(guestPower, {
   bulk: guestBulk,
   aliases: { es: ['reiniciar'] },
   risk: 'endangers',
-  args: { timeout: arg.integer({ min: 5, max: 3600 }).prefault('60') },
+  args: { timeout: arg.seconds({ min: 5, max: 3600 }).prefault('60') },
   text: {
     en: {
       summary: 'Reboot a VM or container, which also applies pending changes',

@@ -9,7 +9,7 @@ export default powerCommand(guestPower, {
   bulk: guestBulk,
   aliases: { es: ['apagar'] },
   risk: 'endangers',
-  args: { timeout: arg.integer({ min: 5, max: 3600 }).prefault('60'), force: arg.boolean().prefault('false') },
+  args: { timeout: arg.seconds({ min: 5, max: 3600 }).prefault('60'), force: arg.boolean().prefault('false') },
   text: {
     en: {
       summary: 'Shut down a VM or container',

@@ -1,3 +1,4 @@
+import { yamlLimits } from '../config/yaml-limits.ts'
 import { Refused } from '../core/errors.ts'
 import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
@@ -12,7 +13,9 @@ export async function findBlueprint(blueprints: Blueprints, given: string, words
   const found = await readBlueprint(blueprints, given)
   if ('blueprint' in found) return found.blueprint
   const [first] = found.faults
-  const fault = first ? `${words.blueprint.line} ${first.line}, ${first.path} ${describeFault(first, words)}` : ''
+  const fault = first
+    ? [`${words.blueprint.line} ${first.line},`, first.path, describeFault(first, words)].filter(Boolean).join(' ')
+    : ''
   throw new Refused('blueprint-faulty', { file: given, count: found.faults.length, fault })
 }
 
@@ -21,7 +24,7 @@ export const shortName = (given: string): string =>
   given
     .trim()
     .replace(/^.*\//, '')
-    .replace(/\.(?:ya?ml|json)$/, '')
+    .replace(/\.(?:ya?ml|json)$/i, '')
 
 /** The blueprint with this name, or its errors. */
 export async function readBlueprint(blueprints: Blueprints, given: string) {
@@ -34,7 +37,7 @@ export async function readBlueprint(blueprints: Blueprints, given: string) {
 
 export function describeFault({ code, expects, near }: BlueprintFault, { blueprint: words }: Words): string {
   const wanted = expects && fill(words.expects[expects], { words: wordsOf[expects]?.join(', ') })
-  return fill(words.faults[code], { near, expects: wanted })
+  return fill(words.faults[code], { ...yamlLimits, near, expects: wanted })
 }
 
 export const stepTitle = ({ title: { kind, values } }: Pick<Step, 'title'>, { blueprint: say }: Words): string =>

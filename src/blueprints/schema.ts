@@ -1,5 +1,10 @@
 import { z } from 'zod'
 import { parseSize } from '../core/args.ts'
+import { cleanName } from '../core/pasted.ts'
+import { parseBoolean } from '../core/values/boolean.ts'
+import { parseChoice } from '../core/values/choice.ts'
+import { parseDurationMs } from '../core/values/duration.ts'
+import { findAmbiguousNumber } from '../core/values/number.ts'
 import { presets } from '../guests/presets.ts'
 import { contentOf, parseAddress, parseChecksum } from '../storage/download.ts'
 import { contentTypes, dependentStorageArgs, forEachStorageArg, storageTypes } from '../storage/storage-params.ts'
@@ -55,20 +60,20 @@ const kinds = {
   size: (text: string) => (parseSize(text, 'M') === undefined ? undefined : text),
   /** Such as `Storage:32G`. */
   disk: (text: string) => {
-    const [, storage, size] = /^([A-Za-z][\w.-]*):(\d[\w.]*)$/.exec(text) ?? []
+    const [, storage, size] = /^([A-Za-z][\w.-]*):(\d.*)$/.exec(text) ?? []
     return size !== undefined && parseSize(size, 'G') !== undefined ? { storage: storage!, size } : undefined
   },
   /** Such as `NASAccess:iso/Win11.iso`. */
   iso: fits(/^[A-Za-z][\w.-]*:iso\/[^/\s]+$/),
   priority: whole(0, 1000),
   tries: whole(0, 10),
-  boolean: (text: string) => (text === 'true' ? true : text === 'false' ? false : undefined),
-  preset: (text: string) => presets.find((one) => one === text),
-  storageType: (text: string) => storageTypes.find((one) => one === text),
-  content: (text: string) => contentTypes.find((one) => one === text),
-  state: (text: string) => states.find((one) => one === text),
-  drill: (text: string) => drills.find((one) => one === text),
-  duration: fits(/^\d{1,6}(?:s|m|h)$/),
+  boolean: parseBoolean,
+  preset: (text: string) => parseChoice(presets, text),
+  storageType: (text: string) => parseChoice(storageTypes, text),
+  content: (text: string) => parseChoice(contentTypes, text),
+  state: (text: string) => parseChoice(states, text),
+  drill: (text: string) => parseChoice(drills, text),
+  duration: (text: string) => (parseDurationMs(text) === undefined ? undefined : text),
   /** A URL without a password that does not lead to the node itself. */
   url: (text: string) => {
     try {
@@ -100,13 +105,32 @@ export const wordsOf: Partial<Record<Expected, readonly string[]>> = {
 export interface Issue {
   code: FaultCode
   expects?: Expected
+  near?: string
 }
+
+/** Paths and addresses can have any dash; in a name it is a hyphen that was autocorrected. */
+const clean = (text: string): string => (text.includes('/') ? text : cleanName(text).trim())
+
+function issueOf(kind: Expected, value: unknown): Issue {
+  if (value === undefined) return { code: 'missing' }
+  const near = typeof value === 'object' ? undefined : findAmbiguousNumber(String(value))
+  return near && ['size', 'disk', 'duration'].includes(kind)
+    ? { code: 'ambiguous-number', near }
+    : { code: 'wrong', expects: kind }
+}
+
+/** A list of words, also as Proxmox writes it: `images,rootdir`. */
+const wordList = <K extends Expected>(kind: K): z.ZodType<Value<K>[]> =>
+  z.preprocess(
+    (value) => (typeof value === 'string' ? value.split(/[\s,;]+/).filter(Boolean) : value),
+    z.array(leaf(kind)),
+  )
 
 function leaf<K extends Expected>(kind: K) {
   return z.unknown().transform((value, context): Value<K> => {
-    const parsed = value === undefined || typeof value === 'object' ? undefined : kinds[kind](String(value))
+    const parsed = value === undefined || typeof value === 'object' ? undefined : kinds[kind](clean(String(value)))
     if (parsed !== undefined) return parsed as Value<K>
-    const issue: Issue = value === undefined ? { code: 'missing' } : { code: 'wrong', expects: kind }
+    const issue = issueOf(kind, value)
     context.addIssue({ code: 'custom', message: issue.code, params: { ...issue } })
     return z.NEVER
   })
@@ -118,7 +142,7 @@ const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
 const cluster = map({
   name: leaf('clusterName'),
   first: leaf('node'),
-  join: z.array(leaf('node')).default([]),
+  join: wordList('node').default([]),
   link0: leaf('cidr').optional(),
   link1: leaf('cidr').optional(),
 })
@@ -127,8 +151,8 @@ const storage = map({
   id: leaf('storage'),
   type: leaf('storageType'),
   ...forEachStorageArg(() => leaf('word').optional()),
-  content: z.array(leaf('content')).optional(),
-  nodes: z.array(leaf('node')).optional(),
+  content: wordList('content').optional(),
+  nodes: wordList('node').optional(),
   shared: leaf('boolean').optional(),
   /** Data on its LUN may be lost. */
   wipe: leaf('boolean').optional(),
@@ -199,7 +223,6 @@ export type Blueprint = z.output<typeof blueprintSchema>
 
 interface Cross extends Issue {
   path: (string | number)[]
-  near?: string
 }
 
 /** Errors between several values: duplicate names, and references to names that do not exist. */
@@ -225,8 +248,7 @@ export function crossFaults({ storage, guests, ha }: Blueprint): Cross[] {
 
 /** `3m` → 180. */
 export function secondsOf(duration: string): number {
-  const unit = { s: 1, m: 60, h: 3600 }[duration.at(-1) as 's' | 'm' | 'h']
-  return Number(duration.slice(0, -1)) * unit
+  return Math.round(parseDurationMs(duration)! / 1000)
 }
 
 declare module '../core/services.ts' {

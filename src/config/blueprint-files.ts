@@ -1,21 +1,22 @@
-import { readdir, readFile, stat } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Blueprints } from '../blueprints/schema.ts'
-import { parseBlueprint, writeBlueprint } from './blueprint.ts'
+import { parseBlueprint, refuseFile, writeBlueprint } from './blueprint.ts'
+import { readTextFile } from './text-file.ts'
 
 /** The blueprints of the lab. */
 export const labBlueprints = fileURLToPath(new URL('../../../examples/', import.meta.url))
 
 const mostBytes = 256 * 1024
-const ending = /\.(?:ya?ml|json)$/
+const ending = /\.(?:ya?ml|json)$/i
 
 /** The blueprints of one folder. People give the name of a file and never a path, so a message cannot read other files. */
 export function openBlueprints(folder: string | undefined): Blueprints {
   const list = async (): Promise<string[] | undefined> => {
     if (folder === undefined) return undefined
     const files = await readdir(folder).catch(() => [])
-    return files.filter((file) => ending.test(file) && file !== 'quorum.yaml').sort()
+    return files.filter((file) => ending.test(file) && file.toLowerCase() !== 'quorum.yaml').sort()
   }
   return {
     list,
@@ -25,9 +26,8 @@ export function openBlueprints(folder: string | undefined): Blueprints {
         [one, one.replace(ending, '')].some((as) => as.toLowerCase() === wanted),
       )
       if (folder === undefined || file === undefined) return undefined
-      const path = join(folder, file)
-      if ((await stat(path)).size > mostBytes) return { faults: [{ line: 1, column: 1, path: '', code: 'syntax' }] }
-      return parseBlueprint(await readFile(path, 'utf8'))
+      const read = readTextFile(join(folder, file), mostBytes)
+      return 'text' in read ? parseBlueprint(read.text) : refuseFile(read.cause)
     },
     write: writeBlueprint,
   }

@@ -1,16 +1,52 @@
 import { stringify } from 'yaml'
 import type { z } from 'zod'
-import { type Blueprint, type BlueprintFault, blueprintSchema, crossFaults, type Issue } from '../blueprints/schema.ts'
+import {
+  type Blueprint,
+  type BlueprintFault,
+  blueprintSchema,
+  crossFaults,
+  type FaultCode,
+  type Issue,
+} from '../blueprints/schema.ts'
 import { closestMatches } from '../core/closest-matches.ts'
 import { type Path, pathText } from './faults.ts'
 import { readSource, type Source } from './source.ts'
+import type { SyntaxCause } from './syntax.ts'
+
+const faultCodes: Partial<Record<SyntaxCause, FaultCode>> = {
+  DUPLICATE_KEY: 'duplicate-key',
+  MULTIPLE_DOCS: 'second-document',
+  RESOURCE_EXHAUSTION: 'too-deep',
+  TAB_AS_INDENT: 'tab',
+  'circular-alias': 'bad-alias',
+  'unknown-alias': 'bad-alias',
+  'bad-key': 'bad-key',
+  'too-deep': 'too-deep',
+  'too-many-aliases': 'too-many-aliases',
+  'too-many-values': 'too-many-values',
+  'curly-quotes': 'curly-quotes',
+  'no-break-space': 'no-break-space',
+  'invisible-character': 'invisible-character',
+  encoding: 'encoding',
+}
+
+/** A fault of the file as a whole. */
+export const refuseFile = (code: FaultCode): { faults: BlueprintFault[] } => ({
+  faults: [{ line: 1, column: 1, path: '', code }],
+})
 
 /** Reads a blueprint, or lists all its faults. It contains no secrets, so `${…}` is plain text. */
 export function parseBlueprint(text: string): { blueprint: Blueprint } | { faults: BlueprintFault[] } {
   const { source, faults } = readSource(text)
-  const broken = faults.map(({ line, column, path }) => ({ line, column, path, code: 'syntax' as const }))
+  const broken = faults.map(({ line, column, path, cause }) => ({
+    line,
+    column,
+    path,
+    code: faultCodes[cause] ?? 'syntax',
+  }))
   if (!source || broken.length > 0) return { faults: broken }
-  const result = blueprintSchema.safeParse(source.data ?? {}, { reportInput: true })
+  if (source.data === undefined || source.data === null) return refuseFile('empty')
+  const result = blueprintSchema.safeParse(source.data, { reportInput: true })
   const found = result.success
     ? crossFaults(result.data).map(({ path, ...fault }) => ({ ...source.at(path), path: pathText(path), ...fault }))
     : result.error.issues.flatMap((issue) => faultsOf(issue, source))

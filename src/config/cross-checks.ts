@@ -1,4 +1,5 @@
 import { closestMatches } from '../core/closest-matches.ts'
+import { parseDurationMs } from '../core/values/duration.ts'
 import { hostAndPort, hostOf, isLinkLocal, isLoopback } from './address.ts'
 import type { Finding, Path } from './faults.ts'
 import type { ProcessRole } from './secret-places.ts'
@@ -158,18 +159,12 @@ function* oncallPolicy(file: Place): Iterable<Finding> {
   for (const steps of oncall.all('policy.*')) {
     let latestMs = 0
     for (const after of steps.all('*.after')) {
-      const ms = roughMs(after.text ?? '')
+      const ms = parseDurationMs(after.text ?? '') ?? 0
       const hint = 'Write the steps in the order of their times.'
       if (ms < latestMs) yield after.finding('comes before the step above it', hint)
       latestMs = Math.max(latestMs, ms)
     }
   }
-}
-
-/** 0 for what is no duration: the schema refuses it. */
-function roughMs(duration: string): number {
-  const [, digits = '0', unit = 'ms'] = /^(\d+)(ms|s|m|h)$/.exec(duration) ?? []
-  return Number(digits) * ({ ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit] ?? 1)
 }
 
 function* powerSources(written: Place): Iterable<Finding> {

@@ -1,5 +1,8 @@
 import { z } from 'zod'
+import { withoutInvisible } from '../core/pasted.ts'
 import { Secret } from '../core/secret.ts'
+import { parseChoice } from '../core/values/choice.ts'
+import { parseDurationMs } from '../core/values/duration.ts'
 
 /**
  * What the types below add to an issue of zod, whose message is what the fault says. Issues that zod raises by itself have the
@@ -62,7 +65,7 @@ export const list = <T extends z.ZodType>(item: T, example: string, least = 1) =
 
 export const oneOf = <const T extends string>(...words: T[]) =>
   leaf(words.length === 1 ? words[0]! : `one of ${words.join(', ')}`, `Write ${words.join(' or ')}.`, (text) =>
-    words.find((word) => word === text),
+    parseChoice(words, text),
   )
 
 export const matching = (pattern: RegExp, expects: string, hint: string) =>
@@ -74,39 +77,41 @@ export const wholeNumber = (least: number, most: number) =>
     return number >= least && number <= most ? number : undefined
   })
 
-const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const
-
-/** `250ms` → 250; undefined where it is not a duration. */
-function durationMs(text: string): number | undefined {
-  const [, digits, unit] = /^(\d{1,9})(ms|s|m|h)$/.exec(text) ?? []
-  return digits === undefined ? undefined : Number(digits) * unitMs[unit as keyof typeof unitMs]
-}
-
 /** `250ms`, `2s`, `5m`, `1h` → milliseconds, from `least` to `most` (both written the same way). */
 export const duration = (least: string, most: string) =>
   leaf(`a duration from ${least} to ${most}`, 'Write a whole number and its unit: 250ms, 2s, 5m or 1h.', (text) => {
-    const ms = durationMs(text)
-    return ms !== undefined && ms >= durationMs(least)! && ms <= durationMs(most)! ? ms : undefined
+    const ms = parseDurationMs(text)
+    return ms !== undefined && ms >= parseDurationMs(least)! && ms <= parseDurationMs(most)! ? ms : undefined
   })
 
 /** `90d` → 90. */
 export const days = (least: number, most: number) =>
   leaf(`a number of days from ${least}d to ${most}d`, 'Write a whole number and d: 90d.', (text) => {
-    const [, digits] = /^(\d{1,5})d$/.exec(text) ?? []
-    const count = Number(digits)
-    return digits !== undefined && count >= least && count <= most ? count : undefined
+    const count = (parseDurationMs(text) ?? Number.NaN) / 86_400_000
+    return Number.isInteger(count) && count >= least && count <= most ? count : undefined
   })
 
-/** Any text that is not empty. */
-export const secret = leaf(
-  'text',
-  `Write \${NAME} to take it from the environment, or \${file:PATH} to take it from a file.`,
-  (text) => {
-    if (text === '') wrong('is empty')
-    if (/\p{Cc}/u.test(text)) wrong('has a line break or another control character, which no request can carry')
-    return new Secret(text)
-  },
-)
+const secretHint = `Write \${NAME} to take it from the environment, or \${file:PATH} to take it from a file.`
+
+function readSecret(text: string): Secret {
+  if (text === '') wrong('is empty')
+  if (/\p{Cc}/u.test(text)) wrong('has a line break or another control character, which no request can carry')
+  return new Secret(text)
+}
+
+/** Any text that is not empty, exactly as it is written. */
+export const secret = leaf('text', secretHint, readSecret)
+
+/** A secret that a service has generated. It has no spaces or quotes, so those around it come from copying. */
+export const tokenSecret = leaf('text', secretHint, (text) => {
+  const token = withoutInvisible(text)
+    .trim()
+    .replace(/^["'“‘](.*)["'”’]$/, '$1')
+  if (/^[^\s!]+![\w.-]+=/.test(token)) wrong('holds the id of the token too', 'Write only what comes after the =.')
+  if (/[^\p{ASCII}]/u.test(token))
+    wrong('has a character that no token has, such as a long dash', 'Copy it again from where it was created.')
+  return readSecret(token)
+})
 
 /** A URL that is itself a secret. */
 export const secretUrl = leaf(

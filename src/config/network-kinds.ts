@@ -26,18 +26,19 @@ function parsed(text: string): URL {
 
 /** A Proxmox node, as `https://host:port`; 8006 where no port is written. */
 export const endpoint = leaf('an address of a node', 'Write https://ADDRESS:8006.', (text) => {
-  const url = parsed(text)
+  const url = parsed(text.includes('//') ? text.trim() : `https://${text.trim()}`)
   if (url.protocol !== 'https:') {
     wrong(
       'is not https: Proxmox answers its API only over TLS, and over http the token would travel in clear',
       'Write https://; a self-signed certificate is trusted by tls.fingerprints or tls.ca.',
     )
   }
-  if (url.pathname !== '/' || url.search !== '' || url.hash !== '') {
+  // The web interface keeps its state after a #, and other programs take the address with the path of the API.
+  if (!/^\/(?:api2\/json\/?)?$/.test(url.pathname) || url.search !== '') {
     wrong('has something after the port', 'Write https://ADDRESS:8006 alone; the path /api2/json is added.')
   }
   // The URL parser drops 443, the default port of https.
-  const port = url.port || (/:443\/?$/.test(text) ? '443' : '8006')
+  const port = url.port || (/^[^#]*:443(?:[/#]|$)/.test(text) ? '443' : '8006')
   return `https://${url.hostname}:${port}`
 })
 
@@ -100,7 +101,11 @@ export const fingerprint = leaf(
   "a certificate's SHA-256 fingerprint",
   'Copy it from the node: System → Certificates, or pvenode cert info.',
   (text) => {
-    const hex = text.replaceAll(':', '').toUpperCase()
+    const hex = text
+      .trim()
+      .replace(/^(?:sha-?(?:256|1))? ?(?:fingerprint)? ?[=:]?/i, '')
+      .replace(/[\s:-]/g, '')
+      .toUpperCase()
     if (/^[\dA-F]{40}$/.test(hex)) wrong('is a SHA-1 fingerprint, which can be forged')
     return /^[\dA-F]{64}$/.test(hex) ? pairs(hex) : undefined
   },

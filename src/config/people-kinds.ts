@@ -1,5 +1,6 @@
 import { closestMatches } from '../core/closest-matches.ts'
 import { languages } from '../core/language.ts'
+import { normalizeTimes } from '../core/values/times.ts'
 import { leaf, oneOf, wrong } from './kinds.ts'
 
 const account = /^(?:slack:[UW][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._@-]{1,64})$/u
@@ -50,7 +51,7 @@ const minuteOfDay = (hours: string | undefined, minutes: string | undefined) => 
 
 /** `22:00-07:00` → minutes of the day. */
 export const quietHours = leaf('two times of the day', 'Write FROM-TO in 24 hours: "22:00-07:00".', (text) => {
-  const found = new RegExp(`^${clock}-${clock}$`).exec(text)
+  const found = new RegExp(`^${clock}-${clock}$`).exec(normalizeTimes(text))
   if (!found) return undefined
   const hours = { fromMinute: minuteOfDay(found[1], found[2]), toMinute: minuteOfDay(found[3], found[4]) }
   if (hours.fromMinute === hours.toMinute)
@@ -62,7 +63,7 @@ const weekdays = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 
 /** `mon 09:00` → ISO weekday and minute of the day. */
 export const handoff = leaf('a weekday and a time', 'Write it as "mon 09:00".', (text) => {
-  const [, day = '', hours, minutes] = new RegExp(`^([a-z]{3}) ${clock}$`).exec(text.toLowerCase()) ?? []
+  const [, day = '', hours, minutes] = new RegExp(`^([a-z]{3}) ${clock}$`).exec(normalizeTimes(text)) ?? []
   const weekday = weekdays.indexOf(day) + 1
   return weekday > 0 ? { weekday, minute: minuteOfDay(hours, minutes) } : undefined
 })

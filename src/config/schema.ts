@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { roles } from '../core/roles.ts'
+import { parseBoolean } from '../core/values/boolean.ts'
 import { eventKinds, severities } from '../ha/event.ts'
 import { installMap, passwordHash } from './install-kinds.ts'
 import {
@@ -13,6 +14,7 @@ import {
   oneOf,
   secret,
   secretUrl,
+  tokenSecret,
   wholeNumber,
   wrong,
 } from './kinds.ts'
@@ -52,12 +54,12 @@ const redisPrefix = matching(/^[\w{}.:-]{1,64}$/, 'letters, digits or - _ . : { 
 
 const tokenId = leaf('the id of an API token', 'Write USER@REALM!NAME, for example quorum@pve!bot.', (text) => {
   if (text.includes('=')) wrong('holds the secret too', 'Write only USER@REALM!NAME; the secret stands in secret.')
-  return /^[^\s:/!@]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(text) ? text : wrong('must be the id of an API token')
+  return /^[^\s:/!]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(text) ? text : wrong('must be the id of an API token')
 })
 
 const solo = duration('1s', '24h')
 const soloOrOff = z.unknown().transform((value, context): number | undefined => {
-  if (value === 'off' || value === false) return undefined
+  if (parseBoolean(String(value)) === false) return undefined
   const result = solo.safeParse(value)
   for (const issue of result.error?.issues ?? []) context.addIssue({ ...issue, code: 'custom' })
   return result.data
@@ -80,7 +82,7 @@ export function fileSchema(role: ProcessRole, folder: string) {
     fingerprints: list(fingerprint, '["AB:CD:…"]').optional(),
     ca: file(folder, reachesClusters).optional(),
   })
-  const token = map({ id: tokenId, secret })
+  const token = map({ id: tokenId, secret: tokenSecret })
   const cluster = map({
     name: clusterName,
     endpoints: list(endpoint, '[https://10.0.0.1:8006]'),
@@ -103,13 +105,13 @@ export function fileSchema(role: ProcessRole, folder: string) {
   })
   const chat = map({
     slack: map({
-      botToken: secret.optional(),
-      appToken: secret.optional(),
-      signingSecret: secret.optional(),
+      botToken: tokenSecret.optional(),
+      appToken: tokenSecret.optional(),
+      signingSecret: tokenSecret.optional(),
       apiUrl: apiUrl('/api/').optional(),
     }).optional(),
     discord: map({
-      token: secret.optional(),
+      token: tokenSecret.optional(),
       guilds: list(snowflake, '["123456789012345678"]', 0).prefault([]),
       apiUrl: apiUrl('/api').optional(),
     }).optional(),
@@ -149,7 +151,7 @@ export function fileSchema(role: ProcessRole, folder: string) {
     rotation: map({ everyone: list(name, '[ana, luis]'), handoff: handoff.prefault('mon 09:00') }).optional(),
     quiet: quietHours.optional(),
     policy: map({ critical: steps.optional(), warning: steps.optional(), info: steps.optional() }).prefault({}),
-    pager: map({ url: safeUrl, key: secret.optional(), hookSecret: secret.optional() }).optional(),
+    pager: map({ url: safeUrl, key: tokenSecret.optional(), hookSecret: secret.optional() }).optional(),
     severity: map(eventSeverities).prefault({}),
   })
   const checkTls = role === 'bot'

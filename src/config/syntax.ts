@@ -1,5 +1,10 @@
 import type { ErrorCode } from 'yaml'
 import type { Problem } from './faults.ts'
+import type { StrayCharacter } from './pasted-yaml.ts'
+import { type ExceededLimit, yamlLimits } from './yaml-limits.ts'
+
+/** Why a text is no usable YAML: an error of the parser, or one of Quorum's own. */
+export type SyntaxCause = ErrorCode | ExceededLimit | StrayCharacter | 'unknown-alias' | 'circular-alias' | 'bad-key'
 
 const otherError: Problem = {
   says: 'is not valid YAML here',
@@ -7,7 +12,26 @@ const otherError: Problem = {
 }
 
 /** The parser's own messages quote the file, which can contain secrets. */
-const problems: Partial<Record<ErrorCode, Problem>> = {
+const problems: Partial<Record<SyntaxCause, Problem>> = {
+  'too-deep': {
+    says: 'is nested too deeply',
+    hint: `The limit is ${yamlLimits.depth} levels. Close the brackets that are open.`,
+  },
+  'too-many-aliases': {
+    says: `has too many aliases: the limit is ${yamlLimits.aliasCount}`,
+    hint: 'Write the values instead of *name.',
+  },
+  'too-many-values': {
+    says: 'is too large',
+    hint: `The limit is ${yamlLimits.valueCount} values and 2 MiB, with aliases expanded. Write less, or fewer aliases.`,
+  },
+  'unknown-alias': { says: 'is an alias of nothing', hint: 'Quote text that begins with *: "*text".' },
+  'circular-alias': { says: 'contains itself', hint: 'Remove the alias.' },
+  'bad-key': { says: 'has a key that is not a plain word', hint: 'Use the keys that examples/quorum.yaml shows.' },
+  'curly-quotes': { says: 'has curly quotes', hint: 'Replace them by straight ones: "text".' },
+  'no-break-space': { says: 'has a no-break space', hint: 'Type the spaces of this line again.' },
+  'invisible-character': { says: 'has an invisible character', hint: 'Type this value again.' },
+  encoding: { says: 'has a character that is not UTF-8', hint: 'Save the file as UTF-8.' },
   ALIAS_PROPS: { says: 'an alias (*name) takes no tag or anchor', hint: 'Write the *name alone.' },
   BAD_ALIAS: { says: 'is not a name for an alias', hint: 'Text that begins with * or & needs quotes: "*text".' },
   BAD_DIRECTIVE: { says: 'is not a directive of YAML 1.2', hint: 'Remove the line that begins with %.' },
@@ -39,4 +63,4 @@ const problems: Partial<Record<ErrorCode, Problem>> = {
   },
 }
 
-export const syntaxProblem = (code: ErrorCode): Problem => problems[code] ?? otherError
+export const syntaxProblem = (code: SyntaxCause): Problem => problems[code] ?? otherError

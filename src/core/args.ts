@@ -1,4 +1,8 @@
 import { z } from 'zod'
+import { parseBoolean } from './values/boolean.ts'
+import { parseChoice } from './values/choice.ts'
+import { parseDurationMs } from './values/duration.ts'
+import { parseSize } from './values/size.ts'
 
 /**
  * The kinds of argument. A kind knows how its text becomes a value, how to say what it wants (`words.kinds`),
@@ -57,15 +61,8 @@ function tagged<S extends z.ZodType>(schema: S, meta: ArgMeta): S {
 const KiB = 1024
 export const MiB = KiB ** 2
 export const GiB = KiB ** 3
-const units: Record<string, number> = { K: KiB, M: KiB ** 2, G: KiB ** 3, T: KiB ** 4, P: KiB ** 5 }
 
-/** Bytes of `12G`, `512M`, `1.5T`, `4GB`, `4GiB`; a bare number counts in `bare`. Powers of 1024, as in Proxmox. */
-export function parseSize(text: string, bare: 'M' | 'G'): number | undefined {
-  const match = /^(\d{1,9}(?:\.\d{1,3})?)\s*([KMGTP]?)(?:i?B)?$/i.exec(text.trim())
-  if (!match) return undefined
-  const bytes = Number(match[1]) * units[(match[2] || bare).toUpperCase()]!
-  return bytes > 0 && bytes < 1000 * units.P! ? Math.round(bytes) : undefined
-}
+export { parseSize }
 
 /** `4 GiB`, `1.5 TiB`: as Proxmox's own interface writes it. */
 export function formatSize(bytes: number): string {
@@ -121,20 +118,15 @@ const integer = (options: { min: number; max: number }) =>
     { kind: 'integer', min: options.min, max: options.max },
   )
 
-const truths: ReadonlyMap<string, boolean> = new Map([
-  ...['true', 'yes', 'on', '1', 'si', 'sí', 'verdadero'].map((word) => [word, true] as const),
-  ...['false', 'no', 'off', '0', 'falso'].map((word) => [word, false] as const),
-])
-
 const boolean = () =>
   tagged(
-    token().transform((value, context) => truths.get(value.toLowerCase()) ?? refuse(context)),
+    token().transform((value, context) => parseBoolean(value) ?? refuse(context)),
     { kind: 'boolean', options: ['true', 'false'] },
   )
 
 const choice = <const O extends readonly [string, ...string[]]>(options: O) =>
   tagged(
-    token().transform((value, context): O[number] => options.find((o) => o === value.toLowerCase()) ?? refuse(context)),
+    token().transform((value, context): O[number] => parseChoice(options, value) ?? refuse(context)),
     { kind: 'choice', options },
   )
 
@@ -173,14 +165,26 @@ const matching = (kind: ArgKind, isValid: (value: string) => boolean) => () =>
 
 const isTag = (value: string) => /^\w[\w+.-]*$/.test(value)
 
-const unitSeconds: Record<string, number> = { m: 60, min: 60, h: 3600, d: 86_400, w: 604_800 }
+/** A number of seconds, or a duration such as `2min`. */
+const seconds = ({ min, max }: { min: number; max: number }): z.ZodType<number, string> =>
+  tagged(
+    token().transform((value, context) => {
+      const count = (parseDurationMs(value.replace(/^\+?(\d+)$/, '$1s')) ?? Number.NaN) / 1000
+      return Number.isInteger(count) && count >= min && count <= max ? count : refuse(context)
+    }),
+    { kind: 'integer', min, max },
+  )
+
+const longestLifetimeSeconds = 999 * 7 * 86_400
 
 /** Seconds of `30min`, `12h`, `7d`, `2w`. */
 const lifetime = () =>
   tagged(
     token().transform((value, context) => {
-      const [, count, unit] = /^([1-9]\d{0,2})\s*(min|[mhdw])$/.exec(value) ?? []
-      return unit === undefined ? refuse(context) : Number(count) * unitSeconds[unit]!
+      // For the life of a guest, `3M` can be months as well as minutes.
+      if (/^\d+\s*M$/.test(value)) return refuse(context)
+      const lifetimeSeconds = Math.round((parseDurationMs(value) ?? 0) / 1000)
+      return lifetimeSeconds >= 60 && lifetimeSeconds <= longestLifetimeSeconds ? lifetimeSeconds : refuse(context)
     }),
     { kind: 'lifetime' },
   )
@@ -241,9 +245,16 @@ export const arg = {
   tags: matching('tags', (value) => value.split(/[,; ]+/).every(isTag)),
   snapshot: matching('snapshot', (value) => /^(?!(?:current|pending)$)[a-z][\w-]{1,39}$/i.test(value)),
   /** `dhcp`, or an IPv4 address with its prefix length. */
-  address: matching('address', (value) => value === 'dhcp' || z.regexes.cidrv4.test(value)),
+  address: () =>
+    tagged(
+      token()
+        .toLowerCase()
+        .transform((value, context) => (value === 'dhcp' || z.regexes.cidrv4.test(value) ? value : refuse(context))),
+      { kind: 'address' },
+    ),
   ip: matching('ip', (value) => z.regexes.ipv4.test(value)),
   lifetime,
+  seconds,
   newSize,
   vmid,
   /** Bytes. */

@@ -1,6 +1,7 @@
 import type { Aliases, Command, Group } from './command.ts'
 import type { Language } from './language.ts'
 import type { Token } from './parse.ts'
+import { cleanName, withoutPunctuation } from './pasted.ts'
 import { plain, suggestCommands } from './suggest.ts'
 import type { Worker } from './worker.ts'
 
@@ -113,7 +114,7 @@ export class Catalogue {
     for (const count of [3, 2, 1]) {
       if (tokens.length < count) continue
       const typed = tokens.slice(0, count).map(({ text }) => text)
-      const found = this.spellings.get(plain(typed.join(' ')))
+      const found = this.#findSpelling(typed.join(' '))
       if (found) {
         const { entry, language } = found
         return { entry, rest: tokens.slice(count), ...(language === undefined ? {} : { language }) }
@@ -121,7 +122,34 @@ export class Catalogue {
     }
     return suggestCommands(tokens, this)
   }
+
+  #findSpelling(typed: string): Spelling | undefined {
+    const words = plain(cleanName(withoutPunctuation(typed)))
+    const statement = words.replace(/^¿|\?$/g, '')
+    const found = this.spellings.get(shortcuts.get(statement) ?? translateMiddleWord(statement))
+    // A question is never taken for an order to change something.
+    return statement === words || found?.entry.command.risk === 'reads' ? found : undefined
+  }
 }
+
+const middleWords: ReadonlyMap<string, string> = new Map([
+  ['grupo', 'group'],
+  ['disco', 'disk'],
+  ['dispositivo', 'device'],
+])
+
+/** `ha grupo crear` is `ha group crear`. Groups and commands declare their aliases, but a folder between them cannot. */
+const translateMiddleWord = (words: string): string =>
+  words.replace(/(?<= )\S+(?= )/, (word) => middleWords.get(word) ?? word)
+
+/** Single words that people type for a command of a group. */
+const shortcuts: ReadonlyMap<string, string> = new Map([
+  ['ack', 'incident ack'],
+  ['acknowledge', 'incident ack'],
+  ['reconocer', 'incidente ack'],
+  ['incidents', 'incident list'],
+  ['incidentes', 'incidente list'],
+])
 
 interface Word {
   word: string

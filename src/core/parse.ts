@@ -1,66 +1,18 @@
 import { z } from 'zod'
-import { describeArg, findArg } from './args.ts'
+import { arg, describeArg, findArg } from './args.ts'
 import { closestMatches } from './closest-matches.ts'
 import type { Command } from './command.ts'
 import { Refused, refuseAll } from './errors.ts'
+import { withoutPunctuation } from './pasted.ts'
+import type { Token } from './tokenize.ts'
+import { type Argument, cleanValue, isFreeText, join, readValue } from './typed-value.ts'
+import { parseBoolean } from './values/boolean.ts'
+import { findAmbiguousNumber } from './values/number.ts'
 
-export interface Token {
-  text: string
-  /** It was in quotes from its first character: never read as `key:value`. */
-  quoted: boolean
-}
-
-/** For each opening quote the characters that can close it. */
-const closing: Record<string, string> = {
-  '"': '"',
-  "'": "'",
-  '“': '”',
-  '”': '”',
-  '„': '“”',
-  '‘': '’',
-  '«': '»',
-  '`': '`',
-}
-
-/** Longest line that is read; longer ones are refused before anything looks at them. */
-export const longestLine = 4000
-
-/**
- * Splits a line as a shell would: spaces separate, quotes keep them (also the curly ones that chat clients make), a
- * quote in the middle of a word is a plain character unless it follows `:` or `=`.
- * @throws Refused `open-quote`, `too-long`
- */
-export function tokenize(line: string): Token[] {
-  if (line.length > longestLine) throw new Refused('too-long', { length: line.length, most: longestLine })
-  const tokens: Token[] = []
-  const characters = [...line.normalize('NFC')]
-  let i = 0
-  while (i < characters.length) {
-    if (/\s/u.test(characters[i]!)) {
-      i += 1
-      continue
-    }
-    let text = ''
-    const quoted = closing[characters[i]!] !== undefined
-    while (i < characters.length && !/\s/u.test(characters[i]!)) {
-      const close = text === '' || /[:=]$/.test(text) ? closing[characters[i]!] : undefined
-      if (close === undefined) {
-        text += characters[i]
-        i += 1
-        continue
-      }
-      const end = characters.findIndex((character, j) => j > i && close.includes(character))
-      if (end < 0) throw new Refused('open-quote', { quote: characters[i]! })
-      text += characters.slice(i + 1, end).join('')
-      i = end + 1
-    }
-    tokens.push({ text, quoted })
-  }
-  return tokens
-}
+export { longestLine, type Token, tokenize } from './tokenize.ts'
 
 /** Arguments that every command takes. */
-const common = ['cluster', 'explain'] as const
+const common = { cluster: arg.word(), explain: arg.boolean() }
 
 /** What was typed behind a command's name. */
 export interface GivenArguments {
@@ -77,7 +29,7 @@ export interface GivenArguments {
  * @throws Refused `unknown-argument`, `twice`, `no-value`, `left-over`, with everything else that is wrong in the line
  */
 export function assignArguments(tokens: readonly Token[], command: Command): GivenArguments {
-  const { given, faults } = new Assignment(command).read(tokens)
+  const { given, faults } = new Assignment(command, tokens).read()
   if (faults.length > 0) {
     // An argument with a mistyped name was given: it is not missing as well.
     const meant = faults.map(({ values }) => values.near)
@@ -89,121 +41,178 @@ export function assignArguments(tokens: readonly Token[], command: Command): Giv
 }
 
 /** `--key=value` or `--key`; chat clients turn two hyphens into a dash. */
-const optionPattern = /^(?:--|—|–)([a-z][\w-]*)(?:[:=]([\s\S]*))?$/iu
+const optionPattern = /^(?:--|—|–)([a-z][\w-]*)(?:[:=]([\s\S]*)|[.,])?$/iu
 const isOption = ({ text, quoted }: Token): boolean => !quoted && optionPattern.test(text)
+
+const pairPattern = /^([a-z][\w-]*)\p{Cf}*[:=]([\s\S]*)$/iu
 
 /** One line's arguments while they are read. A fault is noted and reading goes on, so that all faults are found. */
 class Assignment {
-  readonly #command: Command
-  readonly #known: ReadonlySet<string>
+  readonly #schemas: ReadonlyMap<string, z.ZodType>
   readonly #positionals: readonly string[]
   /** The last positional argument, if it is text or a command, takes all remaining words, as in `help vm create`. */
   readonly #greedy: string | undefined
+  readonly #greedyWords: Token[] = []
   readonly #values: Record<string, string> = {}
   readonly #faults: Refused[] = []
-  /** The last word went to the positional that takes all words that are left. */
-  #isInGreedy = false
+  readonly #unread: Token[]
 
-  constructor(command: Command) {
-    this.#command = command
-    this.#known = new Set([...Object.keys(command.args.shape), ...common])
+  constructor(command: Command, tokens: readonly Token[]) {
+    this.#schemas = new Map(Object.entries({ ...command.args.shape, ...common }))
     this.#positionals = command.positionals ?? []
+    this.#unread = [...tokens]
     const last = this.#positionals.at(-1)
     this.#greedy = last !== undefined && ['text', 'command'].includes(this.#kindOf(last)) ? last : undefined
   }
 
-  read(tokens: readonly Token[]): { given: GivenArguments; faults: Refused[] } {
-    for (let i = 0; i < tokens.length; ) {
-      const token = tokens[i]!
-      const taken = this.#readOption(token, tokens[i + 1])
-      if (taken === 0 && !this.#readPair(token)) this.#readWord(token)
-      i += Math.max(1, taken)
+  read(): { given: GivenArguments; faults: Refused[] } {
+    while (this.#unread.length > 0) {
+      const token = this.#takeToken()
+      if (!this.#readOption(token) && !this.#readPair(token)) this.#readWord(token)
     }
-    const { cluster, explain, ...values } = this.#values
-    const given = {
-      values,
-      ...(cluster === undefined ? {} : { cluster }),
-      explain: explain !== undefined && !/^(false|no|off)$/i.test(explain),
+    if (this.#isInGreedy()) {
+      this.#values[this.#greedy!] = cleanValue(this.#argument(this.#greedy!), join(this.#greedyWords, ' '))
     }
+    const { cluster, explain = 'false', ...values } = this.#values
+    const given: GivenArguments = { values, explain: parseBoolean(explain) !== false }
+    if (cluster !== undefined) given.cluster = cluster
     return { given, faults: this.#faults }
   }
 
-  /** `--key=value`, `--key value`, `--flag`. Returns how many tokens it took; 0 for anything else. */
-  #readOption({ text, quoted }: Token, next: Token | undefined): number {
-    const option = quoted ? undefined : optionPattern.exec(text)
-    if (!option) return 0
-    const key = option[1]!.toLowerCase()
-    const value = option[2]
-    if (!this.#known.has(key)) {
-      const fault = unknownArgument(key, this.#known)
+  /** `memory = 4G` is read like `memory= 4G`. */
+  #takeToken(): Token {
+    const token = this.#unread.shift()!
+    const isName = !token.quoted && this.#schemas.has(token.text.toLowerCase()) && !this.#isInFreeText()
+    if (!isName || !/^[:=]/.test(this.#unread[0]?.text ?? '')) return token
+    return join([token, this.#unread.shift()!], '')
+  }
+
+  /** `--key=value`, `--key value`, `--flag`. False for anything else. */
+  #readOption(token: Token): boolean {
+    if (!isOption(token)) return false
+    const [, name = '', value] = optionPattern.exec(token.text)!
+    const key = name.toLowerCase()
+    const [next] = this.#unread
+    const hasNext = next !== undefined && !isOption(next)
+    if (!this.#schemas.has(key)) {
+      const fault = unknownArgument(key, [...this.#schemas.keys()])
       this.#faults.push(fault)
       const isFlag = fault.values.near !== undefined && this.#kindOf(String(fault.values.near)) === 'boolean'
       // The next word is the value of the unknown argument, unless it is clearly something else.
-      const hasOwnValue = value === undefined && !isFlag && next && !isOption(next) && !/[:=]/.test(next.text)
-      return hasOwnValue ? 2 : 1
-    }
-    const isBare = this.#kindOf(key) === 'boolean' && !/^(?:true|false|yes|no|on|off|s[ií])$/i.test(next?.text ?? '')
-    if (value !== undefined || isBare) {
-      this.#put(key, value ?? 'true')
-      return 1
-    }
-    // `--description --start`: the description is missing.
-    const isMissing = next === undefined || isOption(next)
-    this.#put(key, isMissing ? '' : next.text)
-    return isMissing ? 1 : 2
-  }
-
-  /** `key:value`, `key=value`. False for anything else. */
-  #readPair({ text, quoted }: Token): boolean {
-    const pair = quoted ? undefined : /^([a-z][\w-]*)[:=]([\s\S]*)$/iu.exec(text)
-    if (!pair) return false
-    const key = pair[1]!.toLowerCase()
-    if (this.#known.has(key)) {
-      this.#put(key, pair[2]!)
+      if (value === undefined && !isFlag && hasNext && !/[:=]/.test(next.text)) this.#unread.shift()
       return true
     }
-    // `memry:4G` is a typing error, not a guest's name; `vm:100` and `https://…` are values.
-    const isMistyped = key.length >= 4 && !/^[a-z]+:\/\//i.test(text) && closestMatches(key, this.#known, 1).length > 0
-    if (!isMistyped && this.#hasRoom()) return false
-    this.#faults.push(unknownArgument(key, this.#known))
+    const isFlag = this.#kindOf(key) === 'boolean' && !isBooleanWord(next?.text ?? '')
+    if (value !== undefined) this.#put(key, { ...token, text: value })
+    else if (isFlag) this.#put(key, { ...token, text: 'true' })
+    else if (hasNext) this.#put(key, this.#unread.shift()!)
+    else this.#faults.push(new Refused('no-value', { arg: key }))
     return true
   }
 
+  /** `key:value`, `key=value`, `key: value`. False for anything else. */
+  #readPair(token: Token): boolean {
+    const pair = token.quoted ? undefined : pairPattern.exec(token.text)
+    if (!pair) return false
+    const key = pair[1]!.toLowerCase()
+    const endsAtSeparator = pair[2] === '' && !token.endsQuoted
+    // In a note, `cluster: it is back` is a part of the sentence.
+    if (endsAtSeparator && this.#isInFreeText()) return false
+    if (this.#schemas.has(key)) {
+      const isValueNext = endsAtSeparator && this.#isValueNext(key)
+      this.#put(key, isValueNext ? this.#unread.shift()! : { ...token, text: pair[2]! })
+      return true
+    }
+    if (!this.#isNamed(token) && this.#hasRoom()) return false
+    this.#faults.push(unknownArgument(key, [...this.#schemas.keys()]))
+    return true
+  }
+
+  /** Nothing tells where the free text of `description: before upgrade` ends, so it needs quotes. */
+  #isValueNext(key: string): boolean {
+    const words = this.#followingWords()
+    if (words.length > 1 && isFreeText(key)) return words[0]!.quoted
+    return words.length > 0
+  }
+
   /** A value without its argument's name. */
-  #readWord({ text }: Token): void {
-    if (this.#isInGreedy) {
-      this.#values[this.#greedy!] += ` ${text}`
+  #readWord(token: Token): void {
+    if (this.#isInGreedy()) {
+      this.#greedyWords.push(token)
       return
     }
     const name = this.#positionals.find(
-      (positional) => !(positional in this.#values) && this.#accepts(positional, text),
+      (positional) => !(positional in this.#values) && this.#accepts(positional, token),
     )
-    if (name === undefined) this.#faults.push(new Refused('left-over', { given: text.slice(0, 80) }))
-    else this.#values[name] = text
-    this.#isInGreedy = name !== undefined && name === this.#greedy
+    if (name === undefined) this.#faults.push(new Refused('left-over', { given: token.text.slice(0, 80) }))
+    else if (name !== this.#greedy) this.#values[name] = this.#takeValue(name, token)
+    else {
+      this.#values[name] = token.text
+      this.#greedyWords.push(token)
+    }
   }
 
   /** A required argument takes any word, so that people read what is wrong with it. */
-  #accepts(positional: string, text: string): boolean {
-    const { required, looks } = describeArg(this.#command.args.shape[positional] as z.ZodType)
-    return required || looks === undefined || looks.test(text)
+  #accepts(positional: string, token: Token): boolean {
+    const argument = this.#argument(positional)
+    const { required, looks } = describeArg(argument.schema)
+    return required || looks === undefined || looks.test(cleanValue(argument, token))
+  }
+
+  /** Whether a token names an argument. `memry:4G` does, with a typing error; `vm:100`, `node1:2` and `https://…` are values. */
+  #isNamed(token: Token): boolean {
+    if (token.quoted) return false
+    const key = pairPattern.exec(token.text)?.[1]?.toLowerCase() ?? ''
+    if (isOption(token) || this.#schemas.has(key)) return true
+    return (
+      key.length >= 4 &&
+      !/\d:\d{1,4}(?:,|$)/.test(token.text) &&
+      !/^[a-z]+:\/\//i.test(token.text) &&
+      closestMatches(key, this.#schemas.keys(), 1).length > 0
+    )
+  }
+
+  /** The unread tokens before the next named argument. */
+  #followingWords(): Token[] {
+    // `disk: Storage:32G` has one value, although `storage` can be an argument too.
+    const end = this.#unread.findIndex((token) => this.#isNamed(token) && !/^storage:\d/i.test(token.text))
+    return end === -1 ? [...this.#unread] : this.#unread.slice(0, end)
+  }
+
+  #takeValue(name: string, first: Token): string {
+    const { value, extraCount } = readValue(this.#argument(name), first, this.#followingWords())
+    this.#unread.splice(0, extraCount)
+    return value
+  }
+
+  #put(key: string, first: Token): void {
+    if (first.text === '') this.#faults.push(new Refused('no-value', { arg: key }))
+    else if (key in this.#values) this.#faults.push(new Refused('twice', { arg: key }))
+    else this.#values[key] = this.#takeValue(key, first)
+  }
+
+  #isInGreedy(): boolean {
+    return this.#greedyWords.length > 0
+  }
+
+  #isInFreeText(): boolean {
+    return this.#isInGreedy() && isFreeText(this.#greedy!)
   }
 
   #hasRoom(): boolean {
-    return this.#isInGreedy || this.#positionals.some((positional) => !(positional in this.#values))
+    return this.#isInGreedy() || this.#positionals.some((positional) => !(positional in this.#values))
   }
 
-  #put(key: string, value: string): void {
-    if (value === '') this.#faults.push(new Refused('no-value', { arg: key }))
-    else if (key in this.#values) this.#faults.push(new Refused('twice', { arg: key }))
-    else this.#values[key] = value
+  #argument(name: string): Argument {
+    return { name, schema: this.#schemas.get(name)! }
   }
 
   #kindOf(name: string): string {
-    if (name === 'explain') return 'boolean'
-    return name === 'cluster' ? 'text' : describeArg(this.#command.args.shape[name] as z.ZodType).kind
+    return describeArg(this.#argument(name).schema).kind
   }
 }
+
+const isBooleanWord = (text: string): boolean => parseBoolean(withoutPunctuation(text)) !== undefined
 
 function unknownArgument(given: string, known: Iterable<string>): Refused {
   const [close] = closestMatches(given, known, 1)
@@ -236,6 +245,11 @@ function valueFaults({ values }: WithValues, command: Command): Refused[] {
     const { kind, longest, min, max, options } = describeArg(schema)
     const typed = given.trim()
     if (typed.length > longest) return new Refused('long-argument', { arg, length: typed.length, most: longest })
+    const number = findAmbiguousNumber(typed)
+    if (number && schema.safeParse(typed.replace(number, '1')).success) {
+      const whole = typed.replace(number, number.replace(/\D/, ''))
+      return new Refused('ambiguous-number', { arg, number, whole })
+    }
     const wants = {
       kind,
       ...(min === undefined ? {} : { min }),

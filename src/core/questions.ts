@@ -74,6 +74,18 @@ const rules: readonly Rule[] = [
     pattern: /^(?:muestra|muestrame|lista|ver)(?: todas)?(?: las)? (?:vms?|maquinas(?: virtuales)?)$/i,
     line: 'vm list',
   },
+  {
+    language: 'en',
+    pattern:
+      /^(?:what(?: is|s)|is anything|(?:what|which) (?:vms|nodes|guests) are) (?:down|broken|offline|wrong)(?: (?:right )?now)?$/i,
+    line: 'down',
+  },
+  {
+    language: 'es',
+    pattern:
+      /^(?:(?:que (?:\w+ )?(?:estan?|hay)|hay algo) (?:caid[oa]s?|fallando|mal)|que (?:se cayo|falla))(?: ahora)?$/i,
+    line: 'down',
+  },
   { language: 'en', pattern: /^why (?:is|was|does|did) (\S+) .+$/i, line: 'why $1' },
   {
     language: 'es',

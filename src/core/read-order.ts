@@ -6,10 +6,12 @@ import type { Target } from './message.ts'
 import type { Order } from './order.ts'
 import { shortTitle } from './order-card.ts'
 import { assignArguments, type Token, tokenize } from './parse.ts'
+import { unwrapLine } from './pasted.ts'
 import { questionIn } from './questions.ts'
 import { isComplete } from './refusal.ts'
 import { placeOf, requireRole, rightsFor } from './rights.ts'
 import type { Identity } from './roles.ts'
+import { refuseLongLine } from './tokenize.ts'
 
 /**
  * Turns a typed line into an order: finds its command, its arguments and its cluster, and checks the person's role.
@@ -62,10 +64,11 @@ function requireOpenChannel(target: Target, { channels }: DispatchServices): voi
 /** The cluster that was typed, else the channel's, else the only one. */
 function chooseCluster(named: string | undefined, target: Target, services: DispatchServices): string | undefined {
   const { names } = services.clusters
-  if (named !== undefined && !names.includes(named)) {
-    throw new Refused('unknown-cluster', { given: named, clusters: names.join(', '), first: names[0] ?? '' })
-  }
-  return named ?? services.channels.clusterOf(target) ?? (names.length === 1 ? names[0] : undefined)
+  if (named === undefined) return services.channels.clusterOf(target) ?? (names.length === 1 ? names[0] : undefined)
+  if (names.includes(named)) return named
+  const alike = names.filter((name) => name.toLowerCase() === named.toLowerCase())
+  if (alike.length === 1) return alike[0]
+  throw new Refused('unknown-cluster', { given: named, clusters: names.join(', '), first: names[0] ?? '' })
 }
 
 /** Language and time zone of a person: what they set, then the configuration, then the platform, then the channel. */
@@ -99,7 +102,8 @@ export interface ReadLine {
  * @throws Refused `empty`, `unknown-command`, `unknown-command-near`, `unknown-command-in-group`
  */
 export function readLine(text: string, catalogue: Catalogue): ReadLine {
-  const tokens = withoutPrefix(tokenize(text))
+  refuseLongLine(text)
+  const tokens = tokenize(unwrapLine(text).replace(/^\/(?=\S)/, ''))
   const question = questionIn(tokens.map((token) => token.text).join(' '))
   const found = catalogue.find(question ? tokenize(question.line) : tokens)
   if (!found) throw new Refused('empty')
@@ -118,13 +122,6 @@ export function tryReadLine(text: string, catalogue: Catalogue): ReadLine | unde
     if (error instanceof Refused) return undefined
     throw error
   }
-}
-
-/** The tokens without the leading `/pve` or `/`. */
-function withoutPrefix(tokens: Token[]): Token[] {
-  const [first, ...rest] = tokens
-  if (!first?.text.startsWith('/') || first.text === '/') return tokens
-  return first.text.toLowerCase() === '/pve' ? rest : [{ ...first, text: first.text.slice(1) }, ...rest]
 }
 
 /** Suggests the closest command, followed by the arguments that were typed if that command takes them. */

@@ -33,6 +33,7 @@ export const elsewhere: Readonly<Record<string, string>> = {
   'vm restore': 'backup restore',
   'vm rename': 'vm set',
   'node start': 'node wake',
+  'ha group': 'ha group list',
   'drill start': 'drill run',
 }
 

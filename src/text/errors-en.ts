@@ -12,6 +12,10 @@ export const errorsEn = {
   'no-value': { says: 'The argument {arg} has no value.', hint: '{arg}:VALUE' },
   'left-over': { says: '{command} does not take "{given}".', hint: 'help {command}' },
   'bad-argument': { says: '{arg}: "{given}" is not {wants}.', hint: 'help {command}' },
+  'ambiguous-number': {
+    says: '{arg}: {number} is ambiguous: the separator can mean thousands or decimals.',
+    hint: 'Write {arg}:{whole} for thousands, or use at most two decimals.',
+  },
   'long-argument': {
     says: '{arg} has {length} characters; the most is {most}. Nothing was changed.',
     hint: 'Send the same line with a shorter {arg}.',

@@ -14,6 +14,10 @@ export const errorsEs = translateErrors(errorsEn, {
   'no-value': { says: 'El argumento {arg} no tiene valor.', hint: '{arg}:VALOR' },
   'left-over': '{command} no acepta «{given}».',
   'bad-argument': '{arg}: «{given}» no es {wants}.',
+  'ambiguous-number': {
+    says: '{arg}: {number} es ambiguo: el separador puede indicar miles o decimales.',
+    hint: 'Escribe {arg}:{whole} si son miles, o usa como máximo dos decimales.',
+  },
   'long-argument': {
     says: '{arg} tiene {length} caracteres; el máximo es {most}. No se cambió nada.',
     hint: 'Envía la misma línea con {arg} más corto.',

@@ -130,7 +130,7 @@ describe('refusals', () => {
       /travel in clear/,
     ],
     [
-      'clusters: [{ name: a, endpoints: [h:8006], token: { id: q@pve!bot, secret: x } }]',
+      'clusters: [{ name: a, endpoints: [ftp://h:8006], token: { id: q@pve!bot, secret: x } }]',
       'clusters[0].endpoints[0]',
       /https/,
     ],

@@ -29,8 +29,9 @@ describe('sizes', () => {
 
   test('a bare number counts in what Proxmox counts it in', () => expect(parseSize('32', 'G')).toBe(32 * KiB ** 3))
 
-  test.each(['', '0', '-1G', 'G', '1,5G', '1e9', '12X', '12GG', 'NaN', '9999999999T', '١٢G'])('%j is no size', (text) =>
-    expect(parseSize(text, 'G')).toBeUndefined(),
+  test.each(['', '0', '-1G', 'G', '1,000G', '1.000G', '512B', '1e9', '12X', '12GG', 'NaN', '9999999999T', '١٢G'])(
+    '%j is no size',
+    (text) => expect(parseSize(text, 'G')).toBeUndefined(),
   )
 
   test('what is written for a size is read as nearly that size', () => {

@@ -206,7 +206,7 @@ describe('assignArguments', () => {
   })
 
   test('key:value, key=value and --key value are the same, wherever they stand', () => {
-    const value = fc.stringMatching(/^[A-Za-z0-9./][A-Za-z0-9./:=-]{0,10}$/)
+    const value = fc.stringMatching(/^[A-Za-z0-9./][A-Za-z0-9./:=-]{0,10}$/).filter((text) => !text.endsWith('.'))
     fc.assert(
       fc.property(value, fc.boolean(), (text, before) => {
         const forms = [`storage:${text}`, `storage=${text}`, `--storage ${text}`, `--storage=${text}`]

@@ -55,50 +55,58 @@ const ROOT = 'ticket+csrf'
 describe.each(endpoints)('$key', (endpoint) => {
   const { facts, params } = endpoint
 
-  test('an unknown parameter is refused', async ({ skip }) => {
-    if (facts.additionalProperties) skip('takes any parameter')
-    const answer = await call(endpoint, ROOT, { 'no-such-thing': '1' })
-    expect(answer).toMatchObject({ status: 400, reason: 'Parameter verification failed.' })
-    const text = 'property is not defined in schema and the schema does not allow additional properties'
-    expect(errorsOf(answer)).toMatchObject({ 'no-such-thing': text })
-  })
+  if (!facts.additionalProperties) {
+    test('an unknown parameter is refused', async () => {
+      const answer = await call(endpoint, ROOT, { 'no-such-thing': '1' })
+      expect(answer).toMatchObject({ status: 400, reason: 'Parameter verification failed.' })
+      const text = 'property is not defined in schema and the schema does not allow additional properties'
+      expect(errorsOf(answer)).toMatchObject({ 'no-such-thing': text })
+    })
+  }
 
   const required = params.filter(([, { optional, typeProperty }]) => !optional && typeProperty === undefined)
-  test.runIf(required.length > 0)('a missing parameter is refused', async () => {
-    const answer = await call(endpoint, ROOT)
-    expect(answer.status).toBe(400)
-    const missing = required.map(([name]) => [name, 'property is missing and it is not optional'])
-    expect(errorsOf(answer)).toMatchObject(Object.fromEntries(missing))
-  })
+  if (required.length > 0) {
+    test('a missing parameter is refused', async () => {
+      const answer = await call(endpoint, ROOT)
+      expect(answer.status).toBe(400)
+      const missing = required.map(([name]) => [name, 'property is missing and it is not optional'])
+      expect(errorsOf(answer)).toMatchObject(Object.fromEntries(missing))
+    })
+  }
 
   const typed = params.filter(([name, { type, enum: values }]) => {
     const plain = !name.includes('[n]')
     return plain && (Array.isArray(values) || type === 'integer' || type === 'number' || type === 'boolean')
   })
-  test.runIf(typed.length > 0)('a parameter of the wrong type is refused', async () => {
-    const answer = await call(endpoint, ROOT, Object.fromEntries(typed.map(([name]) => [name, 'bogus'])))
-    expect(answer.status).toBe(400)
-    for (const [name, { type, enum: values, typeProperty, requires, format }] of typed) {
-      const said = errorsOf(answer)[name]
-      // These depend on other parameters or have checks of their own before.
-      if (typeProperty !== undefined || requires !== undefined || (values && format)) continue
-      if (values && type === 'string') {
-        expect(said, name).toBe(`value 'bogus' does not have a value in the enumeration '${values.join(', ')}'`)
-      } else expect(said, name).toBe(`type check ('${type}') failed - got 'bogus'`)
-    }
-  })
+  if (typed.length > 0) {
+    test('a parameter of the wrong type is refused', async () => {
+      const answer = await call(endpoint, ROOT, Object.fromEntries(typed.map(([name]) => [name, 'bogus'])))
+      expect(answer.status).toBe(400)
+      for (const [name, { type, enum: values, typeProperty, requires, format }] of typed) {
+        const said = errorsOf(answer)[name]
+        // These depend on other parameters or have checks of their own before.
+        if (typeProperty !== undefined || requires !== undefined || (values && format)) continue
+        if (values && type === 'string') {
+          expect(said, name).toBe(`value 'bogus' does not have a value in the enumeration '${values.join(', ')}'`)
+        } else expect(said, name).toBe(`type check ('${type}') failed - got 'bogus'`)
+      }
+    })
+  }
 
-  test('nobody gets in without a login', async ({ skip }) => {
-    if (facts.permissions?.user === 'world') skip('open to the world')
-    const answer = await call(endpoint, 'none')
-    expect(answer).toMatchObject({ status: 401, reason: 'No ticket', text: '' })
-  })
+  if (facts.permissions?.user !== 'world') {
+    test('nobody gets in without a login', async () => {
+      const answer = await call(endpoint, 'none')
+      expect(answer).toMatchObject({ status: 401, reason: 'No ticket', text: '' })
+    })
+  }
 
   const { user, check } = facts.permissions ?? {}
   const needsRights = user === undefined && (!check || check[0] === 'perm')
-  test.runIf(needsRights)('a token without rights is refused', async () => {
-    const answer = await call(endpoint, 'token quorum@pve!none', { poolid: 'p1', path: '/vms/100' })
-    expect(answer.status).toBe(403)
-    expect(answer.reason).toMatch(/^Permission check failed/)
-  })
+  if (needsRights) {
+    test('a token without rights is refused', async () => {
+      const answer = await call(endpoint, 'token quorum@pve!none', { poolid: 'p1', path: '/vms/100' })
+      expect(answer.status).toBe(403)
+      expect(answer.reason).toMatch(/^Permission check failed/)
+    })
+  }
 })
