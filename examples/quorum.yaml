@@ -118,10 +118,12 @@ http:                                       # health, webhooks, one-time links
   install: { listen: 10.0.0.10:8486 }       # answer files for unattended installs; off unless it stands here
   hooks: { proxmox: { secret: "${PROXMOX_HOOK_SECRET}" } }   # Proxmox's notifications wake the watcher early: docs/proxmox-webhook.md
 
-# How a node that is off is started again: Wake-on-LAN, or a webhook (a smart plug, a BMC).
+# How a node that is off is started again: Wake-on-LAN, its BMC by Redfish, or a webhook of your own. docs/drills.md
+# Wake-on-LAN uses only the address that Proxmox has for the node: System → Options.
 power:
   pve1: { mac: bc:24:11:01:02:03 }
   pve2: { mac: bc:24:11:01:02:04, webhook: ${PVE2_POWER_WEBHOOK} }
+  # pve3: { redfish: { url: https://10.0.1.3, user: quorum, password: "${PVE3_BMC_PASSWORD}", tls: { fingerprints: ["AB:CD:…"] } } }
 
 # What a guest's users would notice, measured in drills.
 probes:

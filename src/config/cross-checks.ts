@@ -169,8 +169,14 @@ function* oncallPolicy(file: Place): Iterable<Finding> {
 
 function* powerSources(written: Place): Iterable<Finding> {
   for (const node of written.all('power.*')) {
-    if (!isMap(node.value) || node.at('mac').isGiven || node.at('webhook').isGiven) continue
-    yield node.finding('has neither mac nor webhook', 'Add mac: … for Wake-on-LAN, or webhook: … that switches it on.')
+    if (node.at('redfish').isGiven && node.at('webhook').isGiven) {
+      yield node.finding('has both redfish and webhook', 'Keep the one that switches this node.')
+    }
+    if (!isMap(node.value) || ['mac', 'webhook', 'redfish'].some((key) => node.at(key).isGiven)) continue
+    yield node.finding(
+      'has neither mac nor webhook nor redfish',
+      'Add mac: … for Wake-on-LAN, redfish: … for a BMC, or webhook: … that switches it on.',
+    )
   }
 }
 

@@ -45,6 +45,12 @@ export const endpoint = leaf('an address of a node', 'Write https://ADDRESS:8006
 /** A URL that may be shown. */
 export const url = leaf('a URL', 'Write the whole address: https://…', (text) => parsed(text).href)
 
+/** The URL of a device that takes a login, and therefore only over TLS. */
+export const httpsUrl = leaf('a URL with https', 'Write the whole address: https://…', (text) => {
+  const found = parsed(text)
+  return found.protocol === 'https:' ? found.href : undefined
+})
+
 /** A URL to which secrets are sent: https, or http on this machine. */
 export const safeUrl = leaf('a URL', 'Write the whole address: https://…', (text) => safe(text).href)
 

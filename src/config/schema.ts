@@ -24,6 +24,7 @@ import {
   file,
   fingerprint,
   folderPath,
+  httpsUrl,
   listen,
   mac,
   publicUrl,
@@ -166,7 +167,13 @@ export function fileSchema(role: ProcessRole, folder: string) {
     }).optional(),
   })
   const heartbeat = map({ url: needed(secretUrl, 'heartbeat', 'url'), every: duration('1s', '24h').prefault('60s') })
-  const power = map({ webhook: secretUrl.optional(), mac: mac.optional() })
+  const redfish = map({
+    url: httpsUrl,
+    user: matching(/^[^:\p{Cc}]+$/u, 'a user name without a colon', 'Write the name with which you log in to the BMC.'),
+    password: needed(secret, 'power', '*', 'redfish', 'password'),
+    tls: tls.optional(),
+  })
+  const power = map({ redfish: redfish.optional(), webhook: secretUrl.optional(), mac: mac.optional() })
   const probe = map({ tcp: tcpAddress.optional(), http: url.optional() })
 
   return map({

@@ -31,6 +31,7 @@ const table: Readonly<Record<string, Partial<Record<ProcessRole, Use>>>> = {
   'oncall.pager.key': { worker: 'needs', 'root-worker': 'needs' },
   'oncall.pager.hookSecret': { bot: 'needs' },
   'heartbeat.url': { worker: 'needs', 'root-worker': 'needs' },
+  'power.*.redfish.password': { worker: 'needs', 'root-worker': 'needs' },
   'power.*.webhook': { worker: 'needs', 'root-worker': 'needs' },
 }
 

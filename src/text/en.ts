@@ -1,6 +1,8 @@
 import { accessErrorsEn } from '../access/access-en.ts'
+import { backupErrorsEn, backupsEn } from '../backups/backups-en.ts'
 import { blueprintEn, blueprintErrorsEn } from '../blueprints/blueprint-en.ts'
 import { guestErrorsEn, guestsEn } from '../guests/guests-en.ts'
+import { newGuestEn, newGuestErrorsEn } from '../guests/new-guest-en.ts'
 import { haEn, haErrorsEn } from '../ha/ha-en.ts'
 import { clusterErrorsEn } from '../hosts/cluster-en.ts'
 import { hostsEn } from '../hosts/nodes-en.ts'
@@ -227,6 +229,7 @@ export const en = {
         'drill-schedule': 'Scheduled drills: `drill schedule`',
         'drill-report': 'Drill reports: `drill history`',
         expiry: 'Expiry reminders for VMs, containers and snapshots: set the dates again with `vm keep`',
+        drain: 'Drained nodes: `node list`',
         'ha-draft': 'HA rules that have no guests yet: `ha rules`',
       },
     },
@@ -265,12 +268,16 @@ export const en = {
   },
   incidents,
   guests: guestsEn,
+  newGuest: newGuestEn,
+  backups: backupsEn,
   hosts: hostsEn,
   ha: haEn,
   storage: storageEn,
   blueprint: blueprintEn,
   errors: {
     ...guestErrorsEn,
+    ...newGuestErrorsEn,
+    ...backupErrorsEn,
     ...haErrorsEn,
     ...blueprintErrorsEn,
     ...clusterErrorsEn,

@@ -181,7 +181,7 @@ export const errorsEn = {
   },
   'vmid-taken': { says: 'VMID {vmid} is already in use.', hint: 'Leave vmid out to use the next free one.' },
   'another-guest': {
-    says: 'VMID {vmid} now belongs to "{now}", not to "{name}". Nothing was done.',
+    says: 'VMID {vmid} now belongs to another guest, "{now}". Nothing was done.',
     hint: 'vm show {vmid}',
   },
   'no-images-storage': { says: 'Node {node} has no storage for disk images.', hint: 'storage list' },

@@ -138,7 +138,7 @@ export const errorsEs = translateErrors(errorsEn, {
     hint: 'Inicia un worker que tenga la contraseña: quorum worker --root',
   },
   'vmid-taken': { says: 'El VMID {vmid} ya está en uso.', hint: 'Quita vmid para usar el siguiente libre.' },
-  'another-guest': 'El VMID {vmid} ahora es de «{now}», no de «{name}». No se hizo nada.',
+  'another-guest': 'El VMID {vmid} ahora es de otro guest, «{now}». No se hizo nada.',
   'no-images-storage': 'El nodo {node} no tiene ningún almacenamiento para imágenes de disco.',
   'two-storages': {
     says: 'disk: indica el almacenamiento {inDisk}, pero storage: indica {given}.',

@@ -1,7 +1,9 @@
 import { accessErrorsEs } from '../access/access-es.ts'
+import { backupErrorsEs, backupsEs } from '../backups/backups-es.ts'
 import { blueprintErrorsEs, blueprintEs } from '../blueprints/blueprint-es.ts'
 import type { Same } from '../core/language.ts'
 import { guestErrorsEs, guestsEs } from '../guests/guests-es.ts'
+import { newGuestErrorsEs, newGuestEs } from '../guests/new-guest-es.ts'
 import { haErrorsEs, haEs } from '../ha/ha-es.ts'
 import { clusterErrorsEs } from '../hosts/cluster-es.ts'
 import { hostsEs } from '../hosts/nodes-es.ts'
@@ -224,6 +226,7 @@ export const es: Same<typeof en> = {
         'drill-schedule': 'Simulacros programados: `drill schedule`',
         'drill-report': 'Informes de simulacros: `drill history`',
         expiry: 'Avisos de vencimiento de VMs, contenedores y snapshots: vuelve a fijar las fechas con `vm keep`',
+        drain: 'Nodos vaciados: `node list`',
         'ha-draft': 'Reglas de HA que aún no tienen VMs ni contenedores: `ha rules`',
       },
     },
@@ -262,12 +265,16 @@ export const es: Same<typeof en> = {
   },
   incidents,
   guests: guestsEs,
+  newGuest: newGuestEs,
+  backups: backupsEs,
   hosts: hostsEs,
   ha: haEs,
   storage: storageEs,
   blueprint: blueprintEs,
   errors: {
     ...guestErrorsEs,
+    ...newGuestErrorsEs,
+    ...backupErrorsEs,
     ...haErrorsEs,
     ...blueprintErrorsEs,
     ...clusterErrorsEs,

@@ -68,7 +68,7 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
   bullmq: onRedis,
   ioredis: ['src/store/'],
   'proxmox-api': ['src/proxmox/'],
-  undici: ['src/proxmox/', 'src/chat/'],
+  undici: ['src/proxmox/', 'src/hosts/redfish', 'src/chat/'],
 }
 
 export interface Rule {
