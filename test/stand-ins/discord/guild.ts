@@ -21,15 +21,21 @@ export interface StandInUser {
 export interface StandInChannel {
   name: string
   /** What the bot may not do there. */
-  lacks?: ('view' | 'send' | 'threads')[]
+  lacks?: (keyof typeof PERMISSION_BITS)[]
+  /** A forum takes messages only in its posts, which are threads. */
+  isForum?: boolean
+  /** The gateway does not announce them, as with threads that were archived when the bot connected. */
+  threads?: { name: string; isPrivate?: boolean; hasBot?: boolean }[]
 }
 
 export interface Channel {
   id: string
   name: string
-  type: 0 | 1 | 11
+  type: 0 | 1 | 11 | 12 | 15
   parentId?: string
-  lacks: readonly string[]
+  lacks: readonly (keyof typeof PERMISSION_BITS)[]
+  /** A private thread to which nobody has added the bot. */
+  excludesBot?: boolean
 }
 
 export interface GuildOptions {
@@ -68,6 +74,14 @@ const GUEST_FLAG = 1 << 4
 /** Permissions as a bit field: all that there are. */
 export const EVERY_PERMISSION = '562949953421311'
 
+const PERMISSION_BITS = { view: 10n, send: 11n, files: 15n, threads: 35n, sendInThreads: 38n }
+
+/** What an interaction reports as `app_permissions`. */
+export const botPermissionsIn = ({ lacks }: Channel): string =>
+  String(lacks.reduce((bits, name) => bits & ~(1n << PERMISSION_BITS[name]), BigInt(EVERY_PERMISSION)))
+
+export const isTopLevel = ({ type }: Channel): boolean => type === 0 || type === 15
+
 export const botJson = (id: string): Fields => ({
   id,
   username: 'quorum',
@@ -93,7 +107,11 @@ export function createGuild(options: GuildOptions, newId: () => string): Guild {
     channels.set(channel.name, channel)
     return channel
   }
-  for (const { name, lacks = [] } of options.channels) open({ id: newId(), name, type: 0, lacks })
+  for (const { name, lacks = [], isForum, threads = [] } of options.channels) {
+    const parentId = open({ id: newId(), name, type: isForum ? 15 : 0, lacks }).id
+    for (const { name, isPrivate, hasBot } of threads)
+      open({ id: newId(), name, type: isPrivate ? 12 : 11, parentId, lacks, excludesBot: hasBot === false })
+  }
   const userJson = ({ id, name, isBot }: User): Fields => ({ ...botJson(id), username: name, bot: isBot === true })
   const memberJson = (user: User): Fields => ({
     user: userJson(user),
@@ -127,9 +145,7 @@ export function createGuild(options: GuildOptions, newId: () => string): Guild {
       roles: [...new Map([['@everyone', id], ...roles])].map(([name, role], position) =>
         roleJson(name, role, position),
       ),
-      channels: [...channels.values()]
-        .filter(({ type }) => type === 0)
-        .map((channel) => channelJson(channel, id, applicationId)),
+      channels: [...channels.values()].filter(isTopLevel).map((channel) => channelJson(channel, id, applicationId)),
       members: [memberJson({ id: applicationId, name: 'quorum', isBot: true })],
       member_count: users.size + 1,
     }),
@@ -141,7 +157,7 @@ function channelJson(channel: Channel, guildId: string, applicationId: string): 
   const common = { id, type, name, last_message_id: null, flags: 0 }
   if (type === 1) return { ...common, recipients: [] }
   const inGuild = { ...common, guild_id: guildId, parent_id: parentId ?? null, rate_limit_per_user: 0, nsfw: false }
-  if (type === 0)
+  if (isTopLevel(channel))
     return { ...inGuild, position: 0, permission_overwrites: [], topic: null, permissions: EVERY_PERMISSION }
   const thread_metadata = { archived: false, auto_archive_duration: 1440, archive_timestamp: JOINED, locked: false }
   return {

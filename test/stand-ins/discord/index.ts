@@ -5,7 +5,7 @@ import type { Fields } from '../slack/fields.ts'
 import { ApiError } from './api-error.ts'
 import { createCommands } from './commands-api.ts'
 import { createGateway } from './gateway.ts'
-import { botJson, createGuild, EVERY_PERMISSION, type Guild } from './guild.ts'
+import { botJson, createGuild, EVERY_PERMISSION, type Guild, isTopLevel } from './guild.ts'
 import { createInteractions } from './interactions.ts'
 import { createMessagesApi } from './messages-api.ts'
 import { createPerson } from './person.ts'
@@ -142,9 +142,27 @@ function ownHandlers(
   const limit = { total: 1000, remaining: 999, reset_after: 86_400_000, max_concurrency: 1 }
   return {
     get_bot_gateway: () => ({ url: gatewayUrl(), shards: 1, session_start_limit: limit }),
-    get_my_application: () => ({ id: guild.applicationId, name: 'Quorum', bot, flags: 0 }),
+    get_my_application: () => ({
+      id: guild.applicationId,
+      name: 'Quorum',
+      bot,
+      flags: 0,
+      owner: [...guild.users.values()].map(guild.userJson)[0],
+    }),
     get_my_user: () => bot,
     list_my_guilds: () => [{ id: guild.id, name: 'Stand-in', owner: false, permissions, features: [] }],
+    list_guild_channels({ params }) {
+      if (params.guild_id !== guild.id) throw new ApiError(10004)
+      return [...guild.channels.values()].filter(isTopLevel).map(guild.channelJson)
+    },
+    search_guild_members({ params, query }) {
+      if (params.guild_id !== guild.id) throw new ApiError(10004)
+      const start = (query.get('query') ?? '').toLowerCase()
+      return [...guild.users.values()]
+        .filter(({ name, isStranger }) => !isStranger && name.toLowerCase().startsWith(start))
+        .slice(0, Number(query.get('limit') ?? 1))
+        .map(guild.memberJson)
+    },
     get_guild_member({ params }) {
       if (params.guild_id !== guild.id) throw new ApiError(10004)
       const user = [...guild.users.values()].find(({ id }) => id === params.user_id)

@@ -84,7 +84,7 @@ export function messageProblems(value: unknown, place: MessagePlace): string[] {
   const isV2 = (flags & Flag.componentsV2) !== 0
   const components = body.components ?? []
   const all = flat(components)
-  const says = isV2 ? v2Problems(body, components) : v1Problems(components)
+  const says = isV2 ? v2Problems({ content: place.before?.content, ...body }, components) : v1Problems(components)
   if (wasV2 && !isV2) says.push('IS_COMPONENTS_V2 cannot be taken off a message')
   if ((Number(body.flags ?? 0) & Flag.ephemeral) !== 0 && !place.mayBeEphemeral)
     says.push('only an answer to an interaction can be ephemeral')

@@ -47,11 +47,13 @@ export function createMessagesApi(parts: MessagesApiParts) {
   const nonces = new Map<string, { message: DiscordMessage; atMs: number }>()
   const bot = guild.applicationId
 
-  function channelOf(params: Record<string, string>, needs?: 'send' | 'threads'): Channel {
+  function channelOf(params: Record<string, string>, needs?: 'send' | 'threads' | 'files'): Channel {
     const channel = [...guild.channels.values()].find(({ id }) => id === params.channel_id)
     if (!channel) throw new ApiError(10003)
-    if (channel.lacks.includes('view')) throw new ApiError(50001)
-    if (needs && channel.lacks.includes(needs)) throw new ApiError(channel.type === 1 ? 50007 : 50013)
+    if (channel.lacks.includes('view') || channel.excludesBot) throw new ApiError(50001)
+    // Send Messages has no effect in threads (docs: topics/threads#permissions).
+    const permission = needs === 'send' && channel.parentId ? 'sendInThreads' : needs
+    if (permission && channel.lacks.includes(permission)) throw new ApiError(channel.type === 1 ? 50007 : 50013)
     return channel
   }
 
@@ -68,6 +70,8 @@ export function createMessagesApi(parts: MessagesApiParts) {
 
   const create: Handler = ({ params, body, files }) => {
     const channel = channelOf(params, 'send')
+    if (channel.type === 15) throw new ApiError(50008)
+    if (files.length > 0) channelOf(params, 'files')
     check(body, undefined, files)
     const { nonce, enforce_nonce } = fields(body)
     const key = `${channel.id}:${nonce}`
@@ -81,7 +85,10 @@ export function createMessagesApi(parts: MessagesApiParts) {
 
   const update: Handler = ({ params, body, files }) => {
     const message = messageOf(params)
+    if (files.length > 0) channelOf(params, 'files')
     check(body, message, files)
+    // Files are appended, unless `attachments` lists those that the message has afterwards.
+    message.files = fields(body).attachments === undefined ? [...message.files, ...files] : files
     transcript.edit(message, fields(body))
     return messageJson(message, bot)
   }

@@ -1,5 +1,5 @@
 import { type Fields, fields, list, string } from '../slack/fields.ts'
-import { EVERY_PERMISSION, type Guild } from './guild.ts'
+import { botPermissionsIn, EVERY_PERMISSION, type Guild } from './guild.ts'
 import { newToken } from './interactions.ts'
 
 const TYPES: Record<number, string> = { 3: 'string', 4: 'number', 5: 'boolean', 10: 'number' }
@@ -27,7 +27,7 @@ export function envelope(at: {
     version: 1,
     channel: guild.channelJson(channel),
     channel_id: channel.id,
-    app_permissions: EVERY_PERMISSION,
+    app_permissions: botPermissionsIn(channel),
     locale: user.locale ?? 'en-US',
     entitlements: [],
     attachment_size_limit: 10_485_760,

@@ -12,6 +12,8 @@ export const ROUTES = {
   bulk_set_application_commands: 'PUT /applications/{application_id}/commands',
   list_guild_application_commands: 'GET /applications/{application_id}/guilds/{guild_id}/commands',
   bulk_set_guild_application_commands: 'PUT /applications/{application_id}/guilds/{guild_id}/commands',
+  list_guild_channels: 'GET /guilds/{guild_id}/channels',
+  search_guild_members: 'GET /guilds/{guild_id}/members/search',
   get_guild_member: 'GET /guilds/{guild_id}/members/{user_id}',
   get_channel: 'GET /channels/{channel_id}',
   list_messages: 'GET /channels/{channel_id}/messages',

@@ -19,6 +19,8 @@ export interface DiscordMessage {
   replyTo: string | undefined
   /** `@everyone`, `<@1>`…: whom it woke. */
   pings: string[]
+  /** The text on a phone: the content that it was posted with, never its components (discord-api-docs, issue 7854). */
+  pushText: string
   /** How often it was edited. */
   edits: number
   deleted: boolean
@@ -75,6 +77,7 @@ export function newMessage(at: {
     onlyTo,
     replyTo: string(fields(body.message_reference).message_id) || undefined,
     pings: pingsOf(body),
+    pushText: string(body.content),
     edits: 0,
     deleted: false,
   }
