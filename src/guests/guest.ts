@@ -1,6 +1,7 @@
 import { parseSize } from '../core/args.ts'
 import { Refused } from '../core/errors.ts'
 import { findGuest, findNode, guestsCalled, readResources } from '../core/find.ts'
+import { refuseOldName } from '../core/renamed-guests.ts'
 import type { Guest, GuestConfig, GuestState, Proxmox, Resources } from '../proxmox/port.ts'
 import { parseConfig } from './config/parse.ts'
 
@@ -53,6 +54,7 @@ export async function readGuest(
   ])
   // The list is up to 10 s old.
   const guest = { ...listed, name: state.name || listed.name, template: parseConfig(config).isTemplate }
+  refuseOldName(given, { listed: listed.name, current: guest.name }, cluster)
   const isVm = guest.kind === 'qemu'
   const sid = `${isVm ? 'vm' : 'ct'}:${guest.vmid}`
   const isUnique = guestsCalled(resources.guests, guest.name).length === 1 && !/\s|^\d+$/.test(guest.name)

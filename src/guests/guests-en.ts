@@ -73,7 +73,8 @@ export const guestsEn = {
     node: 'All guests on this node',
     pool: 'All guests in this pool',
     vmids: 'Several VMIDs, with commas',
-    limit: 'How many at a time',
+    parallel: 'How many at a time. Default: 5',
+    limit: 'Alias of parallel',
   },
   nicArgs: {
     bridge: 'Bridge, such as vmbr0',

@@ -76,7 +76,8 @@ export const guestsEs: Same<typeof guestsEn> = {
     node: 'Todos los guests de este nodo',
     pool: 'Todos los guests de este pool',
     vmids: 'Varios VMID, con comas',
-    limit: 'Cuántos a la vez',
+    parallel: 'Cuántos a la vez. Por defecto: 5',
+    limit: 'Alias de parallel',
   },
   nicArgs: {
     bridge: 'Bridge, como vmbr0',

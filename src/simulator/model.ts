@@ -106,6 +106,8 @@ export interface SimNode {
   lacksCertificate?: boolean
   /** False until pvestatd has run once: figures are absent and the status is `unknown`. */
   reporting: boolean
+  /** When it last sent statistics before it lost power or its network. */
+  lastReportAt?: number
   /** The shared one of its cluster, or its own. */
   config: ClusterConfig
   /** While the node has no quorum: /etc/pve as it was when it lost it. */

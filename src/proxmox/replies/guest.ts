@@ -53,7 +53,9 @@ export const GuestStateReply: z.ZodType<GuestState> = z
     }),
   )
 
-export const NodeGuestsReply = z.array(z.object({ vmid: Num, name: Text.default(''), status: GuestStatus }))
+export const NodeGuestsReply = z.array(
+  z.object({ vmid: Num, name: Text.default(''), status: GuestStatus, uptime: Num.default(0) }),
+)
 
 /** A setting that a running guest does not have yet: it takes effect with the next start. */
 export interface PendingChange {
