@@ -1,7 +1,8 @@
 import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { disksOf } from '../src/guests/disks.ts'
+import { formatOf } from '../src/guests/config/drives.ts'
+import { parseConfig } from '../src/guests/config/parse.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { describeGuestNow, diskNeeds, GuestId, locateGuest, lockGuest, runTask } from '../src/guests/guest-job.ts'
 
@@ -32,8 +33,11 @@ export default defineWorker({
     const send = () => proxmox.moveDisk(guest, disk, { storage, format, digest, delete: true })
     await runTask(context, 'move', { guest, type: guest.kind === 'qemu' ? 'qmmove' : 'move_volume', send })
     return step('check', async () => {
-      const moved = disksOf(await proxmox.guestConfig(guest)).find(({ key }) => key === disk)
+      const { drives } = parseConfig(await proxmox.guestConfig(guest))
+      const moved = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
       if (moved?.storage !== storage) throw new Refused('not-there-after', { what: `${disk}: ${storage}` })
+      if (format !== undefined && formatOf(moved) !== format)
+        throw new Refused('not-there-after', { what: `${disk}: ${format}` })
       return { values: { guest: guestTitle(payload), disk, storage } }
     })
   },

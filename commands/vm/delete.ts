@@ -1,9 +1,15 @@
 import { z } from 'zod'
-import { arg, formatSize } from '../../src/core/args.ts'
+import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import { decidedOn, drivesOf, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/guests/guest.ts'
+import { requestEach } from '../../src/core/parallel.ts'
+import type { Drive } from '../../src/guests/config/drives.ts'
+import { parseConfig } from '../../src/guests/config/parse.ts'
+import { readOwnership } from '../../src/guests/disk-facts.ts'
+import { describeDrive } from '../../src/guests/disks.ts'
+import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/guests/guest.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
 import guestDelete from '../../workers/guest-delete.ts'
 
@@ -26,6 +32,8 @@ export default defineCommand({
         running: 'Deleting {guest}',
         disks: 'Disks to delete',
         noDisks: 'none',
+        kept: 'Not deleted, the data stays',
+        ownerUnknown: 'Deleted if this guest owns them',
         forGood: 'This cannot be undone. Backups are kept.',
         settings: 'It is also removed from backup jobs, replication and firewall settings.',
         clonesUnknown: 'Storage {storage} cannot be read: linked clones on it may still need this template.',
@@ -51,6 +59,8 @@ export default defineCommand({
         running: 'Eliminando {guest}',
         disks: 'Discos que se eliminan',
         noDisks: 'ninguno',
+        kept: 'No se eliminan, los datos se conservan',
+        ownerUnknown: 'Se eliminan si pertenecen a este guest',
         forGood: 'No se puede deshacer. Los respaldos se conservan.',
         settings: 'También se quita de los trabajos de respaldo, de la replicación y del firewall.',
         clonesUnknown:
@@ -78,29 +88,31 @@ export default defineCommand({
     { say: 'vm delete db1', plans: 'guest-delete' },
     { say: 'vm delete web1', refuses: 'is-running' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
     const { labels } = services.words[asker.language]
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, state, config, tool, called } = facts
     const { name, vmid, node, kind } = guest
     if (state.haManaged) throw new Refused('under-ha', { name, vmid, state: guest.haState ?? state.status })
     if (state.status !== 'stopped') throw new Refused('is-running', { name, called })
-    if (config.protection === '1') throw new Refused('is-protected', { name, vmid, tool })
+    const { isProtected, disks, unusedDisks, hostPaths } = parseConfig(config)
+    if (isProtected) throw new Refused('is-protected', { name, vmid, tool })
     refuseLocked(facts)
-    const unread = guest.template ? await refuseWithClones(proxmox, facts, signal) : []
-    const disks = drivesOf(config).filter(({ cdrom, volid }) => !cdrom && volid !== undefined)
+    const unread = guest.template ? await refuseWithClones(services.volumes(cluster), facts, signal) : []
+    const volumes = [...disks, ...unusedDisks]
+    const ownerships = await requestEach(volumes, (volume) => readOwnership(context, guest, volume))
+    const volumesThatAre = (ownership: (typeof ownerships)[number]): Drive[] =>
+      volumes.filter((_, i) => ownerships[i] === ownership)
     return run(guestDelete.job({ vmid, kind, name, digest: config.digest }), {
       title: say('title', { guest: guestTitle(guest) }),
       running: say('running', { guest: guestTitle(guest) }),
       node,
       shows: [
         { name: labels.node, value: node },
-        {
-          name: say('disks'),
-          value:
-            disks.map(({ volid, bytes }) => `${volid}${bytes ? `, ${formatSize(bytes)}` : ''}`).join('\n') ||
-            say('noDisks'),
-        },
+        { name: say('disks'), value: listDrives(volumesThatAre('own')) || say('noDisks') },
+        ...optionalField(say('ownerUnknown'), listDrives(volumesThatAre('unknown'))),
+        ...optionalField(say('kept'), listDrives([...volumesThatAre('foreign'), ...hostPaths])),
       ],
       warnings: [say('forGood'), say('settings'), ...unread.map((storage) => say('clonesUnknown', { storage }))],
       explain: {
@@ -112,17 +124,18 @@ export default defineCommand({
   },
 })
 
+const listDrives = (drives: readonly Drive[]): string => drives.map(describeDrive).join('\n')
+
 /**
  * Refuses if the name of a volume says that it is based on a disk of this template. Clones on thin LVM have no such names,
  * and need none: they keep their data without the template. Returns the storages that cannot be read.
  */
 async function refuseWithClones(
-  proxmox: Proxmox,
+  proxmox: Pick<Proxmox, 'storageContents'>,
   { guest, config }: GuestFacts,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const disks = drivesOf(config).filter(({ cdrom }) => !cdrom)
-  const storages = [...new Set(disks.flatMap(({ storage }) => storage ?? []))]
+  const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))]
   const content = guest.kind === 'qemu' ? 'images' : 'rootdir'
   // `local:100/base-100-disk-0.qcow2/120/vm-120-disk-0.qcow2`, or `zfs:base-100-disk-0/vm-120-disk-0`.
   const linked = new RegExp(`base(?:vol)?-${guest.vmid}-[^/]{1,99}/(?:\\d+/)?(?:vm|subvol)-(\\d+)-`)

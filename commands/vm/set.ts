@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { parseConfig } from '../../src/guests/config/parse.ts'
 import { planConfigChanges } from '../../src/guests/config-change.ts'
-import { drivesOf, isCloudInit, memoryMiBOf } from '../../src/guests/guest.ts'
 import { changesGuest, readUnlockedGuest, warnOfNamesakes } from '../../src/guests/guest-command.ts'
 import { settingArgs, settingChanges } from '../../src/guests/settings.ts'
 import guestConfig from '../../workers/guest-config.ts'
@@ -119,15 +119,16 @@ export default defineCommand({
     const words = services.words[asker.language]
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, state } = facts
-    const changes = settingChanges(facts, args, words).map(({ setting, ...change }) => ({
+    const { memoryMiB, cloudInit } = parseConfig(config)
+    const changes = (await settingChanges(context, facts, args)).map(({ setting, ...change }) => ({
       ...change,
       label: say(setting),
     }))
     if (changes.length === 0) throw new Refused('nothing-to-change')
     const others = facts.guests.filter(({ vmid }) => vmid !== guest.vmid)
     const losesMemory =
-      guest.kind === 'lxc' && state.status !== 'stopped' && (args.memory ?? Infinity) < memoryMiBOf(config) * MiB
-    const changesCloudInit = (args.name ?? args.user ?? args.key) !== undefined && drivesOf(config).some(isCloudInit)
+      guest.kind === 'lxc' && state.status !== 'stopped' && (args.memory ?? Infinity) < memoryMiB * MiB
+    const changesCloudInit = (args.name ?? args.user ?? args.key) !== undefined && cloudInit !== undefined
     const warnings = [
       ...(changesCloudInit ? [words.guests.newHostKeys] : []),
       ...(args.name === undefined ? [] : warnOfNamesakes(others, args.name, words)),

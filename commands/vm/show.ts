@@ -8,24 +8,17 @@ import type { Field } from '../../src/core/message.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
-import { parseOptions } from '../../src/guests/config-change.ts'
+import type { Drive } from '../../src/guests/config/drives.ts'
+import type { Nic } from '../../src/guests/config/nics.ts'
+import { parseConfig } from '../../src/guests/config/parse.ts'
+import { describeDrive } from '../../src/guests/disks.ts'
 import { expiryIn } from '../../src/guests/expiry.ts'
-import {
-  type Drive,
-  drivesOf,
-  type GuestFacts,
-  guestTitle,
-  hasAgent,
-  memoryMiBOf,
-  readGuest,
-} from '../../src/guests/guest.ts'
+import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/guests/guest.ts'
 import { guestButton } from '../../src/guests/guest-job.ts'
-import { asksAgent, nicsOf } from '../../src/guests/network.ts'
+import { asksAgent } from '../../src/guests/network.ts'
 import { listNames } from '../../src/guests/selection.ts'
-import { passthrough } from '../../src/ha/start-blockers.ts'
 import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
-import { discIn } from '../../src/storage/cdrom.ts'
 
 /** What takes longer is shown as unknown: Proxmox waits 3 s for a guest agent that does not run. */
 const detailsWithinMs = 1500
@@ -54,6 +47,10 @@ export default defineCommand({
         tag: ', VLAN {tag}',
         disk: 'Disk {key}',
         drive: 'CD-ROM {key}',
+        allCores: 'all cores of the node ({cores})',
+        bindMount: 'Bind mount {key}',
+        mounted: '{source}, at {path}',
+        unused: '{volid}. To attach it: `/pve vm disk attach {vmid} {key}`',
         empty: 'empty',
         hostDrive: 'the physical drive of the node',
         toEject: '{disc}. To eject it: `/pve vm cdrom {vmid} eject drive:{key}`',
@@ -70,7 +67,7 @@ export default defineCommand({
         pending: 'After a reboot',
         needsAgent: 'unknown: no guest agent answers',
         console: 'Console',
-        open: 'Open in Proxmox',
+        open: 'Open in Proxmox, then "Console"',
         picture: 'CPU, memory, disk and network of {guest} in the last 24 hours',
         pool: 'Pool',
       },
@@ -87,6 +84,10 @@ export default defineCommand({
         tag: ', VLAN {tag}',
         disk: 'Disco {key}',
         drive: 'CD-ROM {key}',
+        allCores: 'todos los núcleos del nodo ({cores})',
+        bindMount: 'Bind mount {key}',
+        mounted: '{source}, en {path}',
+        unused: '{volid}. Para conectarlo: `/pve vm disk attach {vmid} {key}`',
         empty: 'vacía',
         hostDrive: 'la unidad física del nodo',
         toEject: '{disc}. Para expulsarla: `/pve vm cdrom {vmid} eject drive:{key}`',
@@ -103,7 +104,7 @@ export default defineCommand({
         pending: 'Después de reiniciar',
         needsAgent: 'desconocida: no responde ningún guest agent',
         console: 'Consola',
-        open: 'Abrir en Proxmox',
+        open: 'Abrir en Proxmox, luego «Console»',
         picture: 'CPU, memoria, disco y red de {guest} en las últimas 24 horas',
         pool: 'Pool',
       },
@@ -133,6 +134,7 @@ export default defineCommand({
     ])
     const config = withoutPending(facts.config, pending)
     const backup = backups?.backups.find((one) => one.vmid === guest.vmid && !isOfEarlierGuest(one, config))
+    const parsed = parseConfig(config)
     const expiresAt = expiryIn(config.description)
     const words = { say: say as Say, labels }
     const now = guest.template ? guestStates.template : guestStates[state.status]
@@ -161,20 +163,16 @@ export default defineCommand({
         ...optionalField(all.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
         ...optionalField(say('pending'), pending?.map(({ key, next }) => `${key}: ${next ?? shared.none}`).join('\n')),
         ...(isRunning ? [{ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }] : []),
-        ...hardware(config, guest.kind, words),
-        ...networks(config, words.say),
-        ...drivesOf(config).map((drive) =>
-          driveField(drive, { vmid: guest.vmid, isDisc: discIn(config, drive.key) !== undefined }, words.say),
-        ),
-        ...Object.entries(config)
-          .filter(([key]) => key.startsWith('unused') || passthrough.test(key))
-          .map(([name, value]) => ({ name, value })),
+        ...hardware({ ...facts, config }, words),
+        ...parsed.nics.map((nic) => nicField(nic, words.say)),
+        ...parsed.drives.map((drive) => driveField(drive, guest.vmid, words.say)),
+        ...parsed.devices.map(({ key }) => ({ name: key, value: config[key]! })),
         ...(guest.kind === 'qemu'
           ? [{ name: say('agent'), value: say(hasAgent({ guest, config }) ? 'agentOn' : 'agentOff') }]
           : []),
-        { name: say('start'), value: config.onboot === '1' ? shared.yes : shared.no },
-        ...(config.protection === '1' ? [{ name: say('protection'), value: shared.yes }] : []),
-        ...optionalField(say('tags'), guest.tags.join(', ')),
+        { name: say('start'), value: parsed.startsOnBoot ? shared.yes : shared.no },
+        ...(parsed.isProtected ? [{ name: say('protection'), value: shared.yes }] : []),
+        ...optionalField(say('tags'), parsed.tags.join(', ')),
         ...optionalField(say('pool'), guest.pool),
       ],
       ...(picture && { image: { alt: say('picture', { guest: guestTitle(guest) }), url: dataUrlOf(picture) } }),
@@ -208,59 +206,48 @@ function actionsFor({ guest, config, state }: GuestFacts): Parameters<typeof gue
   return state.status === 'unknown' ? ['vm stop'] : ['vm resume', 'vm stop']
 }
 
-/** The link has no ticket: people sign in to Proxmox with their own account. */
-const consoleUrl = (webUrl: string, { kind, vmid, node }: GuestRef): string =>
-  `${webUrl}/?console=${kind === 'qemu' ? 'kvm&novnc' : 'lxc&xtermjs'}=1&vmid=${vmid}&node=${encodeURIComponent(node)}`
+/**
+ * Opens Proxmox's web interface with the guest selected, where people sign in with their own account. The bare console page
+ * has no sign-in form.
+ */
+const consoleUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webUrl}/#v1:0:=${kind}%2F${vmid}`
 
 type Say = (key: string, values?: Values) => string
 
-function hardware(
-  config: GuestConfig,
-  kind: 'qemu' | 'lxc',
-  words: { say: Say; labels: Record<'cpu' | 'memory', string> },
-) {
-  const { say, labels } = words
-  const cores = config.cores ?? '1'
-  const sockets = config.sockets ?? '1'
-  const memory = String(memoryMiBOf(config))
-  const least = config.balloon === undefined || config.balloon === '0' ? memory : config.balloon
-  const size = (mib: string) => formatSize(Number(mib) * MiB)
+function hardware(facts: GuestFacts, { say, labels }: { say: Say; labels: Record<'cpu' | 'memory', string> }): Field[] {
+  const { config, guest } = facts
+  const { memoryMiB, minMemoryMiB } = parseConfig(config)
+  const memory = formatSize(memoryMiB * MiB)
+  const least = formatSize(minMemoryMiB * MiB)
   return [
-    { name: labels.cpu, value: sockets === '1' ? say('cores', { cores }) : say('sockets', { sockets, cores }) },
-    {
-      name: labels.memory,
-      value: least === memory ? size(memory) : say('memory', { memory: size(memory), least: size(least) }),
-    },
-    { name: say('system'), value: config.ostype ?? (kind === 'qemu' ? 'other' : 'unmanaged') },
+    { name: labels.cpu, value: describeCores(facts, say) },
+    { name: labels.memory, value: least === memory ? memory : say('memory', { memory, least }) },
+    { name: say('system'), value: config.ostype ?? (guest.kind === 'qemu' ? 'other' : 'unmanaged') },
   ]
 }
 
-/** VMs have `virtio=BC:24:…,bridge=vmbr0,tag=5`, containers `name=eth0,bridge=vmbr0,hwaddr=BC:24:…`. */
-function networks(config: GuestConfig, say: Say): Field[] {
-  return nicsOf(config).map((key) => {
-    const options = new Map(Object.entries(parseOptions(config[key])))
-    const [model = '', mac = ''] = [...options][0] ?? []
-    const isContainer = options.has('hwaddr') || model === 'name'
-    const nic = say('nic', {
-      model: isContainer ? (options.get('name') ?? '') : model,
-      mac: isContainer ? (options.get('hwaddr') ?? '') : mac,
-      bridge: options.get('bridge') ?? '-',
-    })
-    const tag = options.get('tag')
-    return { name: say('network', { key }), value: tag === undefined ? nic : nic + say('tag', { tag }) }
-  })
+function describeCores({ config, guest, nodes }: GuestFacts, say: Say): string {
+  const { cores, sockets } = parseConfig(config)
+  if (cores === 'all') return say('allCores', { cores: nodes.find(({ name }) => name === guest.node)?.cpus || '?' })
+  return sockets === 1 ? say('cores', { cores }) : say('sockets', { sockets, cores })
 }
 
-function driveField(
-  { key, volid, bytes, cdrom }: Drive,
-  { vmid, isDisc }: { vmid: number; isDisc: boolean },
-  say: Say,
-): Field {
-  if (!cdrom) {
-    return { name: say('disk', { key }), value: bytes === undefined ? (volid ?? '') : `${volid}, ${formatSize(bytes)}` }
+function nicField({ key, model, mac = '', bridge = '-', vlan, options }: Nic, say: Say): Field {
+  const nic = say('nic', { model: options.name ?? model, mac, bridge })
+  return { name: say('network', { key }), value: vlan === undefined ? nic : nic + say('tag', { tag: vlan }) }
+}
+
+function driveField(drive: Drive, vmid: number, say: Say): Field {
+  const { key, options } = drive
+  if (drive.kind === 'unused') return { name: key, value: say('unused', { volid: drive.volid, vmid, key }) }
+  if (drive.kind === 'cloud-init') return { name: `Cloud-init ${key}`, value: drive.volid }
+  if (drive.kind === 'cdrom') {
+    const disc = drive.disc === 'cdrom' ? say('hostDrive') : drive.disc
+    return { name: say('drive', { key }), value: disc === 'none' ? say('empty') : say('toEject', { disc, vmid, key }) }
   }
-  const name = say('drive', { key })
-  if (volid === undefined) return { name, value: say('empty') }
-  const disc = volid === 'cdrom' ? say('hostDrive') : volid
-  return { name, value: isDisc ? say('toEject', { disc, vmid, key }) : disc }
+  const source = describeDrive(drive)
+  return {
+    name: say(drive.kind === 'bind-mount' ? 'bindMount' : 'disk', { key }),
+    value: options.mp === undefined ? source : say('mounted', { source, path: options.mp }),
+  }
 }

@@ -52,14 +52,14 @@ export default defineCommand({
     { say: 'vm template web1', refuses: 'must-be-stopped' },
   ],
   async plan(context) {
-    const { args, say } = context
+    const { args, say, proxmox, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
-    const { guest, config, state, tool } = facts
+    const { guest, state, tool } = facts
     const { vmid } = guest
     if (guest.template) return answer({ title: say('already', { guest: guestTitle(guest) }), state: 'ok' })
     refuseRunning(facts)
     if (state.haManaged) throw new Refused('template-under-ha', { vmid })
-    if (config.parent !== undefined) throw new Refused('has-snapshots', { vmid })
+    if ((await proxmox.snapshots(guest, { signal })).length > 0) throw new Refused('has-snapshots', { vmid })
     return runOnGuest(context, facts, guestTemplate.job(idOf(guest)), {
       warnings: [say('final')],
       shell: `${tool} template ${vmid}`,

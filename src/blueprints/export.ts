@@ -1,4 +1,4 @@
-import { drivesOf } from '../guests/guest.ts'
+import { parseConfig } from '../guests/config/parse.ts'
 import { type HaSite, numberOf } from '../guests/ha-state.ts'
 import { isDriversIso, type Preset } from '../guests/presets.ts'
 import { affinitiesOf, nodeAffinityOf } from '../ha/affinity.ts'
@@ -60,18 +60,17 @@ function exportStorage({ storage: id, type, content, nodes, shared, disabled, op
 function exportGuest(guest: Guest, config: GuestConfig): Blueprint['guests'][number] | keyof Omitted {
   if (guest.kind !== 'qemu') return 'container'
   if (guest.template) return 'template'
-  const drives = drivesOf(config)
-  const disks = drives.filter(({ cdrom, key }) => !cdrom && /^(?:scsi|virtio|sata|ide)\d+$/.test(key))
-  const [disk] = disks
-  if (disks.length !== 1 || !disk?.storage || disk.bytes === undefined) return 'disks'
-  const iso = drives.find(({ cdrom, volid }) => cdrom && volid?.includes(':iso/') && !isDriversIso(volid))?.volid
+  const { disks, hostPaths, cdroms, cores, memoryMiB } = parseConfig(config)
+  const [disk, other] = disks.filter(({ kind }) => kind === 'disk')
+  if (other || hostPaths.length > 0 || disk?.bytes === undefined) return 'disks'
+  const iso = cdroms.find(({ disc }) => disc.includes(':iso/') && !isDriversIso(disc))?.disc
   return {
     id: guest.vmid,
     name: guest.name,
     ...presetOf(config.ostype, disk.key),
     node: guest.node,
-    cores: Number(config.cores ?? 1),
-    memory: `${Number(config.memory ?? 512)}M`,
+    cores: Number(cores),
+    memory: `${memoryMiB}M`,
     disk: { storage: disk.storage, size: `${Math.ceil(disk.bytes / GiB)}G` },
     ...(iso === undefined ? {} : { iso }),
   }

@@ -136,6 +136,19 @@ export const guestErrorsEn = {
   },
   'no-free-slot': { says: 'The guest has no free {bus} slot.', hint: 'vm show {vmid}' },
   'which-disk': { says: 'Name one of its disks: {disks}.', hint: 'vm show {vmid}' },
+  'no-unused-disk': { says: 'The guest has no unused disk.', hint: 'vm show {vmid}' },
+  'which-unused-disk': { says: 'Name one of its unused disks: {disks}.', hint: 'vm show {vmid}' },
+  'disk-unused': { says: 'Disk {disk} is not attached.', hint: 'vm disk attach {vmid} {disk}' },
+  'not-a-volume': {
+    says: '{disk} is {path}, a disk or folder of the node. Only a volume on a storage can be moved or resized.',
+    hint: 'vm show {vmid}',
+  },
+  'disk-not-listed': {
+    says: 'The size of {disk} is unknown: storage {storage} does not list its volume.',
+    hint: 'storage contents {storage}',
+  },
+  'bad-path': { says: 'path: is for containers, and must be an absolute path without spaces.', hint: 'path:/srv/data' },
+  'path-in-use': { says: '{disk} is mounted at {path} already. Choose another path.', hint: 'vm show {vmid}' },
   'never-shrinks': { says: 'A disk cannot shrink: data would be lost.', hint: 'vm show {vmid}' },
   'has-snapshots': {
     says: 'This is not possible while the guest has snapshots.',

@@ -125,6 +125,14 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     'El guest agent no responde: la VM todavía está arrancando, o no tiene instalado qemu-guest-agent.',
   'no-free-slot': 'El guest no tiene ninguna ranura {bus} libre.',
   'which-disk': 'Indica uno de sus discos: {disks}.',
+  'no-unused-disk': 'El guest no tiene discos sin usar.',
+  'which-unused-disk': 'Indica uno de sus discos sin usar: {disks}.',
+  'disk-unused': 'El disco {disk} no está conectado.',
+  'not-a-volume':
+    '{disk} es {path}, un disco o una carpeta del nodo. Solo se puede mover o ampliar un volumen de un almacenamiento.',
+  'disk-not-listed': 'Se desconoce el tamaño de {disk}: su volumen no figura en el almacenamiento {storage}.',
+  'bad-path': 'path: es para contenedores, y debe ser una ruta absoluta sin espacios.',
+  'path-in-use': '{disk} ya está montado en {path}. Elige otra ruta.',
   'never-shrinks': 'Un disco no se puede reducir: se perderían datos.',
   'has-snapshots': {
     says: 'Esto no es posible mientras el guest tenga snapshots.',

@@ -2,12 +2,14 @@ import { unescape as decodeUrlText } from 'node:querystring'
 import type { z } from 'zod'
 import { arg, formatSize, MiB, parseSize } from '../core/args.ts'
 import { Refused } from '../core/errors.ts'
-import type { Words } from '../core/ports.ts'
 import { isLargeEnough } from './choose-node.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
-import { type ConfigChange, parseOptions, printOptions } from './config-change.ts'
-import { drivesOf, type GuestFacts, memoryMiBOf, nameKey } from './guest.ts'
-import { nicsOf } from './network.ts'
+import { isOn, parseList, parseOptions, printOptions } from './config/grammar.ts'
+import { parseConfig } from './config/parse.ts'
+import type { ConfigChange } from './config-change.ts'
+import { type GuestFacts, nameKey } from './guest.ts'
+import type { WithWords } from './guest-command.ts'
+import { formatTags } from './tags.ts'
 
 /** The arguments of `vm set`. */
 export const settingArgs = {
@@ -29,23 +31,26 @@ type SettingChange = Omit<ConfigChange, 'label'> & { setting: keyof Settings }
 
 const vmOnly = ['balloon', 'boot', 'agent', 'cpu', 'user', 'key'] as const
 
-const splitList = (list: string) => [...new Set(list.toLowerCase().split(/[,; ]+/))].filter(Boolean)
+const splitList = (list: string) => [...new Set(parseList(list.toLowerCase()))]
 
 /** As Proxmox stores them. Undefined for `none`. */
 export const printTags = (typed = 'none'): string | undefined =>
   typed === 'none' ? undefined : splitList(typed).sort().join(';')
 
-export const bootOrderOf = (boot: string | undefined): string[] => splitList(parseOptions(boot).order ?? '')
-
 /**
  * The change of the configuration for each setting that was given. Other options in the same key stay, such as CPU flags.
  * @throws Refused if the guest cannot have a setting, or could not start with it
  */
-export function settingChanges(facts: GuestFacts, settings: Settings, { say }: Words): SettingChange[] {
+export async function settingChanges(
+  { proxmox, signal, services, asker }: WithWords<never>,
+  facts: GuestFacts,
+  settings: Settings,
+): Promise<SettingChange[]> {
+  const { say } = services.words[asker.language]
   refuseUnfit(facts, settings)
   const { config, guest } = facts
   const changes: SettingChange[] = []
-  const yesOrNo = (value: string | undefined) => (value === '1' ? say.yes : say.no)
+  const yesOrNo = (value: string | undefined) => (isOn(value) ? say.yes : say.no)
   const size = (mib: string | undefined) =>
     mib === undefined ? '-' : mib === '0' ? 'off' : formatSize(Number(mib) * MiB)
   const withOption = (key: string, mainKey: string, value: string | number) =>
@@ -69,26 +74,31 @@ export function settingChanges(facts: GuestFacts, settings: Settings, { say }: W
   add(
     'memory',
     (bytes) => Math.floor(bytes / MiB),
-    (memory = '') => formatSize(memoryMiBOf({ memory }) * MiB),
+    (memory = '') => formatSize(parseConfig({ memory }).memoryMiB * MiB),
   )
   add('balloon', balloonMiB, size)
   add('name', String, undefined, nameKey(guest.kind))
-  add('tags', printTags, (tags = '') => splitList(tags).join(', '))
+  const storedTags = await formatTags(proxmox, settings.tags, signal)
+  add(
+    'tags',
+    () => storedTags,
+    (tags) => parseList(tags).join(', '),
+  )
   add('onboot', Number, yesOrNo)
   add(
     'boot',
     (devices) => `order=${splitList(devices).join(';')}`,
-    (boot) => bootOrderOf(boot).join(', '),
+    (boot = '') => parseConfig({ boot }).bootOrder.join(', '),
   )
   add(
     'agent',
-    (isOn) => withOption('agent', 'enabled', Number(isOn)),
+    (isEnabled) => withOption('agent', 'enabled', Number(isEnabled)),
     (agent) => yesOrNo(parseOptions(agent, 'enabled').enabled),
   )
   add(
     'cpu',
     (type) => withOption('cpu', 'cputype', type),
-    (cpu) => parseOptions(cpu, 'cputype').cputype ?? 'kvm64',
+    (cpu = '') => parseConfig({ cpu }).cpuType,
   )
   add('protection', Number, yesOrNo)
   add('user', String, undefined, 'ciuser')
@@ -111,18 +121,18 @@ function balloonMiB(typed: string): number {
 function refuseUnfit(facts: GuestFacts, settings: Settings): void {
   const { guest, config, nodes } = facts
   const { vmid, node } = guest
+  const { sockets, memoryMiB, drives, nics } = parseConfig(config)
   const { cores = 0, memory, balloon = config.balloon ?? '0', boot = '' } = settings
   const misplaced = guest.kind === 'lxc' && vmOnly.find((name) => settings[name] !== undefined)
   if (misplaced) throw new Refused('not-for-containers', { arg: misplaced })
   if (settings.user !== undefined || settings.key !== undefined) requireCloudInit(facts)
   if (memory !== undefined && memory < 16 * MiB) throw new Refused('too-little-memory')
   const host = nodes.find(({ name }) => name === node)!
-  if (!isLargeEnough(host, { cores: cores * Number(config.sockets ?? 1), memoryBytes: memory ?? 0 })) {
+  if (!isLargeEnough(host, { cores: cores * sockets, memoryBytes: memory ?? 0 })) {
     throw new Refused('larger-than-node', { node, cores: host.cpus, memoryBytes: host.maxMemory })
   }
-  if (balloonMiB(balloon) * MiB > (memory ?? memoryMiBOf(config) * MiB))
-    throw new Refused('balloon-too-large', { vmid })
-  const devices = [...drivesOf(config).map(({ key }) => key), ...nicsOf(config)]
+  if (balloonMiB(balloon) * MiB > (memory ?? memoryMiB * MiB)) throw new Refused('balloon-too-large', { vmid })
+  const devices = [...drives.filter(({ kind }) => kind !== 'unused'), ...nics].map(({ key }) => key)
   const given = splitList(boot).find((device) => !devices.includes(device))
   if (given !== undefined) throw new Refused('unknown-boot-device', { given, devices: devices.join(', '), vmid })
 }

@@ -34,7 +34,8 @@ export async function waitForTask(proxmox: ProxmoxWriter, upid: string): Promise
 /** What the examples of the commands name, in addition to the contents of the scenario: VMs, HA resources, a user, a realm and a pending network change. */
 export async function prepareExamples(cluster: SimCluster, proxmox: ProxmoxWriter): Promise<void> {
   await addVm(proxmox, 100, 'web1', { running: true, config: { tags: 'lab' } })
-  await addVm(proxmox, 101, 'db1', { config: { tags: 'lab' } })
+  await addVm(proxmox, 101, 'db1', { config: { tags: 'lab', scsi1: 'local-lvm:1' } })
+  await proxmox.updateGuest({ node: 'pve1', kind: 'qemu', vmid: 101 }, { delete: 'scsi1' })
   await addDailyWork(proxmox)
   await addHaResources(cluster, proxmox)
   addPeople(cluster)

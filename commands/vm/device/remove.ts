@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
+import { parseConfig } from '../../../src/guests/config/parse.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
 import { idOf } from '../../../src/guests/guest-job.ts'
-import { passthrough } from '../../../src/ha/start-blockers.ts'
 import guestUnset from '../../../workers/guest-unset.ts'
 
 /** Removes a PCI, USB or serial device of the node from a guest. Proxmox allows that only to root@pam. */
@@ -47,7 +47,7 @@ export default defineCommand({
     const facts = await readUnlockedGuest(context, context.args.guest)
     const { guest, config, tool } = facts
     const key = context.args.device
-    if (!passthrough.test(key) || config[key] === undefined)
+    if (!parseConfig(config).devices.some((device) => device.key === key))
       throw new Refused('unknown-device', { key, vmid: guest.vmid })
     return runOnGuest(context, facts, guestUnset.job({ ...idOf(guest), key, digest: config.digest }), {
       values: { key },

@@ -1,15 +1,17 @@
 import { z } from 'zod'
 import { arg, formatSize, GiB } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
 import { chooseStorage } from '../../../src/guests/choose-storage.ts'
-import { freeSlot, planConfigChanges, printOptions } from '../../../src/guests/config-change.ts'
-import { disksOf, riskOfLocalDisk } from '../../../src/guests/disks.ts'
+import { printOptions } from '../../../src/guests/config/grammar.ts'
+import { parseConfig } from '../../../src/guests/config/parse.ts'
+import { planConfigChanges } from '../../../src/guests/config-change.ts'
+import { chooseDiskSlot } from '../../../src/guests/disk-slot.ts'
+import { readFailoverRisk } from '../../../src/guests/disks.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
-import { snapshotSupport } from '../../../src/storage/storage-features.ts'
+import { prefersQcow2 } from '../../../src/storage/storage-features.ts'
 import guestConfig from '../../../workers/guest-config.ts'
 
-/** Adds an empty disk to a VM, on the bus of its first disk, or a mount point to a container. */
+/** Adds an empty disk to a VM, on the bus of its boot disk, or a mount point to a container. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['agregar'] },
@@ -26,7 +28,7 @@ export default defineCommand({
       args: {
         guest: 'Name or VMID',
         size: 'Size, such as 50G',
-        storage: 'Default: that of its first disk',
+        storage: 'Default: that of its boot disk',
         path: 'Mount point in a container',
       },
       words: {
@@ -34,31 +36,19 @@ export default defineCommand({
         running: 'Adding a disk to {guest}',
         click: 'Under "Hardware" or "Resources": "Add", then "Hard Disk" or "Mount Point"',
       },
-      refusals: {
-        'bad-path': {
-          says: 'path: is for containers, and must be an absolute path without spaces.',
-          hint: 'path:/srv/data',
-        },
-      },
     },
     es: {
       summary: 'Agregar un disco',
       args: {
         guest: 'Nombre o VMID',
         size: 'Tamaño, como 50G',
-        storage: 'Por defecto: el de su primer disco',
+        storage: 'Por defecto: el de su disco de arranque',
         path: 'Punto de montaje en un contenedor',
       },
       words: {
         title: 'Agregar un disco a {guest}',
         running: 'Agregando un disco a {guest}',
         click: 'En «Hardware» o «Resources»: «Add», luego «Hard Disk» o «Mount Point»',
-      },
-      refusals: {
-        'bad-path': {
-          says: 'path: es para contenedores, y debe ser una ruta absoluta sin espacios.',
-          hint: 'path:/srv/data',
-        },
       },
     },
   },
@@ -69,32 +59,24 @@ export default defineCommand({
     { say: 'vm disk add web1 0', refuses: 'bad-argument' },
   ],
   async plan(context) {
-    const { args, services, asker } = context
-    const words = services.words[asker.language]
+    const { args, proxmox, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { kind, node } = facts.guest
-    const first = disksOf(facts.config).find(({ key }) => /^(?:rootfs|scsi|virtio|sata|ide)/.test(key))
+    const { systemDisk } = parseConfig(facts.config)
     const storage = chooseStorage(facts.storages, node, {
       kind,
-      storage: args.storage ?? args.size.storage ?? first?.storage,
+      storage: args.storage ?? args.size.storage ?? systemDisk?.storage,
       disk: args.size,
     })
-    // The system has a driver for the bus that it boots from.
-    const bus = (['virtio', 'sata', 'ide'] as const).find((one) => first?.key.startsWith(one)) ?? 'scsi'
-    const key = freeSlot(facts, kind === 'lxc' ? 'mp' : bus)
-    if (args.path !== undefined && (kind === 'qemu' || !/^(?:\/[\w-][\w.-]*)+$/.test(args.path)))
-      throw new Refused('bad-path')
-    const path = kind === 'lxc' ? (args.path ?? `/mnt/${key}`) : undefined
+    const { key, options } = chooseDiskSlot(facts, args)
     const sizeGiB = Math.ceil(args.size.bytes / GiB)
-    // Without these options, backups would leave out the mount point, and a raw image file would prevent snapshots.
-    const options = path
-      ? { mp: path, backup: 1 }
-      : { format: snapshotSupport(storage.type) === 'qcow2' ? 'qcow2' : undefined }
+    const { version } = await proxmox.capabilities({ signal })
+    if (kind === 'qemu' && prefersQcow2(key, storage.type, version)) options.format = 'qcow2'
     const value = printOptions({ '': `${storage.storage}:${sizeGiB}`, ...options })
-    const after = [storage.storage, formatSize(sizeGiB * GiB), path].filter(Boolean).join(', ')
+    const after = [storage.storage, formatSize(sizeGiB * GiB), options.mp].filter(Boolean).join(', ')
     return planConfigChanges(context, facts, guestConfig, {
       changes: [{ key, value, isNewDevice: true, label: key, before: '-', after }],
-      ...riskOfLocalDisk(facts, storage, words),
+      ...(await readFailoverRisk(context, facts, { key, value })),
     })
   },
 })

@@ -2,13 +2,16 @@ import { z } from 'zod'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
+import { shellOptions } from '../../../src/core/shell.ts'
+import { sourceOf } from '../../../src/guests/config/drives.ts'
+import { parseConfig } from '../../../src/guests/config/parse.ts'
 import { planConfigChanges } from '../../../src/guests/config-change.ts'
+import { readOwnership } from '../../../src/guests/disk-facts.ts'
 import { findDisk } from '../../../src/guests/disks.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
-import { bootOrderOf } from '../../../src/guests/settings.ts'
 import guestConfig from '../../../workers/guest-config.ts'
 
-/** Detaches a disk. Proxmox keeps its volume as an unused disk of the guest. */
+/** Detaches a disk. Proxmox keeps a volume of the guest as an unused disk; anything else only leaves the configuration. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['desconectar'] },
@@ -24,10 +27,19 @@ export default defineCommand({
         running: 'Detaching disk {disk} of {guest}',
         click: 'Under "Hardware" or "Resources" select {disk}, then "Detach"',
         unused: 'unused disk, its data is kept',
+        removed: 'removed from the configuration, its data is kept',
+        rootOnly: 'Only root@pam can add it again, in a shell of the node: `{line}`',
+        firmware: 'Without its UEFI variables or its TPM, the system may not boot or may ask for a recovery key.',
         inUse: 'Unmount it in the guest first, or its files can be damaged.',
         boots: 'The VM boots from this disk.',
       },
-      refusals: { 'is-root-disk': { says: 'A container cannot be without its root disk.', hint: 'ct show {vmid}' } },
+      refusals: {
+        'not-detachable': {
+          says: '{disk} is an unused disk or a cloud-init drive, so there is no disk to detach.',
+          hint: 'vm show {vmid}',
+        },
+        'is-root-disk': { says: 'A container cannot be without its root disk.', hint: 'ct show {vmid}' },
+      },
     },
     es: {
       summary: 'Desconectar un disco y conservar sus datos',
@@ -37,10 +49,17 @@ export default defineCommand({
         running: 'Desconectando el disco {disk} de {guest}',
         click: 'En «Hardware» o «Resources» selecciona {disk}, luego «Detach»',
         unused: 'disco sin usar, sus datos se conservan',
+        removed: 'se quita de la configuración, sus datos se conservan',
+        rootOnly: 'Solo root@pam puede volver a agregarlo, en una shell del nodo: `{line}`',
+        firmware: 'Sin sus variables UEFI o su TPM, el sistema puede no arrancar o pedir una clave de recuperación.',
         inUse: 'Desmóntalo primero en el guest, o sus archivos pueden dañarse.',
         boots: 'La VM arranca desde este disco.',
       },
       refusals: {
+        'not-detachable': {
+          says: '{disk} es un disco sin usar o una unidad de cloud-init: no hay un disco que desconectar.',
+          hint: 'vm show {vmid}',
+        },
         'is-root-disk': { says: 'Un contenedor no puede quedar sin su disco raíz.', hint: 'ct show {vmid}' },
       },
     },
@@ -53,17 +72,25 @@ export default defineCommand({
   async plan(context) {
     const { args, say } = context
     const facts = await readUnlockedGuest(context, args.guest)
-    const { guest, config, state } = facts
-    const { key, volid = '' } = findDisk(facts, args.disk)
-    if (key === 'rootfs') throw new Refused('is-root-disk', { vmid: guest.vmid })
-    if (config.protection === '1') throw new Refused('guest-protected', { vmid: guest.vmid })
+    const { guest, config, state, tool } = facts
+    const { vmid } = guest
+    const { isProtected, bootOrder } = parseConfig(config)
+    const drive = findDisk(facts, args.disk)
+    const { key, kind } = drive
+    if (key === 'rootfs') throw new Refused('is-root-disk', { vmid })
+    if (kind === 'unused' || kind === 'cloud-init') throw new Refused('not-detachable', { vmid, disk: key })
+    if (isProtected) throw new Refused('guest-protected', { vmid })
+    const becomesUnused = 'volid' in drive && (await readOwnership(context, guest, drive)) === 'own'
+    const warnings: string[] = []
+    if (kind === 'efi' || kind === 'tpm') warnings.push(say('firmware'))
+    else if (state.status !== 'stopped') warnings.push(say('inUse'))
+    if (bootOrder.includes(key)) warnings.push(say('boots'))
+    if ('path' in drive)
+      warnings.push(say('rootOnly', { line: `${tool} set ${vmid} ${shellOptions({ [key]: config[key] })}` }))
     return planConfigChanges(context, facts, guestConfig, {
       values: { disk: key },
-      changes: [{ key, label: key, before: volid, after: say('unused') }],
-      warnings: [
-        ...(state.status === 'stopped' ? [] : [say('inUse')]),
-        ...(bootOrderOf(config.boot).includes(key) ? [say('boots')] : []),
-      ],
+      changes: [{ key, label: key, before: sourceOf(drive), after: say(becomesUnused ? 'unused' : 'removed') }],
+      warnings,
     })
   },
 })

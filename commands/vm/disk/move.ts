@@ -2,15 +2,21 @@ import { z } from 'zod'
 import { arg, formatSize } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
+import { optionalField } from '../../../src/core/message.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
 import { chooseStorage } from '../../../src/guests/choose-storage.ts'
-import { findDisk, riskOfLocalDisk } from '../../../src/guests/disks.ts'
+import { formatOf } from '../../../src/guests/config/drives.ts'
+import { isOn, printOptions } from '../../../src/guests/config/grammar.ts'
+import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/guests/disk-facts.ts'
+import { findVolumeDrive, readFailoverRisk } from '../../../src/guests/disks.ts'
 import { refuseRunning } from '../../../src/guests/guest.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest, type WithWords } from '../../../src/guests/guest-command.ts'
 import { idOf } from '../../../src/guests/guest-job.ts'
+import type { StorageOnNode } from '../../../src/proxmox/port.ts'
+import { prefersQcow2 } from '../../../src/storage/storage-features.ts'
 import diskMove from '../../../workers/disk-move.ts'
 
-/** Moves a disk to another storage: that of a VM also while it runs. */
+/** Moves a disk to another storage or converts its format: that of a VM also while it runs. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['mover'] },
@@ -28,15 +34,26 @@ export default defineCommand({
         guest: 'Name or VMID',
         disk: 'Such as scsi0. Default: its only disk',
         storage: 'Target storage',
-        format: 'Format of the image',
+        format: 'Default: qcow2 on file storage',
       },
       words: {
+        format: 'Format',
         title: 'Move disk {disk} of {guest} to {storage}',
         running: 'Moving disk {disk} of {guest} to {storage}',
         click:
           'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Move Storage"; tick "Delete source"',
       },
-      refusals: { 'same-storage': { says: 'Disk {disk} is on {storage} already.', hint: 'storage list' } },
+      refusals: {
+        'same-storage': { says: 'Disk {disk} is on {storage} already.', hint: 'storage list' },
+        'no-qcow2': {
+          says: 'Disk {disk} cannot be qcow2 on {storage}. That needs a file storage, and for a TPM Proxmox VE 9.1.',
+          hint: 'storage list',
+        },
+        'foreign-disk': {
+          says: '{volid} does not belong to this guest, and a move would delete it.',
+          hint: 'storage contents {storage}',
+        },
+      },
     },
     es: {
       summary: 'Mover un disco a otro almacenamiento',
@@ -44,15 +61,26 @@ export default defineCommand({
         guest: 'Nombre o VMID',
         disk: 'Como scsi0. Por defecto: su único disco',
         storage: 'Almacenamiento de destino',
-        format: 'Formato de la imagen',
+        format: 'Por defecto: qcow2 si guarda archivos',
       },
       words: {
+        format: 'Formato',
         title: 'Mover el disco {disk} de {guest} a {storage}',
         running: 'Moviendo el disco {disk} de {guest} a {storage}',
         click:
           'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Move Storage»; marca «Delete source»',
       },
-      refusals: { 'same-storage': { says: 'El disco {disk} ya está en {storage}.', hint: 'storage list' } },
+      refusals: {
+        'same-storage': { says: 'El disco {disk} ya está en {storage}.', hint: 'storage list' },
+        'no-qcow2': {
+          says: 'El disco {disk} no puede ser qcow2 en {storage}. Requiere un almacenamiento de archivos y, para un TPM, Proxmox VE 9.1.',
+          hint: 'storage list',
+        },
+        'foreign-disk': {
+          says: '{volid} no pertenece a este guest, y al moverlo se eliminaría.',
+          hint: 'storage contents {storage}',
+        },
+      },
     },
   },
   examples: [
@@ -66,22 +94,53 @@ export default defineCommand({
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, storages } = facts
     const { vmid, kind, node } = guest
-    const { format } = args
-    const { key: disk, bytes = 0, storage: from } = findDisk(facts, args.disk)
+    const drive = findVolumeDrive(facts, args.disk)
+    const { key: disk, storage: from, volid } = drive
+    if (kind === 'lxc' && args.format !== undefined) throw new Refused('not-for-containers', { arg: 'format' })
+    const bytes = await readDiskBytes(context, guest, drive)
     const target = chooseStorage(storages, node, { kind, storage: args.storage, disk: { bytes } })
     const { storage } = target
-    if (storage === from && format === undefined) throw new Refused('same-storage', { disk, storage })
-    if (config.parent !== undefined) throw new Refused('has-snapshots', { vmid })
-    if (kind === 'lxc' && format !== undefined) throw new Refused('not-for-containers', { arg: 'format' })
-    if (kind === 'lxc') refuseRunning(facts)
+    const formatBefore = formatOf(drive)
+    if (storage === from && (args.format ?? formatBefore) === formatBefore)
+      throw new Refused('same-storage', { disk, storage })
+    const format = kind === 'qemu' ? await chooseFormat(context, disk, target, args.format) : undefined
+    await refuseDiskInSnapshot(context, guest, drive)
+    const owner = ownerInName(volid)
+    if (owner !== vmid && facts.guests.some((other) => other.vmid === owner))
+      throw new Refused('foreign-disk', { volid, storage: from })
+    if (kind === 'lxc' || drive.kind === 'tpm' || drive.kind === 'cloud-init') refuseRunning(facts)
+    const value = printOptions({ '': storage + volid.slice(from.length), ...drive.options })
     return runOnGuest(context, facts, diskMove.job({ ...idOf(guest), disk, storage, format, digest: config.digest }), {
       values: { disk, storage },
       shows: [
-        { name: words.labels.storage, value: `${from ?? '-'} → ${storage}` },
+        { name: words.labels.storage, value: `${from} → ${storage}` },
         { name: words.labels.size, value: formatSize(bytes) },
+        ...optionalField(
+          context.say('format'),
+          format !== undefined && format !== formatBefore && `${formatBefore} → ${format}`,
+        ),
       ],
       shell: `${kind === 'qemu' ? 'qm disk move' : 'pct move-volume'} ${vmid} ${disk} ${storage} ${shellOptions({ delete: true, format })}`,
-      ...riskOfLocalDisk(facts, target, words),
+      ...(await readFailoverRisk(context, facts, { key: disk, value })),
     })
   },
 })
+
+/**
+ * The format to ask for, if any. By itself Proxmox keeps a disk raw on a file storage, where it then has no snapshots, and
+ * ignores a format that the storage lacks.
+ * @throws Refused `no-qcow2`
+ */
+async function chooseFormat(
+  { proxmox, signal }: WithWords<never>,
+  disk: string,
+  { storage, type }: StorageOnNode,
+  typed: string | undefined,
+): Promise<string | undefined> {
+  const { version } = await proxmox.capabilities({ signal })
+  if (prefersQcow2(disk, type, version)) return typed ?? 'qcow2'
+  if (typed !== 'qcow2') return typed
+  const section = (await proxmox.storageConfig({ signal })).find((one) => one.storage === storage)
+  if (type === 'lvm' && isOn(section?.options['snapshot-as-volume-chain'])) return typed
+  throw new Refused('no-qcow2', { disk, storage })
+}

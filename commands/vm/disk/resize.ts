@@ -3,7 +3,8 @@ import { arg, formatSize, MiB } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { findStorage, refuseUnfitStorage } from '../../../src/guests/choose-storage.ts'
-import { findDisk } from '../../../src/guests/disks.ts'
+import { readDiskBytes } from '../../../src/guests/disk-facts.ts'
+import { findVolumeDrive } from '../../../src/guests/disks.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
 import { idOf } from '../../../src/guests/guest-job.ts'
 import diskResize from '../../../workers/disk-resize.ts'
@@ -24,6 +25,14 @@ export default defineCommand({
         click: 'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Resize"',
       },
       refusals: {
+        'fixed-size': {
+          says: '{disk} has a fixed size, like every EFI, TPM and cloud-init drive.',
+          hint: 'vm show {vmid}',
+        },
+        'no-size-limit': {
+          says: '{disk} has no size limit: it can fill its storage already.',
+          hint: 'storage show {storage}',
+        },
         'not-larger': {
           says: 'Disk {disk} has {size} already, and a disk cannot shrink.',
           hint: 'vm disk resize {vmid} disk:{disk} size:SIZE   # a larger size, or an increase such as +10G',
@@ -39,6 +48,14 @@ export default defineCommand({
         click: 'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Resize»',
       },
       refusals: {
+        'fixed-size': {
+          says: '{disk} tiene un tamaño fijo, como toda unidad EFI, TPM o de cloud-init.',
+          hint: 'vm show {vmid}',
+        },
+        'no-size-limit': {
+          says: '{disk} no tiene límite de tamaño: ya puede llenar su almacenamiento.',
+          hint: 'storage show {storage}',
+        },
         'not-larger': {
           says: 'El disco {disk} ya tiene {size}, y un disco no se puede reducir.',
           hint: 'vm disk resize {vmid} disk:{disk} size:TAMAÑO   # un tamaño mayor, o un aumento como +10G',
@@ -55,7 +72,12 @@ export default defineCommand({
     const { args } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, storages, tool } = facts
-    const { key: disk, bytes: before = 0, storage = '' } = findDisk(facts, args.disk)
+    const drive = findVolumeDrive(facts, args.disk)
+    const { key: disk, storage } = drive
+    if (drive.kind === 'unused') throw new Refused('disk-unused', { vmid: guest.vmid, disk })
+    if (drive.kind !== 'disk') throw new Refused('fixed-size', { vmid: guest.vmid, disk })
+    const before = await readDiskBytes(context, guest, drive)
+    if (before === 0 && guest.kind === 'lxc') throw new Refused('no-size-limit', { disk, storage })
     const bytes = Math.ceil((args.size.bytes + (args.size.isRelative ? before : 0)) / MiB) * MiB
     if (bytes <= before) throw new Refused('not-larger', { vmid: guest.vmid, disk, size: formatSize(before) })
     const holding = findStorage(storages, guest.node, storage)

@@ -53,7 +53,8 @@ export interface CdromDrive extends AnyDrive {
   storage: string | undefined
 }
 
-export type Drive = Disk | UnusedDisk | CloudInitDrive | HostPath | CdromDrive
+export type VolumeDrive = Disk | UnusedDisk | CloudInitDrive
+export type Drive = VolumeDrive | HostPath | CdromDrive
 
 const driveKey = /^(?:(?:ide|sata|scsi|virtio|mp|unused)\d+|efidisk0|tpmstate0|rootfs)$/
 const mountKey = /^(?:mp\d+|rootfs)$/

@@ -1,0 +1,99 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { printOptions } from '../../../src/guests/config/grammar.ts'
+import { parseConfig } from '../../../src/guests/config/parse.ts'
+import { type ConfigChange, planConfigChanges } from '../../../src/guests/config-change.ts'
+import { chooseDiskSlot, diskBuses } from '../../../src/guests/disk-slot.ts'
+import { findUnusedDisk, readFailoverRisk } from '../../../src/guests/disks.ts'
+import type { GuestFacts } from '../../../src/guests/guest.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
+import guestConfig from '../../../workers/guest-config.ts'
+
+/** Attaches an unused disk again: to a VM as a drive, to a container as a mount point. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['conectar'] },
+  args: z.object({
+    guest: arg.guest(),
+    disk: arg.device().optional(),
+    bus: arg.choice(diskBuses).optional(),
+    path: arg.text({ longest: 255 }).optional(),
+  }),
+  positionals: ['guest', 'disk'],
+  text: {
+    en: {
+      summary: 'Attach an unused disk',
+      args: {
+        guest: 'Name or VMID',
+        disk: 'Such as unused0',
+        bus: 'Default: that of its boot disk',
+        path: 'Mount point in a container',
+      },
+      words: {
+        title: 'Attach disk {disk} to {guest}',
+        running: 'Attaching disk {disk} to {guest}',
+        click: 'Under "Hardware" or "Resources" select the unused disk, then "Edit" and "Add"',
+        boot: 'Boot order',
+        options: 'Options that the disk had before, such as discard, are not restored.',
+      },
+    },
+    es: {
+      summary: 'Conectar un disco sin usar',
+      args: {
+        guest: 'Nombre o VMID',
+        disk: 'Como unused0',
+        bus: 'Por defecto: el de su disco de arranque',
+        path: 'Punto de montaje en un contenedor',
+      },
+      words: {
+        title: 'Conectar el disco {disk} a {guest}',
+        running: 'Conectando el disco {disk} a {guest}',
+        click: 'En «Hardware» o «Resources» selecciona el disco sin usar, luego «Edit» y «Add»',
+        boot: 'Orden de arranque',
+        options: 'No se restauran las opciones que el disco tenía antes, como discard.',
+      },
+    },
+  },
+  examples: [
+    { say: 'vm disk attach db1 unused0', plans: 'guest-config' },
+    { say: 'vm disk attach web1', refuses: 'no-unused-disk' },
+  ],
+  async plan(context) {
+    const { args, say } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    const disk = findUnusedDisk(facts, args.disk)
+    const { key, options } = chooseDiskSlot(facts, args)
+    const value = printOptions({ '': disk.volid, ...options })
+    const after = [disk.volid, options.mp].filter(Boolean).join(', ')
+    const { warnings = [], risk } = await readFailoverRisk(context, facts, { key, value })
+    return planConfigChanges(context, facts, guestConfig, {
+      values: { disk: disk.key },
+      changes: [
+        { key, value, isNewDevice: true, label: key, before: '-', after },
+        ...bootChanges(facts, key, say('boot')),
+      ],
+      warnings: [...warnings, say('options')],
+      risk,
+    })
+  },
+})
+
+/** Detaching removes a disk from the boot order. A VM that is left with no disk to boot from gets this one. */
+function bootChanges({ guest, config }: GuestFacts, key: string, label: string): ConfigChange[] {
+  const { bootOrder, disks, hostPaths } = parseConfig(config)
+  const attached = [...disks.filter(({ kind }) => kind === 'disk'), ...hostPaths]
+  // Without an order, Proxmox tries the disks by itself.
+  const hasBootDisk = attached.some((disk) => bootOrder.length === 0 || bootOrder.includes(disk.key))
+  if (guest.kind === 'lxc' || hasBootDisk) return []
+  const order = [key, ...bootOrder]
+  return [
+    {
+      key: 'boot',
+      value: `order=${order.join(';')}`,
+      label,
+      before: bootOrder.join(', ') || '-',
+      after: order.join(', '),
+    },
+  ]
+}

@@ -1,0 +1,96 @@
+import { z } from 'zod'
+import { arg } from '../../../src/core/args.ts'
+import { defineCommand } from '../../../src/core/command.ts'
+import { Refused } from '../../../src/core/errors.ts'
+import { sourceOf } from '../../../src/guests/config/drives.ts'
+import { parseConfig } from '../../../src/guests/config/parse.ts'
+import { refuseDiskInSnapshot } from '../../../src/guests/disk-facts.ts'
+import { findUnusedDisk } from '../../../src/guests/disks.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
+import { idOf } from '../../../src/guests/guest-job.ts'
+import { readConfigs } from '../../../src/storage/storage-users.ts'
+import diskDelete from '../../../workers/disk-delete.ts'
+
+/** Deletes an unused disk with its data. An attached one has to be detached first. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['eliminar', 'borrar'] },
+  risk: 'destroys',
+  args: z.object({ guest: arg.guest(), disk: arg.device() }),
+  positionals: ['guest', 'disk'],
+  text: {
+    en: {
+      summary: 'Delete an unused disk',
+      args: { guest: 'Name or VMID', disk: 'Such as unused0' },
+      words: {
+        title: 'Delete disk {disk} of {guest}',
+        running: 'Deleting disk {disk} of {guest}',
+        click: 'Under "Hardware" or "Resources" select the unused disk, then "Remove"',
+        forGood: 'This cannot be undone. Backups that were made while the disk was unused do not have it.',
+        unread: 'Guests that cannot be read: {count}. One of them may use this disk too.',
+      },
+      refusals: {
+        'disk-attached': {
+          says: '{disk} is attached. Only an unused disk can be deleted.',
+          hint: 'vm disk detach {vmid} {disk}',
+          button: 'Detach',
+        },
+        'disk-used-elsewhere': { says: 'Guest {other} uses {volid} as {disk}.', hint: 'vm show {other}' },
+      },
+    },
+    es: {
+      summary: 'Eliminar un disco sin usar',
+      args: { guest: 'Nombre o VMID', disk: 'Como unused0' },
+      words: {
+        title: 'Eliminar el disco {disk} de {guest}',
+        running: 'Eliminando el disco {disk} de {guest}',
+        click: 'En «Hardware» o «Resources» selecciona el disco sin usar, luego «Remove»',
+        forGood: 'No se puede deshacer. Los respaldos hechos mientras el disco estaba sin usar no lo incluyen.',
+        unread: 'Guests que no se pueden leer: {count}. Alguno también podría usar este disco.',
+      },
+      refusals: {
+        'disk-attached': {
+          says: '{disk} está conectado. Solo se puede eliminar un disco sin usar.',
+          hint: 'vm disk detach {vmid} {disk}',
+          button: 'Desconectar',
+        },
+        'disk-used-elsewhere': { says: 'El guest {other} usa {volid} como {disk}.', hint: 'vm show {other}' },
+      },
+    },
+  },
+  examples: [
+    { say: 'vm disk delete db1 unused0', plans: 'disk-delete' },
+    { say: 'vm disk delete db1 scsi0', refuses: 'disk-attached' },
+  ],
+  async plan(context) {
+    const { args, proxmox, say, signal } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    const { guest, config, tool } = facts
+    const { vmid } = guest
+    const { disks, isProtected } = parseConfig(config)
+    if (disks.some(({ key }) => key === args.disk && key !== 'rootfs'))
+      throw new Refused('disk-attached', { vmid, disk: args.disk })
+    const disk = findUnusedDisk(facts, args.disk)
+    const { key, volid } = disk
+    if (isProtected) throw new Refused('guest-protected', { vmid })
+    await refuseDiskInSnapshot(context, guest, disk)
+
+    // People hand a disk to another guest by detaching it here and attaching it there. Proxmox would delete it all the same.
+    const others = facts.guests.filter((other) => other.vmid !== vmid)
+    const configs = await readConfigs(proxmox, others, signal)
+    for (const other of configs) {
+      const used = parseConfig(other.config).drives.find(
+        (drive) => drive.kind !== 'unused' && sourceOf(drive) === volid,
+      )
+      if (used) throw new Refused('disk-used-elsewhere', { volid, other: other.guest.vmid, disk: used.key })
+    }
+    const warnings = [say('forGood')]
+    if (configs.length < others.length) warnings.push(say('unread', { count: others.length - configs.length }))
+    return runOnGuest(context, facts, diskDelete.job({ ...idOf(guest), disk: key, volid, digest: config.digest }), {
+      values: { disk: key },
+      shows: [{ name: key, value: volid }],
+      warnings,
+      shell: `${tool} set ${vmid} --delete ${key}`,
+    })
+  },
+})
