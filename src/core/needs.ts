@@ -29,8 +29,10 @@ export const reads = {
 export const everyJob: readonly Need[] = [reads.guests, reads.nodes]
 
 /** Whether a job, or one of its parts, makes a call that only root@pam can make: it needs a worker with root's password. */
-export const isForRoot = ({ worker, payload }: JobRequest): boolean =>
-  worker.parts ? worker.parts(payload).some(isForRoot) : (worker.needs?.some((need) => 'rootOnly' in need) ?? false)
+export function isForRoot({ worker, payload }: JobRequest): boolean {
+  if (worker.parts) return worker.parts(payload).some(isForRoot)
+  return worker.needsRoot?.(payload) ?? worker.needs?.some((need) => 'rootOnly' in need) ?? false
+}
 
 /** Whether a worker's jobs change access rights, for which there is a separate token. */
 export const isForAccess = ({ needs }: Pick<Worker, 'needs'>): boolean => needs?.some(ofAccess) ?? false
