@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { loadConfig } from '../../src/config.ts'
+import { example, secrets } from '../config/files.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const read = (path: string) => readFileSync(join(root, path), 'utf8')
@@ -31,18 +33,33 @@ describe('compose.yaml', () => {
     services: Record<string, Service>
     volumes: Record<string, null>
   }
-  const { redis, ...ours } = services
+  const { redis, cli, ...ours } = services
 
   test('starts a bot and a worker with the files that the guides write', () => {
     expect(Object.keys(ours)).toEqual(['bot', 'worker'])
-    for (const { build, command, env_file, environment, volumes, depends_on } of Object.values(ours)) {
+    for (const { command, env_file, environment, volumes, depends_on } of Object.values(ours)) {
       expectToStart(command.split(' '))
-      expect({ build, env_file, depends_on }).toEqual({ build: '.', env_file: 'quorum.env', depends_on: ['redis'] })
+      expect({ env_file, depends_on }).toEqual({ env_file: 'quorum.env', depends_on: ['redis'] })
       expect(environment!.REDIS_URL).toBe('redis://redis:6379')
-      expect(volumes).toEqual(['./quorum.yaml:/config/quorum.yaml:ro', 'data:/data'])
+      expect(volumes).toEqual(['./quorum.yaml:/config/quorum.yaml:ro', './tls:/config/tls:ro', 'data:/data'])
     }
     expect(read('Dockerfile')).toMatch(/QUORUM_CONFIG=\/config\/quorum\.yaml \\\n +QUORUM_DATA=\/data$/m)
   })
+
+  test('builds the image once', () => {
+    expect([ours.bot!.build, ours.worker!.build, cli!.build]).toEqual(['.', undefined, undefined])
+  })
+
+  test.each(['bot', 'worker'] as const)(
+    'gives the %s the secrets of the example that it needs, and no others',
+    (role) => {
+      const passed = Object.entries(secrets).filter(([name]) => ours[role]!.environment![name] !== '')
+      const loadWith = (entries: typeof passed) => () =>
+        loadConfig({ path: example, role, env: Object.fromEntries(entries) })
+      expect(loadWith(passed)).not.toThrow()
+      for (const [name] of passed) expect(loadWith(passed.filter(([other]) => other !== name))).toThrow(name)
+    },
+  )
 
   test('keeps the data of Redis', () => {
     expect(redis!.command).toContain('--appendonly yes')
@@ -61,4 +78,10 @@ test('the systemd units start commands that exist', () => {
     )!
     expectToStart(command!.split(' '))
   }
+})
+
+test.each(['web', 'worker'])('the process %s of the Procfile does not start with a key of its own', (type) => {
+  const words = parse(read('Procfile'))[type].split(' ').slice(1)
+  const { status, stderr } = spawnSync(process.execPath, words, { cwd: root, encoding: 'utf8', env: {} })
+  expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining('QUORUM_KEY is not set') })
 })
