@@ -24,7 +24,7 @@ export async function build() {
   )
   const stale = staleOutputs(Object.keys(files))
   if (changed.length === 0 && stale.length === 0) return false
-  console.log('Building …')
+  console.error('Building …')
   const errors = (await Promise.all(changed.map(buildFile))).flat()
   if (errors.length > 0) throw new Fault(`${errors.join('\n')}\nThe build failed: see the errors above.`)
   await Promise.all(stale.map((path) => rm(join(root, path))))

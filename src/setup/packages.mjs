@@ -26,7 +26,7 @@ function packagesAreInstalled() {
  */
 export async function installPackages() {
   if (packagesAreInstalled()) return
-  console.log('Installing packages (npm) …')
+  console.error('Installing packages (npm) …')
   const cli = process.env.npm_execpath ?? ''
   const npm = cli.endsWith('npm-cli.js') ? [process.execPath, cli] : [findProgram(['npm'])]
   if (npm[0] === undefined) throw new Fault('npm is missing: it comes with Node from https://nodejs.org.')

@@ -95,13 +95,13 @@ describe('what cannot run says so in one sentence', () => {
 
 describe('the build', () => {
   test('is made once, and again when a source changes, comes or goes', async () => {
-    expect((await run('build')).out).toBe('Building …\n')
+    expect((await run('build')).err).toBe('Building …\n')
     expect(await run('build')).toEqual({ code: 0, out: '', err: '' })
     write('src/more.ts', 'export const more = 1\n')
-    expect((await run('build')).out).toBe('Building …\n')
+    expect((await run('build')).err).toBe('Building …\n')
     expect(existsSync(join(project, 'dist/src/more.js'))).toBe(true)
     rmSync(join(project, 'src/more.ts'))
-    expect((await run('build')).out).toBe('Building …\n')
+    expect((await run('build')).err).toBe('Building …\n')
     expect(existsSync(join(project, 'dist/src/more.js'))).toBe(false)
     expect(await run('build')).toEqual({ code: 0, out: '', err: '' })
   })
@@ -149,7 +149,8 @@ describe('the packages', () => {
     wanted.packages['node_modules/zod'].version = '0.0.1'
     write('package-lock.json', JSON.stringify(wanted))
     const { code, out, err } = await run('build')
-    expect({ code, out }).toEqual({ code: 1, out: 'Installing packages (npm) …\n' })
+    expect({ code, out }).toEqual({ code: 1, out: '' })
+    expect(err).toContain('Installing packages (npm) …')
     expect(err).toContain('npm could not install the packages:\nnpm is called with ci --include=dev')
   })
 

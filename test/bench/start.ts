@@ -1,0 +1,88 @@
+import { execFile } from 'node:child_process'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { startSim } from '../../src/simulator/sim.ts'
+import { startDiscord } from '../stand-ins/discord/index.ts'
+import { startSlack } from '../stand-ins/slack/index.ts'
+import { type Figure, median, round } from './figures.ts'
+import { cli, ended, lineWith, type Stage } from './stage.ts'
+
+const runCount = 3
+const idleMs = 20_000
+const targetMs = 2000
+const targetMb = 220
+
+/** How long `quorum start` takes with each chat, and the memory of all its processes when nothing happens. */
+export async function measure(stage: Stage): Promise<Figure[]> {
+  const sim = await startSim({ port: 0 })
+  const slack = await startSlack({ users: [], channels: [] })
+  const discord = await startDiscord({ users: [], channels: [] })
+  for (const server of [sim, slack, discord]) stage.defer(() => server.close())
+  const anyPort = { listen: '127.0.0.1:0' }
+  const chats = {
+    web: anyPort,
+    slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl },
+    discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl },
+  }
+  const startMs: Record<string, number> = {}
+  const idleMb: Record<string, number> = {}
+  for (const [name, chat] of Object.entries(chats)) {
+    const folder = await stage.folder()
+    const env = { QUORUM_DATA: folder, QUORUM_CONFIG: join(folder, 'quorum.yaml') }
+    const clusters = [{ name: 'main', endpoints: sim.endpoints, token: sim.token, tls: { ca: 'ca.pem' } }]
+    await writeFile(join(folder, 'ca.pem'), sim.ca)
+    await writeFile(
+      env.QUORUM_CONFIG,
+      JSON.stringify({ clusters, chat: { [name]: chat }, http: { ...anyPort, monitoring: anyPort } }),
+    )
+    const timesMs: number[] = []
+    for (let run = 1; run <= runCount; run++) {
+      const startedAt = performance.now()
+      const quorum = stage.spawn([cli, 'start'], env)
+      await lineWith(quorum, 'Quorum is ready')
+      timesMs.push(performance.now() - startedAt)
+      if (run === runCount) {
+        await delay(idleMs)
+        idleMb[name] = round((await residentBytes(quorum.pid!)) / 1e6)
+      }
+      await ended(quorum)
+    }
+    startMs[name] = median(timesMs)
+    stage.say(`${name}: ready after ${startMs[name]} ms, ${idleMb[name]} MB`)
+  }
+  return [
+    {
+      name: 'start',
+      what: 'median time from starting `quorum start` with a private Redis until it prints that it is ready',
+      unit: 'ms',
+      samples: runCount,
+      measured: startMs,
+      target: `< ${targetMs}`,
+      holds: Math.max(...Object.values(startMs)) < targetMs,
+    },
+    {
+      name: 'idle-memory',
+      what: `resident memory of \`quorum start\` and its Redis after ${idleMs / 1000} s of watching three nodes`,
+      unit: 'MB',
+      samples: 1,
+      measured: idleMb,
+      target: `< ${targetMb}`,
+      holds: Math.max(...Object.values(idleMb)) < targetMb,
+    },
+  ]
+}
+
+/** Of a process and all that it has started. */
+export async function residentBytes(pid: number): Promise<number> {
+  const { stdout } = await promisify(execFile)('ps', ['-A', '-o', 'pid=,ppid=,rss='])
+  const rows = stdout
+    .trim()
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/).map(Number))
+  const ownKiB = (id: number) => rows.find(([own]) => own === id)?.[2] ?? 0
+  const totalKiB = (id: number): number =>
+    rows.filter(([, parent]) => parent === id).reduce((sum, [child]) => sum + totalKiB(child!), ownKiB(id))
+  return totalKiB(pid) * 1024
+}
