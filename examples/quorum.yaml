@@ -20,7 +20,7 @@ clusters:
     tokens:
       read: { id: quorum@pve!read, secret: ${PVE_READ_SECRET} }        # bot and workers: role PVEAuditor
       act: { id: quorum@pve!act, secret: ${PVE_ACT_SECRET} }           # workers
-      access: { id: quorum@pve!access, secret: ${PVE_ACCESS_SECRET} }  # workers; only for the commands of `access`
+      access: { id: quorum-access@pve!access, secret: ${PVE_ACCESS_SECRET} }  # workers; only for the commands of `access`
     tls:                                    # how a certificate that no public authority signed is trusted
       # System → Certificates on each node, or `pvenode cert info`: SHA-256, with or without colons
       fingerprints:
@@ -34,8 +34,21 @@ hosts:
   - name: pve3
     endpoint: https://10.0.0.3:8006
     password: ${PVE3_ROOT_PASSWORD}         # root's; only `quorum worker --root` reads it
-    tls: { fingerprints: ["0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF"] }
+    tls: { fingerprints: ["0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF"] }   # or ca: FILE
     mac: bc:24:11:0a:0b:0c
+    # install:                              # to install Proxmox on it without a keyboard: docs/unattended-install.md
+    #   serial: ABC1234                     # of the server: dmidecode -s system-serial-number
+    #   disk: { serial: S4EVNF0M123456 }    # this disk is erased; or { wwn: 0x… }
+    #   passwordHash: ${PVE3_ROOT_HASH}     # mkpasswd -m yescrypt
+    #   filesystem: ext4
+    #   fqdn: pve3.example.com
+    #   keyboard: es
+    #   country: ec
+    #   timezone: America/Guayaquil
+    #   mailto: admin@example.com
+    #   cidr: 10.0.0.3/24
+    #   gateway: 10.0.0.254
+    #   dns: 10.0.0.254
 
 # --- Where people talk -------------------------------------------------------------------------------------------
 
@@ -80,8 +93,8 @@ roles:
 # How many OTHER people must agree before it happens.
 approvals:
   drill: 1                                  # switching a node off on purpose
-  destroys: 1                               # what cannot be undone
-  endangers: 0                              # shutdown, reboot, network, join, rollback…: the asker confirms alone
+  destroys: 1                               # what cannot be undone: delete, rollback, restore over a guest
+  endangers: 0                              # shutdown, reboot, network, join…: the asker confirms alone
   access: 1                                 # Proxmox users, groups and rights
   solo: off                                 # 5m: a team of one confirms twice, five minutes apart
 
@@ -102,6 +115,8 @@ oncall:
   pager:                                    # PagerDuty Events v2, or anything that speaks it
     url: https://events.pagerduty.com/v2/enqueue
     key: ${PAGER_KEY}
+    # hookSecret: ${PAGER_HOOK_SECRET}      # of PagerDuty's webhook, so that an acknowledgement there counts here
+  # severity: { backup.failed: critical }   # instead of an event's own: critical, warning or info
 
 # Rung only while every watcher has looked lately and a message was delivered; its silence is the alarm.
 heartbeat:
@@ -116,6 +131,7 @@ http:                                       # health, webhooks, one-time links
   # tls: { cert: /etc/quorum/cert.pem, key: /etc/quorum/key.pem }   # unless something in front does it
   monitoring: { listen: 127.0.0.1:8487 }    # /readyz and /metrics, for operators only: docs/running.md
   install: { listen: 10.0.0.10:8486 }       # answer files for unattended installs; off unless it stands here
+  # With url: https://… in install, installers are given that address instead.
   hooks: { proxmox: { secret: "${PROXMOX_HOOK_SECRET}" } }   # Proxmox's notifications wake the watcher early: docs/proxmox-webhook.md
 
 # How a node that is off is started again: Wake-on-LAN, its BMC by Redfish, or a webhook of your own. docs/drills.md
@@ -123,12 +139,19 @@ http:                                       # health, webhooks, one-time links
 power:
   pve1: { mac: bc:24:11:01:02:03 }
   pve2: { mac: bc:24:11:01:02:04, webhook: ${PVE2_POWER_WEBHOOK} }
-  # pve3: { redfish: { url: https://10.0.1.3, user: quorum, password: "${PVE3_BMC_PASSWORD}", tls: { fingerprints: ["AB:CD:…"] } } }
+  # pve3: { redfish: { url: https://10.0.1.3, user: quorum, password: "${PVE3_BMC_PASSWORD}", tls: { fingerprints: ["AB:CD:…"] } } }   # or ca: FILE
 
 # What a guest's users would notice, measured in drills.
 probes:
   "vm:100": { tcp: 10.0.0.50:3389 }
   "ct:101": { http: http://10.0.0.51/health }
+
+drills:
+  provenWithin: 90d                         # a guest without a passed drill in this time is overdue
+  remind: off                               # weekly: post what is overdue
+
+# The folder with the files that `blueprint plan NAME` reads: docs/blueprints.md
+# blueprints: ./blueprints
 
 # How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/running.md
 audit: { keep: 400d }

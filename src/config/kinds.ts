@@ -28,26 +28,32 @@ export function wrong(says: string, hint?: string): never {
   throw new Wrong(says, hint)
 }
 
+/** What each kind of value must be, for docs/configuration.md. */
+export const expectations = z.registry<{ expects: string }>()
+
 /**
  * A single value. `expects` follows "must be", and `parse` returns undefined for what is no such value. It gets numbers and
  * booleans as text, like values from `${NAME}`.
  */
 export const leaf = <T>(expects: string, hint: string, parse: (text: string) => T | undefined) =>
-  z.unknown().transform((value, context): T => {
-    const refuse = (says: string, nextStep = hint, showValue = false): never => {
-      const params: IssueParams = { hint: nextStep, showValue }
-      context.addIssue({ code: 'custom', message: says, params: { ...params } })
-      return z.NEVER
-    }
-    if (value === undefined || value === null) return refuse('is missing')
-    if (typeof value === 'object') return refuse(`must be ${expects}, not a ${Array.isArray(value) ? 'list' : 'map'}`)
-    try {
-      return parse(String(value)) ?? refuse(`must be ${expects}`, hint, true)
-    } catch (error) {
-      if (error instanceof Wrong) return refuse(error.message, error.hint)
-      throw error
-    }
-  })
+  z
+    .unknown()
+    .transform((value, context): T => {
+      const refuse = (says: string, nextStep = hint, showValue = false): never => {
+        const params: IssueParams = { hint: nextStep, showValue }
+        context.addIssue({ code: 'custom', message: says, params: { ...params } })
+        return z.NEVER
+      }
+      if (value === undefined || value === null) return refuse('is missing')
+      if (typeof value === 'object') return refuse(`must be ${expects}, not a ${Array.isArray(value) ? 'list' : 'map'}`)
+      try {
+        return parse(String(value)) ?? refuse(`must be ${expects}`, hint, true)
+      } catch (error) {
+        if (error instanceof Wrong) return refuse(error.message, error.hint)
+        throw error
+      }
+    })
+    .register(expectations, { expects })
 
 /** A map that allows no other keys. */
 export const map = <S extends z.core.$ZodLooseShape>(shape: S) =>

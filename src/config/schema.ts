@@ -6,6 +6,7 @@ import { installMap, passwordHash } from './install-kinds.ts'
 import {
   days,
   duration,
+  expectations,
   leaf,
   list,
   map,
@@ -59,12 +60,15 @@ const tokenId = leaf('the id of an API token', 'Write USER@REALM!NAME, for examp
 })
 
 const solo = duration('1s', '24h')
-const soloOrOff = z.unknown().transform((value, context): number | undefined => {
-  if (parseBoolean(String(value)) === false) return undefined
-  const result = solo.safeParse(value)
-  for (const issue of result.error?.issues ?? []) context.addIssue({ ...issue, code: 'custom' })
-  return result.data
-})
+const soloOrOff = z
+  .unknown()
+  .transform((value, context): number | undefined => {
+    if (parseBoolean(String(value)) === false) return undefined
+    const result = solo.safeParse(value)
+    for (const issue of result.error?.issues ?? []) context.addIssue({ ...issue, code: 'custom' })
+    return result.data
+  })
+  .register(expectations, { expects: 'off, or a duration from 1s to 24h' })
 
 const steps = list(
   map({ after: duration('0s', '24h'), notify: list(oneOf('channel', 'person', 'pager', 'next'), '[channel, person]') }),

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import { leastPrivilege } from '../../access/least-privilege.ts'
+import { configurationReference } from '../../config/reference.ts'
 import type { Catalogue } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
@@ -20,6 +21,7 @@ export const generatedDocs = (catalogue: Catalogue, words: Record<Language, Word
   new Map([
     ['commands.md', reference(catalogue, 'en', words.en)],
     ['comandos.md', reference(catalogue, 'es', words.es)],
+    ['configuration.md', configurationReference()],
     ['errors.md', errorReference('en', words.en)],
     ['errores.md', errorReference('es', words.es)],
     ['least-privilege.md', leastPrivilege(catalogue)],
