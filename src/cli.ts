@@ -4,7 +4,7 @@ import { createProgram } from './app/cli/program.ts'
 /**
  * Errors that the person at the terminal can fix. Compared by name, so that their files are loaded only when needed.
  */
-const expectedErrors = ['UserError', 'ConfigFaults', 'NoPrivateRedis']
+const expectedErrors = ['UserError', 'ConfigFaults', 'NoPrivateRedis', 'StoreRefused']
 
 // `quorum help worker` is another way to write `quorum worker --help`.
 const [first, ...rest] = process.argv.slice(2)

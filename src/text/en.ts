@@ -182,6 +182,8 @@ export const en = {
       resolved: 'incident resolved',
       'signed-in': 'signed in to the web chat',
       'signed-out': 'signed out of the web chat',
+      migrated: 'stored data migrated to a newer format',
+      restored: 'stored data restored from a backup',
       forged: 'FORGED, ignored',
       lost: 'LOST from Redis',
       trimmed: 'oldest entries deleted',

@@ -180,6 +180,8 @@ export const es: Same<typeof en> = {
       resolved: 'incidente resuelto',
       'signed-in': 'inició sesión en el chat web',
       'signed-out': 'cerró sesión en el chat web',
+      migrated: 'datos guardados migrados a un formato más nuevo',
+      restored: 'datos guardados restaurados de un respaldo',
       forged: 'FALSIFICADO, ignorado',
       lost: 'PERDIDO en Redis',
       trimmed: 'se borraron las entradas más antiguas',
