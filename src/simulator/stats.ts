@@ -78,14 +78,15 @@ export function guestFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfi
   const isStale = visible ? !process && last?.node !== guest.node : true
   const live = isStale && last ? last : liveFigures(sim, guest, visible ? node : undefined)
   const { node: _, type: __, ...current } = live
-  return Object.assign(staticFigures(guest), current)
+  return Object.assign(staticFigures(guest, node ?? viewer), current)
 }
 
-function staticFigures(guest: GuestConfig) {
+function staticFigures(guest: GuestConfig, node: SimNode) {
   const { keys } = guest
   return {
     name: currentName(guest),
-    maxcpu: coresOf(keys),
+    // A container without a limit uses all cores of its node.
+    maxcpu: guest.type === 'lxc' && keys.cores === undefined ? node.hardware.cpus : coresOf(keys),
     maxmem: memoryOf(keys),
     // Proxmox shows 4 GiB for a container without a limit.
     maxdisk: bootDiskSize(keys) || (guest.type === 'lxc' ? 4096 * MIB : 0),

@@ -479,6 +479,4 @@ const WAITING = {
   'GET /cluster/metrics/server': 1,
   'GET /cluster/sdn': 1,
   'GET /nodes/{node}/firewall/rules': 1,
-  'POST /nodes/{node}/startall': 1,
-  'POST /nodes/{node}/stopall': 1,
 }

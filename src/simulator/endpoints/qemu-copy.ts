@@ -2,7 +2,7 @@
 import { fail } from '../fault.ts'
 import { type DriveEntry, driveValue, isCloudinit } from '../model/drives.ts'
 import { hasAgent } from '../model/guests.ts'
-import type { NodeContext } from '../model.ts'
+import { isPve9, type NodeContext } from '../model.ts'
 import { renderBytes } from '../sizes.ts'
 import { isInterrupted, type TaskHandle } from '../tasks.ts'
 import { type FoundVolume, requireVolume, storageHere, withStorageLock } from './storage-access.ts'
@@ -37,7 +37,8 @@ export async function cloneDisk(place: NodeContext, task: TaskHandle, o: DiskCop
 
 async function copyFull(place: NodeContext, task: TaskHandle, o: DiskCopy, source: FoundVolume, made: string[]) {
   const entry = storageHere(place, o.storage ?? source.entry.storage)
-  const format = supportedFormat(entry, o.format ?? source.volume.format)
+  const isAlwaysRaw = o.disk.key === 'tpmstate0' && !isPve9(place.sim)
+  const format = isAlwaysRaw ? 'raw' : supportedFormat(entry, o.format ?? source.volume.format)
   const { size } = source.volume
   const target = await createVolume(place, task, { entry, vmid: o.vmid, size, format }, made)
   task.log(`allocated target volume '${target.volid}'`)

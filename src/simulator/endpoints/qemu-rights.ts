@@ -82,10 +82,21 @@ export function checkDrives(ctx: Context, vmid: number, keys: ConfigKeys) {
     if (storage !== undefined) {
       checkNewDisk(ctx, storage)
       const source = drive.options['import-from']
-      if (source !== undefined) checkVolume(ctx, vmid, source)
+      if (source === undefined) continue
+      checkVolume(ctx, vmid, source)
+      checkImport(ctx, key, source, newDisk(drive)?.gib)
     } else if (!drive.file.startsWith('/')) checkVolume(ctx, vmid, drive.file)
     else if (!ctx.isRoot) throw fail(`Only root can pass arbitrary filesystem paths.`)
   }
+}
+
+function checkImport({ config }: Context, key: string, source: string, sizeGiB: number | undefined): void {
+  if (sizeGiB !== 0)
+    throw badParams({ [key]: `'import-from' requires special syntax - use <storage ID>:0,import-from=<source>` })
+  const [storage, name] = splitVolid(source)
+  const { content } = parseVolumeName(findStorage(config, storage), name)
+  if (content === 'images' || content === 'import') return
+  throw badParams({ [key]: `${source} has wrong type '${content}' - needs to be 'images' or 'import'` })
 }
 
 function checkOnlyCloudinit({ config }: Context, vmid: number, key: string) {

@@ -1,4 +1,5 @@
 /** The volumes of a VM's drives: new ones, and which of them belong to the VM. */
+import { fail } from '../fault.ts'
 import { type Drive, driveValue, isDisk, isDriveKey, isEmptyCdrom, parseDrive, printDrive } from '../model/drives.ts'
 import type { ConfigKeys } from '../model/guests.ts'
 import type { Volume } from '../model/storages.ts'
@@ -6,9 +7,9 @@ import type { NodeContext } from '../model.ts'
 import { KIB, MIB } from '../sizes.ts'
 import type { Worker } from '../tasks.ts'
 import { newCloudinit, newDisk } from './guest-values.ts'
-import { findVolume, requireVolume, storageHere } from './storage-access.ts'
+import { findVolume, requireVolume, splitVolid, storageHere } from './storage-access.ts'
 import { copySeconds } from './storage-copy.ts'
-import { imageFormats } from './storage-types.ts'
+import { imageFormats, volumePath } from './storage-types.ts'
 import { createVolume, imageName } from './storage-volumes.ts'
 
 export interface MadeDrives {
@@ -62,14 +63,23 @@ async function makeDisk(
 ): Promise<string> {
   const wanted = newDisk({ file, options })!
   const entry = storageHere(place, wanted.storage)
-  const { format, 'import-from': source, size: _, ...kept } = options
-  const imported = source === undefined ? undefined : requireVolume(place, source).volume
+  const { format: givenFormat, 'import-from': source, size: _, ...kept } = options
+  const imported = source === undefined ? undefined : requireSource(place, source)
+  // An imported image keeps its format where the storage supports it.
+  const format = givenFormat ?? imageFormats(entry).find((one) => one === imported?.format)
   const isState = /^(efidisk|tpmstate)/.test(key)
   const size = isState ? STATE_DISK_SIZE : (imported?.size ?? Math.ceil(wanted.gib * MIB) * KIB)
   const { volume, volid } = await createVolume(place, worker, { entry, vmid, size, format }, volids)
   await worker.sleep(imported ? copySeconds(size) : 0.5)
   if (imported) volume.used = imported.size
   return driveValue(volid, volume.size, { options: kept })
+}
+
+function requireSource(place: NodeContext, volid: string): Volume {
+  const [storage, name] = splitVolid(volid)
+  const isMissingFile = name.startsWith('import/') && !findVolume(place, volid)
+  if (isMissingFile) throw fail(`failed to stat '${volumePath(storageHere(place, storage), name)}'`)
+  return requireVolume(place, volid).volume
 }
 
 export async function makeCloudinit(

@@ -1,7 +1,7 @@
 /**
  * `download-url` and `upload`. Nothing is really downloaded: the size depends on the URL only. To test errors: a host in
  * `.invalid` cannot be resolved, one in 127.0.0.0/8 refuses the connection, a path with `404` is not found, and a checksum of
- * one repeated digit does not match.
+ * one repeated digit does not match. A URL with `notimage` is no qcow2 image.
  */
 import { badParams, fail } from '../fault.ts'
 import type { Backing, StorageEntry } from '../model/storages.ts'
@@ -48,31 +48,47 @@ function checkExtension(entry: StorageEntry, name: string) {
   try {
     parseVolumeName(entry, name)
   } catch {
-    throw badParams({ filename: 'wrong file extension' })
+    throw badParams({
+      filename: name.startsWith('import/') ? 'invalid filename or wrong extension' : 'wrong file extension',
+    })
   }
 }
 
 function download(ctx: Context): Json {
+  const { storage, content } = storageHere(ctx, ctx.str('storage'))
+  if (!content.includes(ctx.str('content')))
+    throw fail(`storage '${storage}' is not configured for content-type '${ctx.str('content')}'`)
   const file = incoming(ctx)
   const url = ctx.str('url')
-  if (file.backing.volumes.some((volume) => volume.name === file.name)) {
+  if (!file.backing.volumes.some((volume) => volume.name === file.name))
+    return startDownload(ctx, file, url, ctx.optStr('checksum'))
+  return ctx.task('download', taskIdOf(file), async (task) => {
+    task.log(`downloading ${url} to ${file.path}`)
     throw fail(`refusing to override existing file '${file.path}'`)
-  }
-  return startDownload(ctx, file, url, ctx.optStr('checksum'))
+  })
 }
+
+const taskIdOf = ({ name }: Incoming): string => name.slice(name.indexOf('/') + 1)
 
 /** The task that downloads a file. It replaces an existing one. */
 export function startDownload(ctx: Context, file: Incoming, url: string, checksum: string | undefined): Json {
-  const id = file.name.slice(file.name.indexOf('/') + 1)
-  return ctx.task('download', id, async (task) => {
+  return ctx.task('download', taskIdOf(file), async (task) => {
     task.log(`downloading ${url} to ${file.path}`)
     const size = sizeOf(url)
     await fetchFile(ctx, task, file, url, size)
     if (checksum !== undefined) await compare(task, checksum)
+    if (file.name.endsWith('.qcow2') && url.includes('notimage')) {
+      throw fail(
+        `failed to verify file: qemu-img: Could not open '${temporaryPath(file, task)}': Image is not in qcow2 format`,
+      )
+    }
     store(ctx, file, size)
     task.log(`download of '${url}' to '${file.path}' finished`)
   })
 }
+
+const temporaryPath = ({ path }: Incoming, { upid }: TaskHandle): string =>
+  `${path}.tmp_dwnl.${Number.parseInt(upid.split(':')[2] ?? '0', 16)}`
 
 /** 64 MiB to about 2 GiB. */
 const sizeOf = (url: string) => 64 * MIB + (Number.parseInt(sha1Hex(url).slice(0, 8), 16) % (2 * 1024 * MIB))
@@ -100,7 +116,7 @@ async function fetchFile(ctx: Context, task: TaskHandle, file: Incoming, url: st
   }
   task.log('HTTP request sent, awaiting response... 200 OK')
   task.log(`Length: ${size} (${Math.round(size / MIB)}M) [application/octet-stream]`)
-  const temporary = `${file.path}.tmp_dwnl.${Number.parseInt(task.upid.split(':')[2] ?? '0', 16)}`
+  const temporary = temporaryPath(file, task)
   task.log(`Saving to: '${temporary}'`)
   await receive(task, file, size)
   task.log(`${stamp()} (${Math.round(BYTES_PER_SECOND / 1e6)} MB/s) - '${temporary}' saved [${size}/${size}]`)
