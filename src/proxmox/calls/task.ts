@@ -4,7 +4,7 @@ import { TaskLogReply, TaskReply, TasksReply } from '../replies/task.ts'
 import { parseUpid } from '../upid.ts'
 
 export const taskReads = ({ api, read }: Client) => ({
-  tasks: (node: string, filter?: TaskFilter, o?: CallOptions) =>
+  tasks: (node: string, filter?: TaskFilter & { until?: number; errors?: boolean }, o?: CallOptions) =>
     read(
       TasksReply,
       api(o)

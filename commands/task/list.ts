@@ -1,0 +1,114 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { findNode, readResources } from '../../src/core/find.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { moment } from '../../src/core/time.ts'
+import { findTaskVmid, readTasks, shortIdOf, taskResult, taskTitle, taskUser } from '../../src/hosts/tasks.ts'
+import type { TaskFilter } from '../../src/proxmox/port.ts'
+
+/** Lists the tasks of Proxmox, also those of its web interface, its schedules and HA. `job list` has only Quorum's own work. */
+export default defineCommand({
+  aliases: { es: ['listar'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.guests, reads.nodes],
+  args: z.object({
+    guest: arg.guest().optional(),
+    node: arg.node().optional(),
+    type: arg.word().optional(),
+    failed: arg.boolean().prefault('false'),
+    running: arg.boolean().prefault('false'),
+    limit: arg.integer({ min: 1, max: 200 }).prefault('20'),
+  }),
+  positionals: ['guest'],
+  text: {
+    en: {
+      summary: 'List the newest tasks of Proxmox',
+      args: {
+        guest: 'Only those of this guest',
+        node: 'Only those on this node',
+        type: 'Only this type, such as vzdump',
+        failed: 'Only those with errors or warnings',
+        running: 'Only those that are running',
+        limit: 'How many to show',
+      },
+      words: {
+        title: 'Newest Proxmox tasks in {cluster}: {count}',
+        none: 'No task was found.',
+        showLog: 'To read a log: `task log {id}`',
+        unread: 'The tasks of {nodes} are unknown: offline or not answering.',
+        started: 'Started',
+        task: 'Task',
+        user: 'User',
+        result: 'Result',
+      },
+    },
+    es: {
+      summary: 'Listar las tareas más recientes de Proxmox',
+      args: {
+        guest: 'Solo las de este guest',
+        node: 'Solo las de este nodo',
+        type: 'Solo este tipo, como vzdump',
+        failed: 'Solo las que tienen errores o advertencias',
+        running: 'Solo las que están en curso',
+        limit: 'Cuántas mostrar',
+      },
+      words: {
+        title: 'Tareas más recientes de Proxmox en {cluster}: {count}',
+        none: 'No se encontró ninguna tarea.',
+        showLog: 'Para leer un registro: `task log {id}`',
+        unread: 'Se desconocen las tareas de {nodes}: fuera de línea o sin respuesta.',
+        started: 'Inicio',
+        task: 'Tarea',
+        user: 'Usuario',
+        result: 'Resultado',
+      },
+    },
+  },
+  examples: [
+    { say: 'task list', answers: true },
+    { say: 'task list web1', answers: true },
+    { say: 'task list node:pve2 type:vzdump failed:true', answers: true },
+    { say: 'task list node:pve9', refuses: 'unknown-node' },
+  ],
+  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+    const words = services.words[asker.language]
+    const resources = await readResources(proxmox, signal)
+    // `task list pve2` means the node.
+    const nodeAsGuest = resources.nodes.find(({ name }) => name.toLowerCase() === args.guest?.toLowerCase())
+    const nodeName = args.node ?? nodeAsGuest?.name
+    const nodes = nodeName === undefined ? resources.nodes : [findNode(resources.nodes, nodeName, cluster)]
+    const filter: TaskFilter = { limit: args.limit }
+    if (args.guest !== undefined && !nodeAsGuest) filter.vmid = findTaskVmid(resources, args.guest, cluster)
+    if (args.type !== undefined) filter.typefilter = args.type.toLowerCase()
+    // Proxmox's filter for errors would also let running tasks through.
+    if (args.failed) filter.source = 'archive'
+    if (args.running) filter.source = 'active'
+    const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { ...filter, errors: args.failed })
+    const listed = tasks.slice(0, args.limit)
+    const title = say('title', { cluster, count: listed.length })
+    const fields = optionalField(
+      words.say.warning,
+      unreadNodes.length > 0 && say('unread', { nodes: unreadNodes.join(', ') }),
+    )
+    const [newest] = listed
+    if (!newest) return answer({ title, fields, text: say('none') })
+    return answer({
+      title,
+      fields,
+      text: say('showLog', { id: shortIdOf(newest.upid) }),
+      table: {
+        columns: ['ID', say('started'), say('task'), say('user'), say('result')],
+        rows: listed.map((task) => [
+          shortIdOf(task.upid),
+          moment(task.starttime * 1000, asker),
+          taskTitle(task),
+          taskUser(task),
+          taskResult(task, words),
+        ]),
+      },
+    })
+  },
+})

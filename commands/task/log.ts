@@ -1,0 +1,127 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { findNode, readResources } from '../../src/core/find.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { redact } from '../../src/core/redact.ts'
+import { formatDuration, moment } from '../../src/core/time.ts'
+import {
+  findTask,
+  findTaskVmid,
+  isTaskId,
+  readTasks,
+  shortIdOf,
+  taskResult,
+  taskTitle,
+  taskUser,
+} from '../../src/hosts/tasks.ts'
+import type { Proxmox, Resources, Task, TaskFilter, TaskLog } from '../../src/proxmox/port.ts'
+
+/** Shows the end of the log of any Proxmox task. */
+export default defineCommand({
+  aliases: { en: ['show'], es: ['registro', 'ver'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.guests, reads.nodes],
+  args: z.object({
+    task: arg.text({ longest: 255 }).optional(),
+    lines: arg.integer({ min: 1, max: 1000 }).prefault('50'),
+  }),
+  positionals: ['task'],
+  text: {
+    en: {
+      summary: 'Show the log of a Proxmox task',
+      args: {
+        task: 'ID from task list, UPID, or a guest for its newest task. Default: the newest task',
+        lines: 'Number of lines, from the end',
+      },
+      words: {
+        title: 'Task {task} on {node}',
+        started: 'Started',
+        duration: 'Duration',
+        user: 'User',
+        result: 'Result',
+        lines: 'Lines',
+        lastLines: 'the last {count} of {total}',
+        failedParts: 'Proxmox ended the task with OK, but its log reports a failure.',
+      },
+      refusals: {
+        'unknown-task': { says: 'There is no task "{given}".', hint: 'task list' },
+        'no-tasks': { says: 'No such task was found on the nodes that answer.', hint: 'task list' },
+      },
+    },
+    es: {
+      summary: 'Mostrar el registro de una tarea de Proxmox',
+      args: {
+        task: 'ID de task list, UPID, o un guest para su última tarea. Por defecto: la más reciente',
+        lines: 'Número de líneas, desde el final',
+      },
+      words: {
+        title: 'Tarea {task} en {node}',
+        started: 'Inicio',
+        duration: 'Duración',
+        user: 'Usuario',
+        result: 'Resultado',
+        lines: 'Líneas',
+        lastLines: 'las últimas {count} de {total}',
+        failedParts: 'Proxmox terminó la tarea con OK, pero su registro informa de una falla.',
+      },
+      refusals: {
+        'unknown-task': { says: 'No existe la tarea «{given}».', hint: 'task list' },
+        'no-tasks': { says: 'No se encontró ninguna tarea así en los nodos que responden.', hint: 'task list' },
+      },
+    },
+  },
+  examples: [
+    { say: 'task log web1', answers: true },
+    { say: 'task log pve1-6b2e238d-107b', refuses: 'unknown-task' },
+  ],
+  async plan({ args, proxmox, say, services, asker, signal }) {
+    const words = services.words[asker.language]
+    const task = await chooseTask(proxmox, await readResources(proxmox, signal), args.task)
+    const { lines, total } = await readLastLines(proxmox, task, args.lines, signal)
+    // A task about many guests, such as startall, ends with OK whatever happened to them.
+    const hasFailedParts = task.exit === 'OK' && lines.some((line) => /\bfailed: |^ERROR: /.test(line))
+    const hasProblem = hasFailedParts || (task.exit !== undefined && task.exit !== 'OK')
+    return answer({
+      title: say('title', { task: taskTitle(task), node: task.node }),
+      state: hasProblem ? 'warning' : 'info',
+      fields: [
+        { name: say('result'), value: taskResult(task, words) },
+        ...optionalField(words.say.warning, hasFailedParts && say('failedParts')),
+        { name: say('started'), value: moment(task.starttime * 1000, asker, 'second') },
+        ...optionalField(say('duration'), task.endtime && formatDuration(task.endtime - task.starttime)),
+        { name: say('user'), value: taskUser(task) },
+        { name: 'ID', value: shortIdOf(task.upid) },
+        ...optionalField(say('lines'), total > lines.length && say('lastLines', { count: lines.length, total })),
+      ],
+      log: lines.map((line) => redact(line)),
+    })
+  },
+})
+
+async function chooseTask(proxmox: Proxmox, resources: Resources, given: string | undefined): Promise<Task> {
+  const { cluster } = proxmox
+  if (given === undefined) return findNewestTask(proxmox, resources, {})
+  if (isTaskId(given)) return findTask(proxmox, resources.nodes, given)
+  const vmid = findTaskVmid(resources, given, cluster)
+  const guest = resources.guests.find((one) => one.vmid === vmid)
+  // While its node is offline, an older task from another node would pass for the newest one.
+  if (guest) findNode(resources.nodes, guest.node, cluster)
+  return findNewestTask(proxmox, resources, { vmid })
+}
+
+async function findNewestTask(proxmox: Proxmox, { nodes }: Resources, filter: TaskFilter): Promise<Task> {
+  const [newest] = (await readTasks(proxmox, nodes, filter)).tasks
+  if (!newest) throw new Refused('no-tasks')
+  return newest
+}
+
+/** Proxmox counts lines from the start, and tells their total with each page. */
+async function readLastLines(proxmox: Proxmox, { upid }: Task, count: number, signal: AbortSignal): Promise<TaskLog> {
+  const firstPage = await proxmox.taskLog(upid, { start: 0, limit: count }, { signal })
+  if (firstPage.total <= count) return firstPage
+  return proxmox.taskLog(upid, { start: firstPage.total - count, limit: count }, { signal })
+}
