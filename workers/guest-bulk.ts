@@ -1,5 +1,7 @@
-import { optionalField } from '../src/core/message.ts'
+import { Refused } from '../src/core/errors.ts'
+import { type MessageError, optionalField } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
+import type { Words } from '../src/core/ports.ts'
 import { defineWorker, inRound, type JobRequest, type PartResult } from '../src/core/worker.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { lockGuest } from '../src/guests/guest-job.ts'
@@ -20,6 +22,19 @@ const workers = {
 
 const partsOf = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
   guests.map((guest) => workers[worker].job({ ...options, ...guest } as never))
+
+const mostListedReasons = 10
+
+/** Each reason is listed once, with its guests. @param errors one for each guest */
+function allFailed(guests: BulkOrder['guests'], errors: readonly MessageError[], words: Words): Refused {
+  const reasons = errors.map(({ says, raw = '' }) => `${says} ${raw}`.trim())
+  const lines = [...new Set(reasons)].map((reason) => {
+    const affected = guests.filter((_, i) => reasons[i] === reason)
+    return `${listNames(affected, words)}: ${reason}`
+  })
+  if (lines.length > mostListedReasons) lines.splice(mostListedReasons, lines.length, '…')
+  return new Refused('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]?.hint })
+}
 
 /** Runs the same job on many guests, a few at a time. One that fails does not stop the others: the card lists it with the reason. */
 export default defineWorker({
@@ -43,6 +58,9 @@ export default defineWorker({
         leftBegun: 'Begun, result unknown: {names}',
         leftWaiting: 'Not begun: {names}',
       },
+      refusals: {
+        'all-failed': { says: 'It failed for every guest (0 of {count} done).\n{reasons}', hint: '{nextStep}' },
+      },
     },
     es: {
       steps: { each: 'Guests' },
@@ -58,11 +76,16 @@ export default defineWorker({
         leftBegun: 'Empezados, con resultado desconocido: {names}',
         leftWaiting: 'Sin empezar: {names}',
       },
+      refusals: {
+        'all-failed': { says: 'Falló en todos los guests (0 de {count} listos).\n{reasons}', hint: '{nextStep}' },
+      },
     },
   },
   async run({ payload, parallelParts, say, words }) {
     const { guests, title, limit } = payload
     const results = await parallelParts('each', partsOf(payload), limit)
+    const errors = results.flatMap(({ error }) => error ?? [])
+    if (errors.length === guests.length) throw allFailed(guests, errors, words)
     const rows = results.flatMap(({ error, warnings = [] }, i) => {
       const problem = (error ? [error.says, error.raw ?? ''] : warnings).join(' ').trim()
       return problem === '' ? [] : [[guestTitle(guests[i]!), problem, error?.hint ?? '']]

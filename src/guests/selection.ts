@@ -7,6 +7,7 @@ import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
 import type { JobRequest } from '../core/worker.ts'
 import type { Guest, Resources } from '../proxmox/port.ts'
+import { parseList } from './config/grammar.ts'
 import { guestTitle } from './guest.ts'
 import { changesGuest, type GuestPlan, type WithWords } from './guest-command.ts'
 import { GuestId, idOf } from './guest-job.ts'
@@ -19,9 +20,13 @@ export const selectionArgs = {
   node: arg.node().optional(),
   pool: arg.pool().optional(),
   vmids: arg.text().optional(),
-  limit: arg.integer({ min: 1, max: 50 }).prefault('5'),
+  parallel: arg.integer({ min: 1, max: 50 }).optional(),
+  // This alias is an argument of its own, so that Discord offers both names.
+  limit: arg.integer({ min: 1, max: 50 }).optional(),
 }
 export type SelectionArgs = z.output<z.ZodObject<typeof selectionArgs>>
+
+const defaultParallelCount = 5
 
 const filters = ['tag', 'node', 'pool', 'vmids'] as const
 
@@ -35,8 +40,8 @@ export const changesOneOrMany = {
   pools: ['guest', 'pool'],
   dependentArguments: (values: Readonly<Record<string, string>>): DependentArguments<keyof SelectionArgs> =>
     filterText(values) === ''
-      ? { required: ['guest'], hidden: [...filters, 'limit'] }
-      : { required: [], hidden: ['guest'] },
+      ? { required: ['guest'], hidden: [...filters, 'parallel', 'limit'] }
+      : { required: [], hidden: ['guest', 'limit'] },
 } as const
 
 /** The guest that was named; undefined if filters select the guests. @throws Refused `guest-and-filter` */
@@ -49,10 +54,11 @@ export function singleGuest(args: SelectionArgs): string | undefined {
 /**
  * The guests that match all filters, in one request. `vm` commands select containers too, `ct` commands only those. Power
  * states are not looked at, since this list is up to 10 s old: the job skips the guests for which there is nothing to do.
- * @throws Refused `nothing-selected`, `unknown-node`
+ * @throws Refused `nothing-selected`, `unknown-node`, `unknown-vmids`, `template-in-vmids`
  */
 export async function selectGuests({
   args,
+  asker,
   proxmox,
   cluster,
   path,
@@ -60,11 +66,23 @@ export async function selectGuests({
 }: WithWords<never, SelectionArgs>): Promise<Resources> {
   const resources = await readResources(proxmox, signal)
   const node = args.node && findAnyNode(resources.nodes, args.node, cluster).name
-  const guests = resources.guests
-    .filter(({ template, kind }) => !template && (kind === 'lxc' || !path.startsWith('ct ')))
-    .filter((guest) => matchesFilters(guest, { ...args, node }))
+  const group = path.startsWith('ct ') ? 'ct' : 'vm'
+  const candidates = resources.guests.filter(({ kind }) => kind === 'lxc' || group === 'vm')
+  // For somebody who is limited to pools, guests outside of them do not exist.
+  const visible = candidates.filter(({ pool = '' }) => asker.pools?.includes(pool) ?? true)
+  refuseUnselectable(parseList(args.vmids), visible, group)
+  const guests = candidates.filter((guest) => !guest.template && matchesFilters(guest, { ...args, node }))
   if (guests.length === 0) throw new Refused('nothing-selected', { filter: filterText(args) })
   return { ...resources, guests }
+}
+
+/** A mistyped VMID must not be skipped silently: the card would say that everything was done. */
+function refuseUnselectable(vmids: readonly string[], guests: readonly Guest[], group: 'vm' | 'ct'): void {
+  const byVmid = new Map(guests.map((guest) => [String(guest.vmid), guest]))
+  const unknown = vmids.filter((vmid) => !byVmid.has(vmid))
+  if (unknown.length > 0) throw new Refused('unknown-vmids', { vmids: unknown.join(', '), group })
+  const templates = vmids.filter((vmid) => byVmid.get(vmid)?.template)
+  if (templates.length > 0) throw new Refused('template-in-vmids', { vmids: templates.join(', '), group })
 }
 
 export const matchesFilters = (
@@ -72,7 +90,7 @@ export const matchesFilters = (
   { tag, node, pool, vmids }: Pick<SelectionArgs, (typeof filters)[number]>,
 ): boolean =>
   (node === undefined || guest.node === node) &&
-  (vmids === undefined || vmids.split(/[, ]+/).includes(String(guest.vmid))) &&
+  (vmids === undefined || parseList(vmids).includes(String(guest.vmid))) &&
   (pool === undefined || guest.pool === pool) &&
   (tag === undefined || guest.tags.some((one) => one.toLowerCase() === tag.toLowerCase()))
 
@@ -103,13 +121,14 @@ export function runOnSelection(
   })
   const values = { ...plan.values, guest: guests.length === 1 ? guestTitle(guests[0]!) : many }
   const title = say('title', values)
-  return run(bulk.job({ worker, options, guests: guests.map(idOf), limit: args.limit, title }), {
+  const parallelCount = args.parallel ?? args.limit ?? defaultParallelCount
+  return run(bulk.job({ worker, options, guests: guests.map(idOf), limit: parallelCount, title }), {
     title,
     running: say('running', values),
     node: someNode(selected),
     shows: [
       { name: words.labels.guests, value: listNames(guests, words) },
-      { name: words.guests.atOnce, value: String(args.limit) },
+      { name: words.guests.atOnce, value: String(parallelCount) },
       ...shows,
     ],
     warnings,
