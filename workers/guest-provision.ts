@@ -1,15 +1,20 @@
 import { z } from 'zod'
-import { optionalField } from '../src/core/message.ts'
+import { fill } from '../src/core/language.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { createGuest, describeLeftGuests, hasCreatedGuest } from '../src/guests/create-guest.ts'
+import {
+  createGuest,
+  describeLeftGuests,
+  hasCreatedGuest,
+  hasGuestOfEarlierRun,
+  resumeOrCreate,
+} from '../src/guests/create-guest.ts'
 import { growDisk } from '../src/guests/disks.ts'
 import { scheduleExpiry } from '../src/guests/expiry.ts'
+import { describeMissingStart, describeStartedGuest, startNewGuest, waitForAddress } from '../src/guests/first-start.ts'
 import { guestTitle } from '../src/guests/guest.ts'
-import { createNeeds, guestButton, lockGuest, runTask, taskType } from '../src/guests/guest-job.ts'
-import { asksAgent, readAddresses } from '../src/guests/network.ts'
+import { createNeeds, guestButton, lockGuest } from '../src/guests/guest-job.ts'
+import { asksAgent } from '../src/guests/network.ts'
 import storageDownload, { downloadEffect } from './storage-download.ts'
-
-const addressWithinMs = 60_000
 
 /** Creates a guest that needs no installation: a VM from a cloud image, or a container from a template. */
 export default defineWorker({
@@ -40,6 +45,7 @@ export default defineWorker({
   ],
   locks: (payload) => [...lockGuest(payload), ...(payload.download ? storageDownload.locks(payload.download) : [])],
   hasActed: hasCreatedGuest,
+  canResume: hasGuestOfEarlierRun,
   text: {
     en: {
       steps: {
@@ -51,11 +57,6 @@ export default defineWorker({
         address: 'Wait for its IP address',
       },
       done: '{guest} created on {node}',
-      words: {
-        login: 'Log in',
-        noAddress:
-          'It has reported no IP address within a minute. Look for {name} in your DHCP server, or set one: `vm nic set {vmid} ip:ADDRESS gateway:ADDRESS`',
-      },
     },
     es: {
       steps: {
@@ -67,41 +68,27 @@ export default defineWorker({
         address: 'Esperar su dirección IP',
       },
       done: 'Se creó {guest} en {node}',
-      words: {
-        login: 'Para entrar',
-        noAddress:
-          'No informó ninguna dirección IP en un minuto. Busca {name} en tu servidor DHCP, o asigna una: `vm nic set {vmid} ip:DIRECCIÓN gateway:DIRECCIÓN`',
-      },
     },
   },
   async run(context) {
-    const { payload, proxmox, step, effect, follow, until, say, words } = context
+    const { payload, proxmox, step, effect, follow, words } = context
     const { kind, name, params, download, diskBytes, user } = payload
-    if (download) await follow('download', await effect('download', downloadEffect(proxmox, download)))
-    const guest = await createGuest(context, { kind, action: 'create', params })
+    const guest = await resumeOrCreate(context, async () => {
+      if (download) await follow('download', await effect('download', downloadEffect(proxmox, download)))
+      return createGuest(context, { kind, action: 'create', params })
+    })
     const { vmid, node } = guest
     const values = { guest: guestTitle({ ...guest, name }), node }
     const fields = await scheduleExpiry(context, { ...guest, name })
     if (diskBytes !== undefined) await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
     if (!payload.start) return { values, fields, actions: [guestButton('vm start', vmid, words)] }
-    await runTask(context, 'start', {
-      guest,
-      type: taskType(guest, 'start'),
-      send: () => proxmox.guestPower(guest, 'start'),
-    })
+    await startNewGuest(context, guest)
     return step('address', async () => {
-      const readAddress = async () => (await readAddresses(proxmox, guest))?.[0]
-      const address = payload.address ?? (await until(readAddress, { everyMs: 2000, withinMs: addressWithinMs }))
-      const { status } = await proxmox.guestState(guest)
+      const address = payload.address ?? (await waitForAddress(context, guest))
       return {
         values,
-        fields: [
-          ...fields,
-          { name: words.labels.status, value: words.guestStates[status] },
-          { name: words.guests.address, value: address ?? words.say.unknown },
-          ...optionalField(say('login'), address && user && `\`ssh ${user}@${address}\``),
-        ],
-        warnings: address === undefined ? [say('noAddress', { name, vmid })] : [],
+        fields: [...fields, ...(await describeStartedGuest(context, guest, { address, user }))],
+        warnings: address === undefined ? [fill(words.newGuest.noAddress, { name, vmid })] : [],
         actions: [guestButton('vm show', vmid, words)],
       }
     })
@@ -109,6 +96,6 @@ export default defineWorker({
   async leftovers(context) {
     const { download } = context.payload
     const files = download ? await storageDownload.leftovers!({ ...context, payload: download, say: String }) : []
-    return [...(await describeLeftGuests(context)), ...files]
+    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.words), ...files]
   },
 })

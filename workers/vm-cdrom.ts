@@ -1,9 +1,11 @@
 import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
+import { optionalField } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { findSameGuest, guestTitle } from '../src/guests/guest.ts'
-import { discIn, noDisc } from '../src/storage/cdrom.ts'
+import type { GuestConfig } from '../src/proxmox/port.ts'
+import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../src/storage/cdrom.ts'
 
 /**
  * Changes the disc in a CD-ROM drive of a VM. Refuses if the drive no longer holds what the plan showed. The VM may have
@@ -19,8 +21,12 @@ export default defineWorker({
     was: z.string().optional(),
     /** The volume to insert, or `none`. */
     to: z.string(),
+    addsToBootOrder: z.boolean().optional(),
   }),
-  needs: [reads.storages, { path: '/vms/{vmid}', privileges: ['VM.Config.CDROM'] }],
+  needs: [
+    reads.storages,
+    { path: '/vms/{vmid}', privileges: ['VM.Config.CDROM', 'VM.Config.Disk', 'VM.Config.Options'] },
+  ],
   locks: ({ vmid }) => [`guest:${vmid}`],
   text: {
     en: {
@@ -31,6 +37,8 @@ export default defineWorker({
         isEmpty: 'is empty',
         has: 'has {disc}',
         empty: 'empty',
+        bootOrder: 'Boot order',
+        afterStart: 'changes with the next start',
         noDrive: 'no drive',
         waits: 'The running VM gets this drive with its next start: vm reboot {vmid}',
         left: '{guest}, drive {drive}: {now}',
@@ -50,6 +58,8 @@ export default defineWorker({
         isEmpty: 'sin disco',
         has: 'con {disc}',
         empty: 'vacía',
+        bootOrder: 'Orden de arranque',
+        afterStart: 'cambia en el próximo inicio',
         noDrive: 'sin unidad',
         waits: 'La VM en ejecución verá esta unidad en su próximo inicio: vm reboot {vmid}',
         left: '{guest}, unidad {drive}: {now}',
@@ -63,17 +73,19 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, job, step, change, say }) {
-    const { vmid, name, drive, was, to } = payload
+    const { vmid, name, drive, was, to, addsToBootOrder } = payload
     const shown = (disc: string | undefined) =>
       disc === undefined ? say('noDrive') : disc === noDisc ? say('empty') : disc
     const find = async () => {
       const guest = await findSameGuest(proxmox, { vmid, name, kind: 'qemu' }, job.cluster)
       return { guest, config: await proxmox.guestConfig(guest) }
     }
+    const isAsWanted = (config: GuestConfig): boolean =>
+      discIn(config, drive) === to && !(addsToBootOrder && isMissingFromBootOrder(config, drive, to))
     await change('change', {
       call: 'PUT /nodes/{node}/qemu/{vmid}/config',
       id: String(vmid),
-      isDone: async () => discIn((await find()).config, drive) === to,
+      isDone: async () => isAsWanted((await find()).config),
       send: async () => {
         const { guest, config } = await find()
         const now = discIn(config, drive)
@@ -81,21 +93,28 @@ export default defineWorker({
         if (now !== was || isTaken) {
           throw new Refused('disc-changed', { vmid, name, drive, now: isTaken ? config[drive]! : shown(now) })
         }
-        await proxmox.updateGuest(guest, { [drive]: `${to},media=cdrom`, digest: config.digest })
+        const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
+        await proxmox.updateGuest(guest, { [drive]: `${to},media=cdrom`, boot, digest: config.digest })
       },
     })
     return step('check', async () => {
       const { guest, config } = await find()
       const now = discIn(config, drive)
-      if (now !== to) throw new Refused('not-there-after', { what: `${name} (${vmid}) ${drive}: ${shown(to)}` })
-      const waits = (await proxmox.pendingChanges(guest)).some(({ key }) => key === drive)
+      if (!isAsWanted(config))
+        throw new Refused('not-there-after', { what: `${name} (${vmid}) ${drive}: ${shown(to)}` })
+      const pendingKeys = (await proxmox.pendingChanges(guest)).map(({ key }) => key)
+      const waits = pendingKeys.includes(drive)
+      const bootWaits = addsToBootOrder && pendingKeys.includes('boot')
       return {
         values: {
           guest: guestTitle({ vmid, name, kind: 'qemu' }),
           drive,
-          now: now === noDisc ? say('isEmpty') : say('has', { disc: now }),
+          now: now === noDisc ? say('isEmpty') : say('has', { disc: to }),
         },
-        fields: [{ name: say('drive', { drive }), value: `${shown(was)} → ${shown(now)}` }],
+        fields: [
+          { name: say('drive', { drive }), value: `${shown(was)} → ${shown(now)}` },
+          ...optionalField(say('bootOrder'), bootWaits && say('afterStart')),
+        ],
         warnings: waits ? [say('waits', { vmid })] : [],
       }
     })

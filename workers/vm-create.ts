@@ -4,8 +4,10 @@ import { defineWorker } from '../src/core/worker.ts'
 import { createGuest, describeLeftGuests, hasCreatedGuest } from '../src/guests/create-guest.ts'
 import { scheduleExpiry } from '../src/guests/expiry.ts'
 import { createNeeds, guestButton, lockGuest } from '../src/guests/guest-job.ts'
+import { chooseBridge } from '../src/guests/network.ts'
 import { driversUrl, presets, vmOptions, wantsDrivers } from '../src/guests/presets.ts'
 import type { GuestRef } from '../src/proxmox/port.ts'
+import { findStorage } from '../src/storage/find-storage.ts'
 import { findDrivers } from '../src/storage/iso.ts'
 
 /** Creates a VM with an empty disk, and an ISO image to install from. */
@@ -14,6 +16,9 @@ export default defineWorker({
     name: z.string(),
     node: z.string(),
     storage: z.string(),
+    /** The job reads the type and chooses the bridge if they are missing: a blueprint may first add the storage or the node. */
+    storageType: z.string().optional(),
+    bridge: z.string().optional(),
     diskGiB: z.int().min(1),
     cores: z.int().min(1),
     memoryMiB: z.int().min(16),
@@ -27,7 +32,6 @@ export default defineWorker({
     vmid: z.int().min(100).optional(),
     pool: z.string().optional(),
     tags: z.string().optional(),
-    bridge: z.string().optional(),
     vlan: z.int().optional(),
     /** Seconds, for a temporary VM. */
     lifetime: z.int().optional(),
@@ -69,9 +73,19 @@ export default defineWorker({
     const { payload, proxmox, step, say, words } = context
     const { name } = payload
     const drivers = payload.drivers ?? (payload.findDrivers ? await step('drivers', findDriversNow) : undefined)
-    const params = vmOptions({ ...payload, drivers: drivers ?? undefined })
+    const params = vmOptions({
+      ...payload,
+      drivers: drivers ?? undefined,
+      version: (await proxmox.capabilities()).version,
+      storageType: payload.storageType ?? (await readStorageType()),
+      bridge: payload.bridge ?? chooseBridge(await proxmox.bridges(payload.node)),
+    })
     const guest = await createGuest(context, { kind: 'qemu', action: 'create', params })
     return step('check', () => check(guest))
+
+    async function readStorageType(): Promise<string> {
+      return findStorage(await proxmox.storageConfig(), payload.storage, context.job.cluster).type
+    }
 
     async function findDriversNow() {
       const { storages } = await proxmox.resources()

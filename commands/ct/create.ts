@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
-import { shellOptions } from '../../src/core/shell.ts'
-import { printOptions } from '../../src/guests/config-change.ts'
+import { quoteForShell, shellOptions } from '../../src/core/shell.ts'
+import { printOptions } from '../../src/guests/config/grammar.ts'
 import { nextVmid } from '../../src/guests/create-guest.ts'
 import { guestsEn } from '../../src/guests/guests-en.ts'
 import { guestsEs } from '../../src/guests/guests-es.ts'
@@ -107,7 +107,7 @@ export default defineCommand({
         ...(privileged && { risk: 'endangers', role: 'admin' }),
         explain: {
           shell: [
-            `pct create ${args.vmid ?? nextVmid} ${system.volid} ${shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })}`,
+            `pct create ${args.vmid ?? nextVmid} ${quoteForShell(system.volid)} ${shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })}`,
           ],
           clicks: [say('click')],
         },

@@ -6,7 +6,7 @@ import { readHa } from '../../src/guests/ha-state.ts'
 import { findStorage } from '../../src/storage/find-storage.ts'
 import { readReach } from '../../src/storage/storage-reach.ts'
 import { describeRisk, risksOf } from '../../src/storage/storage-risks.ts'
-import { readUsers, usersText } from '../../src/storage/storage-users.ts'
+import { listByNode, readUsers, usersText } from '../../src/storage/storage-users.ts'
 
 /** Options that are of no interest to people. */
 const hiddenOptions = new Set(['priority', 'encryption-key', 'master-pubkey'])
@@ -29,6 +29,8 @@ export default defineCommand({
         shared: 'Shared',
         users: 'Used by',
         nobody: 'no guest',
+        nobodyKnown: 'none of the guests that could be read',
+        unread: 'These guests could not be read, because their node does not answer, and may use it too. {guests}.',
       },
     },
     es: {
@@ -40,6 +42,8 @@ export default defineCommand({
         shared: 'Compartido',
         users: 'Usado por',
         nobody: 'ningún guest',
+        nobodyKnown: 'ninguno de los guests que se pudieron leer',
+        unread: 'Estos guests no se pudieron leer porque su nodo no responde, y también podrían usarlo. {guests}.',
       },
     },
   },
@@ -53,15 +57,16 @@ export default defineCommand({
     const [site, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
     const section = findStorage(sections, args.storage, cluster)
     const { storage, type } = section
-    const [reach, users, risks] = await Promise.all([
+    const [reach, { users, unread }, risks] = await Promise.all([
       readReach(proxmox, section, { nodes: site.nodes, words }),
-      readUsers(proxmox, storage, signal),
+      readUsers(proxmox, section, signal),
       risksOf(proxmox, site, section, signal),
     ])
     const warnings = [
       ...(section.disabled ? [say('offText', { storage })] : reach.warnings),
       ...risks.filter(({ code }) => code !== 'unreached').map((risk) => describeRisk(risk, words)),
     ]
+    if (unread.length > 0) warnings.push(say('unread', { guests: listByNode(unread) }))
     return answer({
       title: say('title', { storage, type, nodes: reach.summary }),
       state: warnings.length > 0 ? 'warning' : 'info',
@@ -73,7 +78,7 @@ export default defineCommand({
         ...Object.entries(section.options)
           .filter(([name]) => !hiddenOptions.has(name))
           .map(([name, value]) => ({ name, value })),
-        { name: say('users'), value: usersText(users) || say('nobody') },
+        { name: say('users'), value: usersText(users) || say(unread.length > 0 ? 'nobodyKnown' : 'nobody') },
       ],
     })
   },

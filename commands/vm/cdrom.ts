@@ -2,11 +2,17 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import { type Drive, decidedOn, guestTitle, readGuest, refuseLocked } from '../../src/guests/guest.ts'
-import { unreachable } from '../../src/guests/ha-state.ts'
-import { discDrives, freePlace, noDisc } from '../../src/storage/cdrom.ts'
-import { findIso, isosOn } from '../../src/storage/iso.ts'
+import { shellOptions } from '../../src/core/shell.ts'
+import type { CdromDrive } from '../../src/guests/config/drives.ts'
+import { parseConfig } from '../../src/guests/config/parse.ts'
+import { decidedOn, guestTitle, readGuest, refuseLocked } from '../../src/guests/guest.ts'
+import { isDriversIso } from '../../src/guests/presets.ts'
+import { findStartBlockers, isLocalStorage } from '../../src/ha/start-blockers.ts'
+import { readStartFacts } from '../../src/ha/start-facts.ts'
+import { bootOrderWith, freePlace, isMissingFromBootOrder, noDisc } from '../../src/storage/cdrom.ts'
+import { findIso, isIsoNamed, isosOn } from '../../src/storage/iso.ts'
 import vmCdrom from '../../workers/vm-cdrom.ts'
 
 /** Ejects the disc from the CD-ROM drive of a VM, or inserts an ISO image. The VM may be running. */
@@ -32,6 +38,7 @@ export default defineCommand({
         inserting: 'Inserting {disc} into {guest}',
         drive: 'CD-ROM {drive}',
         empty: 'empty',
+        bootOrder: 'New boot order',
         noDrive: 'no drive',
         emptyAlready: 'The drive of {guest} is already empty',
         thereAlready: '{disc} is already in the drive of {guest}',
@@ -74,6 +81,7 @@ export default defineCommand({
         inserting: 'Insertando {disc} en {guest}',
         drive: 'CD-ROM {drive}',
         empty: 'vacía',
+        bootOrder: 'Nuevo orden de arranque',
         noDrive: 'sin unidad',
         emptyAlready: 'La unidad de {guest} ya está vacía',
         thereAlready: '{disc} ya está en la unidad de {guest}',
@@ -127,22 +135,24 @@ export default defineCommand({
     const ejects = args.disc.toLowerCase() === 'eject'
     const iso = ejects ? undefined : findIso(await isosOn(proxmox, facts.storages, node, signal), args.disc, node)
     const to = iso?.volid ?? noDisc
-    const chosen = chooseDrive(discDrives(config), config, {
+    const chosen = chooseDrive(parseConfig(config).cdroms, config, {
       name,
       vmid,
       disc: ejects ? 'eject' : args.disc,
       drive: args.drive,
     })
     const shown = (disc: string) => (disc === noDisc ? say('empty') : disc)
-    if (chosen === 'empty' || (chosen && (chosen.volid ?? noDisc) === to)) {
+    if (chosen === 'empty' || (chosen?.disc === to && !isMissingFromBootOrder(config, chosen.key, to))) {
       return answer({ title: say(ejects ? 'emptyAlready' : 'thereAlready', { disc: to, guest: called }), state: 'ok' })
     }
     refuseLocked(facts)
     const drive = chosen?.key ?? args.drive?.trim().toLowerCase() ?? freePlace(config)
     if (drive === undefined) throw new Refused('no-place', { name, vmid })
-    const was = chosen && (chosen.volid ?? noDisc)
+    const was = chosen?.disc
+    const addsToBootOrder = isMissingFromBootOrder(config, drive, to)
+    const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
     const isUp = state.status !== 'stopped'
-    return run(vmCdrom.job({ vmid, name, drive, to, was }), {
+    return run(vmCdrom.job({ vmid, name, drive, to, was, addsToBootOrder }), {
       title: say(ejects ? 'ejectTitle' : 'insertTitle', { disc: to, guest: called }),
       running: say(ejects ? 'ejecting' : 'inserting', { disc: to, guest: called }),
       node,
@@ -153,6 +163,7 @@ export default defineCommand({
           name: say('drive', { drive }),
           value: `${was === undefined ? say('noDrive') : shown(was)} → ${shown(to)}`,
         },
+        ...optionalField(say('bootOrder'), boot && parseConfig({ boot }).bootOrder.join(', ')),
       ],
       warnings: [
         ...(isUp && ejects ? [say('inUse')] : []),
@@ -160,7 +171,7 @@ export default defineCommand({
         ...(iso ? await storageWarnings(iso.storage) : []),
       ],
       explain: {
-        shell: [`qm set ${vmid} --${drive} ${to},media=cdrom   # ${node}`],
+        shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${to},media=cdrom`, boot })}   # ${node}`],
         clicks: [
           say('clickSelect', { vmid, name, node }),
           ejects
@@ -175,11 +186,11 @@ export default defineCommand({
 
     /** Warns of nodes on which the VM could not start with this disc inserted. */
     async function storageWarnings(storage: string): Promise<string[]> {
-      const sections = await proxmox.storageConfig({ signal })
+      const startFacts = await readStartFacts(proxmox, [], signal)
       const names = facts.nodes.map((one) => one.name)
-      return unreachable([{ key: '', storage, cdrom: true }], sections, names).map(({ local, lacking }) =>
-        local ? say('onlyHere', { node, storage, vmid }) : say('notAll', { nodes: lacking.join(', '), storage, vmid }),
-      )
+      const wording = isLocalStorage(storage, startFacts) ? 'onlyHere' : 'notAll'
+      const blockers = findStartBlockers(guest, { ide2: `${to},media=cdrom` }, startFacts, names)
+      return blockers.map(({ values }) => say(wording, { node, nodes: values.nodes, storage, vmid }))
     }
   },
 })
@@ -189,12 +200,13 @@ export default defineCommand({
  * @throws Refused `no-drive`, `unknown-drive`, `which-drive`
  */
 function chooseDrive(
-  drives: readonly Drive[],
+  drives: readonly CdromDrive[],
   config: Readonly<Record<string, string>>,
   { name, vmid, disc, drive }: { name: string; vmid: number; disc: string; drive: string | undefined },
-): Drive | 'empty' | undefined {
+): CdromDrive | 'empty' | undefined {
   const ejects = disc === 'eject'
-  const list = (some: readonly Drive[]) => some.map(({ key, volid }) => `${key} (${volid ?? '-'})`).join(', ')
+  const list = (some: readonly CdromDrive[]) =>
+    some.map((one) => `${one.key} (${one.disc === noDisc ? '-' : one.disc})`).join(', ')
   if (drives.length === 0 && ejects) throw new Refused('no-drive', { name, vmid })
   const values = { name, vmid, disc, first: drives[0]?.key ?? freePlace(config) ?? '' }
   if (drive !== undefined) {
@@ -206,10 +218,15 @@ function chooseDrive(
     return found
   }
   if (drives.length === 0) return undefined
-  const fitting = drives.filter(({ volid }) => ejects === (volid !== undefined))
+  const holding = drives.find((one) => isIsoNamed({ volid: one.disc }, disc))
+  if (holding) return holding
+  const fitting = drives.filter((one) => ejects === (one.disc !== noDisc))
   if (fitting.length === 1) return fitting[0]!
   if (ejects && fitting.length === 0) return 'empty'
   if (drives.length === 1) return drives[0]!
+  // A new Windows VM has ide0 for the drivers and ide2 for the installer.
+  const usual = fitting.find(({ key }) => key === (isDriversIso(`/${disc}`) ? 'ide0' : 'ide2'))
+  if (usual && !ejects) return usual
   const several = fitting.length > 0 ? fitting : drives
   throw new Refused('which-drive', { ...values, drives: list(several), first: several[0]!.key })
 }

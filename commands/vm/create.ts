@@ -5,11 +5,13 @@ import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { cloudImageNames } from '../../src/guests/cloud-init.ts'
+import { planFromTemplate } from '../../src/guests/from-template.ts'
 import { guestsEn } from '../../src/guests/guests-en.ts'
 import { guestsEs } from '../../src/guests/guests-es.ts'
 import { newGuestArgs, planNewGuest } from '../../src/guests/new-guest.ts'
 import {
   createLine,
+  defaultCpuType,
   defaultsOf,
   driversUrl,
   isWindows11,
@@ -19,19 +21,21 @@ import {
 } from '../../src/guests/presets.ts'
 import { planFromImage } from '../../src/guests/provision.ts'
 import { findDrivers } from '../../src/storage/iso.ts'
+import { prefersQcow2 } from '../../src/storage/storage-features.ts'
 import guestProvision from '../../workers/guest-provision.ts'
 import vmCreate from '../../workers/vm-create.ts'
+import vmFromTemplate from '../../workers/vm-from-template.ts'
 
 /** The arguments that cloud-init applies. */
 const imageArgs = ['user', 'key', 'ip', 'gateway', 'dns', 'start'] as const
 
-/** Creates a VM: from a cloud image, with an ISO image to install from, or empty. Everything but the name has a default. */
+/** Creates a VM: from a template or cloud image, with an ISO image to install from, or empty. Everything but the name has a default. */
 export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
-  pools: ['pool'],
-  needs: [reads.nodes, reads.storages],
+  pools: ['pool', 'template'],
+  needs: [reads.guests, reads.nodes, reads.storages],
   args: z.object({
     name: arg.name(),
     node: arg.node().optional(),
@@ -42,14 +46,18 @@ export default defineCommand({
     disk: arg.disk().optional(),
     iso: arg.iso().optional(),
     image: arg.choice(cloudImageNames).optional(),
+    template: arg.guest().optional(),
     user: arg.word().optional(),
     ...newGuestArgs,
   }),
   positionals: ['name'],
-  dependentArguments: (values) => ({
-    required: [],
-    hidden: 'image' in values ? ['iso', 'preset'] : 'iso' in values ? ['image', ...imageArgs] : [],
-  }),
+  dependentArguments(values) {
+    if ('template' in values) return { required: [], hidden: ['image', 'iso', 'preset'] }
+    if ('image' in values) return { required: [], hidden: ['template', 'iso', 'preset'] }
+    if ('iso' in values) return { required: [], hidden: ['template', 'image', ...imageArgs] }
+    // The form offers a template. A complete line needs none, also from a role that is limited to pools.
+    return { required: [], hidden: 'name' in values ? ['template'] : [] }
+  },
   text: {
     en: {
       summary: 'Create a VM',
@@ -63,7 +71,8 @@ export default defineCommand({
         disk: 'Disk size, such as 32G or Storage:32G. Default: 32G (Windows: 64G)',
         iso: 'ISO image to install from',
         image: 'Cloud image: ready without an installation',
-        user: 'User in the cloud image',
+        template: 'VM template to clone',
+        user: 'User that cloud-init creates',
         ...guestsEn.newGuestArgs,
         ...guestsEn.nicArgs,
       },
@@ -82,6 +91,9 @@ export default defineCommand({
           'This image comes without a guest agent, so an address from DHCP may stay unknown. ip: sets a fixed one.',
         clickImage:
           'Click "Create VM"; under Disks "Import" {volid}; then add a CloudInit drive and fill in "Cloud-Init"',
+        rawTpm: 'Before Proxmox VE 9.1, a VM with a TPM on {storage} cannot have snapshots. Backups work.',
+        clickTemplate:
+          'Right-click {source}, then "Clone": node {node}, name {name}; then edit "Hardware" and "Cloud-Init"',
         isoLocal: 'The ISO image is on {storage}, which only {node} has. Eject it after the installation.',
         clickCreate: 'Click "Create VM" at the top right',
         clickGeneral: 'General: node {node}, name {name}',
@@ -93,10 +105,27 @@ export default defineCommand({
           'System: machine q35, BIOS OVMF (UEFI), EFI storage {storage}, "Pre-Enroll keys"; "Add TPM", storage {storage}, v2.0',
         clickAgent: 'System: tick "Qemu Agent"',
         clickDisk: 'Disks: {bus}, storage {storage}, {size} GiB',
-        clickCpu: 'CPU: {cores} cores; Memory: {memory} MiB; Network: bridge {bridge}, {nic}',
+        clickCpu: 'CPU: {cores} cores, type {cpu}; Memory: {memory} MiB; Network: bridge {bridge}, {nic}',
       },
       refusals: {
-        'needs-image': { says: '{arg} works only with a cloud image.', hint: 'image:debian-13' },
+        'needs-image': { says: '{arg} works only with a cloud image or a template.', hint: 'image:debian-13' },
+        'template-and-system': {
+          says: 'A template is an installed system: it takes no image:, iso: or preset:.',
+          hint: 'help vm create',
+        },
+        'not-a-vm-template': {
+          says: '{source} is not a VM template. It can be cloned as it is.',
+          hint: 'vm clone {source} name:{new}',
+        },
+        'smaller-than-template': {
+          says: 'The disk of {source} has {size}, and a disk cannot shrink.',
+          hint: 'Leave out disk:, or give a larger size.',
+        },
+        'template-without-disk': { says: '{source} has no disk that could grow.', hint: 'Leave out disk:.' },
+        'source-is-local': {
+          says: '{source} uses {storage}, which exists only on {from}. Create the VM there, and migrate it afterwards.',
+          hint: 'vm create {new} template:{source} node:{from}',
+        },
         'image-and-iso': {
           says: 'A cloud image is an installed Linux: it takes neither iso: nor preset:.',
           hint: 'help vm create',
@@ -119,7 +148,8 @@ export default defineCommand({
         disk: 'Tamaño del disco, como 32G o Storage:32G. Por defecto: 32G (Windows: 64G)',
         iso: 'Imagen ISO desde la que se instala',
         image: 'Imagen cloud: lista sin instalación',
-        user: 'Usuario en la imagen cloud',
+        template: 'Plantilla de VM que se clona',
+        user: 'Usuario que crea cloud-init',
         ...guestsEs.newGuestArgs,
         ...guestsEs.nicArgs,
       },
@@ -140,6 +170,10 @@ export default defineCommand({
           'Esta imagen no trae guest agent, así que una dirección de DHCP puede quedar desconocida. ip: asigna una fija.',
         clickImage:
           'Clic en «Create VM»; en Disks, «Import» {volid}; luego agrega una unidad CloudInit y llena «Cloud-Init»',
+        rawTpm:
+          'Antes de Proxmox VE 9.1, una VM con TPM en {storage} no puede tener snapshots. Los respaldos sí funcionan.',
+        clickTemplate:
+          'Clic derecho en {source}, luego «Clone»: nodo {node}, nombre {name}; después edita «Hardware» y «Cloud-Init»',
         isoLocal: 'La imagen ISO está en {storage}, que solo tiene {node}. Expúlsala después de la instalación.',
         clickCreate: 'Clic en «Create VM», arriba a la derecha',
         clickGeneral: 'General: nodo {node}, nombre {name}',
@@ -151,10 +185,27 @@ export default defineCommand({
           'System: máquina q35, BIOS OVMF (UEFI), almacenamiento de EFI {storage}, «Pre-Enroll keys»; «Add TPM», almacenamiento {storage}, v2.0',
         clickAgent: 'System: marca «Qemu Agent»',
         clickDisk: 'Disks: {bus}, almacenamiento {storage}, {size} GiB',
-        clickCpu: 'CPU: {cores} núcleos; Memory: {memory} MiB; Network: puente {bridge}, {nic}',
+        clickCpu: 'CPU: {cores} núcleos, tipo {cpu}; Memory: {memory} MiB; Network: puente {bridge}, {nic}',
       },
       refusals: {
-        'needs-image': { says: '{arg} solo funciona con una imagen cloud.', hint: 'image:debian-13' },
+        'needs-image': { says: '{arg} solo funciona con una imagen cloud o una plantilla.', hint: 'image:debian-13' },
+        'template-and-system': {
+          says: 'Una plantilla es un sistema ya instalado: no lleva image:, iso: ni preset:.',
+          hint: 'help vm create',
+        },
+        'not-a-vm-template': {
+          says: '{source} no es una plantilla de VM. Se puede clonar tal como está.',
+          hint: 'vm clone {source} name:{new}',
+        },
+        'smaller-than-template': {
+          says: 'El disco de {source} tiene {size}, y un disco no se puede reducir.',
+          hint: 'Omite disk:, o indica un tamaño mayor.',
+        },
+        'template-without-disk': { says: '{source} no tiene ningún disco que ampliar.', hint: 'Omite disk:.' },
+        'source-is-local': {
+          says: '{source} usa {storage}, que solo existe en {from}. Crea la VM ahí y mígrala después.',
+          hint: 'vm create {new} template:{source} node:{from}',
+        },
         'image-and-iso': {
           says: 'Una imagen cloud es un Linux ya instalado: no lleva iso: ni preset:.',
           hint: 'help vm create',
@@ -175,6 +226,8 @@ export default defineCommand({
       say: 'vm create web5 image:debian-13 user:ana key:"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKl3tUSFZv+/Z7ePgf31Tgdk6NpyVZg4ndS8HItV6/T+" for:3d',
       plans: 'guest-provision',
     },
+    { say: 'vm create web6 template:debian-12-template cores:2 memory:4G', plans: 'vm-from-template' },
+    { say: 'vm create web6 template:web1', refuses: 'not-a-vm-template' },
     { say: 'vm create web5 image:debian-13 key:hello', refuses: 'bad-key' },
     { say: 'vm create web5 user:ana', refuses: 'needs-image' },
     { say: 'vm create web4 iso:debain-12.iso', refuses: 'no-such-iso-near' },
@@ -183,6 +236,10 @@ export default defineCommand({
   async plan(context) {
     const { args, proxmox, say } = context
     const { preset, image } = args
+    if (args.template !== undefined) {
+      if (image !== undefined || args.iso !== undefined || preset !== 'linux') throw new Refused('template-and-system')
+      return planFromTemplate(context, args.template, vmFromTemplate)
+    }
     const misplaced = image === undefined && imageArgs.find((name) => args[name])
     if (misplaced) throw new Refused('needs-image', { arg: misplaced })
     if (image !== undefined && (args.iso !== undefined || preset !== 'linux')) throw new Refused('image-and-iso')
@@ -194,17 +251,21 @@ export default defineCommand({
       iso: args.iso ?? defaults.iso,
     })
     if (image !== undefined) return planFromImage(context, planned, image, guestProvision)
-    const { node, storage, storages, iso, cores, memoryMiB, diskGiB, tags, bridge, vlan } = planned
+    const { node, storage, storageType, storages, iso, cores, memoryMiB, diskGiB, tags, bridge, vlan } = planned
     const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node) : undefined
+    const { version } = await proxmox.capabilities()
     const spec = {
       ...{ name: args.name, pool: args.pool, preset, storage, diskGiB, cores, memoryMiB, tags, bridge, vlan },
-      ...{ iso: iso?.volid, drivers: drivers?.volid },
+      ...{ iso: iso?.volid, drivers: drivers?.volid, storageType, version },
     }
     const keys = vmOptions(spec)
     const nic = String(keys.net0).split(',')[0]!
     const is11 = isWindows11(preset)
     const least = defaultsOf['windows-11']
     const isSmall = is11 && (cores < least.cores || memoryMiB < least.memoryMiB || diskGiB < least.diskGiB)
+    const hasRawTpmFile =
+      is11 && prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
+    if (hasRawTpmFile) planned.plan.warnings.push(say('rawTpm', { storage }))
     return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for }), {
       ...planned.plan,
       shows: [
@@ -244,7 +305,13 @@ export default defineCommand({
             storage,
             size: diskGiB,
           }),
-          say('clickCpu', { cores, memory: memoryMiB, bridge, nic: nic === 'virtio' ? 'VirtIO' : 'Intel E1000' }),
+          say('clickCpu', {
+            cores,
+            cpu: defaultCpuType(version),
+            memory: memoryMiB,
+            bridge,
+            nic: nic === 'virtio' ? 'VirtIO' : 'Intel E1000',
+          }),
         ],
       },
     })

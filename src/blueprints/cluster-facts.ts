@@ -1,7 +1,8 @@
 import { Refused } from '../core/errors.ts'
 import { type HaSite, readHa } from '../guests/ha-state.ts'
-import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig } from '../proxmox/port.ts'
+import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../proxmox/port.ts'
 import { type Lun, lookAtLun } from '../storage/lun.ts'
+import { readConfigs } from '../storage/storage-users.ts'
 import type { Blueprint } from './schema.ts'
 
 /** Each guest needs one request, and a plan must be ready within seconds. */
@@ -10,14 +11,17 @@ const mostGuests = 300
 /** What Proxmox says about a cluster, or a host without one, as far as a blueprint describes it. */
 export interface ClusterFacts {
   status: ClusterStatus
+  version: Version
   ha: HaSite
   storages: StorageConfig[]
   /** The host that answers, if it is in no cluster. */
   alone?: { name: string; addresses: NetworkAddress[] }
   /** Addresses of the cluster's links on one node, link 0 first. Read for an export only. */
   links: NetworkAddress[]
-  /** Configurations of the existing guests, by VMID. */
+  /** Configurations of the existing guests, by VMID. Those on a node that does not answer are missing. */
   configs: ReadonlyMap<number, GuestConfig>
+  /** Node → its bridges, for the online nodes that get a new VM. */
+  bridges: ReadonlyMap<string, readonly string[]>
   /** Storage → its files, for the storages that the blueprint uses. Absent when a storage cannot be read. */
   files: ReadonlyMap<string, readonly string[]>
   /** New storage → its LUN, or why it cannot be used. Absent when the LUN is not visible yet. */
@@ -42,13 +46,36 @@ export async function readClusterFacts(
   )
   if (guests.length > mostGuests) throw new Refused('blueprint-too-large', { count: guests.length, most: mostGuests })
   const basics = { status, ha, storages }
-  const [configs, files, luns, network] = await Promise.all([
-    Promise.all(guests.map(async (guest) => [guest.vmid, await proxmox.guestConfig(guest, { signal })] as const)),
+  const [{ version }, configs, bridges, files, luns, network] = await Promise.all([
+    proxmox.capabilities({ signal }),
+    readConfigs(proxmox, guests, signal),
+    readBridges(proxmox, blueprint?.guests ?? [], basics, signal),
     blueprint ? readFiles(proxmox, blueprint, basics, signal) : [],
     blueprint ? readLuns(proxmox, blueprint, basics, signal) : [],
     blueprint ? readLoneHost(proxmox, blueprint, basics, signal) : readLinks(proxmox, basics, signal),
   ])
-  return { ...basics, configs: new Map(configs), files: new Map(files), luns: new Map(luns), ...network }
+  return {
+    ...basics,
+    version,
+    bridges,
+    configs: new Map(configs.map(({ guest, config }) => [guest.vmid, config])),
+    files: new Map(files),
+    luns: new Map(luns),
+    ...network,
+  }
+}
+
+async function readBridges(
+  proxmox: Proxmox,
+  wanted: Blueprint['guests'],
+  { ha }: Basics,
+  signal: AbortSignal,
+): Promise<ClusterFacts['bridges']> {
+  const missing = wanted.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
+  const nodes = ha.nodes.filter(({ name, status }) => status === 'online' && missing.some(({ node }) => node === name))
+  return new Map(
+    await Promise.all(nodes.map(async ({ name }) => [name, await proxmox.bridges(name, { signal })] as const)),
+  )
 }
 
 /** The files on the storages that the blueprint uses for files. */

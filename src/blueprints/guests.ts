@@ -1,4 +1,6 @@
 import { formatSize, parseSize } from '../core/args.ts'
+import { parseConfig } from '../guests/config/parse.ts'
+import { chooseBridge } from '../guests/network.ts'
 import { createLine, driversAmong, wantsDrivers } from '../guests/presets.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import { volidOf } from './downloads.ts'
@@ -18,18 +20,31 @@ function guestStep(wanted: Wanted, blueprint: Blueprint, current: ClusterFacts):
   const { id, name, node, cores } = wanted
   const title: StepTitle = { kind: 'guest', values: { id, name, node } }
   const existing = current.ha.guests.find(({ vmid }) => vmid === id)
+  const config = current.configs.get(id)
+  if (existing && !config) return impossible(title, 'no-node', { node: existing.node })
   if (existing && existing.name !== name) return impossible(title, 'vmid-taken', { id, is: existing.name })
-  if (existing) {
-    const config = current.configs.get(id)
+  if (config) {
+    const parsed = parseConfig(config)
     return compared(title, [
-      ['cores', Number(config?.cores ?? 1), cores],
-      ['memory', Number(config?.memory ?? 512), memoryMiB(wanted)],
+      ['cores', parsed.cores, cores],
+      ['memory', parsed.memoryMiB, memoryMiB(wanted)],
     ])
   }
   const obstacle = findObstacle(title, wanted, blueprint, current)
   if (obstacle) return obstacle
   const payload = payloadOf(wanted, blueprint, current)
-  return todo(title, { worker: 'vm-create', payload, command: commandOf(wanted), shell: createLine(id, payload) })
+  const shell = createLine(id, {
+    ...payload,
+    version: current.version,
+    storageType: storageTypeOf(wanted.disk.storage, blueprint, current),
+    bridge: chooseBridge(current.bridges.get(node) ?? []),
+  })
+  return todo(title, { worker: 'vm-create', payload, command: commandOf(wanted), shell })
+}
+
+function storageTypeOf(name: string, blueprint: Blueprint, { storages }: ClusterFacts): string {
+  const section = storages.find(({ storage }) => storage === name) ?? blueprint.storage.find(({ id }) => id === name)
+  return section?.type ?? 'unknown'
 }
 
 const memoryMiB = ({ memory }: Wanted) => Math.floor(parseSize(memory, 'M')! / MiB)

@@ -1,5 +1,8 @@
 import { Refused } from '../core/errors.ts'
 import { findNode } from '../core/find.ts'
+import { fill } from '../core/language.ts'
+import type { Words } from '../core/ports.ts'
+import type { Services } from '../core/services.ts'
 import type { Node, Proxmox, Resources, StorageOnNode } from '../proxmox/port.ts'
 import { findIso, type Iso, isIsoNamed, isosOn, nodesWithIso } from '../storage/iso.ts'
 
@@ -15,25 +18,39 @@ interface Requirements {
 
 /**
  * Chooses the node for a new VM: the one that a person gave, else the one with the most free memory that is large enough and
- * can reach the storage and the ISO image. Returns the image as it is named on that node.
+ * can reach the storage and the ISO image. A drained node is chosen only if no other one fits.
+ * Returns the image as it is named on that node.
  * @throws Refused `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, and as `findNode` and `findIso`
  */
 export async function chooseNode(
   proxmox: Proxmox,
   resources: Resources,
   required: Requirements,
-  { given, cluster }: { given: string | undefined; cluster: string },
+  { given, cluster, drained }: { given: string | undefined; cluster: string; drained: readonly string[] },
 ): Promise<{ node: Node; iso?: Iso }> {
   const online = resources.nodes.filter(({ status }) => status === 'online')
   const candidates =
     given === undefined
-      ? reachingStorage(largeEnough(online, required, cluster), resources.storages, required.storage)
+      ? drainedLast(
+          reachingStorage(largeEnough(online, required, cluster), resources.storages, required.storage),
+          drained,
+        )
       : [refuseTooSmall(findNode(resources.nodes, given, cluster), online, required)]
   const [best] = candidates
   if (!best) throw new Refused('no-online-node', { cluster })
   if (required.iso === undefined) return { node: best }
   return findWithIso(proxmox, resources, candidates, required.iso)
 }
+
+const drainedLast = (nodes: readonly Node[], drained: readonly string[]): Node[] =>
+  nodes.toSorted((a, b) => Number(drained.includes(a.name)) - Number(drained.includes(b.name)))
+
+/** The names of the nodes that `node drain` has emptied. */
+export const readDrainedNodes = async ({ drains }: Services, cluster: string): Promise<string[]> =>
+  (await drains.list(cluster)).map(({ node }) => node)
+
+export const warnOfDrainedNode = (node: string, drained: readonly string[], words: Words): string[] =>
+  drained.includes(node) ? [fill(words.hosts.drained, { node })] : []
 
 /** Sizes are 0 while Proxmox does not know them, shortly after the start of the node. */
 export const isLargeEnough = ({ cpus, maxMemory }: Node, { cores, memoryBytes }: Requirements) =>

@@ -1,5 +1,6 @@
 import { Refused } from '../core/errors.ts'
-import { drivesOf, type GuestFacts, guestTitle, isCloudInit } from './guest.ts'
+import { parseConfig } from './config/parse.ts'
+import { type GuestFacts, guestTitle } from './guest.ts'
 
 const debian = 'https://cloud.debian.org/images/cloud'
 
@@ -23,7 +24,7 @@ export const cloudImageNames = Object.keys(cloudImages) as [CloudImage, ...Cloud
 
 /** @throws Refused `no-cloud-init` */
 export function requireCloudInit({ config, guest }: GuestFacts): void {
-  if (!drivesOf(config).some(isCloudInit)) throw new Refused('no-cloud-init', { guest: guestTitle(guest) })
+  if (!parseConfig(config).cloudInit) throw new Refused('no-cloud-init', { guest: guestTitle(guest) })
 }
 
 /** Keys of the configuration that cloud-init reads when the VM starts. Proxmox does not list them as pending. */

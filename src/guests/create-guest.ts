@@ -2,6 +2,7 @@ import { Refused } from '../core/errors.ts'
 import { fill } from '../core/language.ts'
 import { requestEach } from '../core/parallel.ts'
 import type { Results, RunContext } from '../core/worker.ts'
+import { firstJobOf } from '../jobs/runs.ts'
 import { PveError } from '../proxmox/errors.ts'
 import type { GuestConfig, GuestRef, Params, Proxmox, Task, TaskFilter } from '../proxmox/port.ts'
 import { expiryOf, withExpiry } from './expiry.ts'
@@ -152,6 +153,30 @@ async function readCandidates({ payload, proxmox, job }: Search) {
 export const hasCreatedGuest = async (context: Search): Promise<boolean> =>
   (await readCandidates(context)).some(({ hasMark }) => hasMark)
 
+/** The guest that an earlier run of the same order has created. The ids of retries begin with the id of the first run. */
+async function findGuestOfEarlierRun(context: Search): Promise<GuestRef | null> {
+  const mark = markOf(firstJobOf(context.job.id))
+  const found = (await readCandidates(context)).find(
+    ({ config }) => config?.description?.includes(mark) && config.lock !== 'create',
+  )
+  return found ? { node: found.node, kind: found.kind, vmid: found.vmid } : null
+}
+
+/** The `canResume` of workers that have more steps after creating a guest. */
+export const hasGuestOfEarlierRun = async (context: Search): Promise<boolean> =>
+  (await findGuestOfEarlierRun(context)) !== null
+
+/** A retry goes on with the guest that the failed run has left. Only if there is none, `create` is called. */
+export async function resumeOrCreate(
+  context: WithSteps<'choose', NewGuestOrder>,
+  create: () => Promise<GuestRef>,
+): Promise<GuestRef> {
+  const { job, step } = context
+  const isRetry = job.id !== firstJobOf(job.id)
+  if (!isRetry) return create()
+  return (await step('choose', () => findGuestOfEarlierRun(context), 0)) ?? create()
+}
+
 /** The guest with the mark of this job, or else one that a task of this type is still restoring: the description comes last. */
 async function findCreatedGuest(context: WithSteps<never, NewGuestOrder>, type: string): Promise<NewGuest | undefined> {
   const { payload, proxmox, claim } = context
@@ -207,12 +232,12 @@ async function readConfig(proxmox: Proxmox, guest: GuestRef) {
 }
 
 /** The VMIDs that a job has chosen in its step `choose`, the newest last. Steps are stored as `{ result }`. */
-function chosenVmids(results: Results): number[] {
+export function chosenVmids(results: Results): number[] {
   const roundOf = (step: string) => Number(step.split('#')[1] ?? 1)
   const chosen = Object.entries(results).filter(([step]) => /^choose(?:#\d+)?$/.test(step))
   return chosen
     .sort(([a], [b]) => roundOf(a) - roundOf(b))
-    .map(([, stored]) => (stored as { result: NewGuest }).result.vmid)
+    .flatMap(([, stored]) => (stored as { result: NewGuest | null }).result?.vmid ?? [])
 }
 
 /** The `leftovers` of a job that creates a guest. An interrupted clone or restore has no description yet. */
@@ -231,7 +256,9 @@ export async function describeLeftGuests({
   return guests
     .filter(
       (_, i) =>
-        configs[i]?.description?.includes(markOf(job.id)) || configs[i]?.lock === 'clone' || isEmpty(configs[i]),
+        configs[i]?.description?.includes(markOf(firstJobOf(job.id))) ||
+        configs[i]?.lock === 'clone' ||
+        isEmpty(configs[i]),
     )
     .map(({ kind, vmid, node }) =>
       fill(words.guests.leftGuest, { guest: guestTitle({ kind, vmid, name: payload.name }), node, vmid }),

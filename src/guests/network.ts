@@ -4,7 +4,9 @@ import { Refused } from '../core/errors.ts'
 import type { Words } from '../core/ports.ts'
 import type { CallOptions, GuestConfig, GuestRef, Proxmox } from '../proxmox/port.ts'
 import { requireCloudInit } from './cloud-init.ts'
-import { type ConfigChange, parseOptions, printOptions } from './config-change.ts'
+import { isOn, parseOptions, printOptions } from './config/grammar.ts'
+import { parseConfig } from './config/parse.ts'
+import type { ConfigChange } from './config-change.ts'
 import type { GuestFacts } from './guest.ts'
 
 /** The arguments that describe a network card. */
@@ -19,10 +21,7 @@ export type NicArgs = z.output<z.ZodObject<typeof nicArgs>>
 export const defaultBridge = 'vmbr0'
 
 /** `net0`, `net1`, … */
-export const nicsOf = (config: GuestConfig): string[] =>
-  Object.keys(config)
-    .filter((key) => /^net\d+$/.test(key))
-    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+export const nicsOf = (config: GuestConfig): string[] => parseConfig(config).nics.map(({ key }) => key)
 
 /** The key of the named network card, or of the only one. @throws Refused `which-nic` */
 export function findNic({ config, guest }: GuestFacts, given: string | undefined): string {
@@ -34,8 +33,21 @@ export function findNic({ config, guest }: GuestFacts, given: string | undefined
 /** Proxmox accepts any bridge for a stopped guest, which then cannot start. @throws Refused `unknown-bridge` */
 export async function requireBridge(proxmox: Proxmox, node: string, given: string | undefined): Promise<void> {
   if (given === undefined) return
-  const bridges = await proxmox.bridges(node)
-  if (!bridges.includes(given)) throw new Refused('unknown-bridge', { given, node, bridges: bridges.join(', ') })
+  refuseUnknownBridge(await proxmox.bridges(node), node, given)
+}
+
+/** @throws Refused `unknown-bridge` */
+export function refuseUnknownBridge(bridges: readonly string[], node: string, given: string): void {
+  if (!bridges.includes(given)) throw new Refused('unknown-bridge', { given, node, bridges: bridges.join(', ') || '-' })
+}
+
+/**
+ * The bridge of a new guest if nobody names one: the lowest `vmbrN`, else the first by name. Proxmox lists none to a token without
+ * `SDN.Audit`; then it is the one that its installer creates.
+ */
+export function chooseBridge(bridges: readonly string[]): string {
+  const sorted = bridges.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  return sorted.find((name) => /^vmbr\d+$/.test(name)) ?? sorted[0] ?? defaultBridge
 }
 
 /** The options `ip` and `gw`, with those that are set already. @throws Refused `gateway-without-address` */
@@ -85,7 +97,7 @@ export function nicChanges(
 /** `vmbr0, VLAN 20, 10.0.0.5/24` for the value of `netN` or `ipconfigN`. */
 export function describeNic(value: string | undefined, { guests }: Words): string {
   const { bridge, tag, ip, gw, link_down } = parseOptions(value)
-  const parts = [bridge, tag && `VLAN ${tag}`, ip, gw && `gateway ${gw}`, link_down === '1' && guests.disconnected]
+  const parts = [bridge, tag && `VLAN ${tag}`, ip, gw && `gateway ${gw}`, isOn(link_down) && guests.disconnected]
   return parts.filter(Boolean).join(', ') || '-'
 }
 

@@ -1,6 +1,5 @@
 /** Texts that the commands which create or clone a guest share. */
 export const newGuestEn = {
-  drainedNode: 'Node {node} is drained for maintenance. To use it again: `node undrain {node}`',
   bridgesUnknown: 'Node {node} shows no bridge to Quorum. If it has no {bridge}, the guest cannot start.',
   source: 'Source',
   clone: 'Clone',
@@ -10,7 +9,7 @@ export const newGuestEn = {
   login: 'Log in',
   noAddress:
     'It has reported no IP address within a minute. Look for {name} in your DHCP server, or set one: `vm nic set {vmid} ip:ADDRESS gateway:ADDRESS`',
-  onlyStartLeft: 'It is complete and only needs to start: `vm start {vmid}`',
+  onlyStartLeft: 'It is complete. If it is not running: `vm start {vmid}`',
 } as const
 
 /** Refusals about finding, creating and cloning guests. */
@@ -31,7 +30,7 @@ export const newGuestErrorsEn = {
     says: 'vmids: names templates, which cannot be selected: {vmids}. Nothing was done.',
     hint: '{group} list',
   },
-  'all-nodes-drained': { says: 'Every online node is drained for maintenance: {nodes}.', hint: 'node undrain {node}' },
+  'stopped-after-start': { says: 'The guest was started and has stopped again.', hint: 'why {vmid}' },
   'clone-of-node-path': {
     says: 'Proxmox cannot clone {source}: {key} is a folder or device of its node ({path}).',
     hint: 'vm show {source}',
@@ -45,10 +44,5 @@ export const newGuestErrorsEn = {
     says: 'On {storage} only qcow2 images support snapshots. These disks have another format: {disks}. They can be converted in place, one by one; a TPM state only while the VM is stopped.',
     hint: '`vm disk move {vmid} disk:{disk} storage:{storage} format:qcow2`, or instead of a snapshot: `backup run {vmid}`',
     button: 'Convert the disk',
-  },
-  'no-shared-snapshot-storage': {
-    says: 'Disk {disk} on {storage} does not support snapshots, and no shared storage would. On local storage, HA could not recover this guest.',
-    hint: 'backup run {vmid}',
-    button: 'Back up instead',
   },
 } as const

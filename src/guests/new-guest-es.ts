@@ -3,7 +3,6 @@ import { translateErrors } from '../text/translate.ts'
 import { type newGuestEn, newGuestErrorsEn } from './new-guest-en.ts'
 
 export const newGuestEs: Same<typeof newGuestEn> = {
-  drainedNode: 'El nodo {node} está vaciado por mantenimiento. Para volver a usarlo: `node undrain {node}`',
   bridgesUnknown:
     'El nodo {node} no le muestra ningún bridge a Quorum. Si no tiene {bridge}, el guest no podrá iniciar.',
   source: 'Origen',
@@ -14,7 +13,7 @@ export const newGuestEs: Same<typeof newGuestEn> = {
   login: 'Para entrar',
   noAddress:
     'No informó ninguna dirección IP en un minuto. Busca {name} en tu servidor DHCP, o asigna una: `vm nic set {vmid} ip:DIRECCIÓN gateway:DIRECCIÓN`',
-  onlyStartLeft: 'La creación terminó y solo falta iniciar: `vm start {vmid}`',
+  onlyStartLeft: 'La creación terminó. Si no está en ejecución: `vm start {vmid}`',
 }
 
 export const newGuestErrorsEs: Same<typeof newGuestErrorsEn> = translateErrors(newGuestErrorsEn, {
@@ -24,7 +23,7 @@ export const newGuestErrorsEs: Same<typeof newGuestErrorsEn> = translateErrors(n
     'Estos guests podrían usar {what}, y no se pueden leer mientras su nodo no responda: {guests}. No se cambió nada.',
   'unknown-vmids': 'vmids: nombra guests que este comando no encuentra: {vmids}. No se hizo nada.',
   'template-in-vmids': 'vmids: nombra plantillas, que no se pueden seleccionar: {vmids}. No se hizo nada.',
-  'all-nodes-drained': 'Todos los nodos en línea están vaciados por mantenimiento: {nodes}.',
+  'stopped-after-start': 'El guest se inició y volvió a detenerse.',
   'clone-of-node-path': 'Proxmox no puede clonar {source}: {key} es una carpeta o un dispositivo de su nodo ({path}).',
   'clone-to-local-storage': 'Proxmox solo clona hacia otro nodo en un almacenamiento compartido, y {storage} no lo es.',
   'not-on-target': 'El nodo {node} no llega al almacenamiento {storage}.',
@@ -32,10 +31,5 @@ export const newGuestErrorsEs: Same<typeof newGuestErrorsEn> = translateErrors(n
     says: 'En {storage} solo las imágenes qcow2 admiten snapshots. Estos discos tienen otro formato: {disks}. Se pueden convertir ahí mismo, uno por uno; el estado del TPM solo con la VM detenida.',
     hint: '`vm disk move {vmid} disk:{disk} storage:{storage} format:qcow2`, o en lugar de un snapshot: `backup run {vmid}`',
     button: 'Convertir el disco',
-  },
-  'no-shared-snapshot-storage': {
-    says: 'El disco {disk} en {storage} no admite snapshots, y ningún almacenamiento compartido lo haría. En uno local, HA no podría recuperar este guest.',
-    hint: 'backup run {vmid}',
-    button: 'Respaldar en su lugar',
   },
 })

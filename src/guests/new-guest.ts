@@ -5,15 +5,15 @@ import { readResources } from '../core/find.ts'
 import { fill } from '../core/language.ts'
 import { optionalField } from '../core/message.ts'
 import type { GuestRef } from '../proxmox/port.ts'
-import { chooseNode } from './choose-node.ts'
+import { chooseNode, readDrainedNodes, warnOfDrainedNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
 import { parseSshKeys } from './cloud-init.ts'
-import { printOptions } from './config-change.ts'
+import { printOptions } from './config/grammar.ts'
 import { refuseTakenVmid } from './create-guest.ts'
 import { lifetimeField } from './expiry.ts'
 import { type WithWords, warnOfNamesakes } from './guest-command.ts'
-import { defaultBridge, describeNic, nicArgs, requireBridge } from './network.ts'
-import { printTags } from './settings.ts'
+import { chooseBridge, describeNic, nicArgs, refuseUnknownBridge } from './network.ts'
+import { formatTags } from './tags.ts'
 
 /** The arguments that `vm create` and `ct create` have with the same meaning and default. */
 export const newGuestArgs = {
@@ -45,21 +45,26 @@ export async function planNewGuest(
   { cores, memory, disk, iso: wantedIso }: { cores: number; memory: number; disk: Disk; iso?: string | undefined },
 ) {
   const words = services.words[asker.language]
-  const { name, bridge = defaultBridge } = args
+  const { name } = args
   const sshKeys = args.key && parseSshKeys(args.key)
   const memoryMiB = Math.floor(memory / MiB)
   if (memoryMiB < 16) throw new Refused('too-little-memory')
-  const resources = await readResources(proxmox, signal)
+  const [resources, drained] = await Promise.all([readResources(proxmox, signal), readDrainedNodes(services, cluster)])
   const { storages, guests } = resources
   const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso: wantedIso }
-  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster })
+  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, drained })
   const node = chosen.node.name
-  const { storage, shared } = chooseStorage(storages, node, { kind, storage: args.storage, disk })
-  await Promise.all([refuseTakenVmid(proxmox, args.vmid, signal), requireBridge(proxmox, node, args.bridge)])
+  const { storage, shared, type: storageType } = chooseStorage(storages, node, { kind, storage: args.storage, disk })
+  const [bridges] = await Promise.all([proxmox.bridges(node, { signal }), refuseTakenVmid(proxmox, args.vmid, signal)])
+  if (args.bridge !== undefined) refuseUnknownBridge(bridges, node, args.bridge)
+  const bridge = args.bridge ?? chooseBridge(bridges)
   const diskGiB = Math.ceil(disk.bytes / GiB)
-  const tags = printTags(args.tags)
+  const tags = await formatTags(proxmox, args.tags, signal)
   const vlan = args.vlan || undefined
   const namesakes = warnOfNamesakes(guests, name, words)
+  const warnings = [...namesakes, ...warnOfDrainedNode(node, drained, words)]
+  if (!shared) warnings.push(fill(words.guests.notShared, { storage }))
+  if (bridges.length === 0) warnings.push(fill(words.newGuest.bridgesUnknown, { node, bridge }))
   const plan = {
     title: say('title', { name, node }),
     running: say('running', { name, node }),
@@ -78,13 +83,14 @@ export async function planNewGuest(
       ...optionalField(words.guests.tags, tags?.replaceAll(';', ', ')),
       ...lifetimeField(args.for, words),
     ],
-    warnings: [...namesakes, ...(shared ? [] : [fill(words.guests.notShared, { storage })])],
+    warnings,
     ...(namesakes.length > 0 && { risk: 'endangers' as const }),
   }
   return {
     kind,
     node,
     storage,
+    storageType,
     storages,
     iso: chosen.iso,
     cores,

@@ -10,12 +10,12 @@ import { downloadLine } from '../storage/download.ts'
 import { readVolumes } from '../storage/volumes.ts'
 import { storagesFor } from './choose-storage.ts'
 import { type CloudImage, cloudImages, describeSshKeys } from './cloud-init.ts'
-import { printOptions } from './config-change.ts'
+import { printOptions } from './config/grammar.ts'
 import { nextVmid } from './create-guest.ts'
 import type { WithWords } from './guest-command.ts'
 import { addressOptions } from './network.ts'
 import type { NewGuestArgs, PlannedGuest } from './new-guest.ts'
-import { vmOptions } from './presets.ts'
+import { newVolume, vmOptions } from './presets.ts'
 
 /** The cloud image or container template of a new guest. */
 interface SystemFile {
@@ -107,7 +107,8 @@ export async function planFromImage(
   name: CloudImage,
   worker: { job(order: ReturnType<typeof provisionOf>['order'] & { params: Params; diskBytes: number }): JobRequest },
 ): Promise<Plan> {
-  const { major, minor } = (await proxmox.capabilities()).version
+  const { version } = await proxmox.capabilities()
+  const { major, minor } = version
   if (major < 8 || (major === 8 && minor < 4)) throw new Refused('no-import')
   const { storage, sshKeys, diskGiB } = planned
   const image = cloudImages[name]
@@ -115,13 +116,15 @@ export async function planFromImage(
   // Ubuntu's .img is a qcow2 file, and Proxmox goes by the ending.
   const fileName = fileOf(image.url).replace(/\.img$/, '.qcow2')
   const file = (await readFiles(proxmox, planned, 'import')).findOrDownload(fileName, { url: image.url })
+  const spec = { ...planned, version, name: args.name, pool: args.pool, iso: undefined }
   const params = {
-    ...vmOptions({ ...planned, name: args.name, pool: args.pool, iso: undefined }),
-    scsi0: `${storage}:0,import-from=${file.volid}`,
+    ...vmOptions(spec),
+    scsi0: newVolume(spec, 'scsi0', 0, { 'import-from': file.volid, iothread: 1 }),
     ide2: `${storage}:cloudinit`,
     boot: 'order=scsi0',
-    // Cloud images expect a serial port, and AlmaLinux 9 does not boot with the default CPU type.
-    ...{ serial0: 'socket', cpu: 'x86-64-v2-AES', agent: '1' },
+    // Cloud images expect a serial port.
+    serial0: 'socket',
+    agent: '1',
     ...{ ciuser: user, ipconfig0: printOptions(addressOptions(args)), nameserver: args.dns },
     sshkeys: sshKeys && encodeURIComponent(sshKeys),
   }

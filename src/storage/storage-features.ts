@@ -1,6 +1,6 @@
 /** What storages of each type can do, from the Proxmox documentation. Nothing is refused for an unknown type. */
 
-import type { Version } from '../proxmox/port.ts'
+import type { GuestRef, Version } from '../proxmox/port.ts'
 
 const onDisksOfTheNode: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'zfspool'])
 const onAnyDisks: ReadonlySet<string> = new Set(['dir', 'lvm'])
@@ -16,8 +16,9 @@ export function sharingOf(type: string): 'always' | 'possible' | 'never' {
 /** Whether it can hold disks of guests. */
 export const canHoldDisks = (type: string): boolean => !forFilesOnly.has(type)
 
-/** Whether this type does not support linked clones in any version. */
-export const refusesLinks = (type: string): boolean => withoutClones.has(type)
+/** Whether this type has no linked clones. Those of image files are qcow2 images, which a container cannot use. */
+export const refusesLinks = (type: string, kind: GuestRef['kind']): boolean =>
+  withoutClones.has(type) || (kind === 'lxc' && withImageFiles.has(type))
 
 const withSnapshots: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'rbd', 'zfs', 'zfspool'])
 const withImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs', 'nfs'])

@@ -1,8 +1,12 @@
 import { Refused } from '../core/errors.ts'
 import { readResources } from '../core/find.ts'
 import { requestEach } from '../core/parallel.ts'
-import { drivesOf } from '../guests/guest.ts'
-import type { Guest, Proxmox, StorageConfig } from '../proxmox/port.ts'
+import { sourceOf } from '../guests/config/drives.ts'
+import { storageOfVolume } from '../guests/config/grammar.ts'
+import { parseConfig } from '../guests/config/parse.ts'
+import { guestTitle } from '../guests/guest.ts'
+import { PveError } from '../proxmox/errors.ts'
+import type { Guest, GuestConfig, Proxmox, StorageConfig } from '../proxmox/port.ts'
 import { namesOfData } from './storage-compare.ts'
 import type { StorageSettings } from './storage-params.ts'
 
@@ -16,20 +20,80 @@ export interface StorageUser {
   kind: 'disk' | 'cdrom'
 }
 
-/** The configurations of these guests, a few requests at a time. */
-export function readConfigs(proxmox: Proxmox, guests: readonly Guest[], signal?: AbortSignal) {
-  const options = signal === undefined ? {} : { signal }
-  return requestEach(guests, async (guest) => ({ guest, config: await proxmox.guestConfig(guest, options) }))
+interface ConfiguredGuest {
+  guest: Guest
+  config: GuestConfig
 }
 
-/** The drives on a storage, also of stopped guests. */
-export async function readUsers(proxmox: Proxmox, storage: string, signal?: AbortSignal): Promise<StorageUser[]> {
-  const { guests } = await readResources(proxmox, signal)
-  return (await readConfigs(proxmox, guests, signal)).flatMap(({ guest, config }) =>
-    drivesOf(config)
-      .filter((drive) => drive.storage === storage)
-      .map(({ key, cdrom }) => userOf(guest, key, cdrom)),
+/** The configurations of these guests, a few requests at a time. Guests on a node that does not answer are left out. */
+export async function readConfigs(
+  proxmox: Proxmox,
+  guests: readonly Guest[],
+  signal?: AbortSignal,
+): Promise<ConfiguredGuest[]> {
+  const options = signal === undefined ? {} : { signal }
+  // Each call to such a node takes seconds to fail, so its other guests are not tried.
+  const unreachableNodes = new Set<string>()
+  const answers = await requestEach(guests, async (guest) => {
+    if (unreachableNodes.has(guest.node)) return []
+    try {
+      return [{ guest, config: await proxmox.guestConfig(guest, options) }]
+    } catch (error) {
+      if (!(error instanceof PveError && error.nodeUnreachable)) throw error
+      unreachableNodes.add(guest.node)
+      return []
+    }
+  })
+  return answers.flat()
+}
+
+/** The configurations of all guests, and the guests that cannot be read now. */
+async function readAllConfigs(
+  proxmox: Proxmox,
+  signal?: AbortSignal,
+): Promise<{ guests: Guest[]; configs: ConfiguredGuest[]; unread: Guest[] }> {
+  const { guests, nodes } = await readResources(proxmox, signal)
+  const offline = new Set(nodes.filter(({ status }) => status === 'offline').map(({ name }) => name))
+  const configs = await readConfigs(
+    proxmox,
+    guests.filter(({ node }) => !offline.has(node)),
+    signal,
   )
+  const readVmids = new Set(configs.map(({ guest }) => guest.vmid))
+  return { guests, configs, unread: guests.filter(({ vmid }) => !readVmids.has(vmid)) }
+}
+
+/** The drives on a storage, also of stopped guests. `unread`: the guests that may use it too, on nodes that do not answer. */
+export async function readUsers(
+  proxmox: Proxmox,
+  section: StorageConfig,
+  signal?: AbortSignal,
+): Promise<{ users: StorageUser[]; unread: Guest[] }> {
+  const { configs, unread } = await readAllConfigs(proxmox, signal)
+  const users = configs.flatMap(({ guest, config }) =>
+    parseConfig(config)
+      .drives.filter((drive) => drive.kind !== 'unused' && 'storage' in drive && drive.storage === section.storage)
+      .map(({ key, kind }) => userOf(guest, key, kind === 'cdrom')),
+  )
+  return { users, unread: unread.filter(({ node }) => isAllowedOn(section, node)) }
+}
+
+const isAllowedOn = ({ nodes }: StorageConfig, node: string): boolean => nodes?.includes(node) ?? true
+
+/** `pve3: VM 103, CT 107 (dns)` */
+export function listByNode(guests: readonly Guest[]): string {
+  const titlesOn = (name: string): string =>
+    guests
+      .filter(({ node }) => node === name)
+      .map(guestTitle)
+      .join(', ')
+  return [...new Set(guests.map(({ node }) => node))].map((node) => `${node}: ${titlesOn(node)}`).join('; ')
+}
+
+/** @throws Refused `guests-unread`, because nothing proves that these guests can do without `what` */
+function refuseUnread(unread: readonly Guest[], what: string): void {
+  const [first] = unread
+  if (first) throw new Refused('guests-unread', { what, guests: listByNode(unread), node: first.node })
 }
 
 const userOf = ({ vmid, name, node }: Guest, drive: string, isCdrom: boolean): StorageUser => ({
@@ -44,7 +108,7 @@ const needs: Readonly<Record<StorageUser['kind'], readonly string[]>> = { cdrom:
  * Refuses to take a storage away from guests that use it, since they could not start any more. Proxmox does not check this.
  * Guests on a LUN of it count too.
  * @param changes the new settings; absent: the storage is removed
- * @throws Refused `storage-used`
+ * @throws Refused `storage-used`, `guests-unread`
  */
 export async function refuseUsedStorage(
   proxmox: Proxmox,
@@ -57,10 +121,19 @@ export async function refuseUsedStorage(
   for (const section of sections.filter((one) => one.storage === storage || isOnLunOf(storage, one))) {
     const isItself = section.storage === storage
     const lost = isItself && content ? section.content.filter((one) => !content.includes(one)) : []
-    const users = (await readUsers(proxmox, section.storage, signal)).filter(
-      ({ kind, node }) => disabled || nodes?.includes(node) === false || lost.some((one) => needs[kind].includes(one)),
+    const isAffected = (kind: StorageUser['kind'], node: string): boolean =>
+      disabled || nodes?.includes(node) === false || lost.some((one) => needs[kind].includes(one))
+    const { users, unread } = await readUsers(proxmox, section, signal)
+    const affected = users.filter(({ kind, node }) => isAffected(kind, node))
+    if (affected.length > 0)
+      throw new Refused('storage-used', { storage: section.storage, guests: usersText(affected) })
+    const usableKinds = (['disk', 'cdrom'] as const).filter((kind) =>
+      needs[kind].some((one) => section.content.includes(one)),
     )
-    if (users.length > 0) throw new Refused('storage-used', { storage: section.storage, guests: usersText(users) })
+    refuseUnread(
+      unread.filter(({ node }) => usableKinds.some((kind) => isAffected(kind, node))),
+      section.storage,
+    )
   }
 }
 
@@ -72,7 +145,7 @@ export const isOnLunOf = (array: string, { options }: Pick<StorageConfig, 'optio
  * Refuses to delete a disk of an existing guest, even if it is detached, because a snapshot may need it. Also refuses
  * an image in a CD-ROM drive, because the guest could not start without it. Other storages with the same data are
  * checked too.
- * @throws Refused `volume-of-guest`, `volume-used`
+ * @throws Refused `volume-of-guest`, `volume-used`, `guests-unread`
  */
 export async function refuseUsedVolume(
   proxmox: Proxmox,
@@ -80,13 +153,16 @@ export async function refuseUsedVolume(
   signal?: AbortSignal,
 ): Promise<void> {
   const options = signal === undefined ? {} : { signal }
-  const [{ guests }, sections] = await Promise.all([readResources(proxmox, signal), proxmox.storageConfig(options)])
+  const [{ guests, configs, unread }, sections] = await Promise.all([
+    readAllConfigs(proxmox, signal),
+    proxmox.storageConfig(options),
+  ])
   const colon = volid.indexOf(':')
   const volids = namesOfData(sections, volid.slice(0, colon)).map((storage) => storage + volid.slice(colon))
-  const users = (await readConfigs(proxmox, guests, signal)).flatMap(({ guest, config }) =>
-    Object.entries(config)
-      .filter(([, value]) => volids.includes(value.split(',')[0]!))
-      .map(([key, value]) => userOf(guest, key, value.includes('media=cdrom'))),
+  const users = configs.flatMap(({ guest, config }) =>
+    parseConfig(config)
+      .drives.filter((drive) => volids.includes(sourceOf(drive)))
+      .map(({ key, kind }) => userOf(guest, key, kind === 'cdrom')),
   )
   const owner = guests.find((guest) => guest.vmid === vmid) ?? users.find(({ kind }) => kind === 'disk')
   if (owner) {
@@ -96,6 +172,11 @@ export async function refuseUsedVolume(
   }
   const [first] = users
   if (first) throw new Refused('volume-used', { volid, guests: usersText(users), ...first })
+  const names = volids.map(storageOfVolume)
+  const canReachVolume = ({ node }: Guest): boolean =>
+    sections.some((one) => names.includes(one.storage) && one.shared && isAllowedOn(one, node))
+  // No drive can hold a backup or a container template.
+  if (!/:(?:backup|vztmpl)\//.test(volid)) refuseUnread(unread.filter(canReachVolume), volid)
 }
 
 export const usersText = (users: readonly StorageUser[]): string =>
