@@ -5,8 +5,8 @@ import { findNode, readResources } from '../../src/core/find.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { moment } from '../../src/core/time.ts'
-import { findTaskVmid, readTasks, shortIdOf, taskResult, taskTitle, taskUser } from '../../src/hosts/tasks.ts'
 import type { TaskFilter } from '../../src/proxmox/port.ts'
+import { findTaskVmid, readTasks, shortIdOf, taskResult, taskTitle, taskUser } from '../../src/proxmox/task-history.ts'
 
 /** Lists the tasks of Proxmox, also those of its web interface, its schedules and HA. `job list` has only Quorum's own work. */
 export default defineCommand({

@@ -7,6 +7,7 @@ import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { redact } from '../../src/core/redact.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
+import type { Proxmox, Resources, Task, TaskFilter, TaskLog } from '../../src/proxmox/port.ts'
 import {
   findTask,
   findTaskVmid,
@@ -16,8 +17,7 @@ import {
   taskResult,
   taskTitle,
   taskUser,
-} from '../../src/hosts/tasks.ts'
-import type { Proxmox, Resources, Task, TaskFilter, TaskLog } from '../../src/proxmox/port.ts'
+} from '../../src/proxmox/task-history.ts'
 
 /** Shows the end of the log of any Proxmox task. */
 export default defineCommand({

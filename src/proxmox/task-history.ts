@@ -1,0 +1,65 @@
+import { Refused } from '../core/errors.ts'
+import { findGuest, findNode } from '../core/find.ts'
+import { requestEach } from '../core/parallel.ts'
+import type { Words } from '../core/ports.ts'
+import { redact } from '../core/redact.ts'
+import type { Node, Proxmox, Resources, Task } from './port.ts'
+import { isUpid, parseUpid } from './upid.ts'
+
+type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
+
+const nodeTimeoutMs = 4000
+const shortIdPattern = /^(.+)-([\da-f]{8})-([\da-f]{1,8})$/i
+
+/** Node, start time and process id, such as `pve1-6b2e238d-107b`. A UPID is too long for a table, and chats take `:100:` for an emoji. */
+export function shortIdOf(upid: string): string {
+  const { node, starttime, pid } = parseUpid(upid)
+  return `${node}-${starttime.toString(16).padStart(8, '0')}-${pid.toString(16)}`
+}
+
+/** `qmstart 100` */
+export const taskTitle = ({ type, id }: Task): string => `${type} ${id}`.trim()
+
+export const taskUser = ({ user, tokenid }: Task): string => (tokenid === undefined ? user : `${user}!${tokenid}`)
+
+/** Proxmox's own words for the end of a task. */
+export const taskResult = ({ exit }: Task, words: Words): string =>
+  exit === undefined ? words.jobStates.running : redact(exit)
+
+/** A deleted guest has no name any more, but its tasks are still listed. @throws Refused as `findGuest` */
+export const findTaskVmid = ({ guests }: Resources, given: string, cluster: string): number =>
+  /^[1-9]\d{2,8}$/.test(given) ? Number(given) : findGuest(guests, given, cluster).vmid
+
+/** The tasks of these nodes, newest first, in one request for each. `unreadNodes` are offline or do not answer. */
+export async function readTasks(
+  proxmox: Proxmox,
+  nodes: readonly Node[],
+  filter: Filter,
+): Promise<{ tasks: Task[]; unreadNodes: string[] }> {
+  const lists = await requestEach(nodes, async ({ name, status }) => {
+    if (status !== 'online') return 'unread'
+    return proxmox
+      .tasks(name, { source: 'all', ...filter }, { timeoutMs: nodeTimeoutMs })
+      .catch(() => 'unread' as const)
+  })
+  const tasks = lists.filter((list) => list !== 'unread').flat()
+  return {
+    tasks: tasks.sort((a, b) => b.starttime - a.starttime),
+    unreadNodes: nodes.filter((_, i) => lists[i] === 'unread').map(({ name }) => name),
+  }
+}
+
+export const isTaskId = (given: string): boolean => /^UPID:/i.test(given) || shortIdPattern.test(given)
+
+/** The task with this UPID or short id. @throws Refused `unknown-task`, and as `findNode` */
+export async function findTask(proxmox: Proxmox, nodes: readonly Node[], given: string): Promise<Task> {
+  const shortId = (isUpid(given) ? shortIdOf(given) : given).toLowerCase()
+  const [, nodeName, hexTime] = shortIdPattern.exec(shortId) ?? []
+  if (nodeName === undefined || hexTime === undefined) throw new Refused('unknown-task', { given })
+  const startSeconds = Number.parseInt(hexTime, 16)
+  const node = findNode(nodes, nodeName, proxmox.cluster).name
+  const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds, limit: 1000 })
+  const task = tasks.find(({ upid }) => shortIdOf(upid).toLowerCase() === shortId)
+  if (!task) throw new Refused('unknown-task', { given })
+  return task
+}
