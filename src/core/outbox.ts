@@ -24,6 +24,8 @@ export interface Card {
   language?: Language
   /** Shown to this person only, where the platform can do that. */
   onlyTo?: Identity
+  /** Of a direct message that a job waits for: where the person gave the order, in case they accept no direct messages. */
+  origin?: { target: Target; thread?: string | undefined }
 }
 
 /** The states of a card in their order. */
