@@ -21,6 +21,9 @@ export { until }
 /** The folder, seen from the root, whose `src/cli.js` tests start; see fixtures/build-program.ts. */
 export const program = process.env.QUORUM_TEST_PROGRAM ?? 'dist'
 
+/** Tests need not wait long for the jobs of a killed process. The proof and the benchmarks measure the real time. */
+const takeoverMs = process.env.VITEST ? '4000' : '10000'
+
 /**
  * Options of a simulator whose nodes answer at addresses of their own on port 8006, as real ones do, so that the cluster
  * can be reached with only its first node configured. macOS has but one loopback address, hence no such cluster.
@@ -186,6 +189,7 @@ export class Crew {
       QUORUM_KEY: this.#key,
       REDIS_URL: this.redis.url,
       LOG_LEVEL: 'info',
+      QUORUM_TAKEOVER_MS: takeoverMs,
       ...(this.isLab ? { QUORUM_LAB_CONTROL: sim.control } : {}),
       PATH: process.env.PATH ?? '',
     }

@@ -17,6 +17,7 @@ import { withCompletionCache } from './bot/channels.ts'
 import { discordPermissions, openDiscord, openDiscordMembership } from './bot/discord.ts'
 import { openHttpServer } from './bot/http-server.ts'
 import { openInstallListener } from './bot/install.ts'
+import { monitorLoops } from './bot/loop-health.ts'
 import { openSlack, openSlackClients, slackScopes } from './bot/slack.ts'
 import { openWeb } from './bot/web.ts'
 import { keepNodesKnown, openViews } from './clusters.ts'
@@ -79,7 +80,7 @@ export async function startBot(options: {
   const volumeLists = openVolumeLists({ ...runtime, redis: requestRedis, now: Date.now })
   const rights = new RightsBoard(requestRedis, prefix, seal)
   const schedules = openDrillSchedules(runtime)
-  const { incidents } = openIncidents(runtime, lab)
+  const { incidents, posts } = openIncidents(runtime, lab)
   const doctor = openDoctor({
     config,
     nodes: runtime.nodes,
@@ -143,7 +144,7 @@ export async function startBot(options: {
   const cached = withCompletionCache(readers)
   const note: NoteForm = (asker) => noteForm(asker, services)
   const forms = new Forms(services, (cluster) => cached.get(cluster)!)
-  const chat = { config, inbox, runtime, deliver, forms, note, lab }
+  const chat = { services, config, inbox, runtime, deliver, forms, note, lab }
   const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))
   if (slack) closers.push(() => slack.close())
   const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, jobs, known: discordAccess }))
@@ -154,7 +155,9 @@ export async function startBot(options: {
   )
   const metrics = async () =>
     (await Promise.all([jobs.queue.exportPrometheusMetrics(), watchMetrics(logs, Date.now)])).join('\n')
-  const http = await openHttpServer({ runtime, incidents, slack, discord, logs, metrics })
+  const loops = monitorLoops(runtime, posts)
+  closers.push(loops.stop)
+  const http = await openHttpServer({ runtime, loops, incidents, slack, discord, logs, metrics })
   closers.push(http.close)
   const installListener = await openInstallListener(runtime)
   if (installListener) closers.push(installListener.close)

@@ -18,12 +18,15 @@ import { BullOutbox, CardStore } from '../messaging/outbox.ts'
 import type { KnownNodes } from '../proxmox/known-nodes.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import { readLossTime } from '../store/data-loss.ts'
+import { showPresence } from '../store/presence.ts'
+import { readRecord } from '../store/records.ts'
 import { connect, type Redis } from '../store/redis.ts'
 import { Seal } from '../store/seal.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
 import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
 import { openNodes } from './clusters.ts'
+import { migrateStore, UnreadableRecords } from './store.ts'
 
 /** Every text in both languages. */
 export const words = { en, es }
@@ -116,13 +119,17 @@ export async function openRuntime(options: {
   const subscriber = connect(at, 'queue', onError)
   subscriber.setMaxListeners(0)
   const { prefix } = config.redis
-  // A restart of Redis is dated by the first call after it.
-  queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
   const access = new Access(config.roles, config.people, options.membership)
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
-  const seal = new Seal(options.key, reportBadSignatures({ audit, log }))
+  const unreadable = new UnreadableRecords()
+  const seal = new Seal(options.key, reportBadSignatures({ audit, log }), (purpose, id, value) => {
+    const reading = readRecord(purpose, id, value)
+    if (reading.state !== 'unreadable') return reading.value
+    unreadable.report(reading, runtime)
+    return undefined
+  })
   const outbox = new BullOutbox(queueRedis, prefix, seal)
-  return {
+  const runtime: Runtime = {
     config,
     log,
     seal,
@@ -154,6 +161,18 @@ export async function openRuntime(options: {
       for (const redis of [queueRedis, requestRedis, subscriber]) redis.disconnect()
     },
   }
+  try {
+    // Each lab begins with an empty store of its own.
+    if (!options.labTime) await migrateStore(runtime, { key: options.key, dataDir: environment.dataDir })
+  } catch (error) {
+    await runtime.close()
+    throw error
+  }
+  // A restart of Redis is dated by the first call after it.
+  queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
+  await readLossTime(queueRedis, prefix).catch(onError)
+  showPresence(subscriber, prefix)
+  return runtime
 }
 
 /** Logs an error of Redis once, not again at each reconnect, until another error occurs. */

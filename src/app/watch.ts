@@ -4,6 +4,7 @@ import { compareSnapshot } from '../ha/watch/compare.ts'
 import { EventLog } from '../ha/watch/event-log.ts'
 import type { WatchState } from '../ha/watch/state.ts'
 import { Watcher } from '../ha/watch/watcher.ts'
+import { countLoopError } from '../incidents/loop-health.ts'
 import type { Clusters } from '../proxmox/port.ts'
 import type { Runtime } from './runtime.ts'
 
@@ -26,18 +27,24 @@ export function watcherOf(parts: {
   /** The simulator's clock, in milliseconds. Absent: the clock skew is measured with the HA manager's timestamps. */
   clusterTime?: (() => number) | undefined
   warn(about: object, text: string): void
+  /** Called for each round that throws. A cluster that does not answer is an event, not such a failure. */
+  onFailure?(): void
 }): Watcher {
   const { cluster, clusterTime, clock, warn } = parts
   const withClockSkew = (state: WatchState | undefined) =>
     state && clusterTime ? { ...state, clockSkewMs: Math.round(clusterTime() - clock.now()) } : state
   const onError = (text: string) => throttle(clock, (error) => warn({ cluster, error }, text))
   const poller = new ClusterPoller({ proxmox: parts.proxmox, onError: onError('a request to the cluster failed') })
+  const logFailure = onError('the watcher failed and tries again')
   return new Watcher({
     ...parts,
     poll: (state, time) => poller.poll(state, time),
     compare: (state, snapshot, earlierEvents) =>
       compareSnapshot(cluster, withClockSkew(state), snapshot, earlierEvents),
-    onError: onError('the watcher failed and tries again'),
+    onError(error) {
+      logFailure(error)
+      parts.onFailure?.()
+    },
     onForged: () => warn({ cluster }, "somebody else changed the watcher's state in Redis; it starts with a new one"),
   })
 }
@@ -54,6 +61,8 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
       clock: { now: Date.now, steady: () => performance.now() },
       clusterTime: runtime.labTime,
       warn: (about, text) => runtime.log.warn(about, text),
+      onFailure: () =>
+        countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster: name, pollMs }, 'watcher'),
     }),
   )
   for (const watcher of watchers) watcher.start()

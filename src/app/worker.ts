@@ -134,8 +134,9 @@ export async function startWorker(options: {
     endedJobs: runtime.ended,
     auditedEnds,
   })
-  const keepers = startIncidentUpdaters(runtime, writers, options.lab === true)
-  const watchers = startWatchers(runtime, config, openReaders(runtime))
+  const readers = openReaders(runtime)
+  const keepers = startIncidentUpdaters(runtime, readers, options.lab === true)
+  const watchers = startWatchers(runtime, config, readers)
   const oncall = startOncall(runtime, openIncidents(runtime, options.lab === true))
   const drillTimes = startScheduleManager(runtime, {
     ...options,

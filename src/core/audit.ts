@@ -33,6 +33,8 @@ export const auditKinds = [
   'resolved',
   'signed-in',
   'signed-out',
+  'migrated',
+  'restored',
   'forged',
   'lost',
   'trimmed',

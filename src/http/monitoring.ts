@@ -1,5 +1,6 @@
 import { Hono } from 'hono'
 import { collectDefaultMetrics, Registry } from 'prom-client'
+import { hostOf, isLoopback } from '../config/address.ts'
 
 const pingWithinMs = 1000
 
@@ -34,4 +35,15 @@ export function monitoring(options: {
     return c.json({ ok, parts: all }, ok ? 200 : 503)
   })
   return app
+}
+
+const proxyHeader = /^(?:forwarded|via|x-forwarded-.*|x-real-ip|cf-connecting-ip)$/
+
+/** The same pages for another listener. They do not exist for a request that names a proxy or another host. */
+export function forLocalRequests(pages: Hono): Hono {
+  return new Hono().on('GET', ['/readyz', '/metrics'], (c) => {
+    const isProxied = Object.keys(c.req.header()).some((name) => proxyHeader.test(name))
+    if (isProxied || !isLoopback(hostOf(new URL(c.req.url)))) return c.notFound()
+    return pages.fetch(c.req.raw)
+  })
 }

@@ -82,7 +82,9 @@ export class JobService implements Jobs {
 
   /** The locks that a job needs, in alphabetical order. */
   lockNames(record: JobRecord): string[] {
-    const names = this.#o.catalogue.worker(record.worker)?.locks(record.payload) ?? []
+    const worker = this.#o.catalogue.worker(record.worker)
+    // A job with an unreadable payload never runs, and must not break the list of all jobs.
+    const names = worker?.payload.safeParse(record.payload).success ? worker.locks(record.payload) : []
     return names.map((name) => `${record.cluster}:${name}`).sort()
   }
 

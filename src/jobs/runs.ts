@@ -100,10 +100,12 @@ if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 redis.call('HSET', KEYS[2], ARGV[2], ARGV[3], 'starts', '0')
 return redis.call('PTTL', KEYS[1])`
 
-/** KEYS claim; ARGV job seconds. Returns the owner. Redis 6.2 cannot combine NX and GET in one SET. */
+/** KEYS claim; ARGV job seconds ownerToReplace. Returns the owner. Redis 6.2 cannot combine NX and GET in one SET. */
 const claimScript = `
-redis.call('SET', KEYS[1], ARGV[1], 'EX', ARGV[2], 'NX')
-return redis.call('GET', KEYS[1])`
+local owner = redis.call('GET', KEYS[1])
+if owner and owner ~= ARGV[3] then return owner end
+redis.call('SET', KEYS[1], ARGV[1], 'EX', ARGV[2])
+return ARGV[1]`
 
 function ownedFor(id: string, ms: number): number {
   if (ms <= 0) throw new LostJob(`job ${id} is run by another process`)
@@ -295,7 +297,19 @@ export class Runs {
   /** Reserves a name, such as `vmid:105`, for one job. False if another job has it. */
   async claim(cluster: string, name: string, id: string, forSeconds = claimForSeconds): Promise<boolean> {
     const key = `${this.prefix}:claim:${cluster}:${name}`
-    return (await this.redis.eval(claimScript, 1, key, id, forSeconds)) === id
+    const owner = String(await this.redis.eval(claimScript, 1, key, id, forSeconds, ''))
+    if (owner === id) return true
+    // Once its job has ended, Proxmox alone knows whether a VMID is in use.
+    if (!name.startsWith('vmid:') || !(await this.#hasOrderEnded(owner))) return false
+    return (await this.redis.eval(claimScript, 1, key, id, forSeconds, owner)) === id
+  }
+
+  /** True if the job and all of its retries have ended. */
+  async #hasOrderEnded(firstJob: string): Promise<boolean> {
+    const record = await this.record(firstJob)
+    if (!record) return false
+    const newest = (await this.ofCard(record.card)) ?? firstJob
+    return (await this.view(newest)).endedAt !== undefined
   }
 
   /** Reserves a Proxmox task for the job that has caused it, so that a retry does not take it for its own. */

@@ -177,7 +177,7 @@ interface Options {
 
 /** Shows a card to one person. Discord can do that only in answer to a click, so there it is a direct message. */
 function alone({ person, target, thread }: Request, message: Message) {
-  if (person.startsWith('discord:')) return { target: person, message }
+  if (person.startsWith('discord:')) return { target: person, origin: { target, thread }, message }
   const threaded = thread === undefined ? {} : { thread }
   return { target, ...threaded, onlyTo: person, message: { ...message, ...threaded } }
 }

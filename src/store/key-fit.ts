@@ -1,3 +1,4 @@
+import { formatKey } from './format.ts'
 import type { Redis } from './redis.ts'
 import { scanKeys } from './scan.ts'
 import { Seal } from './seal.ts'
@@ -25,7 +26,7 @@ export async function checkKeyFit(store: { redis: Redis; prefix: string; key: Bu
 
 /** Formats 1 and 2 have no mark, but every installation that has run has a job, an order or a watcher's last poll. */
 async function* signedSamples(redis: Redis, prefix: string): AsyncGenerator<Sample> {
-  const [mark = null] = await redis.mget(`${prefix}:format`)
+  const [mark = null] = await redis.mget(formatKey(prefix))
   yield { purpose: 'format', id: '', sealed: mark }
   for await (const { key, id } of scanKeys(redis, `${prefix}:run:`, 'hash')) {
     yield { purpose: 'record', id, sealed: await redis.hget(key, 'record') }

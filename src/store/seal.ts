@@ -2,6 +2,9 @@ import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, ti
 import { canonical } from '../core/canonical.ts'
 import { RecordMonitor } from './record-monitor.ts'
 
+/** Checks the shape of a value whose signature is right. Returns it in the current format, or undefined to skip it. */
+type ReadValue = (purpose: string, id: string, value: unknown) => unknown
+
 /**
  * Signs what this installation stores in Redis, so that nobody who can write to Redis can order, approve or report
  * anything. A signature is valid for one purpose and one id: an entry that is copied to another place is refused.
@@ -13,11 +16,17 @@ export class Seal {
   readonly #root: Buffer
   readonly #key: Buffer
   readonly #onBadSignature: (purpose: string) => void
+  readonly #readValue: ReadValue
 
   /** @param key 32 bytes, `QUORUM_KEY` */
-  constructor(key: Buffer, onBadSignature = (_purpose: string) => {}) {
+  constructor(
+    key: Buffer,
+    onBadSignature = (_purpose: string) => {},
+    readValue: ReadValue = (_purpose, _id, value) => value,
+  ) {
     if (key.length !== 32) throw new RangeError('the key must have 32 bytes')
     this.#onBadSignature = onBadSignature
+    this.#readValue = readValue
     this.#root = key
     this.#key = Buffer.from(hkdfSync('sha256', key, '', 'quorum sign v1', 32))
   }
@@ -34,12 +43,13 @@ export class Seal {
     return `${this.#mac(purpose, id, body).toString('base64url')}.${body}`
   }
 
-  /** The value, or undefined if it was not signed by this installation for this purpose and id. */
+  /** The value, or undefined if it is unreadable or was not signed by this installation for this purpose and id. */
   unwrap<T>(purpose: string, id: string, raw: unknown): T | undefined {
     if (typeof raw !== 'string' || raw === '') return undefined
     const value = this.verify(purpose, id, raw)
-    if (value === undefined) this.#onBadSignature(purpose)
-    return value as T | undefined
+    if (value !== undefined) return this.#readValue(purpose, id, value) as T | undefined
+    this.#onBadSignature(purpose)
+    return undefined
   }
 
   /** The value as it was signed, in whatever format, or undefined if the signature is wrong. Reports nothing. */

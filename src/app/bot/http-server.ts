@@ -2,17 +2,20 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpBindings } from '@hono/node-server'
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import { Hono } from 'hono'
+import { hostOf, isLoopback } from '../../config/address.ts'
 import { proxmoxHook } from '../../http/hooks.ts'
-import { monitoring } from '../../http/monitoring.ts'
+import { forLocalRequests, monitoring } from '../../http/monitoring.ts'
 import { secretPages } from '../../http/secrets.ts'
 import { serveHttp } from '../../http/serve.ts'
 import { applyPagerAction } from '../../incidents/pager-sync.ts'
 import { pagerHook } from '../../incidents/pagerduty.ts'
 import { longestSecret } from '../../jobs/secret-box.ts'
 import { openSecrets, type Runtime } from '../runtime.ts'
+import type { LoopHealth } from './loop-health.ts'
 
 interface Parts {
   runtime: Runtime
+  loops: LoopHealth
   incidents: Parameters<typeof applyPagerAction>[1]
   slack:
     | {
@@ -21,7 +24,7 @@ interface Parts {
         requests?: (request: IncomingMessage, response: ServerResponse) => void
       }
     | undefined
-  discord: { connected(): boolean } | undefined
+  discord: { connected(): boolean; troubles(): string[] } | undefined
   /** By cluster. */
   logs: ReadonlyMap<string, { wake(): Promise<void> }>
   metrics: () => Promise<string>
@@ -47,16 +50,27 @@ export async function openHttpServer(parts: Parts): Promise<Opened> {
   }
   /** A second bot on the same machine works without these listeners. */
   const ignore = (error: Error) => void log.warn({ error: error.message }, 'an HTTP listener could not be opened')
-  const http = open(publicApp(parts), listen, 'health and links', tls)
+  const operatorPages = monitoringApp(parts)
+  const publicPages = publicApp(parts)
+  if (isOnlyLocal(parts)) publicPages.route('/', forLocalRequests(operatorPages))
+  const http = open(publicPages, listen, 'health and links', tls)
   const urls = {
     // Slack sends its events to this port, so the bot cannot work without it.
     http: await (parts.slack?.requests ? http : http.catch(ignore)),
-    monitoring: await open(monitoringApp(parts), monitoring.listen, 'monitoring').catch(ignore),
+    monitoring: await open(operatorPages, monitoring.listen, 'monitoring').catch(ignore),
   }
   return {
     urls: Object.fromEntries(Object.entries(urls).filter(([, url]) => url !== undefined)),
     close: async () => void (await Promise.all(servers.map((server) => server.close()))),
   }
+}
+
+/** A public address or a webhook means that a proxy leads here, and a proxy need not show itself in any header. */
+function isOnlyLocal({ runtime, slack }: Parts): boolean {
+  const { http, oncall } = runtime.config
+  const hasPublicUrl = http.publicUrl !== undefined && !isLoopback(hostOf(new URL(http.publicUrl)))
+  const hasWebhook = Boolean(slack?.requests || http.hooks?.proxmox || oncall.pager?.hookSecret)
+  return isLoopback(http.listen.host) && !hasPublicUrl && !hasWebhook
 }
 
 function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
@@ -85,11 +99,15 @@ function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
   return app
 }
 
-function monitoringApp({ runtime, slack, discord, metrics }: Parts): Hono {
-  const parts = () => {
-    const troubles = slack?.troubles() ?? []
-    const slackTroubles = troubles.length > 0 ? troubles : undefined
-    return { slack: slack?.connected(), slackTroubles, discord: discord?.connected() }
-  }
+const unlessEmpty = (lines: string[] = []): string[] | undefined => (lines.length > 0 ? lines : undefined)
+
+function monitoringApp({ runtime, slack, discord, loops, metrics }: Parts): Hono {
+  const parts = () => ({
+    slack: slack?.connected(),
+    slackTroubles: unlessEmpty(slack?.troubles()),
+    discord: discord?.connected(),
+    discordTroubles: unlessEmpty(discord?.troubles()),
+    ...loops.failingParts(),
+  })
   return monitoring({ redis: runtime.queueRedis, parts, metrics })
 }

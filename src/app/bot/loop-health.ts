@@ -1,0 +1,46 @@
+import { LoopMonitor } from '../../incidents/loop-health.ts'
+import type { Post } from '../../incidents/post-incident.ts'
+import { repeat } from '../../incidents/repeat.ts'
+import type { Runtime } from '../runtime.ts'
+import { openEventLog } from '../watch.ts'
+
+const checkEveryMs = 2000
+
+export interface LoopHealth {
+  /** For `/readyz`: `{ 'watcher:main': false }` for each loop that fails. */
+  failingParts(): Record<string, false>
+  stop(): void
+}
+
+export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Post[]): LoopHealth {
+  const { queueRedis: redis, prefix, outbox, log } = runtime
+  const stop = new AbortController()
+  const monitors = runtime.config.clusters.map(({ name: cluster, pollMs }) => {
+    const events = openEventLog(runtime, cluster)
+    const monitor = new LoopMonitor({
+      redis,
+      prefix,
+      cluster,
+      pollMs,
+      outbox,
+      checkEveryMs,
+      posts: postsOf(cluster),
+      lastPolledAt: () => events.lastPolledAt(),
+    })
+    void repeat(() => monitor.check(), {
+      everyMs: checkEveryMs,
+      signal: stop.signal,
+      onError: (error) => log.warn({ cluster, error: error.message }, 'the health of the watcher could not be checked'),
+    })
+    return { cluster, monitor }
+  })
+  return {
+    failingParts: () =>
+      Object.fromEntries(
+        monitors.flatMap(({ cluster, monitor }) =>
+          monitor.failing.map((loop) => [`${loop}:${cluster}`, false] as const),
+        ),
+      ),
+    stop: () => stop.abort(),
+  }
+}

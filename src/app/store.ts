@@ -1,0 +1,64 @@
+import { fill } from '../core/language.ts'
+import { openStore } from '../store/open-store.ts'
+import type { UnreadableRecord } from '../store/records.ts'
+import { postWarning } from './post-warning.ts'
+import type { Runtime } from './runtime.ts'
+
+const texts = {
+  en: {
+    title: 'A stored record cannot be read',
+    text: 'Quorum skips a record of the kind `{kind}` and goes on with all others. Its log has the id and the reason. Check that all processes run the same version: `quorum --version` on each server.',
+  },
+  es: {
+    title: 'No se puede leer un registro guardado',
+    text: 'Quorum omite un registro de tipo `{kind}` y continúa con todos los demás. Su log tiene el id y el motivo. Revisa que todos los procesos tengan la misma versión: `quorum --version` en cada servidor.',
+  },
+}
+
+/** Each kind is posted once in this time, whatever the number of records and processes. */
+const noticeEverySeconds = 24 * 3600
+
+/** Reports records that cannot be read: each once in the log, and its kind in the audit trail and the channels. */
+export class UnreadableRecords {
+  readonly #logged = new Set<string>()
+
+  report(record: UnreadableRecord, runtime: Runtime): void {
+    const name = `${record.kind} ${record.id}`
+    if (this.#logged.has(name)) return
+    this.#logged.add(name)
+    runtime.log.error(record, 'a stored record cannot be read; skipped')
+    announce(record.kind, runtime).catch((error) => runtime.report(error, { unreadable: name }))
+  }
+}
+
+async function announce(kind: string, runtime: Runtime): Promise<void> {
+  const result = `${kind.replaceAll(' ', '-')}-unreadable`
+  if (!(await runtime.audit.log.first(result, noticeEverySeconds))) return
+  await runtime.audit.log.append({ kind: 'lost', result })
+  await postWarning(runtime, `${result}-${Date.now()}`, (language) => ({
+    title: texts[language].title,
+    text: fill(texts[language].text, { kind }),
+  }))
+}
+
+/** Migrates the data before anything reads it. @throws StoreRefused */
+export async function migrateStore(runtime: Runtime, host: { key: Buffer; dataDir: string }): Promise<void> {
+  const { queueRedis: redis, prefix, seal, log, audit, config } = runtime
+  const unreadable = new UnreadableRecords()
+  await openStore({
+    ...host,
+    redis,
+    prefix,
+    seal,
+    log,
+    tz: config.oncall.tz,
+    onUnreadable: (record) => unreadable.report(record, runtime),
+    audit: {
+      addMigration: () => audit.log.append({ kind: 'migrated', result: 'from-format-1' }),
+      async hasMigration(): Promise<boolean> {
+        for await (const { record } of audit.trail.entries()) if (record?.kind === 'migrated') return true
+        return false
+      },
+    },
+  })
+}

@@ -1,0 +1,104 @@
+/**
+ * Signs what format 1 stored without a signature: cards, web messages and the state that lists show of a job. Anybody with
+ * access to Redis could have written these, so nothing that orders or allows something is taken from them.
+ */
+import { z } from 'zod'
+import type { Conversion, Migration } from '../migration.ts'
+import { rewriteHash } from '../rewrite.ts'
+import { scanKeys } from '../scan.ts'
+
+type Hash = Record<string, string>
+
+const text = z.string()
+
+/** What these buttons do is decided by signed records. A button that carries its own command did not exist in format 1. */
+const oldButton = z.object({
+  id: z.enum([
+    'ack',
+    'approve',
+    'cancel',
+    'confirm',
+    'form.cancel',
+    'form.submit',
+    'log',
+    'note',
+    'reject',
+    'resolve',
+    'retry',
+  ]),
+  label: text,
+  style: text.optional(),
+})
+const oldMessage = z.looseObject({
+  title: text,
+  state: text,
+  actions: z.array(oldButton).optional(),
+  fields: z.array(z.object({ name: text, value: text })).optional(),
+  error: z.object({ code: text, says: text, hint: text, raw: text.optional() }).optional(),
+})
+const oldWebMessage = z.object({
+  author: text,
+  threadId: text.optional(),
+  onlyTo: text.optional(),
+  message: oldMessage,
+})
+const oldView = z.looseObject({ state: text.default('queued'), endedAt: z.number().optional() })
+
+export async function* findUnsignedRecords(migration: Migration): AsyncGenerator<Conversion> {
+  const { redis, prefix } = migration
+  for await (const { key, id } of scanKeys(redis, `${prefix}:card:`, 'hash')) {
+    const hash = await redis.hgetall(key)
+    if (hash.message) yield { kind: 'card', id, apply: () => adoptCard(key, id, hash, migration) }
+  }
+  for await (const { key, id } of scanKeys(redis, `${prefix}:run:`, 'hash')) {
+    const hash = await redis.hgetall(key)
+    if (hash['view:state']) yield { kind: 'run view', id, apply: () => adoptView(key, id, hash, migration) }
+  }
+  for await (const { id } of scanKeys(redis, `${prefix}:chan:`, 'hash')) {
+    if (id.endsWith(':bodies')) yield* findWebMessages(id.replace(/:bodies$/, ''), migration)
+  }
+}
+
+/** What format 2 has signed in the same card since is newer, and stays. */
+async function adoptCard(key: string, id: string, hash: Hash, { redis, seal }: Migration): Promise<void> {
+  const card = {
+    target: text.parse(hash.target),
+    thread: hash.thread || undefined,
+    message: oldMessage.parse(JSON.parse(hash.message!)),
+    language: hash.language || undefined,
+    onlyTo: hash.onlyTo || undefined,
+  }
+  const set: Hash = {}
+  if (!hash.sealed) set.sealed = seal.wrap('card', id, card)
+  if (hash.posted && !seal.verify('posted', id, hash.posted)) set.posted = seal.wrap('posted', id, hash.posted)
+  await rewriteHash(redis, key, { onlyIf: ['message', hash.message!], set, remove: ['key', ...Object.keys(card)] })
+}
+
+async function adoptView(key: string, id: string, hash: Hash, { redis, seal }: Migration): Promise<void> {
+  const names = ['state', 'progress', 'error', 'endedAt'].filter((name) => hash[`view:${name}`])
+  const view = oldView.parse(Object.fromEntries(names.map((name) => [name, JSON.parse(hash[`view:${name}`]!)])))
+  const adopted = { view: seal.wrap('run view', id, view), ended: view.endedAt === undefined ? '0' : '1' }
+  await rewriteHash(redis, key, {
+    onlyIf: ['view:state', hash['view:state']!],
+    set: hash.view ? {} : adopted,
+    remove: names.map((name) => `view:${name}`),
+  })
+}
+
+async function* findWebMessages(channel: string, { redis, prefix, seal }: Migration): AsyncGenerator<Conversion> {
+  const key = `${prefix}:chan:${channel}:bodies`
+  const [bodies, times] = await Promise.all([redis.hgetall(key), redis.hgetall(`${prefix}:chan:${channel}:times`)])
+  const timeOf = (field: string): number => Number(times[field]) || 0
+  const unsigned = Object.entries(bodies).filter(([, json]) => json.startsWith('{'))
+  // Format 1 had no list of channels. The newest message comes first, so that it dates the channel there.
+  for (const [field, json] of unsigned.sort(([a], [b]) => timeOf(b) - timeOf(a))) {
+    const id = `${channel}/${field}`
+    const apply = async (): Promise<void> => {
+      const body = oldWebMessage.parse(JSON.parse(json))
+      if (!body.onlyTo)
+        await redis.hsetnx(`${prefix}:channel-times`, channel, seal.wrap('channel', channel, timeOf(field)))
+      await rewriteHash(redis, key, { onlyIf: [field, json], set: { [field]: seal.wrap('message', id, body) } })
+    }
+    yield { kind: 'message', id, apply }
+  }
+}

@@ -1,0 +1,66 @@
+import { z } from 'zod'
+import type { Fields } from './fields.ts'
+import { upgradeApprovedEffects } from './jobs.ts'
+
+export const oldSchedule = z.looseObject({ approved: z.looseObject({ fates: z.array(z.unknown()) }) })
+
+const oldOutcome = z.discriminatedUnion('how', [
+  z.looseObject({ how: z.literal('ran'), job: z.string() }),
+  z.object({ how: z.literal('skipped'), against: z.array(z.object({ code: z.string(), about: z.string() })) }),
+  z.object({ how: z.literal('vetoed'), by: z.string() }),
+])
+
+const skipCodes: Readonly<Record<string, string>> = {
+  unannounced: 'announced-late',
+  unclear: 'start-failed',
+  trail: 'audit-damaged',
+  unproven: 'not-approved',
+  rights: 'rights-removed',
+  changed: 'does-more',
+  margin: 'quorum',
+  busy: 'task',
+  jobs: 'job',
+  incidents: 'incident',
+  unseen: 'unreachable',
+  gate: 'check',
+}
+
+/** Format 1 kept the runs of a schedule apart from it, as "ticks" named `notice@TIME`, `end@TIME` and `told@TIME`. */
+export function upgradeSchedule(schedule: Fields, ticks: Fields): Fields {
+  const dueTimes = new Set(Object.keys(ticks).map((name) => Number(name.split('@')[1])))
+  const runs = [...dueTimes]
+    .sort((a, b) => b - a)
+    .map((at) => ({
+      at,
+      announcedAt: ticks[`notice@${at}`],
+      outcome: ticks[`end@${at}`] && upgradeOutcome(ticks[`end@${at}`], schedule, at),
+      isDone: ticks[`told@${at}`],
+    }))
+  return { ...upgradeApprovedEffects(schedule), runs }
+}
+
+function upgradeOutcome(stored: unknown, schedule: Fields, dueAt: number): Fields {
+  const outcome = oldOutcome.parse(stored)
+  if (outcome.how === 'vetoed') return { type: 'cancelled', by: outcome.by }
+  if (outcome.how === 'skipped') {
+    return {
+      type: 'skipped',
+      reasons: outcome.against.map(({ code, about }) => ({ code: skipCodes[code] ?? code, about })),
+    }
+  }
+  const { how: _how, job: id, ...plan } = outcome
+  const { cluster, requester, approvedBy, approvedIn, target, language, tz, line, order: payload } = schedule
+  const order = {
+    card: `c-${id.slice(2)}`,
+    path: 'drill schedule',
+    values: {},
+    line,
+    cluster,
+    requester,
+    askedAt: dueAt,
+    target,
+    language,
+    tz,
+  }
+  return { type: 'started', job: { ...order, ...plan, id, worker: 'drill', payload, approvedBy, approvedIn } }
+}

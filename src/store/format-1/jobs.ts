@@ -1,0 +1,53 @@
+import { z } from 'zod'
+import { type Fields, fieldsOf, rename } from './fields.ts'
+import { upgradePath } from './orders.ts'
+
+export const oldJob = z.looseObject({
+  worker: z.string(),
+  path: z.string(),
+  payload: z.looseObject({}),
+  orderBase: z.number(),
+  createdAt: z.number(),
+})
+export type OldJob = z.output<typeof oldJob>
+
+/** Format 1 counted retries in steps of this size. */
+const stagesPerRun = 100
+
+/** The job gets no plan hash, so it runs as it was ordered and approved, as it would have in format 1. */
+export function upgradeJob({ orderBase, ...job }: OldJob, tz: string): Fields {
+  return {
+    run: orderBase / stagesPerRun,
+    ...job,
+    worker: job.worker.replace(/^host-/, 'node-'),
+    path: upgradePath(job.path),
+    payload: payloadUpgrades[job.worker]?.(job.payload) ?? job.payload,
+    values: {},
+    askedAt: job.createdAt,
+    tz,
+  }
+}
+
+export const upgradeApprovedEffects = (schedule: Fields): Fields => ({
+  ...schedule,
+  approved: rename(schedule.approved, { fates: 'predictions' }),
+})
+
+const payloadUpgrades: Readonly<Record<string, (payload: Fields) => Fields>> = {
+  'drill-schedule': upgradeApprovedEffects,
+  'host-drain': (payload) => rename(payload, { aside: 'failbacks' }),
+  'host-undrain': (payload) => rename(payload, { aside: 'failbacks' }),
+  'storage-remove': (payload) => rename(payload, { storage: 'id' }),
+  'host-network': ({ hosts, wish, remove }) => ({
+    nodes: hosts,
+    remove,
+    change: rename(wish, {
+      ports: fieldsOf(wish).type === 'bond' ? 'slaves' : 'ports',
+      mode: 'bondMode',
+      vlan: 'vlanId',
+      on: 'rawDevice',
+      address: 'cidr',
+      comment: 'comments',
+    }),
+  }),
+}

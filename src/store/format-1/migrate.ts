@@ -1,0 +1,112 @@
+/** Finds the records that format 1 has signed, and signs them again in today's shape. */
+import type { Conversion, Migration } from '../migration.ts'
+import { readRecord } from '../records.ts'
+import { rewriteHash, rewriteString } from '../rewrite.ts'
+import { scanKeys } from '../scan.ts'
+import { oldSchedule, upgradeSchedule } from './drill-schedules.ts'
+import { type Fields, fieldsOf } from './fields.ts'
+import { type OldJob, oldJob, upgradeJob } from './jobs.ts'
+import { upgradeProgress } from './steps.ts'
+
+/** Each record is judged by its own shape, because format 2 may have run on the same data without converting it. */
+export async function* findSignedRecords(migration: Migration): AsyncGenerator<Conversion> {
+  yield* findJobs(migration)
+  yield* findSchedules(migration)
+  const { seal } = migration
+  for await (const { kind, id, sealed, replace } of findSingleValues(migration)) {
+    const reading = readRecord(kind, id, seal.verify(kind, id, sealed))
+    if (reading.state === 'upgraded') yield { kind, id, apply: () => replace(seal.wrap(kind, id, reading.value)) }
+  }
+}
+
+interface StoredValue {
+  kind: string
+  id: string
+  sealed: string
+  replace(sealed: string): Promise<unknown>
+}
+
+async function* findSingleValues({ redis, prefix }: Migration): AsyncGenerator<StoredValue> {
+  async function inField(kind: string, id: string, key: string, field: string): Promise<StoredValue> {
+    const sealed = (await redis.hget(key, field)) ?? ''
+    return {
+      kind,
+      id,
+      sealed,
+      replace: (next) => rewriteHash(redis, key, { onlyIf: [field, sealed], set: { [field]: next } }),
+    }
+  }
+  async function inString(kind: string, id: string, key: string): Promise<StoredValue> {
+    const sealed = (await redis.get(key)) ?? ''
+    return { kind, id, sealed, replace: (next) => rewriteString(redis, key, sealed, next) }
+  }
+  for await (const { key, id } of scanKeys(redis, `${prefix}:pending:`, 'hash')) {
+    yield inField('pending', id, key, 'sealed')
+  }
+  for await (const { key, id } of scanKeys(redis, `${prefix}:incidents:one:`, 'hash')) {
+    yield inField('incident', id, key, 'sealed')
+  }
+  for await (const { key, id } of scanKeys(redis, `${prefix}:incidents:cursor:`, 'string')) {
+    yield inString('incident-cursor', id, key)
+  }
+  for await (const { key } of scanKeys(redis, `${prefix}:watch:`, 'hash')) {
+    const watcher = key.replace(/:kept$/, '')
+    const [revision, lastCursor] = await redis.hmget(key, 'revision', 'last')
+    yield inField('watch-memory', `${watcher}#${revision}.${lastCursor ?? 0}`, key, 'memory')
+    yield inString('watch-beat', watcher, `${watcher}:beat`)
+  }
+}
+
+async function* findJobs(migration: Migration): AsyncGenerator<Conversion> {
+  const { redis, prefix, seal } = migration
+  for await (const { key, id } of scanKeys(redis, `${prefix}:run:`, 'hash')) {
+    const hash = await redis.hgetall(key)
+    const { data: job } = oldJob.safeParse(seal.verify('record', id, hash.record ?? ''))
+    if (job) yield { kind: 'record', id, apply: () => convertJob({ key, id, hash, job }, migration) }
+  }
+}
+
+/** A job and its steps change in one write, since the shape of the job is what says which format its steps have. */
+async function convertJob(
+  { key, id, hash, job }: { key: string; id: string; hash: Record<string, string>; job: OldJob },
+  { redis, seal, tz }: Migration,
+): Promise<void> {
+  const progress: Fields = {}
+  for (const [field, sealed] of Object.entries(hash)) {
+    const stored = /^(step|intent|upid):/.test(field) && seal.verify(`run ${field}`, id, sealed)
+    if (stored) progress[field] = fieldsOf(stored).value
+  }
+  const set: Record<string, string> = { record: seal.wrap('record', id, upgradeJob(job, tz)) }
+  for (const [field, value] of Object.entries(upgradeProgress(job, progress, Date.now()))) {
+    set[field] = seal.wrap(`run ${field}`, id, { value })
+  }
+  await rewriteHash(redis, key, { onlyIf: ['record', hash.record!], set, remove: Object.keys(progress) })
+}
+
+async function* findSchedules(migration: Migration): AsyncGenerator<Conversion> {
+  const { redis, prefix, seal } = migration
+  const kind = 'drill-schedule'
+  for await (const { key, id: cluster } of scanKeys(redis, `${prefix}:drill-schedules:`, 'hash')) {
+    for (const [field, sealed] of Object.entries(await redis.hgetall(key))) {
+      const id = `${cluster}/${field}`
+      const { data: schedule } = oldSchedule.safeParse(seal.verify(kind, id, sealed))
+      if (!schedule) continue
+      const ticksKey = `${prefix}:drill-ticks:${cluster}:${field}`
+      const apply = async (): Promise<void> => {
+        const upgraded = upgradeSchedule(schedule, await readTicks(ticksKey, id, migration))
+        await rewriteHash(redis, key, { onlyIf: [field, sealed], set: { [field]: seal.wrap(kind, id, upgraded) } })
+        await redis.del(ticksKey)
+      }
+      yield { kind, id, apply }
+    }
+  }
+}
+
+async function readTicks(key: string, scheduleId: string, { redis, seal }: Migration): Promise<Fields> {
+  const ticks: Fields = {}
+  for (const [name, sealed] of Object.entries(await redis.hgetall(key))) {
+    const tick = seal.verify('drill-tick', `${scheduleId}/${name}`, sealed)
+    if (tick) ticks[name] = fieldsOf(tick).value
+  }
+  return ticks
+}

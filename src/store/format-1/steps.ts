@@ -1,0 +1,94 @@
+import { z } from 'zod'
+import { type Fields, fieldsOf, mapValues, rename } from './fields.ts'
+import type { OldJob } from './jobs.ts'
+
+/** `repeat`: the result is dropped, because the step only reads or is safe to run again. */
+type StepUpgrade = 'repeat' | { name?: string; result?(stored: unknown, payload: Fields): unknown }
+
+const chosenGuest: StepUpgrade = { result: (vmid, { node }) => ({ vmid, node }) }
+const nodeStates: Fields = { back: 'back', away: 'still-down', 'never-gone': 'never-down' }
+
+/** By worker and step, with their names of format 1. `name#2` is one round of a step, `name` all other rounds. */
+const stepUpgrades: Readonly<Record<string, Readonly<Record<string, StepUpgrade>>>> = {
+  'vm-create': { choose: chosenGuest, check: 'repeat' },
+  'vm-clone': { choose: chosenGuest, check: 'repeat' },
+  'vm-cdrom': { check: 'repeat' },
+  'guest-power': { check: 'repeat' },
+  'guest-delete': { check: 'repeat' },
+  'ha-move': { moved: 'repeat' },
+  'storage-update': { reach: 'repeat' },
+  'host-drain': { aside: { name: 'failbacks' } },
+  'host-power': {
+    // The node may be down already, so it is too late to predict anything.
+    see: { name: 'predict', result: () => ({ changes: [], isOnlyWayIn: false, recovering: [], recoveryMs: 0 }) },
+    gone: { name: 'down', result: (gone) => rename(gone, { seen: 'seenBy' }) },
+  },
+  'cluster-join': { cluster: { result: upgradeJoinTarget } },
+  'cluster-remove': { look: { result: (look) => ({ ...fieldsOf(look), replicationJobs: [] }) } },
+  'blueprint-validate': { drills: { result: (verdict) => rename(verdict, { told: 'lines' }) } },
+  'drill-schedule': { keep: { result: (schedule) => ({ ...fieldsOf(schedule), runs: [] }) } },
+  drill: {
+    steady: { name: 'check', result: upgradeBaseline },
+    began: { name: 'announce' },
+    measure: { result: upgradeMeasurements },
+    'restore#1': {
+      name: 'restore#3',
+      result: (back) => ({ ...fieldsOf(back), node: nodeStates[String(fieldsOf(back).end)] }),
+    },
+    'restore#4': { name: 'restore' },
+    restore: 'repeat',
+    again: { name: 'restart' },
+    settle: 'repeat',
+  },
+}
+
+/** Converts what a job has done so far. The keys are fields of its hash, such as `step:choose#2` or `upid:3/create`. */
+export function upgradeProgress(job: OldJob, progress: Fields, nowMs: number): Fields {
+  const upgraded: Fields = {}
+  for (const [field, value] of Object.entries(progress)) {
+    const [, type, part = '', name = '', round = ''] = /^(\w+):(\d+\/)?(.*?)(#\d+)?$/.exec(field) ?? []
+    const { worker, payload } = part === '' ? job : partOf(job, Number.parseInt(part, 10))
+    const ofRound = stepUpgrades[worker]?.[name + (round || '#1')]
+    const upgrade = ofRound ?? stepUpgrades[worker]?.[name] ?? {}
+    if (upgrade === 'repeat') continue
+    const newField = `${type}:${part}${upgrade.name ?? name}${ofRound ? '' : round}`
+    if (type === 'intent') upgraded[newField] = upgradeIntent(value, nowMs)
+    else if (type === 'step' && upgrade.result)
+      upgraded[newField] = { result: upgrade.result(fieldsOf(value).result, payload) }
+    else upgraded[newField] = value
+  }
+  return upgraded
+}
+
+function partOf(job: OldJob, partNumber: number): Pick<OldJob, 'worker' | 'payload'> {
+  if (job.worker === 'blueprint-validate') return { worker: 'drill', payload: {} }
+  const part = z.array(z.unknown()).parse(job.payload.parts)[partNumber - 1]
+  return z.object({ worker: z.string(), payload: z.looseObject({}) }).parse(part)
+}
+
+/** Format 1 dated a request by the node's clock. Counting it as sent just now makes the job wait longest for its effect. */
+function upgradeIntent(intent: unknown, nowMs: number): Fields {
+  return { sentAt: nowMs, state: fieldsOf(intent).unanswered ? 'unanswered' : 'sent' }
+}
+
+function upgradeJoinTarget(stored: unknown): Fields {
+  const { look, joined } = fieldsOf(stored)
+  const { name, member } = fieldsOf(look)
+  return joined ? { name, member } : { name, member, look }
+}
+
+/** The drill expects no changes, because format 1 has opened a maintenance window for them. */
+function upgradeBaseline(stored: unknown): Fields {
+  const { steady, guests, within, observer } = fieldsOf(stored)
+  const baseline = fieldsOf(steady)
+  baseline.impact = rename(baseline.impact, { fates: 'predictions' })
+  return { baseline, guests, withinSeconds: within, clockNode: observer, changes: [] }
+}
+
+function upgradeMeasurements(stored: unknown): Fields {
+  const measurements = fieldsOf(stored)
+  return {
+    ...measurements,
+    guests: mapValues(measurements.guests, (guest) => rename(guest, { downSlack: 'downUncertainty' })),
+  }
+}

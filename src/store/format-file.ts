@@ -1,0 +1,28 @@
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** `opened`: this host has seen the store with a format mark. `adopted`: its unsigned data has been signed. */
+type Fact = 'opened' | 'adopted'
+
+export const formatFileName = (prefix: string): string => `store-${prefix}.log`
+
+/** What a host remembers about the store outside Redis, where nobody can roll it back together with the format mark. */
+export class FormatFile {
+  readonly #dataDir: string
+  readonly #path: string
+
+  constructor(dataDir: string, prefix: string) {
+    this.#dataDir = dataDir
+    this.#path = join(dataDir, formatFileName(prefix))
+  }
+
+  has(fact: Fact): boolean {
+    return existsSync(this.#path) && readFileSync(this.#path, 'utf8').includes(fact)
+  }
+
+  add(fact: Fact): void {
+    if (this.has(fact)) return
+    mkdirSync(this.#dataDir, { recursive: true, mode: 0o700 })
+    appendFileSync(this.#path, `${fact}\n`, { mode: 0o600 })
+  }
+}

@@ -1,0 +1,36 @@
+import { z } from 'zod'
+import { describeFault, type UnreadableRecord } from './records.ts'
+import type { Redis } from './redis.ts'
+import type { Seal } from './seal.ts'
+
+/** What a migration works with. */
+export interface Migration {
+  redis: Redis
+  prefix: string
+  seal: Seal
+  /** The time zone for records that were stored without one. */
+  tz: string
+  onUnreadable(record: UnreadableRecord): void
+}
+
+/** The conversion of one record, which has been found and not yet written. */
+export interface Conversion {
+  kind: string
+  id: string
+  apply(): Promise<unknown>
+}
+
+/** A record that cannot be converted is reported and stays as it is. An error of Redis ends the migration, to be resumed. */
+export async function applyConversions(
+  conversions: AsyncIterable<Conversion>,
+  { onUnreadable }: Migration,
+): Promise<void> {
+  for await (const { kind, id, apply } of conversions) {
+    try {
+      await apply()
+    } catch (error) {
+      if (!(error instanceof z.ZodError || error instanceof SyntaxError)) throw error
+      onUnreadable({ kind, id, reason: describeFault(error) })
+    }
+  }
+}

@@ -1,0 +1,76 @@
+import { currentFormat, type FormatMark, formatKey, formatMark, refuseNewerFormat, StoreRefused } from './format.ts'
+import { findUnsignedRecords } from './format-1/adopt.ts'
+import { findSignedRecords } from './format-1/migrate.ts'
+import { FormatFile } from './format-file.ts'
+import { checkKeyFit } from './key-fit.ts'
+import { applyConversions, type Conversion, type Migration } from './migration.ts'
+import { rewriteString } from './rewrite.ts'
+import { scanKeys } from './scan.ts'
+
+interface StoreOptions extends Migration {
+  key: Buffer
+  dataDir: string
+  /** The audit trail tells a host that has never seen this store about an earlier migration. */
+  audit: { hasMigration(): Promise<boolean>; addMigration(): Promise<void> }
+  log: { info(about: object, text: string): void; warn(about: object, text: string): void }
+}
+
+/**
+ * Brings the data to the current format. The mark is raised last and every conversion is atomic, so a start that was
+ * interrupted is resumed by the next one, and processes that start together need no lock.
+ * @throws StoreRefused for a newer format, or data that was signed with another key
+ */
+export async function openStore(store: StoreOptions): Promise<void> {
+  await refuseNewerFormat(store.redis, store.prefix)
+  await refuseOtherKey(store)
+  const file = new FormatFile(store.dataDir, store.prefix)
+  for (;;) {
+    const sealed = (await store.redis.mget(formatKey(store.prefix)))[0] ?? ''
+    const { data: mark } = formatMark.safeParse(store.seal.verify('format', '', sealed))
+    if (!mark)
+      await writeMark(store, sealed, { format: await detectFormat(store, file), hasAdopted: file.has('adopted') })
+    else if (mark.format === 1) await migrateFormat1(store, file, sealed)
+    else return file.add(mark.hasAdopted ? 'adopted' : 'opened')
+  }
+}
+
+/** Running on would discard cards as forged and break the chain of the audit trail for good. */
+async function refuseOtherKey(store: StoreOptions): Promise<void> {
+  if ((await checkKeyFit(store)) !== 'other-key') return
+  throw new StoreRefused(
+    `The data in Redis was signed with another key. Nothing was changed. Set QUORUM_KEY to that key, or copy the file "key" from the earlier data folder to ${store.dataDir}. ` +
+      `To start empty with a new key, write redis: { prefix: ${store.prefix}-2 } in quorum.yaml.`,
+  )
+}
+
+const writeMark = ({ redis, prefix, seal }: StoreOptions, before: string, mark: FormatMark): Promise<boolean> =>
+  rewriteString(redis, formatKey(prefix), before, seal.wrap('format', '', mark))
+
+/** Format 2 lacks only the mark. Unsigned data alone proves format 1 only where no later version is known to have run. */
+async function detectFormat(store: StoreOptions, file: FormatFile): Promise<number> {
+  if (await hasAny(findSignedRecords(store))) return 1
+  if (file.has('opened') || file.has('adopted') || (await hasSignedCard(store))) return currentFormat
+  return (await hasAny(findUnsignedRecords(store))) ? 1 : currentFormat
+}
+
+const hasAny = async (conversions: AsyncGenerator<Conversion>): Promise<boolean> => !(await conversions.next()).done
+
+async function hasSignedCard({ redis, prefix }: StoreOptions): Promise<boolean> {
+  for await (const { key } of scanKeys(redis, `${prefix}:card:`, 'hash')) {
+    if (await redis.hexists(key, 'sealed')) return true
+  }
+  return false
+}
+
+async function migrateFormat1(store: StoreOptions, file: FormatFile, sealedMark: string): Promise<void> {
+  const { audit, log } = store
+  const formats = { from: 1, to: currentFormat }
+  log.info(formats, 'migrating the stored data')
+  const wasAdopted = file.has('adopted') || (await audit.hasMigration())
+  if (!wasAdopted) await applyConversions(findUnsignedRecords(store), store)
+  await applyConversions(findSignedRecords(store), store)
+  if (!(await writeMark(store, sealedMark, { format: currentFormat, hasAdopted: true }))) return
+  await audit.addMigration()
+  if (wasAdopted) log.warn(formats, 'this data was migrated before, so its unsigned cards and job states stay ignored')
+  log.info(formats, 'the stored data is migrated')
+}
