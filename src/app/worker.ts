@@ -116,7 +116,12 @@ export async function startWorker(options: {
       secrets: openSecrets(runtime, runtime.queueRedis),
       ...(root ? { root } : {}),
       access,
-      services: { drills, expiries: expiries.store },
+      services: {
+        drills,
+        drafts: planning.services.drafts,
+        drains: planning.services.drains,
+        expiries: expiries.store,
+      },
       words,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>

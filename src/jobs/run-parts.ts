@@ -24,6 +24,7 @@ interface Parent {
   request: JobRequest
   card: RunCard
   ports: RunPorts
+  takeTaskWarnings(part: number): string[]
   /** The context of this run, with the payload and the rights of a part. */
   contextFor(request: JobRequest): Context
 }
@@ -53,17 +54,22 @@ export async function runParallelParts(
   parent.card.showCount(stepName, ended, requests.length)
   return mapParallel(requests, atOnce, async (request, i) => {
     const context = { ...contextOfPart(parent, i + 1, request), proxmox: shared }
-    const result = await step(stepName, () => tryPart(parent, request, context), i + 1)
+    const result = await step(stepName, () => tryPart(parent, request, context, i + 1), i + 1)
     parent.card.showCount(stepName, ++ended, requests.length)
     return result
   })
 }
 
 /** @throws what concerns all parts: the job was cancelled or lost, the whole cluster does not answer, a bug */
-async function tryPart({ record, ports }: Parent, { worker }: JobRequest, context: Context): Promise<PartResult> {
+async function tryPart(
+  { record, ports, takeTaskWarnings }: Parent,
+  { worker }: JobRequest,
+  context: Context,
+  part: number,
+): Promise<PartResult> {
   try {
     const { warnings = [], isSkipped } = await worker.run(context)
-    return { warnings, ...(isSkipped && { isSkipped }) }
+    return { warnings: [...warnings, ...takeTaskWarnings(part)], ...(isSkipped && { isSkipped }) }
   } catch (thrown) {
     const error = ports.explain(thrown)
     if (!error || !concernsOnePart(error)) throw thrown

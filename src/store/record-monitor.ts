@@ -13,6 +13,7 @@ export type RecordKind =
   | 'drill-report'
   | 'expiry'
   | 'ha-draft'
+  | 'drain'
 
 export interface RecordState {
   /** Never goes down while only Quorum writes the record. */

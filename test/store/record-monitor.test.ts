@@ -93,14 +93,14 @@ describe('a record in a sealed hash', () => {
   })
 })
 
-test('an HA rule without guests expires after 30 days, which is not reported', async () => {
+test('an HA group without guests is still there after a month', async () => {
   const { redis, prefix, seal } = ground.plot()
   const drafts = new RedisDrafts(redis, prefix, seal)
   await drafts.keep('main', { name: 'spare', nodes: [], strict: false })
   const later = Date.now() + 31 * 24 * 3600_000
   const clock = vi.spyOn(Date, 'now').mockReturnValue(later)
   onTestFinished(() => clock.mockRestore())
-  expect(await drafts.list('main')).toEqual([])
+  expect(await drafts.list('main')).toMatchObject([{ name: 'spare' }])
   expect(await seal.monitor.check()).toEqual([])
 })
 
