@@ -9,8 +9,8 @@ export default defineWorker({
   payload: z.object({
     id: z.string(),
     type: z.string(),
-    /** Its settings when the job was planned. */
-    params: z.record(z.string(), z.union([z.string(), z.boolean()])),
+    /** Its settings when the job was planned. A job of format 1 knows only the type. */
+    params: z.record(z.string(), z.union([z.string(), z.boolean()])).optional(),
   }),
   needs: [reads.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
   locks: () => ['storage'],
@@ -28,7 +28,9 @@ export default defineWorker({
   },
   async run({ payload, proxmox, change }) {
     const { id } = payload
-    const isRemoved = async () => !(await isStorageThere(proxmox, payload))
+    const params =
+      payload.params ?? (await proxmox.storageConfig()).find(({ storage }) => storage === id)?.options ?? {}
+    const isRemoved = async () => !(await isStorageThere(proxmox, { ...payload, params }))
     // Not a step: it is checked again after a crash.
     if (!(await isRemoved())) await refuseUsedStorage(proxmox, id)
     await change('remove', {

@@ -4,8 +4,8 @@ import { compareSnapshot } from '../ha/watch/compare.ts'
 import { EventLog } from '../ha/watch/event-log.ts'
 import type { WatchState } from '../ha/watch/state.ts'
 import { Watcher } from '../ha/watch/watcher.ts'
-import { countLoopError } from '../incidents/loop-health.ts'
 import type { Clusters } from '../proxmox/port.ts'
+import { countLoopError } from './loop-health.ts'
 import type { Runtime } from './runtime.ts'
 
 type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'seal'>

@@ -47,6 +47,22 @@ export function connect(at: RedisAddress, patience: 'queue' | 'request', onError
   return redis
 }
 
+/** For a backup or restore: a command may take a minute, and is never sent again. Rejects if Redis does not answer. */
+export async function connectOnce(at: RedisAddress): Promise<Redis> {
+  const never = (): null => null
+  const once = {
+    lazyConnect: true,
+    connectTimeout: 3000,
+    socketTimeout: 60_000,
+    retryStrategy: never,
+    sentinelRetryStrategy: never,
+  }
+  const redis = new Redis({ ...options(at), ...once } as Omit<RedisOptions, 'replyMapping'>)
+  redis.on('error', () => {})
+  await redis.connect()
+  return redis
+}
+
 /** Resolves when the connection takes commands. */
 export function ready(redis: Redis): Promise<void> {
   if (redis.status === 'ready') return Promise.resolve()

@@ -1,6 +1,6 @@
-import { LoopMonitor } from '../../incidents/loop-health.ts'
 import type { Post } from '../../incidents/post-incident.ts'
 import { repeat } from '../../incidents/repeat.ts'
+import { LoopMonitor } from '../loop-health.ts'
 import type { Runtime } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
 

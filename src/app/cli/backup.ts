@@ -1,0 +1,87 @@
+import { existsSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Command } from 'commander'
+import { loadKey, lookAtKey } from '../../config.ts'
+import { fill, type Language } from '../../core/language.ts'
+import { quoteForShell } from '../../core/shell.ts'
+import { type StoreLocation, takeBackup } from '../../store/backup.ts'
+import { writeBackupFile } from '../../store/backup-file.ts'
+import { refuseNewerFormat } from '../../store/format.ts'
+import { checkKeyFit } from '../../store/key-fit.ts'
+import { datedFileName, withStore } from '../with-store.ts'
+import { languageOption } from './terminal-language.ts'
+import { UserError } from './user-error.ts'
+
+const texts = {
+  en: {
+    exists: '{path} exists already. Give another name, or a folder.',
+    otherKey:
+      'The key of the data is neither in QUORUM_KEY nor in {dataDir}. Run this with the same QUORUM_KEY or QUORUM_DATA as the bot.',
+    empty:
+      'This Redis has no data under the prefix "{prefix}". Run this with the same REDIS_URL and quorum.yaml as the bot.',
+    unwritable: '{path} cannot be written ({code}). Choose a folder that exists, is writable and has free space.',
+    done: 'Saved {path} (entries of Redis: {keyCount}, files: {fileCount}). To restore it: quorum restore {quotedPath}',
+    withKey: 'The backup contains the key. Keep it as secret as a password.',
+    withoutKey:
+      'The backup cannot be restored without the key, which is in {place}. Keep a copy of it, or use --with-key.',
+    settings: 'quorum.yaml and quorum.env are not included.',
+  },
+  es: {
+    exists: '{path} ya existe. Indica otro nombre o una carpeta.',
+    otherKey:
+      'La clave de los datos no está en QUORUM_KEY ni en {dataDir}. Ejecuta esto con el mismo QUORUM_KEY o QUORUM_DATA que el bot.',
+    empty:
+      'Este Redis no tiene datos con el prefijo "{prefix}". Ejecuta esto con el mismo REDIS_URL y quorum.yaml que el bot.',
+    unwritable:
+      'No se puede escribir {path} ({code}). Elige una carpeta que exista, permita escribir y tenga espacio libre.',
+    done: 'Se guardó {path} (entradas de Redis: {keyCount}, archivos: {fileCount}). Para restaurarlo: quorum restore {quotedPath}',
+    withKey: 'El respaldo contiene la clave. Protégelo como una contraseña.',
+    withoutKey:
+      'El respaldo no se puede restaurar sin la clave, que está en {place}. Guarda una copia de ella o usa --with-key.',
+    settings: 'quorum.yaml y quorum.env no están incluidos.',
+  },
+}
+
+interface Options {
+  withKey: boolean
+  language: Language
+}
+
+export function configure(command: Command): void {
+  command
+    .option('--with-key', 'put the key into the backup, so that the file alone is enough to restore it', false)
+    .addOption(languageOption())
+    .action((target: string | undefined, options: Options) =>
+      withStore(options.language, (store) => backUp(store, target ?? '.', options)),
+    )
+}
+
+async function backUp(store: StoreLocation, fileOrFolder: string, { withKey, language }: Options): Promise<void> {
+  const say = texts[language]
+  const { redis, prefix, dataDir } = store
+  const isFolder = existsSync(fileOrFolder) && statSync(fileOrFolder).isDirectory()
+  const path = isFolder ? join(fileOrFolder, datedFileName('quorum-backup')) : fileOrFolder
+  if (existsSync(path)) throw new UserError(fill(say.exists, { path }))
+  await refuseNewerFormat(redis, prefix)
+  const keyPlace = lookAtKey({ dataDir })
+  if (keyPlace.kind === 'none') throw new UserError(fill(say.otherKey, { dataDir }))
+  const key = loadKey({ dataDir })
+  if ((await checkKeyFit({ redis, prefix, key })) === 'other-key') throw new UserError(fill(say.otherKey, { dataDir }))
+
+  const backup = await takeBackup(store)
+  if (backup.keys.length === 0) throw new UserError(fill(say.empty, { prefix }))
+  if (withKey) backup.keyHex = key.toString('hex')
+  await writeBackupFile(path, backup, key).catch(({ code }: NodeJS.ErrnoException) => {
+    throw new UserError(fill(say.unwritable, { path, code }))
+  })
+  console.log(
+    fill(say.done, {
+      path,
+      quotedPath: quoteForShell(path),
+      keyCount: backup.keys.length,
+      fileCount: backup.files.length,
+    }),
+  )
+  console.log(withKey ? say.withKey : fill(say.withoutKey, { place: keyPlace.file ?? 'QUORUM_KEY' }))
+  console.log(say.settings)
+}

@@ -1,0 +1,96 @@
+import { mkdir, rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Command } from 'commander'
+import { loadKey, lookAtKey } from '../../config.ts'
+import { fill, type Language } from '../../core/language.ts'
+import { quoteForShell } from '../../core/shell.ts'
+import { restoreBackup, type StoreLocation, takeBackup } from '../../store/backup.ts'
+import { NewerBackup, readBackupFile, type SignedBackup, writeBackupFile } from '../../store/backup-file.ts'
+import { isInUse } from '../../store/presence.ts'
+import { openAudit } from '../audit.ts'
+import { datedFileName, withStore } from '../with-store.ts'
+import { languageOption } from './terminal-language.ts'
+import { UserError } from './user-error.ts'
+
+const texts = {
+  en: {
+    unreadable: '{path} cannot be read ({code}). Give the path of a file that quorum backup wrote.',
+    damaged: '{path} is damaged, or is not a backup of Quorum. Nothing was changed. Use another backup.',
+    newer: 'A newer Quorum wrote {path}. Nothing was changed. Install that version to restore it.',
+    otherPrefix: 'The backup has another prefix. Nothing was changed. Set redis.prefix to "{prefix}" in quorum.yaml.',
+    otherKey:
+      'The backup was made with a key that is not in use here, or was changed since. Nothing was restored. Set QUORUM_KEY to its key, or copy the file "key" to {dataDir}.',
+    running: 'Quorum is running. Nothing was changed. Stop the bot and all workers, then restore again.',
+    hasData:
+      'This installation has data already. Nothing was changed. To save a copy of it and replace it: quorum restore {path} --replace',
+    saved: 'The data that was here is saved in {path}.',
+    keySaved: 'The key that was here is saved in {path}.',
+    done: 'Restored the backup of {createdAt}. Start Quorum, then check `job list` and `drill schedule` in the chat: they are as they were then.',
+  },
+  es: {
+    unreadable: 'No se puede leer {path} ({code}). Indica la ruta de un archivo escrito por quorum backup.',
+    damaged: '{path} está dañado o no es un respaldo de Quorum. No se cambió nada. Usa otro respaldo.',
+    newer: 'Un Quorum más nuevo escribió {path}. No se cambió nada. Instala esa versión para restaurarlo.',
+    otherPrefix: 'El respaldo tiene otro prefijo. No se cambió nada. Pon "{prefix}" en redis.prefix de quorum.yaml.',
+    otherKey:
+      'El respaldo se hizo con una clave que no se usa aquí, o se modificó después. No se restauró nada. Pon su clave en QUORUM_KEY o copia el archivo "key" a {dataDir}.',
+    running: 'Quorum está en ejecución. No se cambió nada. Detén el bot y todos los workers, y vuelve a restaurar.',
+    hasData:
+      'Esta instalación ya tiene datos. No se cambió nada. Para guardar una copia y reemplazarlos: quorum restore {path} --replace',
+    saved: 'Los datos que había aquí quedaron guardados en {path}.',
+    keySaved: 'La clave que había aquí quedó guardada en {path}.',
+    done: 'Se restauró el respaldo del {createdAt}. Inicia Quorum y revisa `job list` y `drill schedule` en el chat: están como estaban entonces.',
+  },
+}
+type Texts = typeof texts.en
+
+interface Options {
+  replace: boolean
+  language: Language
+}
+
+export function configure(command: Command): void {
+  command
+    .option('--replace', 'replace the data that is there, after saving a copy of it in the data folder', false)
+    .addOption(languageOption())
+    .action((path: string, options: Options) => withStore(options.language, (store) => restore(store, path, options)))
+}
+
+/** Everything that can be refused is checked before the first change. */
+async function restore(store: StoreLocation, path: string, { replace, language }: Options): Promise<void> {
+  const say = texts[language]
+  const { redis, prefix, dataDir } = store
+  const backup = await readBackup(path, say)
+  if (backup.prefix !== prefix) throw new UserError(fill(say.otherPrefix, { prefix: backup.prefix }))
+  const keyPlace = lookAtKey({ dataDir }).kind
+  const presentKey = keyPlace === 'none' ? undefined : loadKey({ dataDir })
+  // QUORUM_KEY wins over the key file at every start, so a key from the backup would not be used.
+  const key = backup.keyHex && keyPlace !== 'given' ? Buffer.from(backup.keyHex, 'hex') : presentKey
+  if (!key || !backup.isSignedWith(key)) throw new UserError(fill(say.otherKey, { dataDir }))
+  if (await isInUse(redis, prefix)) throw new UserError(say.running)
+  const present = await takeBackup(store)
+  if (present.keys.length > 0 && !replace) throw new UserError(fill(say.hasData, { path: quoteForShell(path) }))
+
+  await mkdir(dataDir, { recursive: true, mode: 0o700 })
+  const copyPath = join(dataDir, datedFileName('before-restore'))
+  if (present.keys.length + present.files.length > 0) {
+    await writeBackupFile(copyPath, present, presentKey ?? key)
+    console.log(fill(say.saved, { path: copyPath }))
+  }
+  if (presentKey && !presentKey.equals(key)) {
+    await rename(join(dataDir, 'key'), `${copyPath}.key`)
+    console.log(fill(say.keySaved, { path: `${copyPath}.key` }))
+  }
+  if (!presentKey?.equals(key))
+    await writeFile(join(dataDir, 'key'), `${key.toString('hex')}\n`, { mode: 0o600, flush: true })
+  await restoreBackup(store, backup)
+  await openAudit({ ...store, key }).log.append({ kind: 'restored', result: backup.createdAt })
+  console.log(fill(say.done, { createdAt: `${backup.createdAt.slice(0, 16).replace('T', ' ')} UTC` }))
+}
+
+function readBackup(path: string, say: Texts): Promise<SignedBackup> {
+  return readBackupFile(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.syscall) throw new UserError(fill(say.unreadable, { path, code: error.code }))
+    throw new UserError(fill(error instanceof NewerBackup ? say.newer : say.damaged, { path }))
+  })
+}

@@ -1,0 +1,36 @@
+import { loadConfig, readEnvironment } from '../config.ts'
+import type { Language } from '../core/language.ts'
+import type { StoreLocation } from '../store/backup.ts'
+import { connectOnce } from '../store/redis.ts'
+import { UserError } from './cli/user-error.ts'
+
+const texts = {
+  en: {
+    noRedis: 'There is no data here. Set REDIS_URL, or run this in the folder in which quorum start runs.',
+    noAnswer: 'Redis does not answer at REDIS_URL. Nothing was changed. Check it with: quorum doctor',
+  },
+  es: {
+    noRedis: 'Aquí no hay datos. Define REDIS_URL, o ejecuta esto en la carpeta donde se ejecuta quorum start.',
+    noAnswer: 'Redis no responde en REDIS_URL. No se cambió nada. Revísalo con: quorum doctor',
+  },
+}
+
+/** Gives `work` the data as it is: nothing is migrated, and no key is created. */
+export async function withStore(language: Language, work: (store: StoreLocation) => Promise<void>): Promise<void> {
+  const { redis: address, dataDir } = readEnvironment()
+  if (!address) throw new UserError(texts[language].noRedis)
+  const { prefix } = loadConfig({ role: 'tool' }).redis
+  const redis = await connectOnce(address).catch(() => {
+    throw new UserError(texts[language].noAnswer)
+  })
+  try {
+    await work({ redis, prefix, dataDir })
+  } finally {
+    redis.disconnect()
+  }
+}
+
+/** Such as `quorum-backup-2026-03-01-093000.jsonl.gz`, in UTC. */
+export function datedFileName(start: string): string {
+  return `${start}-${new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')}.jsonl.gz`
+}

@@ -1,0 +1,91 @@
+/** A backup is one gzip file of JSON lines: a header, the keys of Redis, the files of the data folder, and a signature. */
+import { createHash } from 'node:crypto'
+import { createReadStream, createWriteStream } from 'node:fs'
+import { rename, rm } from 'node:fs/promises'
+import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream/promises'
+import { createGunzip, createGzip } from 'node:zlib'
+import { z } from 'zod'
+import { isDataFile, type StoredFile, storedFile } from './data-files.ts'
+import { currentFormat } from './format.ts'
+import { Seal } from './seal.ts'
+import { type StoredKey, storedKey } from './snapshot.ts'
+
+/** `quorumBackup` is the format of the version that wrote the file. The data in it can be older. */
+const versionLine = z.object({ quorumBackup: z.number() })
+const backupHeader = z.object({ createdAt: z.string(), prefix: z.string(), keyHex: z.hex().length(64).optional() })
+const bodyLine = z.union([storedKey, storedFile, z.object({ signature: z.string() })])
+
+export interface Backup extends z.output<typeof backupHeader> {
+  keys: StoredKey[]
+  files: StoredFile[]
+}
+
+export interface SignedBackup extends Backup {
+  isSignedWith(key: Buffer): boolean
+}
+
+export class NewerBackup extends Error {
+  override readonly name = 'NewerBackup'
+}
+
+const sign = (key: Buffer, checksum: string): string => new Seal(key).name(['backup', checksum])
+
+/** The file gets its name only when it is complete, and only its owner can read it. */
+export async function writeBackupFile(path: string, { keys, files, ...header }: Backup, key: Buffer): Promise<void> {
+  function* lines(): Generator<string> {
+    const hash = createHash('sha256')
+    for (const value of [{ quorumBackup: currentFormat, ...header }, ...keys, ...files]) {
+      // Lines are also split at these two characters when they are read.
+      const line = JSON.stringify(value).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')
+      hash.update(line)
+      yield `${line}\n`
+    }
+    yield `${JSON.stringify({ signature: sign(key, hash.digest('hex')) })}\n`
+  }
+  const draft = `${path}.${process.pid}.part`
+  try {
+    await pipeline(lines, createGzip(), createWriteStream(draft, { mode: 0o600, flags: 'wx', flush: true }))
+    await rename(draft, path)
+  } finally {
+    await rm(draft, { force: true })
+  }
+}
+
+/** @throws NewerBackup, or the error of a file that is missing, cut off or no backup */
+export async function readBackupFile(path: string): Promise<SignedBackup> {
+  const input = createGunzip()
+  // An error of either stream also ends the lines below, which is where it is thrown.
+  pipeline(createReadStream(path), input).catch(() => {})
+  const hash = createHash('sha256')
+  let backup: Backup | undefined
+  try {
+    for await (const line of createInterface({ input })) {
+      if (backup) {
+        const entry = bodyLine.parse(JSON.parse(line))
+        if ('signature' in entry) return withSignature(backup, hash.digest('hex'), entry.signature)
+        addEntry(backup, entry)
+      }
+      backup ??= readHeader(JSON.parse(line))
+      hash.update(line)
+    }
+  } finally {
+    input.on('error', () => {}).close()
+  }
+  throw new SyntaxError('the file ends before its signature')
+}
+
+function readHeader(line: unknown): Backup {
+  if (versionLine.parse(line).quorumBackup > currentFormat) throw new NewerBackup()
+  return { ...backupHeader.parse(line), keys: [], files: [] }
+}
+
+function addEntry(backup: Backup, entry: StoredKey | StoredFile): void {
+  if ('key' in entry && entry.key.startsWith(`${backup.prefix}:`)) backup.keys.push(entry)
+  else if ('path' in entry && isDataFile(entry.path, backup.prefix)) backup.files.push(entry)
+  else throw new SyntaxError('the file holds something that is not Quorum’s')
+}
+
+function withSignature(backup: Backup, checksum: string, signature: string): SignedBackup {
+  return { ...backup, isSignedWith: (key) => sign(key, checksum) === signature }
+}

@@ -1,0 +1,77 @@
+/** All keys of an installation as plain values. Unlike DUMP, these can be written to any version of Redis or Valkey. */
+import { z } from 'zod'
+import type { Redis } from './redis.ts'
+
+/** Texts hold one byte per character (Latin-1), so that values which are not UTF-8 survive too. */
+export const storedKey = z.object({
+  key: z.string(),
+  type: z.enum(['string', 'hash', 'list', 'set', 'zset', 'stream']),
+  expiresAtMs: z.number().optional(),
+  /** The arguments of each command that fills the key: a field and its value, a score and its member, and so on. */
+  rows: z.array(z.array(z.string()).min(1)),
+})
+export type StoredKey = z.output<typeof storedKey>
+
+const fillCommands = { string: 'SET', hash: 'HSET', list: 'RPUSH', set: 'SADD', zset: 'ZADD', stream: 'XADD' } as const
+
+/** One script reads everything, so that jobs, queues and the audit trail are of the same moment. ARGV pattern. */
+const readScript = `
+local function rowsOf(key, kind)
+  local rows = {}
+  if kind == 'string' then return {{redis.call('GET', key)}} end
+  if kind == 'stream' then
+    for i, entry in ipairs(redis.call('XRANGE', key, '-', '+')) do rows[i] = {entry[1], unpack(entry[2])} end
+  elseif kind == 'hash' then
+    local flat = redis.call('HGETALL', key)
+    for i = 1, #flat, 2 do rows[#rows + 1] = {flat[i], flat[i + 1]} end
+  elseif kind == 'zset' then
+    local flat = redis.call('ZRANGE', key, 0, -1, 'WITHSCORES')
+    for i = 1, #flat, 2 do rows[#rows + 1] = {flat[i + 1], flat[i]} end
+  else
+    local members = kind == 'set' and redis.call('SMEMBERS', key) or redis.call('LRANGE', key, 0, -1)
+    for i, member in ipairs(members) do rows[i] = {member} end
+  end
+  return rows
+end
+local keys = {}
+for i, key in ipairs(redis.call('KEYS', ARGV[1])) do
+  local kind = redis.call('TYPE', key).ok
+  keys[i] = {key, kind, redis.call('PTTL', key), rowsOf(key, kind)}
+end
+return keys`
+
+/** Leaves out other installations whose prefix begins with this one, such as `quorum:test`. Each has an audit trail. */
+function ownKeys(keys: readonly string[], prefix: string): Set<string> {
+  const starts = keys.filter((key) => key.endsWith(':audit:head')).map((key) => key.replace(/audit:head$/, ''))
+  const others = starts.filter((start) => start !== `${prefix}:`)
+  return new Set(keys.filter((key) => !others.some((start) => key.startsWith(start))))
+}
+
+export async function readSnapshot(redis: Redis, prefix: string): Promise<StoredKey[]> {
+  const nowMs = Date.now()
+  const reply = (await redis.callBuffer('EVAL', readScript, 0, `${prefix}:*`)) as [Buffer, Buffer, number, Buffer[][]][]
+  const own = ownKeys(
+    reply.map(([key]) => key.toString()),
+    prefix,
+  )
+  return reply
+    .filter(([key]) => own.has(key.toString()))
+    .map(([key, type, ttlMs, rows]) => ({
+      key: key.toString(),
+      type: storedKey.shape.type.parse(type.toString()),
+      expiresAtMs: ttlMs < 0 ? undefined : nowMs + ttlMs,
+      rows: rows.map((row) => row.map((bytes) => bytes.toString('latin1'))),
+    }))
+}
+
+/** Replaces all keys of the installation in one transaction. What has expired since the snapshot is left out. */
+export async function writeSnapshot(redis: Redis, prefix: string, keys: readonly StoredKey[]): Promise<void> {
+  const present = ownKeys(await redis.keys(`${prefix}:*`), prefix)
+  const transaction = redis.multi()
+  for (const key of present) transaction.del(key)
+  for (const { key, type, rows, expiresAtMs } of keys) {
+    for (const row of rows) transaction.call(fillCommands[type], key, ...row.map((text) => Buffer.from(text, 'latin1')))
+    if (expiresAtMs !== undefined) transaction.pexpire(key, expiresAtMs - Date.now())
+  }
+  for (const [error] of (await transaction.exec()) ?? []) if (error) throw error
+}
