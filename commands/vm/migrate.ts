@@ -93,6 +93,10 @@ export default defineCommand({
           hint: 'vm shutdown {vmid}',
           button: 'Shut down',
         },
+        'migrate-bridge': {
+          says: '{key} uses the bridge {storage}, which is missing on {node}.',
+          hint: 'node network {node}',
+        },
         'migrate-mapping': {
           says: '{key} uses the mapping {storage}, which has no entry for {node}.',
           hint: 'vm device remove {vmid} {key}   # or add {node} under "Resource Mappings" in Proxmox',
@@ -168,6 +172,7 @@ export default defineCommand({
           hint: 'vm shutdown {vmid}',
           button: 'Apagar',
         },
+        'migrate-bridge': { says: '{key} usa el bridge {storage}, que falta en {node}.', hint: 'node network {node}' },
         'migrate-mapping': {
           says: '{key} usa el mapeo {storage}, que no incluye a {node}.',
           hint: 'vm device remove {vmid} {key}   # o agrega {node} en «Resource Mappings» de Proxmox',

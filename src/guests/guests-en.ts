@@ -224,6 +224,10 @@ export const guestErrorsEn = {
     says: '{key} of {name} on {storage} has no replica on {nodes}: it cannot start there.',
     hint: 'ha add {guest} anyway:true   # or first add a replication job to {nodes} in Proxmox',
   },
+  'ha-bridge': {
+    says: '{key} of {name} uses the bridge {storage}, which is missing on {nodes}: it cannot start there.',
+    hint: 'ha add {guest} anyway:true   # or first add the bridge on {nodes}',
+  },
   'ha-mapping': {
     says: '{key} of {name} uses the mapping {storage}, which has no entry for {nodes}: it cannot start there.',
     hint: 'ha add {guest} anyway:true   # or first add {nodes} under "Resource Mappings" in Proxmox',

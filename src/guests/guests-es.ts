@@ -194,6 +194,10 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     says: '{key} de {name} en {storage} no tiene réplica en {nodes}: ahí no se puede iniciar.',
     hint: 'ha add {guest} anyway:true   # o agrega antes en Proxmox un trabajo de replicación hacia {nodes}',
   },
+  'ha-bridge': {
+    says: '{key} de {name} usa el bridge {storage}, que falta en {nodes}: ahí no se puede iniciar.',
+    hint: 'ha add {guest} anyway:true   # o agrega antes el bridge en {nodes}',
+  },
   'ha-mapping': {
     says: '{key} de {name} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',
     hint: 'ha add {guest} anyway:true   # o agrega antes {nodes} en «Resource Mappings» de Proxmox',

@@ -65,6 +65,7 @@ const reasons = {
   'ha-host-file': 'host-file',
   'ha-passthrough': 'passthrough',
   'ha-no-replica': 'local-disk',
+  'ha-bridge': 'bridge',
   'ha-mapping': 'mapping',
   'ha-start-unknown': 'unknown',
 } as const
@@ -106,6 +107,7 @@ export function findObstacles(
   /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
   function whyNotMigrated({ code, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
     if (code === 'ha-template') return undefined
+    if (code === 'ha-bridge' && !guest.running) return undefined
     if (key === cloudInit?.key && isLocalStorage(storage, site) && hasTargetStorage(storage)) return undefined
     if (!localDisksOf(site, vmid).some((disk) => disk.key === key)) return reasons[code]
     if (!hasTargetStorage(storage)) return 'storage'

@@ -2,6 +2,7 @@ import { unescape as decodeUrlText } from 'node:querystring'
 import type { z } from 'zod'
 import { arg, formatSize, MiB, parseSize } from '../core/args.ts'
 import { Refused } from '../core/errors.ts'
+import { parseBoolean } from '../core/values/boolean.ts'
 import { isLargeEnough } from './choose-node.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
 import { isOn, parseList, parseOptions, printOptions } from './config/grammar.ts'
@@ -113,7 +114,7 @@ export async function settingChanges(
 
 /** 0 switches ballooning off. @throws Refused `bad-argument` */
 function balloonMiB(typed: string): number {
-  const bytes = /^(?:0|off|false|no)$/i.test(typed) ? 0 : parseSize(typed, 'M')
+  const bytes = parseBoolean(typed) === false ? 0 : parseSize(typed, 'M')
   if (bytes === undefined) throw new Refused('bad-argument', { arg: 'balloon', given: typed, kind: 'size' })
   return Math.floor(bytes / MiB)
 }

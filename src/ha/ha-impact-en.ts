@@ -40,6 +40,7 @@ export const impactEn = {
     'no-replica': 'Its {key} on {storage} has no replica on {nodes}. HA tries {to}, where it cannot start.',
     mapping:
       'Its {key} uses the mapping {storage}, which has no entry for {nodes}. HA tries {to}, where it cannot start.',
+    bridge: 'Its {key} uses the bridge {storage}, which is missing on {nodes}. HA tries {to}, where it cannot start.',
     'mapped-live':
       'Its mapped device {key} prevents the live migration to {to}. Shut it down first: vm shutdown {guest}',
     'start-unknown': 'HA tries {to}. Whether it can start there is unknown: the details of {key} cannot be read.',

@@ -40,6 +40,7 @@ export const impactEs: Same<typeof impactEn> = {
     passthrough: 'Usa un dispositivo de {node} ({key}). HA prueba {to}, donde no se puede iniciar.',
     'no-replica': 'Su {key} en {storage} no tiene réplica en {nodes}. HA prueba {to}, donde no se puede iniciar.',
     mapping: 'Su {key} usa el mapeo {storage}, que no incluye a {nodes}. HA prueba {to}, donde no se puede iniciar.',
+    bridge: 'Su {key} usa el bridge {storage}, que falta en {nodes}. HA prueba {to}, donde no se puede iniciar.',
     'mapped-live':
       'Su dispositivo mapeado {key} impide la migración en vivo a {to}. Apágala primero: vm shutdown {guest}',
     'start-unknown': 'HA prueba {to}. No se sabe si se puede iniciar ahí: no se pueden leer los detalles de {key}.',

@@ -63,6 +63,7 @@ export const reasonsEn = {
   'storage-lacking': '{key} is on storage {storage}, which {nodes} cannot reach: it cannot run there.',
   'replica-lacking': '{key} has no replica on {nodes}: it cannot run there.',
   'device-lacking': '{key} is a device or folder of one node: it cannot run on {nodes}.',
+  'bridge-lacking': '{key} uses the bridge {storage}, which is missing on {nodes}: it cannot start there.',
   'mapping-lacking': '{key} uses the mapping {storage}, which has no entry for {nodes}: it cannot run there.',
   'start-unknown': 'Whether it can run on {nodes} is unknown: the details of {key} cannot be read.',
   locked: 'It is locked ({lock}): a task is working on it, or was interrupted.',

@@ -66,6 +66,7 @@ export const reasonsEs: Same<typeof reasonsEn> = {
   'storage-lacking': '{key} está en el almacenamiento {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
   'replica-lacking': '{key} no tiene réplica en {nodes}: ahí no se puede iniciar.',
   'device-lacking': '{key} es un dispositivo o una carpeta de un solo nodo: no se puede iniciar en {nodes}.',
+  'bridge-lacking': '{key} usa el bridge {storage}, que falta en {nodes}: ahí no se puede iniciar.',
   'mapping-lacking': '{key} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',
   'start-unknown': 'No se sabe si se puede iniciar en {nodes}: no se pueden leer los detalles de {key}.',
   locked: 'Está bloqueada ({lock}): una tarea trabaja en ella, o se interrumpió.',

@@ -148,6 +148,7 @@ const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
   'ha-host-file': 'local-disk',
   'ha-passthrough': 'passthrough',
   'ha-no-replica': 'no-replica',
+  'ha-bridge': 'bridge',
   'ha-mapping': 'mapping',
   'ha-start-unknown': 'start-unknown',
 }

@@ -15,10 +15,11 @@ export interface StartBlocker {
     | 'ha-host-file'
     | 'ha-passthrough'
     | 'ha-mapping'
+    | 'ha-bridge'
     | 'ha-start-unknown'
   values: {
     key: string
-    /** The storage, path or mapping that `key` names. */
+    /** The storage, path, mapping or bridge that `key` names. */
     storage: string
     /** Those on which it cannot start, separated by commas; empty: all others. */
     nodes: string
@@ -43,7 +44,7 @@ export function findStartBlockers(
   facts: StartFacts,
   nodes: readonly string[],
 ): StartBlocker[] {
-  const { isTemplate, drives, devices } = parseConfig(config)
+  const { isTemplate, drives, devices, nics } = parseConfig(config)
   const targets = nodes.filter((node) => node !== guest.node)
   const blockers: StartBlocker[] = []
   const add = (key: string, storage: string, judge: (node: string) => BlockerCode | undefined): void => {
@@ -62,6 +63,7 @@ export function findStartBlockers(
   for (const device of devices) {
     add(device.key, device.kind === 'mapped' ? device.mapping : '', (node) => judgeDevice(device, node, facts))
   }
+  for (const { key, bridge = '' } of nics) add(key, bridge, (node) => judgeBridge(bridge, node, facts))
   return blockers
 }
 
@@ -100,6 +102,12 @@ function judgeDevice(device: Device, node: string, facts: StartFacts): BlockerCo
   const mapping = findMapping(device, facts)
   if (!mapping) return 'ha-start-unknown'
   return mapping.nodes.includes(node) ? undefined : 'ha-mapping'
+}
+
+/** A bridge that no node lists may only be hidden from the token. */
+function judgeBridge(bridge: string, node: string, { bridges }: StartFacts): BlockerCode | undefined {
+  const isVisible = [...bridges.values()].some((names) => names.includes(bridge))
+  return isVisible && bridges.get(node)?.includes(bridge) === false ? 'ha-bridge' : undefined
 }
 
 const findMapping = (device: MappedDevice, { mappings }: StartFacts): ResourceMapping | undefined =>

@@ -132,6 +132,7 @@ const reasonOfBlocker: Record<StartBlocker['code'], Reason['code']> = {
   'ha-no-replica': 'replica-lacking',
   'ha-host-file': 'device-lacking',
   'ha-passthrough': 'device-lacking',
+  'ha-bridge': 'bridge-lacking',
   'ha-mapping': 'mapping-lacking',
   'ha-start-unknown': 'start-unknown',
 }

@@ -10,6 +10,8 @@ import type { AccessConfig, Directory } from './model/access.ts'
 import type { GuestConfig, GuestProcess, LastSeen } from './model/guests.ts'
 import { emptyHa, type HaConfig } from './model/ha.ts'
 import type { Hardware, NetworkInterface } from './model/hardware.ts'
+import type { Mapping } from './model/mappings.ts'
+import type { ReplicationJob } from './model/replication.ts'
 import type { Backing, DiskPool, StorageEntry } from './model/storages.ts'
 import type { Matcher, Notifications } from './notifications.ts'
 import type { Random } from './random.ts'
@@ -58,8 +60,9 @@ export interface ClusterConfig {
   /** datacenter.cfg as GET /cluster/options shows it. */
   options: Record<string, string | number>
   ha: HaConfig
-  /** replication.cfg by the id of the job. The jobs never run. */
-  replication?: Map<string, { guest: number; target: string }>
+  /** replication.cfg by the id of the job. */
+  replication?: Map<string, ReplicationJob>
+  mappings?: Mapping[]
   log: ClusterLogEntry[]
   /** Backup jobs, by id. */
   backupJobs: Map<string, Record<string, string | number>>

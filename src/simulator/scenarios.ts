@@ -1,11 +1,13 @@
 /** The scenarios with which a lab can start. */
+
 import { formCluster, introduceHosts, makeHost } from './hosts.ts'
 import type { Directory } from './model/access.ts'
 import type { Backing, StorageEntry, Volume } from './model/storages.ts'
 import type { ClusterConfig, NodeCertificate, SimCluster, SimNode } from './model.ts'
+import { addOddStates } from './odd/odd-states.ts'
 import { GIB } from './sizes.ts'
 
-export const SCENARIOS = ['cluster', 'empty', 'azuay'] as const
+export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd'] as const
 export type Scenario = (typeof SCENARIOS)[number]
 
 export interface HostAddress {
@@ -43,10 +45,12 @@ export function setupOf(scenario: Scenario, ips: readonly string[] = []): Scenar
   return {
     name: scenario,
     hosts,
-    alone: scenario !== 'cluster',
+    alone: !isClustered(scenario),
     fill: (sim, identities, secrets) => populate(sim, scenario, hosts, identities, secrets),
   }
 }
+
+const isClustered = (scenario: Scenario): boolean => scenario === 'cluster' || scenario === 'odd'
 
 const HOUR = 3600
 
@@ -73,11 +77,12 @@ function populate(
   })
   introduceHosts(sim.nodes)
   for (const node of sim.nodes) fillLocal(sim, node)
-  if (scenario === 'cluster') formCluster(sim.nodes, 'pvecluster')
-  for (const node of scenario === 'cluster' ? sim.nodes.slice(0, 1) : sim.nodes) addBot(node.config, secrets)
+  if (isClustered(scenario)) formCluster(sim.nodes, 'pvecluster')
+  for (const node of isClustered(scenario) ? sim.nodes.slice(0, 1) : sim.nodes) addBot(node.config, secrets)
   connectShared(sim)
   sim.directories.set('dc1.lab.test', activeDirectory())
-  if (scenario === 'cluster') addStoragesAndTemplate(sim)
+  if (isClustered(scenario)) addStoragesAndTemplate(sim)
+  if (scenario === 'odd') addOddStates(sim)
 }
 
 /** The user `quorum@pve`: the token `bot` has all its privileges, the token `read` is an auditor. */

@@ -54,7 +54,7 @@ async function haRisks(proxmox: Proxmox, site: HaSite, sections: readonly Storag
     signal,
   )
   // The sections may have a change that is only planned.
-  const facts = { ...current, storages: sections }
+  const facts = { ...current, storages: [...sections] }
   const allowedNodes = allowedNodesIn(site)
   const missing = configs.flatMap(({ guest, config }): MissingDisk[] => {
     const targets = allowedNodes(sidOf(guest)).filter((node) => node !== guest.node)

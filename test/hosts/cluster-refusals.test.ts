@@ -293,7 +293,11 @@ describe('a node cannot be removed', () => {
       ],
       [
         'leave-replication',
-        { replicationPlans: async () => [{ id: '100-0', guest: 100, target: 'pve3' }] },
+        {
+          replicationPlans: async () => [
+            { id: '100-0', guest: 100, target: 'pve3', source: undefined, isDisabled: false, isBeingRemoved: false },
+          ],
+        },
         /pve3.*100-0|100-0.*pve3/,
         /^cluster remove pve3 unplugged:yes replication:delete$/,
       ],

@@ -97,13 +97,17 @@ export default defineCommand({
     const drive = findVolumeDrive(facts, args.disk)
     const { key: disk, storage: from, volid } = drive
     if (kind === 'lxc' && args.format !== undefined) throw new Refused('not-for-containers', { arg: 'format' })
+    if (kind === 'lxc' && drive.kind === 'unused') throw new Refused('disk-unused', { vmid, disk })
     const bytes = await readDiskBytes(context, guest, drive)
     const target = chooseStorage(storages, node, { kind, storage: args.storage, disk: { bytes } })
     const { storage } = target
     const formatBefore = formatOf(drive)
-    if (storage === from && (args.format ?? formatBefore) === formatBefore)
+    if (storage === from && (drive.kind === 'cloud-init' || (args.format ?? formatBefore) === formatBefore))
       throw new Refused('same-storage', { disk, storage })
-    const format = kind === 'qemu' ? await chooseFormat(context, disk, target, args.format) : undefined
+    const format =
+      kind === 'qemu' && drive.kind !== 'cloud-init'
+        ? await chooseFormat(context, disk, target, args.format)
+        : undefined
     await refuseDiskInSnapshot(context, guest, drive)
     const owner = ownerInName(volid)
     if (owner !== vmid && facts.guests.some((other) => other.vmid === owner))

@@ -1,10 +1,13 @@
 /** Status, log, tasks and options of the cluster, and the next free VMID. */
+
 import { badParams, fail } from '../fault.ts'
 import { clusterNodes, isQuorate, seesOnline } from '../model.ts'
 import { authId } from '../permissions.ts'
 import { parseProperties, splitList } from '../properties.ts'
 import { bit, type Context, type Json, type Routes, withCfsLock } from '../router.ts'
 import { taskOwner } from '../tasks.ts'
+import { routes as mappings } from './mappings.ts'
+import { routes as replication } from './replication.ts'
 
 export const routes: Routes = {
   'GET /cluster/status': status,
@@ -12,14 +15,8 @@ export const routes: Routes = {
   'GET /cluster/tasks': tasks,
   'GET /cluster/nextid': nextId,
   'GET /cluster/options': readOptions,
-  'GET /cluster/replication': ({ config }) => [...(config.replication ?? [])].map(([id, job]) => ({ id, ...job })),
-  'DELETE /cluster/replication/{id}': (ctx) => {
-    if (!ctx.config.replication?.has(ctx.str('id'))) throw fail(`no such job '${ctx.str('id')}'`)
-    // Without `force` a job is removed by its next run.
-    if (ctx.flag('force')) ctx.config.replication.delete(ctx.str('id'))
-    return null
-  },
-  'GET /nodes/{node}/replication': () => [],
+  ...replication,
+  ...mappings,
   'PUT /cluster/options': writeOptions,
 }
 

@@ -82,7 +82,7 @@ async function deleteUnreferenced(ctx: Context, task: TaskHandle) {
   }
 }
 
-/** Removes the guest from backup jobs and HA. */
+/** Removes the guest from backup jobs, replication and HA. */
 function purge({ config, vmid }: Context, guest: GuestConfig, task: TaskHandle) {
   const name = guestName(guest)
   task.log(`purging ${name} from related configurations..`)
@@ -90,6 +90,7 @@ function purge({ config, vmid }: Context, guest: GuestConfig, task: TaskHandle) 
     const others = splitList(job.vmid).filter((id) => id !== String(vmid))
     if (job.vmid !== undefined) job.vmid = others.join(',')
   }
+  for (const [id, job] of config.replication ?? []) if (job.guest === vmid) config.replication?.delete(id)
   if (!config.ha.resources.delete(sidOf(guest))) return
   dropFromRules(config.ha, sidOf(guest))
   task.log(`NOTE: removed ${name} from HA resource configuration.`)

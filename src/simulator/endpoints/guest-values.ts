@@ -33,12 +33,17 @@ export function configKeysIn(ctx: Context, type: GuestType = 'qemu'): ConfigKeys
   )
 }
 
+/** Proxmox stores a blank for no tags. */
+function storedTags({ node }: NodeContext, tags: string): string {
+  const isCaseSensitive = /case-sensitive=1/.test(String(node.config.options['tag-style']))
+  return [...new Set(splitList(isCaseSensitive ? tags : tags.toLowerCase()))].sort().join(';') || ' '
+}
+
 /** Integers and booleans are stored as numbers; fractions and all else as text. */
 function storedValue(place: NodeContext, type: GuestType, key: string, value: string | number): string | number {
   if (typeof value === 'number')
     return findFacts(schemaOf(place.sim, type), key)?.type === 'number' ? String(value) : value
-  // Proxmox stores a blank for no tags.
-  if (key === 'tags') return [...new Set(splitList(value.toLowerCase()))].sort().join(';') || ' '
+  if (key === 'tags') return storedTags(place, value)
   if (key === 'description') return value.trimEnd()
   if (key === 'cpu') checkCpu(value)
   if (key === 'sshkeys') checkPublicKeys(value)

@@ -1,18 +1,27 @@
 /** Changes the configuration and the volumes of containers. Recorded in test/recordings/daily/lxc.jsonl.gz. */
 
 import { badParams, fail, forbidden, PveFault } from '../fault.ts'
-import { driveValue, isMountKey, parseDrive, printDrive, sizeOfDrive } from '../model/drives.ts'
+import {
+  type Drive,
+  driveValue,
+  isMountKey,
+  isUnusedKey,
+  parseDrive,
+  printDrive,
+  sizeOfDrive,
+} from '../model/drives.ts'
+import type { GuestConfig } from '../model/guests.ts'
 import type { Context, Json, Routes } from '../router.ts'
 import { checkDigest } from '../router.ts'
 import { GIB, parseSize } from '../sizes.ts'
 import type { TaskHandle } from '../tasks.ts'
-import { checkLock, editGuest, findGuest, guestDigest } from './guest-configs.ts'
+import { checkLock, checkProtection, editGuest, findGuest, guestDigest } from './guest-configs.ts'
 import { withGuestLock } from './guest-locks.ts'
 import { addUnused, changeConfig } from './guest-update.ts'
 import { configKeysIn, isConfigKey } from './guest-values.ts'
-import { checkContainerStorage, makeMounts } from './lxc-volumes.ts'
+import { makeMounts } from './lxc-volumes.ts'
 import type { MadeDrives } from './qemu-volumes.ts'
-import { requireVolume } from './storage-access.ts'
+import { findStorage, requireVolume } from './storage-access.ts'
 import { copySeconds } from './storage-copy.ts'
 import { discardVolumes, resizeVolume } from './storage-volumes.ts'
 
@@ -38,6 +47,7 @@ async function update(ctx: Context) {
     const guest = findGuest(ctx, ctx.vmid, 'lxc')
     checkDigest(ctx, guestDigest(guest))
     checkLock(guest)
+    for (const key of remove.filter(isUnusedKey)) checkProtection(guest, `can't remove CT ${ctx.vmid} drive '${key}'`)
     const made: MadeDrives = { keys: {}, volids: [] }
     try {
       await makeMounts(ctx, ctx.vmid, keys, ctx.worker, made)
@@ -58,12 +68,15 @@ function checkRootOnly({ isRoot }: Context, keys: Record<string, string | number
   throw forbidden('changing feature flags (except nesting) is only allowed for root@pam')
 }
 
+function mountOf({ keys }: GuestConfig, key: string): Drive {
+  if (keys[key] !== undefined) return parseDrive(String(keys[key]))
+  const missing = 'property is missing and it is not optional'
+  throw new PveFault(500, 'format error', { errors: { mp: missing, volume: missing } })
+}
+
 function resize(ctx: Context): Json {
   const key = ctx.str('disk')
-  if (findGuest(ctx, ctx.vmid, 'lxc').keys[key] === undefined) {
-    const missing = 'property is missing and it is not optional'
-    throw new PveFault(500, 'format error', { errors: { mp: missing, volume: missing } })
-  }
+  mountOf(findGuest(ctx, ctx.vmid, 'lxc'), key)
   return ctx.task('resize', ctx.vmid, (task) => withGuestLock(ctx, ctx.vmid, task, () => grow(ctx, task, key)))
 }
 
@@ -73,7 +86,7 @@ function grow(ctx: Context, task: TaskHandle, key: string) {
   const mount = parseDrive(String(guest.keys[key]))
   const found = requireVolume(ctx, mount.file)
   const { volume } = found
-  if (volume.format === 'subvol') throw fail(`can't resize this image format`)
+  if (volume.format === 'subvol' && found.entry.type !== 'zfspool') throw fail(`can't resize this image format`)
   const requested = ctx.str('size')
   const size = parseSize(requested.replace(/^\+/, '')) + (requested.startsWith('+') ? volume.size : 0)
   if (size < volume.size) throw fail('unable to shrink disk size')
@@ -81,19 +94,28 @@ function grow(ctx: Context, task: TaskHandle, key: string) {
   editGuest(ctx, ctx.vmid, ({ keys }) => {
     keys[key] = driveValue(mount.file, volume.size, mount)
   })
+  if (!volume.failsFilesystemResize) return
+  // The task still ends with OK.
+  const command = `unshare -m -- sh -c 'mount --make-rprivate / && mount /dev/loop1 /tmp && resize2fs /dev/loop1'`
+  task.log('resize2fs: Permission denied to resize filesystem')
+  task.log(`Failed to update the container's filesystem: command '${command}' failed: exit code 1`)
 }
 
-/** To another storage. Not recorded. */
+/** Also to the same storage. Recorded in test/recordings/operations/ct.jsonl.gz. */
 function move(ctx: Context): Json {
   const { vmid } = ctx
   const [key, storage] = [ctx.str('volume'), ctx.str('storage')]
   const guest = findGuest(ctx, vmid, 'lxc')
-  checkContainerStorage(ctx, storage)
+  ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
   checkDigest(ctx, guestDigest(guest))
   checkLock(guest)
   if (ctx.node.processes.has(vmid)) throw fail('cannot move volumes of a running container')
-  const mount = parseDrive(String(guest.keys[key]))
+  const mount = mountOf(guest, key)
+  if (isUnusedKey(key)) throw fail('moving an unused volume to another storage is not possible')
   return ctx.task('move_volume', vmid, async (task) => {
+    if (!findStorage(ctx.config, storage).content.includes('rootdir')) {
+      throw fail(`content type 'rootdir' is not available or configured on storage '${storage}'`)
+    }
     const made: MadeDrives = { keys: {}, volids: [] }
     await makeMounts(
       ctx,

@@ -2,8 +2,10 @@
  * Migration of containers, with the task `vzmigrate`. Proxmox cannot migrate them live: a running one is stopped and started
  * again on the target. Recorded in test/recordings/daily/lxc.jsonl.gz.
  */
+
 import { fail } from '../fault.ts'
-import { disksOf } from '../model/drives.ts'
+import { disksOf, isMarkedShared, isPath, mountsOf, unusedOf } from '../model/drives.ts'
+import { moveGuest, replicatedVolumes } from '../model/replication.ts'
 import type { NodeContext, SimNode } from '../model.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
 import { canCleanUp, type TaskRun } from '../tasks.ts'
@@ -76,6 +78,10 @@ export const containerMigration =
       if (migration.running && shutdownSeconds === undefined) {
         throw aborted(migration, 'lxc live migration is currently not implemented')
       }
+      const bound = mountsOf(findGuest(place, vmid, 'lxc').keys).find(
+        ({ drive }) => isPath(drive) && !isMarkedShared(drive),
+      )
+      if (bound) throw aborted(migration, `cannot migrate local bind mount point '${bound.key}'`)
       await connect(migration, { type: 'lxc', vmid })
       await run(migration, shutdownSeconds)
       migration.log(`migration finished successfully (${migration.duration()})`)
@@ -103,7 +109,7 @@ async function run(migration: Migration, shutdownSeconds = 0) {
     useCopies(migration, disks)
     editGuest(place, vmid, (guest) => {
       delete guest.lock
-      guest.node = target.name
+      moveGuest(place.sim, place.node.config, guest, target.name)
     })
   } catch (error) {
     if (!canCleanUp(task)) throw error
@@ -119,9 +125,11 @@ async function run(migration: Migration, shutdownSeconds = 0) {
   launch({ sim: place.sim, node: target }, findGuest({ node: target }, vmid, 'lxc'))
 }
 
-function findLocalVolumes({ place, vmid, log }: Migration): LocalDisk[] {
-  const { keys } = findGuest(place, vmid, 'lxc')
-  return disksOf(keys)
+function findLocalVolumes({ place, vmid, target, log }: Migration): LocalDisk[] {
+  const guest = findGuest(place, vmid, 'lxc')
+  const replicated = replicatedVolumes(place.node.config, guest, target.name)
+  return [...disksOf(guest.keys), ...unusedOf(guest.keys)]
+    .filter(({ drive }) => !replicated.includes(drive.file))
     .map(({ key, drive }) => ({ key, volid: drive.file }))
     .filter(({ volid }) => !isShared(findStorage(place.node.config, splitVolid(volid)[0])))
     .map((disk) => {

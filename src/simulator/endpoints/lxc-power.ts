@@ -1,7 +1,7 @@
 /** Starts and stops containers. Unlike for VMs, a wrong state is an error of the call: test/recordings/daily/lxc.jsonl.gz. */
 
 import { fail } from '../fault.ts'
-import { storagesOf } from '../model/drives.ts'
+import { disksOf, storagesOf } from '../model/drives.ts'
 import type { NodeContext } from '../model.ts'
 import { type Context, checkQuorum, type Routes } from '../router.ts'
 import type { TaskRun } from '../tasks.ts'
@@ -10,7 +10,7 @@ import { haSid, haStart, haStop } from './guest-ha.ts'
 import { withGuestLock } from './guest-locks.ts'
 import { applyPending } from './guest-update.ts'
 import { kill, launch, powerDown } from './qemu-process.ts'
-import { activate, storageHere } from './storage-access.ts'
+import { activate, requireVolume, storageHere } from './storage-access.ts'
 
 export const routes: Routes = {
   'POST /nodes/{node}/lxc/{vmid}/status/start': start,
@@ -35,6 +35,7 @@ export const containerStart =
       checkLock(guest)
       applyPending(place, guest)
       for (const storage of storagesOf(guest.keys)) activate(place, storageHere(place, storage))
+      for (const { drive } of disksOf(guest.keys)) requireVolume(place, drive.file)
       await task.sleep(2)
       launch(place, guest)
     })

@@ -1,6 +1,6 @@
 /** The volumes of a container: `rootfs` and mount points. */
 import { badParams } from '../fault.ts'
-import { driveValue, isMountKey, parseDrive } from '../model/drives.ts'
+import { driveValue, isMountKey, isPath, parseDrive } from '../model/drives.ts'
 import type { ConfigKeys } from '../model/guests.ts'
 import type { NodeContext } from '../model.ts'
 import type { Context } from '../router.ts'
@@ -23,6 +23,10 @@ export function checkContainerStorage(ctx: Context, storage: string) {
 export async function makeMounts(place: NodeContext, vmid: number, keys: ConfigKeys, worker: Worker, made: MadeDrives) {
   for (const key of Object.keys(keys).filter(isMountKey)) {
     const mount = parseDrive(String(keys[key]))
+    if (isPath(mount)) {
+      made.keys[key] = String(keys[key])
+      continue
+    }
     const wanted = newDisk(mount)
     if (!wanted) {
       made.keys[key] = driveValue(mount.file, requireVolume(place, mount.file).volume.size, mount)

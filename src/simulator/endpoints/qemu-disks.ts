@@ -1,6 +1,16 @@
 /** Makes a VM's disk larger, and moves it to another storage. */
 import { badParams, fail } from '../fault.ts'
-import { type Drive, driveValue, isCdrom, parseDrive, printDrive } from '../model/drives.ts'
+import {
+  type Drive,
+  disksOf,
+  driveValue,
+  isCdrom,
+  isCloudinit,
+  isUnusedKey,
+  isVolume,
+  parseDrive,
+  printDrive,
+} from '../model/drives.ts'
 import type { GuestConfig } from '../model/guests.ts'
 import type { Context, Json, Routes } from '../router.ts'
 import { parseSize } from '../sizes.ts'
@@ -74,13 +84,17 @@ function move(ctx: Context): Json {
   checkGuestDigest(ctx, guest)
   checkLock(guest)
   const drive = driveOf(guest, key)
-  if (!drive.file.includes(':')) throw fail(`disk '${key}' has no associated volume`)
-  if (isCdrom(drive)) throw fail(`you can't move a cdrom`)
+  if (!isVolume(drive)) throw fail(`disk '${key}' has no associated volume`)
+  if (isCdrom(drive) && !isCloudinit(drive)) throw fail(`you can't move a cdrom`)
+  if (key === 'tpmstate0' && ctx.node.processes.has(ctx.vmid)) throw fail('cannot move TPM state while VM is running')
   const { format } = requireVolume(ctx, drive.file).volume
   if (splitVolid(drive.file)[0] === storage && (ctx.optStr('format') ?? format) === format) {
     throw fail(`you can't move to the same storage with same format`)
   }
-  if (guest.snapshots.some(({ keys }) => keys[key] !== undefined) && ctx.flag('delete')) {
+  if (
+    guest.snapshots.some(({ keys }) => disksOf(keys).some((disk) => disk.drive.file === drive.file)) &&
+    ctx.flag('delete')
+  ) {
     throw fail(`you can't move a disk with snapshots and delete the source`)
   }
   storageHere(ctx, storage)
@@ -95,15 +109,20 @@ async function moveDisk(ctx: Context, task: TaskHandle, key: string, storage: st
   task.log(`copying volume '${drive.file}' from current storage '${current}' to target storage '${storage}'`)
   const made: string[] = []
   try {
-    const running = ctx.node.processes.has(ctx.vmid)
+    const running = ctx.node.processes.has(ctx.vmid) && !isUnusedKey(key)
     const copy = { disk: { key, drive }, full: true, vmid: ctx.vmid, storage, format: ctx.optStr('format'), running }
-    setDrive(ctx, key, await cloneDisk(ctx, task, copy, made))
+    const value = await cloneDisk(ctx, task, copy, made)
+    setDrive(ctx, key, isUnusedKey(key) ? parseDrive(value).file : value)
   } catch (error) {
     if (canCleanUp(task)) discardVolumes(ctx, made, task.log)
     throw fail(`storage migration failed: ${(error as Error).message}`)
   }
   if (ctx.flag('delete')) {
     task.log(`removing source volume '${drive.file}' after successful copy`)
+    const { backing, volume } = requireVolume(ctx, drive.file)
+    // The task still ends with OK, and the source is in no configuration any more.
+    if (backing.volumes.some(({ parent }) => parent === volume.name))
+      return task.log(`base volume '${volume.name}' is still in use by linked clones`)
     return deleteVolume(ctx, task, drive.file)
   }
   const unused = editGuest(ctx, ctx.vmid, (guest) => addUnused(guest, drive.file))

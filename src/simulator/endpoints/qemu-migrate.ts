@@ -1,7 +1,9 @@
 /** GET and POST `migrate`: the preconditions, and the errors before the task. */
+
 import { fail } from '../fault.ts'
-import { drivesOf, isCdrom, isCloudinit, isUnusedKey } from '../model/drives.ts'
+import { drivesOf, isCdrom, isCloudinit, isUnusedKey, isVolume } from '../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
+import { mappedDevicesOf } from '../model/mappings.ts'
 import { storageOnNode } from '../model/storages.ts'
 import { isPve9 } from '../model.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
@@ -39,7 +41,10 @@ function preconditions(ctx: Context): Json {
       allowed_nodes: obstacles.filter(([, found]) => hasNone(found)).map(([name]) => name),
       not_allowed_nodes: Object.fromEntries(obstacles.filter(([, found]) => is9 || !hasNone(found))),
     }),
-    ...(ctx.sim.pve.version !== '7.2' && { 'mapped-resources': [], 'mapped-resource-info': {} }),
+    ...(ctx.sim.pve.version !== '7.2' && {
+      'mapped-resources': mappedDevicesOf(guest).map(({ key }) => key),
+      'mapped-resource-info': {},
+    }),
     'has-dbus-vmstate': is9 ? 1 : undefined,
     'dependent-ha-resources': dependent,
   }
@@ -55,7 +60,7 @@ function missingStorages({ config }: Context, { keys }: GuestConfig, node: strin
 
 /** The storages of all drives, also of CD-ROMs. */
 const storagesIn = (keys: ConfigKeys) => {
-  const volumes = drivesOf(keys).filter(({ drive }) => drive.file.includes(':'))
+  const volumes = drivesOf(keys).filter(({ drive }) => isVolume(drive))
   return [...new Set(volumes.map(({ drive }) => splitVolid(drive.file)[0]))]
 }
 
@@ -63,14 +68,13 @@ const storagesIn = (keys: ConfigKeys) => {
 function localDisks(ctx: Context, guest: GuestConfig): Json[] {
   return volumesOf(guest).flatMap(({ key, drive, pending }) => {
     const isPhysical = drive.file === 'cdrom'
-    const isVolume = drive.file.includes(':')
-    if (!isPhysical && !isVolume) return []
-    if (isVolume && isShared(findStorage(ctx.config, splitVolid(drive.file)[0]))) return []
+    if (!isPhysical && !isVolume(drive)) return []
+    if (isVolume(drive) && isShared(findStorage(ctx.config, splitVolid(drive.file)[0]))) return []
     const isUnused = isUnusedKey(key)
     return {
       volid: drive.file,
       drivename: isUnused ? undefined : key,
-      size: isVolume && !isUnused ? findVolume(ctx, drive.file)?.volume.size : undefined,
+      size: isVolume(drive) && !isUnused ? findVolume(ctx, drive.file)?.volume.size : undefined,
       cdrom: bit(isCdrom(drive) && !isCloudinit(drive)),
       is_attached: bit(!isUnused && !pending),
       is_unused: bit(isUnused),

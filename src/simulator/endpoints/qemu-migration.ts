@@ -2,9 +2,23 @@
  * The `qmigrate` task, with Proxmox's log (test/recordings/migrate.jsonl.gz). Memory and local disks are copied over a
  * network of one gigabit.
  */
+
 import { fail } from '../fault.ts'
-import { type DriveEntry, drivesOf, isCdrom, isCloudinit, isUnusedKey, unusedOf } from '../model/drives.ts'
+import {
+  type DriveEntry,
+  drivesOf,
+  isCdrom,
+  isCloudinit,
+  isMarkedShared,
+  isPath,
+  isUnusedKey,
+  isVolume,
+  parseDrive,
+  unusedOf,
+} from '../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
+import { mappedDevicesOf, unmappedDevicesOn } from '../model/mappings.ts'
+import { moveGuest, replicatedVolumes } from '../model/replication.ts'
 import { isBlockedByStorage } from '../model/storages.ts'
 import { isPve9, type NodeContext, type SimNode } from '../model.ts'
 import { MIB, renderBytes } from '../sizes.ts'
@@ -65,6 +79,7 @@ async function prepare(migration: Migration): Promise<LocalDisk[]> {
     })
     const devices = localDevices(guest)
     if (devices.length > 0) throw fail(`can't migrate VM which uses local devices: ${devices.join(', ')}`)
+    checkMappedDevices(migration, guest)
     disks.push(...findLocalDisks(migration, guest))
     const copied = disks.filter((disk) => !isMirrored(migration, disk))
     if (copied.length > 0) log('copying local disk images')
@@ -81,12 +96,21 @@ async function prepare(migration: Migration): Promise<LocalDisk[]> {
   }
 }
 
+function checkMappedDevices({ place, target, running }: Migration, guest: GuestConfig): void {
+  const missing = unmappedDevicesOn(place.node.config, guest, target.name).map(({ key }) => key)
+  if (missing.length > 0) throw fail(`can't migrate to '${target.name}': missing mapped devices ${missing.join(', ')}`)
+  const mapped = mappedDevicesOf(guest).map(({ key }) => key)
+  if (running && mapped.length > 0)
+    throw fail(`can't migrate running VM which uses mapped devices: ${mapped.join(', ')}`)
+}
+
 /** Keys of USB and PCI devices that exist on this node only. */
 export const localDevices = ({ keys }: GuestConfig) =>
   Object.keys(keys).filter((key) => /^(usb|hostpci)\d+$/.test(key) && !/spice|mapping=/.test(String(keys[key])))
 
-/** The disks of a running VM are mirrored; its unused ones are copied like those of a stopped VM. */
-const isMirrored = ({ running }: Migration, { key }: LocalDisk) => running && !isUnusedKey(key)
+/** The disks of a running VM are mirrored; its unused ones and its cloud-init drive are copied like those of a stopped VM. */
+const isMirrored = ({ running }: Migration, { key, volid }: LocalDisk) =>
+  running && !isUnusedKey(key) && !isCloudinit(parseDrive(volid))
 
 /** The drives, those of pending changes included, and the unused volumes. */
 export function volumesOf({ keys, pending }: GuestConfig): (DriveEntry & { pending: boolean })[] {
@@ -102,11 +126,18 @@ function findLocalDisks(migration: Migration, guest: GuestConfig): LocalDisk[] {
   const { place, log } = migration
   const disks: LocalDisk[] = []
   const problems: string[] = []
+  const replicated = replicatedVolumes(place.node.config, guest, migration.target.name)
   for (const { key, drive, pending } of volumesOf(guest)) {
     const volid = drive.file
     if (volid === 'cdrom') problems.push(`can't migrate local cdrom drive`)
-    if (!volid.includes(':') || disks.some((disk) => disk.volid === volid)) continue
+    if (isMarkedShared(drive)) continue
+    if (isPath(drive)) problems.push(`can't migrate local disk '${volid}': local file/device`)
+    if (!isVolume(drive) || disks.some((disk) => disk.volid === volid)) continue
     if (isShared(findStorage(place.node.config, splitVolid(volid)[0]))) continue
+    if (replicated.includes(volid) && (migration.withLocalDisks || !isMirrored(migration, { key, volid }))) {
+      log(`found local, replicated disk '${volid}' (attached)`)
+      continue
+    }
     log(`found local disk '${volid}' (${pending ? 'pending change' : isUnusedKey(key) ? 'unused' : 'attached'})`)
     const disk = { key, volid }
     const isImage = isCdrom(drive) && !isCloudinit(drive)
@@ -170,7 +201,7 @@ async function moveConfig(migration: Migration, disks: LocalDisk[]) {
   const paused = place.node.processes.get(vmid)?.qmpstatus === 'paused'
   useCopies(migration, disks)
   editGuest(place, vmid, (guest) => {
-    guest.node = target.name
+    moveGuest(place.sim, place.node.config, guest, target.name)
     if (!running) return
     place.node.processes.delete(vmid)
     launch({ sim: place.sim, node: target }, guest, { paused })

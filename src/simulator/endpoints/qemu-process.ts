@@ -4,16 +4,19 @@
  * A VM reacts to ACPI requests within 5 to 15 seconds, always the same for the same VMID. With the tag `no-acpi` (or
  * `acpi: 0`) it does not react, like a VM without an operating system.
  */
+
 import { fail } from '../fault.ts'
-import { drivesOf, isCloudinit, isNetKey, parseNet } from '../model/drives.ts'
+import { drivesOf, isCloudinit, isNetKey, isVolume, parseNet } from '../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
+import { unmappedDevicesOn } from '../model/mappings.ts'
 import { isBlockedByStorage } from '../model/storages.ts'
 import { isQuorate, type NodeContext, takePid } from '../model.ts'
+import { MIB } from '../sizes.ts'
 import { coresOf, memoryOf } from '../stats.ts'
 import type { TaskHandle, Worker } from '../tasks.ts'
 import { hasTag, lookUp } from './guest-configs.ts'
 import { applyPending } from './guest-update.ts'
-import { requireVolume } from './storage-access.ts'
+import { activate, findVolume, requireVolume, splitVolid, storageHere } from './storage-access.ts'
 
 /** Undefined: it does not react to ACPI requests. */
 function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
@@ -48,8 +51,11 @@ export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pic
   const { hardware } = place.node
   if (coresOf(keys) > hardware.cpus) throw fail(`MAX ${hardware.cpus} vcpus allowed per VM on this node`)
   for (const { drive } of drivesOf(keys)) {
-    if (drive.file.includes(':') && !drive.file.startsWith('/')) requireVolume(place, drive.file)
+    if (isCloudinit(drive)) provideCloudinit(place, guest.vmid, drive.file)
+    if (isVolume(drive)) requireVolume(place, drive.file)
   }
+  const [unmapped] = unmappedDevicesOn(place.node.config, guest, place.node.name)
+  if (unmapped) throw fail(`${unmapped.type.toUpperCase()} device mapping not found for '${unmapped.id}'`)
   if (drivesOf(keys).some(({ drive }) => isCloudinit(drive))) task.log('generating cloud-init ISO')
   const efi = keys.bios === 'ovmf'
   if (efi && keys.efidisk0 === undefined) task.warn('no efidisk configured! Using temporary efivars disk.')
@@ -63,6 +69,22 @@ export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pic
   }
   if (memoryOf(keys) > hardware.memory) exit(task, `cannot set up guest memory 'pc.ram': Cannot allocate memory`)
   checkNets(place, guest, task)
+}
+
+/** A start creates the cloud-init volume on a node that does not have it. */
+function provideCloudinit(place: NodeContext, vmid: number, volid: string): void {
+  if (findVolume(place, volid)) return
+  const [storage, name] = splitVolid(volid)
+  const format = name.endsWith('.qcow2') ? 'qcow2' : 'raw'
+  const ctime = Math.floor(place.sim.clock.now())
+  activate(place, storageHere(place, storage)).volumes.push({
+    name,
+    vmid,
+    content: 'images',
+    format,
+    size: 4 * MIB,
+    ctime,
+  })
 }
 
 function checkNets(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>) {

@@ -1,8 +1,10 @@
 /** The `HaEnvironment` of a simulated node. Actions on guests are tasks of root@pam. */
+
 import { containerMigration } from '../endpoints/lxc-migration.ts'
 import { containerShutdown, containerStart, containerStop } from '../endpoints/lxc-power.ts'
 import { migrateWorker } from '../endpoints/qemu-migration.ts'
 import { shutdownWorker, startWorker, stopWorker } from '../endpoints/qemu-power.ts'
+import { moveGuest } from '../model/replication.ts'
 import {
   clusterNodes,
   emit,
@@ -69,7 +71,7 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Par
     },
     steal(sid, target) {
       const guest = find(sid)
-      if (guest) guest.node = target
+      if (guest) moveGuest(sim, viewOf(node), guest, target)
     },
     unlock: (sid) => void delete find(sid)?.lock,
     isRunning: (sid) => node.processes.has(vmidOf(sid)),
@@ -115,7 +117,7 @@ function taskFor(place: NodeContext, vmid: number, isCt: boolean, action: GuestA
   if (isCt) return containerTask(place, vmid, action)
   if (action.do === 'start') return ['qmstart', startWorker(place, vmid)]
   if (action.do === 'migrate') {
-    return ['qmigrate', migrateWorker(place, vmid, nodeByName(place.sim, action.target)!)]
+    return ['qmigrate', migrateWorker(place, vmid, nodeByName(place.sim, action.target)!, { withLocalDisks: true })]
   }
   const { timeoutSeconds } = action
   if (timeoutSeconds === 0) return ['qmstop', stopWorker(place, vmid)]

@@ -59,7 +59,7 @@ export const unusedOf = (keys: ConfigKeys): DriveEntry[] =>
     .filter(isUnusedKey)
     .map((key) => entry(keys, key))
 
-const mountsOf = (keys: ConfigKeys): DriveEntry[] =>
+export const mountsOf = (keys: ConfigKeys): DriveEntry[] =>
   Object.keys(keys)
     .filter(isMountKey)
     .map((key) => entry(keys, key))
@@ -68,7 +68,14 @@ const mountsOf = (keys: ConfigKeys): DriveEntry[] =>
 export const disksOf = (keys: ConfigKeys): DriveEntry[] =>
   [...drivesOf(keys), ...mountsOf(keys)].filter(({ drive }) => isDisk(drive))
 
-export const isDisk = (drive: Drive) => drive.file.includes(':') && (!isCdrom(drive) || isCloudinit(drive))
+/** A disk or folder of the node. Its path can have a colon, like a volume id. */
+export const isPath = ({ file }: Drive): boolean => file.startsWith('/')
+
+export const isVolume = (drive: Drive): boolean => drive.file.includes(':') && !isPath(drive)
+
+export const isMarkedShared = ({ options }: Drive): boolean => /^(1|on|yes|true)$/i.test(options.shared ?? '')
+
+export const isDisk = (drive: Drive) => isVolume(drive) && (!isCdrom(drive) || isCloudinit(drive))
 
 export const sizeOfDrive = (drive: Drive) => parseSize(drive.options.size)
 

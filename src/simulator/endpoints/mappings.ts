@@ -1,0 +1,18 @@
+/** The lists of resource mappings. Not recorded. */
+import type { Mapping } from '../model/mappings.ts'
+import type { Context, Json, Routes } from '../router.ts'
+
+export const routes: Routes = {
+  'GET /cluster/mapping/dir': (ctx) => list(ctx, 'dir'),
+  'GET /cluster/mapping/pci': (ctx) => list(ctx, 'pci'),
+  'GET /cluster/mapping/usb': (ctx) => list(ctx, 'usb'),
+}
+
+const PRIVILEGES = ['Mapping.Audit', 'Mapping.Modify', 'Mapping.Use']
+
+const list = (ctx: Context, wanted: Mapping['type']): Json =>
+  (ctx.config.mappings ?? [])
+    .filter(
+      ({ type, id }) => type === wanted && PRIVILEGES.some((privilege) => ctx.can(`/mapping/${type}/${id}`, privilege)),
+    )
+    .map(({ id, map }) => ({ id, map }))

@@ -1,0 +1,58 @@
+import { launch } from '../endpoints/qemu-process.ts'
+import { activate, splitVolid, storageHere } from '../endpoints/storage-access.ts'
+import { disksOf, sizeOfDrive, unusedOf } from '../model/drives.ts'
+import { type ConfigKeys, type GuestConfig, sidOf } from '../model/guests.ts'
+import { type NodeContext, nodeByName, type SimCluster } from '../model.ts'
+import { GIB } from '../sizes.ts'
+
+interface NewGuest {
+  vmid: number
+  name: string
+  node: string
+  /** `ha`: it runs, and HA manages it. */
+  state: 'stopped' | 'running' | 'ha' | 'template'
+  /** With `rootfs` it is a container. */
+  keys: ConfigKeys
+}
+
+/** Adds a guest to a scenario. Each volume that it names is created unless it exists, with 8 GiB if it states no size. */
+export function addGuest(sim: SimCluster, { vmid, name, node, state, keys }: NewGuest): GuestConfig {
+  const place = { sim, node: nodeByName(sim, node)! }
+  const { guests, ha } = place.node.config
+  const type = keys.rootfs === undefined ? 'qemu' : 'lxc'
+  const defaults: ConfigKeys =
+    type === 'qemu'
+      ? { name, memory: '512', ostype: 'l26', smbios1: `uuid=${sim.random.uuid()}` }
+      : { hostname: name, memory: 512, arch: 'amd64', ostype: 'debian', unprivileged: 1 }
+  const guest: GuestConfig = {
+    vmid,
+    type,
+    node,
+    template: state === 'template',
+    pending: {},
+    snapshots: [],
+    keys: { ...defaults, ...keys },
+  }
+  guests.set(vmid, guest)
+  addVolumes(place, guest)
+  if (state === 'running' || state === 'ha') launch(place, guest)
+  const sid = sidOf(guest)
+  if (state === 'ha') ha.resources.set(sid, { sid, type: type === 'qemu' ? 'vm' : 'ct', keys: { state: 'started' } })
+  return guest
+}
+
+function addVolumes(place: NodeContext, { vmid, type, keys }: GuestConfig): void {
+  for (const { drive } of [...disksOf(keys), ...unusedOf(keys)]) {
+    const [storage, name] = splitVolid(drive.file)
+    const { volumes } = activate(place, storageHere(place, storage))
+    if (volumes.some((volume) => volume.name === name)) continue
+    volumes.push({
+      name,
+      vmid,
+      content: type === 'qemu' ? 'images' : 'rootdir',
+      format: /qcow2$|^subvol/.exec(name)?.[0] ?? 'raw',
+      size: sizeOfDrive(drive) || 8 * GIB,
+      ctime: Math.floor(place.sim.clock.now()),
+    })
+  }
+}

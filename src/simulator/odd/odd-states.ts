@@ -1,0 +1,11 @@
+import type { SimCluster } from '../model.ts'
+import { addGuestsOnFiles, addOddDisks } from './disks.ts'
+import { addGuestsWithNodeResources, addReplicatedGuests } from './placement.ts'
+
+/** Turns the scenario `cluster` into `odd`: states that are common on real clusters and easy to get wrong. */
+export function addOddStates(sim: SimCluster): void {
+  addReplicatedGuests(sim)
+  addGuestsWithNodeResources(sim)
+  addOddDisks(sim)
+  addGuestsOnFiles(sim)
+}
