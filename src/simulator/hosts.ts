@@ -10,7 +10,7 @@ import {
   type SimCluster,
   type SimNode,
 } from './model.ts'
-import { BUILT_IN_ROLES } from './roles.ts'
+import { builtInRolesOf } from './roles.ts'
 import { GIB } from './sizes.ts'
 
 const HOUR = 3600
@@ -31,6 +31,7 @@ interface HostSpec {
 export function makeHost(sim: SimCluster, spec: HostSpec): SimNode {
   const now = sim.clock.now()
   const config = emptyConfig({ ticketKey: sim.random.hex(64), now: now - 6 * HOUR, authority: spec.authority })
+  config.access.roles = builtInRolesOf(sim.pve.version)
   installAccess(config)
   for (const entry of [LOCAL, LOCAL_LVM]) config.storages.set(entry.storage, structuredClone(entry))
   const node: SimNode = {
@@ -93,7 +94,6 @@ const LOCAL_LVM: StorageEntry = {
 }
 
 function installAccess({ access }: ClusterConfig) {
-  for (const [role, privs] of Object.entries(BUILT_IN_ROLES)) access.roles.set(role, new Set(privs))
   access.realms.set('pam', { realm: 'pam', type: 'pam', comment: 'Linux PAM standard authentication', options: {} })
   access.realms.set('pve', { realm: 'pve', type: 'pve', comment: 'Proxmox VE authentication server', options: {} })
   access.users.set('root@pam', { userid: 'root@pam', enable: true, expire: 0, groups: [], tokens: new Map() })

@@ -45,6 +45,17 @@ export function userOfTicket(config: ClusterConfig, ticket: string, now: number)
   return user && isValid(user, now) ? userid : undefined
 }
 
+/** The ticket of a login that still lacks its second factor. It names the kinds of factors, and opens nothing else. */
+export function makeTfaChallenge(config: ClusterConfig, userid: string, now: number): string {
+  const plain = `PVE:!tfa!${encodeURIComponent('{"totp":true}')}:${hexTime(now)}`
+  return `${plain}::${sign(config, `${plain}:${userid}`)}`
+}
+
+export function isTfaChallenge(config: ClusterConfig, userid: string, challenge: string, now: number): boolean {
+  const [, plain = '', hex = '', signature = ''] = /^(PVE:!tfa!\S+:([0-9A-F]{8}))::(\S+)$/.exec(challenge) ?? []
+  return isSigned(config, `${plain}:${userid}`, signature) && isFresh(config, hex, now)
+}
+
 export function makeCsrfToken(config: ClusterConfig, userid: string, now: number): string {
   return `${hexTime(now)}:${sign(config, `csrf:${hexTime(now)}:${userid}`)}`
 }

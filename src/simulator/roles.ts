@@ -1,4 +1,5 @@
 /** The built-in roles of Proxmox VE 9 with their privileges, as GET /access/roles lists them. */
+import type { SchemaVersion } from './schema/load.ts'
 
 const VM_CONFIG = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options'].map(
   (part) => `VM.Config.${part}`,
@@ -51,4 +52,27 @@ export const BUILT_IN_ROLES: Readonly<Record<string, readonly string[]>> = {
     ...['VM.Audit', 'VM.Backup', 'VM.Config.CDROM', 'VM.Config.Cloudinit', 'VM.Console', 'VM.PowerMgmt'],
     ...GUEST_AGENT.filter((priv) => priv !== 'VM.GuestAgent.Unrestricted'),
   ],
+}
+
+const ADDED_IN_9 = [...GUEST_AGENT, 'VM.Replicate']
+
+/** Source: the changelog of pve-access-control, and the privileges that each version's API schema names. */
+const UNKNOWN_PRIVILEGES = {
+  '8.4': ADDED_IN_9,
+  '7.2': [...ADDED_IN_9, ...MAPPING, 'SDN.Use', 'Sys.AccessNetwork', 'Sys.Incoming'],
+}
+
+/** Version 9 has dropped `VM.Monitor` from these roles. */
+const ROLES_WITH_MONITOR = ['Administrator', 'PVEAdmin', 'PVEVMAdmin']
+
+/** The built-in roles of a version. Its role Administrator has every privilege that the version knows. */
+export function builtInRolesOf(version: SchemaVersion): Map<string, Set<string>> {
+  const roles = new Map(Object.entries(BUILT_IN_ROLES).map(([role, privileges]) => [role, new Set(privileges)]))
+  if (version === '9.2') return roles
+  for (const [role, privileges] of roles) {
+    for (const privilege of UNKNOWN_PRIVILEGES[version]) privileges.delete(privilege)
+    if (ROLES_WITH_MONITOR.includes(role)) privileges.add('VM.Monitor')
+    if (privileges.size === 0 && role !== 'NoAccess') roles.delete(role)
+  }
+  return roles
 }

@@ -121,7 +121,15 @@ function readRole(ctx: Context) {
   return Object.fromEntries([...requireRole(ctx, ctx.str('roleid'))].map((priv) => [priv, 1]))
 }
 
+/** One privilege that this version does not know refuses the whole role. */
+function requireKnownPrivileges(ctx: Context): void {
+  const known = requireRole(ctx, 'Administrator')
+  const unknown = ctx.list('privs').find((privilege) => !known.has(privilege))
+  if (unknown !== undefined) throw badParams({ privs: `invalid format - invalid privilege '${unknown}'\n` })
+}
+
 function createRole(ctx: Context) {
+  requireKnownPrivileges(ctx)
   const roleid = ctx.str('roleid')
   if (/^PVE/i.test(roleid)) {
     throw badParams({ roleid: "cannot use role ID starting with the (case-insensitive) 'PVE' namespace" })
@@ -133,6 +141,7 @@ function createRole(ctx: Context) {
 }
 
 function updateRole(ctx: Context) {
+  requireKnownPrivileges(ctx)
   const roleid = ctx.str('roleid')
   if (isBuiltIn(roleid)) throw fail(`auto-generated role '${roleid}' cannot be modified`)
   return withCfsLock(ctx, USER_LOCK, 'update role failed: ', () => {

@@ -1,6 +1,7 @@
 /** Tickets and passwords. */
 import { badParams, fail, forbidden, PveFault } from '../fault.ts'
-import { isPassword, makeCsrfToken, makeTicket, userOfTicket } from '../login.ts'
+import { isPassword, isTfaChallenge, makeCsrfToken, makeTfaChallenge, makeTicket, userOfTicket } from '../login.ts'
+import type { User } from '../model/access.ts'
 import { logToCluster } from '../model.ts'
 import { hasPrivileges, isValid, privilegesOn } from '../permissions.ts'
 import { type Context, type Routes, requireEntry, withCfsLock } from '../router.ts'
@@ -15,10 +16,7 @@ async function createTicket(ctx: Context) {
   const userid = fullName(ctx)
   const user = ctx.config.access.users.get(userid)
   const password = ctx.str('password')
-  const known =
-    user !== undefined &&
-    isValid(user, ctx.now) &&
-    (isPassword(ctx.node, user, password) || userOfTicket(ctx.config, password, ctx.now) === userid)
+  const known = user !== undefined && isValid(user, ctx.now) && acceptProof(ctx, user, password)
   if (!known || !hasRequestedPrivileges(ctx, userid)) {
     await ctx.sim.clock.pause(3)
     throw new PveFault(401, 'authentication failure')
@@ -43,8 +41,19 @@ async function createTicket(ctx: Context) {
 const partialTicket = (ctx: Context, userid: string) => ({
   username: userid,
   NeedTFA: 1,
-  ticket: makeTicket(ctx.config, userid, ctx.now).replace('PVE:', 'PVE:!tfa!%7B%22totp%22%3Atrue%7D:'),
+  ticket: makeTfaChallenge(ctx.config, userid, ctx.now),
+  CSRFPreventionToken: makeCsrfToken(ctx.config, userid, ctx.now),
 })
+
+/** The parameter `password` holds a password, a ticket, or the response to `tfa-challenge` (PVE/API2/AccessControl.pm). */
+function acceptProof(ctx: Context, user: User, proof: string): boolean {
+  const challenge = ctx.optStr('tfa-challenge')
+  if (challenge === undefined) {
+    return isPassword(ctx.node, user, proof) || userOfTicket(ctx.config, proof, ctx.now) === user.userid
+  }
+  if (ctx.sim.pve.version === '7.2' && !ctx.flag('new-format')) return false
+  return isTfaChallenge(ctx.config, user.userid, challenge, ctx.now) && (user.tfaResponses?.delete(proof) ?? false)
+}
 
 function fullName(ctx: Context) {
   const username = ctx.str('username')

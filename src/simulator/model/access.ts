@@ -12,6 +12,8 @@ export interface User {
   password?: string
   /** The user has a second factor, so a password alone gives no ticket. */
   tfa?: boolean
+  /** The responses that pass the second factor, such as `totp:123456` or `recovery:KEY`. Each works once. */
+  tfaResponses?: Set<string>
   groups: string[]
   tokens: Map<string, Token>
 }
