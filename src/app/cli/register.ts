@@ -1,4 +1,5 @@
 import { Argument, type Command } from 'commander'
+import { newAppLink, manifest as slackManifest } from '../../chat/slack/manifest.ts'
 import { type Config, ConfigFaults, loadConfig } from '../../config.ts'
 import { type Bilingual, fill, type Language } from '../../core/language.ts'
 import { languageOption } from './terminal-language.ts'
@@ -13,17 +14,23 @@ export function configure(command: Command): void {
       ]),
     )
     .addOption(languageOption())
-    .option('--manifest', 'slack: print the manifest for an app that exists already')
-    .action(
-      async (
-        platform: string | undefined,
-        { language, manifest = false }: { language: Language; manifest?: boolean },
-      ) => {
-        if (platform === 'slack') return registerSlack(words[language], manifest)
-        const isRegistered = await registerDiscord(words[language], { isOptional: platform === undefined })
-        if (!isRegistered) process.exitCode = 1
-      },
-    )
+    .option('--manifest', 'slack: print the manifest for an app that exists already; the default into a pipe')
+    .option('--link', 'slack: print the link that creates the app, also into a pipe')
+    .action(async (platform: string | undefined, { language, manifest, link }: Options) => {
+      if (platform === 'slack') {
+        // Scripts read the manifest from a pipe, while a person at a terminal needs the link.
+        const wantsLink = link || (process.stdout.isTTY && !manifest)
+        return wantsLink ? printSlackLink(words[language]) : printSlackManifest()
+      }
+      const isRegistered = await registerDiscord(words[language], { isOptional: platform === undefined })
+      if (!isRegistered) process.exitCode = 1
+    })
+}
+
+interface Options {
+  language: Language
+  manifest?: boolean
+  link?: boolean
 }
 
 const en = {
@@ -70,15 +77,20 @@ const createAppToken = 'Basic Information → App-Level Tokens → Generate → 
 const copySigningSecret = 'Basic Information → App Credentials → Signing Secret → SLACK_SIGNING_SECRET'
 
 /** Works without a configuration: the app must exist before there are tokens to configure. */
-async function registerSlack(say: Words, asManifest: boolean): Promise<void> {
+function readSlackDelivery(): { publicUrl: string | undefined; socketMode: boolean } {
   const config = readConfig()
-  const { manifest, newAppLink } = await import('../../chat/slack/manifest.ts')
   const { signingSecret, appToken } = config?.chat.slack ?? {}
-  const socketMode = signingSecret === undefined || appToken !== undefined
-  const app = manifest({ publicUrl: config?.http.publicUrl, socketMode })
-  if (asManifest) return console.log(JSON.stringify(app, null, 2))
-  console.log(newAppLink(app))
-  console.error(fill(say.slackNext, { first: socketMode ? createAppToken : copySigningSecret }))
+  return { publicUrl: config?.http.publicUrl, socketMode: signingSecret === undefined || appToken !== undefined }
+}
+
+function printSlackManifest(): void {
+  console.log(JSON.stringify(slackManifest(readSlackDelivery()), null, 2))
+}
+
+function printSlackLink(say: Words): void {
+  const delivery = readSlackDelivery()
+  console.log(newAppLink(slackManifest(delivery)))
+  console.error(fill(say.slackNext, { first: delivery.socketMode ? createAppToken : copySigningSecret }))
 }
 
 /** Undefined if the configuration is missing or has faults. */
