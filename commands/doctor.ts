@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { State } from '../src/core/message.ts'
-import { type Check, type Verdict, worstOf } from '../src/doctor/port.ts'
+import { type Check, problemsFirst, type Verdict, worstOf } from '../src/doctor/port.ts'
 
-/** More do not fit into a card; `quorum doctor` in a shell prints all of them. */
+/** More do not fit into a card; `quorum doctor --all` in a shell prints all of them. */
 const mostNext = 8
 
 /** Checks the whole installation, and shows a command for each problem. */
@@ -29,7 +29,7 @@ export default defineCommand({
         commands: '{count} commands',
         next: 'Next step: {what}',
         more: 'More',
-        moreText: '{count} more next steps. To see all, in a shell: quorum doctor',
+        moreText: '{count} more next steps. To see all, in a shell: quorum doctor --all',
       },
     },
     es: {
@@ -45,7 +45,7 @@ export default defineCommand({
         commands: '{count} comandos',
         next: 'Siguiente paso: {what}',
         more: 'Más',
-        moreText: '{count} pasos más. Para ver todos, en una consola: quorum doctor',
+        moreText: '{count} pasos más. Para ver todos, en una consola: quorum doctor --all',
       },
     },
   },
@@ -56,7 +56,7 @@ export default defineCommand({
   async plan({ args, cluster, asker, services, say, signal }) {
     const { labels, verdicts } = services.words[asker.language]
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
-    const all = await services.doctor.examine({ language: asker.language, ...clusters, signal })
+    const all = problemsFirst(await services.doctor.examine({ language: asker.language, ...clusters, signal }))
     const checks = args.show === 'all' ? all : together(all, (count) => say('commands', { count }))
     const count = (verdict: Verdict) => all.filter((check) => check.verdict === verdict).length
     const worst = worstOf(all)

@@ -20,6 +20,7 @@ import type { KnownNodes } from '../proxmox/known-nodes.ts'
 import type { Proxmox, ProxmoxWriter } from '../proxmox/port.ts'
 import type { Redis } from '../store/redis.ts'
 import { lookAtRedis } from '../store/redis-look.ts'
+import { channelsOf } from './bot/channels.ts'
 import { optionsOf, trustOf } from './clusters.ts'
 import { explainer } from './explain-error.ts'
 import { accountsOf } from './oncall.ts'
@@ -113,10 +114,19 @@ export function lookAtInstallation(
   return {
     file: config.file,
     clusters: config.clusters.length,
+    clustersWithoutChannel: findClustersWithoutChannel(config),
     data: { dir, why: writeError(dir) },
     key: lookAtKey({ env, dataDir: dir }),
     oncall: labControl === undefined ? oncallLook(config, isBot) : undefined,
   }
+}
+
+function findClustersWithoutChannel(config: Config): string[] {
+  const { slack, discord, web } = config.chat
+  const connections: Record<string, unknown> = { slack: slack?.botToken, discord: discord?.token, web }
+  const isConnected = (target: string): boolean => Boolean(connections[target.split(':')[0]!])
+  const { posts } = channelsOf(config)
+  return config.clusters.map(({ name }) => name).filter((name) => !posts(name).some(isConnected))
 }
 
 /** Only the bot has the secret that the pager signs its webhooks with. */

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { linkSync, mkdirSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { shellLine } from '../core/shell.ts'
 import { ConfigFaults, type Fault, outside } from './faults.ts'
-import { type Env, unreadable } from './references.ts'
+import type { Env } from './references.ts'
+import { unreadable } from './text-file.ts'
 
 const keyLength = 32
 
@@ -56,7 +58,7 @@ export function lookAtKey({ env, dataDir }: { env: Env; dataDir: string }) {
 function readKey(file: string): Buffer | undefined {
   try {
     const shared = (statSync(file).mode & 0o077) !== 0
-    if (shared) throw new ConfigFaults([outside(file, 'may be read by other users', `Run: chmod 600 ${file}`)])
+    if (shared) throw new ConfigFaults([outside(file, 'may be read by other users', shellLine`Run: chmod 600 ${file}`)])
     const key = keyBytes(readFileSync(file, 'utf8'))
     if (key) return key
   } catch (error) {

@@ -26,6 +26,6 @@ async function chatCheck(platform: 'slack' | 'discord', look: ChatLook, say: Say
     if (missing === '') return result('pass', what, say('chatPass', { count: wanted.length }))
     return result('fail', what, say('chatMissing', { missing }), say(`${platform}Fix`))
   } catch (error) {
-    return result('unknown', what, say('unknown', { why: reason(error) }), say(`${platform}See`))
+    return result('fail', what, say('requestFailed', { why: reason(error) }), say(`${platform}See`))
   }
 }

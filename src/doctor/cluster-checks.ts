@@ -1,7 +1,9 @@
+import { hostOf } from '../config/address.ts'
+import { quoteForShell, shellLine } from '../core/shell.ts'
 import type { CertificateLook } from '../proxmox/certificate.ts'
 import type { ClusterStatus, Proxmox, Version } from '../proxmox/port.ts'
 import { grantLines } from './grant.ts'
-import { held, type TokenLook } from './rights.ts'
+import { held, type TokenLook, type TokenRights } from './rights.ts'
 import { type Found, reason, result, type Say } from './say.ts'
 
 export interface EndpointPorts {
@@ -16,20 +18,32 @@ export interface EndpointPorts {
 
 const dayMs = 24 * 60 * 60_000
 /**
- * Proxmox renews certificates two weeks before they expire. A pinned fingerprint then has to be updated, so the warning
- * comes earlier.
+ * Proxmox renews its built-in certificate 14 days before it expires, and one from ACME 30 days before. A pin stops working
+ * at the renewal, so its warning comes earlier than both.
  */
-const soonDays = { trusted: 14, pinned: 30 }
+const soonDays = { trusted: 14, pinned: 45 }
+const builtInIssuer = 'PVE Cluster Manager CA'
 
 export async function endpointCheck(ports: EndpointPorts, say: Say): Promise<Found> {
   const { endpoint, isPinned } = ports
   const look = await ports.certificate()
   if (look.kind === 'silent') {
-    const { hostname, port } = new URL(endpoint)
-    return result('fail', endpoint, say('endpointSilent', { why: look.why }), `nc -vz ${hostname} ${port || '443'}`)
+    const url = new URL(endpoint)
+    return result(
+      'fail',
+      endpoint,
+      say('endpointSilent', { why: look.why }),
+      `nc -vz ${hostOf(url)} ${url.port || '443'}`,
+    )
   }
   if (look.kind === 'other-certificate') {
-    return result('fail', endpoint, say('certificateOther', { got: look.got ?? '-' }), say('certificateRead'))
+    return result(
+      'fail',
+      endpoint,
+      say('certificateOther', { got: look.got ?? '-' }),
+      say('certificateRead'),
+      say('certificatePin'),
+    )
   }
   if (look.kind === 'untrusted') {
     return result('fail', endpoint, say('certificateUntrusted', { code: look.code }), say('certificateCa'))
@@ -38,7 +52,8 @@ export async function endpointCheck(ports: EndpointPorts, say: Say): Promise<Fou
   const version = await versionCheck(ports, say(isPinned ? 'pinned' : 'byCa', { days }), say)
   if (days >= (isPinned ? soonDays.pinned : soonDays.trusted)) return version
   const found = `${version.found}; ${days < 0 ? say('certificateOver') : say('certificateSoon', { days })}`
-  const renew = ['pvecm updatecerts --force', ...(isPinned ? [say('certificateRead')] : [])]
+  const renew = [look.issuer.includes(builtInIssuer) ? 'pvecm updatecerts --force' : say('certificateRenew')]
+  if (isPinned) renew.push(say('certificatePin'))
   return result(version.verdict === 'fail' ? 'fail' : 'warn', endpoint, found, ...version.next, ...renew)
 }
 
@@ -62,7 +77,7 @@ async function versionCheck(ports: EndpointPorts, certificate: string, say: Say)
   }
 }
 
-const isOld = ({ major, minor }: Version): boolean => major < 7 || (major === 7 && minor < 2)
+export const isOld = ({ major, minor }: Version): boolean => major < 7 || (major === 7 && minor < 2)
 
 const isTested = ({ major, minor }: Version): boolean =>
   major === 9 || (major === 8 && minor >= 4) || (major === 7 && minor === 2)
@@ -112,21 +127,21 @@ export type Look = TokenLook | 'none' | 'nobody'
 
 export function tokenCheck(kind: 'read' | 'act', look: Look, say: Say): Found {
   const what = say(kind === 'read' ? 'readToken' : 'actToken')
-  if (look === 'none') return result('unknown', what, say('tokenNone'), say('giveSecret'))
+  if (look === 'none') return result('fail', what, say('tokenNone'), say('giveSecret'))
   if (look === 'nobody') return result('unknown', what, say('tokenNobody'), 'quorum worker')
   const { token } = look
   if ('permissions' in look) return result('pass', what, say('tokenPass', { token }))
   if (look.trouble === 'unreachable') {
-    return result('unknown', what, say('tokenUnreachable', { token, raw: look.raw }))
+    return result('fail', what, say('tokenUnreachable', { token, raw: look.raw }), say('tokenRetry'))
   }
   const [user = '', name = ''] = token.split('!')
   // The token `read` has permissions of its own; the token `act` has those of its user.
-  const again = say('tokenAnew', { user, name, privsep: kind === 'read' ? 1 : 0 })
+  const again = say('tokenAnew', { user: quoteForShell(user), name, privsep: kind === 'read' ? 1 : 0 })
   return result(
     'fail',
     what,
     say('tokenRefused', { token }),
-    `pveum user token modify ${user} ${name} --expire 0`,
+    shellLine`pveum user token modify ${user} ${name} --expire 0`,
     again,
   )
 }
@@ -138,11 +153,15 @@ const audits = [
   { path: '/storage/{storage}', privilege: 'Datastore.Audit' },
 ]
 
+/** What a token lacks to see the whole cluster. */
+export const missingAudits = (permissions: TokenRights['permissions']): typeof audits =>
+  audits.filter(({ path, privilege }) => held(permissions, path, privilege) !== 'everywhere')
+
 /** Like `tokenCheck`, and checks that the token can see everything: Proxmox omits what a token may not see. */
 export function readTokenCheck(look: Look, say: Say): Found {
   const check = tokenCheck('read', look, say)
   if (typeof look === 'string' || !('permissions' in look)) return check
-  const missing = audits.filter(({ path, privilege }) => held(look.permissions, path, privilege) !== 'everywhere')
+  const missing = missingAudits(look.permissions)
   if (missing.length === 0) return check
   const lines = missing.flatMap(({ path, privilege }) =>
     grantLines(look, { path, privileges: [privilege] }, 'read', []),

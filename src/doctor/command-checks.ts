@@ -2,7 +2,7 @@ import type { Catalogue, Entry } from '../core/catalogue.ts'
 import { everyPrivilege, type Need, needsOf, privilegesByPath, type TokenKind } from '../core/needs.ts'
 import type { Look } from './cluster-checks.ts'
 import { grantLines } from './grant.ts'
-import { collectionOf, held } from './rights.ts'
+import { collectionOf, held, keepKnownPrivileges } from './rights.ts'
 import { type Found, result, type Say } from './say.ts'
 
 export interface Looks extends Record<TokenKind, Look> {
@@ -58,10 +58,10 @@ function missingPrivileges(
   }
   const { token } = look
   return privilegesByPath(needs, looks.major).flatMap(({ path, privileges }) =>
-    privileges.flatMap((privilege) => {
+    keepKnownPrivileges(privileges, look.roles).flatMap((privilege) => {
       const reach = held(look.permissions, path, privilege)
       if (reach === 'everywhere') return []
-      const all = everyPrivilege(catalogue, kind, looks.major)
+      const all = keepKnownPrivileges(everyPrivilege(catalogue, kind, looks.major), look.roles)
       const next = grantLines(look, { path, privileges: [privilege] }, kind, all)
       if (reach === 'nowhere') {
         return result('fail', '', say('commandMissing', { token, privilege, path: collectionOf(path) }), ...next)

@@ -4,6 +4,7 @@ import type { Catalogue } from '../core/catalogue.ts'
 import { needsOf, type TokenKind } from '../core/needs.ts'
 import type { CertificateLook } from '../proxmox/certificate.ts'
 import type { ClusterStatus, Proxmox } from '../proxmox/port.ts'
+import type { KeyFit } from '../store/key-fit.ts'
 import type { RedisLook } from '../store/redis-look.ts'
 import { type ChatLooks, chatChecks } from './chat-checks.ts'
 import {
@@ -16,7 +17,7 @@ import {
   tokenCheck,
 } from './cluster-checks.ts'
 import { commandChecks } from './command-checks.ts'
-import { faultChecks, type InstallationLook, installationChecks } from './installation-checks.ts'
+import { faultChecks, type InstallationLook, installationChecks, keyFitChecks } from './installation-checks.ts'
 import { isRedisLocal, type Locations, locationChecks, ownServicesAt, type Site } from './location-checks.ts'
 import type { Check, Doctor } from './port.ts'
 import { redisChecks } from './redis-checks.ts'
@@ -41,6 +42,8 @@ export interface DoctorPorts extends Locations {
   redis: Locations['redis'] & { look(): Promise<RedisLook> }
   clusters: readonly WatchedCluster[]
   chat: ChatLooks
+  /** Left out by a running bot, which has checked its key at the start. */
+  keyFit?(): Promise<KeyFit | 'unknown'>
   now(): number
 }
 
@@ -53,7 +56,8 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       const say = speaker(language)
       const wanted = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
       const isLocal = await isRedisLocal(ports)
-      const [redis, chat, examined] = await Promise.all([
+      const [keyFit, redis, chat, examined] = await Promise.all([
+        ports.keyFit?.(),
         redisChecks(ports.redis.at, isLocal, ports.redis.look, say),
         chatChecks(ports.chat, say),
         Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal }, say))),
@@ -63,7 +67,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       const sites = examined.map(({ site }) => site)
       return [
         ...placed({ area: 'installation' }, installation),
-        ...placed({ area: 'redis' }, redis),
+        ...placed({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', say)]),
         ...placed({ area: 'installation' }, await locationChecks(ports, sites, say)),
         ...placed({ area: 'chat' }, chat),
         ...examined.flatMap(({ checks }) => checks),

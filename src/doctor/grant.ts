@@ -1,4 +1,5 @@
 import type { TokenKind } from '../core/needs.ts'
+import { shellLine } from '../core/shell.ts'
 import type { AclEntry } from '../proxmox/port.ts'
 import { collectionOf, type TokenRights } from './rights.ts'
 
@@ -31,7 +32,7 @@ export function grantLines(
   const roleOf = (name: string) => rights.roles?.find((role) => role.name === name)
   const lines = new Set<string>()
   const put = (subject: { kind: string; id: string }, at: string, role: string) =>
-    lines.add(`pveum acl modify ${at} --${subject.kind}s '${subject.id}' --roles ${role}`)
+    lines.add(shellLine`pveum acl modify ${at} --${subject.kind}s ${subject.id} --roles ${role}`)
   for (const subject of subjectsOf(rights)) {
     const entries = nearest(rights.acl ?? [], subject.id, path)
     const has = new Set(entries.flatMap(({ role }) => roleOf(role)?.privileges ?? []))

@@ -25,6 +25,11 @@ export interface Doctor {
 export const worstOf = (checks: readonly Check[]): Verdict =>
   (['fail', 'warn', 'unknown'] as const).find((verdict) => checks.some((check) => check.verdict === verdict)) ?? 'pass'
 
+const worstFirst: readonly Verdict[] = ['fail', 'warn', 'unknown', 'pass']
+
+export const problemsFirst = (checks: readonly Check[]): Check[] =>
+  checks.toSorted((a, b) => worstFirst.indexOf(a.verdict) - worstFirst.indexOf(b.verdict))
+
 declare module '../core/services.ts' {
   interface Services {
     doctor: Doctor

@@ -1,4 +1,5 @@
 import type { RedisAddress } from '../config/redis-url.ts'
+import { shellLine } from '../core/shell.ts'
 import type { RedisLook } from '../store/redis-look.ts'
 import { type Found, reason, result, type Say } from './say.ts'
 
@@ -11,14 +12,22 @@ export async function redisChecks(
   look: () => Promise<RedisLook>,
   say: Say,
 ): Promise<Found[]> {
-  if (!at) return [result('unknown', 'Redis', say('redisUnset'), 'export REDIS_URL=redis://127.0.0.1:6379')]
+  if (!at) return [result('unknown', 'Redis', say('redisUnset'), 'quorum start')]
   const where = whereOf(at)
   const access = accessCheck(at, isLocal, where, say)
   try {
     const { info, config } = await look()
-    return [versionCheck(info, where, say), persistenceCheck(at, info, config, say), memoryCheck(at, info, say), access]
+    return [
+      versionCheck(info, where, say),
+      persistenceCheck(at, info, config, say),
+      memoryCheck(at, info, say),
+      ...restartChecks(info, say),
+      access,
+    ]
   } catch (error) {
-    return [result('fail', 'Redis', say('redisGone', { where, why: reason(error) }), `${cli(at)} ping`), access]
+    const why = reason(error)
+    const next = /certificate/i.test(why) ? say('redisCa') : `${cli(at)} ping`
+    return [result('fail', 'Redis', say('redisGone', { where, why }), next), access]
   }
 }
 
@@ -31,7 +40,7 @@ function whereOf(at: RedisAddress): string {
 
 /** A `redis-cli` command for this server. The URL may contain a password, so the command uses the variable. */
 function cli(at: RedisAddress): string {
-  if (at.kind === 'unix') return `redis-cli -s ${at.path}`
+  if (at.kind === 'unix') return shellLine`redis-cli -s ${at.path}`
   return at.kind === 'tcp' ? 'redis-cli -u "$REDIS_URL"' : `redis-cli -h ADDRESS_OF_${at.master}`
 }
 
@@ -60,6 +69,9 @@ function persistenceCheck(at: RedisAddress, info: RedisLook['info'], config: Red
   }
   return result('unknown', what, say('aofUnseen'), `${cli(at)} config get appendfsync`)
 }
+
+const restartChecks = (info: RedisLook['info'], say: Say): Found[] =>
+  info.run_id ? [] : [result('warn', say('restarts'), say('restartsUnseen'), say('restartsFix'))]
 
 function memoryCheck(at: RedisAddress, { maxmemory_policy: policy }: RedisLook['info'], say: Say): Found {
   const what = say('eviction')

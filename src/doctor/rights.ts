@@ -68,3 +68,12 @@ function reaches(permissions: TokenRights['permissions'], path: string, privileg
   if (alwaysReported.has(path)) return false
   return reaches(permissions, path.slice(0, path.lastIndexOf('/')) || '/', privilege, true)
 }
+
+/**
+ * Leaves out the privileges that this Proxmox does not know, since some came with a minor update. The role Administrator has
+ * all that it knows. Without that role in `roles`, all are kept.
+ */
+export function keepKnownPrivileges(privileges: readonly string[], roles: readonly AccessRole[] = []): string[] {
+  const known = roles.find(({ name }) => name === 'Administrator')?.privileges ?? privileges
+  return privileges.filter((privilege) => known.includes(privilege))
+}

@@ -3,23 +3,28 @@ import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { privilegeScript } from '../../src/access/least-privilege.ts'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { olderRoleLines, privilegeScript } from '../../src/access/least-privilege.ts'
 import { openToolDoctor, tableLines } from '../../src/app/cli/doctor.ts'
 import { reportRights } from '../../src/app/doctor.ts'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl } from '../../src/config.ts'
 import type { Language } from '../../src/core/language.ts'
 import { everyPrivilege, needsOf } from '../../src/core/needs.ts'
-import type { Check } from '../../src/doctor/port.ts'
+import { type Check, worstOf } from '../../src/doctor/port.ts'
+import { redisChecks } from '../../src/doctor/redis-checks.ts'
+import { summaryLines } from '../../src/doctor/report.ts'
 import { RightsBoard } from '../../src/doctor/rights-board.ts'
+import { speaker } from '../../src/doctor/say.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { ClusterConfig } from '../../src/simulator/model.ts'
 import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
 import { type PrivateRedis, startPrivateRedis } from '../../src/store/private-redis.ts'
 import { connect, type Redis } from '../../src/store/redis.ts'
+import { lookAtRedis } from '../../src/store/redis-look.ts'
 import { Seal } from '../../src/store/seal.ts'
 import { Shell } from '../fixtures/pveum.ts'
+import { forwardTo, listenAndHangUp } from '../fixtures/tcp.ts'
 
 const catalogue = await loadCatalogue()
 const everything = everyPrivilege(catalogue, 'act', 9)
@@ -128,6 +133,7 @@ describe('a token with all rights', () => {
       ({ area, verdict, what }) => verdict !== 'pass' && what !== 'root@pam' && area !== 'command',
     )
     expect(wanting.map(({ what, verdict }) => `${what}: ${verdict}`)).toEqual([
+      'Alert channel: warn',
       'On call: warn',
       'Pager: warn',
       'Heartbeat: warn',
@@ -184,7 +190,7 @@ test("a token with one of Proxmox's own roles gets a role beside it, and keeps w
   const lines = [...new Set(failed.flatMap(({ next }) => next))]
   expect(lines).toEqual([
     `pveum role add Quorum --privs "${everything.join(',')}"`,
-    "pveum acl modify / --users 'ops@pve' --roles Quorum",
+    'pveum acl modify / --users ops@pve --roles Quorum',
     "pveum acl modify / --tokens 'ops@pve!act' --roles Quorum",
     // A blueprint wants a token's rights for most of its parts, and root for the rest.
     'quorum worker --root',
@@ -245,7 +251,7 @@ describe('tokens and certificates', () => {
     const checks = await examine({ tls: { fingerprints: [wrong, sim.fingerprints[1]!] } })
     const first = of(checks, sim.endpoints[0]!)
     expect(first).toMatchObject({ verdict: 'fail', found: expect.stringContaining(sim.fingerprints[0]!) })
-    expect(first.next[0]).toContain('openssl x509')
+    expect(first.next.join()).toMatch(/pveproxy-ssl\.pem.*pve-ssl\.pem.*A pin ends with each renewal/)
     expect(of(checks, sim.endpoints[1]!)).toMatchObject({ verdict: 'pass', found: expect.stringContaining('pinned') })
   })
 
@@ -288,14 +294,26 @@ describe('Redis', () => {
   })
 
   test('one that does not answer is told, and everything else is looked at all the same', async () => {
-    const checks = await examine({ env: { REDIS_URL: 'redis://127.0.0.1:1' } })
+    const checks = await examine({ env: { REDIS_URL: `redis://127.0.0.1:${await listenAndHangUp()}` } })
     expect(of(checks, 'Redis')).toMatchObject({ verdict: 'fail', next: ['redis-cli -u "$REDIS_URL" ping'] })
     expect(of(checks, 'vm clone').verdict).toBe('pass')
   })
 
+  test('one without a run_id gets a warning', async () => {
+    const {
+      info: { run_id: _, ...info },
+      config,
+    } = await lookAtRedis(connection)
+    const checks = await redisChecks(parseRedisUrl(redis.url), true, async () => ({ info, config }), speaker('en'))
+    expect(checks.filter(({ verdict }) => verdict !== 'pass')).toMatchObject([
+      { what: 'Redis: restarts', verdict: 'warn' },
+    ])
+  })
+
   test('on another machine without TLS and password: worth a look', async () => {
-    const checks = await examine({ env: { REDIS_URL: 'redis://192.0.2.1:6379' } })
-    expect(of(checks, 'Redis: access')).toMatchObject({
+    const address = parseRedisUrl('redis://192.0.2.1:6379')
+    const checks = await redisChecks(address, false, () => lookAtRedis(connection), speaker('en'))
+    expect(checks.find(({ what }) => what === 'Redis: access')).toMatchObject({
       verdict: 'warn',
       found: '192.0.2.1:6379 is on another machine, without TLS, user and password',
     })
@@ -359,6 +377,23 @@ describe('least privilege', () => {
     expect(readFileSync(path, 'utf8').split(script)).toHaveLength(3)
   })
 
+  test.each([
+    ['8.4', 'Proxmox VE 8.2, 8.3, 8.4'],
+    ['7.2', 'Proxmox VE 7'],
+  ] as const)('Proxmox VE %s refuses the role of version 9 and accepts its own', async (pve, versions) => {
+    const older = await startSim({ port: 0, pve })
+    const onOlder = new Shell(older)
+    onTestFinished(() => onOlder.close().then(older.close))
+    await expect(onOlder.run(privilegeScript(catalogue)[0]!)).rejects.toThrow('invalid privilege')
+    await onOlder.run(olderRoleLines(catalogue)[versions]!)
+    expect(older.cluster.nodes[0]!.config.access.roles.get('Quorum')!.has('SDN.Use')).toBe(pve === '8.4')
+  })
+
+  test('a privilege that this Proxmox does not know yet is not asked for', async () => {
+    access().roles.get('Administrator')!.delete('Sys.AccessNetwork')
+    expect(commandsThat(await examine(), 'fail')).toEqual([])
+  })
+
   test('what it makes is enough for every command', async () => {
     access().users.delete('quorum@pve')
     access().acl = access().acl.filter(({ ugid }) => !ugid.startsWith('quorum@pve'))
@@ -370,4 +405,33 @@ describe('least privilege', () => {
     expect(checks.filter(({ area, verdict }) => area !== 'installation' && verdict === 'fail')).toEqual([])
     expect(of(checks, 'Token `read`').verdict).toBe('pass')
   })
+})
+
+describe('in a terminal', () => {
+  test.each(['en', 'es'] as const)('problems come first and fit on one screen (%s)', async (language) => {
+    const checks = await examine({ act: await tokenWith('PVEAuditor', 1) }, language)
+    const lines = summaryLines(checks, language, 80)
+    expect(lines[0]).toMatch(/^✗ main \/ .*ops@pve!act/)
+    expect(lines[1]).toContain('pveum role add Quorum')
+    expect(lines.at(-1)).toContain('quorum doctor --all')
+    expect(lines.reduce((rows, line) => rows + Math.ceil((line.length || 1) / 80), 0)).toBeLessThanOrEqual(22)
+  })
+
+  test('it fails when the nodes answer but no request can be made', async () => {
+    expect(worstOf(await examine({ env: { READ: undefined, ACT: undefined } }))).toBe('fail')
+    expect(worstOf(await examine({ env: { READ: `${secret}…`, ACT: `${secret}…` } }))).toBe('fail')
+  })
+})
+
+test('an alert channel counts only in a chat that is connected', async () => {
+  const channels = [{ post: ['web:general'] }]
+  expect(of(await examine({ more: { channels } }), 'Alert channel').verdict).toBe('warn')
+  expect(of(await examine({ more: { channels, chat: { web: {} } } }), 'Alert channel').verdict).toBe('pass')
+})
+
+test('a node at an IPv6 address passes', async () => {
+  const endpoint = await forwardTo(sim.endpoints[0]!, '::1')
+  const checks = await examine({ endpoints: [endpoint], tls: { fingerprints: sim.fingerprints } })
+  expect(of(checks, endpoint).verdict).toBe('pass')
+  expect(of(await examine({ endpoints: [endpoint] }), endpoint).verdict).toBe('pass')
 })

@@ -6,6 +6,7 @@ import { openToolDoctor } from '../../src/app/cli/doctor.ts'
 import type { Language } from '../../src/core/language.ts'
 import { type OncallLook, oncallChecks } from '../../src/doctor/oncall-checks.ts'
 import { speaker } from '../../src/doctor/say.ts'
+import { listenAndHangUp } from '../fixtures/tcp.ts'
 
 let folder: string
 beforeAll(async () => {
@@ -19,7 +20,7 @@ async function found(more: object, language: Language = 'en') {
   const token = { id: 'quorum@pve!bot', secret: '11111111-2222-4333-8444-555555555555' }
   const cluster = {
     name: 'main',
-    endpoints: ['https://127.0.0.1:1'],
+    endpoints: [`https://127.0.0.1:${await listenAndHangUp()}`],
     token,
     tls: { fingerprints: [`${'AB:'.repeat(31)}AB`] },
   }

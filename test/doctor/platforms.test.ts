@@ -56,14 +56,14 @@ test('a missing scope and missing permissions are named, with what to do', async
   expect(enEspanol).toMatchObject({ verdict: 'fail', found: 'faltan: files:write, users:read' })
 })
 
-test('a bot that is in none of its servers, and a Slack that is away: not known, and why', async () => {
+test('a bot that is in none of its servers, and a revoked Slack token: both fail, and say why', async () => {
   const slack = await startSlack({ users: [], channels: [] })
   onTestFinished(() => slack.close())
   slack.error('auth.test', 'token_revoked')
   const access = { botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log }
   const { interactive } = openClients({ ...access, names: { members: false, groups: false } })
   const found = await checked(() => lookAtScopes(interactive), await discordWith([], ['1']))
-  expect(found.map(({ verdict }) => verdict)).toEqual(['unknown', 'unknown'])
+  expect(found.map(({ verdict }) => verdict)).toEqual(['fail', 'fail'])
   expect(found[0]!.found).toContain('token_revoked')
   expect(found[1]!.found).toContain('none of the servers')
 })

@@ -1,11 +1,14 @@
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Command } from 'commander'
 import { ConfigFaults, type Env, loadConfig, loadKey, lookAtKey, readEnvironment } from '../../config.ts'
 import type { Language } from '../../core/language.ts'
 import type { ChatLooks } from '../../doctor/chat-checks.ts'
 import { createDoctor } from '../../doctor/doctor.ts'
-import { type Check, type Doctor, worstOf } from '../../doctor/port.ts'
+import { type Check, type Doctor, problemsFirst, worstOf } from '../../doctor/port.ts'
+import { marks, nameOf, summaryLines } from '../../doctor/report.ts'
 import { RightsBoard } from '../../doctor/rights-board.ts'
+import { checkKeyFit } from '../../store/key-fit.ts'
 import { connect, type Redis } from '../../store/redis.ts'
 import { lookAtRedis } from '../../store/redis-look.ts'
 import { Seal } from '../../store/seal.ts'
@@ -15,14 +18,18 @@ import { loadCatalogue, words } from '../runtime.ts'
 import { languageOption } from './terminal-language.ts'
 
 const examineWithinMs = 30_000
+const columnsOfPipe = 120
 
 /** Exits with 1 if a check fails. */
 export function configure(command: Command): void {
-  command.addOption(languageOption()).action(async ({ language }: { language: Language }) => {
+  command.addOption(languageOption()).option('--all', 'print every check, also those that pass', false)
+  command.action(async ({ language, all }: { language: Language; all: boolean }) => {
     const { examine, close } = await openToolDoctor()
     try {
       const checks = await examine({ language, signal: AbortSignal.timeout(examineWithinMs) })
-      for (const line of tableLines(checks, language)) console.log(line)
+      const columnCount = process.stdout.columns || columnsOfPipe
+      const lines = all ? tableLines(problemsFirst(checks), language) : summaryLines(checks, language, columnCount)
+      console.log(lines.join('\n'))
       process.exitCode = worstOf(checks) === 'fail' ? 1 : 0
     } finally {
       await close()
@@ -40,8 +47,8 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
   const redis = at && connect(at, 'request', () => {})
   // This connection refuses commands until it is ready, so wait before reading from it.
   const noRedis = redis ? await requireReady(redis).catch((error: Error) => error) : new Error('REDIS_URL')
-  const seal = read && openSeal(read.environment.dataDir, env)
-  const board = redis && seal && read && new RightsBoard(redis, read.config.redis.prefix, seal)
+  const key = read && findKey(read.environment.dataDir, env)
+  const board = redis && key && read && new RightsBoard(redis, read.config.redis.prefix, new Seal(key))
   const clusters = read ? read.config.clusters.map((cluster) => watchCluster(cluster, read.config, board)) : []
   const doctor = createDoctor({
     catalogue: await loadCatalogue(),
@@ -52,6 +59,12 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
     redis: { at, look: () => (noRedis ? Promise.reject(noRedis) : lookAtRedis(redis!)) },
     clusters,
     chat: chatLooks(read?.config.chat ?? {}),
+    async keyFit() {
+      if (!redis || noRedis || !read) return 'unknown'
+      // Without a key the next start would create one, which opens stored data no better than a random one.
+      const store = { redis, prefix: read.config.redis.prefix, key: key ?? randomBytes(32) }
+      return checkKeyFit(store).catch(() => 'unknown' as const)
+    },
     network,
     now: Date.now,
   })
@@ -74,9 +87,9 @@ function attempt<T>(read: () => T): T | ConfigFaults {
 }
 
 /** Undefined if the key is missing or wrong, which another check reports. Does not create a key. */
-function openSeal(dataDir: string, env: Env | undefined): Seal | undefined {
+function findKey(dataDir: string, env: Env | undefined): Buffer | undefined {
   const key = attempt(() => (lookAtKey({ env, dataDir }).kind === 'none' ? undefined : loadKey({ env, dataDir })))
-  return key === undefined || key instanceof ConfigFaults ? undefined : new Seal(key)
+  return key instanceof ConfigFaults ? undefined : key
 }
 
 async function requireReady(redis: Redis): Promise<void> {
@@ -95,11 +108,9 @@ function chatLooks({ slack, discord }: Partial<ReturnType<typeof loadConfig>['ch
   }
 }
 
-const marks = { pass: '✓', warn: '!', fail: '✗', unknown: '?' } as const
-
 /** A line for each check, followed by the commands that fix it. */
 export function tableLines(checks: readonly Check[], language: Language): string[] {
-  const names = checks.map(({ cluster, what }) => (cluster ? `${cluster} / ${what}` : what))
+  const names = checks.map(nameOf)
   const { verdicts } = words[language]
   const nameWidth = Math.min(44, Math.max(...names.map((name) => name.length)))
   const verdictWidth = Math.max(...Object.values(verdicts).map((word) => word.length))
