@@ -33,7 +33,8 @@ export function createCredentials(auth: Auth, login: Login, now: () => number): 
 }
 
 function tokenCredentials(token: { id: string; secret: Secret | string }): Credentials {
-  const [, user, tokenid] = /^([^\s!@]+@[^\s!@]+)!([^\s!=]+)$/.exec(token.id) ?? []
+  // The name of a user can be an e-mail address: the realm follows the last @.
+  const [, user, tokenid] = /^([^\s!]+@[^\s!@]+)!([^\s!=]+)$/.exec(token.id) ?? []
   if (user === undefined || tokenid === undefined) {
     throw new TypeError('a token id is user@realm!name, such as quorum@pve!bot')
   }
@@ -59,7 +60,7 @@ export const removeSecrets = (text: string, secrets: readonly string[]): string 
 const ticketValidMs = 2 * 60 * 60_000
 const renewAfterMs = ticketValidMs / 2
 
-const TicketReply = z.object({
+export const TicketReply = z.object({
   ticket: z.string().min(1),
   CSRFPreventionToken: z.string().optional(),
   NeedTFA: Flag,

@@ -11,13 +11,13 @@ const used = {
   'Read Message History': PermissionFlagsBits.ReadMessageHistory,
 }
 
-interface Access {
+export interface Access {
   token: Secret
   /** Ends in `/api`; absent: Discord's own. */
   apiUrl?: string | undefined
 }
 
-function restOf({ token, apiUrl }: Access): REST {
+export function restOf({ token, apiUrl }: Access): REST {
   const api = apiUrl === undefined ? {} : { api: apiUrl }
   return new REST({ ...api, retries: 0, timeout: 5000 }).setToken(token.reveal())
 }

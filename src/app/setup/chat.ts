@@ -1,0 +1,41 @@
+import { identity } from '../../config/people-kinds.ts'
+import { UserError } from '../cli/user-error.ts'
+import { adminQuestion, type ChatAnswers, readNameOrId } from './chat-answers.ts'
+import { type Platform, platforms, type SetupContext } from './context.ts'
+
+/** The SDK of a platform takes long to load, so only the chosen one is imported. */
+export async function askForChat(context: SetupContext): Promise<ChatAnswers | 'keep'> {
+  switch (await choosePlatform(context)) {
+    case 'slack':
+      return (await import('./slack.ts')).askForSlack(context)
+    case 'discord':
+      return (await import('./discord.ts')).askForDiscord(context)
+    case 'web':
+      return askForWebChat(context)
+    case 'keep':
+      return 'keep'
+  }
+}
+
+async function choosePlatform({ flags, dialog, say, installation }: SetupContext): Promise<Platform | 'keep'> {
+  if (flags.chat) return flags.chat
+  if (flags.slackBotToken || flags.slackAppToken) return 'slack'
+  if (flags.discordToken) return 'discord'
+  const { chat, channels } = installation.config
+  const configured = platforms.find((platform) => chat[platform])
+  const isComplete = configured && channels.length > 0 && !flags.admin && !flags.channel
+  const first = isComplete ? 'keep' : (configured ?? 'slack')
+  const labels = { keep: say('chatKeep'), slack: 'Slack', discord: 'Discord', web: say('chatWeb') }
+  const others = platforms.filter((platform) => platform !== first).map((value) => ({ value, label: labels[value] }))
+  return dialog.choose(say('chat'), [{ value: first, label: labels[first] }, ...others])
+}
+
+async function askForWebChat(context: SetupContext): Promise<ChatAnswers> {
+  const { dialog, say } = context
+  const admin = await dialog.ask(adminQuestion('web', context), async (typed) => {
+    const name = readNameOrId(typed)
+    if (!identity.safeParse(`web:${name}`).success) throw new UserError(say('nameMalformed'))
+    return { id: name, names: [name] }
+  })
+  return { platform: 'web', settings: { signIn: 'link' }, secrets: [], admin, channelId: 'general' }
+}

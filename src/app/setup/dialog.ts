@@ -1,0 +1,63 @@
+import { UserError } from '../cli/user-error.ts'
+import type { Say } from './texts.ts'
+
+export interface Question {
+  message: string
+  /** The flag that answers it. */
+  flag: string
+  /** An answer that is tried before anybody is asked. */
+  answer?: string | undefined
+  /** What Enter accepts, and what is used when nobody can be asked. */
+  suggestion?: string | undefined
+}
+
+export interface Choice<T extends string> {
+  value: T
+  label: string
+}
+
+/** Tests an answer and returns what it stands for. @throws UserError with the reason and the next step */
+export type Accept<T> = (answer: string) => Promise<T>
+
+/** How the steps of the setup talk to the person: with prompts in a terminal, or by flags alone. */
+export interface Dialog {
+  ask<T>(question: Question, accept: Accept<T>): Promise<T>
+  askSecret<T>(question: Question, accept: Accept<T>): Promise<T>
+  /** The first choice is the default. */
+  choose<T extends string>(message: string, choices: readonly [Choice<T>, ...Choice<T>[]]): Promise<T>
+  /** Asks before the changes that the person has described. Flags need no such question. */
+  confirmChanges(message: string): Promise<void>
+  /** Asks for what only a person can check or do. Without a terminal the setup ends with `refusal`. */
+  requirePerson(message: string, refusal: string): Promise<void>
+  info(text: string): void
+  /** Prints a link in one piece, so that it can be clicked or copied. */
+  link(url: string): void
+  success(text: string): void
+  warn(text: string): void
+  finish(text: string): void
+}
+
+/** Never asks: a missing or wrong answer ends the setup and names its flag. */
+export function createFlagDialog(say: Say, print: (text: string) => void): Dialog {
+  async function ask<T>({ message, flag, answer, suggestion }: Question, accept: Accept<T>): Promise<T> {
+    const value = answer || suggestion
+    if (!value) throw new UserError(say('flagMissing', { flag, message }))
+    try {
+      return await accept(value)
+    } catch (error) {
+      throw error instanceof UserError ? new UserError(`${flag}: ${error.message}`) : error
+    }
+  }
+  return {
+    ask,
+    askSecret: ask,
+    choose: async (_message, [first]) => first.value,
+    confirmChanges: async () => {},
+    requirePerson: (_message, refusal) => Promise.reject(new UserError(refusal)),
+    info: print,
+    link: print,
+    success: (text) => print(`✓ ${text}`),
+    warn: (text) => print(`! ${text}`),
+    finish: print,
+  }
+}

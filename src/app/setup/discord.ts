@@ -1,0 +1,77 @@
+import { type Access, inviteLink, lookAtPermissions } from '../../chat/discord/permissions.ts'
+import { listServers, listTextChannels, postText, searchMembers } from '../../chat/discord/setup.ts'
+import { Secret } from '../../core/secret.ts'
+import {
+  adminQuestion,
+  type ChatAnswers,
+  channelQuestion,
+  findByNameOrId,
+  type Named,
+  readApiUrl,
+  readNameOrId,
+  requireAllGranted,
+} from './chat-answers.ts'
+import { readToken, refuseWith, type SetupContext } from './context.ts'
+
+export async function askForDiscord(context: SetupContext): Promise<ChatAnswers> {
+  const { dialog, say, installation } = context
+  const access = await askForToken(context)
+  const server = await askForServer(access, context)
+  dialog.success(say('discordConnected', { server: server.names[0] }))
+
+  const admin = await dialog.ask(adminQuestion('discord', context), async (typed) => {
+    const nameOrId = readNameOrId(typed)
+    return findByNameOrId(
+      nameOrId,
+      await searchMembers(access, server.id, nameOrId).catch(refuseWith(say, 'memberUnread')),
+      say,
+    )
+  })
+  const channelId = await dialog.ask(channelQuestion('discord', context), async (typed) => {
+    const channels = await listTextChannels(access, server.id).catch(refuseWith(say, 'discordPostFailed'))
+    const { id } = findByNameOrId(readNameOrId(typed), channels, say)
+    await postText(access, id, say('testMessage')).catch(refuseWith(say, 'discordPostFailed'))
+    return id
+  })
+  dialog.success(say('testMessageSent'))
+
+  const guilds = [...new Set([...(installation.config.chat.discord?.guilds ?? []), server.id])]
+  const secrets = [{ key: 'token', variable: 'DISCORD_TOKEN', value: access.token.reveal() }]
+  return { platform: 'discord', settings: { guilds, apiUrl: access.apiUrl }, secrets, admin, channelId }
+}
+
+function askForToken({ flags, dialog, say, installation }: SetupContext): Promise<Access> {
+  const saved = installation.config.chat.discord
+  const apiUrl = flags.discordApiUrl ? readApiUrl(flags.discordApiUrl, '/api', say) : saved?.apiUrl
+  const answer = flags.discordToken || saved?.token?.reveal() || installation.env.DISCORD_TOKEN
+  if (!answer) {
+    dialog.info(say('discordCreate'))
+    dialog.link('https://discord.com/developers/applications')
+  }
+  return dialog.askSecret(
+    { message: say('discordToken'), flag: '--discord-token (DISCORD_TOKEN)', answer },
+    async (pasted) => {
+      const access = { token: new Secret(readToken(pasted, say)), apiUrl }
+      await listServers(access).catch(refuseWith(say, 'chatTokenFailed'))
+      return access
+    },
+  )
+}
+
+async function askForServer(access: Access, { flags, dialog, say, installation }: SetupContext): Promise<Named> {
+  dialog.info(say('discordInvite'))
+  dialog.link(await inviteLink(access))
+  let servers = await listServers(access)
+  while (servers.length === 0) {
+    await dialog.requirePerson(say('discordInvited'), say('discordNoServer'))
+    servers = await listServers(access)
+  }
+  const names = servers.map((server) => server.names[0])
+  const suggestion = servers.length === 1 ? names[0] : installation.config.chat.discord?.guilds[0]
+  const message = say('discordServer', { names: names.join(', ') })
+  return dialog.ask({ message, flag: '--discord-server', answer: flags.discordServer, suggestion }, async (typed) => {
+    const server = findByNameOrId(typed, await listServers(access), say)
+    requireAllGranted(await lookAtPermissions({ ...access, guilds: [server.id] }), 'discordPermissionsMissing', say)
+    return server
+  })
+}

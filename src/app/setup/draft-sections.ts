@@ -1,0 +1,126 @@
+import { randomBytes } from 'node:crypto'
+import { dirname, join } from 'node:path'
+import { readEnvFile } from '../../config/env-file.ts'
+import { loadKey, lookAtKey, readEnvironment } from '../../config.ts'
+import { Secret } from '../../core/secret.ts'
+import { type ChatAnswers, isFullAdminGrant } from './chat-answers.ts'
+import { findFreeName, type SetupContext } from './context.ts'
+import type { Draft } from './draft.ts'
+import type { ClusterNodes } from './nodes.ts'
+import type { Tokens } from './proxmox-access.ts'
+import type { Trust } from './trust.ts'
+
+function pathOf({ configured }: ClusterNodes, { installation }: SetupContext): [string, number] {
+  const { clusters } = installation.config
+  return ['clusters', configured ? clusters.indexOf(configured) : clusters.length]
+}
+
+export function draftCluster(draft: Draft, cluster: ClusterNodes, trust: Trust, context: SetupContext): void {
+  const { name, endpoints, configured } = cluster
+  const path = pathOf(cluster, context)
+  if (!configured) draft.append(['clusters'], { name })
+  if (configured?.endpoints.join() !== endpoints.join()) draft.set([...path, 'endpoints'], endpoints)
+  if (trust.kind === 'system') draft.delete([...path, 'tls'])
+  if (trust.kind === 'pins') draft.set([...path, 'tls'], { fingerprints: trust.fingerprints })
+  if (trust.kind === 'authority') {
+    const ca = `tls/${name}-ca.pem`
+    draft.set([...path, 'tls'], { ca })
+    draft.otherFiles.push({ path: join(dirname(context.installation.configPath), ca), text: trust.pem, mode: 0o644 })
+  }
+}
+
+export function draftTokens(draft: Draft, cluster: ClusterNodes, tokens: Tokens, context: SetupContext): void {
+  const path = pathOf(cluster, context)
+  const hasOtherClusters = context.installation.config.clusters.some(({ name }) => name !== cluster.name)
+  const prefix = hasOtherClusters ? `PVE_${cluster.name.toUpperCase().replace(/\W/g, '_')}` : 'PVE'
+  for (const kind of ['read', 'act'] as const) {
+    if (tokens[kind] === cluster.configured?.tokens[kind]) continue
+    draft.delete([...path, 'token'])
+    draft.set([...path, 'tokens', kind], { id: tokens[kind].id })
+    draft.setSecret(
+      [...path, 'tokens', kind, 'secret'],
+      `${prefix}_${kind.toUpperCase()}_SECRET`,
+      tokens[kind].secret.reveal(),
+    )
+  }
+}
+
+export function draftChat(draft: Draft, chat: ChatAnswers, clusterName: string, context: SetupContext): void {
+  const { config, shellEnv } = context.installation
+  const saved: Record<string, unknown> = config.chat[chat.platform] ?? {}
+  for (const { key, variable, value } of chat.secrets) {
+    // An unchanged token stays where it is, which may be a file of its own. One from the shell would end with the shell.
+    const isSaved = saved[key] instanceof Secret && saved[key].reveal() === value && !shellEnv[variable]
+    if (!isSaved) draft.setSecret(['chat', chat.platform, key], variable, value)
+  }
+  for (const [key, value] of Object.entries(chat.settings)) {
+    if (value) draft.set(['chat', chat.platform, key], value)
+  }
+  const target = `${chat.platform}:${chat.channelId}`
+  const isListed = config.channels.some(
+    ({ cluster = clusterName, post }) => cluster === clusterName && post.includes(target),
+  )
+  if (!isListed) draft.append(['channels'], { post: [target], language: context.flags.language })
+  draftAdmin(draft, chat, context)
+}
+
+/** The first admin is also on call, so that a failure reaches a person and not only a channel. */
+function draftAdmin(draft: Draft, chat: ChatAnswers, context: SetupContext): void {
+  const admins = context.installation.config.roles.filter(isFullAdminGrant).flatMap(({ who }) => who)
+  const name = draftPerson(draft, chat, admins, context)
+  const isAdmin = admins.includes(name) || admins.includes(`${chat.platform}:${chat.admin.id}`)
+  if (!isAdmin) draft.append(['roles'], { role: 'admin', who: [name] })
+  if (!draft.has(['oncall', 'rotation'])) draft.set(['oncall', 'rotation'], { everyone: [name] })
+}
+
+/** Returns the name of the admin under `people`. */
+function draftPerson(
+  draft: Draft,
+  { platform, admin }: ChatAnswers,
+  admins: string[],
+  { installation, flags }: SetupContext,
+): string {
+  const { people } = installation.config
+  const account = `${platform}:${admin.id}`
+  const listed = people.find(({ ids }) => ids.includes(account))
+  if (listed) return listed.name
+  const wanted =
+    admin.names[0]
+      ?.slice(0, 50)
+      .match(/[\p{L}\p{N}]+/gu)
+      ?.join('.') ?? 'admin'
+  // As two people, an admin with accounts in two chats could approve their own requests.
+  const sameAdmin = people.find(
+    ({ name, ids }) => name === wanted && admins.includes(name) && !ids.some((id) => id.startsWith(platform)),
+  )
+  if (sameAdmin) {
+    draft.append(['people', people.indexOf(sameAdmin), 'ids'], account)
+    return sameAdmin.name
+  }
+  const name = findFreeName(
+    wanted,
+    people.map((person) => person.name),
+  )
+  draft.append(['people'], { name, ids: [account], language: flags.language })
+  return name
+}
+
+/** What only a new quorum.yaml gets. Without `solo`, its only admin could never delete a VM. */
+export function draftFirstSettings(draft: Draft, { say }: SetupContext): void {
+  draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')
+  draft.set(['approvals', 'solo'], '5m')
+  for (const section of ['clusters', 'channels', 'roles', 'oncall', 'approvals'] as const) {
+    draft.explain(section, say(`${section}Comment`))
+  }
+}
+
+/** Stored data opens only with the key that signed it, so a key that exists is never replaced. */
+export function draftKey(draft: Draft, { installation, dialog, say }: SetupContext): void {
+  const { env, config, configPath } = installation
+  if (readEnvFile({ QUORUM_CONFIG: configPath }).QUORUM_KEY) return
+  const place = { env, dataDir: readEnvironment(env).dataDir }
+  if (lookAtKey(place).kind !== 'none') draft.variables.QUORUM_KEY = loadKey(place).toString('hex')
+  // A container or a service may have run with this configuration and a key in its own data folder.
+  else if (config.clusters.length > 0) dialog.warn(say('keyElsewhere', { dataDir: place.dataDir }))
+  else draft.variables.QUORUM_KEY = randomBytes(32).toString('hex')
+}

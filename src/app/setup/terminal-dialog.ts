@@ -1,0 +1,68 @@
+import type { Readable, Writable } from 'node:stream'
+import { confirm, intro, log, outro, password, select, text } from '@clack/prompts'
+import { UserError } from '../cli/user-error.ts'
+import type { Accept, Choice, Dialog, Question } from './dialog.ts'
+import type { Say } from './texts.ts'
+
+/** The person has ended the setup. Unlike a wrong answer, this is not followed by the same question. */
+class Cancelled extends Error {}
+
+/** Asks for what the flags leave open, and again after a wrong answer. */
+export function openTerminalDialog(say: Say, streams: { input: Readable; output: Writable }): Dialog {
+  async function answerTo<T>(prompt: Promise<T | symbol>): Promise<T> {
+    const answer = await prompt
+    if (typeof answer === 'symbol') throw new Cancelled(say('cancelled'))
+    return answer
+  }
+
+  async function askUntilAccepted<T>(
+    question: Question,
+    prompt: () => Promise<string | symbol>,
+    accept: Accept<T>,
+  ): Promise<T> {
+    let answer = question.answer ?? ''
+    for (;;) {
+      while (!answer) answer = await answerTo(prompt())
+      try {
+        return await accept(answer)
+      } catch (error) {
+        if (!(error instanceof UserError)) throw error
+        log.error(error.message, streams)
+        answer = ''
+      }
+    }
+  }
+
+  async function requireYes(options: { message: string; initialValue: boolean }): Promise<void> {
+    const isYes = await answerTo(confirm({ ...streams, ...options, active: say('yes'), inactive: 'No' }))
+    if (!isYes) throw new Cancelled(say('cancelled'))
+  }
+
+  intro(say('intro'), streams)
+  return {
+    ask(question, accept) {
+      const { message, suggestion = '' } = question
+      const options = { ...streams, message, placeholder: suggestion, defaultValue: suggestion }
+      return askUntilAccepted(
+        question,
+        () => text(options),
+        (answer) => accept(answer.trim()),
+      )
+    },
+    askSecret: (question, accept) =>
+      askUntilAccepted(question, () => password({ ...streams, message: question.message }), accept),
+    async choose<T extends string>(message: string, choices: readonly Choice<T>[]): Promise<T> {
+      // The library has its instructions in English only.
+      return (await answerTo(
+        select<string>({ ...streams, message, options: [...choices], showInstructions: false }),
+      )) as T
+    },
+    confirmChanges: (message) => requireYes({ message, initialValue: true }),
+    requirePerson: (message) => requireYes({ message, initialValue: false }),
+    info: (message) => log.info(message, streams),
+    link: (url) => void streams.output.write(`\n${url}\n\n`),
+    success: (message) => log.success(message, streams),
+    warn: (message) => log.warn(message, streams),
+    finish: (message) => outro(message, streams),
+  }
+}

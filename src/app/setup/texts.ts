@@ -1,0 +1,240 @@
+import { fill, type Language, type Same, type Values } from '../../core/language.ts'
+
+const en = {
+  intro: 'Quorum setup. Nothing is saved before the last question.',
+  yes: 'Yes',
+  cancelled: 'Cancelled.',
+  flagMissing: 'Missing option {flag}: {message}\nAll options: quorum setup --help',
+  folderUnwritable: 'Cannot write to {folder} ({why}). Run quorum setup in a folder of your own.',
+  nameMalformed: 'Use only letters, digits, dots, hyphens and underscores.',
+  tokenMalformed: 'This is not a token: it has spaces or other characters that tokens do not have. Copy it again.',
+
+  node: 'Address of a Proxmox node, such as 10.0.0.1 or pve1.example.com',
+  nodeMalformed: 'Write a name or an IP address, or https://ADDRESS:8006. Proxmox does not answer over http.',
+  nodeSilent: '{endpoint} does not answer ({why}). Check the address, the port and the firewall.',
+  noNodeAnswers: 'No node answers. Give the address of one that is online.',
+  clusterName: 'Name of this cluster. A configured name ({names}) replaces its addresses; a new name adds a cluster',
+  nodeOfOtherCluster: 'This address belongs to the cluster {name}. Use that name.',
+  certificate:
+    'Certificate of {endpoint}\nSubject: {subject}\nIssuer: {issuer}\nValid until: {date}\nFingerprint (SHA-256):\n{fingerprint}',
+  compareCertificate:
+    'Compare it on the node: System → Certificates, or pvenode cert info.\nSee pveproxy-ssl.pem if it is listed, otherwise pve-ssl.pem.',
+  sameFingerprint: 'Is the fingerprint the same?',
+  fingerprintMissing:
+    'The certificate is not confirmed. If the node shows the same fingerprint, add: --fingerprint {fingerprint}',
+  fingerprintDiffers:
+    'The certificate of {endpoint} does not match --fingerprint. Compare it on that node with pvenode cert info: pveproxy-ssl.pem if it is listed, otherwise pve-ssl.pem.',
+  authorityDiffers:
+    '{path} does not verify the certificate. Give --ca the PEM file of its issuer, and --node a name that the certificate has.',
+  pinned:
+    'No known authority verifies this address, so the fingerprint is pinned. Run quorum setup again after each renewal of the certificate.\nTo avoid that, use the name in the certificate as the address, and --ca FILE for a company certificate.',
+
+  method: 'How does Quorum get its API tokens?',
+  methodLogin: 'Log in once as {user} to create or update the role and tokens',
+  methodToken: 'Paste an API token',
+  methodKeep: 'Keep the saved tokens',
+  savedTokenRefused: 'Proxmox refuses the saved token {token}.',
+  password: 'Password of {user} (it is not saved)',
+  passwordRefused: 'Proxmox refuses the login. Use the password of the web interface of this node.',
+  secondFactor: 'Second factor: TOTP code, recovery key or Yubico OTP',
+  secondFactorRefused:
+    'Proxmox refuses the second factor. Try the next code. With only WebAuthn, start again and paste an API token.',
+  tokenId: 'Token ID, such as quorum@pve!bot',
+  tokenIdMalformed: 'Write USER@REALM!NAME, without the secret. In a shell, put it in single quotes.',
+  tokenSecret: 'Secret of the token',
+  tokenRefused:
+    'Proxmox refuses the token. Check its ID and secret, and that neither it nor its user is disabled or expired: Datacenter → Permissions.',
+  tokenCannotRead: '{token} is valid, but cannot see the whole cluster. Run this on a node, then try again:\n{line}',
+  proxmoxFailed: 'The request to Proxmox failed: {why}',
+  versionOld: 'Proxmox VE {version} is too old. Upgrade it to 7.2 or newer.',
+  proxmoxConnected: 'Connected to Proxmox VE {version}',
+  privilegesMissing:
+    '{token} lacks {missing}. Commands that need them will fail. For the lines that add them: quorum doctor',
+
+  chat: 'Which chat do you use?',
+  chatKeep: 'Keep the chat settings',
+  chatWeb: "Quorum's own web chat",
+  apiUrlMalformed: 'The API address must end in {ending} and use https, or http on this machine.',
+  chatTokenFailed: 'The test of the token failed ({why}). Copy it again, and check the connection of this machine.',
+  memberUnread: 'Could not look up this person ({why}). Copy the ID from their profile.',
+  notFound: 'Not found: {typed}. Write the whole name or the ID.',
+  notFoundButSimilar: 'Not found: {typed}. Did you mean {similar}?',
+  ambiguous: 'Several are named {typed}: {matches}. Write the ID.',
+  channel: 'Channel for alerts and commands: name, link or ID. It gets a test message',
+  testMessage: 'Test message from quorum setup: Quorum can post alerts in this channel.',
+  testMessageSent: 'Test message sent',
+  slackCreate: 'Open this link, choose your workspace, and press Next and Create:',
+  slackBotToken: 'Bot token (xoxb-…): Install App → Install to Workspace',
+  slackAppToken:
+    'App-level token (xapp-…): Basic Information → App-Level Tokens → Generate, with the scope connections:write',
+  slackTokenPrefix: 'This is another token. Copy the one that begins with {prefix}',
+  slackScopesMissing: 'The app lacks the scopes {missing}. Add them under OAuth & Permissions, and reinstall the app.',
+  slackAppScopeMissing: 'The token lacks the scope {missing}. Generate another one with it.',
+  slackConnected: 'Slack tokens tested',
+  slackAdmin: 'Who is the admin? Name in Slack, or member ID',
+  slackInvite: 'Type /invite @Quorum in the channel for alerts.',
+  slackPostFailed:
+    'The test message failed ({why}). Type /invite @Quorum in the channel, and check its name or give its link.',
+  discordCreate: 'Open this link, press New Application, and name it Quorum:',
+  discordToken: 'Bot token: Bot → Reset Token',
+  discordInvite: 'If the bot is not in your server yet, open this link and press Authorize:',
+  discordInvited: 'The bot is in no server yet. Have you added it?',
+  discordNoServer: 'The bot is in no server. Add it with the link above.',
+  discordServer: 'Which server? The bot is in: {names}',
+  discordPermissionsMissing: 'The bot lacks the permissions {missing}. Open the link above again and grant them.',
+  discordConnected: 'Discord token tested in the server {server}',
+  discordAdmin: 'Who is the admin? Username in Discord, or user ID',
+  discordPostFailed:
+    'The test message failed ({why}). Let the bot view the channel and send messages: Edit Channel → Permissions.',
+  webAdmin: 'Who is the admin? A name to sign in with',
+
+  planAdmin: 'Admin: {name} ({id})',
+  confirmAccountAndFiles:
+    'Set up the role Quorum, the user quorum@pve and two tokens on Proxmox, and save the configuration?',
+  confirmFiles: 'Save the configuration?',
+  finishing: 'Finishing first, so that nothing is left half done.',
+  nothingChanged: 'Proxmox and your files are unchanged. To try again: quorum setup',
+  notUndone:
+    'Your files are unchanged, but changes may be left on Proxmox. Run quorum setup again, or undo them on a node:',
+  keyElsewhere:
+    'Neither quorum.env nor {dataDir} has a key. None is added, because an installation that has run already needs the one in its own data folder. Otherwise the first start creates one.',
+  tokensTested: 'Proxmox tokens tested: {tokens}',
+  saved: 'Settings saved in {configPath}\nSecrets saved in {envPath}. Keep a copy in a safe place.',
+  shadowed: 'This shell has another {name}, which wins over quorum.env. Before you start: unset {name}',
+  slackNext: 'Next step: quorum start. Then type /pve status in the channel.',
+  discordNext: 'Next step: quorum start. Then type /status in the channel.',
+  webNext: 'Next step: quorum start. Then, in another terminal: quorum web-login {name}',
+  keepNext: 'Next step: quorum start. If Quorum is running, restart it.',
+
+  clustersComment: 'The secrets are in quorum.env. Every setting is explained in examples/quorum.yaml.',
+  channelsComment: 'Alerts are posted in these channels, and commands work only there.',
+  rolesComment: 'viewer, operator or admin. Nobody else can use Quorum.',
+  oncallComment: 'The person on call gets a direct message about each critical incident.',
+  approvalsComment: 'While nobody else could approve a deletion or a drill, you confirm it twice, this far apart.',
+}
+
+const es: Same<typeof en> = {
+  intro: 'Configuración de Quorum. No se guarda nada antes de la última pregunta.',
+  yes: 'Sí',
+  cancelled: 'Cancelado.',
+  flagMissing: 'Falta la opción {flag}: {message}\nTodas las opciones: quorum setup --help',
+  folderUnwritable: 'No se puede escribir en {folder} ({why}). Ejecuta quorum setup en una carpeta tuya.',
+  nameMalformed: 'Usa solo letras, dígitos, puntos, guiones y guiones bajos.',
+  tokenMalformed: 'Esto no es un token: tiene espacios u otros caracteres que un token no lleva. Cópialo otra vez.',
+
+  node: 'Dirección de un nodo de Proxmox, como 10.0.0.1 o pve1.example.com',
+  nodeMalformed: 'Escribe un nombre o una dirección IP, o https://DIRECCIÓN:8006. Proxmox no responde por http.',
+  nodeSilent: '{endpoint} no responde ({why}). Revisa la dirección, el puerto y el firewall.',
+  noNodeAnswers: 'Ningún nodo responde. Indica la dirección de uno que esté en línea.',
+  clusterName:
+    'Nombre de este clúster. Un nombre ya configurado ({names}) reemplaza sus direcciones; uno nuevo agrega un clúster',
+  nodeOfOtherCluster: 'Esta dirección pertenece al clúster {name}. Usa ese nombre.',
+  certificate:
+    'Certificado de {endpoint}\nSujeto: {subject}\nEmisor: {issuer}\nVálido hasta: {date}\nHuella digital (SHA-256):\n{fingerprint}',
+  compareCertificate:
+    'Compárala en el nodo: Sistema → Certificados, o pvenode cert info.\nMira pveproxy-ssl.pem si aparece; si no, pve-ssl.pem.',
+  sameFingerprint: '¿Es la misma huella digital?',
+  fingerprintMissing:
+    'El certificado no está confirmado. Si el nodo muestra la misma huella digital, agrega: --fingerprint {fingerprint}',
+  fingerprintDiffers:
+    'El certificado de {endpoint} no coincide con --fingerprint. Compáralo en ese nodo con pvenode cert info: pveproxy-ssl.pem si aparece; si no, pve-ssl.pem.',
+  authorityDiffers:
+    '{path} no verifica el certificado. Indica en --ca el archivo PEM de su emisor, y en --node un nombre que figure en el certificado.',
+  pinned:
+    'Ninguna autoridad conocida verifica esta dirección, así que se fija la huella digital. Ejecuta quorum setup después de cada renovación del certificado.\nPara evitarlo, usa como dirección el nombre del certificado, y --ca ARCHIVO para un certificado de tu empresa.',
+
+  method: '¿Cómo obtiene Quorum sus tokens de API?',
+  methodLogin: 'Iniciar sesión una vez como {user} y crear o actualizar rol y tokens',
+  methodToken: 'Pegar un token de API',
+  methodKeep: 'Conservar los tokens guardados',
+  savedTokenRefused: 'Proxmox rechaza el token guardado {token}.',
+  password: 'Contraseña de {user} (no se guarda)',
+  passwordRefused: 'Proxmox rechaza el inicio de sesión. Usa la contraseña de la interfaz web de este nodo.',
+  secondFactor: 'Segundo factor: código TOTP, clave de recuperación u OTP de Yubico',
+  secondFactorRefused:
+    'Proxmox rechaza el segundo factor. Prueba con el siguiente código. Si solo tienes WebAuthn, empieza de nuevo y pega un token de API.',
+  tokenId: 'ID del token, como quorum@pve!bot',
+  tokenIdMalformed: 'Escribe USUARIO@DOMINIO!NOMBRE, sin el secreto. En una consola, ponlo entre comillas simples.',
+  tokenSecret: 'Secreto del token',
+  tokenRefused:
+    'Proxmox rechaza el token. Revisa su ID y su secreto, y que ni él ni su usuario estén desactivados o vencidos: Centro de datos → Permisos.',
+  tokenCannotRead:
+    '{token} es válido, pero no puede ver todo el clúster. Ejecuta esto en un nodo y vuelve a intentarlo:\n{line}',
+  proxmoxFailed: 'La solicitud a Proxmox falló: {why}',
+  versionOld: 'Proxmox VE {version} es muy antiguo. Actualízalo a 7.2 o posterior.',
+  proxmoxConnected: 'Conectado a Proxmox VE {version}',
+  privilegesMissing:
+    'A {token} le falta {missing}. Los comandos que los necesitan fallarán. Para ver las líneas que los agregan: quorum doctor',
+
+  chat: '¿Qué chat usas?',
+  chatKeep: 'Conservar la configuración del chat',
+  chatWeb: 'El chat web de Quorum',
+  apiUrlMalformed: 'La dirección de la API debe terminar en {ending} y usar https, o http en esta máquina.',
+  chatTokenFailed: 'La prueba del token falló ({why}). Cópialo otra vez y revisa la conexión de esta máquina.',
+  memberUnread: 'No se pudo buscar a esta persona ({why}). Copia el ID de su perfil.',
+  notFound: 'No se encontró: {typed}. Escribe el nombre completo o el ID.',
+  notFoundButSimilar: 'No se encontró: {typed}. ¿Quisiste decir {similar}?',
+  ambiguous: 'Hay varios con el nombre {typed}: {matches}. Escribe el ID.',
+  channel: 'Canal para alertas y comandos: nombre, enlace o ID. Recibirá un mensaje de prueba',
+  testMessage: 'Mensaje de prueba de quorum setup: Quorum puede publicar alertas en este canal.',
+  testMessageSent: 'Mensaje de prueba enviado',
+  slackCreate: 'Abre este enlace, elige tu workspace y presiona Next y Create:',
+  slackBotToken: 'Token del bot (xoxb-…): Install App → Install to Workspace',
+  slackAppToken:
+    'Token de la app (xapp-…): Basic Information → App-Level Tokens → Generate, con el scope connections:write',
+  slackTokenPrefix: 'Este es otro token. Copia el que empieza con {prefix}',
+  slackScopesMissing:
+    'A la app le faltan los scopes {missing}. Agrégalos en OAuth & Permissions y vuelve a instalar la app.',
+  slackAppScopeMissing: 'Al token le falta el scope {missing}. Genera otro que lo tenga.',
+  slackConnected: 'Tokens de Slack probados',
+  slackAdmin: '¿Quién es admin? Nombre en Slack o ID de miembro',
+  slackInvite: 'Escribe /invite @Quorum en el canal para las alertas.',
+  slackPostFailed:
+    'El mensaje de prueba falló ({why}). Escribe /invite @Quorum en el canal, y revisa su nombre o indica su enlace.',
+  discordCreate: 'Abre este enlace, presiona New Application y llámala Quorum:',
+  discordToken: 'Token del bot: Bot → Reset Token',
+  discordInvite: 'Si el bot todavía no está en tu servidor, abre este enlace y presiona Autorizar:',
+  discordInvited: 'El bot todavía no está en ningún servidor. ¿Ya lo agregaste?',
+  discordNoServer: 'El bot no está en ningún servidor. Agrégalo con el enlace de arriba.',
+  discordServer: '¿Qué servidor? El bot está en: {names}',
+  discordPermissionsMissing: 'Al bot le faltan los permisos {missing}. Abre otra vez el enlace de arriba y concédelos.',
+  discordConnected: 'Token de Discord probado en el servidor {server}',
+  discordAdmin: '¿Quién es admin? Nombre de usuario en Discord o ID de usuario',
+  discordPostFailed:
+    'El mensaje de prueba falló ({why}). Permite que el bot vea el canal y envíe mensajes: Editar canal → Permisos.',
+  webAdmin: '¿Quién es admin? Un nombre para iniciar sesión',
+
+  planAdmin: 'Admin: {name} ({id})',
+  confirmAccountAndFiles:
+    '¿Preparar en Proxmox el rol Quorum, el usuario quorum@pve y dos tokens, y guardar la configuración?',
+  confirmFiles: '¿Guardar la configuración?',
+  finishing: 'Primero se termina, para no dejar nada a medias.',
+  nothingChanged: 'Proxmox y tus archivos quedaron sin cambios. Para intentarlo de nuevo: quorum setup',
+  notUndone:
+    'Tus archivos quedaron sin cambios, pero pueden quedar cambios en Proxmox. Ejecuta quorum setup otra vez, o deshazlos en un nodo:',
+  keyElsewhere:
+    'Ni quorum.env ni {dataDir} tienen una clave. No se agrega ninguna, porque una instalación que ya funcionó necesita la de su propia carpeta de datos. Si no es el caso, el primer arranque crea una.',
+  tokensTested: 'Tokens de Proxmox probados: {tokens}',
+  saved:
+    'Configuración guardada en {configPath}\nSecretos guardados en {envPath}. Conserva una copia en un lugar seguro.',
+  shadowed: 'Esta consola tiene otro valor de {name}, que prevalece sobre quorum.env. Antes de iniciar: unset {name}',
+  slackNext: 'Siguiente paso: quorum start. Luego escribe /pve status en el canal.',
+  discordNext: 'Siguiente paso: quorum start. Luego escribe /status en el canal.',
+  webNext: 'Siguiente paso: quorum start. Luego, en otra terminal: quorum web-login {name}',
+  keepNext: 'Siguiente paso: quorum start. Si Quorum está en ejecución, reinícialo.',
+
+  clustersComment: 'Los secretos están en quorum.env. Cada ajuste se explica en examples/quorum.yaml.',
+  channelsComment: 'Las alertas se publican en estos canales, y los comandos solo funcionan ahí.',
+  rolesComment: 'viewer, operator o admin. Nadie más puede usar Quorum.',
+  oncallComment: 'La persona de guardia recibe un mensaje directo por cada incidente crítico.',
+  approvalsComment:
+    'Mientras nadie más pueda aprobar un borrado o un simulacro, lo confirmas dos veces con esta espera.',
+}
+
+export type TextName = keyof typeof en
+export type Say = (name: TextName, values?: Values) => string
+
+export const textsIn =
+  (language: Language): Say =>
+  (name, values) =>
+    fill({ en, es }[language][name], values)

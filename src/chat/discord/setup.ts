@@ -1,0 +1,46 @@
+import { type APIGuildMember, ChannelType, Routes } from 'discord.js'
+import { type Access, restOf } from './permissions.ts'
+
+/** A server, channel or member, with the names that Discord shows for it. */
+interface Named {
+  id: string
+  names: string[]
+}
+
+export async function listServers(access: Access): Promise<Named[]> {
+  const servers = (await restOf(access).get(Routes.userGuilds())) as { id: string; name: string }[]
+  return servers.map(({ id, name }) => ({ id, names: [name] }))
+}
+
+export async function listTextChannels(access: Access, serverId: string): Promise<Named[]> {
+  const channels = (await restOf(access).get(Routes.guildChannels(serverId))) as {
+    id: string
+    name: string
+    type: ChannelType
+  }[]
+  return channels
+    .filter(({ type }) => type === ChannelType.GuildText || type === ChannelType.GuildAnnouncement)
+    .map(({ id, name }) => ({ id, names: [name] }))
+}
+
+/** The person with this ID, or those whose name begins like this. Unlike the list of members, it needs no privileged intent. */
+export async function searchMembers(access: Access, serverId: string, nameOrId: string): Promise<Named[]> {
+  const rest = restOf(access)
+  if (/^\d{17,20}$/.test(nameOrId)) {
+    return peopleAmong([(await rest.get(Routes.guildMember(serverId, nameOrId))) as APIGuildMember])
+  }
+  const query = new URLSearchParams({ query: nameOrId, limit: '100' })
+  return peopleAmong((await rest.get(Routes.guildMembersSearch(serverId), { query })) as APIGuildMember[])
+}
+
+const peopleAmong = (members: APIGuildMember[]): Named[] =>
+  members
+    .filter(({ user }) => !user.bot)
+    .map(({ user, nick }) => ({
+      id: user.id,
+      names: [user.username, user.global_name, nick].flatMap((name) => name || []),
+    }))
+
+export async function postText(access: Access, channelId: string, content: string): Promise<void> {
+  await restOf(access).post(Routes.channelMessages(channelId), { body: { content, allowed_mentions: { parse: [] } } })
+}

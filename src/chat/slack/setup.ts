@@ -1,0 +1,47 @@
+import { webApi } from '@slack/bolt'
+import type { Secret } from '../../core/secret.ts'
+import { callWithinMs, clientOptions } from './clients.ts'
+
+export interface SlackWorkspace {
+  botToken: Secret
+  apiUrl: string | undefined
+}
+
+/** `names`: the user name first, then the names that Slack shows. */
+interface Member {
+  id: string
+  names: string[]
+}
+
+type SlackUser = NonNullable<webApi.UsersListResponse['members']>[number]
+
+const clientOf = ({ botToken, apiUrl }: SlackWorkspace): webApi.WebClient =>
+  new webApi.WebClient(botToken.reveal(), { ...clientOptions(apiUrl, callWithinMs), logLevel: webApi.LogLevel.ERROR })
+
+const peopleAmong = (users: SlackUser[]): Member[] =>
+  users
+    .filter((user) => !user.deleted && !user.is_bot && user.id !== 'USLACKBOT')
+    .map(({ id = '', name, real_name, profile }) => ({
+      id,
+      names: [name, real_name, profile?.display_name].flatMap((text) => text || []),
+    }))
+
+/** The person with this member ID. Slack cannot search by name, so for a name the result is everybody. */
+export async function listCandidates(workspace: SlackWorkspace, nameOrId: string): Promise<Member[]> {
+  const client = clientOf(workspace)
+  if (/^[UW](?=.*\d)[A-Z\d]{8,}$/.test(nameOrId)) {
+    const { user } = await client.users.info({ user: nameOrId })
+    return peopleAmong([user as SlackUser])
+  }
+  const members: Member[] = []
+  for await (const page of client.paginate('users.list', { limit: 1000 })) {
+    members.push(...peopleAmong((page as webApi.UsersListResponse).members ?? []))
+  }
+  return members
+}
+
+/** Returns the ID of the channel. Slack also accepts its name here, so the app needs no scope to list channels. */
+export async function postText(workspace: SlackWorkspace, channel: string, text: string): Promise<string> {
+  const posted = await clientOf(workspace).chat.postMessage({ channel, text })
+  return posted.channel ?? channel
+}

@@ -1,0 +1,75 @@
+import { Secret } from '../core/secret.ts'
+import { readAnswer } from './answer.ts'
+import { removeSecrets, TicketReply } from './credentials.ts'
+import { startDeadline } from './deadline.ts'
+import { Endpoints } from './endpoints.ts'
+import { encodeParams } from './params.ts'
+import { parseReply } from './replies/parse.ts'
+import type { TlsTrust } from './tls.ts'
+import { createTransport } from './transport.ts'
+
+/** One node, and how its certificate is verified. */
+export interface TrustedNode {
+  endpoint: string
+  tls: TlsTrust
+}
+
+/** A complete ticket can stand in for the password for two hours. An incomplete one is the challenge for the second factor. */
+export interface LoginResult {
+  ticket: Secret
+  needsSecondFactor: boolean
+}
+
+const loginTimeoutMs = 15_000
+
+/** The login of a person, who can be asked for a second factor. @throws PveError with status 401 for a wrong password */
+export const sendPassword = (node: TrustedNode, username: string, password: string): Promise<LoginResult> =>
+  requestTicket(node, { username, password })
+
+/** Accepts a TOTP code, a recovery key or a Yubico OTP. @throws PveError with status 401 for a wrong one */
+export function sendSecondFactor(
+  node: TrustedNode,
+  username: string,
+  challenge: Secret,
+  typed: string,
+): Promise<LoginResult> {
+  const code = typed.replace(/\s/g, '')
+  return requestTicket(node, {
+    username,
+    password: `${factorKindOf(code)}:${code}`,
+    'tfa-challenge': challenge.reveal(),
+  })
+}
+
+function factorKindOf(code: string): 'totp' | 'recovery' | 'yubico' {
+  if (/^\d+$/.test(code)) return 'totp'
+  return code.includes('-') ? 'recovery' : 'yubico'
+}
+
+async function requestTicket(
+  { endpoint, tls }: TrustedNode,
+  params: { username: string; password: string; 'tfa-challenge'?: string },
+): Promise<LoginResult> {
+  const endpoints = new Endpoints([endpoint], Date.now)
+  const transport = createTransport({ cluster: endpoint, endpoints, tls, connectTimeoutMs: loginTimeoutMs })
+  const deadline = startDeadline(loginTimeoutMs)
+  const call = { method: 'POST', path: '/access/ticket' } as const
+  const request = {
+    ...call,
+    url: `/api2/json${call.path}`,
+    headers: { 'content-type': 'application/x-www-form-urlencoded' },
+    // Version 7 uses challenges only with new-format, which later versions ignore.
+    body: encodeParams({ ...params, 'new-format': true }),
+    repeatable: false,
+    isSlow: false,
+  }
+  try {
+    const answer = await transport.send(request, deadline)
+    const reply = readAnswer(call, answer, (text) => removeSecrets(text, [params.password]))
+    const { ticket, NeedTFA } = parseReply(TicketReply, reply)
+    return { ticket: new Secret(ticket), needsSecondFactor: NeedTFA || ticket.startsWith('PVE:!tfa!') }
+  } finally {
+    deadline.end()
+    await transport.close()
+  }
+}

@@ -1,0 +1,90 @@
+import { proxmoxApi } from 'proxmox-api'
+import { z } from 'zod'
+import { Secret } from '../core/secret.ts'
+import { type Api, type Client, parseWritten, send } from './api.ts'
+import { accessReads } from './calls/access.ts'
+import { clusterReads } from './calls/cluster.ts'
+import type { Auth } from './credentials.ts'
+import { Endpoints } from './endpoints.ts'
+import { Engine } from './engine.ts'
+import type { TrustedNode } from './login.ts'
+import type { Params, Proxmox } from './port.ts'
+import { parseReply } from './replies/parse.ts'
+
+export interface ApiToken {
+  id: string
+  secret: Secret
+}
+
+/** The calls of `quorum setup`. They are apart from the other clients, so that no job can create a role, user or token. */
+export interface SetupClient extends Pick<Proxmox, 'version' | 'permissions' | 'accessList' | 'accessRoles' | 'users'> {
+  /** The PEM of the authority that signs the built-in certificates of the cluster. */
+  clusterAuthority(): Promise<string>
+  createRole(role: string, privileges: readonly string[]): Promise<void>
+  setRolePrivileges(role: string, privileges: readonly string[]): Promise<void>
+  deleteRole(role: string): Promise<void>
+  createUser(user: string, comment: string): Promise<void>
+  deleteUser(user: string): Promise<void>
+  createToken(user: string, name: string, params: { privsep: boolean }): Promise<ApiToken>
+  deleteToken(user: string, name: string): Promise<void>
+  updateAccess(params: Params): Promise<void>
+}
+
+const NewTokenReply = z
+  .object({ 'full-tokenid': z.string(), value: z.string() })
+  .transform((token): ApiToken => ({ id: token['full-tokenid'], secret: new Secret(token.value) }))
+
+const AuthorityReply = z
+  .array(z.object({ filename: z.string().optional(), pem: z.string().optional() }))
+  .transform((files) => files.find(({ filename }) => filename === 'pve-root-ca.pem')?.pem)
+  .pipe(z.string())
+
+/** Closes the connections when `use` has ended. */
+export async function withSetupClient<T>(
+  { endpoint, tls }: TrustedNode,
+  auth: Auth,
+  use: (client: SetupClient) => Promise<T>,
+): Promise<T> {
+  const engine = new Engine({
+    cluster: endpoint,
+    endpoints: new Endpoints([endpoint], Date.now),
+    auth,
+    tls,
+    now: Date.now,
+    readTimeoutMs: 15_000,
+    writeTimeoutMs: 30_000,
+    connectTimeoutMs: 5000,
+  })
+  const client: Client = {
+    api: () => proxmoxApi(engine.with()) as unknown as Api,
+    read: async (schema, call) => parseReply(schema, await call),
+  }
+  try {
+    return await use(setupCalls(client))
+  } finally {
+    await engine.close()
+  }
+}
+
+function setupCalls(client: Client): SetupClient {
+  const { api, read } = client
+  return {
+    ...accessReads(client),
+    version: clusterReads(client).version,
+    clusterAuthority: () => read(AuthorityReply, api().nodes.$('localhost').certificates.info.$get()),
+    createRole: (roleid, privileges) => send(api().access.roles.$post({ roleid, privs: privileges.join(',') })),
+    setRolePrivileges: (role, privileges) =>
+      send(
+        api()
+          .access.roles.$(role)
+          .$put({ privs: privileges.join(',') }),
+      ),
+    deleteRole: (role) => send(api().access.roles.$(role).$delete()),
+    createUser: (userid, comment) => send(api().access.users.$post({ userid, comment })),
+    deleteUser: (user) => send(api().access.users.$(user).$delete()),
+    createToken: (user, name, params) =>
+      parseWritten(NewTokenReply, api().access.users.$(user).token.$(name).$post(params)),
+    deleteToken: (user, name) => send(api().access.users.$(user).token.$(name).$delete()),
+    updateAccess: (params) => send(api().access.acl.$put(params)),
+  }
+}
