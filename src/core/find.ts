@@ -58,14 +58,16 @@ const isNameUnknown = ({ name, status }: Named): boolean => status === 'unknown'
 const mostListedVmids = 20
 
 /** @throws Refused `guest-names-unknown` if `given` may be the name of a guest whose name Proxmox does not report */
-function refuseUnknownNames(guests: readonly Named[], given: string): void {
+function refuseUnknownNames(guests: readonly Named[], given: string, close: readonly string[]): void {
   const unnamed = guests.filter(isNameUnknown)
   const [first] = unnamed
   if (!first) return
   const vmids = unnamed.slice(0, mostListedVmids).map(({ vmid }) => String(vmid))
   if (unnamed.length > mostListedVmids) vmids.push('…')
   const nodes = [...new Set(unnamed.map(({ node }) => node))].join(', ')
-  throw new Refused('guest-names-unknown', { given, nodes, node: first.node, vmids: vmids.join(', ') })
+  const values = { given, nodes, node: first.node, vmids: vmids.join(', ') }
+  if (close.length > 0) throw new Refused('guest-names-unknown-near', { ...values, near: close.join(', ') })
+  throw new Refused('guest-names-unknown', values)
 }
 
 /**
@@ -86,8 +88,8 @@ export function findGuest<G extends Named>(guests: readonly G[], given: string, 
       first: found[0]!.vmid,
     })
   }
-  if (number === undefined) refuseUnknownNames(guests, given)
   const close = closestMatches(given, guests.map(({ name }) => name).filter(Boolean))
+  if (number === undefined) refuseUnknownNames(guests, given, close)
   if (close.length > 0) throw new Refused('unknown-guest-near', { given, cluster, near: close.join(', ') })
   throw new Refused('unknown-guest', { given, cluster })
 }
@@ -128,3 +130,7 @@ export function seenNow<S extends { node: string; status: 'available' | 'unknown
   const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
   return storages.map((storage) => (online.has(storage.node) ? storage : { ...storage, status: 'unknown' }))
 }
+
+/** A typed node name as the cluster spells it. An unknown one is returned as typed, for the caller to refuse in its own words. */
+export const spellNodeName = (nodes: readonly { name: string }[], given: string): string =>
+  nodes.find(({ name }) => name.toLowerCase() === given.toLowerCase())?.name ?? given

@@ -2,7 +2,13 @@ import { Refused } from './errors.ts'
 import { readFromNodes } from './find.ts'
 import type { ProxmoxPort } from './ports.ts'
 
-const nameRefusals = ['unknown-guest', 'unknown-guest-near', 'ambiguous-guest', 'guest-names-unknown']
+const nameRefusals = [
+  'unknown-guest',
+  'unknown-guest-near',
+  'ambiguous-guest',
+  'guest-names-unknown',
+  'guest-names-unknown-near',
+]
 
 /**
  * Runs `read`, which looks for guests by name. For up to 10 s the cluster's list has the old name of a renamed guest, so if a name

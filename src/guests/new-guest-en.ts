@@ -18,6 +18,10 @@ export const newGuestErrorsEn = {
     says: 'The names of the guests on {nodes} (offline or not answering) are unknown, so "{given}" may be one of them. Their VMIDs: {vmids}. No other guest has this name.',
     hint: 'why {node}',
   },
+  'guest-names-unknown-near': {
+    says: 'Did you mean {near}? "{given}" may also be a guest on {nodes} (offline or not answering), whose names are unknown. Their VMIDs: {vmids}.',
+    hint: 'vm list',
+  },
   'guests-unread': {
     says: 'These guests may use {what}, and cannot be read while their node does not answer: {guests}. Nothing was changed.',
     hint: 'why {node}',

@@ -19,6 +19,8 @@ export const newGuestEs: Same<typeof newGuestEn> = {
 export const newGuestErrorsEs: Same<typeof newGuestErrorsEn> = translateErrors(newGuestErrorsEn, {
   'guest-names-unknown':
     'Se desconocen los nombres de los guests de {nodes} (fuera de línea o sin respuesta), así que «{given}» puede ser uno de ellos. Sus VMID: {vmids}. Ningún otro guest tiene ese nombre.',
+  'guest-names-unknown-near':
+    '¿Quisiste decir {near}? «{given}» también puede ser un guest de {nodes} (fuera de línea o sin respuesta), cuyos nombres se desconocen. Sus VMID: {vmids}.',
   'guests-unread':
     'Estos guests podrían usar {what}, y no se pueden leer mientras su nodo no responda: {guests}. No se cambió nada.',
   'unknown-vmids': 'vmids: nombra guests que este comando no encuentra: {vmids}. No se hizo nada.',

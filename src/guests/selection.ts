@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { arg } from '../core/args.ts'
 import { type DependentArguments, type Plan, run } from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
-import { findAnyNode, readResources } from '../core/find.ts'
+import { findAnyNode, readResources, spellNodeName } from '../core/find.ts'
 import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
 import type { JobRequest } from '../core/worker.ts'
@@ -117,7 +117,10 @@ export function runOnSelection(
   const words = services.words[asker.language]
   const many = fill(words.guests.selected, {
     count: guests.length,
-    filter: filterText(args).replace(/^(.{60}).+/, '$1…'),
+    filter: filterText({ ...args, node: args.node && spellNodeName(selected.nodes, args.node) }).replace(
+      /^(.{60}).+/,
+      '$1…',
+    ),
   })
   const values = { ...plan.values, guest: guests.length === 1 ? guestTitle(guests[0]!) : many }
   const title = say('title', values)

@@ -16,7 +16,7 @@ import { Engine } from './engine.ts'
 import { PveError, TfaRequired } from './errors.ts'
 import { nodeReads } from './find-nodes.ts'
 import type { KnownNodes } from './known-nodes.ts'
-import { fillMissingStatistics } from './missing-statistics.ts'
+import { MissingStatistics } from './missing-statistics.ts'
 import type { CallOptions, Proxmox, ProxmoxAccess, ProxmoxRoot, ProxmoxWriter } from './port.ts'
 import { parseReply } from './replies/parse.ts'
 import type { TlsTrust } from './tls.ts'
@@ -118,6 +118,7 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
   }
   const cluster = clusterReads(client)
   const capabilities = new CapabilityProbe(() => cluster.version(), now)
+  const missingStatistics = new MissingStatistics(client)
   const reads = {
     cluster: options.cluster,
     webUrl: endpointOrigin(options.endpoints[0]!),
@@ -127,7 +128,7 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
     ...accessReads(client),
     ...backupReads(client),
     ...cluster,
-    resources: async (o?: CallOptions) => fillMissingStatistics(client, await cluster.resources(o), o),
+    resources: async (o?: CallOptions) => missingStatistics.fill(await cluster.resources(o), o),
     ...guestReads(client),
     ...haReads(client),
     ...hostReads(client),

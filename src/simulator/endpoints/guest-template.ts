@@ -46,6 +46,7 @@ const convert = (ctx: Context, type: GuestType, disk?: string) =>
       editGuest(ctx, ctx.vmid, (guest) => {
         guest.template = true
         for (const { key, drive } of disksOf(guest.keys)) {
+          if (isCloudinit(drive)) continue
           const found = requireVolume(ctx, drive.file)
           if ((disk ?? key) !== key || !hasFeature(found.entry, found.volume, 'template')) continue
           guest.keys[key] = driveValue(`${found.entry.storage}:${makeBase(found)}`, found.volume.size, drive)
