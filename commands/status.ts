@@ -1,7 +1,8 @@
 import { z } from 'zod'
 import { formatSize } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import type { Values } from '../src/core/language.ts'
+import { readResources } from '../src/core/find.ts'
+import { fill, type Values } from '../src/core/language.ts'
 import type { Field, State } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import type { Words } from '../src/core/ports.ts'
@@ -9,6 +10,7 @@ import type { Jobs } from '../src/core/services.ts'
 import { formatDuration } from '../src/core/time.ts'
 import { describeQuorum } from '../src/ha/outlook.ts'
 import { qdeviceOf, quorumOf } from '../src/ha/quorum.ts'
+import { describeNodeState, hasStatistics } from '../src/hosts/describe-node.ts'
 import { titleOf } from '../src/incidents/incident-card.ts'
 import { type Reader, readerOf } from '../src/incidents/incident-lines.ts'
 import type { Incident } from '../src/incidents/incidents.ts'
@@ -50,6 +52,8 @@ export default defineCommand({
         jobs: 'Jobs',
         incidents: 'Incidents',
         guests: '{running} of {count} running',
+        guestsUnknown: '{running} of {count} running, {unknownCount} unknown',
+        drained: 'Drained',
       },
     },
     es: {
@@ -77,16 +81,18 @@ export default defineCommand({
         jobs: 'Trabajos',
         incidents: 'Incidentes',
         guests: '{running} de {count} en ejecución',
+        guestsUnknown: '{running} de {count} en ejecución, {unknownCount} en estado desconocido',
+        drained: 'Vaciado',
       },
     },
   },
   examples: [{ say: 'status', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
-    const { labels, nodeStates } = words
+    const { labels } = words
     const unknown = () => undefined
-    const [{ nodes, guests, storages }, status, votes, device, ha, tasks, jobs, incidents] = await Promise.all([
-      proxmox.resources({ signal }),
+    const [{ nodes, guests, storages }, status, votes, device, ha, tasks, jobs, incidents, drains] = await Promise.all([
+      readResources(proxmox, signal),
       proxmox.clusterStatus({ signal }).catch(unknown),
       proxmox.votes({ signal }).catch(() => []),
       proxmox.qdevice({ signal }).catch(() => ({})),
@@ -94,6 +100,7 @@ export default defineCommand({
       proxmox.clusterTasks({ signal }).catch(unknown),
       services.jobs.list({ cluster, live: true, most: mostTasks }).catch(unknown),
       services.incidents.list({ cluster, live: true, most: mostTasks }).catch(unknown),
+      services.drains.list(cluster),
     ])
     const texts: Texts = { say: say as Texts['say'], words }
     const isOffNode = ({ node }: { node: string }) =>
@@ -113,26 +120,30 @@ export default defineCommand({
     const real = guests.filter(({ template }) => !template)
     // For up to a minute Proxmox lists the guests of a failed node as running.
     const running = real.filter((guest) => guest.status === 'running' && !isOffNode(guest))
+    const unknownCount = real.filter((guest) => guest.status === 'unknown' || isOffNode(guest)).length
+    const counts = { running: running.length, count: real.length, unknownCount }
+    const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
     const states: State[] = [...lines.map(({ state }) => state), nodes.every(isOnline) ? 'ok' : 'warning']
     return answer({
       title: say('title', { cluster }),
       state: worst.find((state) => states.includes(state)) ?? 'ok',
       fields: [
         ...lines.map(({ name, value }) => ({ name, value })),
-        { name: labels.guests, value: say('guests', { running: running.length, count: real.length }) },
+        { name: labels.guests, value: say(unknownCount > 0 ? 'guestsUnknown' : 'guests', counts) },
+        ...drained.map(({ node }) => ({ name: say('drained'), value: fill(words.hosts.drained, { node }) })),
       ],
       table: {
         columns: [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
         rows: nodes.map((node) =>
-          isOnline(node)
+          hasStatistics(node)
             ? [
                 node.name,
-                nodeStates.online,
+                describeNodeState(node, drains, words),
                 say('cores', { percent: Math.round(node.cpu * 100), cores: node.cpus }),
                 `${formatSize(node.memory)} / ${formatSize(node.maxMemory)}`,
                 formatDuration(node.uptime),
               ]
-            : [node.name, nodeStates[node.status], words.say.unknown, words.say.unknown, ''],
+            : [node.name, describeNodeState(node, drains, words), words.say.unknown, words.say.unknown, ''],
         ),
       },
     })

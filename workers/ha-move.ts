@@ -4,6 +4,7 @@ import { reads } from '../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../src/core/ports.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { numberOf, titleOfSid } from '../src/guests/ha-state.ts'
+import { placeOf } from '../src/ha/place.ts'
 import { movesOf } from '../src/incidents/separate-expected.ts'
 
 /** HA reads requests in its rounds, every ten seconds; one that it drops leaves no trace. */
@@ -139,19 +140,6 @@ export default defineWorker({
     return place ? [say('left', { name: payload.name, node: place.node, state: place.state })] : []
   },
 })
-
-/** The node of a guest under HA, and the one that it is being moved to (`heading`). Undefined: HA does not manage it. */
-export async function placeOf(proxmox: ProxmoxWriterPort, sid: string) {
-  const [entries, manager] = await Promise.all([proxmox.haStatus(), proxmox.managerStatus()])
-  const entry = entries.find((one) => one.type === 'service' && one.sid === sid)
-  if (!entry) return undefined
-  const state = entry.crmState ?? entry.state ?? ''
-  const isMoving = state === 'migrate' || state === 'relocate'
-  const heading = isMoving ? (manager.services[sid]?.target ?? entry.node) : entry.node
-  // After a move "starting" means that the new node has not confirmed it yet.
-  const settled = ['started', 'stopped', 'disabled'].includes(entry.state ?? '')
-  return { node: entry.node, heading, state, settled }
-}
 
 const quietly = <T>(request: Promise<T>): Promise<T | undefined> => request.catch(() => undefined)
 

@@ -1,26 +1,12 @@
 import { z } from 'zod'
-import { Refused } from '../src/core/errors.ts'
+import { fill } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
 import { defineWorker } from '../src/core/worker.ts'
-import { kindOfSid, numberOf, sidOf } from '../src/guests/ha-state.ts'
-import { migrateGuest } from '../src/guests/migration.ts'
+import { numberOf, sidOf } from '../src/guests/ha-state.ts'
 import { marked } from '../src/ha/drain.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../src/hosts/failback.ts'
+import { movedWithinMs, moveGuests, moveSchema } from '../src/hosts/move-guests.ts'
 import { movesOf } from '../src/incidents/separate-expected.ts'
-import { placeOf } from './ha-move.ts'
-
-const startedWithinMs = 60_000
-const movedWithinMs = 6 * 3600_000
-
-const moveSchema = z.object({
-  sid: z.string(),
-  name: z.string(),
-  target: z.string(),
-  ha: z.boolean(),
-  running: z.boolean(),
-  localDisks: z.boolean(),
-})
-type Move = z.output<typeof moveSchema>
 
 /**
  * Migrates all guests off a node, one by one. Where HA would migrate a guest back at once, failback is disabled first;
@@ -42,6 +28,7 @@ export default defineWorker({
   text: {
     en: {
       steps: {
+        mark: 'Mark the node as drained',
         failbacks: 'Disable failback',
         look: 'Find the guest',
         move: 'Migrate it',
@@ -53,13 +40,11 @@ export default defineWorker({
         left: '{name} ({sid}) was not migrated: {why}',
         still: 'it is still on the node',
         failbackLeft: 'Failback is disabled for {id}. To enable it again: node undrain {node}',
-        slow: 'it did not arrive within 6 hours',
-        dropped: 'HA did not start the migration',
-        blocked: 'an affinity rule keeps it apart from {sids}',
       },
     },
     es: {
       steps: {
+        mark: 'Marcar el nodo como vaciado',
         failbacks: 'Desactivar el failback',
         look: 'Buscar el guest',
         move: 'Migrarlo',
@@ -71,15 +56,20 @@ export default defineWorker({
         left: '{name} ({sid}) no se migró: {why}',
         still: 'sigue en el nodo',
         failbackLeft: 'El failback está desactivado para {id}. Para activarlo otra vez: node undrain {node}',
-        slow: 'no llegó en 6 horas',
-        dropped: 'HA no inició la migración',
-        blocked: 'una regla de afinidad lo mantiene separado de {sids}',
       },
     },
   },
   async run(context) {
-    const { proxmox, step, change, until, say, expectChanges } = context
+    const { proxmox, job, drains, step, change, say, expectChanges } = context
     const { node, moves, failbacks } = context.payload
+    // This comes first, so that no new guest arrives meanwhile and a drain that ends halfway can be reversed.
+    await step('mark', async () => {
+      const before = (await drains.list(job.cluster)).find((drain) => drain.node === node)
+      const seenAtSeconds = await proxmox.nodeTime(node)
+      const earlier = (before?.guests ?? []).filter(({ sid }) => !moves.some((move) => move.sid === sid))
+      const guests = [...earlier, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
+      await drains.save(job.cluster, { node, drainedAtMs: before?.drainedAtMs ?? Date.now(), guests })
+    })
     await expectChanges(movesOf(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
     for (const [i, place] of failbacks.entries()) {
       const disable = {
@@ -93,67 +83,24 @@ export default defineWorker({
       }
       await change('failbacks', disable, i + 1)
     }
-    const failed: Record<string, string> = {}
-    for (const [i, move] of moves.entries()) {
-      const round = i + 1
-      const nodeOf = async () =>
-        (await proxmox.resources()).guests.find(({ vmid }) => vmid === numberOf(move.sid))?.node ?? ''
-      if ((await step('look', nodeOf, round)) !== node) continue
-      try {
-        const reason = move.ha ? await migrateByHa(move, round) : await migrate(move, round)
-        if (reason !== undefined) failed[move.sid] = reason
-      } catch (error) {
-        // A guest that Proxmox refuses to migrate must not stop the others.
-        if (!(error instanceof Refused)) throw error
-        failed[move.sid] = error.raw ?? error.code
-      }
-    }
+    const failures = await moveGuests(
+      context,
+      moves.map((move) => ({ ...move, source: node })),
+    )
     return step('check', async () => {
       const left = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
       const sids = left.map(sidOf)
       const moved = moves.filter(({ sid }) => !sids.includes(sid)).length
       const warnings = left.map((guest) => {
         const sid = sidOf(guest)
-        return say('left', { name: guest.name, sid, why: failed[sid] ?? say('still') })
+        return say('left', { name: guest.name, sid, why: failures.get(sid) ?? say('still') })
       })
       return { values: { node, moved, left: left.length }, warnings }
     })
-
-    /** Returns the reason if HA did not migrate the guest. */
-    async function migrateByHa({ sid, target }: Move, round: number): Promise<string | undefined> {
-      let blocked: string | undefined
-      const request = {
-        call: `POST /cluster/ha/resources/${sid}/migrate`,
-        id: sid,
-        isDone: async () => (await placeOf(proxmox, sid))?.heading === target,
-        async send() {
-          const { blocking } = await proxmox.moveHaResource(sid, 'migrate', target)
-          if (blocking.length > 0) blocked = blocking.map((other) => other.sid).join(', ')
-        },
-        showsWithinMs: startedWithinMs,
-      }
-      await change('move', request, round)
-      if (blocked !== undefined) return say('blocked', { sids: blocked })
-      const place = () => placeOf(proxmox, sid).catch(() => undefined)
-      const hasStarted = async () => (await place())?.heading === target || undefined
-      const hasArrived = async () => {
-        const now = await place()
-        return now && (now.settled || now.state === 'error') ? now : undefined
-      }
-      const wait = async () => {
-        if (!(await until(hasStarted, { everyMs: 1000, withinMs: startedWithinMs }))) return say('dropped')
-        const end = await until(hasArrived, { everyMs: 1000, withinMs: movedWithinMs })
-        return end?.node === target ? undefined : say('slow')
-      }
-      return step('moved', wait, round)
-    }
-
-    async function migrate(move: Move, round: number): Promise<undefined> {
-      await migrateGuest(context, { node, kind: kindOfSid(move.sid), vmid: numberOf(move.sid) }, move, round)
-    }
   },
-  async leftovers({ payload: { node, failbacks }, proxmox, say }) {
+  async leftovers({ payload: { node, failbacks }, proxmox, say, words, results }) {
     const areDrained = await Promise.all(failbacks.map((place) => isDrained(proxmox, place, node)))
-    return failbacks.filter((_, i) => areDrained[i]).map(({ id }) => say('failbackLeft', { id, node }))
+    const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => say('failbackLeft', { id, node }))
+    return 'mark' in results ? [fill(words.hosts.drained, { node }), ...lines] : lines
   },
 })

@@ -1,12 +1,18 @@
 import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
+import { redact } from '../src/core/redact.ts'
 import { defineWorker } from '../src/core/worker.ts'
 
 const shownAtMost = 6
+const maxLogLines = 500
 
 /** Refreshes the package lists of the nodes and lists the available updates. Nothing is installed. */
 export default defineWorker({
-  payload: z.object({ nodes: z.array(z.string()).min(1) }),
+  payload: z.object({
+    nodes: z.array(z.string()).min(1),
+    /** Nodes that were offline. */
+    skipped: z.array(z.string()).optional(),
+  }),
   needs: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ nodes }) => nodes.map((node) => `apt:${node}`),
   text: {
@@ -14,13 +20,15 @@ export default defineWorker({
       steps: { refresh: 'Refresh the package lists', list: 'List the updates' },
       done: 'Updates available: {count}',
       words: {
+        unknown: 'unknown',
+        atLeast: 'at least {updates}',
+        skipped: '{node} is not online and was not checked.',
         none: 'up to date',
         some: '{count}: {names}',
         more: 'and {count} more',
         kernel:
           '{node} has a new kernel and needs a reboot after the update, one node at a time: node drain {node}, then node reboot {node}',
-        failed:
-          '{node} could not refresh its package lists, so its result may be outdated. Check its repositories: node check {node}',
+        failed: '{node} could not refresh its package lists ({reason}). Check its repositories: node check {node}',
         unequal: 'After these updates the nodes would have different versions. Update all of them.',
       },
     },
@@ -28,43 +36,67 @@ export default defineWorker({
       steps: { refresh: 'Actualizar las listas de paquetes', list: 'Listar las actualizaciones' },
       done: 'Actualizaciones disponibles: {count}',
       words: {
+        unknown: 'no se sabe',
+        atLeast: 'al menos {updates}',
+        skipped: '{node} no está en línea y no se revisó.',
         none: 'al día',
         some: '{count}: {names}',
         more: 'y {count} más',
         kernel:
           '{node} recibe un kernel nuevo y hay que reiniciarlo después de actualizar, un nodo a la vez: node drain {node}, luego node reboot {node}',
         failed:
-          '{node} no pudo actualizar sus listas de paquetes, así que su resultado puede ser antiguo. Revisa sus repositorios: node check {node}',
+          '{node} no pudo actualizar sus listas de paquetes ({reason}). Revisa sus repositorios: node check {node}',
         unequal: 'Después de estas actualizaciones los nodos tendrían versiones distintas. Actualízalos todos.',
       },
     },
   },
-  async run({ payload: { nodes }, proxmox, step, effect, follow, say }) {
-    const warnings: string[] = []
+  async run({ payload: { nodes, skipped = [] }, proxmox, step, effect, follow, say }) {
+    const failures = new Map<string, string>()
     for (const [i, node] of nodes.entries()) {
       const look = { node, types: ['aptupdate'], send: () => proxmox.refreshUpdates(node) }
       const upid = await effect('refresh', look, i + 1)
       try {
         await follow('refresh', upid)
       } catch (error) {
-        if (!(error instanceof Refused) || error.code !== 'task-failed') throw error
-        warnings.push(say('failed', { node }))
+        if (!(error instanceof Refused)) throw error
+        failures.set(node, error.raw ?? error.code)
       }
+      const { lines } = await proxmox.taskLog(upid, { start: 0, limit: maxLogLines })
+      const aptError = findAptError(lines)
+      if (aptError !== undefined) failures.set(node, aptError)
     }
     return step('list', async () => {
       const lists = await Promise.all(nodes.map((node) => proxmox.updates(node)))
-      const fields = nodes.map((name, i) => ({ name, value: listText(lists[i] ?? [], say) }))
+      const fields = nodes.map((name, i) => {
+        const list = lists[i] ?? []
+        if (!failures.has(name)) return { name, value: listText(list, say) }
+        return { name, value: list.length === 0 ? say('unknown') : say('atLeast', { updates: listText(list, say) }) }
+      })
+      const warnings = [
+        ...[...failures].map(([node, reason]) => say('failed', { node, reason })),
+        ...skipped.map((node) => say('skipped', { node })),
+      ]
       for (const [i, node] of nodes.entries()) {
         const kernel = lists[i]?.some(({ name }) => /^(?:proxmox|pve)-kernel-\d/.test(name))
         if (kernel) warnings.push(say('kernel', { node }))
       }
       const managers = new Set(lists.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''))
-      if (managers.size > 1) warnings.push(say('unequal'))
+      if (managers.size > 1 && failures.size === 0) warnings.push(say('unequal'))
       const count = lists.reduce((sum, { length }) => sum + length, 0)
-      return { values: { count }, fields, warnings }
+      if (failures.size + skipped.length === 0) return { values: { count }, fields, warnings }
+      return { values: { count: count === 0 ? say('unknown') : say('atLeast', { updates: count }) }, fields, warnings }
     })
   },
 })
+
+/** The first repository that apt could not read, and why. When a server is unreachable, apt only warns and the task ends OK. */
+function findAptError(lines: readonly string[]): string | undefined {
+  const index = lines.findIndex((line) => /^(?:Err:\d|E: |W: (?:Failed to fetch|Some index files failed))/.test(line))
+  if (index < 0) return undefined
+  const [line, next = ''] = lines.slice(index)
+  const detail = next.startsWith(' ') ? next : ''
+  return redact(`${line}${detail}`.replace(/\s+/g, ' '))
+}
 
 /** Proxmox packages first, then the others. */
 function listText(

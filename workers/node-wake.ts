@@ -2,7 +2,9 @@ import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
 import { defineWorker } from '../src/core/worker.ts'
+import { hasPowerDevice } from '../src/drills/devices.ts'
 import { readNodeState } from '../src/hosts/node-state.ts'
+import { describeDeviceError } from '../src/hosts/power-device.ts'
 
 /** Servers need minutes to boot. */
 const backWithinMs = 900_000
@@ -19,44 +21,56 @@ export default defineWorker({
     en: {
       steps: { send: 'Power it on', back: 'Wait until it is back in the cluster' },
       done: '{node} is online: {votes} of {expected} votes',
-      words: { left: '{node} is still offline' },
+      words: {
+        wasOn: '{node} already had power. Unless it is booting, check its network and its console.',
+        noQuorum: 'The cluster has no quorum yet. See: quorum',
+        left: '{node} is still offline',
+      },
       refusals: {
         'no-wake-address': {
           says: 'Proxmox has no Wake-on-LAN address for {node}. Power it on by hand, or add the address on another node:',
           hint: "echo 'wakeonlan: AA:BB:CC:DD:EE:FF' >> /etc/pve/nodes/{node}/config",
         },
         'power-device': {
-          says: 'The power device of {node} refused the command: {why}',
+          says: 'The power device of {node} failed: {why}',
           hint: 'Check `power:` in quorum.yaml, then: node wake {node}',
         },
         'not-woken': {
           says: 'Node {node} has not come online within 15 minutes. Wake-on-LAN may be disabled in its BIOS, or a cable may be unplugged.',
-          hint: 'node wake {node}',
+          hint: 'Try again with `node wake {node}`. If it stays down: `node recover {node}`',
         },
       },
     },
     es: {
       steps: { send: 'Encenderlo', back: 'Esperar a que vuelva al clúster' },
       done: '{node} está en línea: {votes} de {expected} votos',
-      words: { left: '{node} sigue fuera de línea' },
+      words: {
+        wasOn: '{node} ya tenía energía. Si no está arrancando, revisa su red y su consola.',
+        noQuorum: 'El clúster todavía no tiene quórum. Mira: quorum',
+        left: '{node} sigue fuera de línea',
+      },
       refusals: {
         'no-wake-address': {
           says: 'Proxmox no tiene la dirección de Wake-on-LAN de {node}. Enciéndelo a mano, o agrega la dirección en otro nodo:',
           hint: "echo 'wakeonlan: AA:BB:CC:DD:EE:FF' >> /etc/pve/nodes/{node}/config",
         },
         'power-device': {
-          says: 'El dispositivo de encendido de {node} rechazó la orden: {why}',
+          says: 'El dispositivo de encendido de {node} falló: {why}',
           hint: 'Revisa `power:` en quorum.yaml, después: node wake {node}',
         },
         'not-woken': {
           says: 'El nodo {node} no apareció en línea en 15 minutos. Quizá Wake-on-LAN está desactivado en su BIOS, o hay un cable desconectado.',
-          hint: 'node wake {node}',
+          hint: 'Reintenta con `node wake {node}`. Si no vuelve: `node recover {node}`',
         },
       },
     },
   },
-  async run({ payload: { node }, proxmox, drills, change, step, until }) {
-    const device = drills.means(node).restore === 'webhook'
+  async run({ payload: { node }, proxmox, drills, change, step, until, shows, say, words }) {
+    const means = drills.means(node)
+    const device = hasPowerDevice(means)
+    if (means.restore === 'redfish' && (await step('send', () => drills.readPower(node), 2)) === 'on') {
+      await shows([{ name: 'BMC', value: say('wasOn', { node }) }])
+    }
     await change('send', {
       call: device ? `power ${node} on` : `POST /nodes/${node}/wakeonlan`,
       id: node,
@@ -64,9 +78,7 @@ export default defineWorker({
       async send() {
         if (device) {
           return drills.power(node, 'on').catch((error: unknown) => {
-            // The URL of the device is secret, so only its answer is shown.
-            const why = error instanceof Error && /answered \d+/.exec(error.message)?.[0]
-            throw new Refused('power-device', { node, why: why || '–' })
+            throw new Refused('power-device', { node, why: describeDeviceError(error, words) })
           })
         }
         await proxmox.wakeHost(node, { avoid: [node] }).catch((error: unknown) => {
@@ -79,12 +91,16 @@ export default defineWorker({
     return step('back', async () => {
       const look = async () => {
         const state = await readNodeState(proxmox, node)
-        return state.online && state.quorate ? state : undefined
+        // One node may be too few for quorum. Then it is back once another member sees it.
+        return state.online && (state.quorate || state.seenBy !== node) ? state : undefined
       }
       const back = await until(look, { everyMs: 2000, withinMs: backWithinMs })
       if (!back && (await readNodeState(proxmox, node)).lacksApi) throw new Refused('node-without-api', { node })
       if (!back) throw new Refused('not-woken', { node })
-      return { values: { node, votes: back.votes, expected: back.expected } }
+      return {
+        values: { node, votes: back.votes, expected: back.expected },
+        warnings: back.quorate ? [] : [say('noQuorum')],
+      }
     })
   },
   async leftovers({ payload: { node }, proxmox, say }) {

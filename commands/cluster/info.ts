@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
+import { qdeviceOf } from '../../src/ha/quorum.ts'
 
 /** Shows the corosync configuration, and what a host needs to join. The join password is never shown. */
 export default defineCommand({
@@ -49,9 +50,10 @@ export default defineCommand({
   examples: [{ say: 'cluster info', answers: true }],
   async plan({ proxmox, say, services, asker, signal }) {
     const { labels, nodeStates, say: shared } = services.words[asker.language]
-    const [{ cluster, members }, join] = await Promise.all([
+    const [{ cluster, members }, join, device] = await Promise.all([
       proxmox.clusterStatus({ signal }),
       proxmox.joinInfo(undefined, { signal }),
+      proxmox.qdevice({ signal }).catch(() => ({})),
     ])
     const others = services.hosts.filter(({ name }) => !join?.members.some((member) => member.name === name))
     const none = services.hosts.length === 0 ? say('unknown') : shared.none
@@ -66,6 +68,9 @@ export default defineCommand({
       const state = online === undefined ? 'unknown' : online ? 'online' : 'offline'
       return [name, String(nodeid), nodeStates[state], String(votes), links.join(', ')]
     })
+    const qdevice = qdeviceOf(device, members.length)
+    if (qdevice)
+      rows.push(['QDevice', '', nodeStates[qdevice.isConnected ? 'online' : 'offline'], String(qdevice.votes), ''])
     return answer({
       title: say(cluster.quorate ? 'title' : 'noQuorum', { name: cluster.name }),
       state: cluster.quorate ? 'info' : 'failed',

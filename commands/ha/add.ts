@@ -5,15 +5,17 @@ import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
-import { drivesOf, type GuestFacts, guestTitle, readGuest } from '../../src/guests/guest.ts'
-import { disarmedState, readHa, refuseFirst, refuseWithoutQuorum, unreachable } from '../../src/guests/ha-state.ts'
+import { storagesInUse } from '../../src/guests/config/parse.ts'
+import { type GuestFacts, guestTitle, readGuest } from '../../src/guests/guest.ts'
+import { disarmedState, readHa, refuseFirst, refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
 import { allowedNodes, nodeAffinityOf, preferredNodes } from '../../src/ha/affinity.ts'
 import { applyChanges, type HaChange, type ResourceSettings } from '../../src/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
 import { draftsAfter, listGroups, readGroupArgument } from '../../src/ha/groups.ts'
 import { survivesOneFailure } from '../../src/ha/quorum.ts'
 import { joinNodeAffinity } from '../../src/ha/rule-members.ts'
-import { startBlockers } from '../../src/ha/start-blockers.ts'
+import { findStartBlockers, replicasOf } from '../../src/ha/start-blockers.ts'
+import { readStartFacts } from '../../src/ha/start-facts.ts'
 import { readVoters } from '../../src/ha/voters.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
 import { describeRisk, redundancyRisks, type StorageRisk, unreachedOn } from '../../src/storage/storage-risks.ts'
@@ -30,7 +32,6 @@ export default defineCommand({
   needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
   args: z.object({
     guest: arg.guest(),
-    group: arg.text().optional(),
     prefer: arg.text().optional(),
     restart: arg.integer({ min: 0, max: 10 }).prefault('1'),
     relocate: arg.integer({ min: 0, max: 10 }).prefault('1'),
@@ -38,6 +39,7 @@ export default defineCommand({
     failback: arg.boolean().optional(),
     comment: arg.text().optional(),
     anyway: arg.boolean().optional(),
+    group: arg.text().optional(),
   }),
   positionals: ['guest'],
   text: {
@@ -57,6 +59,8 @@ export default defineCommand({
       words: {
         title: 'Add {guest} to HA',
         running: 'Adding {guest} to HA',
+        replica:
+          'If its node fails, it starts from a replica ({nodes}) and loses what was written since the last sync.',
         starts: 'It is stopped: HA starts it.',
         moves: 'HA migrates it from {node} to {target}, which rule {rule} prefers.',
         tooFewNodes:
@@ -83,6 +87,8 @@ export default defineCommand({
       words: {
         title: 'Agregar {guest} a HA',
         running: 'Agregando {guest} a HA',
+        replica:
+          'Si falla su nodo, inicia desde una réplica ({nodes}) y pierde lo escrito desde la última sincronización.',
         starts: 'No está en ejecución: HA hace el inicio.',
         moves: 'HA hace la migración de {node} a {target}, que la regla {rule} prefiere.',
         tooFewNodes:
@@ -128,10 +134,10 @@ export default defineCommand({
     const { affinities } = applyChanges(site, changes)
     const nodes = site.nodes.map((one) => one.name)
     const targets = allowedNodes(affinities, sid, nodes)
-    const sections = await proxmox.storageConfig({ signal })
-    const drives = drivesOf(config)
-    const lacking = unreachable(drives, sections, targets)
-    const blockers = startBlockers({ template: guest.template, config, drives, lacking }).map(({ code, values }) => ({
+    const startFacts = await readStartFacts(proxmox, [config], signal)
+    const sections = startFacts.storages
+    const replicas = replicasOf(vmid, config, startFacts)
+    const blockers = findStartBlockers(guest, config, startFacts, targets).map(({ code, values }) => ({
       code,
       values: { ...values, name, guest: vmid },
     }))
@@ -147,6 +153,7 @@ export default defineCommand({
       ],
       warnings: [
         ...blockers.map(({ code, values }) => fill(words.errors[code].says, values)),
+        ...(replicas.length > 0 ? [say('replica', { nodes: replicas.map((one) => one.node).join(', ') })] : []),
         ...risks.map((risk) => describeRisk(risk, words)),
         ...(args.state === 'started' && state.status === 'stopped' ? [say('starts')] : []),
         ...(preferred.includes(node) || preferred.length === 0 || (!failback && targets.includes(node))
@@ -198,11 +205,11 @@ const resourceOf = (
 /** Risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */
 async function risksBelow(
   proxmox: ProxmoxPort,
-  o: { facts: GuestFacts; sections: StorageConfig[]; targets: readonly string[] },
+  o: { facts: GuestFacts; sections: readonly StorageConfig[]; targets: readonly string[] },
   signal: AbortSignal,
 ): Promise<StorageRisk[]> {
   const { guest, config } = o.facts
-  const used = [...new Set(drivesOf(config).flatMap(({ storage }) => storage ?? []))]
+  const used = [...new Set(storagesInUse(config).map(({ storage }) => storage))]
   const away = used.flatMap((storage): StorageRisk[] => {
     const nodes = unreachedOn(storage, o.targets, o.facts)
     const values = { storage, nodes: nodes.join(', '), guests: `${guest.name} (${guest.vmid})` }

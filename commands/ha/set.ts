@@ -24,9 +24,9 @@ export default defineCommand({
     restart: arg.integer({ min: 0, max: 10 }).optional(),
     relocate: arg.integer({ min: 0, max: 10 }).optional(),
     failback: arg.boolean().optional(),
-    group: arg.text().optional(),
     prefer: arg.text().optional(),
     comment: arg.text().optional(),
+    group: arg.text().optional(),
   }),
   positionals: ['guest'],
   text: {

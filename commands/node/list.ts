@@ -1,8 +1,10 @@
 import { z } from 'zod'
 import { formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { readResources } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
+import { describeNodeState, hasStatistics } from '../../src/hosts/describe-node.ts'
 
 /** Lists the nodes with their load. Values of offline nodes are outdated, so they are shown as unknown. */
 export default defineCommand({
@@ -25,8 +27,12 @@ export default defineCommand({
   },
   examples: [{ say: 'node list', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
-    const { labels, nodeStates, say: shared } = services.words[asker.language]
-    const { nodes, guests } = await proxmox.resources({ signal })
+    const words = services.words[asker.language]
+    const { labels, say: shared } = words
+    const [{ nodes, guests }, drains] = await Promise.all([
+      readResources(proxmox, signal),
+      services.drains.list(cluster),
+    ])
     const online = nodes.filter(({ status }) => status === 'online').length
     return answer({
       title: say('title', { cluster, online, count: nodes.length }),
@@ -34,13 +40,14 @@ export default defineCommand({
         columns: [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, labels.guests],
         rows: nodes.map((node) => {
           const its = guests.filter((guest) => guest.node === node.name && !guest.template)
-          if (node.status !== 'online') {
-            return [node.name, nodeStates[node.status], shared.unknown, shared.unknown, '', String(its.length)]
+          const state = describeNodeState(node, drains, words)
+          if (!hasStatistics(node)) {
+            return [node.name, state, shared.unknown, shared.unknown, '', String(its.length)]
           }
           const running = its.filter(({ status }) => status === 'running').length
           return [
             node.name,
-            nodeStates.online,
+            state,
             say('cores', { percent: Math.round(node.cpu * 100), cores: node.cpus }),
             `${formatSize(node.memory)} / ${formatSize(node.maxMemory)}`,
             formatDuration(node.uptime),

@@ -4,6 +4,7 @@ import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { shellLine } from '../../src/core/shell.ts'
 import nodeSet from '../../workers/node-set.ts'
 
 const macAddress = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
@@ -82,9 +83,11 @@ export default defineCommand({
       warnings: disable.map(({ uri }) => say('disables', { uri })),
       explain: {
         shell: [
-          ...(wakeonlan ? [`pvesh set /nodes/${node}/config --wakeonlan ${wakeonlan}`] : []),
+          ...(wakeonlan ? [shellLine`pvesh set /nodes/${node}/config --wakeonlan ${wakeonlan}`] : []),
           ...(repository ? [`pvesh set ${apt} --handle ${repository}`] : []),
-          ...disable.map(({ path, index }) => `pvesh create ${apt} --path ${path} --index ${index} --enabled 0`),
+          ...disable.map(
+            ({ path, index }) => shellLine`pvesh create ${apt} --path ${path} --index ${index} --enabled 0`,
+          ),
         ],
         clicks: [say('click', { node })],
       },

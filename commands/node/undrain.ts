@@ -3,58 +3,70 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/find.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import { haDecidedOn, readHa, refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
+import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/guests/ha-state.ts'
+import { readMigrationFacts } from '../../src/guests/migration.ts'
 import { unmarked } from '../../src/ha/drain.ts'
+import { findDrainedGuests, planReturn } from '../../src/ha/drain-return.ts'
 import { failbackLine } from '../../src/hosts/failback.ts'
+import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/hosts/move-guests.ts'
 import nodeUndrain from '../../workers/node-undrain.ts'
 
-/** Enables the failback that `node drain` disabled. A note in the comment of each HA resource or group marks it. */
+/** Reverses `node drain`. A note in the comment of an HA resource or group marks the failback that it disabled. */
 export default defineCommand({
   aliases: { es: ['reactivar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.nodes, reads.guests],
+  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
   workers: [nodeUndrain],
-  args: z.object({ node: arg.node() }),
+  args: z.object({ node: arg.node(), migrate: arg.boolean().prefault('true') }),
   positionals: ['node'],
   text: {
     en: {
-      summary: 'Use a drained node again: enable failback, so that HA migrates its guests back',
-      args: { node: 'The node' },
+      summary: 'Use a drained node again, and migrate its guests back',
+      args: { node: 'The node', migrate: 'false: guests stay where they are, unless HA fails them back' },
       words: {
         title: 'Use node {node} again',
         failbacks: 'Failback enabled for',
-        others: 'Guests that HA does not manage stay where they are.',
+        byHa: '{ids}. HA migrates back the guests that prefer this node.',
+        migrateClick: 'Select {name} in the tree on the left, click "Migrate", and choose {node}',
         click: 'Under Datacenter → HA edit {id}: select "Failback", and remove the note from the comment',
       },
       refusals: {
         'not-drained': {
-          says: 'Node {node} is not drained: failback is not disabled for any of its guests.',
-          hint: 'node drain {node}',
+          says: 'Node {node} is not drained.',
+          hint: 'node list',
         },
       },
     },
     es: {
-      summary: 'Volver a usar un nodo vaciado: activar el failback para que HA traiga de vuelta sus guests',
-      args: { node: 'El nodo' },
+      summary: 'Volver a usar un nodo vaciado y traer de vuelta sus guests',
+      args: { node: 'El nodo', migrate: 'false: los guests se quedan donde están, salvo que HA haga failback' },
       words: {
         title: 'Volver a usar el nodo {node}',
         failbacks: 'Failback activado para',
-        others: 'Los guests que HA no administra se quedan donde están.',
+        byHa: '{ids}. HA trae de vuelta los guests que prefieren este nodo.',
+        migrateClick: 'Selecciona {name} en el árbol de la izquierda, haz clic en «Migrate» y elige {node}',
         click: 'En Datacenter → HA edita {id}: marca «Failback» y quita la nota del comentario',
       },
       refusals: {
         'not-drained': {
-          says: 'El nodo {node} no está vaciado: ninguno de sus guests tiene el failback desactivado.',
-          hint: 'node drain {node}',
+          says: 'El nodo {node} no está vaciado.',
+          hint: 'node list',
         },
       },
     },
   },
   examples: [{ say: 'node undrain pve3', refuses: 'not-drained' }],
-  async plan({ args, proxmox, cluster, say, signal }) {
-    const site = await readHa(proxmox, signal)
+  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+    const words = services.words[asker.language]
+    const drain = (await services.drains.list(cluster)).find(
+      ({ node }) => node.toLowerCase() === args.node.toLowerCase(),
+    )
+    const sids = drain && args.migrate ? await findDrainedGuests(proxmox, drain) : []
+    const facts = await readMigrationFacts(proxmox, (guest) => sids.includes(sidOf(guest)), signal)
+    const site = facts.site.ha
     refuseWithoutQuorum(site, cluster)
     const node = findNode(site.nodes, args.node, cluster).name
     const is = ({ comment }: { comment?: string }) => unmarked(comment, node) !== undefined
@@ -62,15 +74,27 @@ export default defineCommand({
       ...site.managed.filter(is).map(({ sid }) => ({ what: 'resource' as const, id: sid })),
       ...(site.groups ?? []).filter(is).map(({ group }) => ({ what: 'group' as const, id: group })),
     ]
-    if (failbacks.length === 0) throw new Refused('not-drained', { node })
-    return run(nodeUndrain.job({ node, failbacks }), {
+    if (!drain && failbacks.length === 0) throw new Refused('not-drained', { node })
+    const ids = failbacks.map(({ id }) => id)
+    const failbackSids = site.managed
+      .filter(({ sid, group = '' }) => ids.includes(sid) || ids.includes(group))
+      .map(({ sid }) => sid)
+    const { moves, stays } = planReturn(facts, { node, sids, failbackSids })
+    return run(nodeUndrain.job({ node, failbacks, moves }), {
       title: say('title', { node }),
       node,
-      shows: [{ name: say('failbacks'), value: failbacks.map(({ id }) => id).join(', ') }],
-      warnings: [say('others')],
+      risk: moves.some((move) => kindOfMove(move) === 'restarts') ? 'endangers' : 'changes',
+      shows: [
+        ...moves.map((move) => describeMove(move, words)),
+        ...stays.map((stay) => describeStay(stay, node, words)),
+        ...optionalField(say('failbacks'), ids.length > 0 && say('byHa', { ids: ids.join(', ') })),
+      ],
       explain: {
-        shell: failbacks.map((place) => failbackLine(place, true)),
-        clicks: failbacks.map(({ id }) => say('click', { id })),
+        shell: [...failbacks.map((place) => failbackLine(place, true)), ...moves.map(moveLine)],
+        clicks: [
+          ...ids.map((id) => say('click', { id })),
+          ...moves.map(({ name }) => say('migrateClick', { name, node })),
+        ],
       },
       state: haDecidedOn(site),
     })

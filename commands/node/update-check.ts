@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
-import { findNode } from '../../src/core/find.ts'
+import { findNode, readResources } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import nodeUpdates from '../../workers/node-updates.ts'
 
@@ -41,12 +41,13 @@ export default defineCommand({
     { say: 'node update-check pve9', refuses: 'unknown-node' },
   ],
   async plan({ args, proxmox, cluster, say, signal }) {
-    const { nodes: all } = await proxmox.resources({ signal })
+    const { nodes: all } = await readResources(proxmox, signal)
     const nodes =
       args.node === undefined
         ? all.filter(({ status }) => status === 'online').map(({ name }) => name)
         : [findNode(all, args.node, cluster).name]
-    return run(nodeUpdates.job({ nodes }), {
+    const skipped = args.node === undefined ? all.map(({ name }) => name).filter((name) => !nodes.includes(name)) : []
+    return run(nodeUpdates.job({ nodes, skipped }), {
       title: say('title', { nodes: nodes.join(', ') }),
       node: nodes[0] ?? '',
       shows: [{ name: say('afterwards'), value: say('after') }],

@@ -2,9 +2,16 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findAnyNode } from '../../src/core/find.ts'
+import { findAnyNode, readResources } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { hasPowerDevice } from '../../src/drills/devices.ts'
 import nodeWake from '../../workers/node-wake.ts'
+
+const redfish = {
+  name: 'BMC (Redfish)',
+  line: `curl -u USER --json '{"ResetType":"On"}' https://BMC/redfish/v1/Systems/ID/Actions/ComputerSystem.Reset`,
+}
+const webhook = { name: 'Webhook', line: `curl --json '{"power":"on"}' URL` }
 
 /** Powers on a node by its configured power device, or else by a Wake-on-LAN packet from another node. */
 export default defineCommand({
@@ -22,7 +29,7 @@ export default defineCommand({
       words: {
         title: 'Power on node {node}',
         by: 'Wake-on-LAN packet from',
-        device: 'power device',
+        device: 'Power device',
         deviceClick: 'Switch {node} on at its power device',
         click: 'Right-click node {node} in the tree on the left, then "Wake-on-LAN"',
       },
@@ -40,7 +47,7 @@ export default defineCommand({
       words: {
         title: 'Encender el nodo {node}',
         by: 'Paquete Wake-on-LAN desde',
-        device: 'dispositivo de encendido',
+        device: 'Dispositivo de encendido',
         deviceClick: 'Enciende {node} en su dispositivo de encendido',
         click: 'Clic derecho en el nodo {node} en el árbol de la izquierda, luego «Wake-on-LAN»',
       },
@@ -55,22 +62,26 @@ export default defineCommand({
   },
   examples: [{ say: 'node wake pve3', refuses: 'host-is-on' }],
   async plan({ args, proxmox, cluster, say, services, signal }) {
-    const { nodes } = await proxmox.resources({ signal })
+    const { nodes } = await readResources(proxmox, signal)
     const found = findAnyNode(nodes, args.node, cluster)
     const node = found.name
     if (found.status === 'online') throw new Refused('host-is-on', { node })
     const by = nodes.find(({ status }) => status === 'online')?.name
     if (by === undefined) throw new Refused('nobody-wakes', { node })
-    const device = services.drills.means(node).restore === 'webhook'
-    const packet = `pvesh create /nodes/${node}/wakeonlan   # ${by}`
+    const means = services.drills.means(node)
+    const plan = { title: say('title', { node }), node: by }
+    if (!hasPowerDevice(means)) {
+      return run(nodeWake.job({ node }), {
+        ...plan,
+        shows: [{ name: say('by'), value: by }],
+        explain: { shell: [`pvesh create /nodes/${node}/wakeonlan   # ${by}`], clicks: [say('click', { node })] },
+      })
+    }
+    const device = means.restore === 'redfish' ? redfish : webhook
     return run(nodeWake.job({ node }), {
-      title: say('title', { node }),
-      node: by,
-      shows: [{ name: say('by'), value: device ? say('device') : by }],
-      explain: {
-        shell: [device ? `curl -X POST -d '{"power":"on"}' …   # power: { ${node}: { webhook } }` : packet],
-        clicks: [device ? say('deviceClick', { node }) : say('click', { node })],
-      },
+      ...plan,
+      shows: [{ name: say('device'), value: device.name }],
+      explain: { shell: [device.line], clicks: [say('deviceClick', { node })] },
     })
   },
 })

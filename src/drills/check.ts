@@ -2,7 +2,9 @@ import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
 import type { ClusterModel } from '../ha/cluster-model.ts'
 import { type Impact, impactOf, type LossKind, type Prediction } from '../ha/impact.ts'
+import { isBlockedByHardware } from '../ha/predict-guest.ts'
 import type { StorageCut } from '../storage/storage-cut.ts'
+import { hasPowerDevice } from './devices.ts'
 import type { DrillMeans } from './drills.ts'
 import type { drillEn } from './drills-en.ts'
 
@@ -47,6 +49,8 @@ interface CommonFacts extends Surroundings {
 export interface NodeFaultFacts extends CommonFacts {
   kind: LossKind
   means: DrillMeans
+  /** Proxmox has a Wake-on-LAN address for the node. It uses no other. */
+  hasWakeAddress: boolean
   /** The drill tests that HA moves nothing. */
   expectsNothing: boolean
 }
@@ -57,7 +61,6 @@ export interface StorageFaultFacts extends CommonFacts {
 }
 
 const movingOutcomes: readonly string[] = ['moves', 'migrates', 'relocates']
-const startBlockers: readonly string[] = ['storage', 'cdrom', 'local-disk', 'passthrough']
 
 /** The checks before a node is shut down, rebooted, or loses its power or network. */
 export function checkNodeFault(facts: NodeFaultFacts): Check[] {
@@ -65,7 +68,9 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
   const { node, after, predictions } = impact
   const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
   const isMoving = predictions.some(({ outcome }) => movingOutcomes.includes(outcome))
-  const stuck = predictions.filter(({ code }) => startBlockers.includes(code))
+  const stuck = predictions.filter(isBlockedByHardware)
+  const unknown = predictions.filter(({ outcome }) => outcome === 'unknown')
+  const replicated = predictions.filter(({ replica }) => replica)
   const withoutAcpi = site.guests.filter((guest) => guest.node === node && guest.running && guest.listens === false)
   // Without quorum or with HA disarmed nothing can move: those checks already say so.
   const isMoveImpossible = !after.quorate || site.disarmed
@@ -76,13 +81,22 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
     checkAccepted('not-ha', withoutHa, facts.accepted),
     ...(kind === 'shutdown' || kind === 'reboot' ? [check('acpi', 'warn', nameGuests(withoutAcpi))] : []),
     check('drives', 'fail', nameGuests(stuck)),
+    ...(unknown.length > 0 ? [check('read', 'fail', nameGuests(unknown))] : []),
+    ...(replicated.length > 0 ? [check('replica', 'warn', nameGuests(replicated))] : []),
     check('memory', 'warn', nameGuests(predictions.filter(({ tight }) => tight))),
     ...placeChecks(facts),
     ...(kind === 'power' ? [check('means', 'fail', !means.power)] : []),
     ...(kind === 'network' ? [check('lab', 'fail', !means.network)] : []),
-    ...(kind === 'reboot' ? [] : [check('restore', 'warn', means.restore === 'person')]),
+    ...(kind === 'reboot' ? [] : [checkRestore(facts)]),
     ...(after.quorate ? [check('master', 'warn', impact.isMaster)] : []),
   ]
+}
+
+/** Only workers have the login of a power device, so the job tests it, right before the fault. */
+function checkRestore({ means, hasWakeAddress }: NodeFaultFacts): Check {
+  if (means.restore === 'wake') return check('wake', 'warn', !hasWakeAddress)
+  if (hasPowerDevice(means)) return check('device', 'fail', false)
+  return check('restore', 'warn', means.restore === 'person')
 }
 
 /**

@@ -1,5 +1,11 @@
 import type { Config } from '../config/assemble.ts'
+import type { PowerDevice } from '../hosts/power-device.ts'
+import { openPowerWebhook, postCommand } from '../hosts/power-webhook.ts'
+import { RedfishDevice } from '../hosts/redfish.ts'
 import type { DrillMeans, DrillServices } from './drills.ts'
+
+/** Whether the node has a power device of its own in the configuration. */
+export const hasPowerDevice = ({ restore }: DrillMeans): boolean => restore === 'webhook' || restore === 'redfish'
 
 /**
  * Switches the power and the network of nodes: by the power devices of the configuration, or by the simulator of the lab,
@@ -8,36 +14,36 @@ import type { DrillMeans, DrillServices } from './drills.ts'
 export function openDevices(
   sources: Config['power'],
   labControl: string | undefined,
-): Pick<DrillServices, 'means' | 'power' | 'network'> {
+): Pick<DrillServices, 'means' | 'power' | 'testPower' | 'readPower' | 'network'> {
   const isLab = labControl !== undefined
+  const sourceOf = (node: string): Config['power'][string] | undefined =>
+    Object.entries(sources).find(([name]) => name.toLowerCase() === node.toLowerCase())?.[1]
   const restoreBy = (node: string): DrillMeans['restore'] => {
-    const source = sources[node]
+    const source = sourceOf(node)
     if (!source) return isLab ? 'lab' : 'person'
-    // The bot does not hold the device's address; one that has no MAC has a device.
-    return source.webhook !== undefined || source.mac === undefined ? 'webhook' : 'wake'
+    if (source.redfish) return 'redfish'
+    // The bot does not hold the address of a webhook, but it sees the key.
+    return 'webhook' in source || source.mac === undefined ? 'webhook' : 'wake'
+  }
+  const deviceOf = (node: string): PowerDevice => {
+    const { redfish, webhook } = sourceOf(node) ?? {}
+    if (redfish?.password) return new RedfishDevice({ ...redfish, password: redfish.password })
+    return openPowerWebhook(webhook?.reveal() ?? `${labControl}/api/lab/nodes/${node}`)
   }
   return {
     means(node) {
       const restore = restoreBy(node)
-      return { power: restore === 'lab' || restore === 'webhook', network: isLab, storage: isLab, restore }
+      return { power: restore !== 'wake' && restore !== 'person', network: isLab, storage: isLab, restore }
     },
-    power: (node, to) => send(sources[node]?.webhook?.reveal() ?? `${labControl}/api/lab/nodes/${node}`, { power: to }),
+    power: (node, to) => deviceOf(node).switchTo(to),
+    testPower: (node) => deviceOf(node).test(),
+    readPower: (node) =>
+      deviceOf(node)
+        .readState()
+        .catch(() => 'unknown'),
     network: (node, to, storage) =>
       storage === undefined
-        ? send(`${labControl}/api/lab/nodes/${node}`, { network: to })
-        : send(`${labControl}/api/lab/storages/${storage}`, { network: to, node }),
+        ? postCommand(`${labControl}/api/lab/nodes/${node}`, { network: to })
+        : postCommand(`${labControl}/api/lab/storages/${storage}`, { network: to, node }),
   }
-}
-
-/** Sends a command as a POST with JSON, such as `{"power":"off"}`. */
-async function send(url: string, command: object): Promise<void> {
-  const response = await fetch(url, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(command),
-    redirect: 'error',
-    signal: AbortSignal.timeout(10_000),
-  })
-  await response.body?.cancel()
-  if (!response.ok) throw new Error(`the power device answered ${response.status}`)
 }

@@ -1,4 +1,5 @@
 import type { Identity } from '../core/roles.ts'
+import type { PowerState } from '../hosts/power-device.ts'
 import type { DrillReport } from './report.ts'
 import type { Picture } from './report-picture.ts'
 import type { DrillSchedule, NewSchedule } from './schedule.ts'
@@ -12,7 +13,7 @@ export interface DrillMeans {
   /** It can be cut off from a storage. */
   storage: boolean
   /** The lab, a power device, another node by Wake-on-LAN, or a person. */
-  restore: 'lab' | 'webhook' | 'wake' | 'person'
+  restore: 'lab' | 'redfish' | 'webhook' | 'wake' | 'person'
 }
 
 /** What commands can do with drills. */
@@ -62,6 +63,10 @@ export interface DrillServices extends Drills {
   addSchedule(job: string, schedule: NewSchedule): Promise<DrillSchedule>
   /** By the power device of the node, or the lab. @throws if that returns an error, or does not answer in time */
   power(node: string, to: 'on' | 'off'): Promise<void>
+  /** Tests the power device of a running node, which keeps running. @throws PowerDeviceError */
+  testPower(node: string): Promise<void>
+  /** What the BMC of the node reports. Without one, or if it fails, the state is unknown. */
+  readPower(node: string): Promise<PowerState>
   /** Cuts the network of a node, or only its way to one storage, or connects it again. Only the lab can do that. */
   network(node: string, to: 'cut' | 'up', storage?: string): Promise<void>
   /** Undefined: the cluster has no watcher, or its last snapshot is too old. */

@@ -1,4 +1,5 @@
 import { Refused } from '../core/errors.ts'
+import { describeDeviceError } from '../hosts/power-device.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
 import { readSnapshot } from './observe.ts'
 import { nameFaultTarget } from './order.ts'
@@ -71,11 +72,11 @@ export async function injectFault({ context, clockNode }: Drill): Promise<Inject
   return { from, to, isCertain: result === 'made', isResumed }
 }
 
-async function cutOff({ drills, payload: { node, kind, storage } }: DrillContext): Promise<void> {
+async function cutOff({ drills, words, payload: { node, kind, storage } }: DrillContext): Promise<void> {
   try {
     await (kind === 'power' ? drills.power(node, 'off') : drills.network(node, 'cut', storage))
   } catch (error) {
-    throw new Refused('device-failed', { node }, { raw: String(error) })
+    throw new Refused('device-failed', { node }, { raw: describeDeviceError(error, words) })
   }
 }
 

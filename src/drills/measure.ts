@@ -97,6 +97,7 @@ async function observe(
       if (snapshot) {
         sawClusterAt = performance.now()
         addSnapshot(drill, fault, measurements, previous, snapshot)
+        await drill.failedStarts.announceTasks(snapshot)
         previous = snapshot
       }
       // Asked after the snapshot, so that the report of an aborted drill names the guests that are already down.

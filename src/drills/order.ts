@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import type { ProxmoxPort } from '../core/ports.ts'
+import { shellLine } from '../core/shell.ts'
 import { type DrillKind, drillKinds } from '../ha/impact.ts'
 
 /** A drill as it is ordered: the node that fails, and how. */
@@ -57,6 +58,7 @@ function storageShellCommands(
   const section = sections.find((one) => one.storage === storage)
   const array = sections.find((one) => section?.options.base?.startsWith(`${one.storage}:`))
   const server = section?.options.server ?? (section?.options.portal ?? array?.options.portal)?.replace(/:\d+$/, '')
-  const rule = (what: '-I' | '-D') => (server ? [`iptables ${what} OUTPUT -d ${server} -j DROP   # on ${node}`] : [])
+  const rule = (what: '-I' | '-D') =>
+    server ? [shellLine`iptables ${what} OUTPUT -d ${server} -j DROP   # on ${node}`] : []
   return [...rule('-I'), `pvesm status --storage ${storage}   # on ${node}`, 'ha-manager status', ...rule('-D')]
 }

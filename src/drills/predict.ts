@@ -21,6 +21,7 @@ export interface DrillPlan {
 interface DrillFacts extends Surroundings {
   look: SiteLook
   means: DrillMeans
+  hasWakeAddress: boolean
   /** For a drill in which the node loses a storage. */
   cut?: StorageCut
 }
@@ -66,10 +67,11 @@ const consoleTask = /^(?:vnc|spice|term)/
 
 /** Reads from the cluster what a plan needs. */
 export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
-  const [look, tasks, isOnlyWay] = await Promise.all([
+  const [look, tasks, isOnlyWay, hasWakeAddress] = await Promise.all([
     readSite(proxmox, (guest) => guest.node === node, signal),
     proxmox.clusterTasks({ signal }).catch(() => []),
     isOnlyWayIn(proxmox, node, signal),
+    proxmox.wakeAddress(node, { signal }).then(Boolean, () => false),
   ])
   const { nodes } = look.ha
   const cut = storage === undefined ? {} : { cut: await readCut(proxmox, storage, { sections: look.storages, nodes }) }
@@ -78,7 +80,13 @@ export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: 
   const running = tasks.filter(
     ({ endtime, type, node: at }) => endtime === undefined && (fragileTask.test(type) || mayHang(type, at)),
   )
-  return { look, isOnlyWay, ...cut, tasks: running.map(({ type, id, node: at }) => `${type} ${id} (${at})`) }
+  return {
+    look,
+    isOnlyWay,
+    hasWakeAddress,
+    ...cut,
+    tasks: running.map(({ type, id, node: at }) => `${type} ${id} (${at})`),
+  }
 }
 
 interface FactSources {

@@ -2,8 +2,11 @@ import { Refused } from '../core/errors.ts'
 import type { RunContext } from '../core/worker.ts'
 import { sidOf } from '../guests/ha-state.ts'
 import type { Impact } from '../ha/impact.ts'
+import { describeDeviceError } from '../hosts/power-device.ts'
 import { changesOf } from '../incidents/separate-expected.ts'
+import { describeCheck } from './check.ts'
 import { type DowntimeProbes, startProbes } from './downtime-probes.ts'
+import { FailedStarts } from './failed-starts.ts'
 import type { drillJobTexts } from './job-texts.ts'
 import { ClusterObserver } from './observe.ts'
 import type { DrillOrder } from './order.ts'
@@ -50,6 +53,7 @@ export interface Drill extends Prepared {
   context: DrillContext
   observer: ClusterObserver
   probes: DowntimeProbes
+  failedStarts: FailedStarts
 }
 
 /** If the job ends without a word, its predicted events open incidents again after this time. */
@@ -58,7 +62,7 @@ const expectedForMs = 3600_000
 /**
  * The first phase: predicts and checks again, since the approval may be hours old, and tells the watcher which events to
  * expect. Nothing has been changed when it throws.
- * @throws Refused `checks-failed`
+ * @throws Refused `checks-failed`, `device-test-failed`
  */
 export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const { payload, job, step, drills } = context
@@ -68,7 +72,13 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const start = { kind: 'drill.started', node: payload.node, drill: job.id, at: baseline.at } as const
   await step('announce', () => drills.postEvent(start))
   const observer = new ClusterObserver(context, guests)
-  return { ...prepared, context, observer, probes: await startProbes(context, guests, observer) }
+  return {
+    ...prepared,
+    context,
+    observer,
+    failedStarts: new FailedStarts(context, baseline),
+    probes: await startProbes(context, guests, observer),
+  }
 }
 
 async function readBaseline({ payload, proxmox, drills, words, signal }: DrillContext) {
@@ -79,6 +89,12 @@ async function readBaseline({ payload, proxmox, drills, words, signal }: DrillCo
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
   const failure = describeFailure(checks, payload, words)
   if (failure) throw new Refused('checks-failed', failure)
+  if (checks.some(({ code }) => code === 'device')) {
+    await drills.testPower(node).catch((error: unknown) => {
+      const failed = { code: 'device', result: 'fail', about: describeDeviceError(error, words) } as const
+      throw new Refused('device-test-failed', { node, check: describeCheck(failed, node, words.ha.drill) })
+    })
+  }
   const { ha } = read.look
   const running = ha.guests
     .filter(({ template, status }) => !template && status === 'running')

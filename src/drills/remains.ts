@@ -16,7 +16,7 @@ export function listRemains(
   const target = nameFaultTarget(impact)
   const others = verification.missing.filter((one) => one !== target)
   const isHarmless = stop === undefined || restored.node === 'never-down' || stop.code === 'not-gone'
-  const lines: string[] = []
+  const lines = [...(verification.failedStarts ?? [])]
   if (storage === undefined) {
     const wentDown = guests.filter(({ downAt }) => downAt !== undefined)
     const names = nameGuests(wentDown) || words.ha.drill.labels.none

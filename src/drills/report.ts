@@ -165,11 +165,13 @@ function buildGuests(
     // In a drill that was ended early, a guest that had not moved yet is not judged.
     const isOpen = stop !== undefined && measured.to === undefined
     const verdict = isOpen ? 'unknown' : judgeGuest(prediction, measured, within)
+    const isStillDown = restored?.node === 'back' && verification.missing.includes(sid) && !verification.ends[sid]
+    const finalVerdict = isStillDown ? 'not-back' : verdict
     return {
       ...{ sid, name, from, predicted: { outcome, within, to, home } },
       ...measured,
       end: verification.ends[sid]?.node,
-      verdict: restored ? verdict : 'untouched',
+      verdict: restored ? finalVerdict : 'untouched',
     }
   })
 }

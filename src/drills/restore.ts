@@ -1,8 +1,7 @@
-import { Refused } from '../core/errors.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
 import { maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'
-import { type Drill, type DrillContext, guestsWithoutHa } from './prepare.ts'
+import type { Drill, DrillContext } from './prepare.ts'
 
 /** How a drill has left its node. */
 export interface Restored {
@@ -27,7 +26,7 @@ const maxWaitSeconds = 2 * 3600
 const nodeLimits = { retryMs: 30_000, incidentAfterSeconds: 30 * 60 }
 const storageLimits = { retryMs: 10_000, incidentAfterSeconds: 3 * 60 }
 
-/** Brings the node back, and starts the guests on it that HA does not start. Runs however the measuring has ended. */
+/** Brings the node back. Runs however the measuring has ended. */
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
   const { context, observer } = drill
   const { step } = context
@@ -35,9 +34,7 @@ export async function restore(drill: Drill, fault: InjectedFault, measurements: 
   const isDown = await step('restore', () => waitUntilDown(drill, fault, measurements))
   if (!isDown) return { at: observer.clock.now(), node: 'never-down' }
   const isUndone = context.payload.kind === 'reboot' || (await undoFaultOnce(context))
-  const restored = await step('restore', () => waitUntilBack(drill, !isUndone), 3)
-  if (restored.node === 'back') await startGuestsWithoutHa(drill)
-  return restored
+  return step('restore', () => waitUntilBack(drill, !isUndone), 3)
 }
 
 /** Whether the node went down. If nobody can see the cluster it counts as down, so that it is powered on. */
@@ -104,7 +101,7 @@ async function waitUntilBack({ context, observer }: Drill, isPersonNeeded: boole
       const isHelpNeeded = waited > bootSeconds || (needsPerson && payload.kind !== 'reboot')
       const timesToAsk = isHelpNeeded ? Math.floor(waited / askAgainSeconds) + 1 : 0
       if (timesToAsk > timesAsked) {
-        await askForHelp(context, timesToAsk)
+        await askForHelp(context, timesToAsk, needsPerson)
         timesAsked = timesToAsk
       }
       if (!isLate && waited > limits.incidentAfterSeconds) {
@@ -131,12 +128,11 @@ export async function undoFault({ payload, drills, proxmox }: DrillContext): Pro
   try {
     if (kind === 'network' || storage !== undefined) await drills.network(node, 'up', storage)
     if (storage !== undefined) return true
-    if (means === 'lab' || means === 'webhook') await drills.power(node, 'on')
+    if (means === 'wake') await proxmox.wakeHost(node, { avoid: [node] })
+    else if (means !== 'person') await drills.power(node, 'on')
   } catch {
     return false
   }
-  // Another node sends the packet. It is sent again if that fails.
-  if (means === 'wake') await proxmox.wakeHost(node, { avoid: [node] }).catch(() => {})
   return means !== 'person'
 }
 
@@ -153,29 +149,17 @@ export async function undoFaultOnce(context: DrillContext): Promise<boolean> {
 }
 
 /** Asked again, it writes a new line; after a crash it edits the same line. */
-async function askForHelp({ payload, job, says, say, drills }: DrillContext, times: number): Promise<void> {
+async function askForHelp(
+  { payload, job, says, say, drills }: DrillContext,
+  times: number,
+  hasFailed: boolean,
+): Promise<void> {
   const { node, storage } = payload
   await drills.noteHelpAsked(job.id)
   const values = { node, storage, minutes: ((times - 1) * askAgainSeconds) / 60 }
   const title = storage !== undefined ? 'giveBack' : times === 1 ? 'person' : 'personAgain'
-  const how = storage !== undefined ? say('giveBackText', values) : say(`how-${drills.means(node).restore}`, values)
+  const { restore: means } = drills.means(node)
+  const attempt = hasFailed && means === 'wake' ? 'refused' : means
+  const how = storage !== undefined ? say('giveBackText', values) : say(`how-${attempt}`, values)
   await says(`person.${times}`, { title: say(title, values), state: 'waiting', text: `${how} ${say('personText')}` })
-}
-
-async function startGuestsWithoutHa(drill: Drill): Promise<void> {
-  const { payload, proxmox, effect, follow, step } = drill.context
-  const { node } = payload
-  for (const [i, { vmid, kind }] of guestsWithoutHa(drill).entries()) {
-    const guest = { node, kind, vmid }
-    const isStopped = async () => (await proxmox.guestState(guest)).status === 'stopped'
-    if (!(await step('restart', isStopped, 2 * i + 1))) continue
-    const types = [kind === 'qemu' ? 'qmstart' : 'vzstart']
-    const start = { node, types, id: String(vmid), send: () => proxmox.guestPower(guest, 'start') }
-    try {
-      await follow('restart', await effect('restart', start, 2 * i + 2))
-    } catch (error) {
-      // Proxmox or a person may have started it meanwhile. The next phase sees whether it runs.
-      if (!(error instanceof Refused)) throw error
-    }
-  }
 }

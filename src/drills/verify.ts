@@ -3,6 +3,7 @@ import type { Measurements } from './measure.ts'
 import { type Snapshot, snapshotEveryMs } from './observe.ts'
 import { nameFaultTarget } from './order.ts'
 import type { Drill, WatchedGuest } from './prepare.ts'
+import { startGuestsWithoutHa } from './restart-guests.ts'
 import type { Restored } from './restore.ts'
 import { verifyStorage } from './storage-fault.ts'
 
@@ -12,6 +13,8 @@ export interface Verification {
   at: number
   /** What is not as before: guests by their HA id, the node, or its storage. Empty: everything is. */
   missing: string[]
+  /** A sentence for each start that failed, with its reason. @default [] */
+  failedStarts?: string[]
   /** Where each guest runs, and since when. */
   ends: Record<string, { node: string; since: number }>
 }
@@ -21,8 +24,8 @@ const timeoutMs = 15 * 60_000
 const maxTasks = 1000
 
 /**
- * Waits until everything is as before: each guest runs, and is back on its node if it fails back by itself. Then corrects
- * the measurements by the tasks that only the node itself knows.
+ * Starts the guests without HA and waits until everything is as before: each guest runs, and is back on its node if it fails
+ * back by itself. Then corrects the measurements by the tasks that only the node itself knows.
  */
 export async function verify(
   drill: Drill,
@@ -31,7 +34,8 @@ export async function verify(
 ): Promise<{ verification: Verification; measurements: Measurements }> {
   const { step, payload } = drill.context
   const isBack = restored.node === 'back'
-  const found = await step('verify', () => waitUntilAsBefore(drill, restored))
+  const failedSids = isBack ? (await startGuestsWithoutHa(drill)).map(({ sid }) => sid) : []
+  const found = await step('verify', () => waitUntilAsBefore(drill, restored, failedSids))
   const isStorage = payload.storage !== undefined && isBack
   const verification = isStorage ? await step('verify', () => verifyStorage(drill, found), 3) : found
   if (!isBack) return { verification, measurements }
@@ -39,7 +43,11 @@ export async function verify(
   return { verification, measurements: corrected }
 }
 
-async function waitUntilAsBefore(drill: Drill, restored: Restored): Promise<Verification> {
+async function waitUntilAsBefore(
+  drill: Drill,
+  restored: Restored,
+  failedSids: readonly string[],
+): Promise<Verification> {
   let missing: string[] = []
   let last: Snapshot | undefined
   await drill.context.until(
@@ -48,8 +56,10 @@ async function waitUntilAsBefore(drill: Drill, restored: Restored): Promise<Veri
       if (!snapshot) return undefined
       last = snapshot
       missing = findMissing(drill, snapshot)
-      // A node that has not come back is not waited for again.
-      return missing.length === 0 || restored.node === 'still-down' ? true : undefined
+      await drill.failedStarts.announceTasks(snapshot)
+      // Waiting helps neither a guest that nothing will start again, nor a node that has not come back.
+      const staysDown = (sid: string): boolean => failedSids.includes(sid) || snapshot.services[sid]?.state === 'error'
+      return missing.every(staysDown) || restored.node === 'still-down' ? true : undefined
     },
     { everyMs: snapshotEveryMs, withinMs: timeoutMs },
   )
@@ -58,6 +68,7 @@ async function waitUntilAsBefore(drill: Drill, restored: Restored): Promise<Veri
   return {
     at,
     missing,
+    failedStarts: drill.failedStarts.lines,
     ends: Object.fromEntries(running.map(([sid, { node, uptime }]) => [sid, { node, since: at - uptime }])),
   }
 }

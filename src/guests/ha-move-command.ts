@@ -5,9 +5,11 @@ import { Refused } from '../core/errors.ts'
 import { findNode } from '../core/find.ts'
 import { type Bilingual, fill } from '../core/language.ts'
 import { reads } from '../core/needs.ts'
+import type { ProxmoxPort, Words } from '../core/ports.ts'
 import type { JobRequest } from '../core/worker.ts'
 import { affinitiesOf, effectsOfMove, type MoveEffects, nodeAffinityOf, preferredNodes } from '../ha/affinity.ts'
-import { disarmedState, findManaged, type HaSite, readHa, refuseWithoutQuorum, sidOf } from './ha-state.ts'
+import { disarmedState, findManaged, type HaSite, numberOf, readHa, refuseWithoutQuorum, sidOf } from './ha-state.ts'
+import { findObstacles, readMigrationFacts } from './migration.ts'
 
 interface MoveOrder {
   sid: string
@@ -43,7 +45,7 @@ export function haMoveCommand(
     aliases,
     role: 'operator',
     risk: 'changes',
-    needs: [reads.cluster, reads.guests, reads.nodes],
+    needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
     args: z.object({ guest: arg.guest(), node: arg.node() }),
     positionals: ['guest', 'node'],
     text: { en: withShared(text.en, en), es: withShared(text.es, es) },
@@ -63,9 +65,11 @@ export function haMoveCommand(
       const online = site.nodes.filter(({ status }) => status === 'online').map((one) => one.name)
       const preferred = preferredNodes(affinities, sid, online)
       const rule = nodeAffinityOf(affinities, sid)?.name
-      const failsBack = rule !== undefined && resource.failback && !preferred.includes(node)
+      const group = site.groups?.find((one) => one.group === rule)
+      const failsBack = rule !== undefined && resource.failback && !group?.nofailback && !preferred.includes(node)
       const effect = sid.startsWith('ct:') ? 'ct' : text.en.vm && 'vm'
       const order = { sid, name, how, from, target: node, along, ...(failsBack ? { failsBack } : {}) }
+      await refuseObstacles(proxmox, order, services.words[asker.language], signal)
       return run(worker.job(order), {
         title: say('title', { guest: title, node }),
         running: say('running', { guest: title, node }),
@@ -108,6 +112,24 @@ function refuseDropped(
   const isBusy = ['migrate', 'relocate', 'fence', 'recovery', 'freeze'].includes(entry.crmState ?? '')
   if (isBusy) throw new Refused('ha-is-busy', { ...values, state: entry.state ?? '' })
   return entry.node
+}
+
+/** @throws Refused `ha-cannot-move` if the guest, or one that moves with it, cannot get to the target or start there */
+async function refuseObstacles(
+  proxmox: ProxmoxPort,
+  { sid, along, how, target }: MoveOrder,
+  words: Words,
+  signal: AbortSignal,
+): Promise<void> {
+  const sids = [sid, ...along]
+  const facts = await readMigrationFacts(proxmox, (guest) => sids.includes(sidOf(guest)), signal)
+  for (const guest of facts.model.guests.filter((one) => sids.includes(one.sid))) {
+    const whileMoved = { ...guest, running: guest.running && how === 'migrate' }
+    const obstacle = findObstacles(facts, whileMoved, target, { isAllowed: true }).find(({ why }) => why !== 'unknown')
+    if (!obstacle) continue
+    const values = { name: guest.name, guest: numberOf(guest.sid), key: obstacle.key, node: target }
+    throw new Refused('ha-cannot-move', { ...values, why: fill(words.hosts.stays[obstacle.why], values) })
+  }
 }
 
 /** HA stops a running guest to relocate it, and to migrate a container. */

@@ -1,6 +1,7 @@
 import type { Words } from '../core/ports.ts'
-import { findObstacles, type MigrationFacts } from '../guests/migration.ts'
-import { allowedNodes } from './affinity.ts'
+import { numberOf } from '../guests/ha-state.ts'
+import { findObstacles, localDisksOf, type MigrationFacts } from '../guests/migration.ts'
+import { allowedNodes, preferredNodes } from './affinity.ts'
 import type { ClusterModel, ModelGuest } from './cluster-model.ts'
 import { impactOf, type Prediction } from './impact.ts'
 import { chooseNode } from './selection.ts'
@@ -35,15 +36,17 @@ export interface Drain {
  * Plans to which nodes the guests of a node are moved when it is drained, and which of them must stay.
  * @param copies disks on local storages may be copied to the storage of the same name on the target node
  * @param only the HA id of a guest, to find a node for that one alone
+ * @param avoid nodes that take no guests, because they are drained themselves
  */
 export function planDrain(
   facts: MigrationFacts,
   node: string,
-  { copies, only }: { copies: boolean; only?: string },
+  { copies, only, avoid = [] }: { copies: boolean; only?: string; avoid?: readonly string[] },
 ): Drain {
   const { model } = facts
   const { predictions } = impactOf(model, { node, kind: 'migrate' })
-  const others = model.nodes.filter(({ name, online }) => online && name !== node)
+  const others = model.nodes.filter(({ name, online }) => online && name !== node && !avoid.includes(name))
+  const onlineNames = model.nodes.filter(({ online }) => online).map(({ name }) => name)
   const freeMemory = new Map(others.map(({ name, memory, maxMemory }) => [name, maxMemory - memory]))
   const drain: Drain = { moves: [], stays: [] }
   for (const guest of model.guests.filter((one) => one.node === node && (only ?? one.sid) === one.sid)) {
@@ -57,8 +60,9 @@ export function planDrain(
     const found = managed ? chooseByHa(model, managed, open, prediction) : { target: mostFree(guest, open, freeMemory) }
     if (found.target !== undefined) {
       if (running) freeMemory.set(found.target, freeMemory.get(found.target)! - guest.memory)
-      const localDisks = canCopy && guest.startBlockers.some(({ code }) => code === 'ha-local-disk')
-      const bounces = managed !== undefined && prediction?.home === node
+      const localDisks = !managed && localDisksOf(facts.site, numberOf(sid)).length > 0
+      const isPreferred = preferredNodes(model.affinities, sid, onlineNames).includes(found.target)
+      const bounces = managed !== undefined && (prediction?.home === node || (managed.failback && !isPreferred))
       drain.moves.push({ sid, name, target: found.target, ha: managed !== undefined, running, localDisks, bounces })
       continue
     }
@@ -82,7 +86,7 @@ function chooseByHa(
   const places = Object.fromEntries(
     all.flatMap((one) => (one.node === undefined ? [] : [[one.sid, { node: one.node, idle: false }]])),
   )
-  const target = prediction?.to ?? chooseNode({ sid, affinities, places, online: open })
+  const target = open.find((one) => one === prediction?.to) ?? chooseNode({ sid, affinities, places, online: open })
   if (target !== undefined && open.includes(target)) return { target }
   return open.length > 0 && allowedNodes(affinities, sid, open).length === 0 ? { why: 'rule' } : {}
 }

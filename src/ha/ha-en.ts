@@ -225,6 +225,7 @@ export const haErrorsEn = {
     hint: 'ha migrate {sid} NODE   # first',
   },
   'ha-nothing-to-change': { says: '{what} is already set like that.', hint: 'ha status' },
+  'ha-cannot-move': { says: '{name} cannot move to {node}: {why}', hint: 'vm show {guest}' },
   'ha-no-group': { says: 'There is no HA group {group}.', hint: 'ha groups' },
   'ha-bad-group-nodes': {
     says: '"{given}" is not a list of nodes. Name each once, with a priority from 0 to 1000 if you like: pve1:2,pve2:1',

@@ -192,6 +192,7 @@ const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: str
     hint: 'ha migrate {sid} NODE   # primero',
   },
   'ha-nothing-to-change': '{what} ya tiene esos ajustes.',
+  'ha-cannot-move': { says: '{name} no puede pasar a {node}: {why}', hint: 'vm show {guest}' },
   'ha-no-group': { says: 'No existe el grupo de HA {group}.', hint: 'ha groups' },
   'ha-bad-group-nodes': {
     says: '«{given}» no es una lista de nodos. Nombra cada uno una vez, con una prioridad de 0 a 1000 si quieres: pve1:2,pve2:1',

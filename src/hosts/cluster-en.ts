@@ -115,9 +115,17 @@ export const clusterErrorsEn = {
     says: 'Without {node}, only {here} of {all} votes of {cluster} are online: no majority.',
     hint: 'quorum   # start the other nodes first',
   },
+  'node-still-answers': {
+    says: '{node} is not dead: it answers Quorum, and may still run its guests. Repair the network between the nodes, or power it off.',
+    hint: 'corosync-cfgtool -s   # on {node}: shows its links',
+  },
+  'node-still-powered': {
+    says: 'The BMC of {node} reports that it is on, so its guests may still run. Power it off first.',
+    hint: 'node recover {node}',
+  },
   'leave-guests': {
     says: '{node} still has guests: {guests}. The cluster would lose them.',
-    hint: 'mv /etc/pve/nodes/{node}/{file} /etc/pve/nodes/OTHER/{file}   # only if its disks are on shared storage; else restore it from a backup',
+    hint: 'node recover {node}',
   },
   'leave-ha': { says: 'HA rules or groups still contain {node}: {rules}.', hint: 'ha unrule {first}' },
   'leave-replication': {

@@ -113,9 +113,17 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: 'Sin {node} solo están en línea {here} de {all} votos de {cluster}: no hay mayoría.',
     hint: 'quorum   # enciende antes los otros nodos',
   },
+  'node-still-answers': {
+    says: '{node} no está caído: le responde a Quorum y sus guests pueden seguir en ejecución. Repara la red entre los nodos, o apágalo.',
+    hint: 'corosync-cfgtool -s   # en {node}: muestra sus enlaces',
+  },
+  'node-still-powered': {
+    says: 'El BMC de {node} informa que está encendido, así que sus guests pueden seguir en ejecución. Apágalo primero.',
+    hint: 'node recover {node}',
+  },
   'leave-guests': {
     says: '{node} todavía tiene guests: {guests}. El clúster los perdería.',
-    hint: 'mv /etc/pve/nodes/{node}/{file} /etc/pve/nodes/OTHER/{file}   # solo si sus discos están en un almacenamiento compartido; si no, restáurala de un respaldo',
+    hint: 'node recover {node}',
   },
   'leave-ha': 'Reglas o grupos de HA todavía contienen a {node}: {rules}.',
   'leave-replication': 'Todavía se replican guests hacia {node}: {jobs}.',

@@ -7,8 +7,8 @@ import { SealedHash } from '../store/sealed-hash.ts'
 export const drainedNodeSchema = z.object({
   node: z.string(),
   drainedAtMs: z.number(),
-  /** The guests to migrate back. `identity` tells each from a later guest with the same VMID. */
-  guests: z.array(z.object({ sid: z.string(), name: z.string(), identity: z.string() })),
+  /** The guests to migrate back. `seenAtSeconds`, on the clock of Proxmox, tells each from a later guest with the same VMID. */
+  guests: z.array(z.object({ sid: z.string(), name: z.string(), seenAtSeconds: z.number() })),
 })
 export type DrainedNode = z.output<typeof drainedNodeSchema>
 

@@ -26,6 +26,8 @@ export async function checkRemoval(
   const votes = (await proxmox.votes({ ...o, avoid: [node] })).filter(({ name }) => name !== node)
   const all = votes.reduce((sum, each) => sum + each.votes, 0)
   const here = votes.filter(({ name }) => online.includes(name)).reduce((sum, each) => sum + each.votes, 0)
+  // The QDevice comes first: with its vote the count above would be wrong.
+  if ((await proxmox.qdevice(o)).state !== undefined) throw new Refused('leave-qdevice', { node })
   if (here * 2 <= all) throw new Refused('leave-no-majority', { node, cluster, here, all })
   await refuseWhatIsLeft(proxmox, node, o)
   const replicationJobs = (await proxmox.replicationPlans(o))
@@ -63,20 +65,15 @@ async function seenOffline(proxmox: Pick<ProxmoxPort, 'clusterStatus'>, node: st
 
 async function refuseWhatIsLeft(proxmox: ProxmoxPort, node: string, o: Options): Promise<void> {
   const { haRules, haGroups } = await proxmox.capabilities()
-  const [{ guests }, rules, groups, ceph, qdevice] = await Promise.all([
+  const [{ guests }, rules, groups, ceph] = await Promise.all([
     proxmox.resources(o),
     haRules ? proxmox.haRules(o) : [],
     haGroups ? proxmox.haGroups(o) : [],
     proxmox.cephNodes(o),
-    proxmox.qdevice(o),
   ])
   const list = (names: (string | number)[]) => names.join(', ')
   const held = guests.filter((guest) => guest.node === node)
-  const [first] = held
-  if (first) {
-    const file = `${first.kind === 'qemu' ? 'qemu-server' : 'lxc'}/${first.vmid}.conf`
-    throw new Refused('leave-guests', { node, guests: list(held.map(({ vmid }) => vmid)), file })
-  }
+  if (held.length > 0) throw new Refused('leave-guests', { node, guests: list(held.map(({ vmid }) => vmid)) })
   const named = (nodes: { node: string }[]) => nodes.some((ranked) => ranked.node === node)
   const inRules = [
     ...rules.filter(({ nodes }) => named(nodes)).map(({ rule }) => rule),
@@ -84,5 +81,4 @@ async function refuseWhatIsLeft(proxmox: ProxmoxPort, node: string, o: Options):
   ]
   if (inRules.length > 0) throw new Refused('leave-ha', { node, rules: list(inRules), first: inRules[0] })
   if (ceph.includes(node)) throw new Refused('leave-ceph', { node })
-  if (qdevice.state !== undefined) throw new Refused('leave-qdevice', { node })
 }

@@ -1,5 +1,6 @@
 import { Refused } from '../core/errors.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
+import { quoteForShell, shellOptions } from '../core/shell.ts'
 import {
   describeInterface,
   hasChange,
@@ -56,7 +57,8 @@ export function planInterface(
     if (owner) throw new Refused('network-port-taken', { ...values, port, owner: owner.iface })
   }
   const change = type === 'bond' ? { ...wanted, type, ports: undefined, slaves: wanted.ports } : { ...wanted, type }
-  const options = Object.entries(toApiParams(current, change)).map(([name, value]) => `--${name} '${value}'`)
+  const options = shellOptions(toApiParams(current, change))
+  const quotedName = quoteForShell(iface)
   const path = `/nodes/${node}/network`
   return {
     node,
@@ -66,8 +68,8 @@ export function planInterface(
     isDone: !remove && hasChange(current, change),
     isCritical: critical.length > 0,
     shell: remove
-      ? `pvesh delete ${path}/${iface}`
-      : `pvesh ${current ? `set ${path}/${iface}` : `create ${path} --iface ${iface}`} ${options.join(' ')}`,
+      ? `pvesh delete ${path}/${quotedName}`
+      : `pvesh ${current ? `set ${path}/${quotedName}` : `create ${path} --iface ${quotedName}`} ${options}`,
   }
 }
 

@@ -1,10 +1,11 @@
 import { z } from 'zod'
 import { arg } from '../core/args.ts'
 import { type Aliases, type Command, defineCommand, run } from '../core/command.ts'
-import { findNode } from '../core/find.ts'
+import { findNode, readResources } from '../core/find.ts'
 import { fill, type Language } from '../core/language.ts'
 import { reads } from '../core/needs.ts'
 import type { JobRequest } from '../core/worker.ts'
+import { hasPowerDevice } from '../drills/devices.ts'
 import { describePrediction, readSite } from '../guests/prediction.ts'
 import { modelCluster } from '../ha/cluster-model.ts'
 import { impactOf } from '../ha/impact.ts'
@@ -38,7 +39,7 @@ export function nodePowerCommand(
     async plan({ args, proxmox, cluster, services, asker, signal }) {
       const words = services.words[asker.language]
       const { power } = words.hosts
-      const { nodes } = await proxmox.resources({ signal })
+      const { nodes } = await readResources(proxmox, signal)
       const node = findNode(nodes, args.node, cluster).name
       const otherNodes = nodes
         .filter(({ name, status }) => name !== node && status === 'online')
@@ -50,7 +51,7 @@ export function nodePowerCommand(
       const { before, after, predictions } = impactOf(modelCluster(look), { node, kind: action })
       const address = look.status.members.find(({ name }) => name === node)?.ip
       const ownServices = address === undefined ? [] : await services.doctor.ownServicesAt([address])
-      const canPowerOn = wakeAddress !== undefined || services.drills.means(node).restore === 'webhook'
+      const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.means(node))
       const isInCluster = look.status.cluster !== undefined
       const policy = look.options?.shutdownPolicy ?? 'conditional'
 

@@ -110,7 +110,7 @@ test('node drain migrates the guests and lists those that stay; undrain enables 
   await stage.sim.cluster.clock.advance(60)
   expect(placeOf(100)).toBe('pve2')
 
-  expect((await done(stage, 'node undrain pve1')).outcome?.values).toEqual({ node: 'pve1', ids: 'vm:100' })
+  expect((await done(stage, 'node undrain pve1')).outcome?.values).toEqual({ node: 'pve1' })
   expect(keys()).toMatchObject({ failback: 1, comment: 'shop' })
   await advanced(async () =>
     (await stage.proxmox.haStatus()).some(({ node, state }) => node === 'pve1' && state === 'started'),

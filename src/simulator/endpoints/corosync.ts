@@ -7,7 +7,7 @@ import type { Context, Routes } from '../router.ts'
 
 export const routes: Routes = {
   'GET /cluster/config/apiversion': () => '1',
-  'GET /cluster/config/qdevice': () => ({}),
+  'GET /cluster/config/qdevice': qdevice,
   'GET /cluster/config/nodes': nodes,
   'GET /cluster/config/totem': ({ config }) => (config.corosync ? totem(config.corosync) : null),
   'GET /cluster/config/join': joinInformation,
@@ -89,4 +89,10 @@ function joinInformation(ctx: Context) {
       pve_fp: nodeByName(ctx.sim, entry.name)?.certificate.fingerprint ?? '',
     })),
   }
+}
+
+function qdevice({ config, node }: Context): { State?: string } {
+  const device = config.corosync?.qdevice
+  if (!device) return {}
+  return { State: device.isConnected && !node.isolated ? 'Connected' : 'Connect failed' }
 }

@@ -1,0 +1,87 @@
+import { z } from 'zod'
+import { defineCommand, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { quorumOf } from '../../src/ha/quorum.ts'
+import { readVoters } from '../../src/ha/voters.ts'
+import { refuseIfAnswering } from '../../src/hosts/dead-nodes.ts'
+import clusterExpect from '../../workers/cluster-expect.ts'
+
+/** Gives quorum back to the nodes that are left when most are dead, by lowering the expected votes to those present. */
+export default defineCommand({
+  aliases: { es: ['votos'] },
+  role: 'admin',
+  risk: 'endangers',
+  needs: [reads.cluster],
+  workers: [clusterExpect],
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Restore quorum when most nodes stay dead: lower the expected votes',
+      args: {},
+      words: {
+        title: 'Lower the expected votes from {expected} to {present}',
+        remaining: 'Remaining nodes',
+        how: 'How',
+        howText: 'The API cannot do this. You get a line to run as root on {node}, and Quorum checks the result.',
+        risk: 'Confirm only if you have seen that the power of {offline} is off. If only the network has failed, both sides get quorum (split brain): HA starts guests a second time, which destroys their data.',
+        qdevice:
+          'The QDevice is not connected. Try to bring it back first: its vote restores quorum without this risk.',
+      },
+      refusals: {
+        'has-quorum': { says: 'Cluster {cluster} has quorum, so its votes need no change.', hint: 'quorum' },
+      },
+    },
+    es: {
+      summary: 'Recuperar el quórum si la mayoría de los nodos no vuelve: bajar los votos esperados',
+      args: {},
+      words: {
+        title: 'Bajar los votos esperados de {expected} a {present}',
+        remaining: 'Nodos que quedan',
+        how: 'Cómo',
+        howText:
+          'La API no puede hacerlo. Recibes una línea para ejecutar como root en {node}, y Quorum revisa el resultado.',
+        risk: 'Confirma solo si viste que no hay energía en {offline}. Si solo falla la red, ambos lados tendrán quórum (split brain): HA inicia los guests por segunda vez, lo que destruye sus datos.',
+        qdevice:
+          'El QDevice no está conectado. Intenta recuperarlo primero: su voto devuelve el quórum sin este riesgo.',
+      },
+      refusals: {
+        'has-quorum': {
+          says: 'El clúster {cluster} tiene quórum, así que no hay que cambiar sus votos.',
+          hint: 'quorum',
+        },
+      },
+    },
+  },
+  examples: [{ say: 'cluster expect', refuses: 'has-quorum' }],
+  async plan({ proxmox, cluster, say, services, asker, signal }) {
+    const voters = await readVoters(proxmox, { signal })
+    if (voters.quorate) throw new Refused('has-quorum', { cluster })
+    const { expected, present, needed, offline: unsorted } = quorumOf(voters)
+    const offline = unsorted.toSorted()
+    await refuseIfAnswering(proxmox, offline, signal)
+    const remaining = voters.members
+      .filter(({ online }) => online)
+      .map(({ name }) => name)
+      .sort()
+    const [node] = remaining
+    // Corosync is not running on the node that answers, so there is nobody to take the new number.
+    if (node === undefined) throw new Refused('no-quorum', { cluster })
+    const warnings = [say('risk', { offline: offline.join(', ') })]
+    const { qdevice } = voters
+    if (qdevice && !qdevice.isConnected && present + qdevice.votes >= needed) warnings.push(say('qdevice'))
+    return run(clusterExpect.job({ node, voteCount: present, offline }), {
+      title: say('title', { expected, present }),
+      node,
+      shows: [
+        { name: say('remaining'), value: remaining.join(', ') },
+        { name: say('how'), value: say('howText', { node }) },
+      ],
+      warnings,
+      explain: {
+        shell: [`pvecm expected ${present}`, 'pvecm status'],
+        clicks: [services.words[asker.language].ha.clicks.noClicks],
+      },
+    })
+  },
+})

@@ -1,0 +1,90 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { findAnyNode } from '../../src/core/find.ts'
+import { commandButton } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { readHa } from '../../src/guests/ha-state.ts'
+import { findStrandedGuests } from '../../src/hosts/dead-nodes.ts'
+
+/** Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself. */
+export default defineCommand({
+  aliases: { es: ['recuperar'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.cluster, reads.nodes, reads.guests],
+  args: z.object({ node: arg.node() }),
+  positionals: ['node'],
+  text: {
+    en: {
+      summary: 'Show what to do when a node stays dead',
+      args: { node: 'The node that has failed' },
+      words: {
+        title: 'If node {node} stays down',
+        online: 'Node {node} is not offline: nothing to recover',
+        off: 'Make sure that it is off',
+        offText:
+          'Unplug the power of {nodes}. A node that is only cut off still writes to the disks of its guests, and a second copy of a guest destroys its data.',
+        quorum: 'Restore quorum',
+        quorumText:
+          'Nothing can start without quorum. If no other node can return, lower the expected votes: cluster expect',
+        ha: 'Let HA recover its guests',
+        haText:
+          'Guests managed by HA that are still on {node}: {count}. HA needs quorum and 2 to 4 minutes. See: ha status',
+        guests: 'Move the guests without HA',
+        guestsText:
+          'Guests without HA on {node}: {count}. Those with local disks need a backup. For those on shared storage: node rescue {node}',
+        remove: 'Repair or remove the node',
+        removeText:
+          'A repaired node rejoins when it boots. If it never returns, once it has no guests: cluster remove {node}',
+      },
+    },
+    es: {
+      summary: 'Mostrar qué hacer cuando un nodo no vuelve',
+      args: { node: 'El nodo que falló' },
+      words: {
+        title: 'Si el nodo {node} no vuelve',
+        online: 'El nodo {node} no está fuera de línea: nada que recuperar',
+        off: 'Asegúrate de que está apagado',
+        offText:
+          'Desconecta la energía de {nodes}. Un nodo que solo perdió la red sigue escribiendo en los discos de sus guests, y una segunda copia de un guest destruye sus datos.',
+        quorum: 'Recuperar el quórum',
+        quorumText:
+          'Sin quórum nada puede iniciar. Si ningún otro nodo puede volver, baja los votos esperados: cluster expect',
+        ha: 'Deja que HA recupere sus guests',
+        haText: 'Guests con HA que siguen en {node}: {count}. HA necesita quórum y de 2 a 4 minutos. Mira: ha status',
+        guests: 'Mover los guests sin HA',
+        guestsText:
+          'Guests sin HA en {node}: {count}. Los que tienen discos locales necesitan un respaldo. Para los de almacenamiento compartido: node rescue {node}',
+        remove: 'Reparar o quitar el nodo',
+        removeText:
+          'Un nodo reparado vuelve al clúster al arrancar. Si no va a volver, cuando ya no tenga guests: cluster remove {node}',
+      },
+    },
+  },
+  examples: [
+    { say: 'node recover pve3', answers: true },
+    { say: 'node recover pve9', refuses: 'unknown-node' },
+  ],
+  async plan({ args, proxmox, cluster, say, signal }) {
+    const [site, status] = await Promise.all([readHa(proxmox, signal), proxmox.clusterStatus({ signal })])
+    const { name: node, online } = findAnyNode(status.members, args.node, cluster)
+    if (online) return answer({ title: say('online', { node }) })
+    const isQuorate = status.cluster?.quorate ?? true
+    const offline = status.members.filter((member) => !member.online).map(({ name }) => name)
+    const strandedCount = findStrandedGuests(site, node).length
+    const managedCount = site.guests.filter((guest) => guest.node === node).length - strandedCount
+    const steps = [{ name: say('off'), value: say('offText', { nodes: isQuorate ? node : offline.sort().join(', ') }) }]
+    if (!isQuorate) steps.push({ name: say('quorum'), value: say('quorumText') })
+    if (managedCount > 0) steps.push({ name: say('ha'), value: say('haText', { node, count: managedCount }) })
+    if (strandedCount > 0) steps.push({ name: say('guests'), value: say('guestsText', { node, count: strandedCount }) })
+    steps.push({ name: say('remove'), value: say('removeText', { node }) })
+    const rescue = strandedCount > 0 ? [commandButton(`node rescue ${node}`, say('guests'))] : []
+    return answer({
+      title: say('title', { node }),
+      state: 'warning',
+      fields: steps.map(({ name, value }, i) => ({ name: `${i + 1}. ${name}`, value })),
+      actions: isQuorate ? rescue : [commandButton('cluster expect', say('quorum'))],
+    })
+  },
+})

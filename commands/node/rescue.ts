@@ -1,0 +1,165 @@
+import { z } from 'zod'
+import { arg, GiB } from '../../src/core/args.ts'
+import { defineCommand, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { findAnyNode, findNode } from '../../src/core/find.ts'
+import { reads } from '../../src/core/needs.ts'
+import { guestTitle } from '../../src/guests/guest.ts'
+import { guestsNamed, type HaSite, readHa } from '../../src/guests/ha-state.ts'
+import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/hosts/dead-nodes.ts'
+import type { DrainedNode } from '../../src/hosts/drains.ts'
+import type { Guest, Node } from '../../src/proxmox/port.ts'
+import { readVolumes } from '../../src/storage/volumes.ts'
+import nodeRescue from '../../workers/node-rescue.ts'
+
+/** The lines of this many guests fit into one message on every chat platform. */
+const maxGuestCount = 15
+
+/**
+ * Gives the guests without HA of a dead node to another node. Proxmox cannot read their configurations while their node is
+ * down, so the plan goes by the volumes that the target sees, and the job checks each configuration once it has moved.
+ */
+export default defineCommand({
+  aliases: { es: ['rescatar'] },
+  role: 'admin',
+  risk: 'endangers',
+  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  workers: [nodeRescue],
+  args: z.object({ node: arg.node(), target: arg.node().optional(), guests: arg.text().optional() }),
+  positionals: ['node', 'target'],
+  text: {
+    en: {
+      summary: 'Move the guests on shared storage from a dead node to another',
+      args: {
+        node: 'The dead node',
+        target: 'The node that takes them. Default: the one with the most free memory',
+        guests: 'Only these: 100,101. Default: all without HA',
+      },
+      words: {
+        title: 'Move guests from the dead node {node} to {target}',
+        shared: '→ {target}, disks on {storages}',
+        copy: '→ {target}, from a copy on {storages}: what was written since its last sync is lost',
+        how: 'How',
+        howText:
+          'The API cannot do this. You get lines to run as root on {target}. Quorum then checks which guests can start there.',
+        risk: 'Confirm only if you have seen that the power of {node} is off. If only its network has failed, its guests still run, and a second copy destroys their data.',
+        noDisks: '{target} sees no disk of {guests}, which stay. See: backup list {first}',
+        more: '{count} more guests can follow afterwards: node rescue {node}',
+      },
+      refusals: {
+        'rescue-online': {
+          says: 'Node {node} is online, so its guests can migrate normally.',
+          hint: 'node drain {node}',
+        },
+        'rescue-no-quorum': { says: 'Without quorum no guest can change its node.', hint: 'node recover {node}' },
+        'rescue-nothing': { says: 'Node {node} has no guests without HA.', hint: 'node recover {node}' },
+        'rescue-other-guest': { says: '{name} is not on {node}, or HA manages it.', hint: 'why {guest}' },
+        'rescue-no-disks': {
+          says: '{target} sees no disk of {guests}. Choose a target that has their storage, or restore them from a backup.',
+          hint: 'backup list {first}',
+        },
+      },
+    },
+    es: {
+      summary: 'Pasar los guests en almacenamiento compartido de un nodo caído a otro',
+      args: {
+        node: 'El nodo caído',
+        target: 'El nodo que los recibe. Por defecto: el que tiene más memoria libre',
+        guests: 'Solo estos: 100,101. Por defecto: todos los que no tienen HA',
+      },
+      words: {
+        title: 'Pasar guests del nodo caído {node} a {target}',
+        shared: '→ {target}, discos en {storages}',
+        copy: '→ {target}, desde una copia en {storages}: se pierde lo escrito desde su última sincronización',
+        how: 'Cómo',
+        howText:
+          'La API no puede hacerlo. Recibes líneas para ejecutar como root en {target}. Después Quorum revisa qué guests pueden iniciar allí.',
+        risk: 'Confirma solo si viste que {node} no tiene energía. Si solo falla su red, sus guests siguen en ejecución, y una segunda copia destruye sus datos.',
+        noDisks: '{target} no ve ningún disco de {guests}, que se quedan. Mira: backup list {first}',
+        more: 'Después pueden seguir {count} guests más: node rescue {node}',
+      },
+      refusals: {
+        'rescue-online': {
+          says: 'El nodo {node} está en línea, así que sus guests pueden migrar normalmente.',
+          hint: 'node drain {node}',
+        },
+        'rescue-no-quorum': { says: 'Sin quórum ningún guest puede cambiar de nodo.', hint: 'node recover {node}' },
+        'rescue-nothing': { says: 'El nodo {node} no tiene guests sin HA.', hint: 'node recover {node}' },
+        'rescue-other-guest': { says: '{name} no está en {node}, o tiene HA.', hint: 'why {guest}' },
+        'rescue-no-disks': {
+          says: '{target} no ve ningún disco de {guests}. Elige un destino que tenga su almacenamiento, o restáuralos de un respaldo.',
+          hint: 'backup list {first}',
+        },
+      },
+    },
+  },
+  examples: [{ say: 'node rescue pve1', refuses: 'rescue-online' }],
+  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+    const [site, status, drains] = await Promise.all([
+      readHa(proxmox, signal),
+      proxmox.clusterStatus({ signal }),
+      services.drains.list(cluster),
+    ])
+    const { name: node, online } = findAnyNode(status.members, args.node, cluster)
+    if (online) throw new Refused('rescue-online', { node })
+    if (!status.cluster?.quorate) throw new Refused('rescue-no-quorum', { node })
+    const wanted =
+      args.guests === undefined ? findStrandedGuests(site, node) : findNamed(site, node, args.guests, cluster)
+    if (wanted.length === 0) throw new Refused('rescue-nothing', { node })
+    const target = findNode(site.nodes, args.target ?? chooseTarget(site.nodes, drains), cluster).name
+    const storages = site.storages.filter((one) => one.node === target && one.content.some(isDiskContent))
+    const [{ volumes, unread }] = await Promise.all([
+      readVolumes(services.volumes(cluster), storages, { signal }),
+      refuseIfAnswering(proxmox, [node], signal),
+    ])
+    const storagesOf = ({ vmid }: Guest): typeof storages =>
+      volumes
+        .filter(({ volume }) => volume.vmid === vmid && isDiskContent(volume.content))
+        .map(({ storage }) => storage)
+    const movable = wanted.filter((guest) => storagesOf(guest).length > 0)
+    const staying = wanted.filter((guest) => !movable.includes(guest))
+    const stayingValues = { target, guests: staying.map(guestTitle).join(', '), first: staying[0]?.vmid }
+    if (movable.length === 0 && unread.size > 0)
+      throw new Refused('storages-unread', { storages: [...unread.keys()].join(', ') })
+    if (movable.length === 0) throw new Refused('rescue-no-disks', stayingValues)
+    const guests = movable.slice(0, maxGuestCount)
+    const warnings = [say('risk', { node })]
+    if (staying.length > 0) warnings.push(say('noDisks', stayingValues))
+    if (movable.length > guests.length) warnings.push(say('more', { node, count: movable.length - guests.length }))
+    const describe = (guest: Guest): string => {
+      const own = storagesOf(guest)
+      const names = [...new Set(own.map(({ storage }) => storage))].join(', ')
+      return say(own.every(({ shared }) => shared) ? 'shared' : 'copy', { target, storages: names })
+    }
+    return run(nodeRescue.job({ node, target, guests }), {
+      title: say('title', { node, target }),
+      node: target,
+      shows: [
+        ...guests.map((guest) => ({ name: guestTitle(guest), value: describe(guest) })),
+        { name: say('how'), value: say('howText', { target }) },
+      ],
+      warnings,
+      explain: {
+        shell: guests.map((guest) => moveConfigLine(guest, node, target)),
+        clicks: [services.words[asker.language].ha.clicks.noClicks],
+      },
+    })
+  },
+})
+
+const isDiskContent = (content: string): boolean => content === 'images' || content === 'rootdir'
+
+function findNamed(site: HaSite, node: string, names: string, cluster: string): Guest[] {
+  const stranded = findStrandedGuests(site, node)
+  const named = guestsNamed(site, names, cluster)
+  const other = named.find((guest) => !stranded.includes(guest))
+  if (other) throw new Refused('rescue-other-guest', { name: guestTitle(other), node, guest: other.vmid })
+  return named
+}
+
+/** Memory counts in whole GiB, since it changes every second and people confirm this choice. */
+function chooseTarget(nodes: readonly Node[], drains: readonly DrainedNode[]): string {
+  const freeGib = ({ name, maxMemory, memory }: Node): number =>
+    drains.some(({ node }) => node === name) ? -1 : Math.floor((maxMemory - memory) / GiB)
+  return nodes.filter(({ status }) => status === 'online').sort((a, b) => freeGib(b) - freeGib(a))[0]?.name ?? ''
+}

@@ -1,0 +1,142 @@
+import { z } from 'zod'
+import { arg, formatSize } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { findAnyNode, readFromNodes, readResources } from '../../src/core/find.ts'
+import { fill } from '../../src/core/language.ts'
+import { commandButton, type Field } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
+import { formatDuration } from '../../src/core/time.ts'
+import { describeQuorum } from '../../src/ha/outlook.ts'
+import { quorumOf } from '../../src/ha/quorum.ts'
+import { readVoters } from '../../src/ha/voters.ts'
+import { describeNodeState, hasStatistics } from '../../src/hosts/describe-node.ts'
+import type { Node, StorageOnNode } from '../../src/proxmox/port.ts'
+import list from './list.ts'
+
+const answerTimeoutMs = 3000
+
+/** One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a minute. */
+export default defineCommand({
+  aliases: { en: ['show'], es: ['estado', 'ver'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  args: z.object({ node: arg.node().optional() }),
+  positionals: ['node'],
+  text: {
+    en: {
+      summary: 'Show a node: state, load, version, storages and guests',
+      args: { node: 'The node. Default: a list of all' },
+      words: {
+        title: 'Node {node}: {state}',
+        silent:
+          'It does not answer, so the state of its guests is unknown. Check its power, its network and its console.',
+        quorum: 'Quorum',
+        version: 'Version',
+        maintenance: 'It is in the maintenance mode of HA.',
+        wake: 'Power on {node}',
+        recover: 'If it stays down',
+      },
+    },
+    es: {
+      summary: 'Mostrar un nodo: estado, carga, versión, almacenamientos y guests',
+      args: { node: 'El nodo. Por defecto: una lista de todos' },
+      words: {
+        title: 'Nodo {node}: {state}',
+        silent: 'No responde, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
+        quorum: 'Quórum',
+        version: 'Versión',
+        maintenance: 'Está en el modo de mantenimiento de HA.',
+        wake: 'Encender {node}',
+        recover: 'Si no vuelve',
+      },
+    },
+  },
+  examples: [
+    { say: 'node status pve1', answers: true },
+    { say: 'node status', answers: true },
+    { say: 'node status pve9', refuses: 'unknown-node' },
+  ],
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
+    if (args.node === undefined) {
+      const listWords = list.text[asker.language].words as Record<string, string>
+      return list.plan({ ...context, say: (key, values) => fill(listWords[key] ?? key, values) })
+    }
+    const words = services.words[asker.language]
+    const { labels } = words
+    const [resources, voters, manager, drains] = await Promise.all([
+      readResources(proxmox, signal),
+      readVoters(proxmox, { signal }),
+      proxmox.managerStatus({ signal }).catch(() => undefined),
+      services.drains.list(cluster),
+    ])
+    const listed = findAnyNode(resources.nodes, args.node, cluster)
+    const node = listed.name
+    const isOffline = listed.status === 'offline'
+    const host = isOffline
+      ? undefined
+      : await proxmox.hostStatus(node, { signal, timeoutMs: answerTimeoutMs }).catch(() => undefined)
+    const guests = resources.guests.filter((guest) => guest.node === node && !guest.template)
+    const current = await readFromNodes(proxmox, host ? guests : [])
+    const rows = guests.map(({ vmid, name }) => [
+      String(vmid),
+      name,
+      words.guestStates[current.get(vmid)?.status ?? 'unknown'],
+    ])
+    const guestList = rows.length > 0 ? { table: { columns: ['VMID', labels.name, labels.status], rows } } : {}
+    const quorum =
+      voters.members.length > 1 ? [{ name: say('quorum'), value: describeQuorum(quorumOf(voters), words) }] : []
+    const titleFor = (status: Node['status']): string =>
+      say('title', { node, state: describeNodeState({ ...listed, status }, drains, words) })
+    if (!host) {
+      const buttons = [
+        commandButton(`node wake ${node}`, say('wake', { node })),
+        commandButton(`node recover ${node}`, say('recover')),
+      ]
+      return answer({
+        title: titleFor(isOffline ? 'offline' : 'unknown'),
+        state: 'warning',
+        text: say('silent'),
+        fields: quorum,
+        actions: isOffline ? buttons : [],
+        ...guestList,
+      })
+    }
+    const storages = resources.storages.filter((storage) => storage.node === node)
+    const warnings: string[] = []
+    if (drains.some((drain) => drain.node === node)) warnings.push(fill(words.hosts.drained, { node }))
+    if (manager?.nodes[node] === 'maintenance') warnings.push(say('maintenance'))
+    const isHealthy = voters.quorate && warnings.length === 0 && storages.every(({ status }) => status === 'available')
+    return answer({
+      title: titleFor('online'),
+      state: isHealthy ? 'ok' : 'warning',
+      fields: [
+        ...warnings.map((value) => ({ name: words.say.warning, value })),
+        ...quorum,
+        ...describeLoad(listed, words),
+        { name: labels.uptime, value: formatDuration(host.uptime) },
+        { name: say('version'), value: `Proxmox VE ${host.version}, Linux ${host.kernel}` },
+        {
+          name: labels.storage,
+          value: storages.map((storage) => describeStorage(storage, words)).join('\n') || words.say.none,
+        },
+      ],
+      ...guestList,
+    })
+  },
+})
+
+function describeLoad(node: Node, { labels, say }: Words): Field[] {
+  if (!hasStatistics(node)) return [labels.cpu, labels.memory].map((name) => ({ name, value: say.unknown }))
+  return [
+    { name: labels.cpu, value: `${Math.round(node.cpu * 100)} % (${node.cpus} CPU)` },
+    { name: labels.memory, value: `${formatSize(node.memory)} / ${formatSize(node.maxMemory)}` },
+  ]
+}
+
+function describeStorage({ storage, status, used = 0, total = 0 }: StorageOnNode, words: Words): string {
+  if (status !== 'available') return `${storage}: ${words.say.unknown}`
+  return total === 0 ? storage : `${storage}: ${formatSize(used)} / ${formatSize(total)}`
+}

@@ -1,0 +1,39 @@
+import { fill } from '../core/language.ts'
+import type { Words } from '../core/ports.ts'
+
+export type PowerState = 'on' | 'off' | 'unknown'
+
+/** Something that switches the power of one node. Its methods throw `PowerDeviceError`. */
+export interface PowerDevice {
+  /** Checks as far as the device allows, while the node runs, that it could be switched. The node keeps running. */
+  test(): Promise<void>
+  readState(): Promise<PowerState>
+  switchTo(state: 'on' | 'off'): Promise<void>
+}
+
+export const deviceTimeoutMs = 10_000
+
+type Reason = keyof Words['hosts']['deviceErrors']
+
+/** `detail` is shown in the chat, so it never holds the address of a webhook or a login. */
+export class PowerDeviceError extends Error {
+  override readonly name = 'PowerDeviceError'
+  readonly reason: Reason
+  readonly detail: string
+
+  constructor(reason: Reason, detail = '') {
+    super(`${reason} ${detail}`.trim())
+    this.reason = reason
+    this.detail = detail
+  }
+}
+
+export function errorOfStatus(status: number): PowerDeviceError {
+  return new PowerDeviceError(status === 401 || status === 403 ? 'login' : 'answered', String(status))
+}
+
+/** Why a device failed, as a part of a sentence. */
+export function describeDeviceError(error: unknown, { hosts }: Words): string {
+  if (!(error instanceof PowerDeviceError)) return hosts.deviceErrors.unreachable
+  return fill(hosts.deviceErrors[error.reason], { detail: error.detail })
+}

@@ -1,0 +1,71 @@
+import { z } from 'zod'
+import { Refused } from '../src/core/errors.ts'
+import { commandButton } from '../src/core/message.ts'
+import { reads } from '../src/core/needs.ts'
+import { defineWorker } from '../src/core/worker.ts'
+import { pasteTimes, refuseIfPowered } from '../src/hosts/dead-nodes.ts'
+import { askToPaste } from '../src/hosts/paste.ts'
+import type { ClusterStatus } from '../src/proxmox/port.ts'
+
+const maxButtonCount = 4
+
+/** Gives a person the line that lowers the expected votes, for which Proxmox has no API, and waits for quorum. */
+export default defineWorker({
+  payload: z.object({ node: z.string(), voteCount: z.int(), offline: z.array(z.string()) }),
+  needs: [reads.cluster],
+  // It must not wait for `cluster`: a drill that has lost its node holds that lock for hours.
+  locks: () => ['expected-votes'],
+  text: {
+    en: {
+      steps: { check: 'Check the dead nodes', wait: 'Wait for you to run the line in the thread' },
+      done: 'The cluster has quorum again: {online} online',
+      words: {
+        temporary:
+          'This lasts until corosync restarts or another node joins. Power on repaired nodes one at a time, with their network connected.',
+        next: 'Next steps for {node}',
+      },
+      refusals: {
+        'still-no-quorum': { says: 'The cluster still has no quorum after 15 minutes.', hint: 'cluster expect' },
+        'votes-changed': { says: '{node} is back, so the line is outdated. Do not run it.', hint: 'quorum' },
+      },
+    },
+    es: {
+      steps: { check: 'Revisar los nodos caídos', wait: 'Esperar a que ejecutes la línea del hilo' },
+      done: 'El clúster tiene quórum otra vez: {online} en línea',
+      words: {
+        temporary:
+          'Esto dura hasta que corosync se reinicie o se una otro nodo. Enciende los nodos reparados de uno en uno, con su red conectada.',
+        next: 'Siguientes pasos para {node}',
+      },
+      refusals: {
+        'still-no-quorum': { says: 'El clúster sigue sin quórum después de 15 minutos.', hint: 'cluster expect' },
+        'votes-changed': { says: '{node} volvió, así que la línea ya no sirve. No la ejecutes.', hint: 'quorum' },
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, drills, step, until, say } = context
+    const { node, voteCount, offline } = payload
+    await step('check', () => refuseIfPowered(drills, offline))
+    const findQuorum = async (): Promise<ClusterStatus | undefined> => {
+      const status = await proxmox.clusterStatus({ avoid: offline }).catch(() => undefined)
+      const returned = status?.members.find(({ name, online }) => online && offline.includes(name))
+      if (returned) throw new Refused('votes-changed', { node: returned.name })
+      return status?.cluster?.quorate ? status : undefined
+    }
+    return step('wait', async () => {
+      const status = await askToPaste(context, node, [`pvecm expected ${voteCount}`], () =>
+        until(findQuorum, pasteTimes),
+      )
+      if (!status) throw new Refused('still-no-quorum')
+      const online = status.members.filter((member) => member.online).map(({ name }) => name)
+      return {
+        values: { online: online.sort().join(', ') },
+        warnings: [say('temporary')],
+        actions: offline
+          .slice(0, maxButtonCount)
+          .map((name) => commandButton(`node recover ${name}`, say('next', { node: name }))),
+      }
+    })
+  },
+})
