@@ -18,6 +18,8 @@ export interface InjectedFault {
 
 /** A device obeys within this time or returns an error. */
 const deviceSeconds = 12
+/** A BMC is read before it is switched, which takes several requests. */
+const redfishSeconds = 60
 
 /** Who wants the drill to end before anything was done. Stored, so that a crash does not mix it up with a later abort. */
 export async function findEarlyStop({ context }: Drill): Promise<StopReason | undefined> {
@@ -66,7 +68,7 @@ export async function injectFault({ context, clockNode }: Drill): Promise<Inject
     }
     throw error
   })
-  const latest = from + deviceSeconds
+  const latest = from + (drills.means(node).restore === 'redfish' ? redfishSeconds : deviceSeconds)
   const readEnd = async () => Math.min(latest, await readTime().catch(() => latest))
   const to = isByProxmox ? from : await step('inject', readEnd, 3)
   return { from, to, isCertain: result === 'made', isResumed }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import type { ProxmoxPort } from '../core/ports.ts'
 import { shellLine } from '../core/shell.ts'
 import { type DrillKind, drillKinds } from '../ha/impact.ts'
+import type { StorageConfig } from '../proxmox/port.ts'
 
 /** A drill as it is ordered: the node that fails, and how. */
 export const drillOrder = z.object({
@@ -36,10 +36,7 @@ export function acceptAll(order: DrillOrder, checks: readonly { accept?: readonl
 }
 
 /** How to do the same at a shell, for `--explain`. */
-export function shellCommands(
-  { node, kind, storage }: DrillOrder,
-  sections: Awaited<ReturnType<ProxmoxPort['storageConfig']>>,
-): string[] {
+export function shellCommands({ node, kind, storage }: DrillOrder, sections: readonly StorageConfig[]): string[] {
   if (storage !== undefined) return storageShellCommands(node, storage, sections)
   const byKind: Partial<Record<DrillKind, string>> = {
     power: `ipmitool -I lanplus -H BMC -U USER -a chassis power off   # the controller of ${node}`,
@@ -50,11 +47,7 @@ export function shellCommands(
 }
 
 /** Blocks the storage server in the firewall of the node; for LVM on iSCSI that is the server of the array below it. */
-function storageShellCommands(
-  node: string,
-  storage: string,
-  sections: Awaited<ReturnType<ProxmoxPort['storageConfig']>>,
-): string[] {
+function storageShellCommands(node: string, storage: string, sections: readonly StorageConfig[]): string[] {
   const section = sections.find((one) => one.storage === storage)
   const array = sections.find((one) => section?.options.base?.startsWith(`${one.storage}:`))
   const server = section?.options.server ?? (section?.options.portal ?? array?.options.portal)?.replace(/:\d+$/, '')

@@ -31,7 +31,15 @@ const site = (more: Partial<ClusterModel> = {}): ClusterModel => ({
 function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
   const { kind = 'shutdown', site: of = site() } = more
   return {
-    ...{ kind, site: of, impact: impactOf(of, { node: 'pve1', kind }), lrm: 'active', hasServices: true, tasks: [] },
+    ...{
+      kind,
+      site: of,
+      impact: impactOf(of, { node: 'pve1', kind }),
+      lrm: 'active',
+      hasWakeAddress: true,
+      hasServices: true,
+      tasks: [],
+    },
     ...{
       jobs: [],
       accepted: [],

@@ -127,6 +127,7 @@ test('what impact and drill plan say of quorum and the HA manager is what trying
 const noOtherFacts = {
   kind: 'power',
   lrm: 'active',
+  hasWakeAddress: true,
   hasServices: false,
   tasks: [],
   jobs: [],
