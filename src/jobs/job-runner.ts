@@ -244,7 +244,7 @@ export class JobRunner {
 
   /** Undefined: the job may run. One that was taken up again after a crash goes on with the plan that it has. */
   async #planAgain(run: Run): Promise<JobEvent | undefined> {
-    if ((await run.keepsPlanAfterLoss()) || run.hasBegun) return undefined
+    if ((await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())) return undefined
     const mayGoOn = async () => {
       run.signal.throwIfAborted()
       await run.requireOwner()
