@@ -1,6 +1,16 @@
 import { z } from 'zod'
-import { RestoreOrder, restoreNeeds, restoreParams } from '../src/backups/restore.ts'
+import { rootRestoreErrorsEn } from '../src/backups/backups-en.ts'
+import { rootRestoreErrorsEs } from '../src/backups/backups-es.ts'
+import {
+  needsRoot,
+  RestoreOrder,
+  restoreNeeds,
+  restoreParams,
+  warnOfMissingSettings,
+  withRestoreRights,
+} from '../src/backups/restore.ts'
 import { defineWorker } from '../src/core/worker.ts'
+import { expiryChange, expiryIn } from '../src/guests/expiry.ts'
 import { findSameGuest, guestTitle } from '../src/guests/guest.ts'
 import { describeGuestNow, guestButton, lockGuest, runTask, taskType } from '../src/guests/guest-job.ts'
 
@@ -9,39 +19,61 @@ export default defineWorker({
   payload: RestoreOrder.extend({ vmid: z.int().min(100) }),
   needs: restoreNeeds,
   unstoppable: true,
+  needsRoot,
   locks: lockGuest,
   text: {
     en: {
-      steps: { restore: 'Restore the disks', check: 'Check the guest' },
+      steps: {
+        read: 'Read its expiry date',
+        restore: 'Restore the disks',
+        expiry: 'Keep its expiry date',
+        check: 'Check the guest',
+      },
       done: '{guest} restored from its backup',
       words: {
         incomplete:
           'If the restore has begun, its disks may be incomplete. To choose another backup: `backup list {vmid}`',
       },
+      refusals: rootRestoreErrorsEn,
     },
     es: {
-      steps: { restore: 'Restaurar los discos', check: 'Comprobar el guest' },
+      steps: {
+        read: 'Leer su vencimiento',
+        restore: 'Restaurar los discos',
+        expiry: 'Conservar su vencimiento',
+        check: 'Comprobar el guest',
+      },
       done: 'Se restauró {guest} desde su respaldo',
       words: {
         incomplete:
           'Si la restauración empezó, sus discos pueden estar incompletos. Para elegir otro respaldo: `backup list {vmid}`',
       },
+      refusals: rootRestoreErrorsEs,
     },
   },
   async run(context) {
-    const { payload, proxmox, step, words } = context
+    const { payload, proxmox, step, change, words } = context
     const { node, kind, vmid } = payload
     const guest = { node, kind, vmid }
-    const send = async () => {
-      await findSameGuest(proxmox, payload, context.job.cluster)
-      return proxmox.createGuest(node, kind, { vmid, force: true, ...restoreParams(payload) })
-    }
-    await runTask(context, 'restore', { guest, type: taskType(guest, 'restore'), send })
+    const before = await step('read', async () => ({
+      expiresAt: expiryIn((await proxmox.guestConfig(guest)).description),
+    }))
+    await withRestoreRights(context, 'restore', async (allowed) => {
+      const send = async (): Promise<string> => {
+        await findSameGuest(proxmox, payload, context.job.cluster)
+        return allowed.proxmox.createGuest(node, kind, { vmid, force: true, ...restoreParams(payload) })
+      }
+      await runTask(allowed, 'restore', { guest, type: taskType(guest, 'restore'), send })
+      return guest
+    })
+    // The backup brings its own description, with a date that people may have changed or removed since.
+    await change('expiry', expiryChange(proxmox, guest, before.expiresAt))
     return step('check', async () => {
       const { name, status } = await proxmox.guestState(guest)
       return {
         values: { guest: guestTitle({ ...guest, name }) },
         fields: [{ name: words.labels.status, value: words.guestStates[status] }],
+        warnings: await warnOfMissingSettings(context, guest),
         actions: [guestButton('vm start', vmid, words)],
       }
     })

@@ -1,5 +1,7 @@
 import { z } from 'zod'
-import { RestoreOrder, restoreCopy, restoreNeeds } from '../src/backups/restore.ts'
+import { rootRestoreErrorsEn } from '../src/backups/backups-en.ts'
+import { rootRestoreErrorsEs } from '../src/backups/backups-es.ts'
+import { needsRoot, RestoreOrder, restoreCopy, restoreNeeds, warnOfMissingSettings } from '../src/backups/restore.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { describeLeftGuests, hasCreatedGuest } from '../src/guests/create-guest.ts'
 import { guestTitle } from '../src/guests/guest.ts'
@@ -7,8 +9,9 @@ import { guestButton, lockGuest } from '../src/guests/guest-job.ts'
 
 /** Restores a backup as a new guest, which stays stopped. */
 export default defineWorker({
-  payload: RestoreOrder.extend({ vmid: z.int().min(100).optional() }),
+  payload: RestoreOrder.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
   needs: restoreNeeds,
+  needsRoot,
   locks: lockGuest,
   hasActed: hasCreatedGuest,
   text: {
@@ -19,6 +22,7 @@ export default defineWorker({
         before: 'Before you start it',
         sameAddress: 'If the original has a fixed IP address, the copy has the same one.',
       },
+      refusals: rootRestoreErrorsEn,
     },
     es: {
       steps: { choose: 'Elegir un VMID', create: 'Restaurar los discos' },
@@ -27,6 +31,7 @@ export default defineWorker({
         before: 'Antes de iniciar',
         sameAddress: 'Si el original tiene una dirección IP fija, la copia tiene la misma.',
       },
+      refusals: rootRestoreErrorsEs,
     },
   },
   async run(context) {
@@ -35,6 +40,7 @@ export default defineWorker({
     return {
       values: { guest: guestTitle({ ...guest, name: payload.name }), node: guest.node },
       fields: [{ name: say('before'), value: say('sameAddress') }],
+      warnings: await warnOfMissingSettings(context, guest),
       actions: [guestButton('vm start', guest.vmid, words), guestButton('vm show', guest.vmid, words)],
     }
   },

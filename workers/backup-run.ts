@@ -27,7 +27,7 @@ export default defineWorker({
     const guest = await locateGuest(context)
     // By default Proxmox would delete older backups according to the retention of the storage.
     const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
-    const { starttime, exit } = await runTask(context, 'backup', {
+    const { starttime } = await runTask(context, 'backup', {
       guest,
       type: 'vzdump',
       send: () => proxmox.backUp(guest, params),
@@ -42,7 +42,6 @@ export default defineWorker({
           { name: words.guests.backup, value: backupId(backup) },
           { name: words.labels.size, value: formatSize(backup.size) },
         ],
-        warnings: exit === 'OK' ? [] : [exit],
         actions: [guestButton('backup verify', vmid, words)],
       }
     })

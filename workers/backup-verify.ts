@@ -1,15 +1,19 @@
 import { z } from 'zod'
+import { rootRestoreErrorsEn } from '../src/backups/backups-en.ts'
+import { rootRestoreErrorsEs } from '../src/backups/backups-es.ts'
 import { findSharedDevices, isolationParams } from '../src/backups/isolation.ts'
-import { RestoreOrder, restoreCopy, restoreNeeds } from '../src/backups/restore.ts'
+import { needsRoot, RestoreOrder, restoreCopy, restoreNeeds } from '../src/backups/restore.ts'
 import { Refused } from '../src/core/errors.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { describeLeftGuests, isCreatedBy } from '../src/guests/create-guest.ts'
 import { hasAgent } from '../src/guests/guest.ts'
-import { runTask, taskType } from '../src/guests/guest-job.ts'
+import { runTask, taskType, type WithSteps } from '../src/guests/guest-job.ts'
 import { asksAgent } from '../src/guests/network.ts'
 import { PveError } from '../src/proxmox/errors.ts'
+import type { GuestRef } from '../src/proxmox/port.ts'
+import { parseUpid } from '../src/proxmox/upid.ts'
 
-/** Restores a backup as a copy without network, boots the copy, and deletes it again, also if it does not start. */
+/** Restores a backup as a copy without network, boots the copy, and deletes it again, also if the job fails or is cancelled. */
 export default defineWorker({
   payload: RestoreOrder.extend({
     /** The title of the guest that the backup is of. */
@@ -18,6 +22,7 @@ export default defineWorker({
     timeoutSeconds: z.int(),
   }),
   needs: [...restoreNeeds, asksAgent, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  needsRoot,
   locks: () => [],
   text: {
     en: {
@@ -40,6 +45,7 @@ export default defineWorker({
         shared: 'It would use the same devices or disks as the original: {keys}.',
         deleted: '{vmid} (the copy was deleted)',
       },
+      refusals: rootRestoreErrorsEn,
     },
     es: {
       steps: {
@@ -61,6 +67,7 @@ export default defineWorker({
         shared: 'Usaría los mismos dispositivos o discos que el original: {keys}.',
         deleted: '{vmid} (la copia se eliminó)',
       },
+      refusals: rootRestoreErrorsEs,
     },
   },
   async run(context) {
@@ -69,14 +76,10 @@ export default defineWorker({
     const { vmid } = guest
     const readIsolation = async () => isolationParams(guest, await proxmox.guestConfig(guest))
     const isIsolated = async () => Object.keys(await readIsolation()).length === 0
-    const power = (action: 'start' | 'stop') =>
-      runTask(context, action, { guest, type: taskType(guest, action), send: () => proxmox.guestPower(guest, action) })
 
-    const { result, warnings } = await boot().catch(async (error) => {
-      if (error instanceof Refused) await deleteCopy()
-      throw error
-    })
-    await deleteCopy()
+    const { result, warnings } = await boot()
+    await deleteCopy(context, guest, () => isCreatedBy(proxmox, guest, job.id), 1)
+    if (await isCreatedBy(proxmox, guest, job.id)) throw new Refused('still-set', { what: payload.name, vmid })
     return {
       values: { original: payload.original, result },
       fields: [{ name: 'VMID', value: say('deleted', { vmid }) }],
@@ -84,6 +87,11 @@ export default defineWorker({
     }
 
     async function boot() {
+      const notStarted = (keys: string[]) => ({
+        result: say('restored'),
+        warnings: [say('shared', { keys: keys.join(', ') })],
+      })
+      if (payload.rootOnlyKeys) return notStarted(payload.rootOnlyKeys)
       await change('isolate', {
         call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
         id: String(vmid),
@@ -94,12 +102,16 @@ export default defineWorker({
         if (!(await isIsolated())) throw new Refused('not-there-after', { what: 'link_down=1' })
         const config = await proxmox.guestConfig(guest)
         return {
-          shared: findSharedDevices(guest, config),
+          shared: await findSharedDevices(proxmox, guest, config),
           canAnswer: guest.kind === 'qemu' && hasAgent({ guest, config }),
         }
       })
-      if (shared.length > 0) return { result: say('restored'), warnings: [say('shared', { keys: shared.join(', ') })] }
-      await power('start')
+      if (shared.length > 0) return notStarted(shared)
+      await runTask(context, 'start', {
+        guest,
+        type: taskType(guest, 'start'),
+        send: () => proxmox.guestPower(guest, 'start'),
+      })
       return canAnswer ? step('boot', waitForAgent) : { result: say('started'), warnings: [say('noAgent')] }
     }
 
@@ -114,21 +126,45 @@ export default defineWorker({
       if (await until(ask, { everyMs: 2000, withinMs: seconds * 1000 })) return { result: say('booted'), warnings: [] }
       return { result: say('started'), warnings: [say('noAnswer', { seconds, reason })] }
     }
-
-    /** Nobody approves this deletion, so the description must prove that this job has created the guest. */
-    async function deleteCopy() {
-      const isRunning = await step('stop', async () => {
-        if (!(await isCreatedBy(proxmox, guest, job.id))) throw new Refused('vmid-taken', { vmid })
-        return (await proxmox.guestState(guest)).status !== 'stopped'
-      })
-      if (isRunning) await power('stop')
-      await runTask(context, 'delete', {
-        guest,
-        type: taskType(guest, 'destroy'),
-        send: () => proxmox.deleteGuest(guest),
-      })
-      if (await isCreatedBy(proxmox, guest, job.id)) throw new Refused('still-set', { what: payload.name, vmid })
-    }
+  },
+  async cleanUp(context, upids) {
+    const { payload, proxmox, job } = context
+    const restores = upids.map(parseUpid).filter(({ type }) => type === taskType(payload, 'restore'))
+    const last = restores.sort((a, b) => a.starttime - b.starttime).at(-1)
+    if (!last) return
+    const guest = { node: last.node, kind: payload.kind, vmid: Number(last.id) }
+    // A restore that fails or is interrupted leaves a VM without any settings.
+    const isEmpty = async (): Promise<boolean> =>
+      Object.keys(await proxmox.guestConfig(guest)).every((key) => key === 'digest')
+    await deleteCopy(context, guest, async () => (await isCreatedBy(proxmox, guest, job.id)) || isEmpty(), 2)
   },
   leftovers: describeLeftGuests,
 })
+
+/** Nobody approves this deletion, so `isOurs` must prove that this job has created the guest. */
+async function deleteCopy(
+  context: WithSteps<'stop' | 'delete'>,
+  guest: GuestRef,
+  isOurs: () => Promise<boolean>,
+  round: number,
+): Promise<void> {
+  const { proxmox, step } = context
+  const isRunning = async (): Promise<boolean> => {
+    if (!(await isOurs())) throw new Refused('vmid-taken', { vmid: guest.vmid })
+    return (await proxmox.guestState(guest)).status !== 'stopped'
+  }
+  if (await step('stop', isRunning, round)) {
+    await runTask(context, 'stop', {
+      guest,
+      round,
+      type: taskType(guest, 'stop'),
+      send: () => proxmox.guestPower(guest, 'stop'),
+    })
+  }
+  await runTask(context, 'delete', {
+    guest,
+    round,
+    type: taskType(guest, 'destroy'),
+    send: () => proxmox.deleteGuest(guest),
+  })
+}

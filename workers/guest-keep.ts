@@ -1,10 +1,11 @@
 import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
-import { defineWorker } from '../src/core/worker.ts'
-import { expiryIn, expiryOf, scheduleExpiry, withExpiry } from '../src/guests/expiry.ts'
+import { type ChangeEffect, defineWorker } from '../src/core/worker.ts'
+import { expiryChange, expiryIn, expiryOf, scheduleExpiry, withExpiry } from '../src/guests/expiry.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { GuestId, locateGuest, lockGuest } from '../src/guests/guest-job.ts'
 import { findSnapshot } from '../src/guests/snapshots.ts'
+import type { GuestRef, ProxmoxWriter } from '../src/proxmox/port.ts'
 
 /** Sets or removes the expiry date in the description of a guest or of one of its snapshots. */
 export default defineWorker({
@@ -26,31 +27,35 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, change, words } = context
+    const { payload, proxmox, job, expiries, step, change, words } = context
     const { snapshot, vmid } = payload
     const at = expiryOf(context)
     const guest = await locateGuest(context)
-    const read = async (): Promise<{ description?: string; digest?: string }> =>
-      snapshot === undefined ? proxmox.guestConfig(guest) : findSnapshot(await proxmox.snapshots(guest), snapshot, vmid)
-    const isDone = async () => expiryIn((await read()).description) === at
-    await change('change', {
-      call: `PUT /nodes/{node}/${guest.kind}/{vmid}${snapshot === undefined ? '' : '/snapshot/{snapname}'}/config`,
-      id: String(vmid),
-      isDone,
-      async send() {
-        const before = await read()
-        const description = withExpiry(before.description, at)
-        if (snapshot !== undefined) return proxmox.describeSnapshot(guest, snapshot, description)
-        return proxmox.updateGuest(guest, {
-          ...(description ? { description } : { delete: 'description' }),
-          digest: before.digest,
-        })
-      },
-    })
+    const effect =
+      snapshot === undefined ? expiryChange(proxmox, guest, at) : snapshotExpiryChange(proxmox, guest, snapshot, at)
+    await change('change', effect)
     return step('check', async () => {
-      if (!(await isDone())) throw new Refused('not-there-after', { what: words.guests.expires })
+      if (!(await effect.isDone())) throw new Refused('not-there-after', { what: words.guests.expires })
+      // A restore could bring the old date back into the description, and with it the old question.
+      await expiries.forget(job.cluster, { vmid, snapshot })
       const what = snapshot === undefined ? guestTitle(payload) : `${guestTitle(payload)}: snapshot ${snapshot}`
       return { values: { what }, fields: await scheduleExpiry(context, payload, snapshot) }
     })
   },
 })
+
+function snapshotExpiryChange(
+  proxmox: ProxmoxWriter,
+  guest: GuestRef,
+  snapshot: string,
+  at: number | undefined,
+): ChangeEffect {
+  const readDescription = async (): Promise<string | undefined> =>
+    findSnapshot(await proxmox.snapshots(guest), snapshot, guest.vmid).description
+  return {
+    call: `PUT /nodes/{node}/${guest.kind}/{vmid}/snapshot/{snapname}/config`,
+    id: String(guest.vmid),
+    isDone: async () => expiryIn(await readDescription()) === at,
+    send: async () => proxmox.describeSnapshot(guest, snapshot, withExpiry(await readDescription(), at)),
+  }
+}

@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { backupId, readBackups, vmidOf } from '../../src/backups/backups.ts'
+import { type Backup, backupId, vmidOf } from '../../src/backups/backups.ts'
+import { readAllBackups, readGuestBackups } from '../../src/backups/ownership.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -13,6 +14,19 @@ import { listNames } from '../../src/guests/selection.ts'
 import { storageLabel } from '../../src/storage/volumes.ts'
 
 const mostRows = 100
+const mostNamed = 10
+
+/** The newest backup of each VMID, newest first. */
+const newestOfEach = (backups: readonly Backup[]): Backup[] =>
+  [...new Map(backups.toReversed().map((backup) => [backup.vmid, backup])).values()].sort((a, b) => b.madeAt - a.madeAt)
+
+function listIds(backups: readonly Backup[]): string {
+  const ids = backups
+    .slice(0, mostNamed)
+    .map((backup) => `${backup.vmid} ${backupId(backup)}`)
+    .join(', ')
+  return backups.length > mostNamed ? `${ids}, …` : ids
+}
 
 /** The backups of one guest, or the newest one of each, with the guests that have none. */
 export default defineCommand({
@@ -31,6 +45,8 @@ export default defineCommand({
         ofAll: 'Guests with a backup in {cluster}: {count}',
         made: 'Made',
         without: 'No backup found',
+        earlier: 'Of deleted guests with the same VMID',
+        damaged: 'Verification failed',
         next: 'To restore one as a copy: `/pve backup restore {vmid} {id}`',
         more: 'Showing the newest {count}.',
       },
@@ -43,6 +59,8 @@ export default defineCommand({
         ofAll: 'Guests con respaldo en {cluster}: {count}',
         made: 'Creado',
         without: 'Sin respaldo encontrado',
+        earlier: 'De guests eliminados con el mismo VMID',
+        damaged: 'Verificación fallida',
         next: 'Para restaurar uno como copia: `/pve backup restore {vmid} {id}`',
         more: 'Se muestran los {count} más recientes.',
       },
@@ -57,25 +75,29 @@ export default defineCommand({
     const words = services.words[asker.language]
     const resources = await readResources(proxmox, signal)
     const vmid = args.guest === undefined ? undefined : vmidOf(resources, args.guest, cluster)
-    const { backups, unread } = await readBackups(context, resources)
-    if (backups.length === 0 && unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
-    const newest = new Map(backups.toReversed().map((backup) => [backup.vmid, backup]))
-    const listed = backups.filter((backup) =>
-      vmid === undefined ? newest.get(backup.vmid) === backup : backup.vmid === vmid,
-    )
+    const { backups, ofEarlierGuests, unread } = await (vmid === undefined
+      ? readAllBackups(context, resources)
+      : readGuestBackups(context, resources, vmid))
+    const isEmpty = backups.length + ofEarlierGuests.length === 0
+    if (isEmpty && unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
+    const sound = backups.filter(({ isDamaged }) => !isDamaged)
+    const listed = vmid === undefined ? newestOfEach(sound) : backups
+    const protectedVmids = new Set(sound.map((backup) => backup.vmid))
     const without =
-      vmid === undefined ? resources.guests.filter((guest) => !guest.template && !newest.has(guest.vmid)) : []
+      vmid === undefined ? resources.guests.filter((guest) => !guest.template && !protectedVmids.has(guest.vmid)) : []
     const title = say(vmid === undefined ? 'ofAll' : 'ofGuest', { cluster, guest: args.guest, count: listed.length })
     const fields = [
       ...optionalField(say('without'), listNames(without, words)),
+      ...optionalField(say('damaged'), listIds(backups.filter(({ isDamaged }) => isDamaged))),
+      ...optionalField(say('earlier'), listIds(ofEarlierGuests)),
       ...optionalField(
         words.say.warning,
         unread.length > 0 && fill(words.guests.backupsUnread, { storages: unread.join(', ') }),
       ),
     ]
-    const [first] = listed
-    if (!first)
-      return answer({ title, fields, actions: vmid === undefined ? [] : [guestButton('backup run', vmid, words)] })
+    const first = sound[0] ?? listed[0]
+    const guest = resources.guests.find((one) => one.vmid === vmid)
+    if (!first) return answer({ title, fields, actions: guest ? [guestButton('backup run', guest.vmid, words)] : [] })
     const more = listed.length > mostRows ? `${say('more', { count: mostRows })} ` : ''
     return answer({
       title,
@@ -94,7 +116,7 @@ export default defineCommand({
           .slice(0, mostRows)
           .map((backup) => [
             String(backup.vmid),
-            backup.notes,
+            backup.isDamaged ? `${backup.notes} (${words.backups.damaged})`.trim() : backup.notes,
             moment(backup.madeAt * 1000, asker),
             formatSize(backup.bytes),
             storageLabel(backup.storage),

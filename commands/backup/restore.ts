@@ -1,19 +1,40 @@
 import { z } from 'zod'
-import { planRestore, restoreArgs, restoreLine } from '../../src/backups/restore.ts'
+import { backupId } from '../../src/backups/backups.ts'
+import { restoreLine } from '../../src/backups/restore.ts'
+import {
+  planRestore,
+  type RestoreMethod,
+  type RestorePlan,
+  restoreArgs,
+  restoreByToken,
+  restoreCompletely,
+  storageField,
+} from '../../src/backups/restore-plan.ts'
+import { isOnOneStorage } from '../../src/backups/restore-storage.ts'
 import { arg } from '../../src/core/args.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
+import { defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { optionalField } from '../../src/core/message.ts'
+import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
 import { moment } from '../../src/core/time.ts'
 import { chooseStorage } from '../../src/guests/choose-storage.ts'
+import { parseConfig } from '../../src/guests/config/parse.ts'
 import { refuseTakenVmid } from '../../src/guests/create-guest.ts'
-import { disksOf } from '../../src/guests/disks.ts'
-import { refuseRunning } from '../../src/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest, warnOfNamesakes } from '../../src/guests/guest-command.ts'
+import { type GuestFacts, guestTitle, refuseRunning } from '../../src/guests/guest.ts'
+import { readUnlockedGuest, runOnGuest, type WithWords, warnOfNamesakes } from '../../src/guests/guest-command.ts'
 import { storageLabel } from '../../src/storage/volumes.ts'
 import backupOverwrite from '../../workers/backup-overwrite.ts'
 import backupRestore from '../../workers/backup-restore.ts'
+
+const Args = z.object({
+  ...restoreArgs,
+  name: arg.name().optional(),
+  vmid: arg.vmid().optional(),
+  overwrite: arg.boolean().prefault('false'),
+  root: arg.boolean().prefault('true'),
+})
+type Context<Word extends string> = WithWords<Word, z.output<typeof Args>>
 
 /** Restores a backup as a new guest, or with a confirmation and an approval over the original. */
 export default defineCommand({
@@ -21,12 +42,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   needs: [reads.guests, reads.nodes, reads.storages],
-  args: z.object({
-    ...restoreArgs,
-    name: arg.name().optional(),
-    vmid: arg.vmid().optional(),
-    overwrite: arg.boolean().prefault('false'),
-  }),
+  args: Args,
   positionals: ['guest', 'backup'],
   text: {
     en: {
@@ -39,6 +55,7 @@ export default defineCommand({
         name: 'Name of the copy. Default: NAME-restored',
         vmid: 'VMID of the copy. Default: the next free one',
         overwrite: 'Replace the original; needs an approval',
+        root: 'Use root@pam if the backup has bind mounts, devices or lxc.* lines',
       },
       words: {
         title: 'Overwrite {guest} with its backup',
@@ -53,7 +70,7 @@ export default defineCommand({
       refusals: {
         'not-the-original': {
           says: 'A backup can overwrite only its own guest, with the same VMID, name and node.',
-          hint: 'backup restore {vmid}   # as a copy',
+          hint: 'backup restore {vmid} backup:{id}   # as a copy',
         },
       },
     },
@@ -67,6 +84,7 @@ export default defineCommand({
         name: 'Nombre de la copia. Por defecto: NOMBRE-restored',
         vmid: 'VMID de la copia. Por defecto: el siguiente libre',
         overwrite: 'Reemplazar el original; necesita una aprobación',
+        root: 'Usar root@pam si el respaldo tiene bind mounts, dispositivos o líneas lxc.*',
       },
       words: {
         title: 'Sobrescribir {guest} con su respaldo',
@@ -81,7 +99,7 @@ export default defineCommand({
       refusals: {
         'not-the-original': {
           says: 'Un respaldo solo puede sobrescribir su propio guest, con el mismo VMID, nombre y nodo.',
-          hint: 'backup restore {vmid}   # como copia',
+          hint: 'backup restore {vmid} backup:{id}   # como copia',
         },
       },
     },
@@ -92,52 +110,92 @@ export default defineCommand({
     { say: 'backup restore web1', refuses: 'no-backup' },
   ],
   async plan(context) {
-    const { args, proxmox, say, services, asker, signal } = context
+    const { args, services, asker } = context
     const words = services.words[asker.language]
-    const { resources, backup, order, title, nameWith, shows, warnings } = await planRestore(context)
-    if (args.overwrite) {
-      const facts = await readUnlockedGuest(context, String(backup.vmid))
-      const { vmid, kind, name, node } = facts.guest
-      const isElsewhere = (args.name ?? name) !== name || (args.vmid ?? vmid) !== vmid || (args.node ?? node) !== node
-      if (isElsewhere || kind !== backup.kind) throw new Refused('not-the-original', { vmid })
-      if (node !== order.node)
-        throw new Refused('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })
-      refuseRunning(facts)
-      if (facts.config.protection === '1') throw new Refused('guest-protected', { vmid })
-      // The disks of a VM return to their own storages. All volumes of a container go to one, which must have room for them.
-      const storage = kind === 'qemu' && args.storage === undefined ? undefined : order.storage
-      if (storage !== undefined) {
-        const moved = disksOf(facts.config).filter((disk) => disk.storage !== storage)
-        chooseStorage(facts.storages, node, {
-          kind,
-          storage,
-          disk: { bytes: moved.reduce((sum, { bytes = 0 }) => sum + bytes, 0) },
-        })
-      }
-      const payload = { ...order, name, vmid, storage }
-      return runOnGuest(context, facts, backupOverwrite.job(payload), {
-        shows: [...shows, ...optionalField(words.labels.storage, storage)],
-        warnings: [
-          say('lost', { time: moment(backup.madeAt * 1000, asker) }),
-          ...(kind === 'lxc' ? [say('mounts')] : []),
-          ...warnings,
-        ],
-        risk: 'destroys',
-        shell: restoreLine(payload, vmid, { force: true }),
-      })
-    }
-    await refuseTakenVmid(proxmox, args.vmid, signal)
-    const name = args.name ?? nameWith('restored')
-    const payload = { ...order, name, vmid: args.vmid }
-    const allWarnings = [...warnings, ...warnOfNamesakes(resources.guests, name, words)]
-    return run(backupRestore.job(payload), {
-      title: say('copyTitle', { guest: title, name }),
-      running: say('copyRunning', { guest: title, name }),
-      node: order.node,
-      shows: [...shows, { name: words.labels.storage, value: order.storage }],
-      warnings: allWarnings,
-      ...(allWarnings.length > 0 && { risk: 'endangers' }),
-      explain: { shell: [restoreLine(payload, args.vmid, { unique: true })], clicks: [say('copyClick')] },
-    })
+    const plan = await planRestore(context)
+    const method = args.root ? restoreCompletely(plan, words) : restoreByToken(plan, words)
+    return args.overwrite ? planOverwrite(context, plan, method) : planCopy(context, plan, method)
   },
 })
+
+async function planCopy(
+  context: Context<'copyTitle' | 'copyRunning' | 'copyClick'>,
+  plan: RestorePlan,
+  method: RestoreMethod,
+): Promise<Plan> {
+  const { args, proxmox, say, services, asker, signal } = context
+  const words = services.words[asker.language]
+  const { order } = method
+  await refuseTakenVmid(proxmox, args.vmid, signal)
+  const name = args.name ?? plan.nameWith('restored')
+  // Under its own VMID it is the deleted guest again, which DHCP servers and licences know by its MAC addresses and UUID.
+  const keepsMacs = args.vmid === plan.backup.vmid
+  const payload = { ...order, name, vmid: args.vmid, keepsMacs }
+  const warnings = [...plan.warnings, ...method.warnings, ...warnOfNamesakes(plan.resources.guests, name, words)]
+  if (plan.original && order.rootOnlyKeys)
+    warnings.push(fill(words.backups.sharesDevices, { keys: order.rootOnlyKeys.join(', ') }))
+  return run(backupRestore.job(payload), {
+    title: say('copyTitle', { guest: plan.title, name }),
+    running: say('copyRunning', { guest: plan.title, name }),
+    node: order.node,
+    shows: [...plan.shows, ...storageField(order, plan, words)],
+    warnings: [...warnings, ...warnOfEmptyMounts(plan, words)],
+    risk: warnings.length > 0 ? 'endangers' : 'changes',
+    explain: { shell: [restoreLine(payload, args.vmid, { unique: !keepsMacs })], clicks: [say('copyClick')] },
+  })
+}
+
+async function planOverwrite(
+  context: Context<'title' | 'running' | 'click' | 'lost' | 'mounts'>,
+  plan: RestorePlan,
+  method: RestoreMethod,
+): Promise<Plan> {
+  const { args, say, services, asker } = context
+  const words = services.words[asker.language]
+  const facts = await readUnlockedGuest(context, String(plan.backup.vmid))
+  refuseOtherGuest(context, plan, facts)
+  refuseRunning(facts)
+  const { vmid, kind, name } = facts.guest
+  if (parseConfig(facts.config).isProtected) throw new Refused('guest-protected', { vmid })
+  const payload = { ...method.order, name, vmid }
+  if (kind === 'qemu' && args.storage === undefined && returnsToOwnStorages(plan)) payload.storage = undefined
+  if (payload.storage !== undefined && isOnOneStorage(plan.placement)) refuseTooSmallStorage(facts, payload.storage)
+  const warnings = [say('lost', { time: moment(plan.backup.madeAt * 1000, asker) })]
+  if (kind === 'lxc') warnings.push(say('mounts'))
+  return runOnGuest(context, facts, backupOverwrite.job(payload), {
+    shows: [...plan.shows, ...storageField(payload, plan, words)],
+    warnings: [...warnings, ...warnOfEmptyMounts(plan, words), ...plan.warnings, ...method.warnings],
+    risk: 'destroys',
+    shell: restoreLine(payload, vmid, { force: true }),
+  })
+}
+
+function refuseOtherGuest({ args }: Context<never>, plan: RestorePlan, { guest }: GuestFacts): void {
+  const { backup } = plan
+  const { vmid, kind, name, node } = guest
+  const isOtherNode = args.node !== undefined && plan.node !== node
+  const isElsewhere = (args.name ?? name) !== name || (args.vmid ?? vmid) !== vmid || isOtherNode
+  if (isElsewhere || kind !== backup.kind) throw new Refused('not-the-original', { vmid, id: backupId(backup) })
+  if (!plan.original)
+    throw new Refused('overwrite-with-other-guest', { vmid, guest: guestTitle(guest), id: backupId(backup) })
+  if (node !== plan.node) throw new Refused('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })
+}
+
+/** Proxmox puts the disks of a VM either where they were at the backup, or all on one storage. */
+function returnsToOwnStorages({ placement, archived }: RestorePlan): boolean {
+  const hasMovedDisk = parseConfig(archived).disks.some(({ storage }, i) => storage !== placement.disks[i]?.storage)
+  return !hasMovedDisk || !isOnOneStorage(placement)
+}
+
+function refuseTooSmallStorage({ config, guest, storages }: GuestFacts, storage: string): void {
+  const moved = parseConfig(config).disks.filter((disk) => disk.storage !== storage)
+  const bytes = moved.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0)
+  chooseStorage(storages, guest.node, { kind: guest.kind, storage, disk: { bytes } })
+}
+
+function warnOfEmptyMounts({ archived }: RestorePlan, words: Words): string[] {
+  const keys = parseConfig(archived)
+    .disks.filter(({ key, isBackedUp }) => key.startsWith('mp') && !isBackedUp)
+    .map(({ key }) => key)
+  return keys.length === 0 ? [] : [fill(words.backups.emptyMounts, { keys: keys.join(', ') })]
+}

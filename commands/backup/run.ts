@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/backups/backups.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
+import { findAnyNode } from '../../src/core/find.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { shellOptions } from '../../src/core/shell.ts'
-import { parseOptions } from '../../src/guests/config-change.ts'
-import { disksOf } from '../../src/guests/disks.ts'
+import { parseConfig } from '../../src/guests/config/parse.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
 import { idOf } from '../../src/guests/guest-job.ts'
 import { guestsEn } from '../../src/guests/guests-en.ts'
@@ -80,9 +80,10 @@ export default defineCommand({
     const given = singleGuest(args)
     const facts = given === undefined ? undefined : await readUnlockedGuest(context, given)
     const selected = facts ? { ...facts, guests: [facts.guest] } : await selectGuests(context)
+    const namedNode = args.node && findAnyNode(selected.nodes, args.node, context.cluster).name
     const { storage, shared } = chooseBackupStorage(
       selected.storages,
-      facts?.guest.node ?? args.node ?? someNode(selected),
+      facts?.guest.node ?? namedNode ?? someNode(selected),
       args.storage,
     )
     const hasContainer = selected.guests.some(({ kind }) => kind === 'lxc')
@@ -104,10 +105,8 @@ export default defineCommand({
         shell,
       })
     const { guest, config } = facts
-    // Mount points are left out by default, all other disks included.
-    const excluded = disksOf(config).filter(
-      ({ key }) => (parseOptions(config[key]).backup ?? (key.startsWith('mp') ? '0' : '1')) === '0',
-    )
+    const { disks, hostPaths } = parseConfig(config)
+    const excluded = [...disks, ...hostPaths].filter(({ isBackedUp }) => !isBackedUp)
     return runOnGuest(context, facts, backupRun.job({ ...idOf(guest), storage, mode }), {
       ...plan,
       shows: [...plan.shows, ...optionalField(say('excluded'), excluded.map(({ key }) => key).join(', '))],

@@ -1,12 +1,15 @@
 import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/backups/backups.ts'
+import { readAllBackups } from '../../src/backups/ownership.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { readResources } from '../../src/core/find.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { moment } from '../../src/core/time.ts'
+import { normalizeCalendarEvent } from '../../src/core/values/times.ts'
 import { guestsNamed, someNode } from '../../src/guests/ha-state.ts'
 import { filterText, listNames } from '../../src/guests/selection.ts'
 import backupSchedule from '../../workers/backup-schedule.ts'
@@ -51,6 +54,8 @@ export default defineCommand({
         all: 'all',
         except: 'except {vmids}',
         disabled: 'disabled',
+        unused: 'No guest has VMID {vmids}. The next one that gets it is backed up or excluded in its place.',
+        prunesEarlier: 'It also deletes the backups of deleted guests that had VMID {vmids}.',
         retention: 'Retention',
         keepsAll: 'all backups are kept; keep: sets a limit',
         last: 'the last {keep}',
@@ -81,6 +86,8 @@ export default defineCommand({
         all: 'todos',
         except: 'excepto {vmids}',
         disabled: 'desactivado',
+        unused: 'Ningún guest tiene el VMID {vmids}. El próximo que lo reciba se respalda o se excluye en su lugar.',
+        prunesEarlier: 'También elimina los respaldos de los guests eliminados que tenían el VMID {vmids}.',
         retention: 'Retención',
         keepsAll: 'se conservan todos; keep: fija un límite',
         last: 'los últimos {keep}',
@@ -90,7 +97,7 @@ export default defineCommand({
       refusals: {
         'bad-schedule': {
           says: '«{at}» no es un horario de Proxmox.',
-          hint: 'Escríbelo como 02:30, sat 22:00 o mon..fri 21:00, con los días en inglés.',
+          hint: 'Escríbelo como 02:30, sat 22:00 o mon..fri 21:00.',
         },
       },
     },
@@ -104,33 +111,36 @@ export default defineCommand({
   async plan(context) {
     const { args, proxmox, cluster, say, services, asker, signal } = context
     const words = services.words[asker.language]
-    const { at, pool, keep } = args
+    const { pool, keep } = args
+    const at = args.at && normalizeCalendarEvent(args.at)
+    const resources = await readResources(proxmox, signal)
     if (at === undefined) {
-      const rows = (await proxmox.backupJobs({ signal })).map(
-        ({ id, schedule, storage, enabled, 'next-run': next, ...job }) => {
-          const guests = [
-            job.all && say('all'),
-            job.vmid.join(', '),
-            filterText(job),
-            job.exclude.length > 0 && say('except', { vmids: job.exclude.join(', ') }),
-          ]
-          const nextRun = next ? moment(next * 1000, asker) : words.say.unknown
-          return [id, guests.filter(Boolean).join(' '), schedule, storage, enabled ? nextRun : say('disabled')]
-        },
-      )
+      const jobs = await proxmox.backupJobs({ signal })
+      const unused = new Set(jobs.flatMap(({ vmid, exclude }) => [...vmid, ...exclude]))
+      for (const { vmid } of resources.guests) unused.delete(String(vmid))
+      const rows = jobs.map(({ id, schedule, storage, enabled, 'next-run': next, ...job }) => {
+        const guests = [
+          job.all && say('all'),
+          job.vmid.join(', '),
+          filterText(job),
+          job.exclude.length > 0 && say('except', { vmids: job.exclude.join(', ') }),
+        ]
+        const nextRun = next ? moment(next * 1000, asker) : words.say.unknown
+        return [id, guests.filter(Boolean).join(' '), schedule, storage, enabled ? nextRun : say('disabled')]
+      })
       const columns = ['ID', words.labels.guests, say('schedule'), words.labels.storage, words.guests.nextRun]
       return answer({
         title: say('list', { count: rows.length }),
         text: say('add'),
+        fields: optionalField(words.say.warning, unused.size > 0 && say('unused', { vmids: [...unused].join(', ') })),
         ...(rows.length > 0 && { table: { columns, rows } }),
       })
     }
     if (!/^[\d\s*:,./-]*$/.test(at.replace(calendarWords, ''))) throw new Refused('bad-schedule', { arg: 'at', at })
     if (pool !== undefined && args.guests !== undefined)
       throw new Refused('guest-and-filter', { guest: args.guests, filter: filterText({ pool }) })
-    const resources = await readResources(proxmox, signal)
     const node = someNode(resources)
-    const all = ['all', 'todos'].includes(args.guests ?? '') || undefined
+    const all = ['all', 'todos'].includes(args.guests?.toLowerCase() ?? '') || undefined
     const guests = all ? [] : guestsNamed(resources, args.guests ?? '', cluster)
     const { storage } = chooseBackupStorage(resources.storages, guests[0]?.node ?? node, args.storage)
     const params = {
@@ -138,6 +148,19 @@ export default defineCommand({
       ...{ schedule: at, storage, mode: 'snapshot', compress: 'zstd' },
       // Without it the retention of the storage would delete backups, which nobody has approved.
       'prune-backups': keep === undefined ? 'keep-all=1' : `keep-last=${keep}`,
+    }
+    const warnOfPruning = async (): Promise<string[]> => {
+      const included = resources.guests.filter((one) => all || guests.includes(one) || (pool && one.pool === pool))
+      const storages = resources.storages.filter((one) => one.storage === storage)
+      const { ofEarlierGuests } = await readAllBackups(context, { ...resources, guests: included, storages })
+      // Proxmox prunes the backups of a VM and of a container with the same VMID separately.
+      const affected = included.filter((one) =>
+        ofEarlierGuests.some(({ vmid, kind }) => vmid === one.vmid && kind === one.kind),
+      )
+      const warnings = [say('prunes', { storage })]
+      if (affected.length > 0)
+        warnings.push(say('prunesEarlier', { vmids: affected.map(({ vmid }) => vmid).join(', ') }))
+      return warnings
     }
     return run(backupSchedule.job(params), {
       title: say('title', { storage, at }),
@@ -149,7 +172,7 @@ export default defineCommand({
         { name: words.labels.storage, value: storage },
         { name: say('retention'), value: keep === undefined ? say('keepsAll') : say('last', { keep }) },
       ],
-      ...(keep !== undefined && { risk: 'destroys', warnings: [say('prunes', { storage })] }),
+      ...(keep !== undefined && { risk: 'destroys', warnings: await warnOfPruning() }),
       explain: { shell: [`pvesh create /cluster/backup ${shellOptions(params)}`], clicks: [say('click')] },
     })
   },

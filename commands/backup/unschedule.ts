@@ -3,6 +3,7 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import { shellLine } from '../../src/core/shell.ts'
 import { someNode } from '../../src/guests/ha-state.ts'
 import backupUnschedule from '../../workers/backup-unschedule.ts'
 
@@ -51,7 +52,7 @@ export default defineCommand({
       node: someNode(resources),
       shows: [],
       warnings: [say('ends')],
-      explain: { shell: [`pvesh delete /cluster/backup/${id}`], clicks: [say('click')] },
+      explain: { shell: [shellLine`pvesh delete /cluster/backup/${id}`], clicks: [say('click')] },
       state: { ...job, 'next-run': undefined },
     })
   },

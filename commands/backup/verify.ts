@@ -1,9 +1,18 @@
 import { z } from 'zod'
-import { planRestore, restoreArgs, restoreLine } from '../../src/backups/restore.ts'
+import { lxcLinesKey, restoreLine } from '../../src/backups/restore.ts'
+import {
+  planRestore,
+  restoreArgs,
+  restoreByToken,
+  restoreCompletely,
+  storageField,
+} from '../../src/backups/restore-plan.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
+import { parseConfig } from '../../src/guests/config/parse.ts'
 import { toolOf } from '../../src/guests/guest.ts'
 import backupVerify from '../../workers/backup-verify.ts'
 
@@ -13,7 +22,11 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   needs: [reads.guests, reads.nodes, reads.storages],
-  args: z.object({ ...restoreArgs, timeout: arg.integer({ min: 5, max: 1800 }).prefault('300') }),
+  args: z.object({
+    ...restoreArgs,
+    timeout: arg.seconds({ min: 5, max: 1800 }).prefault('300'),
+    root: arg.boolean().prefault('true'),
+  }),
   positionals: ['guest', 'backup'],
   text: {
     en: {
@@ -24,6 +37,7 @@ export default defineCommand({
         node: 'Default: the node of the original',
         storage: 'For its disks. Default: that of the original',
         timeout: 'Seconds to wait for the guest agent',
+        root: 'Use root@pam if the backup has bind mounts or devices',
       },
       words: {
         title: 'Verify the backup of {guest}',
@@ -45,6 +59,7 @@ export default defineCommand({
         node: 'Por defecto: el nodo del original',
         storage: 'Para sus discos. Por defecto: el del original',
         timeout: 'Segundos que se espera al guest agent',
+        root: 'Usar root@pam si el respaldo tiene bind mounts o dispositivos',
       },
       words: {
         title: 'Verificar el respaldo de {guest}',
@@ -66,21 +81,29 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, say, services, asker } = context
-    const { resources, original, order, title, nameWith, shows, warnings } = await planRestore(context)
+    const words = services.words[asker.language]
+    const plan = await planRestore(context)
+    const { resources, original, title, nameWith, shows, rootOnlyKeys } = plan
+    // Without its lxc.* lines a copy reaches nothing of the node, and can be started.
+    const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
+    const { order, warnings } = usesRoot ? restoreCompletely(plan, words) : restoreByToken(plan, words)
+    if (usesRoot) warnings.push(fill(words.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
     const { memory, maxMemory } = resources.nodes.find(({ name }) => name === order.node)!
-    const [freeBytes, needBytes] = [maxMemory - memory, original?.maxMemory ?? 0]
-    if (maxMemory > 0 && freeBytes < needBytes)
+    const [freeBytes, needBytes] = [
+      maxMemory - memory,
+      original?.maxMemory ?? parseConfig(plan.archived).memoryMiB * 2 ** 20,
+    ]
+    if (!usesRoot && maxMemory > 0 && freeBytes < needBytes)
       throw new Refused('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
     const payload = { ...order, name: nameWith('verify'), original: title, timeoutSeconds: args.timeout }
-    const steps = ['set VMID --delete net0', 'start VMID', 'stop VMID', 'destroy VMID'].map(
-      (step) => `${toolOf(order)} ${step}`,
-    )
+    const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']
+    const steps = [...bootSteps, 'destroy VMID'].map((step) => `${toolOf(order)} ${step}`)
     return run(backupVerify.job(payload), {
       title: say('title', { guest: title }),
       running: say('running', { guest: title }),
       node: order.node,
-      shows: [...shows, { name: services.words[asker.language].labels.storage, value: order.storage }],
-      warnings,
+      shows: [...shows, ...storageField(order, plan, words)],
+      warnings: [...plan.warnings, ...warnings],
       explain: { shell: [restoreLine(payload, undefined, { unique: true }), ...steps], clicks: [say('click')] },
     })
   },

@@ -3,7 +3,7 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { disksOf } from '../../src/guests/disks.ts'
+import { parseConfig } from '../../src/guests/config/parse.ts'
 import { lifetimeField } from '../../src/guests/expiry.ts'
 import { toolOf } from '../../src/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
@@ -114,7 +114,7 @@ export default defineCommand({
     if (existing) throw new Refused('snapshot-exists', { snapshot, vmid: guest.vmid })
     if (!isPossible) throw whyNoSnapshots(facts)
     const withMemory = args.memory && guest.kind === 'qemu' && state.status !== 'stopped'
-    const storages = [...new Set(disksOf(config).map(({ storage }) => storage))].join(', ')
+    const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))].join(', ')
     return runOnGuest(context, facts, snapshotCreate.job({ ...idOf(guest), ...options, withMemory }), {
       values,
       shows: [...optionalField(words.labels.storage, storages && say('able', { storages })), ...fields(withMemory)],

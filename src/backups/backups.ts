@@ -5,7 +5,8 @@ import type { Locale } from '../core/language.ts'
 import { redact } from '../core/redact.ts'
 import { moment } from '../core/time.ts'
 import { findStorage, storagesFor } from '../guests/choose-storage.ts'
-import { parseOptions } from '../guests/config-change.ts'
+import { configOfFile } from '../guests/config/file.ts'
+import { parseOptions } from '../guests/config/grammar.ts'
 import type { WithWords } from '../guests/guest-command.ts'
 import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../proxmox/port.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
@@ -19,6 +20,8 @@ export interface Backup {
   madeAt: number
   bytes: number
   notes: string
+  /** It has failed its verification on the backup server. */
+  isDamaged: boolean
   storage: StorageOnNode
 }
 
@@ -35,18 +38,22 @@ export const backupNeeds = [
   { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
 ]
 
-/** The backups of a cluster, with one request for each storage that holds backups. */
+/** A Proxmox Backup Server lists a snapshot with this size while it is being written. */
+const unfinishedBytes = 1
+
+/** The finished backups of a cluster, with one request for each storage that holds backups. */
 export async function readBackups(
   { services, cluster, signal }: Pick<WithWords<never>, 'services' | 'cluster' | 'signal'>,
   { storages, nodes }: Resources,
 ): Promise<BackupList> {
   const forBackups = seenNow(storages, nodes).filter(({ content }) => content.includes('backup'))
   const { volumes, unread } = await readVolumes(services.volumes(cluster), forBackups, { content: 'backup', signal })
-  const backups = volumes.flatMap(({ storage, volume: { volid, vmid, ctime = 0, size, notes = '' } }): Backup[] => {
-    const kind = /:backup\/(?:vzdump-lxc-|ct\/)/.test(volid) ? 'lxc' : 'qemu'
-    return vmid === undefined
-      ? []
-      : [{ volid, vmid, kind, madeAt: ctime, bytes: size, notes: redact(notes.slice(0, 255)), storage }]
+  const backups = volumes.flatMap(({ storage, volume }): Backup[] => {
+    const { volid, vmid, ctime: madeAt = 0, size: bytes, notes = '', verification } = volume
+    if (vmid === undefined || bytes === unfinishedBytes) return []
+    const kind = /:backup\/(?:vzdump-(?:lxc|openvz)-|ct\/)/.test(volid) ? 'lxc' : 'qemu'
+    const isDamaged = verification?.state === 'failed'
+    return [{ volid, vmid, kind, madeAt, bytes, notes: redact(notes.slice(0, 255)), isDamaged, storage }]
   })
   return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()] }
 }
@@ -59,15 +66,17 @@ export const vmidOf = ({ guests }: Resources, given: string, cluster: string): n
 export const backupId = ({ volid }: Pick<Backup, 'volid'>): string =>
   /\d{4}[-_]\d\d[-_]\d\d[-T][\d_:]{8}/.exec(volid)?.[0] ?? volid
 
-/**
- * The newest backup of a guest that has `given` in its name.
- * @throws Refused `no-backup`, `unknown-backup`; `storages-unread` if it may be on a storage that does not answer
- */
-export function findBackup({ backups, unread }: BackupList, vmid: number, given = ''): Backup {
-  const found = backups.find((backup) => backup.vmid === vmid && backup.volid.includes(given))
-  if (found) return found
-  if (unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
-  throw new Refused(given === '' ? 'no-backup' : 'unknown-backup', { vmid, given })
+/** The configuration of the guest in a backup, if it can be read. */
+export async function readBackupConfig(
+  { services, cluster, signal }: Pick<WithWords<never>, 'services' | 'cluster' | 'signal'>,
+  { storage, volid }: Backup,
+): Promise<GuestConfig | undefined> {
+  try {
+    return configOfFile(await services.volumes(cluster).backupConfig(storage.node, volid, { signal }))
+  } catch {
+    signal.throwIfAborted()
+    return undefined
+  }
 }
 
 /** `17 Dec, 03:12, 4 GiB, NASAccess` */

@@ -1,19 +1,15 @@
+/** What the workers that restore a backup share. */
 import { z } from 'zod'
-import { arg } from '../core/args.ts'
-import { Refused } from '../core/errors.ts'
-import { findNode, readResources, seenNow } from '../core/find.ts'
 import { fill } from '../core/language.ts'
-import { optionalField } from '../core/message.ts'
-import { shellOptions } from '../core/shell.ts'
-import { chooseStorage } from '../guests/choose-storage.ts'
+import { quoteForShell, shellOptions } from '../core/shell.ts'
+import type { RunContext } from '../core/worker.ts'
+import { parseConfig } from '../guests/config/parse.ts'
 import { createGuest, nextVmid } from '../guests/create-guest.ts'
-import { disksOf } from '../guests/disks.ts'
-import { guestTitle, nameKey } from '../guests/guest.ts'
-import type { WithWords } from '../guests/guest-command.ts'
-import { createNeeds, type WithSteps } from '../guests/guest-job.ts'
-import type { GuestRef, Params } from '../proxmox/port.ts'
-import { isSameStorage, storageLabel } from '../storage/volumes.ts'
-import { backupNeeds, describeBackup, findBackup, isOfEarlierGuest, readBackups, vmidOf } from './backups.ts'
+import { nameKey } from '../guests/guest.ts'
+import { createNeeds } from '../guests/guest-job.ts'
+import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
+import type { GuestConfig, GuestRef, Params } from '../proxmox/port.ts'
+import { backupNeeds } from './backups.ts'
 
 /** What to restore, and where. */
 export const RestoreOrder = z.object({
@@ -23,87 +19,106 @@ export const RestoreOrder = z.object({
   node: z.string(),
   /** Absent: each disk goes to the storage that it was on. */
   storage: z.string().optional(),
+  /** The volumes of a container, where `storage` alone would put them all on one storage. */
+  mounts: z.record(z.string(), z.string()).optional(),
+  /** The bind mounts to add to `mounts` afterwards. As parameters of the restore, they would be written to. */
+  hostMounts: z.record(z.string(), z.string()).optional(),
+  /** The settings for which root@pam makes the restore. */
+  rootOnlyKeys: z.array(z.string()).optional(),
 })
 export type RestoreOrder = z.output<typeof RestoreOrder>
 
+type Context<Step extends string, Payload = RestoreOrder> = Omit<
+  RunContext<Payload, { steps: Record<Step, string>; done: string }>,
+  'say'
+>
+
 export const restoreNeeds = [...backupNeeds, ...createNeeds]
 
-export const restoreParams = ({ kind, volid, storage }: RestoreOrder): Params =>
-  kind === 'qemu' ? { archive: volid, storage } : { ostemplate: volid, restore: true, storage }
+/** Stands for all raw LXC lines of a container. */
+export const lxcLinesKey = 'lxc.*'
+
+/** The settings that make a restore by token fail, or that it drops. Quorum's role lacks `Mapping.Use` for mapped devices. */
+export function findRootOnlyKeys(kind: GuestRef['kind'], config: GuestConfig): string[] {
+  const { devices, hostPaths, lxcLines } = parseConfig(config)
+  if (kind === 'qemu') {
+    return devices
+      .filter((one) => one.kind !== 'virtual' && /^(?:usb|hostpci|virtiofs)/.test(one.key))
+      .map(({ key }) => key)
+  }
+  const keys = hostPaths.map(({ key }) => key)
+  return lxcLines.length > 0 ? [...keys, lxcLinesKey] : keys
+}
+
+export const needsRoot = ({ rootOnlyKeys = [] }: RestoreOrder): boolean => rootOnlyKeys.length > 0
+
+export const restoreParams = ({ kind, volid, storage, mounts }: RestoreOrder): Params =>
+  kind === 'qemu' ? { archive: volid, storage } : { ostemplate: volid, restore: true, storage, ...mounts }
 
 /** The same by hand. */
-export const restoreLine = (
-  { kind, volid, storage }: RestoreOrder,
-  vmid: number | undefined,
-  options: Params,
-): string =>
-  `${kind === 'qemu' ? `qmrestore ${volid} ${vmid ?? nextVmid}` : `pct restore ${vmid ?? nextVmid} ${volid}`} ${shellOptions({ storage, ...options })}`
+export function restoreLine(order: RestoreOrder, vmid: number | undefined, options: Params): string {
+  const { kind, volid, storage, mounts, hostMounts = {} } = order
+  const allOptions = shellOptions({ storage, ...mounts, ...options })
+  if (kind === 'qemu') return `qmrestore ${quoteForShell(volid)} ${vmid ?? nextVmid} ${allOptions}`
+  const source = `${quoteForShell(volid)} ${allOptions}`
+  if (Object.keys(hostMounts).length === 0) return `pct restore ${vmid ?? nextVmid} ${source}`
+  return `vmid=${vmid ?? nextVmid} && pct restore $vmid ${source} && pct set $vmid ${shellOptions(hostMounts)}`
+}
 
 /**
- * Restores a backup as a new guest with new MAC addresses. It may have the IP address of the original, so nothing must start it
- * by accident: it gets neither the original's tags nor its start at boot.
+ * Calls `restore` with the rights that the backup needs: those of the token, or those of root@pam.
+ * @throws Refused as `logInAsRoot`
+ */
+export async function withRestoreRights<Step extends string, Payload extends RestoreOrder>(
+  context: Context<Step, Payload>,
+  step: Step,
+  restore: (context: Context<Step, Payload>) => Promise<GuestRef>,
+): Promise<GuestRef> {
+  const { payload, job, root, effect, change } = context
+  if (!needsRoot(payload)) return restore(context)
+  const place = { host: payload.node, cluster: job.cluster }
+  const proxmox = await logInAsRoot(root, place, await readRootPassword(context, step, place))
+  try {
+    const guest = await restore({
+      ...context,
+      proxmox,
+      effect: (name, look, round) => effect(name, { ...look, by: proxmox }, round),
+    })
+    const { hostMounts = {} } = payload
+    const isDone = async (): Promise<boolean> => {
+      const config = await proxmox.guestConfig(guest)
+      return Object.keys(hostMounts).every((key) => key in config)
+    }
+    const send = (): Promise<unknown> => proxmox.updateGuest(guest, hostMounts)
+    // The restore itself counts the rounds of this step from 1.
+    await change(step, { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send }, 0)
+    return guest
+  } finally {
+    await proxmox.close()
+  }
+}
+
+/**
+ * Restores a backup as a new guest. It may have the IP address of the original, so nothing must start it by accident: it gets
+ * neither the original's tags nor its start at boot.
  */
 export function restoreCopy(
-  context: WithSteps<'choose' | 'create', RestoreOrder & { vmid?: number | undefined }>,
+  context: Context<'choose' | 'create', RestoreOrder & { vmid?: number | undefined; keepsMacs?: boolean | undefined }>,
 ): Promise<GuestRef> {
-  const { kind, name } = context.payload
-  const copy = { [nameKey(kind)]: name, unique: true, onboot: false, protection: false, tags: 'restored' }
-  return createGuest(context, { kind, action: 'restore', params: { ...restoreParams(context.payload), ...copy } })
+  const { kind, name, keepsMacs } = context.payload
+  const copy = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags: 'restored' }
+  const params = { ...restoreParams(context.payload), ...copy }
+  return withRestoreRights(context, 'create', (allowed) => createGuest(allowed, { kind, action: 'restore', params }))
 }
 
-export const restoreArgs = {
-  guest: arg.guest(),
-  backup: arg.text({ longest: 255 }).optional(),
-  node: arg.node().optional(),
-  storage: arg.storage().optional(),
-}
-type RestoreArgs = z.output<z.ZodObject<typeof restoreArgs>>
-
-/**
- * Finds the backup that a person means, and a node and a storage for its disks: by default those of the original, if it still
- * exists and its node is online.
- * @throws Refused `backup-elsewhere`, and as `findBackup` and `chooseStorage`
- */
-export async function planRestore(context: WithWords<never, RestoreArgs>) {
-  const { args, proxmox, cluster, services, asker, signal } = context
-  const words = services.words[asker.language]
-  const resources = await readResources(proxmox, signal)
-  const list = await readBackups(context, resources)
-  const backup = findBackup(list, vmidOf(resources, args.guest, cluster), args.backup)
-  const { volid, vmid, kind, storage: source } = backup
-  const original = resources.guests.find((guest) => guest.vmid === vmid && guest.kind === kind)
-  const storages = seenNow(resources.storages, resources.nodes).filter(({ status }) => status === 'available')
-  const nodes = storages.filter((one) => isSameStorage(source, one)).map((one) => one.node)
-  const node = findNode(
-    resources.nodes,
-    args.node ?? nodes.find((one) => one === original?.node) ?? source.node,
-    cluster,
-  ).name
-  if (!nodes.includes(node)) throw new Refused('backup-elsewhere', { storage: storageLabel(source), node, vmid })
-  const isOnline = resources.nodes.some(({ name, status }) => name === original?.node && status === 'online')
-  const config = original && isOnline ? await proxmox.guestConfig(original, { signal }) : {}
-  if (args.backup === undefined && isOfEarlierGuest(backup, config))
-    throw new Refused('backup-of-earlier-guest', { vmid })
-  const disks = original?.node === node ? disksOf(config) : []
-  // The size of the disks in a backup is unknown here; Proxmox refuses those that do not fit.
-  const { storage } = chooseStorage(storages, node, {
-    kind,
-    storage: args.storage ?? disks[0]?.storage,
-    disk: { bytes: 0 },
-  })
-  return {
-    resources,
-    backup,
-    original,
-    /** Such as `web1-restored`. */
-    nameWith: (suffix: string) => `${(original?.name ?? `guest-${vmid}`).replaceAll(' ', '-').slice(0, 50)}-${suffix}`,
-    title: guestTitle(original ?? { kind, vmid, name: '' }),
-    order: { volid, kind, node, storage },
-    shows: [
-      { name: words.guests.backup, value: describeBackup(backup, asker) },
-      ...optionalField(words.guests.notes, backup.notes),
-      { name: words.labels.node, value: node },
-    ],
-    warnings: list.unread.length > 0 ? [fill(words.guests.backupsUnread, { storages: list.unread.join(', ') })] : [],
-  }
+/** Reads the restored guest back, and warns of the settings for root that it lacks. */
+export async function warnOfMissingSettings(
+  { payload, proxmox, words }: Pick<Context<never>, 'payload' | 'proxmox' | 'words'>,
+  guest: GuestRef,
+): Promise<string[]> {
+  const { rootOnlyKeys = [] } = payload
+  if (rootOnlyKeys.length === 0) return []
+  const restored = findRootOnlyKeys(guest.kind, await proxmox.guestConfig(guest))
+  const missing = rootOnlyKeys.filter((key) => !restored.includes(key))
+  return missing.length === 0 ? [] : [fill(words.backups.notRestored, { keys: missing.join(', ') })]
 }

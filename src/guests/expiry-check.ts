@@ -1,6 +1,8 @@
 import { Refused } from '../core/errors.ts'
 import type { DispatchServices } from '../core/events.ts'
 import { startJob } from '../core/execute.ts'
+import { isSameGuestSince, readVmidEvents } from '../core/guest-history.ts'
+import { dateButtons } from '../core/guest-identity.ts'
 import { fill } from '../core/language.ts'
 import { commandButton, type Message } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
@@ -50,15 +52,22 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
   }
 }
 
-/** Returns those whose date is still in the description on Proxmox. Guests on offline nodes wait. */
+/** Returns those whose guest is the same and still has the date in its description on Proxmox. Guests on offline nodes wait. */
 async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { clusters }: DispatchServices) {
   const proxmox = clusters.get(expiries[0]!.order.cluster)
   const { guests, nodes } = await proxmox.resources()
+  const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const reachable = guests.filter(({ vmid, node }) => online.has(node) && expiries.some((one) => one.vmid === vmid))
+  const eventsByVmid = await readVmidEvents(
+    proxmox,
+    { guests, nodes },
+    reachable.map(({ vmid }) => vmid),
+  )
   const valid = await requestEach(expiries, async (expiry) => {
-    const { vmid, snapshot, at } = expiry
+    const { vmid, snapshot, at, seenAtSeconds = Number.POSITIVE_INFINITY } = expiry
     const guest = guests.find((one) => one.vmid === vmid)
-    if (guest) {
-      if (nodes.find(({ name }) => name === guest.node)?.status !== 'online') return []
+    if (guest && !online.has(guest.node)) return []
+    if (guest?.kind === expiry.kind && isSameGuestSince(eventsByVmid.get(vmid)!, seenAtSeconds)) {
       const described = await (snapshot === undefined
         ? proxmox.guestConfig(guest)
         : readGuestSnapshot(proxmox, guest, snapshot))
@@ -138,5 +147,14 @@ async function post({ order, vmid, dueAt }: ScheduledExpiry, message: Message, s
   const { target, language, cluster, requester } = order
   const key = `e-${services.hash([order.card, vmid, dueAt])}`
   const fields = [{ name: services.words[language].say.asker, value: services.access.nameOf(requester) }]
-  await services.outbox.put({ key, target, language, cluster, message: { ...message, fields }, order: CardStage.final })
+  const seenAtSeconds = await dateButtons(message, () => services.clusters.get(cluster))
+  await services.outbox.put({
+    key,
+    target,
+    language,
+    cluster,
+    seenAtSeconds,
+    message: { ...message, fields },
+    order: CardStage.final,
+  })
 }

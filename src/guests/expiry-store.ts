@@ -49,6 +49,12 @@ export class ExpiryStore {
     await this.#hash.delete(fieldOf(expiry))
   }
 
+  async forget(cluster: string, { vmid, snapshot }: Pick<Expiry, 'vmid' | 'snapshot'>): Promise<void> {
+    const isAbout = (one: ScheduledExpiry): boolean =>
+      one.order.cluster === cluster && one.vmid === vmid && one.snapshot === snapshot
+    for (const expiry of (await this.#hash.values()).filter(isAbout)) await this.remove(expiry)
+  }
+
   /** Sorted by VMID. */
   async list(): Promise<ScheduledExpiry[]> {
     return (await this.#hash.values()).sort((a, b) => a.vmid - b.vmid)

@@ -2,7 +2,8 @@ import { fill } from '../core/language.ts'
 import { type Field, optionalField } from '../core/message.ts'
 import type { Words } from '../core/ports.ts'
 import { formatDuration, moment } from '../core/time.ts'
-import { type RunContext, wholeJobOf } from '../core/worker.ts'
+import { type ChangeEffect, type RunContext, wholeJobOf } from '../core/worker.ts'
+import type { GuestRef, ProxmoxWriter } from '../proxmox/port.ts'
 import { type GuestId, idOf } from './guest-job.ts'
 
 /** A temporary guest, or a snapshot that is kept for a limited time. See docs/architecture.md, "Expiry dates". */
@@ -13,12 +14,18 @@ export interface Expiry extends GuestId {
   at: number
   /** For how many seconds it was to be kept. */
   lifetime: number
+  /** When the guest got the date, on the cluster's clock. Earlier releases did not store it. */
+  seenAtSeconds?: number
 }
 
 declare module '../core/worker.ts' {
   interface RunServices {
-    /** `add` schedules the question in the channel of this job. */
-    expiries: { add(job: string, expiry: Expiry): Promise<void> }
+    expiries: {
+      /** Schedules the question in the channel of this job. */
+      add(job: string, expiry: Expiry): Promise<void>
+      /** Drops the questions about a guest or snapshot. */
+      forget(cluster: string, subject: Pick<Expiry, 'vmid' | 'snapshot'>): Promise<void>
+    }
   }
 }
 
@@ -34,6 +41,18 @@ export function withExpiry(description: string | undefined, at: number | undefin
   return `${(description ?? '').replace(expiryLine, '').trim()}\n${line}`.trim()
 }
 
+/** Gives a guest this expiry date, or none. The rest of its description stays. */
+export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number | undefined): ChangeEffect => ({
+  call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
+  id: String(guest.vmid),
+  isDone: async () => expiryIn((await proxmox.guestConfig(guest)).description) === at,
+  async send() {
+    const { description: before, digest } = await proxmox.guestConfig(guest)
+    const description = withExpiry(before, at)
+    return proxmox.updateGuest(guest, description === '' ? { delete: 'description', digest } : { description, digest })
+  },
+})
+
 type Context = Pick<RunContext<{ lifetime?: number | undefined }, never>, 'payload' | 'job'>
 
 /** Counted from the order, so that every run of a job, and every part of it, gets the same date. */
@@ -42,14 +61,15 @@ export const expiryOf = ({ payload: { lifetime }, job }: Context): number | unde
 
 /** Schedules the question, if the job has a lifetime. Returns the field for its card. */
 export async function scheduleExpiry(
-  context: Context & Pick<RunContext<unknown, never>, 'expiries' | 'words'>,
+  context: Context & Pick<RunContext<unknown, never>, 'expiries' | 'words' | 'proxmox'>,
   guest: GuestId,
   snapshot?: string,
 ): Promise<Field[]> {
-  const { payload, job, expiries, words } = context
+  const { payload, job, expiries, words, proxmox } = context
   const at = expiryOf(context)
   if (at === undefined) return []
-  await expiries.add(wholeJobOf(job.id), { ...idOf(guest), snapshot, at, lifetime: payload.lifetime! })
+  const seenAtSeconds = await proxmox.nodeTime('localhost')
+  await expiries.add(wholeJobOf(job.id), { ...idOf(guest), snapshot, at, lifetime: payload.lifetime!, seenAtSeconds })
   return [{ name: words.guests.expires, value: moment(at * 1000, job) }]
 }
 

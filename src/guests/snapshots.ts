@@ -5,7 +5,7 @@ import { diskContent } from './choose-storage.ts'
 import { disksOf } from './disks.ts'
 import type { GuestFacts } from './guest.ts'
 
-/** The snapshot with this name, or without one the snapshot that the guest is based on now. @throws Refused `unknown-snapshot` */
+/** The snapshot with this name, or without one the snapshot that the guest is based on now, else its newest. @throws Refused `unknown-snapshot` */
 export function findSnapshot(
   snapshots: readonly GuestSnapshot[],
   given: string | undefined,
@@ -13,6 +13,7 @@ export function findSnapshot(
 ): GuestSnapshot {
   const found = snapshots.find(({ name, isCurrent }) => (given === undefined ? isCurrent : name === given))
   if (found) return found
+  if (given === undefined && snapshots.length > 0) return snapshots.at(-1)!
   throw new Refused(snapshots.length === 0 ? 'no-snapshots' : 'unknown-snapshot', { snapshot: given ?? '', vmid })
 }
 

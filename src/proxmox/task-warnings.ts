@@ -4,6 +4,8 @@ import type { Proxmox } from './port.ts'
 /** Warnings of Proxmox, and the lines by which a task that ends with OK says that a part of it has failed. */
 const warningLine =
   /^(?:[\d-]{10} [\d:]{8} )?(?:\[[\w.-]+\] )?(?:WARN|ERROR): |^Failed to update the container|^Could not remove disk|is still in use by linked clones|^(?:Starting|Stopping) (?:VM|CT) \d+ failed/
+/** For other tasks that end with OK, the lines that were read while they ran are enough. */
+const hidesFailures = /:(?:resize|qmmove|move_volume|qmdestroy|vzdestroy|vzdump|startall|stopall):/
 const rule = /^-{8,}$/
 const searchedLineCount = 5000
 const shownWarningCount = 5
@@ -25,13 +27,10 @@ function withDetails(lines: readonly string[], index: number): string {
 /** What went wrong in a task that counts as successful, in Proxmox's own words. */
 export async function readTaskWarnings(
   proxmox: Pick<Proxmox, 'taskLog'>,
-  { upid, exit, logTail, logTotal }: { upid: string; exit: string; logTail: string[]; logTotal: number },
+  { upid, exit, logTail }: { upid: string; exit: string; logTail: string[] },
 ): Promise<string[]> {
   let lines = logTail
-  const isWholeLog = logTotal > 0 && logTotal <= logTail.length
-  // The end of a long log is enough for most tasks: a failed part is the last thing that they report.
-  const needsLog = exit !== 'OK' || (logTotal === 0 && /:(?:resize|qmmove|move_volume):/.test(upid))
-  if (needsLog && !isWholeLog) {
+  if (exit !== 'OK' || hidesFailures.test(upid)) {
     const page = await proxmox.taskLog(upid, { start: 0, limit: searchedLineCount }).catch(() => undefined)
     lines = [...(page?.lines ?? []), ...logTail]
   }

@@ -12,22 +12,30 @@ declare module '../core/services.ts' {
      * Lists the contents of storages with the token of a worker. To the read token Proxmox shows no backups, and gives no error:
      * seeing one needs `VM.Backup`, which also allows restoring it.
      */
-    volumes(cluster: string): Pick<Proxmox, 'storageContents'>
+    volumes(cluster: string): Pick<Proxmox, 'storageContents' | 'backupConfig'>
   }
 }
 
 const topic: Topic = { queue: 'volume-lists', freshMs: 15_000, waitMs: 10_000, checkEveryMs: 25 }
 
-interface Question {
-  cluster: string
-  node: string
-  storage: string
-  content: string | undefined
-  /** Makes each question a new one: a backup must be listed as soon as it is made. */
-  id: string
-}
+/** The contents of a storage, or the configuration in a backup. */
+type Subject = { node: string; storage: string; content: string | undefined } | { node: string; volid: string }
 
-type Listed = { volumes: Volume[] } | { error: string }
+/** `id` makes each question a new one: a backup must be listed as soon as it is made. */
+type Question = Subject & { cluster: string; id: string }
+
+type Listed = { volumes: Volume[] } | { config: string } | { error: string }
+
+/** Answers pass through Redis, so they have only what a plan needs: no notes, cloud-init passwords or environment. */
+const plannedLine =
+  /^(?:(?:(?:ide|sata|scsi|virtio|mp|net|usb|hostpci|virtiofs|efidisk|tpmstate)\d+|rootfs|name|hostname|memory|boot|bootdisk|smbios1):.*|lxc\.[\w.-]+ *[:=]|\[.*)/gm
+
+async function readSubject(proxmox: Proxmox, subject: Subject): Promise<Listed> {
+  if ('storage' in subject)
+    return { volumes: await proxmox.storageContents(subject.node, subject.storage, subject.content) }
+  const lines = (await proxmox.backupConfig(subject.node, subject.volid)).match(plannedLine) ?? []
+  return { config: lines.join('\n') }
+}
 
 /** In a worker: answers the signed questions of `openVolumeLists`. */
 export const answerVolumeLists = (
@@ -42,11 +50,7 @@ export const answerVolumeLists = (
       const question = installation.seal.unwrap<Question>(topic.queue, 'question', sealed)
       if (!question) return { error: 'not signed by this installation' }
       try {
-        return {
-          volumes: await clusters
-            .get(question.cluster)
-            .storageContents(question.node, question.storage, question.content),
-        }
+        return await readSubject(clusters.get(question.cluster), question)
       } catch (error) {
         return { error: redact((error as Error).message) }
       }
@@ -57,14 +61,24 @@ export const answerVolumeLists = (
 /** The service `volumes` of the bot. */
 export function openVolumeLists(installation: Installation): Pick<Services, 'volumes'> & { close(): Promise<void> } {
   const answers = new RemoteAnswers<string, Listed>(topic, installation)
+  const ask = (cluster: string, subject: Subject, signal: AbortSignal | undefined): Promise<Listed | undefined> => {
+    const question: Question = { ...subject, cluster, id: randomUUID() }
+    return answers.ask(installation.seal.wrap(topic.queue, 'question', question), signal)
+  }
+  const unread = (storages: string, listed: Listed | undefined): Refused =>
+    new Refused('storages-unread', { storages }, { raw: listed && 'error' in listed ? listed.error : undefined })
   return {
     close: answers.close,
     volumes: (cluster) => ({
       async storageContents(node, storage, content, o) {
-        const question: Question = { cluster, node, storage, content, id: randomUUID() }
-        const listed = await answers.ask(installation.seal.wrap(topic.queue, 'question', question), o?.signal)
+        const listed = await ask(cluster, { node, storage, content }, o?.signal)
         if (listed && 'volumes' in listed) return listed.volumes
-        throw new Refused('storages-unread', { storages: storage }, { raw: listed?.error })
+        throw unread(storage, listed)
+      },
+      async backupConfig(node, volid, o) {
+        const listed = await ask(cluster, { node, volid }, o?.signal)
+        if (listed && 'config' in listed) return listed.config
+        throw unread(volid, listed)
       },
     }),
   }

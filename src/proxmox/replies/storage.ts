@@ -57,6 +57,8 @@ export const VolumesReply = z.array(
       ctime: Num.optional(),
       /** Of a backup: the first line of its notes. */
       notes: Text.optional(),
+      /** Of a backup that a Proxmox Backup Server has verified: `ok` or `failed`. */
+      verification: z.object({ state: Text.optional() }).nullish(),
     })
     .transform(present),
 )

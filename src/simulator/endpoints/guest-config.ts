@@ -32,6 +32,11 @@ const otherKeys = (guest: GuestConfig) => ({
   lock: guest.lock,
   template: guest.template ? 1 : undefined,
   parent: guest.parent,
+  // `keys.lxc` has the raw LXC lines of a container as one text. The API lists them as pairs.
+  lxc: guest.keys.lxc
+    ?.toString()
+    .split('\n')
+    .map((line) => line.split(/: (.*)/, 2)),
 })
 
 function pending(ctx: Context, type: GuestType): Json {

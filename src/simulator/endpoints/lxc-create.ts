@@ -4,12 +4,11 @@
  */
 
 import { fail, forbidden } from '../fault.ts'
-import { disksOf, isMountKey, isUnusedKey, printDrive, sizeOfDrive } from '../model/drives.ts'
+import { disksOf, isMountKey, isUnusedKey, parseDrive, printDrive, sizeOfDrive } from '../model/drives.ts'
 import { type ConfigKeys, guestName } from '../model/guests.ts'
 import { type Context, checkQuorum, type Json, type Routes } from '../router.ts'
 import { GIB, renderBytes } from '../sizes.ts'
 import { canCleanUp, type TaskHandle } from '../tasks.ts'
-import { volumesForBackup } from './backup-jobs.ts'
 import { addGuest, editGuest, forgetGuest, lookUp } from './guest-configs.ts'
 import { withGuestLock } from './guest-locks.ts'
 import { configKeysIn, withNewMacs } from './guest-values.ts'
@@ -35,6 +34,8 @@ function create(ctx: Context): Json {
   const storage = ctx.optStr('storage') ?? 'local'
   checkContainerStorage(ctx, storage)
   const given = configKeysIn(ctx, 'lxc')
+  const hasMounts = Object.keys(given).some(isMountKey)
+  if (hasMounts && given.rootfs === undefined) throw fail(`mount points configured, but 'rootfs' not set - aborting`)
   if (!other) addGuest(ctx, vmid, { hostname: given.hostname ?? `CT${vmid}` }, 'create', 'lxc')
   const start = ctx.flag('start')
   return ctx.task(ctx.flag('restore') ? 'vzrestore' : 'vzcreate', vmid, async (task) => {
@@ -53,12 +54,14 @@ async function fill(ctx: Context, task: TaskHandle, storage: string, given: Conf
     const keys = ctx.flag('restore')
       ? { ...archivedKeys(ctx, task, archive, storage, given), ...given }
       : { ...defaultKeys(ctx, archive, storage), ...given }
-    await makeMounts(ctx, vmid, keys, task, made)
+    const volumes = Object.fromEntries(disksOf(keys).map(({ key }) => [key, keys[key]!]))
+    await makeMounts(ctx, vmid, volumes, task, made)
     if (ctx.flag('restore')) task.log(`restoring '${archive}' now..`)
     await extract(task, archivePath(ctx, archive), 2 ** 21)
     task.log(
       ctx.flag('restore') ? 'merging backed-up and given configuration..' : 'Detected container architecture: amd64',
     )
+    if (!ctx.isRoot) dropLxcLines(task, keys)
     discardVolumes(
       ctx,
       disksOf(old ?? {}).map(({ drive }) => drive.file),
@@ -89,12 +92,31 @@ function archivedKeys(ctx: Context, task: TaskHandle, archive: string, storage: 
   task.log(`recovering backed-up configuration from '${archive}'`)
   const { archived = {} } = requireVolume(ctx, archive).volume
   const others = Object.entries(archived).filter(([key]) => !isMountKey(key) && !isUnusedKey(key))
-  const volumes = Object.keys(given).some(isMountKey) ? [] : volumesForBackup({ type: 'lxc', keys: archived })
-  const mounts = volumes
-    .filter(({ included }) => included)
-    .map(({ key, drive }) => [key, printDrive({ ...drive, file: `${storage}:${sizeOfDrive(drive) / GIB}` })])
+  const mounts = Object.keys(given).some(isMountKey) ? [] : archivedMounts(ctx, archived, storage)
   const keys = Object.fromEntries([...others, ...mounts])
   return ctx.flag('unique') ? withNewMacs(ctx, keys) : keys
+}
+
+/** Every volume is created on `storage`, an empty one if its files are not in the backup. */
+function archivedMounts(ctx: Context, archived: ConfigKeys, storage: string): [string, string][] {
+  return Object.keys(archived)
+    .filter(isMountKey)
+    .map((key) => {
+      const { file, options } = parseDrive(String(archived[key]))
+      if (!file.startsWith('/'))
+        return [key, printDrive({ options, file: `${storage}:${sizeOfDrive({ file, options }) / GIB}` })]
+      const type = file.startsWith('/dev/') ? 'device' : 'bind'
+      if (!ctx.isRoot) throw fail(`restoring '${key}' to ${type} mount is only possible for root`)
+      return [key, String(archived[key])]
+    })
+}
+
+function dropLxcLines(task: TaskHandle, keys: ConfigKeys): void {
+  if (keys.lxc === undefined) return
+  const rule = '-'.repeat(32)
+  task.warn('skipping custom lxc options, restore manually as root:')
+  task.log([rule, keys.lxc, rule].join('\n'))
+  delete keys.lxc
 }
 
 async function extract(task: TaskHandle, path: string, size: number) {

@@ -10,6 +10,7 @@ import { withGuestLock } from './guest-locks.ts'
 import { configKeysIn, identityKeys, withNewMacs } from './guest-values.ts'
 import { supportedFormat } from './qemu-copy.ts'
 import { startInTask } from './qemu-power.ts'
+import { checkKeys } from './qemu-rights.ts'
 import { makeCloudinit, ownVolume } from './qemu-volumes.ts'
 import { type FoundVolume, requireVolume, splitVolid, storageHere } from './storage-access.ts'
 import { copySeconds, waitInSteps } from './storage-copy.ts'
@@ -61,6 +62,8 @@ async function extract(
     if (volume.name.includes('vzdump-lxc-')) {
       throw fail(`ERROR: file '${path}' does not look like a QemuServer vzdump backup`)
     }
+    const devices = Object.entries(archived).filter(([key]) => /^(?:usb|hostpci)\d+$/.test(key))
+    checkKeys(ctx, vmid, Object.fromEntries(devices))
     task.log(
       `restore vma archive: zstd -q -d -c ${path} | vma extract -v -r /var/tmp/vzdumptmp.fifo - /var/tmp/vzdumptmp`,
     )

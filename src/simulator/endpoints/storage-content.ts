@@ -47,6 +47,7 @@ function show(entry: StorageEntry, volume: Volume) {
     subtype: content === 'backup' ? (/^backup\/(?:vzdump-lxc|ct\/)/.test(name) ? 'lxc' : 'qemu') : undefined,
     notes: notes?.split('\n')[0],
     protected: volume.protected ? 1 : undefined,
+    verification: volume.verification && { state: volume.verification },
   }
 }
 

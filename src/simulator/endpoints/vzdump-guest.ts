@@ -17,10 +17,10 @@ import { freeOn } from './storage-volumes.ts'
 export const backUpGuest = (ctx: Context, task: TaskHandle, { vmid, type }: GuestConfig, storage: string) =>
   withGuestLock(ctx, vmid, task, async () => {
     const guest = findGuest(ctx, vmid, type)
-    checkLock(guest)
     const mode = ctx.optStr('mode') ?? 'snapshot'
     const running = ctx.node.processes.has(vmid)
     task.log(`INFO: status = ${running ? 'running' : 'stopped'}`)
+    checkLock(guest)
     task.log(`INFO: backup mode: ${running ? mode : 'stop'}`)
     task.log('INFO: ionice priority: 7')
     const volumes = type === 'lxc' ? selectMounts(ctx, task, guest) : selectDisks(ctx, task, guest)

@@ -18,11 +18,23 @@ export const routes: Routes = {
     fleecing: { enabled: 0 },
     performance: { 'max-workers': 16, 'pbs-entries-max': 1_048_576 },
   }),
-  'GET /nodes/{node}/vzdump/extractconfig'(ctx) {
-    const { archived = {} } = requireVolume(ctx, ctx.str('volume')).volume
-    const lines = Object.keys(archived).map((key) => `${key}: ${archived[key]}\n`)
-    return lines.sort().join('')
-  },
+  'GET /nodes/{node}/vzdump/extractconfig': extractConfig,
+}
+
+/** The configuration file in a backup: the description as comments, the sorted keys, then the raw LXC lines. */
+function extractConfig(ctx: Context): string {
+  const { entry, volume } = requireVolume(ctx, ctx.str('volume'))
+  if (!ctx.can(`/storage/${entry.storage}`, 'Datastore.Allocate')) {
+    ctx.check(`/storage/${entry.storage}`, 'Datastore.AllocateSpace')
+    ctx.check(`/vms/${volume.vmid}`, 'VM.Backup')
+  }
+  const { description, lxc, ...keys } = volume.archived ?? {}
+  const linesOf = (text: string | number | undefined): string[] => text?.toString().trimEnd().split('\n') ?? []
+  const comments = linesOf(description).map((line) => `#${line.replace(/[^ -~]+|[%:]/g, encodeURIComponent)}`)
+  const settings = Object.keys(keys)
+    .sort()
+    .map((key) => `${key}: ${keys[key]}`)
+  return [...comments, ...settings, ...linesOf(lxc)].map((line) => `${line}\n`).join('')
 }
 
 function backup(ctx: Context): Json {

@@ -32,6 +32,8 @@ export interface Volume {
   parent?: string
   notes?: string | undefined
   protected?: boolean
+  /** Of a backup that its Proxmox Backup Server has verified. */
+  verification?: 'ok' | 'failed'
   /** What is on a LUN. Absent: nothing. */
   holds?: { vg?: string; filesystem?: string }
   /** Of a backup: the guest's configuration as vzdump saved it. */

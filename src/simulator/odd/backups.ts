@@ -1,0 +1,97 @@
+import type { ConfigKeys, GuestConfig, GuestType } from '../model/guests.ts'
+import type { Volume } from '../model/storages.ts'
+import type { SimCluster } from '../model.ts'
+import { GIB } from '../sizes.ts'
+
+const DAY_SECONDS = 86_400
+
+/** Adds guests whose backups or snapshots need care, and a Proxmox Backup Server `pbs` that has their backups. */
+export function addOddBackups(sim: SimCluster): void {
+  const tunnel = addContainer(sim, 320, 'tunnel', { lxc: 'lxc.cgroup2.devices.allow: c 10:200 rwm' })
+  const gallery = addContainer(sim, 321, 'gallery', { mp0: '/srv/media,mp=/media,backup=1' })
+  const payroll = addContainer(sim, 322, 'payroll', {})
+  const proxy = addContainer(sim, 323, 'proxy', {})
+  const sensors = addVm(sim, 324, 'sensors', { usb0: 'host=10c4:ea60' })
+  const ledger = addVm(sim, 325, 'ledger', {})
+  const beforePayroll = { ...payroll, keys: { ...payroll.keys, hostname: 'scratch', net0: containerNic(999) } }
+  const volumes: Volume[] = [
+    ...[tunnel, gallery, sensors, beforePayroll].map((guest) => backupOf(sim, guest, 1)),
+    backupOf(sim, { ...ledger, vmid: proxy.vmid }, 1),
+    { ...backupOf(sim, ledger, 3), verification: 'ok' },
+    { ...backupOf(sim, ledger, 2), verification: 'failed', isCorrupt: true },
+    // The server lists a backup that is still being written with this size.
+    { ...backupOf(sim, ledger, 1), size: 1 },
+  ]
+  // The snapshot that it was rolled back to has been deleted, so the VM has a snapshot and no parent.
+  ledger.snapshots.push({
+    name: 'second',
+    snaptime: Math.floor(sim.clock.now()) - DAY_SECONDS,
+    vmstate: false,
+    keys: { ...ledger.keys },
+  })
+  const options = { server: '172.16.1.40', datastore: 'store1' }
+  sim.shared.set(`pbs:${options.server}:${options.datastore}`, { total: 1024 * GIB, baseUsed: 0, volumes })
+  sim.nodes[0]!.config.storages.set('pbs', {
+    storage: 'pbs',
+    type: 'pbs',
+    content: ['backup'],
+    shared: true,
+    disable: false,
+    options,
+  })
+}
+
+const macOf = (vmid: number): string => `BC:24:11:00:0${Math.floor(vmid / 100)}:${vmid % 100}`
+const containerNic = (vmid: number): string => `name=eth0,bridge=vmbr0,hwaddr=${macOf(vmid)},type=veth`
+const diskOf = (vmid: number): string => `local-lvm:vm-${vmid}-disk-0,size=1G`
+
+const addContainer = (sim: SimCluster, vmid: number, hostname: string, keys: ConfigKeys): GuestConfig =>
+  addGuest(sim, vmid, 'lxc', {
+    hostname,
+    ostype: 'debian',
+    memory: 512,
+    rootfs: diskOf(vmid),
+    net0: containerNic(vmid),
+    ...keys,
+  })
+
+const addVm = (sim: SimCluster, vmid: number, name: string, keys: ConfigKeys): GuestConfig =>
+  addGuest(sim, vmid, 'qemu', {
+    name,
+    memory: '512',
+    scsi0: diskOf(vmid),
+    net0: `virtio=${macOf(vmid)},bridge=vmbr0`,
+    ...keys,
+  })
+
+function addGuest(sim: SimCluster, vmid: number, type: GuestType, keys: ConfigKeys): GuestConfig {
+  const node = sim.nodes[0]!
+  const guest: GuestConfig = { vmid, type, node: node.name, template: false, pending: {}, snapshots: [], keys }
+  node.config.guests.set(vmid, guest)
+  const content = type === 'lxc' ? 'rootdir' : 'images'
+  node.local.get('local-lvm')!.volumes.push({
+    name: `vm-${vmid}-disk-0`,
+    content,
+    format: 'raw',
+    size: GIB,
+    vmid,
+    ctime: Math.floor(sim.clock.now()),
+  })
+  return guest
+}
+
+function backupOf(sim: SimCluster, { type, vmid, keys }: GuestConfig, ageDays: number): Volume {
+  const ctime = Math.floor(sim.clock.now()) - ageDays * DAY_SECONDS
+  const group = type === 'lxc' ? 'ct' : 'vm'
+  const name = `backup/${group}/${vmid}/${new Date(ctime * 1000).toISOString().replace('.000', '')}`
+  return {
+    name,
+    content: 'backup',
+    format: `pbs-${group}`,
+    size: GIB,
+    vmid,
+    ctime,
+    notes: String(keys.name ?? keys.hostname),
+    archived: { ...keys },
+  }
+}
