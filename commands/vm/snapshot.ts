@@ -17,7 +17,8 @@ import {
   selectionArgs,
   singleGuest,
 } from '../../src/guests/selection.ts'
-import { readGuestSnapshot, whyNoSnapshots } from '../../src/guests/snapshots.ts'
+import { whyNoSnapshots } from '../../src/guests/snapshot-advice.ts'
+import { readGuestSnapshot } from '../../src/guests/snapshots.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guest-bulk.ts'
 import snapshotCreate from '../../workers/snapshot-create.ts'
@@ -79,7 +80,7 @@ export default defineCommand({
   examples: [
     { say: 'vm snapshot web1 before-upgrade memory:true keep:7d', plans: 'snapshot-create' },
     { say: 'vm snapshot tag:lab name:before-upgrade', plans: 'guest-bulk' },
-    { say: 'vm snapshot ha1 before-upgrade', refuses: 'disk-without-snapshots' },
+    { say: 'vm snapshot ha1 before-upgrade', refuses: 'no-shared-snapshot-storage' },
     { say: 'vm snapshot app1 clean', refuses: 'snapshot-exists' },
   ],
   async plan(context) {
@@ -112,7 +113,7 @@ export default defineCommand({
       readGuestSnapshot(proxmox, guest, snapshot),
     ])
     if (existing) throw new Refused('snapshot-exists', { snapshot, vmid: guest.vmid })
-    if (!isPossible) throw whyNoSnapshots(facts)
+    if (!isPossible) throw whyNoSnapshots(facts, (await proxmox.capabilities()).version)
     const withMemory = args.memory && guest.kind === 'qemu' && state.status !== 'stopped'
     const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))].join(', ')
     return runOnGuest(context, facts, snapshotCreate.job({ ...idOf(guest), ...options, withMemory }), {

@@ -20,6 +20,8 @@ export interface StorageEntry {
 export interface Volume {
   /** A backup of a VM that cannot be restored. The error is not recorded. */
   isCorrupt?: boolean
+  /** The volume of a container grows, but resize2fs fails. */
+  failsFilesystemResize?: boolean
   /** Without the storage's name: `vm-100-disk-0`, `iso/debian-12.iso`, `100/vm-100-disk-0.qcow2`. */
   name: string
   content: 'images' | 'rootdir' | 'iso' | 'vztmpl' | 'backup' | 'snippets' | 'import'
