@@ -1,5 +1,11 @@
 #!/usr/bin/env node
-import { createProgram } from './app/cli/program.ts'
+import { existsSync } from 'node:fs'
+
+// The bundle starts in half the time. A build deletes it when a source has changed, so it is never out of date.
+const bundle = new URL('../bundle/src/app/cli/program.js', import.meta.url)
+const { createProgram }: typeof import('./app/cli/program.ts') = existsSync(bundle)
+  ? await import(bundle.href)
+  : await import('./app/cli/program.ts')
 
 /**
  * Errors that the person at the terminal can fix. Compared by name, so that their files are loaded only when needed.

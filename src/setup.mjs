@@ -4,6 +4,7 @@
  */
 
 import { build } from './setup/build.mjs'
+import { ensureBundle, removeBundle } from './setup/bundle.mjs'
 import { handOver } from './setup/children.mjs'
 import { Fault, nodeFault } from './setup/fault.mjs'
 import { unlinkTemporaryClone } from './setup/global-install.mjs'
@@ -34,8 +35,12 @@ async function main([name, ...args]) {
   for (const program of needs) await ensureProgram(program)
   await installPackages()
   await build()
+  if (name === 'bench' || args.includes('--bundle')) await ensureBundle()
   unlinkTemporaryClone(env)
-  if (name === 'lab' && args.includes('--watch')) buildOnChange()
+  if (name === 'lab' && args.includes('--watch')) {
+    await removeBundle()
+    buildOnChange()
+  }
   return command.run ? await handOver([...command.run, ...args], env) : 0
 }
 

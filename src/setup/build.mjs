@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { removeBundle } from './bundle.mjs'
 import { root } from './children.mjs'
 import { Fault } from './fault.mjs'
 
@@ -25,6 +26,7 @@ export async function build() {
   const stale = staleOutputs(Object.keys(files))
   if (changed.length === 0 && stale.length === 0) return false
   console.error('Building …')
+  await removeBundle()
   const errors = (await Promise.all(changed.map(buildFile))).flat()
   if (errors.length > 0) throw new Fault(`${errors.join('\n')}\nThe build failed: see the errors above.`)
   await Promise.all(stale.map((path) => rm(join(root, path))))

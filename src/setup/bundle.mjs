@@ -1,0 +1,72 @@
+import { existsSync, readdirSync } from 'node:fs'
+import { rename, rm } from 'node:fs/promises'
+import { join, relative } from 'node:path'
+import { root } from './children.mjs'
+
+const built = join(root, 'dist')
+const bundleFolder = join(built, 'bundle')
+
+/** These have native code, or are loaded in a thread of their own. */
+const external = /^(?:@resvg\/resvg-js|echarts|msgpackr-extract|zlib-sync|bufferutil|utf-8-validate)/
+/** What bot and worker both load. */
+const shared = /\/dist\/src\/(?!app\/|chat\/|simulator\/|cli|version)/
+
+/** @type {(folder: string) => string[]} */
+export const scriptsBelow = (folder) =>
+  readdirSync(join(built, folder), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.js'))
+    .map((file) => `${folder}/${file}`)
+
+/**
+ * Loading two thousand small files takes most of a start, so `quorum` runs dist/bundle when it exists.
+ * @returns {Promise<void>}
+ */
+export async function ensureBundle() {
+  if (!existsSync(bundleFolder)) await writeBundle(bundleFolder, ['src/cli.js', 'src/app/cli/program.js'])
+}
+
+/** @type {() => Promise<void>} */
+export const removeBundle = () => rm(bundleFolder, { recursive: true, force: true })
+
+/**
+ * Merges programs of dist/ into few files. Commands and workers stay files of their own, since their paths are their names.
+ * @param {string} folder directly below dist/
+ * @param {string[]} programs
+ * @returns {Promise<void>}
+ */
+export async function writeBundle(folder, programs) {
+  // Loaded here, since this file also runs before packages are installed.
+  const { rolldown } = await import('rolldown')
+  const entries = [...programs, ...scriptsBelow('commands'), ...scriptsBelow('workers')]
+  const bundle = await rolldown({
+    input: Object.fromEntries(entries.map((file) => [file.replace(/\.js$/, ''), join(built, file)])),
+    cwd: root,
+    platform: 'node',
+    logLevel: 'silent',
+    external: [external],
+    plugins: [{ name: 'keep-location', transform: { filter: { code: 'import.meta.url' }, handler: keepLocation } }],
+  })
+  const unfinished = `${folder}.${process.pid}`
+  await bundle.write({
+    dir: unfinished,
+    comments: { legal: true, annotation: false, jsdoc: false },
+    entryFileNames: '[name].js',
+    // As deep as the files of src/app, which look for commands and for the executable from where they are.
+    chunkFileNames: 'src/app/[name]-[hash].js',
+    codeSplitting: { groups: [{ name: 'shared', test: shared }] },
+  })
+  await bundle.close()
+  // Another run may have been faster.
+  await rename(unfinished, folder).catch(() => rm(unfinished, { recursive: true, force: true }))
+}
+
+/**
+ * Files that read others next to them go on doing so in dist/, wherever the package is installed.
+ * @type {(code: string, id: string) => string | null}
+ */
+function keepLocation(code, id) {
+  const path = relative(built, id)
+  if (/^(?:\.\.|src\/app\/|src\/cli\.js)/.test(path)) return null
+  const packageUrl = "import.meta.url.slice(0, import.meta.url.lastIndexOf('/dist/'))"
+  return code.replaceAll('import.meta.url', `(${packageUrl} + ${JSON.stringify(`/dist/${path}`)})`)
+}
