@@ -24,6 +24,7 @@ import { routes as lxcMigration } from './endpoints/lxc-migration.ts'
 import { routes as lxcPower } from './endpoints/lxc-power.ts'
 import { routes as network } from './endpoints/network.ts'
 import { routes as node } from './endpoints/node.ts'
+import { routes as nodeGuests } from './endpoints/node-guests.ts'
 import { routes as nodeTasks } from './endpoints/node-tasks.ts'
 import { routes as notifications } from './endpoints/notifications.ts'
 import { routes as pools } from './endpoints/pools.ts'
@@ -54,7 +55,7 @@ import type { Routes } from './router.ts'
 const FAMILIES: Routes[] = [
   ...[acl, realms, realmSync, ticket, users, pools],
   ...[cluster, corosync, haGroups, haRead, haResources, haRules, notifications, resources],
-  ...[folders, hardware, network, node, nodeTasks, rrd, services],
+  ...[folders, hardware, network, node, nodeGuests, nodeTasks, rrd, services],
   ...[
     aplinfo,
     backupJobs,

@@ -1,4 +1,5 @@
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
+import { refuseNewerFormat } from '../../store/format.ts'
 import { connect, ready } from '../../store/redis.ts'
 import { Seal } from '../../store/seal.ts'
 import { UserError } from './user-error.ts'
@@ -19,5 +20,6 @@ export async function openRedis() {
     redis.disconnect()
     throw new UserError('Redis does not answer at REDIS_URL. Nothing was changed.')
   }
+  await refuseNewerFormat(redis, config.redis.prefix)
   return { config, redis, seal: new Seal(key), key, dataDir }
 }

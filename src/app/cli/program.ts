@@ -65,6 +65,18 @@ const subcommands: readonly Subcommand[] = [
     load: () => import('./audit.ts'),
   },
   {
+    usage: 'backup [file]',
+    summary: "Save Quorum's own data to a file or into a folder: jobs, incidents, schedules, the audit trail",
+    needs: 'stored-redis',
+    load: () => import('./backup.ts'),
+  },
+  {
+    usage: 'restore <file>',
+    summary: 'Restore a file that quorum backup wrote',
+    needs: 'any-redis',
+    load: () => import('./restore.ts'),
+  },
+  {
     usage: 'secret',
     summary: 'Enter a secret for a job: quorum secret set HANDLE',
     needs: 'running-redis',
