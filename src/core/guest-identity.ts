@@ -31,6 +31,8 @@ async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot 
   return [...recentCountByNode.values()].some((count) => count >= completeListLength)
 }
 
+const creationTimeIn = ({ meta = '' }: Record<string, string>): number => Number(/\bctime=(\d+)/.exec(meta)?.[1] ?? 0)
+
 /** A refusal for each VMID whose guest or snapshot is another one now. */
 async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<Refused[]> {
   if (!(await mayBeReplaced(proxmox, seen))) return []
@@ -40,9 +42,14 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
   const guests = resources.guests.filter(({ vmid }) => vmids.includes(vmid))
   const refusals = await requestEach(guests, async (guest) => {
     const { vmid, name, node } = guest
-    if (!isSameGuestSince(eventsByVmid.get(vmid)!, atSeconds))
-      return [new Refused('another-guest', { vmid, now: name })]
+    const events = eventsByVmid.get(vmid)!
     const isOffline = resources.nodes.some((one) => one.name === node && one.status === 'offline')
+    // A busy node drops old tasks from its list, but a VM also records its creation itself.
+    const needsConfig = events.length === 0 && guests.length === 1 && !isOffline
+    const createdAtSeconds = needsConfig ? creationTimeIn(await proxmox.guestConfig(guest)) : 0
+    if (!isSameGuestSince(events, atSeconds) || createdAtSeconds > atSeconds) {
+      return [new Refused('another-guest', { vmid, now: name })]
+    }
     if (snapshot === undefined || isOffline) return []
     const isNewer = (await proxmox.snapshots(guest)).some((one) => one.name === snapshot && one.takenAt > atSeconds)
     return isNewer ? [new Refused('another-snapshot', { vmid, snapshot })] : []

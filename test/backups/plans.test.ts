@@ -119,6 +119,15 @@ describe('buttons', () => {
     expect((await stage.click(shown.key, 'run.vm.start.602')).reply?.error?.code).toBe('another-guest')
   })
 
+  test('do not reach a newer VM when the node no longer lists its creation', async () => {
+    await stage.machine(605, 'busy')
+    const shown = await stage.say('vm show busy')
+    await replaceVm(605, 'busy')
+    stage.sim.cluster.nodes[0]!.tasks.length = 0
+    for (let i = 0; i < 25; i++) await run(stage.proxmox.guestPower(vm(605), 'stop'))
+    expect((await stage.click(shown.key, 'run.vm.start.605')).reply?.error?.code).toBe('another-guest')
+  })
+
   test('follow a guest that is renamed, rolled back, overwritten and migrated', async () => {
     const { proxmox } = stage
     await stage.machine(603, 'before', { config: { scsi0: 'local-lvm:1' } })

@@ -54,8 +54,7 @@ async function fill(ctx: Context, task: TaskHandle, storage: string, given: Conf
     const keys = ctx.flag('restore')
       ? { ...archivedKeys(ctx, task, archive, storage, given), ...given }
       : { ...defaultKeys(ctx, archive, storage), ...given }
-    const volumes = Object.fromEntries(disksOf(keys).map(({ key }) => [key, keys[key]!]))
-    await makeMounts(ctx, vmid, volumes, task, made)
+    await makeMounts(ctx, vmid, keys, task, made)
     if (ctx.flag('restore')) task.log(`restoring '${archive}' now..`)
     await extract(task, archivePath(ctx, archive), 2 ** 21)
     task.log(

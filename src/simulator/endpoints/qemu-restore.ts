@@ -64,9 +64,7 @@ async function extract(
     }
     const devices = Object.entries(archived).filter(([key]) => /^(?:usb|hostpci)\d+$/.test(key))
     checkKeys(ctx, vmid, Object.fromEntries(devices))
-    task.log(
-      `restore vma archive: zstd -q -d -c ${path} | vma extract -v -r /var/tmp/vzdumptmp.fifo - /var/tmp/vzdumptmp`,
-    )
+    task.log(commandLine(entry, volume.name))
     const disks = disksOf(archived).filter(({ drive }) => !isCloudinit(drive))
     for (const [i, { key, drive }] of disks.entries()) {
       task.log(`DEV: dev_id=${i + 1} size: ${sizeOfDrive(drive)} devname: drive-${key}`)
@@ -106,6 +104,15 @@ async function extract(
     }
     throw error
   }
+}
+
+/** The line of the log that names the backup. That for a backup server is not recorded. */
+function commandLine(entry: FoundVolume['entry'], name: string): string {
+  if (entry.type === 'pbs') {
+    const repository = `${entry.options.server}:${entry.options.datastore}`
+    return `restore proxmox backup image: /usr/bin/pbs-restore --repository ${repository} ${name.replace('backup/', '')}`
+  }
+  return `restore vma archive: zstd -q -d -c ${volumePath(entry, name)} | vma extract -v -r /var/tmp/vzdumptmp.fifo - /var/tmp/vzdumptmp`
 }
 
 async function createDisk(ctx: Context, task: TaskHandle, { key, drive }: DriveEntry, made: string[]) {

@@ -1,7 +1,8 @@
-import type { ConfigKeys, GuestConfig, GuestType } from '../model/guests.ts'
+import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
 import type { Volume } from '../model/storages.ts'
 import type { SimCluster } from '../model.ts'
 import { GIB } from '../sizes.ts'
+import { addGuest } from './add-guest.ts'
 
 const DAY_SECONDS = 86_400
 
@@ -45,39 +46,14 @@ const macOf = (vmid: number): string => `BC:24:11:00:0${Math.floor(vmid / 100)}:
 const containerNic = (vmid: number): string => `name=eth0,bridge=vmbr0,hwaddr=${macOf(vmid)},type=veth`
 const diskOf = (vmid: number): string => `local-lvm:vm-${vmid}-disk-0,size=1G`
 
-const addContainer = (sim: SimCluster, vmid: number, hostname: string, keys: ConfigKeys): GuestConfig =>
-  addGuest(sim, vmid, 'lxc', {
-    hostname,
-    ostype: 'debian',
-    memory: 512,
-    rootfs: diskOf(vmid),
-    net0: containerNic(vmid),
-    ...keys,
-  })
+function addContainer(sim: SimCluster, vmid: number, name: string, more: ConfigKeys): GuestConfig {
+  const keys = { rootfs: diskOf(vmid), net0: containerNic(vmid), ...more }
+  return addGuest(sim, { vmid, name, node: 'pve1', state: 'stopped', keys })
+}
 
-const addVm = (sim: SimCluster, vmid: number, name: string, keys: ConfigKeys): GuestConfig =>
-  addGuest(sim, vmid, 'qemu', {
-    name,
-    memory: '512',
-    scsi0: diskOf(vmid),
-    net0: `virtio=${macOf(vmid)},bridge=vmbr0`,
-    ...keys,
-  })
-
-function addGuest(sim: SimCluster, vmid: number, type: GuestType, keys: ConfigKeys): GuestConfig {
-  const node = sim.nodes[0]!
-  const guest: GuestConfig = { vmid, type, node: node.name, template: false, pending: {}, snapshots: [], keys }
-  node.config.guests.set(vmid, guest)
-  const content = type === 'lxc' ? 'rootdir' : 'images'
-  node.local.get('local-lvm')!.volumes.push({
-    name: `vm-${vmid}-disk-0`,
-    content,
-    format: 'raw',
-    size: GIB,
-    vmid,
-    ctime: Math.floor(sim.clock.now()),
-  })
-  return guest
+function addVm(sim: SimCluster, vmid: number, name: string, more: ConfigKeys): GuestConfig {
+  const keys = { scsi0: diskOf(vmid), net0: `virtio=${macOf(vmid)},bridge=vmbr0`, ...more }
+  return addGuest(sim, { vmid, name, node: 'pve1', state: 'stopped', keys })
 }
 
 function backupOf(sim: SimCluster, { type, vmid, keys }: GuestConfig, ageDays: number): Volume {
