@@ -18,6 +18,7 @@ const built: Plugin = {
 
 /** Their SDKs keep state of the whole process, and these tests count what is left unhandled in it. */
 const ownProcess = [
+  'test/app/guided-setup.test.ts',
   'test/chat/{slack,discord}/!(pace|render|stand-in-discord-answers).test.ts',
   'test/chat/{vm-create-everywhere,story-delete,guides}.test.ts',
   'test/{incidents/incidents-platforms,incidents/oncall-story,drills/picture-story,proxmox/exit,doctor/platforms}.test.ts',
@@ -26,6 +27,7 @@ const ownProcess = [
 
 /** Kill processes again and again, or wait for minutes: `npm run test:long` runs these, `npm test` all others. */
 const long = [
+  'test/app/installed.test.ts',
   'test/jobs/crash.test.ts',
   'test/drills/crash.test.ts',
   'test/drills/kinds.test.ts',

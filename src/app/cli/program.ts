@@ -17,6 +17,12 @@ interface Subcommand {
 /** Every subcommand of `quorum`. To add one, add a row and a file that exports `configure`. */
 const subcommands: readonly Subcommand[] = [
   {
+    usage: 'setup',
+    summary: 'Connect Proxmox and a chat: writes quorum.yaml and quorum.env',
+    needs: 'nothing',
+    load: () => import('./setup.ts'),
+  },
+  {
     usage: 'start',
     summary: 'Run the bot and a worker, with a private Redis unless REDIS_URL is set',
     needs: 'env-file',
