@@ -13,11 +13,11 @@ const GiB = 1024 ** 3
 const states = ['started', 'stopped', 'disabled', 'ignored'] as const
 
 /** What a blueprint cannot describe: the names, by kind. */
-type Omitted = Record<'container' | 'template' | 'storage' | 'disks' | 'ha', string[]>
+type Omitted = Record<'container' | 'template' | 'storage' | 'disks' | 'ha' | 'unread', string[]>
 
 /** The blueprint of an existing cluster. */
 export function exportBlueprint({ status, ha, configs, storages, links }: ClusterFacts) {
-  const omitted: Omitted = { container: [], template: [], storage: [], disks: [], ha: [] }
+  const omitted: Omitted = { container: [], template: [], storage: [], disks: [], ha: [], unread: [] }
   const [first, ...join] = status.members.toSorted((a, b) => a.nodeid - b.nodeid).map(({ name }) => name)
   const [link0, link1] = links.map(({ cidr }) => cidr && networkOf(cidr))
   const networks = { ...(link0 ? { link0 } : {}), ...(link1 ? { link1 } : {}) }
@@ -35,7 +35,7 @@ export function exportBlueprint({ status, ha, configs, storages, links }: Cluste
     else omitted.storage.push(`${section.storage} (${section.type})`)
   }
   for (const guest of ha.guests.toSorted((a, b) => a.vmid - b.vmid)) {
-    const vm = exportGuest(guest, configs.get(guest.vmid) ?? {})
+    const vm = exportGuest(guest, configs.get(guest.vmid))
     if (typeof vm === 'string') omitted[vm].push(`${guest.name} (${guest.vmid})`)
     else blueprint.guests.push(vm)
   }
@@ -57,9 +57,10 @@ function exportStorage({ storage: id, type, content, nodes, shared, disabled, op
 }
 
 /** A VM with one disk. For others: why a blueprint cannot describe them. */
-function exportGuest(guest: Guest, config: GuestConfig): Blueprint['guests'][number] | keyof Omitted {
+function exportGuest(guest: Guest, config: GuestConfig | undefined): Blueprint['guests'][number] | keyof Omitted {
   if (guest.kind !== 'qemu') return 'container'
   if (guest.template) return 'template'
+  if (!config) return 'unread'
   const { disks, hostPaths, cdroms, cores, memoryMiB } = parseConfig(config)
   const [disk, other] = disks.filter(({ kind }) => kind === 'disk')
   if (other || hostPaths.length > 0 || disk?.bytes === undefined) return 'disks'

@@ -22,7 +22,7 @@ export interface StartFacts {
 }
 
 /** A node that is asked may be the one that has just failed. */
-const nodeTimeoutMs = 800
+const nodeTimeoutMs = 2000
 
 /** Replication, mappings and bridges are read only if one of the configurations can depend on them. */
 export async function readStartFacts(

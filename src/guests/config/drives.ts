@@ -58,7 +58,7 @@ export type Drive = VolumeDrive | HostPath | CdromDrive
 
 const driveKey = /^(?:(?:ide|sata|scsi|virtio|mp|unused)\d+|efidisk0|tpmstate0|rootfs)$/
 const mountKey = /^(?:mp\d+|rootfs)$/
-const cloudInitVolume = /[:/](?:vm-\d+-)?cloudinit(?:\.\w+)?$/
+const cloudInitVolume = /(?::cloudinit|[:/]vm-\d+-cloudinit(?:\.(?:raw|qcow2|vmdk))?)$/
 const firmwareKinds: Record<string, Disk['kind']> = { efidisk0: 'efi', tpmstate0: 'tpm' }
 
 export const parseDrives = (config: GuestConfig): Drive[] =>

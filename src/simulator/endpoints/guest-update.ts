@@ -50,7 +50,13 @@ function setKey(place: NodeContext, guest: GuestConfig, key: string, value: stri
   else {
     revert(place, guest, key, value)
     guest.pending[key] = value
+    if (isVolumeKey(key)) forgetUnused(guest, parseDrive(String(value)).file)
   }
+}
+
+/** An `unusedN` disappears as soon as its volume is attached again, even if that is only pending. */
+function forgetUnused({ keys }: GuestConfig, volid: string): void {
+  for (const key of Object.keys(keys)) if (isUnusedKey(key) && keys[key] === volid) delete keys[key]
 }
 
 /** Also removes a device from the boot order. */
@@ -138,16 +144,12 @@ export function applyPending(place: NodeContext, guest: GuestConfig) {
   }
 }
 
-/** A removed or replaced disk becomes `unusedN`; an `unusedN` that is attached again disappears. */
+/** A removed or replaced disk becomes `unusedN`. */
 function applyChange(place: NodeContext, guest: GuestConfig, key: string, value: Value) {
   const old = guest.keys[key]
   if (value === null) delete guest.keys[key]
   else guest.keys[key] = value
-  if (!isVolumeKey(key)) return
-  const { file } = parseDrive(String(value ?? ''))
-  for (const name of Object.keys(guest.keys))
-    if (isUnusedKey(name) && guest.keys[name] === file) delete guest.keys[name]
-  if (old !== undefined) keepDisk(place, guest, String(old), value)
+  if (isVolumeKey(key) && old !== undefined) keepDisk(place, guest, String(old), value)
 }
 
 function keepDisk(place: NodeContext, guest: GuestConfig, old: string, next: Value | undefined) {

@@ -1,0 +1,113 @@
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { cutPower } from '../../src/simulator/power.ts'
+import { openOddStage } from './odd-stage.ts'
+import type { Stage } from './stage.ts'
+
+let stage: Stage
+beforeAll(async () => {
+  stage = await openOddStage()
+})
+afterAll(() => stage.close())
+
+const impactOn = async (name: string, kind = 'power') =>
+  (await stage.say(`impact pve1 kind:${kind}`))
+    .table!.rows.find(([guest]) => guest!.startsWith(`${name} (`))!
+    .join(' | ')
+
+test.each([
+  ['replicated', /restarts on pve[23].*loses what was written since the last sync/],
+  ['half-replicated', /stays down.*scsi1 is on tank/],
+  ['one-replica', /restarts on pve3/],
+  ['local-cloudinit', /restarts on/],
+  ['shared-folder', /restarts on/],
+  ['mapped-usb', /stays down.*mapping zigbee/],
+  ['local-bridge', /stays down.*bridge vmbr7/],
+])('the impact of a power loss on %s', async (name, expected) => expect(await impactOn(name)).toMatch(expected))
+
+test('a failing replication job is named, and one that never ran gives no replica', async () => {
+  const jobs = stage.sim.cluster.nodes[0]!.config.replication!
+  const job = jobs.get('303-0')!
+  onTestFinished(() => void jobs.set('303-0', job))
+  jobs.set('303-0', { ...job, error: 'out of space' })
+  expect(await impactOn('one-replica')).toMatch(/restarts on pve3.*failing/)
+  jobs.set('303-0', { ...job, hasNeverSynced: true })
+  expect(await impactOn('one-replica')).toMatch(/stays down/)
+})
+
+test('nothing is promised for a mapping that cannot be read', async () => {
+  const { config } = stage.sim.cluster.nodes[0]!
+  const hidden = config.mappings!.splice(0)
+  onTestFinished(() => void config.mappings!.push(...hidden))
+  expect(await impactOn('mapped-usb')).toMatch(/\| unknown \|/)
+})
+
+test.each([
+  ['ha add replicated-no-ha', /ha-manager add vm:301/],
+  ['vm migrate replicated-no-ha pve2', /--with-local-disks 1/],
+  ['ct migrate shared-folder pve2', /ct:305 pve2/],
+  ['vm migrate spice-usb pve2', /qm migrate 307 pve2/],
+  ['vm disk resize physical-disk scsi0 +10G', /1 TiB → 1.01 TiB/],
+  ['vm disk resize no-size scsi0 +10G', /8 GiB → 18 GiB/],
+  ['vm set spice-usb tags:Prod,Web', /Prod;Web/],
+  ['ct disk detach local-folder mp0', /\/srv\/media → removed from the configuration.*Only root@pam/],
+  ['vm disk detach physical-disk scsi2', /removed from the configuration/],
+  ['vm disk detach physical-disk scsi3', /unused disk/],
+  ['vm disk move spice-usb scsi0 vmfiles', /raw → qcow2/],
+  ['vm show physical-disk', /0001-0:0, 3.64 TiB/],
+  ['vm show spice-usb', /#v1:0:=qemu%2F307.*"Guest agent","value":"enabled"/],
+  ['ct show local-folder', /all cores of the node \(\d+\)/],
+  ['why mapped-usb', /no entry for pve2, pve3/],
+])('%s', async (line, expected) => {
+  const card = await stage.say(`${line} --explain`)
+  expect(card.error).toBeUndefined()
+  expect(JSON.stringify(card)).toMatch(expected)
+})
+
+test.each([
+  ['ct migrate local-folder pve2', 'migrate-host-file'],
+  ['vm migrate mapped-gpu pve2', 'migrate-mapped-live'],
+  ['vm migrate mapped-gpu pve3', 'migrate-mapping'],
+  ['vm migrate local-bridge pve3', 'migrate-bridge'],
+  ['ha add mapped-gpu', 'ha-mapping'],
+  ['vm migrate no-parent pve1', 'migrate-snapshots'],
+  ['vm template no-parent', 'has-snapshots'],
+  ['vm disk move no-parent scsi0 Storage', 'has-snapshots'],
+  ['vm disk resize raw-windows efidisk0 +1G', 'fixed-size'],
+  ['vm disk resize physical-disk scsi1 +1G', 'not-a-volume'],
+  ['vm disk move physical-disk scsi2 vmfiles', 'foreign-disk'],
+  ['vm disk move spice-usb scsi0 tank format:qcow2', 'no-qcow2'],
+  ['vm disk move raw-windows tpmstate0 vmfiles format:qcow2', 'must-be-stopped'],
+  ['vm disk delete no-size unused0', 'disk-used-elsewhere'],
+  ['ct disk attach local-folder path:/media', 'path-in-use'],
+])('%s is refused with %s', async (line, code) => expect((await stage.say(line)).error?.code).toBe(code))
+
+test('deleting a VM lists its own volumes apart from the data that stays', async () => {
+  const { fields = [] } = await stage.say('vm delete physical-disk')
+  const sourcesIn = (name: string) =>
+    fields
+      .find((field) => field.name === name)!
+      .value.split('\n')
+      .map((line) => line.split(',')[0])
+  expect(sourcesIn('Disks to delete')).toEqual([
+    'Storage:vm-311-disk-0',
+    'Storage:pm-5e0c91ab_311',
+    'Storage:vm-311-disk-1',
+  ])
+  expect(sourcesIn('Not deleted, the data stays')).toEqual([
+    'Storage:vm-310-disk-1',
+    '/dev/disk/by-id/usb-Disk_0001-0:0',
+  ])
+})
+
+test.each(['7.2', '8.4', '9.2'] as const)('on %s, HA recovers exactly the guests that impact promises', async (pve) => {
+  const own = await openOddStage({ pve })
+  onTestFinished(() => own.close())
+  const { cluster } = own.sim
+  const rows = (await own.say('impact pve1')).table!.rows
+  cutPower(cluster, cluster.nodes[0]!)
+  await cluster.clock.advance(600)
+  const runs = (guest: string) => cluster.nodes.some(({ processes }) => processes.has(Number(/:(\d+)/.exec(guest)![1])))
+  const recovered = rows.filter(([guest]) => runs(guest!))
+  expect(recovered).toEqual(rows.filter(([, predicted]) => predicted!.startsWith('restarts')))
+  expect(recovered.map(([guest]) => guest)).toContain('replicated (vm:300)')
+})
