@@ -132,6 +132,9 @@ interface Words {
   inPools: ReadonlyMap<Role, readonly string[]>
 }
 
+/** Discord knows a command by one name only, and every value there has the name of its option. */
+const isDiscord = ({ channel }: Place): boolean => channel.startsWith('discord:')
+
 /** Whether the asker may run the command here, at least in some pools. */
 const may = ({ command }: Entry, { role, inPools }: Words): boolean =>
   holds(role, command.role) || poolsFor(command, inPools).length > 0
@@ -176,14 +179,14 @@ const verbs = (entries: readonly Entry[], group: string) =>
     .sort(byNeed)
     .map((path) => path.slice(group.length + 1))
 
-function aboutGroup(group: string, { say, language, services }: Words) {
+function aboutGroup(group: string, { say, language, services, place }: Words) {
   const { labels, roles: names } = services.words[language]
   const entries = services.catalogue.entries.filter((entry) => entry.group === group)
   const aliases = Object.values(services.catalogue.groups.get(group)?.aliases ?? {}).flat()
   return {
     title: `${group}: ${summaryOf(services.catalogue, group, language)}`,
     text: say('text'),
-    fields: aliases.length > 0 ? [{ name: say('also'), value: aliases.join(', ') }] : [],
+    fields: aliases.length > 0 && !isDiscord(place) ? [{ name: say('also'), value: aliases.join(', ') }] : [],
     table: {
       columns: [say('command'), say('about'), labels.role],
       rows: entries.map(({ path, command }) => [
@@ -196,7 +199,7 @@ function aboutGroup(group: string, { say, language, services }: Words) {
 }
 
 function aboutCommand(entry: Entry, words: Words) {
-  const { say, language, services } = words
+  const { say, language, services, place } = words
   const { command, path } = entry
   const shared = services.words[language]
   const text = command.text[language]
@@ -204,7 +207,7 @@ function aboutCommand(entry: Entry, words: Words) {
     ([name, schema]) => [name, describeArg(schema as z.ZodType)] as const,
   )
   const usage = shape.map(([name, { required, kind }]) => {
-    const isPositional = command.positionals?.includes(name as never) ?? false
+    const isPositional = !isDiscord(place) && command.positionals?.includes(name as never)
     const value = kind === 'boolean' ? 'true' : kind.toUpperCase()
     const typed = isPositional ? name.toUpperCase() : `${name}:${value}`
     return required ? typed : `[${typed}]`
@@ -216,11 +219,14 @@ function aboutCommand(entry: Entry, words: Words) {
     required ? say('required') : (fallback ?? say('optional')),
   ])
   const same = services.catalogue.entries.filter((other) => other.file === entry.file && other.path !== path)
-  const also = [...services.catalogue.aliasesOf(entry), ...same.map((other) => other.path)]
+  const aliases = isDiscord(place) ? [] : services.catalogue.aliasesOf(entry)
+  const also = [...aliases, ...same.map((other) => other.path)]
   // Examples that work are shown first; refused ones are useful as tests only.
   const working = command.examples.filter(({ refuses }) => refuses === undefined)
   const shown = working.length > 0 ? working : command.examples
-  const examples = shown.map(({ say: line }) => line.replace(entry.file, path))
+  // The prefix marks a line as a command, which Discord's adapter then writes in its own syntax.
+  const prefix = isDiscord(place) ? '/pve ' : ''
+  const examples = shown.map(({ say: line }) => prefix + line.replace(entry.file, path))
   return {
     title: text.summary,
     fields: [

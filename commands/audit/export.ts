@@ -3,6 +3,7 @@ import { toJson } from '../../src/audit/entry-text.ts'
 import { arg } from '../../src/core/args.ts'
 import { type AuditRecord, type ReadEntry, readTrail } from '../../src/core/audit.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { exportedAs } from '../../src/core/export.ts'
 
 /** Exports the newest entries of the audit trail as text, with their signatures. */
 export default defineCommand({
@@ -51,7 +52,8 @@ export default defineCommand({
     const entries = await readTrail({ services, asker, channel }, { ...args, cluster })
     if (entries.length === 0) return answer({ title: say('title', { count: 0 }), text: say('none') })
     const lines = args.format === 'json' ? entries.map(toJson) : asMarkdown(entries, say('changed'))
-    return answer({ title: say('title', { count: entries.length }), log: lines })
+    const fileName = args.format === 'json' ? 'audit.jsonl' : 'audit.md'
+    return answer({ title: say('title', { count: entries.length }), ...exportedAs(fileName, lines) })
   },
 })
 

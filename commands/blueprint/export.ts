@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { readClusterFacts } from '../../src/blueprints/cluster-facts.ts'
 import { exportBlueprint } from '../../src/blueprints/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { exportedAs } from '../../src/core/export.ts'
 import { reads } from '../../src/core/needs.ts'
 
 /** Exports the cluster as a blueprint, and lists what a blueprint cannot describe. */
@@ -52,7 +53,7 @@ export default defineCommand({
       title: say('title', { name: blueprint.cluster?.name ?? cluster }),
       text: say('text'),
       ...(lines.length > 0 ? { fields: [{ name: say('omitted'), value: lines.join('\n') }] } : {}),
-      log: services.blueprints.write(blueprint).trimEnd().split('\n'),
+      ...exportedAs('blueprint.yaml', services.blueprints.write(blueprint).trimEnd().split('\n')),
     })
   },
 })

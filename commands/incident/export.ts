@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { exportedAs } from '../../src/core/export.ts'
 import { fill } from '../../src/core/language.ts'
 import { formatDuration, formatTime, plainMoments } from '../../src/core/time.ts'
 import { timesOf, titleOf } from '../../src/incidents/incident-card.ts'
@@ -39,8 +40,11 @@ export default defineCommand({
     const { args, asker, say, services } = context
     const incident = await findIncident(context, args.incident)
     const reader = readerOf(services.words, services.access, asker)
-    const log = args.format === 'json' ? asJson(incident, reader) : asMarkdown(incident, reader)
-    return answer({ title: say('title', { incident: incident.id }), incident: incident.id, log })
+    const exported =
+      args.format === 'json'
+        ? exportedAs(`${incident.id}.json`, asJson(incident, reader))
+        : exportedAs(`${incident.id}.md`, asMarkdown(incident, reader))
+    return answer({ title: say('title', { incident: incident.id }), incident: incident.id, ...exported })
   },
 })
 

@@ -1,6 +1,9 @@
 import type { Language } from '../core/language.ts'
-import type { Message, Progress, State } from '../core/message.ts'
+import type { Field, Message, Progress, State } from '../core/message.ts'
 import type { Card } from '../core/outbox.ts'
+import { isShellLine } from '../core/shell.ts'
+import { en } from '../text/en.ts'
+import { es } from '../text/es.ts'
 
 export interface Log {
   info(about: object, text: string): void
@@ -41,7 +44,7 @@ const words = {
 export const andMore = (count: number, language: Language): string => words[language].more(count)
 
 /** The last lines that fit into `most` characters, and how many came before them. */
-export function newestLines(lines: readonly string[], most: number, language: Language): string {
+function newestLines(lines: readonly string[], most: number, language: Language): string {
   const whole = lines.join('\n')
   if (whole.length <= most) return whole
   const room = most - words[language].earlier(lines.length).length
@@ -54,6 +57,46 @@ export function newestLines(lines: readonly string[], most: number, language: La
   if (first === lines.length) return lines.at(-1) ?? ''
   return [words[language].earlier(first), ...lines.slice(first)].join('\n')
 }
+
+/** The first whole lines that fit into `most` characters, and how many follow. */
+export function firstLines(lines: readonly string[], most: number, language: Language): string {
+  const whole = lines.join('\n')
+  if (whole.length <= most) return whole
+  let room = most - andMore(lines.length, language).length
+  const count = lines.findIndex((line) => {
+    room -= line.length + 1
+    return room < 0
+  })
+  return [...lines.slice(0, count), andMore(lines.length - count, language)].join('\n')
+}
+
+/** Which lines a card shows of a long log: the end of a task's log, but the beginning of an export, whose file has the rest. */
+export function excerptFor({ log = [], files = [] }: Message): typeof firstLines {
+  const isExport = files.some(({ text }) => text === `${log.join('\n')}\n`)
+  return isExport ? firstLines : newestLines
+}
+
+/** Lines to paste are shown as code, where a chat changes no character, and never in part. */
+export const isShellField = ({ name, value }: Field): boolean =>
+  name === en.say.byShell || name === es.say.byShell || isShellLine(value)
+
+/** Both chats draw `:ab:` and `:100:` as emoji. No emoji is named like the minutes of a time. */
+export const hasEmojiCode = (text: string): boolean => /:(?!\d\d:)[\w+-]+:/.test(text)
+
+/** Shows words such as MAC addresses, IPv6 addresses and task ids as code, where no part becomes an emoji. */
+export const protectFromEmoji = (text: string): string =>
+  text.replace(/`[^`\n]+`|https?:\/\/\S+|[\w:](?:[\w:.@!=/+-]*[\w:])?/g, (word) =>
+    hasEmojiCode(word) && !/^(?:`|https?:)/.test(word) ? `\`${word}\`` : word,
+  )
+
+/** Whether a card answers what somebody has just typed or clicked. Copies for approvers have a `~` in their key. */
+export const isAnswer = ({ key }: Pick<ShownCard, 'key'>): boolean => /^[cr]-[^~]*$/.test(key)
+
+/** Puts a sentence before the text of a message, where it is never cut off. */
+export const withNote = (message: Message, note: string): Message => ({
+  ...message,
+  text: [note, message.text].filter(Boolean).join('\n'),
+})
 
 /** `████░░░░ 42 % · 3/6`, its bar as code so that all characters are equally wide. */
 export function progressText({ percent = 0, step, of }: Progress): string {

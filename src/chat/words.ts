@@ -4,6 +4,22 @@ const en = {
   notStored: 'Redis does not answer: nothing was done. Try again in half a minute.',
   tooLate: 'Slack did not open the form in time. Press the button again.',
   otherServer: 'Quorum takes no commands in this server.',
+  lacksPermissions:
+    'Quorum cannot answer in this channel, so nothing was done. In Edit Channel → Permissions, add Quorum and allow: {permissions}. Then try again.',
+  ViewChannel: 'View Channel',
+  SendMessages: 'Send Messages',
+  SendMessagesInThreads: 'Send Messages in Threads',
+  notInThread:
+    'Quorum is not in this private thread, so nothing was done. Mention @Quorum here to add it, then try again.',
+  noDirectMessage:
+    'Quorum could not send you a direct message, and your job waits for your answer. Press Show: only you will see the message.',
+  show: 'Show',
+  notYours: 'This message is for another person, or has expired.',
+  noFilesInDiscord:
+    'Discord did not accept the files. Check that Quorum has the permission Attach Files here, then ask again.',
+  noFilesInSlack: 'Quorum can share files only in channels that it has joined. Type `/invite @Quorum`, then ask again.',
+  notInChannel: 'Only you see this, because Quorum cannot post here. In a channel, add it with `/invite @Quorum`.',
+  seeDirectMessages: 'Progress, the result and any files are in your direct messages with Quorum.',
 }
 
 const words: Bilingual<typeof en> = {
@@ -12,6 +28,24 @@ const words: Bilingual<typeof en> = {
     notStored: 'Redis no responde: no se hizo nada. Inténtalo de nuevo en medio minuto.',
     tooLate: 'Slack no abrió el formulario a tiempo. Presiona el botón otra vez.',
     otherServer: 'Quorum no recibe órdenes en este servidor.',
+    lacksPermissions:
+      'Quorum no puede responder en este canal, así que no se hizo nada. En Editar canal → Permisos, agrega a Quorum y permite: {permissions}. Luego inténtalo de nuevo.',
+    ViewChannel: 'Ver canal',
+    SendMessages: 'Enviar mensajes',
+    SendMessagesInThreads: 'Enviar mensajes en hilos',
+    notInThread:
+      'Quorum no está en este hilo privado, así que no se hizo nada. Menciona a @Quorum aquí para agregarlo e inténtalo de nuevo.',
+    noDirectMessage:
+      'Quorum no pudo enviarte un mensaje directo, y tu trabajo espera tu respuesta. Presiona Ver: solo tú verás el mensaje.',
+    show: 'Ver',
+    notYours: 'Este mensaje es para otra persona, o ya venció.',
+    noFilesInDiscord:
+      'Discord no aceptó los archivos. Revisa que Quorum tenga aquí el permiso Adjuntar archivos y pídelos de nuevo.',
+    noFilesInSlack:
+      'Quorum solo puede compartir archivos en canales de los que es miembro. Escribe `/invite @Quorum` y pídelos de nuevo.',
+    notInChannel:
+      'Solo tú ves esto, porque Quorum no puede publicar aquí. En un canal, agrégalo con `/invite @Quorum`.',
+    seeDirectMessages: 'El progreso, el resultado y los archivos están en tus mensajes directos con Quorum.',
   },
 }
 

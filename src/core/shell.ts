@@ -15,13 +15,15 @@ export const shellLine = (parts: TemplateStringsArray, ...values: (string | numb
 const shellProgram =
   /^(?:pve(?:sh|sm|um|cm|am|node|ceph)|qm|pct|ha-manager|vzdump|ssh|nc|ping|ls|rm|curl|showmount|smbclient|iscsiadm|zfs|zpool|lvs|pvs|vgs|systemctl|journalctl) /
 
+export const isShellLine = (text: string): boolean => shellProgram.test(text)
+
 /** `fill` for a next step. Values are quoted in its shell lines: the step itself up to `   # `, or parts in backticks. */
 export function fillHint(template: string, values: Values): string {
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   const quoted = Object.fromEntries(given.map(([key, value]) => [key, quoteForShell(String(value))]))
   return template
     .split(/(`| {2,}# )/)
-    .map((part) => fill(part, shellProgram.test(part) ? quoted : values))
+    .map((part) => fill(part, isShellLine(part) ? quoted : values))
     .join('')
 }
 

@@ -19,6 +19,8 @@ export interface Carrier {
    * try may have succeeded.
    */
   attach?(card: StoredCard, posted: string, again: boolean): Promise<void>
+  /** Called when the platform has refused for good to post a card. */
+  onRefused?(card: StoredCard, reason: string): Promise<void>
   /** True for a state that is soon replaced. While its edit is `Throttled`, the rest of the lane is delivered. */
   passing?(card: StoredCard): boolean
 }
@@ -151,7 +153,10 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
         { card: key, target: card.target, reason: error.message },
         'message is gone, its card is not shown any more',
       )
+      if (card.posted === undefined) await carrier.onRefused?.(card, error.message)
       await cards.gone(card)
+      // A state that was stored meanwhile may be the last one, and may reach its reader another way.
+      if (((await cards.get(key))?.version ?? 0) > card.version) await cards.requeue(lane, key)
     }
   }
   if (!heldBack) await cards.close(lane)

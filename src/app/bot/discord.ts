@@ -9,6 +9,7 @@ import type { RedisPreferences } from '../../messaging/preferences.ts'
 import { pause } from '../../store/pause.ts'
 import type { Runtime } from '../runtime.ts'
 import { cardLookOf, channelsOf, type Readers, withCompletionCache } from './channels.ts'
+import { reportingUndelivered } from './undelivered.ts'
 
 type Discord = NonNullable<Awaited<ReturnType<typeof openDiscordMembership>>>
 
@@ -66,7 +67,7 @@ export async function openDiscord(
       try {
         discord = await connect(parts)
         if (ended.signal.aborted) return discord.close()
-        parts.deliver(discord.carrier(deliveryErrors, cardLookOf(config, lab)))
+        parts.deliver(reportingUndelivered(discord.carrier(deliveryErrors, cardLookOf(config, lab)), runtime))
         // Registration comes second, since Discord can refuse or delay it for hours and alerts must not wait.
         return await keepRegistering(discord, onFirstTry)
       } catch (error) {

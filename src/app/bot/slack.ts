@@ -1,10 +1,13 @@
 import type { Config } from '../../config.ts'
+import type { DispatchServices } from '../../core/events.ts'
 import type { Forms } from '../../core/forms.ts'
+import { refuseUnseenApproval } from '../../core/unseen-approval.ts'
 import type { NoteForm } from '../../incidents/incident-clicks.ts'
 import { type Carrier, deliveryErrors } from '../../messaging/delivery.ts'
 import type { Inbox } from '../../messaging/inbox.ts'
 import type { Runtime } from '../runtime.ts'
 import { cardLookOf } from './channels.ts'
+import { reportingUndelivered } from './undelivered.ts'
 
 /**
  * Undefined without a token. Slack's SDK is loaded only here, because it takes longer to load than the rest of the bot.
@@ -31,6 +34,7 @@ export async function openSlack(parts: {
   runtime: Runtime
   deliver: (carrier: Carrier) => void
   forms: Forms
+  services: DispatchServices
   note: NoteForm
   clients: NonNullable<Awaited<ReturnType<typeof openSlackClients>>>
   lab: boolean
@@ -42,9 +46,19 @@ export async function openSlack(parts: {
   const { Pace } = await import('../../chat/slack/pace.ts')
   const { log, seal } = runtime
   const { botToken, ...access } = config.chat.slack!
-  const cardOf = (event: string) => `c-${seal.name(event)}`
+  const cardOf = {
+    said: (event: string) => `c-${seal.name(event)}`,
+    clicked: (event: string) => `r-${seal.name(event)}`,
+  }
   const slack = await connectSlack({ ...access, botToken: botToken!, clients, inbox, forms, note, cardOf, log })
   const pace = new Pace(() => Date.now() * tempo)
-  parts.deliver(new SlackCarrier({ clients, pace, errors: deliveryErrors, lookOf: cardLookOf(config, lab) }))
+  const carrier = new SlackCarrier({
+    clients,
+    pace,
+    errors: deliveryErrors,
+    lookOf: cardLookOf(config, lab),
+    refuseUnseenApproval: (card) => refuseUnseenApproval(card, parts.services),
+  })
+  parts.deliver(reportingUndelivered(carrier, runtime))
   return slack
 }

@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto'
-import { MessageFlags, type RawFile, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
+import { MessageFlags, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
-import { type DeliveryErrors, isPassing, type LookOf, type ShownCard } from '../cards.ts'
-import { Code, codeOf, forDelivery, isCode } from './errors.ts'
+import { type DeliveryErrors, isAnswer, isPassing, type LookOf, type ShownCard } from '../cards.ts'
+import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
+import { Code, codeOf, forDelivery, isCode, isGone } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
-import { filesOf, markOf, type Rendered, render, renderShort, withoutFiles } from './render.ts'
+import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
+import { markOf, renderNotice, renderPush, renderShort } from './render.ts'
+import type { SlashSyntax } from './syntax.ts'
 import { cut, plain } from './text.ts'
 
 interface Options {
@@ -14,20 +17,15 @@ interface Options {
   tokens: InteractionTokens
   errors: DeliveryErrors
   lookOf: LookOf
+  syntax: SlashSyntax
   /** What a card says, for the name of its thread. */
   card(key: string): Promise<{ message: Message } | undefined>
-}
-
-/** One way to show a card. */
-interface Drawing {
-  body: Rendered
-  files?: RawFile[]
 }
 
 /** A card that is to be posted. */
 interface Post {
   card: ShownCard
-  drawings: Drawing[]
+  drawings: Drawing<object>[]
   /** Discord takes two posts with one nonce for the same message. */
   nonce: string
   /** An earlier try may have posted it. */
@@ -36,8 +34,6 @@ interface Post {
 
 /** How many messages are searched for one whose answer was lost. */
 const searched = 50
-/** A place is `CHANNEL/MESSAGE`; this stands for the channel of a message that was shown to one person alone. */
-const ephemeral = 'ephemeral'
 
 const noThread = [
   Code.missingPermissions,
@@ -66,7 +62,7 @@ export class DiscordCarrier {
 
   async post(card: ShownCard, again: boolean, rootPosted: string | undefined): Promise<string> {
     try {
-      return await this.#post(card, again, rootPosted)
+      return await this.#post(card, again, rootPosted).catch((error) => this.#postInstead(card, again, error))
     } catch (error) {
       throw forDelivery(error, this.#o.errors)
     }
@@ -86,44 +82,90 @@ export class DiscordCarrier {
     const interaction = await this.#interactionOf(card)
     const own = person === undefined ? undefined : await this.#respondToOne(card, interaction)
     if (own !== undefined) return own
-    const short = () => ({ body: renderShort(card.message, card.key, person, this.#o.lookOf(card)) })
-    const drawings = person === undefined ? this.#drawingsOf(card) : [short()]
-    const post = { card, drawings, nonce: nonceOf(card.key + earlier), again }
-    const root = rootPosted === undefined ? undefined : parsePlace(rootPosted)
-    const hasThread = root !== undefined && root.channel !== ephemeral
-    const posted = await (hasThread ? this.#postInThread(post, root) : this.#postToTarget(post))
+    const postAs = (drawings: Drawing<object>[]): Promise<string> =>
+      this.#postInPlace({ card, drawings, nonce: nonceOf(card.key + earlier), again }, rootPosted)
+    const look = this.#o.lookOf(card)
+    if (person === undefined && !isAnswer(card)) {
+      // Nobody is waiting for this card, so people first see it as a notification.
+      const pushed = await postAs([{ body: renderPush(card.message, card.key, look) }])
+      await this.#redraw(card, parsePlace(pushed))
+      return pushed
+    }
+    const short = () => ({ body: renderShort(this.#o.syntax.rewrite(card.message), card.key, person, look) })
+    const posted = await postAs(person === undefined ? this.#drawingsOf(card) : [short()])
     if (interaction?.kind === 'reply') this.#removeThinking(card, interaction)
     return posted
   }
 
   async #edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
-    const { rest } = this.#o
     const person = personOf(card)
-    const { channel, message } = parsePlace(posted)
-    if (channel === ephemeral) return person === undefined ? this.#post(card, false, rootPosted, posted) : posted
-    const route = Routes.channelMessage(channel, message)
+    const place = parsePlace(posted)
+    if (place.isNotice) {
+      // The card itself must never appear there, where everybody reads it.
+      if (card.message.state !== 'waiting') await this.#delete(place)
+      return posted
+    }
+    if (place.channel === ephemeral) return person === undefined ? this.#post(card, false, rootPosted, posted) : posted
     const own = person === undefined ? undefined : await this.#respondToOne(card, await this.#interactionOf(card))
     if (own === undefined) {
-      await send(this.#drawingsOf(card), (drawing) => rest.patch(route, drawing))
+      await this.#redraw(card, place)
       return posted
     }
     // Everybody saw that the cluster was being read; how it ended concerns the asker alone.
-    await rest.delete(route).catch((error: unknown) => {
-      if (!isCode(error, Code.unknownMessage)) throw error
-    })
+    await this.#delete(place)
     return own
   }
 
-  /** The card as it should look, then simpler ones for when Discord refuses it. */
+  /** After a refused post, the person who waits for the card still gets it. */
+  async #postInstead(card: ShownCard, again: boolean, error: unknown): Promise<string> {
+    if (!isGone(error)) throw error
+    if (card.origin) return this.#postNotice(card, card.origin, again)
+    await this.#respondToOne(card, await this.#interactionOf(card))
+    // The card counts as not posted, so that its next state is tried in the channel again.
+    throw error
+  }
+
+  /** Offers a refused direct message where its recipient gave the order, and shows it at once if their token still works. */
+  async #postNotice(
+    card: ShownCard,
+    { target, thread = '' }: NonNullable<ShownCard['origin']>,
+    again: boolean,
+  ): Promise<string> {
+    if (card.message.state !== 'waiting') throw this.#o.errors.gone('the direct message needs no answer any more')
+    const drawings = [{ body: renderNotice(card.key, idOf(card.target), this.#o.lookOf(card)) }]
+    const posted = await this.#postOnce(
+      { card, drawings, nonce: nonceOf(card.key), again },
+      threadIdOf(thread) ?? idOf(target),
+    )
+    const interaction = await this.#interactionOf({ key: thread })
+    // The card of the thread may answer somebody else's command.
+    if (interaction?.kind === 'update' && interaction.userId === idOf(card.target))
+      await this.#respondToOne(card, interaction)
+    return asNotice(posted)
+  }
+
+  async #redraw(card: ShownCard, { channel, message }: Place): Promise<void> {
+    await send(this.#drawingsOf(card), (drawing) =>
+      this.#o.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
+    )
+  }
+
+  async #delete({ channel, message }: Place): Promise<void> {
+    await this.#o.rest.delete(Routes.channelMessage(channel, message)).catch((error: unknown) => {
+      if (!isCode(error, Code.unknownMessage)) throw error
+    })
+  }
+
   #drawingsOf(card: ShownCard): Drawing[] {
-    const { message, key } = card
-    const look = this.#o.lookOf(card)
-    const files = filesOf(message)
-    return [
-      ...(files.length > 0 ? [{ body: render(message, key, look), files }] : []),
-      { body: render(withoutFiles(message), key, look) },
-      { body: renderShort(message, key, undefined, look) },
-    ]
+    return drawingsOf(this.#o.syntax.rewrite(card.message), card.key, this.#o.lookOf(card))
+  }
+
+  /** Posts in the thread where the command was typed, else below the card that it belongs to, else to its target. */
+  async #postInPlace(post: Post, rootPosted: string | undefined): Promise<string> {
+    const typedIn = threadIdOf(post.card.thread)
+    if (typedIn !== undefined) return this.#postOnce(post, typedIn)
+    const root = parsePlace(rootPosted ?? ephemeral)
+    return root.channel === ephemeral ? this.#postToTarget(post) : this.#postInThread(post, root)
   }
 
   /** A thread below a message has the id of that message. */
@@ -191,7 +233,7 @@ export class DiscordCarrier {
   }
 
   /** The interaction that the card answers, if its token can be used. */
-  async #interactionOf({ key }: ShownCard): Promise<OpenInteraction | undefined> {
+  async #interactionOf({ key }: Pick<ShownCard, 'key'>): Promise<OpenInteraction | undefined> {
     const interaction = this.#o.tokens.find(key)
     return interaction && (await interaction.acknowledged) ? interaction : undefined
   }
@@ -201,13 +243,14 @@ export class DiscordCarrier {
     if (!interaction) return undefined
     const { rest, applicationId } = this.#o
     const { kind, token } = interaction
-    const drawings = this.#drawingsOf({ ...card, message: withoutFiles(card.message) })
+    const drawings = this.#drawingsOf(card)
     const query = new URLSearchParams({ wait: 'true' })
     try {
-      const id = await send(drawings, ({ body }) => {
-        if (kind === 'reply') return rest.patch(Routes.webhookMessage(applicationId, token), { body, auth: false })
+      const id = await send(drawings, ({ body, files = [] }) => {
+        if (kind === 'reply')
+          return rest.patch(Routes.webhookMessage(applicationId, token), { body, files, auth: false })
         const hidden = { ...body, flags: body.flags | MessageFlags.Ephemeral }
-        return rest.post(Routes.webhook(applicationId, token), { body: hidden, query, auth: false })
+        return rest.post(Routes.webhook(applicationId, token), { body: hidden, files, query, auth: false })
       })
       return `${ephemeral}/${id}`
     } catch (error) {
@@ -221,34 +264,6 @@ export class DiscordCarrier {
     this.#o.tokens.replied(card.key)
     this.#o.rest.delete(Routes.webhookMessage(this.#o.applicationId, token), { auth: false }).catch(() => {})
   }
-}
-
-/** Sends the first drawing that Discord accepts, and returns the id of the message. */
-async function send(drawings: Drawing[], request: (drawing: Drawing) => Promise<unknown>): Promise<string> {
-  const [drawing, ...simpler] = drawings
-  try {
-    return ((await request(drawing!)) as { id: string }).id
-  } catch (error) {
-    // The permission that is missing may be the one to attach files.
-    const isRefused = isCode(
-      error,
-      Code.invalidBody,
-      Code.tooLarge,
-      ...(drawing?.files ? [Code.missingPermissions] : []),
-    )
-    if (!isRefused || simpler.length === 0) throw error
-    return send(simpler, request)
-  }
-}
-
-interface Place {
-  channel: string
-  message: string
-}
-
-function parsePlace(posted: string): Place {
-  const [channel = '', message = ''] = posted.split('/')
-  return { channel, message }
 }
 
 const idOf = (target: string): string => target.slice('discord:'.length)

@@ -1,20 +1,37 @@
-import type { ButtonInteraction, ModalSubmitInteraction } from 'discord.js'
+import { type ButtonInteraction, MessageFlags, type ModalSubmitInteraction } from 'discord.js'
 import type { Click } from '../../core/events.ts'
+import { spoken } from '../../core/language.ts'
 import { type FormField, readButtonId } from '../../core/message.ts'
 import { withTimeLimit } from '../time-limit.ts'
+import { say } from '../words.ts'
 import { lineForm } from './commands.ts'
-import { acknowledgeAndStore, askerOf, eventOf, lookUpMs } from './interaction.ts'
+import { acknowledgeAndStore, askerOf, eventOf, localesOf, lookUpMs, typedLineOf } from './interaction.ts'
 import { completedLine } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal, submittedValues } from './modal.ts'
+import { render, revealButton } from './render.ts'
 
 /** A button on a card. Its `custom_id` is written by `buttonId`, and so is that of the form that it opens. */
 export async function takeButton(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
+  if (interaction.customId.startsWith(revealButton)) return revealDirectMessage(interaction, ports)
   const button = readButtonId(interaction.customId)
   if (!button) return void (await interaction.deferUpdate())
   const form = await withTimeLimit(lookUpMs, formOf(interaction, ports, button)).catch(() => undefined)
   if (form) return void (await interaction.showModal(modal(form.title, interaction.customId, form.fields)))
   await storeClick(interaction, ports, button)
+}
+
+/** Shows a direct message that Discord has refused, to its recipient and nobody else. */
+async function revealDirectMessage(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
+  const key = interaction.customId.slice(revealButton.length)
+  const locales = localesOf(interaction)
+  const card = await withTimeLimit(lookUpMs, ports.card(key))
+  if (!card || card.target !== askerOf(interaction).identity) {
+    await interaction.reply({ content: `⛔ ${say('notYours', locales)}`, flags: MessageFlags.Ephemeral })
+    return
+  }
+  const { components, flags } = render(card.message, key, { language: spoken(...locales) ?? 'en' })
+  await interaction.reply({ components, flags: flags | MessageFlags.Ephemeral })
 }
 
 /** The form that a button opens; undefined if it opens none. */
@@ -39,7 +56,7 @@ export async function takeModal(interaction: ModalSubmitInteraction, ports: List
   const event = eventOf(interaction)
   const text = completedLine(customId.slice(lineForm.length), values)
   await acknowledgeAndStore(interaction, ports.cardOf.said(event), ports, () =>
-    ports.inbox.said({ event, ...askerOf(interaction), text }),
+    ports.inbox.said(typedLineOf(interaction, text)),
   )
 }
 

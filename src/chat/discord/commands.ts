@@ -1,7 +1,7 @@
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
 import { missing } from '../../core/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs } from './interaction.ts'
+import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
 import { lineOf, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal } from './modal.ts'
@@ -49,7 +49,7 @@ export async function takeCommand(interaction: ChatInputCommandInteraction, port
   if (isIncomplete && (await openForm(interaction, ports, path, values))) return
   const event = eventOf(interaction)
   await acknowledgeAndStore(interaction, ports.cardOf.said(event), ports, () =>
-    ports.inbox.said({ event, ...askerOf(interaction), text: lineOf(path, values) }),
+    ports.inbox.said(typedLineOf(interaction, lineOf(path, values))),
   )
 }
 

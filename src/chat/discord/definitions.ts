@@ -10,6 +10,7 @@ import { type ArgFacts, type ArgKind, describeArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import type { Language } from '../../core/language.ts'
 import { groupByWord, type SlashCommand, slashCommands, splitArguments, wordAt } from './layout.ts'
+import { formerSubcommand } from './line.ts'
 import { cut } from './text.ts'
 
 export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
@@ -70,6 +71,10 @@ function definitionOf({ name, word, entries }: SlashCommand, most: number, conte
   if (entries.length === 1 && only?.path === word)
     return definition(name, summaryOf(only), optionsOf(only, most, context))
   const options = groupByWord(entries, 1).map(([child, inside]) => subcommandOrGroup(child, inside, most, context))
+  for (const entry of entries) {
+    const formerName = formerSubcommand(entry.path)
+    if (formerName) options.push(subcommand(formerName, entry, most, context))
+  }
   return definition(name, groupWords(word, context.catalogue), options)
 }
 

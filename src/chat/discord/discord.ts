@@ -8,6 +8,7 @@ import { InteractionTokens } from './interaction-tokens.ts'
 import { type ListenPorts, takeInteraction } from './listen.ts'
 import { DiscordMembership, type MembershipOptions } from './membership.ts'
 import { register } from './register.ts'
+import { SlashSyntax } from './syntax.ts'
 
 interface Access {
   token: Secret
@@ -49,6 +50,7 @@ export const discordMembership = (options: Access & Pick<MembershipOptions, 'now
 export async function connectDiscord(options: DiscordOptions): Promise<DiscordConnection> {
   const { log, card, token } = options
   const tokens = new InteractionTokens(options.now)
+  const syntax = new SlashSyntax(options.catalogue)
   const client = new Client({
     intents: [GatewayIntentBits.Guilds],
     allowedMentions: { parse: [] },
@@ -69,7 +71,7 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
   // Neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it.
   const rest = new REST({ ...apiOf(options), retries: 0, rejectOnRateLimit: () => true }).setToken(token.reveal())
   return {
-    carrier: (errors, lookOf) => new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf }),
+    carrier: (errors, lookOf) => new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf, syntax }),
     register: () => registerDiscord(options),
     connected: () => client.isReady() && client.ws.shards.every(({ status }) => status === Status.Ready),
     close: () => client.destroy(),

@@ -10,15 +10,18 @@ export const Code = {
   unknownWebhook: 10_015,
   unknownInteraction: 10_062,
   tooLarge: 40_005,
+  forumChannel: 40_058,
   alreadyAcknowledged: 40_060,
   missingAccess: 50_001,
   cannotMessageUser: 50_007,
+  notTextChannel: 50_008,
   missingPermissions: 50_013,
   wrongChannelType: 50_024,
   invalidToken: 50_027,
   invalidRecipient: 50_033,
   invalidBody: 50_035,
   threadArchived: 50_083,
+  noMutualServer: 50_278,
   threadExists: 160_004,
   threadLocked: 160_005,
   tooManyThreads: 160_006,
@@ -30,6 +33,9 @@ const gone: readonly number[] = [
   Code.unknownMessage,
   Code.unknownUser,
   Code.tooLarge,
+  Code.forumChannel,
+  Code.notTextChannel,
+  Code.noMutualServer,
   Code.missingAccess,
   Code.cannotMessageUser,
   Code.missingPermissions,
@@ -45,10 +51,12 @@ export const codeOf = (error: unknown): number | undefined =>
 
 export const isCode = (error: unknown, ...codes: readonly number[]): boolean => codes.includes(codeOf(error) ?? -1)
 
+export const isGone = (error: unknown): boolean => isCode(error, ...gone)
+
 /** Translates an error for the delivery of cards. */
 export function forDelivery(error: unknown, errors: DeliveryErrors): unknown {
   if (error instanceof RateLimitError) {
     return errors.throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))
   }
-  return isCode(error, ...gone) ? errors.gone(`${codeOf(error)} ${(error as Error).message}`) : error
+  return isGone(error) ? errors.gone(`${codeOf(error)} ${(error as Error).message}`) : error
 }

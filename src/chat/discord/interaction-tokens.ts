@@ -1,6 +1,7 @@
 /** An interaction that was acknowledged: its token can show messages to this one person for 15 minutes. */
 export interface OpenInteraction {
   token: string
+  userId: string
   /** `reply`: Discord shows "is thinking…" until a message replaces it. `update`: it shows nothing. */
   kind: 'reply' | 'update'
   /** Whether Discord accepted the acknowledgement. */

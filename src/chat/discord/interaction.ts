@@ -5,9 +5,11 @@ import {
   MessageFlags,
   type ModalSubmitInteraction,
 } from 'discord.js'
+import type { TypedLine } from '../../core/events.ts'
 import { say } from '../words.ts'
 import { Code, isCode } from './errors.ts'
 import type { ListenPorts } from './listen.ts'
+import { threadKey } from './place.ts'
 
 /** Discord waits 3 s for an answer. Looking something up before it may take this much of them. */
 export const lookUpMs = 1500
@@ -24,6 +26,12 @@ export function askerOf(interaction: Interaction) {
   const { channel, channelId, user } = interaction
   const place = channel?.isThread() ? (channel.parentId ?? channelId) : channelId
   return { identity: `discord:${user.id}`, target: `discord:${place}`, locales: localesOf(interaction) }
+}
+
+/** A command as the inbox stores it. One from a thread is answered in that thread. */
+export function typedLineOf(interaction: Interaction, text: string): TypedLine {
+  const line = { event: eventOf(interaction), ...askerOf(interaction), text }
+  return interaction.channel?.isThread() ? { ...line, thread: threadKey(interaction.channel.id) } : line
 }
 
 /** Another delivery of the same interaction was answered already, or Discord waits no longer. */
@@ -48,7 +56,12 @@ export async function acknowledgeAndStore(
       return isCode(error, Code.alreadyAcknowledged)
     },
   )
-  tokens.keep(card, { kind: isOnCard ? 'update' : 'reply', token: interaction.token, acknowledged })
+  tokens.keep(card, {
+    kind: isOnCard ? 'update' : 'reply',
+    token: interaction.token,
+    userId: interaction.user.id,
+    acknowledged,
+  })
   try {
     await store()
   } catch (error) {

@@ -20,6 +20,13 @@ export const completedLine = (line: string, values: Readonly<Record<string, stri
 /** A group with more commands than Discord allows continues as `vm-2`. */
 export const partName = (group: string, part: number): string => (part === 0 ? group : `${group}-${part + 1}`)
 
+/** The subcommands `/access realm add` and its siblings are also registered under their former names, such as `realm-add`. */
+export const formerSubcommand = (path: string): string | undefined =>
+  /^access (realm (?:add|list|sync|test))$/.exec(path)?.[1]?.replace(' ', '-')
+
 /** The path of a slash command from its name, subcommand group and subcommand: the inverse of `definitions`. */
 export const pathOf = (command: string, ...below: (string | null)[]): string =>
-  [command.replace(/-\d+$/, ''), ...below].filter(Boolean).join(' ')
+  [command.replace(/-\d+$/, ''), ...below]
+    .filter(Boolean)
+    .join(' ')
+    .replace(/^access realm-/, 'access realm ')

@@ -6,6 +6,7 @@ import type { Message } from '../../core/message.ts'
 import type { Log } from '../cards.ts'
 import { say } from '../words.ts'
 import type { ArgumentHelp } from './argument-help.ts'
+import { findObstacle } from './channel-access.ts'
 import { takeButton, takeModal } from './clicks.ts'
 import { completeOption, takeCommand } from './commands.ts'
 import { isAnswered, localesOf } from './interaction.ts'
@@ -17,7 +18,7 @@ export interface ListenPorts {
   catalogue: Catalogue
   argumentHelp: ArgumentHelp
   /** What a card shows now. */
-  card(key: string): Promise<{ message: Message } | undefined>
+  card(key: string): Promise<{ message: Message; target?: string } | undefined>
   /** The form for a note on the incident of a card. Undefined if this person gets none: the answer to the click says why. */
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
   /** The cards that will answer an event. */
@@ -33,7 +34,9 @@ export interface ListenPorts {
 export async function takeInteraction(interaction: Interaction, ports: ListenPorts): Promise<void> {
   try {
     rememberMember(interaction, ports)
-    if (!isServed(interaction, ports)) await refuse(interaction)
+    if (!isServed(interaction, ports)) return await refuse(interaction, say('otherServer', localesOf(interaction)))
+    const obstacle = await findObstacle(interaction)
+    if (obstacle) await refuse(interaction, obstacle)
     else if (interaction.isAutocomplete()) await completeOption(interaction, ports)
     else if (interaction.isChatInputCommand()) await takeCommand(interaction, ports)
     else if (interaction.isButton()) await takeButton(interaction, ports)
@@ -56,11 +59,11 @@ function rememberMember(interaction: Interaction, { membership }: ListenPorts): 
 const isServed = ({ guildId }: Interaction, { guilds }: ListenPorts): boolean =>
   guilds.length === 0 || guildId === null || guilds.includes(guildId)
 
-async function refuse(interaction: Interaction): Promise<void> {
+async function refuse(interaction: Interaction, reason: string): Promise<void> {
   if (interaction.isAutocomplete()) await interaction.respond([])
   else if (interaction.isRepliable()) {
     await interaction.reply({
-      content: `⛔ ${say('otherServer', localesOf(interaction))}`,
+      content: `⛔ ${reason}`,
       flags: MessageFlags.Ephemeral,
     })
   }

@@ -9,8 +9,9 @@ import {
 } from 'discord.js'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, type Field, type Message, type State, stateIcons } from '../../core/message.ts'
-import { andMore, type CardLook, isLinkable, newestLines, progressText } from '../cards.ts'
-import { tableText } from './table.ts'
+import { andMore, type CardLook, excerptFor, firstLines, isLinkable, isShellField, progressText } from '../cards.ts'
+import { say } from '../words.ts'
+import { alignedLines, tableText } from './table.ts'
 import { code, codeOverhead, cut, escaped, plain } from './text.ts'
 
 /** Discord's limit for all texts of a message together is 4000 characters. */
@@ -24,6 +25,7 @@ const limits = {
   label: 200,
   fieldName: 100,
   field: 900,
+  shell: 2500,
   button: 80,
   id: 100,
 }
@@ -53,7 +55,7 @@ export const markOf = (card: string): number =>
 /** A card as Discord's components v2, within all limits. It notifies nobody. */
 export function render(message: Message, card: string, { language, simulated }: CardLook): Rendered {
   const inside = [
-    ...textsOf(message, language).map(display),
+    ...textsOf(message, language).parts.map(display),
     ...image(message),
     ...(message.files ?? []).map(({ name }) => ({
       type: ComponentType.File as const,
@@ -77,6 +79,40 @@ export function renderShort(message: Message, card: string, to: string | undefin
   return packed([{ ...display(all.join('\n')), id: markOf(card) }])
 }
 
+/**
+ * The title as an ordinary message, to be edited into the card: a push notification shows nothing of components v2. The row
+ * is there to carry the mark, by which the message is found if the edit fails.
+ */
+export function renderPush({ state, title }: Message, card: string, { simulated }: CardLook): object {
+  const placeholder = {
+    type: ComponentType.Button,
+    style: ButtonStyle.Secondary,
+    custom_id: 'wait',
+    label: '…',
+    disabled: true,
+  }
+  return {
+    content: [`${stateIcons[state]} ${escaped(plain(title), limits.title)}`, simulated].filter(Boolean).join(' · '),
+    components: [{ type: ComponentType.ActionRow, id: markOf(card), components: [placeholder] }],
+    allowed_mentions: { parse: [] },
+  }
+}
+
+/** Begins the `custom_id` of the button that shows a direct message to its recipient; the key of the card follows. */
+export const revealButton = 'reveal:'
+
+/** Stands in a channel for a direct message that Discord has refused. It says nothing of what the message contains. */
+export function renderNotice(card: string, person: string, { language }: CardLook): Rendered {
+  const label = say('show', [language])
+  return packed([
+    { ...display(`<@${person}> ${stateIcons.waiting} ${say('noDirectMessage', [language])}`), id: markOf(card) },
+    {
+      type: ComponentType.ActionRow,
+      components: [{ type: ComponentType.Button, style: ButtonStyle.Primary, custom_id: revealButton + card, label }],
+    },
+  ])
+}
+
 const footer = (simulated: string) => `-# **${simulated}**`
 
 const packed = (components: APIMessageTopLevelComponent[]): Rendered => ({
@@ -88,7 +124,7 @@ const packed = (components: APIMessageTopLevelComponent[]): Rendered => ({
 const display = (content: string) => ({ type: ComponentType.TextDisplay as const, content })
 
 /** The texts of a card from top to bottom. Each is cut to what the ones before it have left of the budget. */
-function textsOf(message: Message, language: Language): string[] {
+function textsOf(message: Message, language: Language): { parts: string[]; isTableWhole: boolean } {
   const parts: string[] = []
   let left = textBudget
   const add = (make: (most: number) => string) => {
@@ -107,10 +143,23 @@ function textsOf(message: Message, language: Language): string[] {
   short(message.text, limits.text)
   if (progress) add(() => `${progressText(progress)} ${escaped(progress.label ?? '', limits.label)}`.trimEnd())
   if (fields?.length) add((room) => fieldLines(fields, room, language))
-  if (table) add((room) => tableText(table, room, language))
-  if (log?.length) add((room) => block(newestLines(log.map(plain), room - codeOverhead, language), room))
+  const shownTable = table && tableText(table, left, language)
+  if (shownTable) add(() => shownTable.text)
+  if (log?.length) add((room) => block(excerptFor(message)(log.map(plain), room - codeOverhead, language), room))
   if (message.image && !pictureOf(message) && !isPublic(message.image.url)) short(message.image.alt, limits.label)
-  return parts
+  return { parts, isTableWhole: shownTable?.isWhole ?? true }
+}
+
+/** Adds the table and the shell lines as files if the card has no room for all of them. */
+export function withOverflowFiles(message: Message, language: Language): Message {
+  const { table, fields = [] } = message
+  const { parts, isTableWhole } = textsOf(message, language)
+  const files = [...(message.files ?? [])]
+  if (table && !isTableWhole) files.push({ name: 'table.txt', text: alignedLines(table).join('\n') })
+  const scripts = fields.filter(isShellField).map(({ value }) => plain(value))
+  const isShown = (script: string): boolean => parts.some((part) => part.includes(script))
+  if (!scripts.every(isShown)) files.push({ name: 'shell.txt', text: scripts.join('\n') })
+  return { ...message, files }
 }
 
 function block(text: string, most: number): string {
@@ -121,13 +170,8 @@ function block(text: string, most: number): string {
 function fieldLines(fields: readonly Field[], most: number, language: Language): string {
   const lines: string[] = []
   let length = 0
-  for (const [index, { name, value, url }] of fields.entries()) {
-    const head = `**${escaped(name, limits.fieldName)}**`
-    // Several lines are usually commands to copy.
-    const unlinked = value.includes('\n')
-      ? `${head}\n${block(value, limits.field)}`
-      : `${head} ${escaped(value || '–', limits.field)}`
-    const line = isLinkable(url) ? `${head} ${link(url, value)}` : unlinked
+  for (const [index, field] of fields.entries()) {
+    const line = fieldLine(field, language)
     if (length + line.length + 16 > most) {
       lines.push(andMore(fields.length - index, language))
       break
@@ -136,6 +180,16 @@ function fieldLines(fields: readonly Field[], most: number, language: Language):
     length += line.length + 1
   }
   return lines.join('\n')
+}
+
+function fieldLine(field: Field, language: Language): string {
+  const { name, value, url } = field
+  const head = `**${escaped(name, limits.fieldName)}**`
+  if (isLinkable(url)) return `${head} ${link(url, value)}`
+  if (isShellField(field)) return `${head}\n${code(firstLines(plain(value).split('\n'), limits.shell, language))}`
+  // Several lines are usually commands to copy.
+  if (value.includes('\n')) return `${head}\n${block(value, limits.field)}`
+  return `${head} ${escaped(value || '–', limits.field)}`
 }
 
 function link(url: string, label: string): string {

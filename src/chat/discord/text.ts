@@ -1,4 +1,5 @@
 import { type MomentStyle, plainMoments, splitMoments } from '../../core/time.ts'
+import { protectFromEmoji } from '../cards.ts'
 
 const terminalColours = /(?![\n\t])\p{Cc}\[[\d;?]*[A-Za-z]/gu
 /** Control characters, halves of broken characters, and marks that reverse the reading direction. */
@@ -56,7 +57,9 @@ const timeMarks: Record<MomentStyle, (seconds: number) => string> = {
 
 /** Escapes a text and cuts it to `most` characters, backslashes and times included. */
 export function escaped(text: string, most: number): string {
-  const parts = splitMoments(withoutPve(clean(text)))
+  const parts = splitMoments(withoutPve(clean(text))).map((part) =>
+    typeof part === 'string' ? protectFromEmoji(part) : part,
+  )
   let kept = ''
   for (const [i, part] of parts.entries()) {
     // Before the last part one character stays free for the `…` of a cut.

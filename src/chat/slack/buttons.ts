@@ -23,6 +23,10 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
       ...button,
       locales: await membership.localesOf(body.user.id),
     }
+    const answers = [ports.cardOf.said(clicked.event), ports.cardOf.clicked(clicked.event)]
+    // A card that only this person sees cannot be edited, so its next state needs a URL too.
+    if (body.container.is_ephemeral) answers.push(button.card)
+    for (const card of answers) ports.responses.keep(card, body.response_url, body.user.id)
     const tellAlone = (text: 'tooLate' | 'notStored') =>
       respond({ text: say(text, clicked.locales), response_type: 'ephemeral', replace_original: false })
     if (opensDialog) {

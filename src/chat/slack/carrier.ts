@@ -1,9 +1,10 @@
-import { type DeliveryErrors, isPassing, type LookOf, type ShownCard } from '../cards.ts'
+import { type DeliveryErrors, isPassing, type LookOf, type ShownCard, withNote } from '../cards.ts'
+import { say } from '../words.ts'
 import type { SlackClients } from './clients.ts'
 import { failureOf } from './failure.ts'
 import { filesAsText, uploadFiles, uploadsOf } from './files.ts'
 import type { Pace } from './pace.ts'
-import { formatPlace, type Place, parsePlace, threadOf } from './place.ts'
+import { formatPlace, type Place, parsePlace, targetOf, threadOf } from './place.ts'
 import { type Rendered, render, renderPlain } from './render.ts'
 
 interface Options {
@@ -11,6 +12,8 @@ interface Options {
   pace: Pace
   errors: DeliveryErrors
   lookOf: LookOf
+  /** Refuses the order of a card that only its asker sees, if others must approve it. True: the refusal is its next state. */
+  refuseUnseenApproval?(card: string): Promise<boolean>
 }
 
 /** How many messages are searched for one whose answer was lost. */
@@ -38,12 +41,12 @@ export class SlackCarrier {
   async post(card: ShownCard, again: boolean, rootPosted: string | undefined): Promise<string> {
     const person = personOf(card)
     const thread = threadOf(card.thread, rootPosted)
+    // The card of the thread may have been moved to the asker's direct messages.
+    const addressed = rootPosted?.startsWith('D') ? { ...card, target: targetOf(parsePlace(rootPosted).channel) } : card
     try {
-      const place = person === undefined ? this.#postToAll(card, again, thread) : this.#postToOne(card, person)
-      return formatPlace(await place)
+      const place = person === undefined ? this.#postToAll(addressed, again, thread) : this.#postToOne(card, person)
+      return formatPlace(await place.catch((error) => this.#postToAsker(card, again, error)))
     } catch (error) {
-      // Where the bot may not post, the person who typed the command still gets the answer.
-      if (failureOf(error).kind === 'gone') await this.#o.clients.responses.send(card.key, this.#render(card))
       throw this.#forDelivery(error)
     }
   }
@@ -53,20 +56,23 @@ export class SlackCarrier {
     const person = personOf(card)
     if (place.isPrivate) return person === undefined ? this.post(card, false, rootPosted) : posted
     try {
-      if (person === undefined) {
+      const isMovedToAsker = place.channel.startsWith('D') && place.channel !== channelOf(card)
+      if (person === undefined || isMovedToAsker) {
         await this.#update(card, place)
+        if (!isPassing(card) && this.#o.clients.responses.wasUsed(card.key)) await this.#respond(card, 'notInChannel')
         return posted
       }
       // Everybody saw that the cluster was being read; how it ended concerns the asker alone.
       await this.#delete(place)
-      return formatPlace(await this.#postToOne(card, person))
+      return formatPlace(await this.#postToOne(card, person).catch((error) => this.#postToAsker(card, false, error)))
     } catch (error) {
       throw this.#forDelivery(error)
     }
   }
 
   /** Uploads the files of a card into its thread. If Slack refuses them, text that says the same is posted instead. */
-  async attach({ message }: ShownCard, posted: string, again: boolean): Promise<void> {
+  async attach(card: ShownCard, posted: string, again: boolean): Promise<void> {
+    const { message } = card
     const { channel, ts, root, isPrivate } = parsePlace(posted)
     const { health, final } = this.#o.clients
     const uploads = isPrivate ? [] : uploadsOf(message)
@@ -75,13 +81,40 @@ export class SlackCarrier {
       if (uploads.length === 0 || (again && (await this.#hasFile(channel, thread, uploads[0]!.title)))) return
       await health.watch('files.uploadV2', channel, () => uploadFiles(final, uploads, { channel, thread }))
     } catch (error) {
-      const { kind } = failureOf(error)
+      const { kind, code } = failureOf(error)
       if (kind === 'throttled' || kind === 'unavailable' || kind === 'revoked') throw this.#forDelivery(error)
       const reply = { channel, thread_ts: thread, ...filesAsText(message) }
+      if (code === 'not_in_channel' || code === 'channel_not_found')
+        reply.text = `${say('noFilesInSlack', [this.#o.lookOf(card).language])}\n${reply.text}`
       await this.#call('post', 'chat.postMessage', channel, () => final.chat.postMessage(reply)).catch((refused) => {
         throw this.#forDelivery(refused)
       })
     }
+  }
+
+  /**
+   * Where the bot may not post, the asker still gets the card. A response URL works five times in 30 minutes and takes no
+   * files, so jobs and files go to the asker's direct messages, where they can be edited for as long as it takes.
+   * @throws `refusal` unless the card is now a message that can be edited
+   */
+  async #postToAsker(card: ShownCard, again: boolean, refusal: unknown): Promise<Place> {
+    const { message, key } = card
+    const asker = personOf(card) ?? this.#o.clients.responses.askerOf(key)
+    if (failureOf(refusal).kind !== 'gone' || asker === undefined) throw refusal
+    if (message.state === 'waiting' && (await this.#o.refuseUnseenApproval?.(key))) throw refusal
+    const needsMessage = message.job !== undefined || uploadsOf(message).length > 0
+    if (!needsMessage) {
+      const isInterim = message.state === 'running' && message.fields === undefined && message.table === undefined
+      if (isInterim || (await this.#respond(card, 'notInChannel'))) throw refusal
+    }
+    const place = await this.#postToAll({ ...card, target: targetOf(asker) }, again, undefined)
+    await this.#respond(card, 'notInChannel', 'seeDirectMessages')
+    return place
+  }
+
+  #respond(card: ShownCard, ...notes: ('notInChannel' | 'seeDirectMessages')[]): Promise<boolean> {
+    const note = notes.map((key) => say(key, [this.#o.lookOf(card).language])).join(' ')
+    return this.#o.clients.responses.send(card.key, this.#render({ ...card, message: withNote(card.message, note) }))
   }
 
   async #postToAll(card: ShownCard, again: boolean, thread: string | undefined): Promise<Place> {

@@ -20,8 +20,8 @@ export interface ListenPorts {
   membership: SlackMembership
   health: SlackHealth
   responses: ResponseUrls
-  /** The card that will answer an event. */
-  cardOf(event: string): string
+  /** The cards that will answer an event. */
+  cardOf: { said(event: string): string; clicked(event: string): string }
   log: Log
 }
 
@@ -69,7 +69,7 @@ function listenToCommands(app: App, ports: ListenPorts): void {
       text: readTyped(command.text) || 'help',
       locales,
     }
-    responses.keep(ports.cardOf(said.event), command.response_url)
+    responses.keep(ports.cardOf.said(said.event), command.response_url, command.user_id)
     try {
       await inbox.said(said)
     } catch (error) {

@@ -2,9 +2,9 @@ import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, type Field, type Message, stateIcons } from '../../core/message.ts'
 import { plainMoments } from '../../core/time.ts'
-import { andMore, type CardLook, isLinkable, newestLines, progressText } from '../cards.ts'
+import { andMore, type CardLook, excerptFor, firstLines, isLinkable, isShellField, progressText } from '../cards.ts'
 import { tableBlock } from './table.ts'
-import { cutCode, cutEscaped, escapeText, plainText } from './text.ts'
+import { cutCode, cutEscaped, escapeText, plainText, unescapeText } from './text.ts'
 
 /** Slack's limits: docs.slack.dev/reference/block-kit. */
 const limits = {
@@ -12,6 +12,7 @@ const limits = {
   section: 3000,
   fields: 10,
   field: 2000,
+  shell: 2850,
   fieldName: 100,
   linkLabel: 200,
   button: 75,
@@ -41,6 +42,12 @@ class TextBudget {
   codeBlock = (text: string, most: number): string =>
     `\`\`\`${this.#take(cutCode, text.replaceAll('```', "'''"), most)}\`\`\``
 
+  /** A code block of the lines that `choose` keeps. It gets them escaped, so that it counts what Slack counts. */
+  codeLines(lines: readonly string[], most: number, choose: (lines: string[], room: number) => string): string {
+    const escaped = lines.map((line) => escapeText(plainMoments(line)))
+    return this.codeBlock(unescapeText(choose(escaped, Math.min(most, this.left))), most)
+  }
+
   link(url: string, label: string): string {
     const link = `<${escapeText(url)}|${cutCode(label.replace(/\s+/g, ' '), limits.linkLabel)}>`
     this.left -= link.length
@@ -67,9 +74,14 @@ export function render(message: Message, card: string, { language, simulated }: 
     ...(progress
       ? [section(progressText(progress) + (progress.label ? ` ${budget.escaped(progress.label, 200)}` : ''))]
       : []),
-    ...fieldBlocks(fields, language, budget),
+    ...fieldBlocks(
+      fields.filter((field) => !isShellField(field)),
+      language,
+      budget,
+    ),
+    ...fields.filter(isShellField).map((field) => shellBlock(field, language, budget)),
     ...(table && table.columns.length > 0 ? [tableBlock(table, language)] : []),
-    ...(log.length > 0 ? [logBlock(log, language, budget)] : []),
+    ...(log.length > 0 ? [logBlock(message, language, budget)] : []),
     ...imageBlocks(image),
   ]
   return { text: cutCode(title, 300), blocks: [...blocks.slice(0, limits.blocks - foot.length), ...foot] }
@@ -88,9 +100,16 @@ const section = (text: string): KnownBlock => ({ type: 'section', text: mrkdwn(t
 
 const footer = (text: string): KnownBlock => ({ type: 'context', elements: [mrkdwn(`*${text}*`)] })
 
-function logBlock(log: readonly string[], language: Language, budget: TextBudget): KnownBlock {
+function logBlock(message: Message, language: Language, budget: TextBudget): KnownBlock {
   const most = Math.min(2500, budget.left)
-  return section(budget.codeBlock(newestLines(log.map(plainMoments), most, language), most))
+  return section(budget.codeLines(message.log ?? [], most, (lines, room) => excerptFor(message)(lines, room, language)))
+}
+
+/** Shell lines get the whole width of the card, where fields have half of it. */
+function shellBlock({ name, value }: Field, language: Language, budget: TextBudget): KnownBlock {
+  const head = budget.escaped(name, limits.fieldName)
+  const lines = budget.codeLines(value.split('\n'), limits.shell, (all, room) => firstLines(all, room, language))
+  return section(`*${head}*\n${lines}`)
 }
 
 function errorBlocks(error: Message['error'], budget: TextBudget): KnownBlock[] {

@@ -6,37 +6,49 @@ const mostUses = 5
 const answerWithinMs = 5000
 
 /**
- * The `response_url` of each slash command, by the card that answers it. Through it a person gets an answer also where the
+ * The `response_url` of each slash command and click, by the card that answers it. Through it a person gets an answer also where the
  * bot may not post, such as in a private channel that it is not in. Kept in this process only.
  */
 export class ResponseUrls {
   readonly #now: () => number
-  readonly #urls = new Map<string, { url: string; at: number; uses: number }>()
+  readonly #urls = new Map<string, { url: string; user: string; at: number; uses: number }>()
 
   constructor(now: () => number) {
     this.#now = now
   }
 
-  keep(card: string, url: string): void {
+  keep(card: string, url: string, user: string): void {
     const now = this.#now()
     for (const [other, { at }] of this.#urls) {
       if (now - at < validMs) break
       this.#urls.delete(other)
     }
-    this.#urls.set(card, { url, at: now, uses: 0 })
+    this.#urls.delete(card)
+    this.#urls.set(card, { url, user, at: now, uses: 0 })
   }
 
-  /** Shows the card to the person who typed the command. Does nothing if there is no URL or its uses are spent. */
-  async send(card: string, { text, blocks }: Rendered): Promise<void> {
+  /** The Slack id of the person whom the card answers. */
+  askerOf(card: string): string | undefined {
+    return this.#urls.get(card)?.user
+  }
+
+  /** Whether an earlier state of the card was shown this way. */
+  wasUsed(card: string): boolean {
+    return (this.#urls.get(card)?.uses ?? 0) > 0
+  }
+
+  /** Shows the card to the person who typed the command. False if there is no URL, or it does not work any more. */
+  async send(card: string, { text, blocks }: Rendered): Promise<boolean> {
     const known = this.#urls.get(card)
-    if (!known || known.uses >= mostUses || this.#now() - known.at >= validMs) return
+    if (!known || known.uses >= mostUses || this.#now() - known.at >= validMs) return false
     known.uses += 1
-    await fetch(known.url, {
+    const response = await fetch(known.url, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ response_type: 'ephemeral', replace_original: false, text, blocks }),
       signal: AbortSignal.timeout(answerWithinMs),
       redirect: 'error',
     }).catch(() => undefined)
+    return response?.ok === true
   }
 }

@@ -6,7 +6,7 @@ import { andMore } from '../cards.ts'
 import { cut, dateFormats } from './text.ts'
 
 /** Slack's limits are 100 rows, 20 columns and 10,000 characters in all cells (docs.slack.dev, table block). */
-const limits = { rows: 99, columns: 20, cell: 200, all: 9000 }
+const limits = { rows: 99, columns: 20, cell: 400, all: 9000 }
 
 /** Rows that do not fit are counted in the last row. Slack refuses empty cells and rows of different lengths. */
 export function tableBlock({ columns, rows }: NonNullable<Message['table']>, language: Language): TableBlock {

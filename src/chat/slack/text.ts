@@ -1,9 +1,13 @@
 import { type Moment, type MomentStyle, plainMoments, splitMoments } from '../../core/time.ts'
+import { hasEmojiCode, protectFromEmoji } from '../cards.ts'
 
 const marks: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
 
 /** Slack reads `<`, `>` and `&` as mentions, links and entities, unless they are escaped. */
 export const escapeText = (text: string): string => text.replace(/[&<>]/g, (mark) => marks[mark]!)
+
+export const unescapeText = (text: string): string =>
+  text.replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&')
 
 /** Removes control characters, and marks that reverse the reading direction of the text after them. */
 const withoutControls = (text: string): string =>
@@ -20,11 +24,18 @@ export const cut = (text: string, most: number): string =>
   cutParts([plainMoments(withoutControls(text))], most, (part) => part)
 
 /** A text object of Slack, which must not be empty. */
-export const plainText = (text: string, most: number) => ({ type: 'plain_text' as const, text: cut(text, most) || '–' })
+export function plainText(text: string, most: number): { type: 'plain_text'; text: string; emoji?: false } {
+  const object = { type: 'plain_text' as const, text: cut(text, most) || '–' }
+  return hasEmojiCode(object.text) ? { ...object, emoji: false } : object
+}
 
 /** The same for `mrkdwn`: escaped, and Slack shows the times in the reader's zone. */
 export const cutEscaped = (text: string, most: number): string =>
-  cutParts(splitMoments(withoutControls(text)), most, escapeText)
+  cutParts(
+    splitMoments(withoutControls(text)).map((part) => (typeof part === 'string' ? protectFromEmoji(part) : part)),
+    most,
+    escapeText,
+  )
 
 /** The same for code blocks of `mrkdwn`, in which times are written out. */
 export const cutCode = (text: string, most: number): string =>
@@ -59,15 +70,23 @@ export const dateFormats: Record<MomentStyle, string> = {
 const dateMark = ({ seconds, style, text }: Moment): string =>
   `<!date^${seconds}^${dateFormats[style]}|${escapeText(text)}>`
 
+/**
+ * Slack links a bare host name by putting `http://` before it, and then the label is what was typed. Any other label is a
+ * title, or a pasted address that Slack has shortened.
+ */
+function typedLink(url: string, label: string): string {
+  const linked = [`http://${label}`, `http://${label}/`]
+  if (!label.includes('/')) linked.push(`https://${label}`, `https://${label}/`)
+  return linked.some((address) => address.toLowerCase() === url.toLowerCase()) ? label : url
+}
+
 /** The text as the person typed it: Slack escapes it and turns addresses into `<http://…|…>`. */
 export function readTyped(text: string): string {
-  return text
-    .replace(/<(?:https?:\/\/|mailto:)[^|<>]*\|([^<>]*)>/g, '$1')
+  const unlinked = text
+    .replace(/<(?:mailto|tel):[^|<>]*\|([^<>]*)>/g, '$1')
+    .replace(/<(https?:\/\/[^|<>]*)\|([^<>]*)>/g, (_, url: string, label: string) => typedLink(url, label))
     .replace(/<((?:https?:\/\/|mailto:)[^<>]*)>/g, '$1')
-    .replaceAll('&lt;', '<')
-    .replaceAll('&gt;', '>')
-    .replaceAll('&amp;', '&')
-    .trim()
+  return unescapeText(unlinked).trim()
 }
 
 /**

@@ -233,7 +233,9 @@ test('files that Discord refuses are left out, and a card that it refuses altoge
   for (const [i, code] of ([50013, 50035] as const).entries()) {
     discord.error('create_message', code)
     await carrier.post(card(report, { key: `c-${i}` }), false, undefined)
-    expect(textOf(discord.messages('general')[i]!)).toBe('**✅ Drill**\nvm:100 was down 58 s')
+    expect(textOf(discord.messages('general')[i]!)).toMatch(
+      /^\*\*✅ Drill\*\*\n.*Attach Files.*\nvm:100 was down 58 s$/,
+    )
     expect(discord.messages('general')[i]!.files).toEqual([])
   }
   discord.error('create_message', 50035, 3)

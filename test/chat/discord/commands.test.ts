@@ -71,12 +71,8 @@ describe('definitions', () => {
     expect(problemsOf(made)).toEqual([])
     const vm = made.find(({ name }) => name === 'vm')!
     expect(Object.keys(vm.description_localizations ?? {})).toEqual(['es-ES', 'es-419'])
-    expect(
-      made
-        .filter(({ name }) => name !== 'host')
-        .flatMap(pathsOf)
-        .sort(),
-    ).toEqual(catalogue.entries.map(({ path }) => path).sort())
+    const paths = made.flatMap(pathsOf).map((path) => catalogue.get(path)?.path)
+    expect([...new Set(paths)].sort()).toEqual(catalogue.entries.map(({ path }) => path).sort())
     for (const command of made) {
       expect(command.default_member_permissions).toBe('2147483648')
       expect(characters(command)).toBeLessThanOrEqual(mostCharacters)

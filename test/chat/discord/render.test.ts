@@ -82,7 +82,8 @@ describe('the worst of cards stays within every limit', () => {
 
   test('posted and edited, Discord takes them all', async () => {
     const { discord, carrier, card } = await adapter()
-    for (const [key, message] of Object.entries(worst)) {
+    for (const [what, message] of Object.entries(worst)) {
+      const key = `c-${what}`
       const posted = await carrier.post(card({ title: 'At first', state: 'queued' }, { key }), false, undefined)
       await carrier.edit(card(message, { key }), posted, undefined)
     }
@@ -151,7 +152,7 @@ describe('what is shown', () => {
       ['日本語', 'pve2'],
       [arabic, 'pve3'],
     ]
-    expect(tableText({ columns: ['Name', 'Node'], rows }, 500, 'en')).toBe(
+    expect(tableText({ columns: ['Name', 'Node'], rows }, 500, 'en').text).toBe(
       [
         '```',
         'Name          Node',
@@ -161,7 +162,7 @@ describe('what is shown', () => {
         '```',
       ].join('\n'),
     )
-    const long = tableText({ columns: ['N'], rows: many(500, (i) => [String(i)]) }, 60, 'es')
+    const long = tableText({ columns: ['N'], rows: many(500, (i) => [String(i)]) }, 60, 'es').text
     expect(long.length).toBeLessThanOrEqual(60)
     expect(long).toMatch(/\ny \d+ más\n```$/)
   })

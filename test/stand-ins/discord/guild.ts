@@ -74,11 +74,12 @@ const GUEST_FLAG = 1 << 4
 /** Permissions as a bit field: all that there are. */
 export const EVERY_PERMISSION = '562949953421311'
 
+const ADMINISTRATOR = 1n << 3n
 const PERMISSION_BITS = { view: 10n, send: 11n, files: 15n, threads: 35n, sendInThreads: 38n }
 
 /** What an interaction reports as `app_permissions`. */
 export const botPermissionsIn = ({ lacks }: Channel): string =>
-  String(lacks.reduce((bits, name) => bits & ~(1n << PERMISSION_BITS[name]), BigInt(EVERY_PERMISSION)))
+  String(lacks.reduce((bits, name) => bits & ~(1n << PERMISSION_BITS[name]), BigInt(EVERY_PERMISSION) & ~ADMINISTRATOR))
 
 export const isTopLevel = ({ type }: Channel): boolean => type === 0 || type === 15
 

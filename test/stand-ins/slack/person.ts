@@ -63,6 +63,10 @@ function channelName(workspace: Workspace, channelId: string): string {
   return known?.isPrivate ? 'privategroup' : (known?.name ?? 'unknown')
 }
 
+/** Slack's client gives a long pasted address a shortened label. */
+const withShortenedLinks = (text: string): string =>
+  text.replace(/(?<![<|])https?:\/\/[^\s<>|]{80,}/g, (url) => `<${url}|${url.slice(0, 50)}[…]${url.slice(-20)}>`)
+
 /** The message as an interaction payload carries it. */
 function messagePayload({ ts, text, blocks, threadTs, attachments, metadata }: SlackMessage): Fields {
   const thread = threadTs ? { thread_ts: threadTs } : {}
@@ -178,7 +182,7 @@ export function createPerson(parts: PersonParts): Person {
       const { id, name } = workspace.user(user)
       const place = workspace.channelId(channel)
       const thread = threadTs ? { thread_ts: threadTs } : {}
-      const said = { text: `<@${BOT_USER_ID}> ${text}`, ...thread }
+      const said = { text: `<@${BOT_USER_ID}> ${withShortenedLinks(text)}`, ...thread }
       const posted = await workspace.call('chat.postMessage', { channel: place, ...said }, name)
       transcript.put(place, fields(posted.message))
       const ts = String(posted.ts)

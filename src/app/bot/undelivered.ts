@@ -1,0 +1,84 @@
+import { isAnswer } from '../../chat/cards.ts'
+import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import type { Message, Target } from '../../core/message.ts'
+import { type Card, CardStage } from '../../core/outbox.ts'
+import type { Identity } from '../../core/roles.ts'
+import type { Carrier } from '../../messaging/delivery.ts'
+import { platformOf } from '../../messaging/outbox.ts'
+import type { Runtime } from '../runtime.ts'
+import { channelsOf } from './channels.ts'
+
+const keyPrefix = 'undelivered-'
+
+const en = {
+  title: 'Messages to {target} are not delivered',
+  forwarded: 'Not delivered to {target}: {title}',
+  reason: 'Reason',
+  slack:
+    'Type `/invite @Quorum` in that channel. If it is archived or its id is wrong, correct `channels` in quorum.yaml.',
+  discord:
+    'Allow Quorum View Channel and Send Messages in that channel. If it is a forum or its id is wrong, correct `channels` in quorum.yaml.',
+  person:
+    'This person misses their alerts. They must allow direct messages from Quorum; also check their id in quorum.yaml.',
+}
+
+const words: Bilingual<typeof en> = {
+  en,
+  es: {
+    title: 'Los mensajes para {target} no se entregan',
+    forwarded: 'No se entregó a {target}: {title}',
+    reason: 'Motivo',
+    slack:
+      'Escribe `/invite @Quorum` en ese canal. Si está archivado o su id es incorrecto, corrige `channels` en quorum.yaml.',
+    discord:
+      'Dale a Quorum los permisos Ver canal y Enviar mensajes en ese canal. Si es un foro o su id es incorrecto, corrige `channels` en quorum.yaml.',
+    person:
+      'Esta persona no recibe sus alertas. Debe permitir los mensajes directos de Quorum; revisa también su id en quorum.yaml.',
+  },
+}
+
+/** Makes a carrier tell people about alerts that their channel or recipient refuses. */
+export const reportingUndelivered = (carrier: Carrier, runtime: Runtime): Carrier =>
+  Object.assign(carrier, { onRefused: (card: Card, reason: string) => reportUndelivered(card, reason, runtime) })
+
+/** Admins get the title of each alert. Other channels get one warning a day without it, since they have other readers. */
+async function reportUndelivered(card: Card, reason: string, runtime: Runtime): Promise<void> {
+  const isAlert = !isAnswer(card) && !card.thread && !card.onlyTo && !card.origin && !card.key.startsWith(keyPrefix)
+  if (!isAlert) return
+  const { config, access, outbox, seal, log } = runtime
+  const { taken, languageOf } = channelsOf(config)
+  log.error({ target: card.target, reason }, 'an alert was not delivered')
+  const values = { target: access.nameOf(card.target), title: card.message.title }
+  const remedy = access.person(card.target) ? 'person' : (platformOf(card.target) as 'slack' | 'discord')
+  const warn = async (
+    target: Target,
+    language: Language,
+    title: 'title' | 'forwarded',
+    cause: string,
+  ): Promise<void> => {
+    const say = words[language]
+    const message: Message = {
+      title: fill(say[title], values),
+      state: 'warning',
+      text: say[remedy],
+      fields: [{ name: say.reason, value: reason }],
+    }
+    await outbox.put({ key: keyPrefix + seal.name([cause, target]), target, language, message, order: CardStage.final })
+  }
+  const isOther = (target: Target): boolean => target !== card.target
+  for (const admin of adminsOf(card, runtime).filter(isOther)) {
+    await warn(admin, access.person(admin)?.language ?? card.language ?? 'en', 'forwarded', card.key)
+  }
+  const today = new Date().toISOString().slice(0, 10)
+  for (const channel of (taken() ?? []).filter(isOther)) {
+    await warn(channel, languageOf(channel) ?? 'en', 'title', `${card.target} ${today}`)
+  }
+}
+
+/** The admins who can get a direct message and may see every cluster. The members of groups are not known. */
+function adminsOf({ target }: Card, { config, access }: Runtime): Identity[] {
+  return access
+    .whoMay('admin', { channel: target, everything: true })
+    .flatMap((who) => config.people.find(({ name }) => name === who)?.ids ?? [who])
+    .filter((identity) => /^(?:slack|discord):\w+$/.test(identity))
+}

@@ -1,0 +1,40 @@
+import { ChannelType, type Interaction } from 'discord.js'
+import { fill } from '../../core/language.ts'
+import { withTimeLimit } from '../time-limit.ts'
+import { say } from '../words.ts'
+import { Code, isCode } from './errors.ts'
+import { localesOf } from './interaction.ts'
+
+/** Leaves time to look up a form within the 3 s that Discord waits. */
+const fetchWithinMs = 900
+
+/** Discord offers commands also where the bot cannot post. Returns what to change there, or undefined if it can answer. */
+export async function findObstacle(interaction: Interaction): Promise<string | undefined> {
+  if (interaction.guildId === null) return undefined
+  const locales = localesOf(interaction)
+  const canReadChannel = await loadChannel(interaction)
+  if (!canReadChannel && interaction.appPermissions.has('ViewChannel')) return say('notInThread', locales)
+  const missing = neededPermissions(interaction).filter((name) => !interaction.appPermissions.has(name))
+  if (missing.length === 0) return undefined
+  return fill(say('lacksPermissions', locales), { permissions: missing.map((name) => say(name, locales)).join(', ') })
+}
+
+function neededPermissions(interaction: Interaction): ('ViewChannel' | 'SendMessages' | 'SendMessagesInThreads')[] {
+  const onlyEditsCard = interaction.isButton() && !interaction.customId.startsWith('run.')
+  if (onlyEditsCard) return ['ViewChannel']
+  return ['ViewChannel', interaction.channel?.isThread() ? 'SendMessagesInThreads' : 'SendMessages']
+}
+
+/**
+ * Loads a thread that the gateway has not announced, so that its parent is known. A private thread is asked for each time,
+ * since permissions do not tell whether the bot is a member. False if Discord denies access.
+ */
+async function loadChannel({ channel, channelId, client }: Interaction): Promise<boolean> {
+  if (channelId === null || (channel && channel.type !== ChannelType.PrivateThread)) return true
+  try {
+    await withTimeLimit(fetchWithinMs, client.channels.fetch(channelId, { force: true }))
+    return true
+  } catch (error) {
+    return !isCode(error, Code.missingAccess)
+  }
+}

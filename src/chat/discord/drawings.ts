@@ -1,0 +1,49 @@
+import type { RawFile } from 'discord.js'
+import type { Message } from '../../core/message.ts'
+import { type CardLook, withNote } from '../cards.ts'
+import { say } from '../words.ts'
+import { Code, isCode } from './errors.ts'
+import { filesOf, type Rendered, render, renderShort, withOverflowFiles, withoutFiles } from './render.ts'
+
+/** One way to show a card. */
+export interface Drawing<Body = Rendered> {
+  body: Body
+  files?: RawFile[]
+}
+
+/** The card as it should look, then simpler ones for when Discord refuses it. */
+export function drawingsOf(message: Message, key: string, look: CardLook): Drawing[] {
+  const short = { body: renderShort(message, key, undefined, look) }
+  const complete = withOverflowFiles(message, look.language)
+  const files = filesOf(complete)
+  if (files.length === 0) return [{ body: render(message, key, look) }, short]
+  const textOnly = withNote(withoutFiles(message), say('noFilesInDiscord', [look.language]))
+  return [{ body: render(complete, key, look), files }, { body: render(textOnly, key, look) }, short]
+}
+
+/** A drawing as an edit. Discord would otherwise keep the earlier content and files of the message. */
+export function asEdit({ body, files = [] }: Drawing): Drawing<object> {
+  const attachments = files.map(({ name }, index) => ({ id: String(index), filename: name }))
+  return { body: { ...body, content: null, attachments }, files }
+}
+
+/** Sends the first drawing that Discord accepts, and returns the id of the message. */
+export async function send<Body>(
+  drawings: Drawing<Body>[],
+  request: (drawing: Drawing<Body>) => Promise<unknown>,
+): Promise<string> {
+  const [drawing, ...simpler] = drawings
+  try {
+    return ((await request(drawing!)) as { id: string }).id
+  } catch (error) {
+    // The permission that is missing may be the one to attach files.
+    const isRefused = isCode(
+      error,
+      Code.invalidBody,
+      Code.tooLarge,
+      ...(drawing?.files ? [Code.missingPermissions] : []),
+    )
+    if (!isRefused || simpler.length === 0) throw error
+    return send(simpler, request)
+  }
+}

@@ -1,0 +1,78 @@
+import { describeArg, findArg } from '../../core/args.ts'
+import type { Catalogue, Entry } from '../../core/catalogue.ts'
+import { Refused } from '../../core/errors.ts'
+import type { Message } from '../../core/message.ts'
+import { assignArguments, type GivenArguments } from '../../core/parse.ts'
+import { tryReadLine } from '../../core/read-order.ts'
+import { isShellField } from '../cards.ts'
+import { type SlashCommand, slashCommands, splitArguments } from './layout.ts'
+import { completedLine } from './line.ts'
+
+/** Writes the commands that cards suggest as Discord takes them: `vm iniciar web1` becomes `/vm start guest:web1`. */
+export class SlashSyntax {
+  readonly #catalogue: Catalogue
+  readonly #commands: SlashCommand[]
+
+  constructor(catalogue: Catalogue) {
+    this.#catalogue = catalogue
+    this.#commands = slashCommands(catalogue)
+  }
+
+  rewrite(message: Message): Message {
+    const { text, fields, error } = message
+    const rewritten = { ...message }
+    if (text) rewritten.text = this.#rewriteText(text)
+    if (fields)
+      rewritten.fields = fields.map((field) =>
+        isShellField(field) ? field : { ...field, value: this.#rewriteText(field.value) },
+      )
+    if (error) rewritten.error = { ...error, hint: this.#rewriteText(this.#rewriteLine(error.hint)) }
+    return rewritten
+  }
+
+  /** In other texts than a next step, a command is in backticks or is a line that begins with `/pve`. */
+  #rewriteText(text: string): string {
+    return text
+      .replaceAll('`--explain`', '`explain:True`')
+      .replace(/^\/pve .*/gm, (line) => this.#rewriteLine(line))
+      .replace(/`([^`\n]+)`/g, (_, line: string) => `\`${this.#rewriteLine(line)}\``)
+  }
+
+  /** A line that is no command stays as it is. */
+  #rewriteLine(line: string): string {
+    const read = /^[/a-z][^`]*$/.test(line) ? tryReadLine(line, this.#catalogue) : undefined
+    // The name of a group alone is read as a request for help, but in a text it is only a word.
+    if (!read || (this.#catalogue.groupNamed(line) && read.entry.path === 'help')) return line
+    const { entry, rest } = read
+    const { name, word } = this.#commands.find(({ entries }) => entries.includes(entry))!
+    const start = `/${name}${entry.path.slice(word.length)}`
+    const isUsage = rest.some(({ text }) => text.startsWith('['))
+    if (isUsage) return [start, ...rest.map(({ text }) => text)].join(' ')
+    try {
+      return [start, ...optionsOf(entry, assignArguments(rest, entry.command))].join(' ')
+    } catch (error) {
+      if (error instanceof Refused) return line
+      throw error
+    }
+  }
+}
+
+/** Values have no quotes, since Discord would make them part of the value. */
+function optionsOf(entry: Entry, { values, cluster, explain }: GivenArguments): string[] {
+  const { shared } = splitArguments(entry)
+  const given = Object.entries(values)
+  const options = given
+    .filter(([name]) => !shared.includes(name))
+    .map(([name, value]) => `${name}:${optionValue(entry, name, value)}`)
+  const more = completedLine('', Object.fromEntries(given.filter(([name]) => shared.includes(name)))).trim()
+  if (more) options.push(`more:${more}`)
+  if (cluster) options.push(`cluster:${cluster}`)
+  if (explain) options.push('explain:True')
+  return options
+}
+
+function optionValue({ command }: Entry, name: string, typed: string): string {
+  const schema = findArg(command.args, name)
+  if (!schema || describeArg(schema).kind !== 'boolean') return typed
+  return schema.safeParse(typed).data ? 'True' : 'False'
+}

@@ -1,0 +1,77 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { z } from 'zod'
+import { definitions } from '../../../src/chat/discord/definitions.ts'
+import { lineOf } from '../../../src/chat/discord/line.ts'
+import { SlashSyntax } from '../../../src/chat/discord/syntax.ts'
+import { arg } from '../../../src/core/args.ts'
+import { Catalogue } from '../../../src/core/catalogue.ts'
+import type { Command } from '../../../src/core/command.ts'
+import { commandProblems } from '../../stand-ins/discord/command-rules.ts'
+import { findCommand } from '../../stand-ins/discord/payloads.ts'
+import { fields, list } from '../../stand-ins/slack/fields.ts'
+import { catalogue } from './fixture.ts'
+
+const released: Record<string, string> = JSON.parse(
+  readFileSync(new URL('released-commands.json', import.meta.url), 'utf8'),
+)
+const clusters = Array.from({ length: 200 }, (_, i) => `a-long-cluster-name-${i}`)
+const register = (commands: Catalogue) => definitions(commands, clusters).map(fields)
+const registered = register(catalogue)
+const optionsOf = (path: string, commands = registered) => list(findCommand(commands, path).leaf.options).map(fields)
+const namesOf = (path: string, commands = registered) => optionsOf(path, commands).map(({ name }) => name)
+
+const withCommand = (path: string, added: Command) =>
+  new Catalogue({
+    commands: new Map([...catalogue.entries.map(({ file, command }) => [file, command] as const), [path, added]]),
+    groups: catalogue.groups,
+    workers: new Map(),
+  })
+
+const suggested = (hint: string, syntax = new SlashSyntax(catalogue)) =>
+  syntax.rewrite({ title: '', state: 'refused', error: { code: '', says: '', hint } }).error!.hint
+
+test('with 200 clusters Discord takes the commands, and the largest keeps whole sentences', () => {
+  expect(commandProblems(registered)).toEqual([])
+  const { summary, args } = catalogue.commandAt('vm create').text.en
+  expect(findCommand(registered, 'vm create').leaf.description).toBe(summary)
+  expect(optionsOf('vm create').find(({ name }) => name === 'memory')!.description).toBe(args.memory)
+})
+
+test('every released command and option keeps its name, also when a group outgrows its command', () => {
+  const grown = withCommand('vm aaa', catalogue.commandAt('vm start'))
+  for (const commands of [registered, register(grown)]) {
+    for (const [path, names] of Object.entries(released))
+      expect(namesOf(path, commands), path).toEqual(expect.arrayContaining(names.split(' ').filter(Boolean)))
+    expect(namesOf('host drain', commands)).toEqual(namesOf('node drain', commands))
+  }
+  expect(suggested('vm aaa web1', new SlashSyntax(grown))).toBe('/vm-2 aaa guest:web1')
+})
+
+test('arguments beyond 25 options share one, and cluster and explain stay', () => {
+  const shape = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`a${i}`, arg.text().optional()]))
+  const wide = withCommand('wide', { ...catalogue.commandAt('storage remove'), positionals: [], args: z.object(shape) })
+  expect(namesOf('wide', register(wide)).slice(21)).toEqual(['a21', 'more', 'cluster', 'explain'])
+  expect(suggested('wide a1:x a29:"y z"', new SlashSyntax(wide))).toBe('/wide a1:x more:a29:"y z"')
+  expect(lineOf('wide', { a1: 'x', more: 'a29:"y z"' })).toBe('/wide a1:x a29:"y z"')
+})
+
+test.each([
+  ['vm iniciar web1 --explain', '/vm start guest:web1 explain:True'],
+  ['vm shutdown 100 --force cluster:main', '/vm shutdown guest:100 force:True cluster:main'],
+  ['See `/pve help vm create`, or add `--explain`.', 'See `/help command:vm create`, or add `explain:True`.'],
+  ['Run `quorum secret set s-1` on the `node`', 'Run `quorum secret set s-1` on the `node`'],
+  ['pvecm status', 'pvecm status'],
+])('the suggestion %j reads %j', (hint, shown) => expect(suggested(hint)).toBe(shown))
+
+test('every example is shown with a registered command and its options', () => {
+  const syntax = new SlashSyntax(catalogue)
+  for (const { say } of catalogue.entries.flatMap(({ command }) =>
+    command.examples.filter(({ refuses }) => !refuses),
+  )) {
+    const [path = '', ...options] = suggested(`/pve ${say}`, syntax)
+      .slice(1)
+      .split(/ (?!pve\d)(?=[a-z][\w-]*:)/)
+    expect(namesOf(path), say).toEqual(expect.arrayContaining(options.map((option) => option.split(':')[0])))
+  }
+})

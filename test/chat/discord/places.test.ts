@@ -1,0 +1,183 @@
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { parseRedisUrl } from '../../../src/config.ts'
+import { BullOutbox } from '../../../src/messaging/outbox.ts'
+import { connect } from '../../../src/store/redis.ts'
+import { Crew } from '../../crew.ts'
+import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
+import { inProcessBot, inProcessWorker } from '../slack/crew.ts'
+import { adapter } from './fixture.ts'
+
+let crew: Crew
+let discord: DiscordStandIn
+let outbox: BullOutbox
+let running: { close(): unknown }[]
+
+const target = (name: string) => `discord:${discord.channels[name] ?? discord.users[name]}`
+const alert = (to: string, title: string) =>
+  outbox.put({ key: `alert-${to}`, target: target(to), message: { title, state: 'failed' }, order: 1 })
+const shown = (channel: string, part: string) =>
+  discord.until(() => discord.messages(channel).find((one) => one.content === '' && textOf(one).includes(part)))
+const shownTo = (user: string, part: string) =>
+  discord.until(() => discord.ephemerals(user).find((one) => textOf(one).includes(part)))
+const inOps = { user: 'eva', channel: 'ops' }
+
+beforeAll(async () => {
+  crew = await Crew.start({ speed: 20 })
+  discord = await startDiscord({
+    users: [{ name: 'eva' }, { name: 'ana', locale: 'es-ES', takesDms: false }],
+    channels: [
+      { name: 'ops', threads: [{ name: 'public' }, { name: 'private', isPrivate: true }] },
+      { name: 'forum', isForum: true, lacks: ['send'], threads: [{ name: 'post' }] },
+      { name: 'ideas', isForum: true },
+      { name: 'hidden', lacks: ['view'] },
+      { name: 'textual', lacks: ['files'] },
+    ],
+  })
+  const { sim, folder } = crew
+  const cluster = { tokens: { read: sim.readToken, act: sim.token }, tls: { ca: `${folder}/ca.pem` } }
+  const config = {
+    clusters: ['main', 'second'].map((name, i) => ({ name, endpoints: [sim.endpoints[i]], ...cluster })),
+    chat: { discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl } },
+    roles: [
+      { role: 'admin', who: [target('eva')] },
+      { role: 'admin', who: [target('ana')], clusters: ['main'] },
+    ],
+    channels: [{ cluster: 'main', post: ['ops', 'forum', 'hidden', 'textual'].map(target) }],
+  }
+  discord.error('bulk_set_guild_application_commands', 50001)
+  const bot = await inProcessBot(crew, 'places', config)
+  const worker = await inProcessWorker(crew, 'places', config)
+  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  outbox = new BullOutbox(redis, 'places', crew.seal)
+  running = [worker, bot, outbox, { close: () => redis.disconnect() }, discord, crew]
+  await discord.until(() => discord.commands().length > 0)
+})
+afterEach(() => expect(discord.violations).toEqual([]))
+afterAll(async () => {
+  for (const part of running) await part.close()
+})
+
+test('a refused registration is tried again on the same connection', () => {
+  expect(discord.calls('bulk_set_guild_application_commands').map(({ outcome }) => outcome)).toEqual(['50001', 'ok'])
+  expect(discord.calls('get_bot_gateway')).toHaveLength(1)
+})
+
+test('cluster is completed with those in which the person has a role', async () => {
+  const offered = async (user: string) =>
+    (await discord.autocomplete('vm list', { cluster: '' }, 'cluster', { user, channel: 'ops' })).choices.map(
+      ({ value }) => value,
+    )
+  expect(await offered('eva')).toEqual(['main', 'second'])
+  expect(await offered('ana')).toEqual(['main'])
+})
+
+test('commands answer under their former names', async () => {
+  await discord.slash('host list', {}, inOps)
+  await shown('ops', 'pve3')
+  await discord.slash('access realm-list', {}, inOps)
+  await shown('ops', 'pam')
+})
+
+test('where the bot cannot answer nothing runs, and the person reads what to change', async () => {
+  const { discord, said } = await adapter({
+    channels: [
+      { name: 'hidden', lacks: ['view'] },
+      { name: 'muted', lacks: ['send', 'sendInThreads'], threads: [{ name: 'thread' }] },
+      { name: 'open', threads: [{ name: 'private', isPrivate: true, hasBot: false }] },
+    ],
+  })
+  const remedies = {
+    hidden: 'View Channel.',
+    muted: 'Send Messages.',
+    thread: 'in Threads.',
+    private: 'Mention @Quorum',
+  }
+  for (const [channel, remedy] of Object.entries(remedies)) {
+    await discord.slash('vm start', { guest: 'web1' }, { user: 'eva', channel })
+    expect(textOf(discord.ephemerals('eva').at(-1)!)).toContain(remedy)
+  }
+  await discord.slash('status', {}, { user: 'ana', channel: 'hidden' })
+  expect(textOf(discord.ephemerals('ana')[0]!)).toContain('permite: Ver canal.')
+  expect(said).toEqual([])
+})
+
+test.each(['public', 'private', 'post'])('a job that is ordered in the thread "%s" stays there', async (channel) => {
+  await discord.slash('vm create', { name: `in-${channel}`, disk: '1G' }, { user: 'eva', channel })
+  await shown(channel, `(in-${channel}) created`)
+  expect(discord.messages('ops').map(textOf).join()).not.toContain(`in-${channel}`)
+})
+
+test('an alert has its title in the push notification, and is one card even if its edit fails for long', async () => {
+  const { discord, carrier, card } = await adapter()
+  const page = card(
+    { title: 'Node pve1 offline', state: 'failed' },
+    { key: 'page', target: `discord:${discord.users.eva}` },
+  )
+  discord.fail('update_message', 503)
+  await expect(carrier.post(page, false, undefined)).rejects.toThrow()
+  discord.advance(3_600_000)
+  await carrier.post(page, true, undefined)
+  expect(discord.messages('dm-eva').map((one) => [one.pushText, textOf(one)])).toEqual([
+    ['❌ Node pve1 offline', '**❌ Node pve1 offline**'],
+  ])
+  expect(discord.violations).toEqual([])
+})
+
+test.each(['hidden', 'ideas'])(
+  'an alert that the channel "%s" refuses reaches the admin, and others are warned',
+  async (channel) => {
+    await alert(channel, `Node ${channel} offline`)
+    await shown('ops', `Messages to ${target(channel)} are not delivered`)
+    await discord.until(() => discord.calls('create_dm').some(({ outcome }) => outcome === 'ok'))
+    expect(textOf(await shown('dm-eva', `Node ${channel} offline`))).toContain('View Channel')
+  },
+)
+
+test('with direct messages off, the request for a password is shown to its person alone', async () => {
+  const values = { id: 'smb', type: 'cifs', server: '172.16.1.20', share: 'backups', username: 'ana' }
+  await discord.slash('storage add', values, { user: 'ana', channel: 'ops' })
+  await discord.click({ user: 'ana', message: await shown('ops', '✋'), button: 'confirm:' })
+  const notice = await shown('ops', 'no pudo enviarte un mensaje directo')
+  await discord.click({ user: 'eva', message: notice, button: 'Ver' })
+  await shownTo('eva', 'for another person')
+  const { response } = await discord.click({ user: 'ana', message: notice, button: 'Ver' })
+  expect(JSON.stringify(response)).toContain('quorum secret set')
+  await shownTo('ana', 'quorum secret set')
+  expect([...discord.messages('ops'), ...discord.ephemerals('eva')].map(textOf).join()).not.toContain('secret set')
+})
+
+const newestFile = () => String(discord.calls().findLast(({ files }) => files.length > 0)!.files[0])
+
+test('exports are whole files, and a missing permission for files is named', async () => {
+  await discord.slash('blueprint export', {}, inOps)
+  expect((await shown('ops', 'as a blueprint')).files).toEqual(['blueprint.yaml'])
+  expect(parse(newestFile())).toHaveProperty('cluster')
+  await discord.slash('blueprint export', {}, { user: 'eva', channel: 'textual' })
+  await shown('textual', 'Attach Files')
+})
+
+test('long names are whole, and rows without room are in a file that edits do not repeat', async () => {
+  const { discord, carrier, card } = await adapter()
+  const rows = Array.from({ length: 100 }, (_, i) => [
+    `NASAccess:backup/vzdump-qemu-${100 + i}-2026_12_01-02_30_00.vma.zst`,
+    '1 GiB',
+  ])
+  const listing = card({ title: 'Contents', state: 'info', table: { columns: ['Volume', 'Size'], rows } })
+  await carrier.edit(listing, await carrier.post(listing, false, undefined), undefined)
+  const [message] = discord.messages('general')
+  expect(textOf(message!)).toContain(rows[0]![0])
+  expect(message!.files).toEqual(['table.txt'])
+  expect(String(discord.calls('update_message')[0]!.files[0])).toContain(rows[99]![0])
+})
+
+test('help is uncut and in the syntax of Discord', async () => {
+  await discord.slash('help', {}, inOps)
+  const overview = textOf(await shown('ops', '`explain:True`'))
+  expect(overview).toContain('whoami')
+  expect(overview).not.toMatch(/…|--explain/)
+  await discord.slash('help', { command: 'vm start' }, { user: 'ana', channel: 'ops' })
+  const details = textOf(await shown('ops', 'Ejemplos'))
+  expect(details).toContain('/vm start guest:db1')
+  expect(details).not.toMatch(/vm iniciar|\/pve/)
+})

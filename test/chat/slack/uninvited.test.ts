@@ -1,0 +1,104 @@
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { parseRedisUrl } from '../../../src/config.ts'
+import { BullOutbox } from '../../../src/messaging/outbox.ts'
+import { connect } from '../../../src/store/redis.ts'
+import { Crew } from '../../crew.ts'
+import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
+import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './crew.ts'
+
+let crew: Crew
+let slack: SlackStandIn
+let running: { close(): unknown }[]
+let directMessages: string
+
+const type = (line: string, channel = 'private') => slack.slash('/pve', line, { user: 'luis', channel })
+const shownAlone = (part: string) =>
+  slack.until(() => slack.ephemerals('luis').findLast((one) => read(one).includes(part)))
+
+beforeAll(async () => {
+  crew = await Crew.start({ speed: 20 })
+  slack = await workspace({
+    channels: [{ name: 'ops' }, { name: 'public', hasBot: false }, { name: 'private', isPrivate: true, hasBot: false }],
+  })
+  const config = chatOf(slack, {
+    roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`, `slack:${slack.users.ana}`] }],
+  })
+  const bot = await inProcessBot(crew, 'uninvited', config, { tempo: 10 })
+  running = [await inProcessWorker(crew, 'uninvited', config), bot, slack, crew]
+  directMessages = await slack.dm('luis')
+  for (const name of ['web1', 'db1']) {
+    await type(`vm create name:${name} disk:1G`, 'ops')
+    await cardWith(slack, 'ops', `(${name}) created`)
+  }
+})
+afterEach(() => expect(slack.violations.filter((one) => !one.includes('not invited'))).toEqual([]))
+afterAll(async () => {
+  for (const part of running) await part.close()
+})
+
+test('a job from a private channel says how to invite the bot, and its end arrives', async () => {
+  const earlierCount = slack.ephemerals('luis').length
+  await type('backup run web1')
+  expect(read(await shownAlone('✅'))).toContain('/invite @Quorum')
+  expect(slack.ephemerals('luis').length - earlierCount).toBeLessThanOrEqual(2)
+  await cardWith(slack, directMessages, '✅')
+})
+
+test('the end arrives as a direct message when the response URL has expired', async () => {
+  await type('vm create name:late disk:1G')
+  slack.advance(31 * 60_000)
+  await cardWith(slack, directMessages, '(late) created')
+})
+
+test('what needs an approval is refused there', async () => {
+  await type('vm delete web1')
+  expect(read(await shownAlone('nobody else can see the request'))).toContain('/invite @Quorum')
+  expect(JSON.stringify(slack.ephemerals('luis'))).not.toContain('approve:')
+})
+
+test('what needs only a confirmation works there', async () => {
+  await type('vm start db1', 'ops')
+  await slack.until(() => slack.messages('ops').filter((one) => /✅.*db1/.test(one.text)).length === 2)
+  await type('vm stop db1')
+  await slack.click({ user: 'luis', target: await shownAlone('✋'), actionId: 'confirm:' })
+  await slack.until(() => slack.ephemerals('luis').some(({ text }) => /✅.*db1/.test(text)))
+})
+
+test('the request for a password arrives as a direct message', async () => {
+  await type('storage add smb type:cifs server:172.16.1.20 share:backups username:luis')
+  await slack.click({ user: 'luis', target: await shownAlone('smb'), actionId: 'confirm:' })
+  await cardWith(slack, directMessages, 'quorum secret set')
+})
+
+test('an export is a whole file, and its card shows the beginning', async () => {
+  await type('audit export json most:8', 'ops')
+  const card = await cardWith(slack, 'ops', 'the newest 8 entries')
+  const file = await slack.until(() => card.replies[0]?.files[0])
+  const entries = String(await slack.file(String(file.url_private)))
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+  expect(entries).toHaveLength(8)
+  expect(read(card)).toContain(`"seq":${entries[0].seq},`)
+})
+
+test('in a public channel without the bot, the text in place of a file says how to get the file', async () => {
+  await type('blueprint export', 'public')
+  const card = await cardWith(slack, 'public', 'as a blueprint')
+  expect((await slack.until(() => card.replies[0])).text).toContain('/invite @Quorum')
+})
+
+test('an alert for a channel without the bot reaches the admins', async () => {
+  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  const outbox = new BullOutbox(redis, 'uninvited', crew.seal)
+  running.unshift(outbox, { close: () => redis.disconnect() })
+  const message = { title: 'Node pve1 offline', state: 'failed' } as const
+  await outbox.put({ key: 'alert', target: `slack:${slack.channels.private}`, message, order: 1 })
+  expect(read(await cardWith(slack, directMessages, 'Node pve1 offline'))).toContain('/invite @Quorum')
+})
+
+test('a pasted link is planned whole, although Slack shortens its label', async () => {
+  const url = `https://cdimage.debian.org/${'long-folder/'.repeat(8)}debian-13.iso`
+  await slack.mention({ user: 'luis', channel: 'ops', text: `storage download ${url} --explain` })
+  await cardWith(slack, 'ops', `--url ${url}`)
+})
