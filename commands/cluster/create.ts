@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { spellNodeName } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { refuseForeignLinks } from '../../src/hosts/join-rules.ts'
@@ -93,7 +94,7 @@ export default defineCommand({
     const { name, link0, link1 } = args
     const status = await proxmox.clusterStatus({ signal })
     const here = status.members.find(({ local }) => local)?.name ?? ''
-    const first = args.first ?? here
+    const first = spellNodeName(status.members, args.first ?? here)
     if (name.length > longestName) {
       const shorter = name.slice(0, longestName).replace(/-+$/, '')
       throw new Refused('long-name', { name, first, shorter, most: longestName, length: name.length })

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { spellNodeName } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { type Membership, readMembership, readTargetCluster } from '../../src/hosts/join-facts.ts'
@@ -84,7 +85,8 @@ export default defineCommand({
     { say: 'cluster join pve9', refuses: 'unknown-host' },
   ],
   async plan({ args, proxmox, say, services, signal }) {
-    const { host, link0, link1, lose } = args
+    const { link0, link1, lose } = args
+    const host = spellNodeName(services.hosts, args.host)
     const known = services.hosts.find(({ name }) => name === host)
     if (!known) {
       throw new Refused('unknown-host', { given: host, hosts: services.hosts.map(({ name }) => name).join(', ') })

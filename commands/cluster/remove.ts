@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { spellNodeName } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { checkRemoval } from '../../src/hosts/leave-rules.ts'
 import clusterRemove from '../../workers/cluster-remove.ts'
@@ -74,7 +75,8 @@ export default defineCommand({
     { say: 'cluster remove pve3', asks: true },
   ],
   async plan({ args, proxmox, say, signal }) {
-    const { node, unplugged, replication } = args
+    const { unplugged, replication } = args
+    const node = spellNodeName((await proxmox.clusterStatus({ signal, avoid: [args.node] })).members, args.node)
     if (!unplugged) throw new Refused('not-unplugged', { node })
     const { cluster, witnesses, votes, storages, replicationJobs } = await checkRemoval(proxmox, node, {
       signal,
