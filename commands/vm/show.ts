@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { describeBackup, isOfEarlierGuest, readBackups } from '../../src/backups/backups.ts'
+import { describeBackup } from '../../src/backups/backups.ts'
+import { readGuestBackups } from '../../src/backups/ownership.ts'
 import { dataUrlOf, draw } from '../../src/charts/draw.ts'
 import { arg, formatSize, MiB } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -123,7 +124,9 @@ export default defineCommand({
     const isRunning = state.status === 'running'
     const [addresses, backups, snapshots, pending, picture] = await Promise.all([
       isRunning && hasAgent(facts) ? within(detailsWithinMs, () => proxmox.guestAddresses(guest)) : undefined,
-      within(detailsWithinMs, (limit) => readBackups({ services, cluster, signal: limit }, facts)),
+      within(detailsWithinMs, (limit) =>
+        readGuestBackups({ proxmox, services, cluster, signal: limit }, facts, guest.vmid),
+      ),
       within(detailsWithinMs, () => proxmox.snapshots(guest)),
       within(detailsWithinMs, () => proxmox.pendingChanges(guest)),
       within(pictureWithinMs, async (limit) => {
@@ -133,7 +136,7 @@ export default defineCommand({
       }),
     ])
     const config = withoutPending(facts.config, pending)
-    const backup = backups?.backups.find((one) => one.vmid === guest.vmid && !isOfEarlierGuest(one, config))
+    const backup = backups?.backups.find(({ isDamaged }) => !isDamaged)
     const parsed = parseConfig(config)
     const expiresAt = expiryIn(config.description)
     const words = { say: say as Say, labels }

@@ -69,8 +69,6 @@ export async function planConfigChanges(
   })
 }
 
-export { parseOptions, printOptions } from './config/grammar.ts'
-
 const slotCounts = { scsi: 31, virtio: 16, sata: 6, ide: 4, mp: 256, net: 32 }
 
 /** The first unused key of a kind, such as `scsi1`. @throws Refused `no-free-slot` */

@@ -4,15 +4,12 @@ import { fill } from '../core/language.ts'
 import type { ChangeEffect } from '../core/worker.ts'
 import { findStartBlockers } from '../ha/start-blockers.ts'
 import { readStartFacts } from '../ha/start-facts.ts'
-import type { GuestConfig, GuestRef } from '../proxmox/port.ts'
+import type { GuestRef } from '../proxmox/port.ts'
 import { type Drive, type HostPath, sourceOf, type UnusedDisk, type VolumeDrive } from './config/drives.ts'
 import { parseConfig } from './config/parse.ts'
-import { drivesOf, type GuestFacts } from './guest.ts'
+import type { GuestFacts } from './guest.ts'
 import type { GuestPlan, WithWords } from './guest-command.ts'
 import { runTask, type WithSteps } from './guest-job.ts'
-
-/** The drives that are no CD-ROM drives. */
-export const disksOf = (config: GuestConfig) => drivesOf(config).filter(({ cdrom }) => !cdrom)
 
 /**
  * The drive with this key, or without one the only disk. Unused disks and those for UEFI, the TPM and cloud-init have to be named.

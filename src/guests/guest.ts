@@ -30,10 +30,6 @@ export const toolOf = ({ kind }: Pick<Guest, 'kind'>) => (kind === 'qemu' ? 'qm'
 /** The key of the configuration that holds the name. */
 export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hostname')
 
-/** Proxmox uses 512 MiB if the configuration names no memory. */
-export const memoryMiBOf = ({ memory = '' }: GuestConfig): number =>
-  Number(/^(?:current=)?(\d+)/.exec(memory)?.[1] ?? 512)
-
 /**
  * Finds the guest that a person named and reads it from its own node, in three requests. `vm start` also finds containers,
  * and `ct start` VMs.

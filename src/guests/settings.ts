@@ -34,10 +34,6 @@ const vmOnly = ['balloon', 'boot', 'agent', 'cpu', 'user', 'key'] as const
 
 const splitList = (list: string) => [...new Set(parseList(list.toLowerCase()))]
 
-/** As Proxmox stores them. Undefined for `none`. */
-export const printTags = (typed = 'none'): string | undefined =>
-  typed === 'none' ? undefined : splitList(typed).sort().join(';')
-
 /**
  * The change of the configuration for each setting that was given. Other options in the same key stay, such as CPU flags.
  * @throws Refused if the guest cannot have a setting, or could not start with it

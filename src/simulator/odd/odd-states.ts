@@ -1,4 +1,5 @@
 import type { SimCluster } from '../model.ts'
+import { addOddBackups } from './backups.ts'
 import { addGuestsOnFiles, addOddDisks } from './disks.ts'
 import { addGuestsWithNodeResources, addReplicatedGuests } from './placement.ts'
 
@@ -8,4 +9,5 @@ export function addOddStates(sim: SimCluster): void {
   addGuestsWithNodeResources(sim)
   addOddDisks(sim)
   addGuestsOnFiles(sim)
+  addOddBackups(sim)
 }

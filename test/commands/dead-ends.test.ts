@@ -1,0 +1,60 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { cutPower } from '../../src/simulator/power.ts'
+import { SuggestionWalk } from './dead-ends.ts'
+import { prepareExamples } from './example-cluster.ts'
+import { catalogue, Stage } from './stage.ts'
+
+let stage: Stage
+let oddGuests: { vmid: number; node: string }[]
+
+beforeAll(async () => {
+  stage = await Stage.open({ scenario: 'odd' })
+  const { cluster } = stage.sim
+  oddGuests = [...cluster.nodes[0]!.config.guests.values()].map(({ vmid, node }) => ({ vmid, node }))
+  await prepareExamples(cluster, stage.proxmox)
+  cluster.clock.setSpeed(0)
+})
+afterAll(() => stage.close())
+
+const commands = catalogue.entries.filter(({ path, file }) => path === file).map(({ command }) => command)
+const examples = commands.flatMap((command) => command.examples.map(({ say }) => say))
+
+const exampleGuest = /(?<= )(?:web1|db1|app1|dns1|ha1)(?= |$)/
+const guestExamples = commands.flatMap((command) => {
+  const example = command.examples.find(({ say, refuses }) => !refuses && exampleGuest.test(say))
+  return example && !/ create /.test(example.say) ? [example.say] : []
+})
+const examplesAbout = ({ vmid }: { vmid: number }) => [
+  `ha add ${vmid}`,
+  ...guestExamples.map((line) => line.replace(exampleGuest, String(vmid))),
+]
+
+async function expectNoDeadEnd(lines: string[]) {
+  const walk = new SuggestionWalk(stage)
+  for (const line of lines) await walk.follow(line)
+  console.log(walk.cards.size, [...walk.faults].join('\n'))
+  expect([...walk.faults].length).toEqual(0)
+  expect(stage.reported).toEqual([])
+  expect(walk.cards.size).toBeGreaterThan(new Set(lines).size)
+}
+
+const timeout = 300_000
+
+test('no example leads to a dead end on an odd cluster', { timeout }, () => expectNoDeadEnd(examples))
+
+test('nor does any command about an odd guest', { timeout }, () => expectNoDeadEnd(oddGuests.flatMap(examplesAbout)))
+
+const onThirdNode = () => oddGuests.filter(({ node }) => node === 'pve3').flatMap(examplesAbout)
+
+test('nor while a node sends no statistics', { timeout }, async () => {
+  stage.sim.cluster.nodes[2]!.reporting = false
+  await expectNoDeadEnd([...examples.filter((line) => /pve3|list|status/.test(line)), ...onThirdNode()])
+})
+
+test('nor while a node is off', { timeout }, async () => {
+  const { cluster } = stage.sim
+  cutPower(cluster, cluster.nodes[2]!)
+  await cluster.clock.advance(600)
+  cluster.clock.setSpeed(50)
+  await expectNoDeadEnd([...examples, ...onThirdNode()])
+})

@@ -1,0 +1,76 @@
+import type { Message } from '../../src/core/message.ts'
+import { linesIn } from '../core/suggested-lines.ts'
+import { catalogue, type Stage } from './stage.ts'
+
+/** What a person would put in place of a word in capitals. A line with another such word is not typed. */
+const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '2T', NAME: 'fresh', NODES: 'pve1,pve2,pve3' }
+
+/** Their next step is a list from which a person has to choose. */
+const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots']
+
+/** Types lines, then every line that their cards suggest, and so on. No job runs, so each line meets the same cluster. */
+export class SuggestionWalk {
+  readonly cards = new Map<string, Message>()
+  readonly faults = new Set<string>()
+  readonly #visited = new Set<string>()
+  readonly #stage: Stage
+
+  constructor(stage: Stage) {
+    this.#stage = stage
+  }
+
+  async follow(line: string): Promise<void> {
+    if (this.#visited.has(line)) return
+    this.#visited.add(line)
+    const card = await this.#type(line)
+    if (card.error && card.state === 'failed') this.faults.add(`${line} fails: ${card.error.says}`)
+    const unfilled = /(?<!\/)\{[a-z]\w*\}|\bundefined\b|\bNaN\b/.exec(textsOf(card).join(' '))
+    if (unfilled) this.faults.add(`${line} shows ${unfilled[0]}`)
+    for (const next of suggestionsOf(card)) {
+      const { error } = await this.#type(next)
+      if (error && !(await this.#leadsToChange(next, []))) this.faults.add(`${line} → ${next}: ${error.code}`)
+      await this.follow(next)
+    }
+  }
+
+  /** A suggested line may be refused only if that refusal leads on to a change that is accepted. */
+  async #leadsToChange(line: string, trail: string[]): Promise<boolean> {
+    if (trail.includes(line)) return false
+    const card = await this.#type(line)
+    if (!card.error) return card.form !== undefined || card.state === 'queued' || card.state === 'waiting'
+    if (refusalsWithChoice.includes(card.error.code)) return true
+    for (const next of suggestionsOf(card)) if (await this.#leadsToChange(next, [...trail, line])) return true
+    return false
+  }
+
+  async #type(line: string): Promise<Message> {
+    if (!this.cards.has(line)) {
+      this.cards.set(line, await this.#stage.say(line, 'admin'))
+      this.#stage.forgetLanguages()
+      this.#stage.outbox.cards.clear()
+    }
+    return this.cards.get(line)!
+  }
+}
+
+const textsOf = ({ title, text = '', fields = [], table, error }: Message): string[] => [
+  title,
+  text,
+  ...fields.map(({ value }) => value),
+  ...(table?.rows.flat() ?? []),
+  error?.says ?? '',
+  error?.hint ?? '',
+]
+
+function suggestionsOf(card: Message): string[] {
+  const inTexts = textsOf(card).flatMap((text) => linesIn({ text, isHint: text === card.error?.hint }, catalogue))
+  const lines = [
+    ...(card.actions ?? []).flatMap(({ line }) => line ?? []),
+    ...(card.error?.commands ?? []),
+    ...inTexts.filter(({ whole }) => whole).map(({ line }) => line),
+  ]
+  const filled = lines.map((line) =>
+    line.replace(/^\/pve /, '').replace(/\b[A-Z]{2,}\b/g, (word) => placeholders[word] ?? word),
+  )
+  return [...new Set(filled)].filter((line) => !/[ :][A-Z]{2,}\b|…/.test(line))
+}
