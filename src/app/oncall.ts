@@ -1,6 +1,6 @@
 import type { Config } from '../config.ts'
 import type { Identity } from '../core/roles.ts'
-import { Heartbeat } from '../incidents/heartbeat.ts'
+import { Heartbeat, sendHeartbeat } from '../incidents/heartbeat.ts'
 import { readerOf } from '../incidents/incident-lines.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import { OncallNotifier } from '../incidents/oncall-notifier.ts'
@@ -106,12 +106,7 @@ function openHeartbeat(runtime: Runtime): Heartbeat | undefined {
     cards,
     everyMs: config.heartbeat.everyMs,
     watched: () => Promise.all(logs.map(async ({ log, pollMs }) => ({ polledAt: await log.lastPolledAt(), pollMs }))),
-    async send() {
-      const signal = AbortSignal.timeout(10_000)
-      const response = await fetch(url.reveal(), { method: 'POST', redirect: 'error', signal })
-      await response.body?.cancel()
-      if (!response.ok) throw new Error(`the heartbeat monitor answered with HTTP ${response.status}`)
-    },
+    send: () => sendHeartbeat(url),
     now: Date.now,
   })
 }

@@ -59,6 +59,10 @@ export interface ClusterEvent {
   severity: Severity
   /** ISO 8601, on Proxmox's clock where it gives one. */
   at: string
+  /** ISO 8601: when the problem began, if that was before it could be reported. */
+  since?: string
+  /** With `quorum.lost`: the nodes whose HA watchdog is active, so that they reset themselves. */
+  fencing?: readonly string[]
   node?: string
   /** As HA names it: `vm:100`. */
   guest?: string

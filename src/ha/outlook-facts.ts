@@ -1,5 +1,6 @@
 import { type HaSite, sidOf } from '../guests/ha-state.ts'
 import type { Incident } from '../incidents/incidents.ts'
+import { isOutage } from '../incidents/outage.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from './outlook.ts'
 
 type Guest = HaSite['guests'][number]
@@ -13,6 +14,7 @@ export function outlookNode({ nodes, entries, manager }: HaSite, name: string): 
   return {
     name,
     state: manager?.nodes[name] === 'fence' ? 'fencing' : 'offline',
+    isOff: manager?.lrms[name]?.mode === 'shutdown',
     ...(offlineSeconds === undefined ? {} : { offlineSeconds }),
     // Once another node has taken over, nothing tells which node had it.
     ...(isManager ? { isManager } : {}),
@@ -63,16 +65,17 @@ export function outlookCluster({ entries }: HaSite): Pick<OutlookFacts, 'hasQuor
 }
 
 /**
- * The guests that run on a node, or ran there when it failed. Which guests without HA ran is known to the open incident of
- * the node; the cluster's list forgets it after a minute.
+ * The guests that run on a node, or ran there when it failed. Which guests without HA ran is known to the open incidents,
+ * and so are their names; the cluster's list forgets both.
  */
 export function outlookGuestsOfNode(site: HaSite, node: OutlookNode, incidents: readonly Incident[]): OutlookGuest[] {
-  const affected = incidents.filter((one) => one.node === node.name).flatMap((one) => one.affected)
+  const affected = incidents.filter((one) => one.node === node.name || isOutage(one)).flatMap((one) => one.affected)
+  const names = new Map(affected.filter(({ isDeleted }) => !isDeleted).map(({ guest, name }) => [guest, name]))
   const missed = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))
   const isListReliable = node.state === 'online' || affected.length === 0
   return site.guests
     .filter((guest) => guest.node === node.name && !guest.template)
     .map((guest) => ({ ...outlookGuest(site, guest), isListed: isListReliable && guest.status !== 'stopped' }))
     .filter(({ guest, haState, isListed }) => haState !== undefined || missed.has(guest) || isListed)
-    .map(({ isListed, ...guest }) => guest)
+    .map(({ isListed, ...guest }) => ({ ...guest, name: names.get(guest.guest) ?? guest.name }))
 }

@@ -12,17 +12,21 @@ export interface OutlookNode {
   offlineSeconds?: number
   /** The HA manager ran on it. Absent: unknown. */
   isManager?: boolean
+  /** It is known to be off. Otherwise an offline node may be running without a network, and so may its guests. */
+  isOff?: boolean
+  /** It is online again after a failure, so HA may have to wait for its old locks to expire. */
+  isBack?: boolean
 }
 
 /** A guest that runs on the node, or ran there when the node failed. Leave out those that run elsewhere by now. */
 export interface OutlookGuest {
   /** `vm:100`. */
   guest: string
-  name?: string
-  /** As read last. On a node that is not online it counts as false: Proxmox keeps such guests `running` for a minute. */
+  name?: string | undefined
+  /** As read last. On a node that is not online it is ignored: Proxmox keeps such guests `running` for a minute. */
   running?: boolean | undefined
   /** Proxmox's HA state (`started`, `error`, `recovery`, `freeze`…); absent: not managed by HA. */
-  haState?: string
+  haState?: string | undefined
   /** The node on which HA is expected to restart it, where that is predicted. */
   target?: string
   /** No other node can start it: a disk, a CD image or a device exists only on this node. */
@@ -96,12 +100,16 @@ export function describeOutlook(facts: OutlookFacts, reader: { words: Words; lan
     }
   }
   const isRecovering = groups.some(({ forecast }) => forecast === 'restarts')
-  if (node.state !== 'online' && actions.length === 0 && !isRecovering) {
-    actions.push(fill(outlook.powerOn, { node: node.name }))
-    commands.push(`node wake ${node.name}`)
-  }
+  const isOffline = node.state !== 'online'
+  const isUnreachable = isOffline && !node.isOff
+  const wake = `node wake ${node.name}`
+  if (isOffline && actions.length === 0 && !isRecovering) commands.push(wake)
+  if (isUnreachable) actions.unshift(fill(outlook.checkNode, { node: node.name }))
+  else if (commands.includes(wake)) actions.unshift(fill(outlook.powerOn, { node: node.name }))
+  if (commands.includes(wake) && down.length > 0) commands.push(`node recover ${node.name}`)
+  const [one, many] = isUnreachable ? [outlook.unknown, outlook.unknownMany] : [outlook.down, outlook.downMany]
   return {
-    broken: down.length === 0 ? '' : fill(down.length === 1 ? outlook.down : outlook.downMany, { guests: list(down) }),
+    broken: down.length === 0 ? '' : fill(down.length === 1 ? one : many, { guests: list(down) }),
     next: next.join(' '),
     action: actions.join(' ') || outlook.nothingToDo,
     commands: [...new Set(commands)],
@@ -150,7 +158,7 @@ function forecastOf(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: Outl
   if (!hasQuorum) return undefined
   if (isHaDisarmed) return 'disarmed'
   if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
-  if (isOnline) return 'starts'
+  if (isOnline) return node.isBack ? 'startsAfterFailure' : 'starts'
   if (haState === 'recovery') return 'noTarget'
   if (guest.isTied) return 'tied'
   return secondsToRecovery(node).to > 0 ? 'restarts' : 'overdue'

@@ -1,5 +1,5 @@
 import type { Identity } from '../core/roles.ts'
-import type { ActionResult, Incident, Notification, PersonAction } from './incidents.ts'
+import type { Act, ActionResult, Incident, Notification, PersonAction } from './incidents.ts'
 import { append, raiseVersion } from './timeline.ts'
 
 /** How long an acknowledgement is valid unless the person says otherwise. */
@@ -7,7 +7,8 @@ const ackForMs = 60 * 60_000
 
 /**
  * Applies what a person does. Notes are always accepted. The first acknowledgement and the first resolution win; others
- * learn whose it was. A person can renew their own acknowledgement. A click that is delivered twice counts once.
+ * learn whose it was. A person can renew their own acknowledgement, or take over a colleague's. A click that is
+ * delivered twice counts once.
  */
 export function applyAction(
   incident: Incident,
@@ -16,18 +17,22 @@ export function applyAction(
 ): ActionResult {
   if (isApplied(incident, action)) return { done: true, incident }
   const at = new Date(now).toISOString()
-  const { kind, by, once } = action
-  const text = kind === 'ack' ? undefined : action.text
-  const record = (until?: string) => raiseVersion(append(incident, { at, act: { kind, by, text, until, once } }))
+  const { by, once } = action
+  const record = (act: Act): Incident => raiseVersion(append(incident, { at, act: { ...act, by, once } }))
 
-  if (kind === 'note') return { done: true, incident: record() }
+  if (action.kind === 'note') return { done: true, incident: record({ kind: 'note', text: action.text }) }
   if (incident.state === 'resolved') return { done: false, why: 'resolved', incident }
-  if (kind === 'resolve') return { done: true, incident: { ...record(), state: 'resolved', resolved: { at, by } } }
+  if (action.kind === 'resolve') {
+    const recorded = record({ kind: 'resolve', text: action.text })
+    return { done: true, incident: { ...recorded, state: 'resolved', resolved: { at, by } } }
+  }
   const { ack, firstAckAt = at } = incident
   const isValid = incident.state === 'acknowledged' && ack !== undefined && Date.parse(ack.until) > now
-  if (isValid && !samePerson(ack.by, by)) return { done: false, why: 'acknowledged', incident }
+  const colleague = isValid && !samePerson(ack.by, by) ? ack.by : undefined
+  if (colleague !== undefined && action.kind === 'ack') return { done: false, why: 'acknowledged', incident }
   const until = new Date(now + (action.forMs ?? ackForMs)).toISOString()
-  return { done: true, incident: { ...record(until), state: 'acknowledged', ack: { by, at, until }, firstAckAt } }
+  const recorded = record({ kind: 'ack', until, from: colleague })
+  return { done: true, incident: { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt } }
 }
 
 /** Whether the same click or command was applied before, by a process that crashed afterwards. */

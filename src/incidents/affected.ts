@@ -10,21 +10,61 @@ export interface ObservedGuest {
   /** Undefined: unknown, its node does not answer. */
   running: boolean | undefined
   /** Seconds since it was started. */
-  uptime?: number
+  uptime?: number | undefined
   /** Proxmox's HA state; undefined: not managed by HA. */
   haState?: string | undefined
+  /** Its status in `/cluster/resources`, which for a failed node is the last one from before the failure. */
+  listedStatus?: string
+  /** Its node is not among those that answer. */
+  isUnreachable?: boolean
+  /** It was running before the events that are being applied. */
+  ranBefore?: boolean
+  /** Milliseconds, Proxmox's clock: when somebody stopped it, if a recent task says so. */
+  stopRequestedAt?: number | undefined
+  /** Milliseconds, Proxmox's clock: when a guest with its VMID was deleted or created, if a recent task says so. */
+  replacedAt?: number | undefined
 }
 
 const mostAffected = 200
 /** HA states of a guest that was stopped on request. */
 const stoppedOnRequest = new Set(['stopped', 'request_stop', 'stopping', 'disabled'])
 
-/** The guests that ran on a node, or may have, when it failed. */
-export const affectedGuestsOf = (node: string, guests: readonly ObservedGuest[] = []): Affected[] =>
-  guests
-    .filter((seen) => seen.node === node && seen.running !== false && !stoppedOnRequest.has(seen.haState ?? ''))
-    .slice(0, mostAffected)
-    .map(({ guest, name, haState }) => ({ guest, name, haState, state: 'down', from: node }))
+export const isStoppedByHa = ({ haState = '' }: ObservedGuest): boolean => stoppedOnRequest.has(haState)
+
+/**
+ * Adds the guests that ran before a failure to its incident, or updates them.
+ * @param update gives the state of each after the failure
+ */
+export function addGuests(
+  incident: Incident,
+  guests: readonly ObservedGuest[],
+  update: (guest: Affected, seen: ObservedGuest) => Affected,
+): Incident {
+  const affected = new Map(incident.affected.map((one) => [one.guest, one]))
+  for (const seen of guests) {
+    const { guest, name, node, haState } = seen
+    const known = affected.get(guest)
+    const hasRun = seen.running || seen.ranBefore || known?.state === 'running'
+    if (!hasRun || isStoppedByHa(seen)) continue
+    const before: Affected = known && !known.isDeleted ? known : { guest, name, state: 'running', from: node }
+    affected.set(guest, update({ ...before, node, haState }, seen))
+  }
+  return { ...incident, affected: [...affected.values()] }
+}
+
+/** The guest is no longer seen running. A downtime that has begun earlier goes on. */
+export function markDown(guest: Affected, since: string): Affected {
+  const unknown = { ...guest, stopped: undefined, isSeenStopped: undefined }
+  return guest.state === 'down' ? unknown : { ...unknown, state: 'down', downSince: since }
+}
+
+/** A guest that was started before it went down was only unreachable, and has had no downtime. */
+export function markRunning(guest: Affected, startedAtMs: number, { openedAt }: Incident): Affected {
+  const running: Affected = { ...guest, state: 'running', stopped: undefined, isSeenStopped: undefined }
+  const seconds = Math.round((startedAtMs - Date.parse(guest.downSince ?? openedAt)) / 1000)
+  if (guest.state !== 'down' || seconds <= 0) return running
+  return { ...running, downSeconds: (guest.downSeconds ?? 0) + seconds }
+}
 
 /** The state of the guest after an event. Events that are not listed do not change it. */
 const statesAfter: Partial<Record<EventKind, { state: Affected['state']; haState?: string }>> = {
@@ -49,20 +89,38 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
   if (guest === undefined || !isAboutRunning) return incident
   const before = incident.affected.find((one) => one.guest === guest)
   if (!before && (incident.isNotice || incident.affected.length >= mostAffected)) return incident
+  if (before?.isDeleted) return incident
   const seen = guests.find((one) => one.guest === guest)
-  const known: Affected = before ?? { guest, state: stateOf(seen) }
+  const known: Affected = before ?? { guest, state: stateOf(seen), downSince: event.at }
   const after = statesAfter[kind]
   const now: Affected = {
-    ...known,
-    state: after?.state ?? known.state,
+    ...applyState(known, event, seen, incident),
     haState: kind === 'guest.unmanaged' ? undefined : (after?.haState ?? known.haState ?? seen?.haState),
-    stopped: undefined,
     name: known.name ?? (typeof values?.name === 'string' ? values.name : seen?.name),
     from: known.from ?? event.from ?? event.node,
     node: (kind === 'guest.move-failed' ? event.from : event.to) ?? event.node ?? known.node,
-    downSeconds: event.downSeconds ?? known.downSeconds,
   }
   return { ...incident, affected: [...incident.affected.filter((one) => one !== before), now] }
+}
+
+function applyState(
+  guest: Affected,
+  event: ClusterEvent,
+  seen: ObservedGuest | undefined,
+  incident: Incident,
+): Affected {
+  const state = statesAfter[event.kind]?.state
+  if (state === undefined) return guest
+  if (state === 'off') return { ...markDown(guest, event.at), state }
+  if (state === 'down') return markDown(guest, event.at)
+  // HA also moves guests that are stopped, and a guest can fail again before its start is reported.
+  if (seen && seen.running !== true) return guest
+  const running = markRunning(guest, Date.parse(event.at), incident)
+  const { downSeconds, uncertaintySeconds = 0, planned } = event
+  if (downSeconds === undefined) return running
+  // The watcher has the exact times of the tasks, but knows only the last of several downtimes.
+  const isSameDowntime = Math.abs((running.downSeconds ?? downSeconds) - downSeconds) <= uncertaintySeconds
+  return planned || isSameDowntime ? { ...running, downSeconds } : running
 }
 
 const stateOf = (seen: ObservedGuest | undefined): Affected['state'] =>
@@ -71,32 +129,8 @@ const stateOf = (seen: ObservedGuest | undefined): Affected['state'] =>
 /** The guests that ran before the incident and do not run again yet. */
 export const guestsStillDown = ({ affected }: Incident): Affected[] => affected.filter(({ state }) => state === 'down')
 
-/** A guest counts as stopped only after this time without an event, because Proxmox may still start it at boot. */
-const startsWithinMs = 60_000
 const settledStates = ['started', 'ignored', undefined]
 
 /** It runs, and HA is not about to do anything with it. */
 export const isSettled = ({ running, haState }: ObservedGuest): boolean =>
   running === true && settledStates.includes(haState)
-
-/**
- * Updates a guest that is still down with what a node with quorum shows.
- * @param downSince ISO 8601: when its node failed
- * @param at ISO 8601: when the cluster was read
- */
-export function updateFromCluster(
-  guest: Affected,
-  seen: ObservedGuest,
-  { downSince, at, sinceLastEventMs }: { downSince: string; at: string; sinceLastEventMs: number },
-): Affected {
-  const { node, running, haState } = seen
-  if (isSettled(seen)) {
-    const uptime = seen.uptime ?? Number.POSITIVE_INFINITY
-    const sinceUp = Math.round((Date.parse(at) - Date.parse(downSince)) / 1000 - uptime)
-    const downSeconds = guest.downSeconds ?? (sinceUp > 0 ? sinceUp : undefined)
-    return { ...guest, stopped: undefined, state: 'running', node, downSeconds }
-  }
-  if (stoppedOnRequest.has(haState ?? '')) return { ...guest, stopped: undefined, state: 'off', node }
-  const isStopped = running === false && sinceLastEventMs >= startsWithinMs
-  return isStopped && !(guest.stopped && guest.node === node) ? { ...guest, stopped: true, node } : guest
-}

@@ -1,20 +1,21 @@
 import type { ClusterEvent } from '../ha/event.ts'
-import { affectedGuestsOf, guestsStillDown, type ObservedGuest, updateGuest } from './affected.ts'
+import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
 import { alertAgain, mustAlert, reopen } from './alerts.ts'
 import { endedBy, isHarmless, problemOf, subjectOf } from './effects.ts'
 import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
 import { type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { Window } from './oncall.ts'
+import { beginsOutage, followsGuests, updateOutage } from './outage.ts'
+import type { ClusterReading } from './read-cluster.ts'
 import { isWorse, type Severities, withSeverity } from './severity.ts'
 import { append, later, mostOwnLines, msBetween } from './timeline.ts'
 
-export interface Context {
+/** With what could be read of the cluster after the events. */
+export interface Context extends Partial<ClusterReading> {
   /** Milliseconds, the clock of incidents. */
   now: number
   severities: Severities
-  /** The guests as they were read last; undefined: unknown. */
-  guests?: readonly ObservedGuest[] | undefined
   /** Maintenance windows. */
   windows?: readonly Window[] | undefined
   /** Makes a short id from a value, always the same for the same value. */
@@ -66,14 +67,15 @@ function applyEvent(
   if (found?.rule.reopens) incident = reopen(incident, now)
   if (incident.state !== 'resolved' && event.severity !== 'info') {
     const problem = newProblem(incident, event)
-    if (problem) incident = addProblem(incident, problem, guests)
+    if (problem) incident = addProblem(incident, problem, event, guests ?? [])
     const isMoreSevere = !isHarmless(event) && isWorse(event.severity, incident.severity)
     if (isMoreSevere) incident = { ...incident, severity: event.severity }
     if (found && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
   }
-  incidents.set(incident.id, incident)
+  if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
+  incidents.set(incident.id, updateOutage(incident, context, event.at))
   for (const id of [incident.id, ...endProblems(incidents, event)]) {
-    incidents.set(id, resolveIfOver(incidents.get(id)!, now, event.at))
+    incidents.set(id, resolveIfOver(incidents.get(id)!, context, event.at))
   }
 }
 
@@ -114,12 +116,33 @@ function newProblem(incident: Incident, event: ClusterEvent): Problem | undefine
   return isKnown || isPartOfFailure || isAlreadyOver(incident, event) ? undefined : problem
 }
 
-/** If the problem is the failure of a node, everything that ran there counts as down until it is seen running. */
-function addProblem(incident: Incident, problem: Problem, guests: readonly ObservedGuest[] | undefined): Incident {
-  const isNodeFailure = problem.key === `node ${incident.node}`
-  const lost = isNodeFailure ? affectedGuestsOf(incident.node!, guests) : []
-  const others = incident.affected.filter(({ guest }) => !lost.some((one) => one.guest === guest))
-  return { ...incident, problems: [...incident.problems, problem], affected: [...others, ...lost] }
+/** After the failure of a node or of the whole cluster, everything that ran there counts as down until it is seen running. */
+function addProblem(
+  before: Incident,
+  problem: Problem,
+  event: ClusterEvent,
+  guests: readonly ObservedGuest[],
+): Incident {
+  const incident = { ...before, problems: [...before.problems, problem] }
+  const since = event.since ?? event.at
+  if (problem.key === `node ${incident.node}`) {
+    const lost = guests.filter(({ node }) => node === incident.node)
+    return addGuests(incident, lost, (guest) => markDown(guest, since))
+  }
+  if (!beginsOutage(event)) return incident
+  // Guests that this incident has seen running during the outage have not been down since its beginning.
+  const downSince = before.problems.some(isActive) ? event.at : since
+  return addGuests(incident, guests, (guest, { running }) => (running ? guest : markDown(guest, downSince)))
+}
+
+/** A guest that is down in another open incident has been down since the time that this one knows. */
+function continueDowntimes(incident: Incident, all: readonly Incident[]): Incident {
+  const others = all.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
+  const downSince = new Map(others.flatMap(guestsStillDown).map((one) => [one.guest, one.downSince]))
+  const affected = incident.affected.map((one) =>
+    one.state === 'down' ? { ...one, downSince: downSince.get(one.guest) ?? one.downSince } : one,
+  )
+  return { ...incident, affected }
 }
 
 /** Ends the problems that the event shows to be over, in all incidents; returns the ids of those that had one. */
@@ -135,12 +158,24 @@ function endProblems(incidents: Map<string, Incident>, event: ClusterEvent): str
 }
 
 /** Resolves an incident if all problems are over and all guests that ran before run again. */
-export function resolveIfOver(incident: Incident, now: number, at: string): Incident {
+export function resolveIfOver(
+  incident: Incident,
+  reading: Partial<ClusterReading> & { now: number },
+  at: string,
+): Incident {
   if (incident.state === 'resolved' || incident.problems.some(isActive)) return incident
   if (guestsStillDown(incident).length > 0 || mayFailBack(incident, at)) return incident
-  const resolvedAt = new Date(now).toISOString()
+  if (followsGuests(incident) && !showsRecovery(reading, incident)) return incident
+  const resolvedAt = new Date(reading.now).toISOString()
   const next = append(incident, { at: resolvedAt, act: { kind: 'recovered' } })
   return { ...next, state: 'resolved', resolved: { at: resolvedAt } }
+}
+
+/** A guest that was recovered earlier may have failed again, so all of them must be seen running at the same moment. */
+function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterReading>, incident: Incident): boolean {
+  if (isQuorate === false || nodes.some(({ name, answers }) => name === incident.node && !answers)) return false
+  const running = new Set(guests.filter((seen) => seen.running).map(({ guest }) => guest))
+  return incident.affected.every(({ guest, state }) => state === 'off' || running.has(guest))
 }
 
 /** HA moves guests back to their preferred node within this time after it returned, or not at all. */

@@ -1,6 +1,7 @@
 import type { ClusterEvent } from '../ha/event.ts'
 import { endedBy, isGuestProblem, isHarmless, problemOf, subjectOf } from './effects.ts'
 import { type Incident, isActive } from './incidents.ts'
+import { isOutage, isOutageEvent } from './outage.ts'
 import { msBetween } from './timeline.ts'
 
 /** Guests that fail within this time are assumed to have one cause. */
@@ -53,6 +54,12 @@ export const groupingRules: readonly GroupingRule[] = [
     matches: changesProblemOf,
   },
   {
+    name: 'the same outage: nodes without quorum reset themselves, and then none answers',
+    example: [{ kind: 'quorum.lost' }, { kind: 'cluster.unseen', after: 60 }],
+    among: 'open',
+    matches: (incident, event) => isOutage(incident) && isOutageEvent(event),
+  },
+  {
     name: 'a guest that leaves the failed node',
     example: [
       { kind: 'node.lost', node: 'pve1' },
@@ -81,7 +88,10 @@ export const groupingRules: readonly GroupingRule[] = [
       { kind: 'guest.moved', guest: 'vm:100', from: 'pve2', to: 'pve3' },
     ],
     among: 'open',
-    matches: ({ affected }, { guest }) => affected.some((one) => one.guest === guest),
+    matches: (incident, event) =>
+      // An outage lists all guests of the cluster, and would hide every new problem of one that runs.
+      (!isOutage(incident) || problemOf(event) === undefined) &&
+      incident.affected.some(({ guest }) => guest === event.guest),
   },
   {
     name: 'something on the failed node, or on its way there',
@@ -206,5 +216,5 @@ export function isAlreadyOver({ problems }: Incident, event: ClusterEvent): bool
 
 /** Whether the incident is about this node. Lost quorum and lost connections concern the whole cluster. */
 function isAboutNode(incident: Incident, { kind }: ClusterEvent, node: string | undefined): boolean {
-  return node !== undefined && incident.node === node && !/^(quorum\.(lost|back)|cluster\.)/.test(kind)
+  return node !== undefined && incident.node === node && !isOutageEvent({ kind })
 }

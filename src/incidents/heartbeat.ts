@@ -1,4 +1,5 @@
 import type { Outbox } from '../core/outbox.ts'
+import type { Secret } from '../core/secret.ts'
 import type { CardStore } from '../messaging/outbox.ts'
 import type { Redis } from '../store/redis.ts'
 
@@ -84,4 +85,19 @@ export class Heartbeat {
     // A probe may still be on its way, but not for long.
     return card.sent === card.version || at - Number(card.message.title) <= lateMs
   }
+}
+
+/**
+ * Sends one heartbeat. A monitor that has no route for POST gets a GET: Uptime Kuma before version 2 accepts nothing else.
+ * @throws if the monitor accepts neither
+ */
+export async function sendHeartbeat(url: Secret): Promise<void> {
+  const request = async (method: 'POST' | 'GET'): Promise<Response> => {
+    const response = await fetch(url.reveal(), { method, redirect: 'error', signal: AbortSignal.timeout(10_000) })
+    await response.body?.cancel()
+    return response
+  }
+  const posted = await request('POST')
+  const { ok, status } = [404, 405].includes(posted.status) ? await request('GET') : posted
+  if (!ok) throw new Error(`the heartbeat monitor answered with HTTP ${status}`)
 }

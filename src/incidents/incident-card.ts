@@ -2,9 +2,21 @@ import { fill } from '../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../core/message.ts'
 import { formatDuration } from '../core/time.ts'
 import { guestsStillDown } from './affected.ts'
-import { causeText, eventOf, eventText, notificationText, plural, type Reader, when } from './incident-lines.ts'
-import { type IncidentOutlook, listGuests, nodeOf, outlookOf } from './incident-outlook.ts'
+import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
+import { aboutGuests, joinSentences, listNames, nameOf } from './guest-sentences.ts'
+import {
+  causeText,
+  eventOf,
+  eventText,
+  guestTitle,
+  notificationText,
+  plural,
+  type Reader,
+  when,
+} from './incident-lines.ts'
+import { type IncidentOutlook, nodeOf, outlookOf } from './incident-outlook.ts'
 import { type Affected, type Incident, type IncidentEvent, isActive, mainEvent } from './incidents.ts'
+import { followsGuests, hasProblem, isOutage, newestEvent } from './outage.ts'
 
 /** The card of an incident as it is now: what is broken, what happens next, what to do, and buttons for what can be done. */
 export function incidentCard(incident: Incident, reader: Reader): Message {
@@ -35,8 +47,8 @@ export const eventCard = (event: IncidentEvent, reader: Reader): Message => ({
 
 /** What and on what: `Node pve1 offline: 1 VM affected, 1 recovered`. */
 export function titleOf(incident: Incident, reader: Reader): string {
-  const { more, resolvedTitle, node: titles } = reader.words.incidents
-  const { affected, timeline, left = 0, node } = incident
+  const { more, resolvedTitle, outage, node: titles } = reader.words.incidents
+  const { affected, timeline, left = 0, node, cluster } = incident
   const event = mainEvent(incident)
   const line = event ? eventText(event, incident, reader) : incident.subject
   if (incident.isNotice) {
@@ -45,11 +57,32 @@ export function titleOf(incident: Incident, reader: Reader): string {
   }
   const isNodeLost = event?.kind === 'node.lost'
   if (incident.state === 'resolved') {
-    const time = isNodeLost ? offlineTime(incident) : undefined
-    return time === undefined ? fill(resolvedTitle, { line }) : fill(titles.resolved, { node, time })
+    const offline = isNodeLost ? durationOf(incident, 'node.lost', `node ${node}`) : undefined
+    if (offline !== undefined) return fill(titles.resolved, { node, time: offline })
+    const time = durationOf(incident, 'quorum.lost', 'quorum')
+    return time === undefined ? fill(resolvedTitle, { line }) : fill(outage.resolved, { cluster, time })
   }
   if (isNodeLost) return nodeTitle(incident, line, reader)
+  if (isOutage(incident)) return outageTitle(incident, reader)
+  const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
+  if (backups.length > 0)
+    return fill(more.backups, { guests: listNames(backups.map(guestTitle), reader), node: event?.node })
   return affected.length > 1 ? `${line}: ${countGuests(affected, reader)}` : line
+}
+
+/** The event that says what state the cluster of an outage is in now. */
+function currentOutageEvent(incident: Incident): IncidentEvent | undefined {
+  if (hasProblem(incident, 'unseen')) return newestEvent(incident, 'cluster.unseen')
+  if (hasProblem(incident, 'quorum')) return newestEvent(incident, 'quorum.lost')
+  return newestEvent(incident, 'quorum.back') ?? newestEvent(incident, 'cluster.seen')
+}
+
+function outageTitle(incident: Incident, reader: Reader): string {
+  const event = currentOutageEvent(incident)
+  const line = event ? eventText(event, incident, reader) : incident.subject
+  const down = guestsStillDown(incident)
+  if (down.length === 0) return line
+  return `${line}; ${fill(reader.words.incidents.node.affected, { guests: countGuests(down, reader) })}`
 }
 
 function nodeTitle(incident: Incident, offline: string, reader: Reader): string {
@@ -69,10 +102,11 @@ function nodeTitle(incident: Incident, offline: string, reader: Reader): string 
   return counts.length === 0 ? offline : `${offline}: ${counts.join(', ')}`
 }
 
-/** How long the node of the incident was offline; undefined: it still is. */
-function offlineTime({ node, problems }: Incident): string | undefined {
-  const failures = problems.filter(({ key }) => key === `node ${node}`)
-  const [from, until] = [failures[0]?.at, failures.at(-1)?.over]
+/** From the first event of a kind until the last end of its problem; undefined: it goes on, or there was none. */
+function durationOf({ timeline, problems }: Incident, kind: string, problemKey: string): string | undefined {
+  const first = timeline.find(({ event }) => event?.kind === kind)?.event
+  const from = first?.since ?? first?.at
+  const until = problems.findLast(({ key }) => key === problemKey)?.over
   return from && until ? formatDuration((Date.parse(until) - Date.parse(from)) / 1000) : undefined
 }
 
@@ -99,20 +133,26 @@ function openText(incident: Incident, { broken }: IncidentOutlook, reader: Reade
   const sentences = [
     staleSince && fill(stale, { since: when(staleSince, reader) }),
     broken,
-    causeText(mainEvent(incident), reader),
+    causeText(explainedEvent(incident), reader),
     unpredicted && fill(beyond[unpredicted.why], unpredicted),
     isByHand && byHand,
   ]
   return sentences.filter(Boolean).join(' ')
 }
 
+/** The event whose likely cause the card names. Failed backups of guests have Proxmox's own reason for each. */
+function explainedEvent(incident: Incident): IncidentEvent | undefined {
+  if (isOutage(incident)) return currentOutageEvent(incident)
+  const event = mainEvent(incident)
+  return event?.kind === 'backup.failed' && event.guest !== undefined ? undefined : event
+}
+
 const mostDowntimes = 12
 
 /** Downtimes, and how soon somebody acknowledged the incident. */
 function resolvedText(incident: Incident, reader: Reader): string {
-  const { allRunning, downtimes, leftDown, ackedAfter, moreGuests } = reader.words.incidents
+  const { downtimes, ackedAfter, moreGuests } = reader.words.incidents
   const { affected, ack } = incident
-  const down = guestsStillDown(incident)
   const times = affected
     .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
     .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
@@ -121,11 +161,28 @@ function resolvedText(incident: Incident, reader: Reader): string {
   if (rest > 0) times.push(fill(moreGuests, { count: rest }))
   const { mtta } = timesOf(incident)
   const sentences = [
-    down.length > 0 ? fill(leftDown, { guests: listGuests(down, reader) }) : affected.length > 0 && allRunning,
+    describeOutcome(incident, reader),
     times.length > 0 && fill(downtimes, { guests: times.join(', ') }),
     mtta !== undefined && ack && fill(ackedAfter, { time: formatDuration(mtta), who: reader.nameOf(ack.by) }),
   ]
   return sentences.filter(Boolean).join(' ')
+}
+
+/** Guests are named, because an incident knows only its own: others may be down for another reason. */
+function describeOutcome(incident: Incident, reader: Reader): string {
+  const { outcome, leftDown } = reader.words.incidents
+  const { affected } = incident
+  const down = guestsStillDown(incident)
+  if (down.length > 0) return fill(leftDown, { guests: listNames(down.map(nameOf), reader) })
+  if (!followsGuests(incident)) return ''
+  const running = affected.filter(({ state }) => state === 'running')
+  const stopped = affected.filter(({ state, isDeleted }) => state === 'off' && !isDeleted)
+  const deleted = affected.filter(({ isDeleted }) => isDeleted)
+  return joinSentences([
+    aboutGuests(outcome.running, running, reader),
+    aboutGuests(outcome.stopped, stopped, reader),
+    aboutGuests(outcome.deleted, deleted, reader),
+  ])
 }
 
 /** `acknowledged by ana until …`, for cards and tables. */
@@ -148,6 +205,7 @@ function fieldsOf(incident: Incident, outlook: IncidentOutlook | undefined, read
     announced &&
     fill(announced.why === undefined ? plain : announcedWhy, { ...announced, until: when(announced.until, reader) })
   const all = [
+    { name: fields.failedBackups, value: describeFailedBackups(incident, reader) },
     { name: ha.outlook.labels.next, value: outlook?.next },
     { name: ha.outlook.labels.action, value: outlook?.action },
     { name: fields.state, value: describeState(incident, reader) },
@@ -184,13 +242,20 @@ export function timesOf({ learntAt, firstAckAt, resolved }: Incident): { mtta?: 
 }
 
 /** More commands than this stand in the text alone. */
-const mostCommands = 3
+const mostCommands = 5
 
-function actionsOf({ state }: Incident, { commands }: IncidentOutlook, { words: { actions } }: Reader): Action[] {
+export const takeOverAction = runAction('incident take')
+
+function actionsOf(
+  { state }: Incident,
+  { commands }: IncidentOutlook,
+  { words: { actions, incidents } }: Reader,
+): Action[] {
   return [
     ...(state === 'open' ? [{ id: 'ack', label: actions.ack, style: 'primary' } as const] : []),
     ...commands.slice(0, mostCommands).map(({ line, label }) => ({ id: runAction(line), label })),
     { id: 'note', label: actions.note },
     { id: 'resolve', label: actions.resolve },
+    ...(state === 'acknowledged' ? [{ id: takeOverAction, label: incidents.takeOver }] : []),
   ]
 }

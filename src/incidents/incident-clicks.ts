@@ -7,7 +7,7 @@ import { lineOfAction, type Target } from '../core/message.ts'
 import { localeOf } from '../core/read-order.ts'
 import { requireRole } from '../core/rights.ts'
 import { holds, type Role } from '../core/roles.ts'
-import { titleOf } from './incident-card.ts'
+import { takeOverAction, titleOf } from './incident-card.ts'
 import { changeIncident } from './incident-commands.ts'
 import { readerOf } from './incident-lines.ts'
 import { outlookOf } from './incident-outlook.ts'
@@ -36,12 +36,13 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
   const incident = await services.incidents.ofCard(card)
   if (!incident) return undefined
   const { id } = incident
-  const command = lineOfAction(action)
+  const isTakeOver = action === takeOverAction
+  const command = isTakeOver ? undefined : lineOfAction(action)
   const change = async (what: Pick<PersonAction, 'kind'> & { text?: string }) => {
     await changeIncident(id, { ...what, by: identity, once: event } as PersonAction, { target, card }, locale, services)
   }
   return {
-    line: command ?? `incident ${action} ${id}`,
+    line: command ?? `${commandOf(action)} ${id}`,
     isRepeatable: command !== undefined,
     async take() {
       await checkRole(clicked, incident, locale, services)
@@ -51,7 +52,8 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
       if (!isOffered || isDoubleClickOnNextButton(incident, clicked, services.oncall.now())) {
         throw new Refused('card-changed', { incident: id })
       }
-      if (command !== undefined) return executeLine(command, clicked, locale, services)
+      if (command !== undefined) return runCommand(command, clicked, incident, locale, services)
+      if (isTakeOver) return change({ kind: 'take' })
       const text = values?.[noteField]?.trim()
       switch (action) {
         case 'ack':
@@ -66,6 +68,23 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
       }
     },
   }
+}
+
+const commandOf = (action: Click['action']): string => lineOfAction(action) ?? `incident ${action}`
+
+/** A VMID on the card means the guest that had it when the incident learnt of it, in the cluster of the incident. */
+function runCommand(
+  command: string,
+  clicked: Click,
+  { cluster, affected, problems, openedAt }: Incident,
+  locale: Locale,
+  services: DispatchServices,
+): Promise<void> {
+  const line = services.clusterNames.length > 1 ? `${command} cluster:${cluster}` : command
+  const isSubject = (name: string): boolean => name.endsWith(`:${command.split(' ').at(-1)}`)
+  const downSince = affected.find(({ guest }) => isSubject(guest))?.downSince
+  const seenAt = downSince ?? problems.findLast(({ key }) => isSubject(key))?.at ?? openedAt
+  return executeLine(line, clicked, locale, services, Math.floor(Date.parse(seenAt) / 1000))
 }
 
 /** The answer to "Resolve although the problem is not over?". */
@@ -98,7 +117,7 @@ async function checkRole(clicked: Click, incident: Incident, { language }: Local
   const roles = await rolesFor(clicked, incident, services)
   if (roles.some(isOperator)) return
   const place = { cluster: incident.cluster, channel: target }
-  requireRole(roles[0], { command: `incident ${action}`, needs: 'operator', identity, place, language }, services)
+  requireRole(roles[0], { command: commandOf(action), needs: 'operator', identity, place, language }, services)
 }
 
 /** Whether the card still suggests this command. */

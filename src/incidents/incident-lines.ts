@@ -24,7 +24,8 @@ export const readerOf = (words: Record<Language, Words>, access: Access, { langu
 /** `VM 100 (web1)`, `CT 101 (dns)`. */
 export function guestTitle({ guest, name }: Pick<Affected, 'guest' | 'name'>): string {
   const [type, vmid] = guest.split(':')
-  return `${type!.toUpperCase()} ${vmid}${name === undefined ? '' : ` (${name})`}`
+  const number = `${type!.toUpperCase()} ${vmid}`
+  return name === undefined || name === number ? number : `${number} (${name})`
 }
 
 /** Of two texts, the one for a single thing or the one for several. */
@@ -125,12 +126,13 @@ export function eventText(event: IncidentEvent, incident: Pick<Incident, 'node' 
 }
 
 function templateOf(
-  { kind, planned, cause, values, to }: IncidentEvent,
+  { kind, planned, cause, values, to, guest }: IncidentEvent,
   { node }: Pick<Incident, 'node'>,
   { incidents }: Words,
 ): string {
   const { more } = incidents
   if (kind === 'node.lost' && planned) return more.plannedLost
+  if (kind === 'backup.failed' && guest === undefined) return more.backupJob
   if (kind === 'cluster.unseen' && cause !== undefined) return more.unread
   if (kind === 'quorum.margin' && Number(values?.margin) > 0) return more.marginBack
   if (kind === 'guest.moved' && node !== undefined && to === node) return more.failedBack
@@ -165,9 +167,10 @@ function manyText(event: IncidentEvent, count: number, incident: Incident, reade
   return many ? fill(many, { count }) : fill(times, { count, line: eventText(event, incident, reader) })
 }
 
-function actText({ kind, by, text, until }: Act, reader: Reader): string {
+function actText({ kind, by, from, text, until }: Act, reader: Reader): string {
   const { acts } = reader.words.incidents
   const who = by === undefined ? '' : reader.nameOf(by)
+  if (from !== undefined) return fill(acts.take, { who, from: reader.nameOf(from), until: when(until!, reader) })
   const template = kind === 'resolve' && text !== undefined ? acts.resolveWhy : acts[kind]
   return fill(template, { who, text, until: until === undefined ? undefined : when(until, reader) })
 }

@@ -1,9 +1,11 @@
-import { fill, type Values } from '../core/language.ts'
-import { formatDuration } from '../core/time.ts'
+import { fill } from '../core/language.ts'
 import { describeOutlook, type OutlookNode } from '../ha/outlook.ts'
 import { guestsStillDown } from './affected.ts'
-import { guestTitle, plural, type Reader, valuesOf, when } from './incident-lines.ts'
+import { failedBackupsOf } from './failed-backups.ts'
+import { aboutGuests, describeGuests, isKnownStopped, joinSentences, listNames, nameOf } from './guest-sentences.ts'
+import { plural, type Reader, valuesOf } from './incident-lines.ts'
 import { type Affected, type Incident, mainEvent } from './incidents.ts'
+import { hasProblem, isOutage, newestEvent, selfFencingTime } from './outage.ts'
 
 /** What an incident means for people, in this order. Empty parts are left out. */
 export interface IncidentOutlook {
@@ -18,6 +20,7 @@ export interface IncidentOutlook {
 
 /** What is broken, what happens next and what to do, as far as the incident shows. */
 export function outlookOf(incident: Incident, reader: Reader): IncidentOutlook {
+  if (isOutage(incident)) return outageOutlook(incident, reader)
   // A node that was removed from the cluster cannot be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
   const isNodeLost = mainEvent(incident)?.kind === 'node.lost' && !isRemoved
@@ -40,65 +43,104 @@ export function nodeOf(incident: Incident): OutlookNode {
   const seconds = lost && newest ? Math.round((Date.parse(newest.at) - Date.parse(lost.at)) / 1000) : 0
   // A node that was shut down gives its HA lock back, which saves the minute that fencing waits for it.
   const offlineSeconds = overdue ? Number.POSITIVE_INFINITY : seconds + (lost?.planned ? 60 : 0)
-  return { name: node!, state, offlineSeconds }
+  return { name: node!, state, offlineSeconds, isOff: lost?.planned === true }
 }
 
 function nodeOutlook(incident: Incident, reader: Reader): IncidentOutlook {
-  const { unreachable, startsAtBoot, failingBack } = reader.words.incidents
+  const { incidents, ha } = reader.words
   const node = nodeOf(incident)
-  const down = guestsStillDown(incident)
   const isOnline = node.state === 'online'
-  /** Proxmox may still start them with the node. */
-  const starting = isOnline ? down.filter(({ haState, stopped }) => haState === undefined && !stopped) : []
-  const guests = down
-    .filter((one) => !starting.includes(one))
-    .map(({ guest, name, haState }) => ({
-      guest,
-      ...(name === undefined ? {} : { name }),
-      ...(haState === undefined ? {} : { haState }),
-      running: false,
-    }))
-  const outlook = describeOutlook({ node, guests, hasQuorum: true }, reader)
-  const isUnreachable = node.state === 'offline' || node.state === 'fencing'
-  const since = when(mainEvent(incident)!.at, reader)
-  const broken = isUnreachable && down.length > 0 ? aboutGuests(unreachable, down, reader, { since }) : outlook.broken
-  const next = [
-    outlook.next,
-    starting.length > 0 && aboutGuests(startsAtBoot, starting, reader),
-    isOnline && down.length === 0 && fill(failingBack, { node: node.name }),
-  ]
+  const outlook = guestsOutlook(incident, isOnline ? [] : [node], reader)
+  // What HA does next depends on quorum, which another incident is about.
+  if (incident.staleSince !== undefined) return { ...outlook, next: '', action: ha.outlook.restoreQuorum }
+  const isAllRunning = isOnline && guestsStillDown(incident).length === 0
+  return isAllRunning ? { ...outlook, next: fill(incidents.failingBack, { node: node.name }) } : outlook
+}
+
+/** For a cluster with quorum: the outlook of each offline node, and of each node with guests that are down. */
+function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], reader: Reader): IncidentOutlook {
+  const { incidents, ha } = reader.words
+  const nodeNameOf = ({ node, from }: Affected): string => node ?? from ?? ''
+  const isOffline = (guest: Affected): boolean => offline.some(({ name }) => name === nodeNameOf(guest))
+  const mayStartAtBoot = (guest: Affected): boolean => !isOffline(guest) && !guest.haState && !guest.stopped
+  const down = guestsStillDown(incident)
+  // If the node to which a guest went has failed as well, the incident of that node says what happens next.
+  const waiting = down.filter((guest) => !mayStartAtBoot(guest) && (isOffline(guest) || isKnownStopped(guest)))
+  const names = new Set([...offline.map(({ name }) => name), ...waiting.map(nodeNameOf)])
+  const outlooks = [...names].map((name) => {
+    const node: OutlookNode = offline.find((one) => one.name === name) ?? { name, state: 'online', isBack: true }
+    const guests = waiting.filter((guest) => nodeNameOf(guest) === name).map((guest) => ({ ...guest, running: false }))
+    return describeOutlook({ node, guests, hasQuorum: true }, reader)
+  })
+  const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
+  const starting = down.filter(mayStartAtBoot)
+  const otherwise = starting.length > 0 ? incidents.waitForBoot : ha.outlook.nothingToDo
   return {
-    broken: [broken, ...runningText(incident, reader)].filter(Boolean).join(' '),
-    next: next.filter(Boolean).join(' '),
-    action: outlook.action,
-    commands: outlook.commands.flatMap((line) => buttonFor(line, incident, reader)),
+    broken: describeGuests(incident, reader),
+    next: joinSentences([...outlooks.map(({ next }) => next), aboutGuests(incidents.startsAtBoot, starting, reader)]),
+    action: joinSentences(actions) || otherwise,
+    commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => buttonFor(line, incident, reader)),
   }
 }
 
-/** One sentence for each node that guests run on now: `web1 runs on pve2 (downtime 2 min 56 s).` */
-function runningText({ affected }: Incident, reader: Reader): string[] {
-  const { runningNow, runningAfter } = reader.words.incidents
-  const running = affected.filter(({ state, node }) => state === 'running' && node !== undefined)
-  const nodes = [...new Set(running.map(({ node }) => node!))].sort()
-  return nodes.map((node) => {
-    const guests = running.filter((one) => one.node === node)
-    const [only] = guests
-    if (guests.length > 1 || only!.downSeconds === undefined) {
-      return aboutGuests(runningNow, guests, reader, { node })
-    }
-    const down = formatDuration(only!.downSeconds)
-    return fill(runningAfter, { guests: only!.name ?? guestTitle(only!), node, down })
-  })
+function outageOutlook(incident: Incident, reader: Reader): IncidentOutlook {
+  if (hasProblem(incident, 'unseen')) return unseenOutlook(incident, reader)
+  const missing = (incident.outage?.nodes ?? []).filter(({ answers }) => !answers).map(({ name }) => name)
+  if (hasProblem(incident, 'quorum')) return lostQuorumOutlook(incident, missing, reader)
+  const offline = missing.map((name): OutlookNode => ({ name, state: 'offline' }))
+  return guestsOutlook(incident, offline, reader)
 }
 
+/** It has no buttons, because every command needs a node that answers. */
+function unseenOutlook(incident: Incident, reader: Reader): IncidentOutlook {
+  const { advice, refusals, outage } = reader.words.incidents
+  const { next, action } = advice['cluster.unseen']
+  const refusal = (refusals as Record<string, string>)[newestEvent(incident, 'cluster.unseen')?.cause ?? '']
+  if (refusal !== undefined) return { broken: '', next, action: refusal, commands: [] }
+  const nodes = (incident.outage?.nodes ?? []).map(({ name }) => name)
+  const broken = joinSentences([aboutNodes(outage.missing, nodes, reader), describeGuests(incident, reader)])
+  return { broken, next, action, commands: [] }
+}
+
+function lostQuorumOutlook(incident: Incident, missing: readonly string[], reader: Reader): IncidentOutlook {
+  const { advice, outage } = reader.words.incidents
+  const { resetting = [], isSplit = false } = incident.outage ?? {}
+  const endangered = incident.affected.filter(({ state, node = '' }) => state === 'running' && resetting.includes(node))
+  const stoppedOn = new Set(incident.affected.filter(isKnownStopped).map(({ node = '' }) => node))
+  const reset = [...stoppedOn].filter((node) => selfFencingTime(incident, node) && !resetting.includes(node))
+  const lines = missing.map((node) => `node wake ${node}`)
+  if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
+  const action = joinSentences([isSplit && outage.repairNetwork, aboutNodes(outage.check, missing, reader)])
+  return {
+    broken: joinSentences([
+      aboutNodes(outage.missing, missing, reader),
+      isSplit && outage.split,
+      aboutNodes(outage.reset, reset, reader),
+      describeGuests(incident, reader),
+    ]),
+    next: joinSentences([
+      aboutNodes(outage.resetting, resetting, reader),
+      aboutGuests(outage.willStop, endangered, reader),
+      advice['quorum.lost'].next,
+    ]),
+    action: action || advice['quorum.lost'].action,
+    commands: lines.flatMap((line) => buttonFor(line, incident, reader)),
+  }
+}
+
+/** A sentence about some nodes; empty if there are none. */
+const aboutNodes = (texts: readonly string[], nodes: readonly string[], reader: Reader): string =>
+  nodes.length === 0 ? '' : fill(plural(texts, nodes.length), { nodes: listNames(nodes, reader) })
+
 /** Only commands that do no harm get a button; the text shows the others. */
-function buttonFor(line: string, { affected, node }: Incident, { words }: Reader): { line: string; label: string }[] {
-  const { start, powerOn } = words.incidents
-  const [type, verb, vmid] = line.split(' ')
-  if (type === 'node' && verb === 'wake') return [{ line, label: fill(powerOn, { node: node! }) }]
+function buttonFor(line: string, { affected }: Incident, { words }: Reader): IncidentOutlook['commands'] {
+  const { start, powerOn, staysDown } = words.incidents
+  const [type, verb, subject] = line.split(' ')
+  if (verb === 'wake') return [{ line, label: fill(powerOn, { node: subject }) }]
+  if (verb === 'recover') return [{ line, label: fill(staysDown, { node: subject }) }]
   if (verb !== 'start') return []
-  const guest = affected.find((one) => one.guest === `${type}:${vmid}`)
-  return [{ line, label: fill(start, { guest: guest?.name ?? `${type!.toUpperCase()} ${vmid}` }) }]
+  const guest = `${type}:${subject}`
+  return [{ line, label: fill(start, { guest: nameOf(affected.find((one) => one.guest === guest) ?? { guest }) }) }]
 }
 
 /** For incidents that are not about a failed node: by the kind of their first event. */
@@ -107,24 +149,9 @@ function adviceFor(incident: Incident, reader: Reader): IncidentOutlook {
   const advice = (reader.words.incidents.advice as Record<string, { next: string; action: string }>)[incident.kind]
   if (!event || !advice) return { broken: '', next: '', action: '', commands: [] }
   const values = valuesOf(event, incident, reader)
-  return { broken: '', next: fill(advice.next, values), action: fill(advice.action, values), commands: [] }
+  const commands = failedBackupsOf(incident).map((one) => ({
+    line: `backup run ${one.guest.split(':')[1]}`,
+    label: fill(reader.words.incidents.backUp, { guest: nameOf(one) }),
+  }))
+  return { broken: '', next: fill(advice.next, values), action: fill(advice.action, values), commands }
 }
-
-const mostNames = 6
-
-/** `web1, db1 and 3 more`, each with its downtime where that is known. */
-export function listGuests(guests: readonly Affected[], { words, language }: Reader): string {
-  const { withDowntime, moreGuests } = words.incidents
-  const names = guests.slice(0, mostNames).map((one) => {
-    const guest = one.name ?? guestTitle(one)
-    if (one.state !== 'running' || one.downSeconds === undefined) return guest
-    return fill(withDowntime, { guest, down: formatDuration(one.downSeconds) })
-  })
-  const rest = guests.length - names.length
-  const list = new Intl.ListFormat(language, { type: 'conjunction' }).format(names)
-  return rest > 0 ? `${list} ${fill(moreGuests, { count: rest })}` : list
-}
-
-/** @param texts the text for one guest, and the one for several */
-const aboutGuests = (texts: readonly string[], guests: readonly Affected[], reader: Reader, values: Values = {}) =>
-  fill(plural(texts, guests.length), { ...values, guests: listGuests(guests, reader) })

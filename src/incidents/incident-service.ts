@@ -16,7 +16,12 @@ interface Options {
   now(): number
 }
 
-const auditKinds: Record<PersonAction['kind'], AuditKind> = { ack: 'acknowledged', note: 'noted', resolve: 'resolved' }
+const auditKinds: Record<PersonAction['kind'], AuditKind> = {
+  ack: 'acknowledged',
+  take: 'acknowledged',
+  note: 'noted',
+  resolve: 'resolved',
+}
 
 /** Reads and changes incidents for commands, buttons and on-call. A change that another process forestalled is repeated. */
 export class IncidentService implements Incidents {

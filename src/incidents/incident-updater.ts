@@ -4,8 +4,9 @@ import type { Outbox } from '../core/outbox.ts'
 import type { ClusterEvent } from '../ha/event.ts'
 import type { EventLog } from '../ha/watch/event-log.ts'
 import { pause } from '../store/pause.ts'
-import { applyEvents } from './apply-events.ts'
-import { GuestCache, type ReadGuests } from './guest-cache.ts'
+import { guestsStillDown } from './affected.ts'
+import { applyEvents, type Context } from './apply-events.ts'
+import { ClusterObserver, type ReadCluster } from './cluster-observer.ts'
 import type { CommittedEvents, IncidentStore, ReadPosition } from './incident-store.ts'
 import { type Incident, isActive } from './incidents.ts'
 import type { Window } from './oncall.ts'
@@ -30,7 +31,7 @@ interface Options {
   showExpected(expectation: Expectation, event: ClusterEvent): Promise<void>
   /** Maintenance windows. */
   windows(): Promise<readonly Window[]>
-  readGuests: ReadGuests
+  readCluster: ReadCluster
   audit: WriteAudit
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
@@ -58,12 +59,14 @@ const watcherStoppedAfterMs = 30_000
 export class IncidentUpdater {
   readonly #options: Options
   readonly #stop = new AbortController()
-  readonly #guests: GuestCache
+  readonly #observer: ClusterObserver
+  readonly #damagedIds = new Set<string>()
   #done: Promise<unknown> | undefined
 
   constructor(options: Options) {
     this.#options = options
-    this.#guests = new GuestCache(options.readGuests, options.now, this.#stop.signal)
+    const readWatchState = async (): Promise<object> => (await options.events.loadState()).state ?? {}
+    this.#observer = new ClusterObserver({ ...options, readWatchState, signal: this.#stop.signal })
   }
 
   start(): this {
@@ -109,25 +112,55 @@ export class IncidentUpdater {
   }
 
   async #apply(events: readonly ClusterEvent[]): Promise<{ before: Incident[]; after: Incident[] }> {
-    const { store, cluster, severities, makeId, windows } = this.#options
-    const guests = await this.#guests.guestsFor(events)
-    const now = this.#options.incidentNow()
-    const before = await store.recent(cluster, now)
-    const context = { severities, guests, windows: await windows(), makeId, now }
-    const after = applyEvents(before, events, context)
+    const { store, severities, makeId, windows } = this.#options
+    const reading = await this.#observer.readFor(events, await this.#recent())
+    // Reading takes a moment, in which people may have changed an incident.
+    const before = await this.#recent()
+    const context = { ...reading, severities, windows: await windows(), makeId, now: this.#options.incidentNow() }
+    const after = this.#applyToIntact(before, events, context)
     // After a lost position, events are read again whose incidents ended long ago: these are not new.
     const existing = await store.getAll(after.filter(({ version }) => version === 1).map(({ id }) => id))
     if (existing.length === 0) return { before, after }
     const all = [...before, ...existing]
-    return { before: all, after: applyEvents(all, events, context) }
+    return { before: all, after: this.#applyToIntact(all, events, context) }
+  }
+
+  /** A damaged incident must not keep a new failure from being announced, so the events are then applied without it. */
+  #applyToIntact(incidents: readonly Incident[], events: readonly ClusterEvent[], context: Context): Incident[] {
+    try {
+      return applyEvents(incidents, events, context)
+    } catch {
+      const intact = incidents.filter((one) => this.#isIntact(one, () => applyEvents([one], events, context)))
+      return applyEvents(intact, events, context)
+    }
+  }
+
+  /** The incidents that may still change, without those whose lists cannot be read. */
+  async #recent(): Promise<Incident[]> {
+    const { store, cluster, incidentNow } = this.#options
+    const incidents = await store.recent(cluster, incidentNow())
+    return incidents.filter((one) => this.#isIntact(one, () => [one.problems.map(isActive), guestsStillDown(one)]))
+  }
+
+  /** Whether `use` works for the incident. A failure is logged once for each incident. */
+  #isIntact({ id }: Incident, use: () => unknown): boolean {
+    try {
+      use()
+      return true
+    } catch (error) {
+      if (!this.#damagedIds.has(id))
+        this.#options.log.error({ incident: id, err: error }, 'a damaged incident is skipped')
+      this.#damagedIds.add(id)
+      return false
+    }
   }
 
   /** The next events without those that jobs expected. Undefined: there is nothing to apply or store. */
   async #nextEvents(position: ReadPosition) {
-    const { events, store, cluster, now, incidentNow, expectations, showExpected } = this.#options
+    const { events, now, expectations, showExpected } = this.#options
     const logged = await events.read(position.cursor, mostEvents)
     if (logged.length === 0 && position.pending.length === 0) return undefined
-    const problems = (await store.recent(cluster, incidentNow())).flatMap((one) => one.problems).filter(isActive)
+    const problems = (await this.#recent()).flatMap((one) => one.problems).filter(isActive)
     const { expected, unexpected, pending } = separateExpected(
       logged.map(({ event }) => event),
       await expectations(),
@@ -148,20 +181,26 @@ export class IncidentUpdater {
 
   /** Changes that need no event: expired acknowledgements, guests that run again, outdated data. Posts what was not shown. */
   async refresh(): Promise<void> {
-    const { store, cluster, incidentNow, windows } = this.#options
-    this.#guests.refreshInBackground()
+    const { store, cluster, windows } = this.#options
     // An expected problem that lasts too long becomes an incident without another event.
     if ((await store.readPosition(cluster)).pending.length > 0) await this.processEvents()
-    const before = await store.recent(cluster, incidentNow())
-    if (before.length > 0) {
-      const observation = { ...(await this.#observe(before)), windows: await windows() }
-      const after = before.map((incident) => refreshIncident(incident, observation))
-      for (const changed of after.filter((one, i) => one !== before[i])) await this.#commit(before, [changed])
+    const open = (await this.#recent()).filter(({ state }) => state !== 'resolved')
+    // One incident that fails must not stop the others, so the first error is thrown at the end.
+    const errors: unknown[] = []
+    const keepError = (error: unknown): void => void errors.push(error)
+    if (open.length > 0) {
+      const observation = { ...(await this.#observe(open)), windows: await windows() }
+      for (const incident of open) await this.#refreshOne(incident, observation).catch(keepError)
     }
     for (const incident of await store.notShown()) {
-      // One that cannot be shown must not keep the others from being shown.
-      if (incident.cluster === cluster) await this.#post(incident).catch(this.#logError)
+      if (incident.cluster === cluster) await this.#post(incident).catch(keepError)
     }
+    if (errors.length > 0) throw errors[0]
+  }
+
+  async #refreshOne(incident: Incident, observation: Observation): Promise<void> {
+    const after = refreshIncident(incident, observation)
+    if (after !== incident) await this.#commit([incident], [after])
   }
 
   /** False, and nothing is stored, if another worker was faster. */
@@ -169,7 +208,8 @@ export class IncidentUpdater {
     const { store, cluster } = this.#options
     const changes = after.map((one) => ({ before: before.find(({ id }) => id === one.id), after: one }))
     if (!(await store.commit(cluster, changes, read))) return false
-    for (const incident of after) await this.#post(incident)
+    // `refresh` posts a card again that fails here.
+    for (const incident of after) await this.#post(incident).catch(this.#logError)
     return true
   }
 
@@ -178,7 +218,7 @@ export class IncidentUpdater {
     return postIncident(incident, posts, outbox, store)
   }
 
-  /** Whether the data is current, and the guests if an incident could end because of them. */
+  /** Whether the data is current, and the guests if an incident depends on them. */
   async #observe(incidents: readonly Incident[]): Promise<Observation> {
     const { events, now, incidentNow, pollMs } = this.#options
     const [view, polledAt] = await Promise.all([events.view(), events.lastPolledAt()])
@@ -186,11 +226,10 @@ export class IncidentUpdater {
     const isWatcherStopped = polledAt !== undefined && now() - polledAt > Math.max(watcherStoppedAfterMs, pollMs * 5)
     if (isWatcherStopped) return { ...observation, staleSince: new Date(polledAt).toISOString() }
     if (view === undefined) return observation
-    if (view.state !== 'fresh') {
-      const isStale = now() - Date.parse(view.since) > staleAfterMs
-      return isStale ? { ...observation, staleSince: view.since } : observation
-    }
-    const guests = incidents.some(needsGuests) ? await this.#guests.readAgain() : undefined
-    return { ...observation, seenAt: view.clock ?? view.lastSeen, guests }
+    const reading = view.state === 'unseen' ? {} : await this.#observer.readIfDue(incidents.filter(needsGuests))
+    const seen = { ...observation, ...reading, seenAt: view.clock ?? view.lastSeen }
+    if (view.state === 'fresh') return seen
+    if (now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs) return { ...seen, isQuorate: false }
+    return { ...seen, isQuorate: false, isUnseen: view.state === 'unseen', staleSince: view.since }
   }
 }

@@ -13,7 +13,7 @@ export const incidents = {
     'guest.recovered': ['HA restarts {guest} on {to}', 'HA restarts {count} guests on other nodes'],
     'guest.running': ['{guest} recovered on {node}', '{count} guests recovered'],
     'guest.moved': ['{guest} migrated from {from} to {to}', '{count} guests migrated'],
-    'guest.move-failed': ['{guest} could not migrate and still runs on {from}', '{count} guests could not migrate'],
+    'guest.move-failed': ['{guest} could not migrate and stays on {from}', '{count} guests could not migrate'],
     'guest.error': ['{guest} is in HA state "error"', '{count} guests are in HA state "error"'],
     'guest.error-cleared': ['The HA error of {guest} was cleared', 'The HA errors of {count} guests were cleared'],
     'guest.no-target': ['HA finds no node that may run {guest}', 'HA finds no node that may run {count} guests'],
@@ -39,13 +39,15 @@ export const incidents = {
     'qdevice.back': 'The QDevice of {cluster} votes again',
     'replication.failed': 'Replication of {guest} failed',
     'replication.done': 'Replication of {guest} works again',
-    'backup.failed': 'Backup {guest} failed on {node}',
+    'backup.failed': ['Backup of {guest} failed on {node}', 'Backups of {count} guests failed'],
     'backup.done': 'A later backup of {guest} succeeded on {node}',
     'drill.started': 'Drill started: {node}',
     'drill.ended': 'Drill ended: {node}',
   },
   /** The same where the event says more. */
   more: {
+    backupJob: 'A backup job failed on {node}',
+    backups: 'Backup of {guests} failed on {node}',
     unread: 'Cluster {cluster} cannot be read',
     plannedLost: 'Node {node} was shut down',
     marginBack: 'Cluster {cluster} keeps its quorum again if one more node fails',
@@ -58,7 +60,7 @@ export const incidents = {
   /** What happens next by itself, and what to do, by the kind of event that began the incident. */
   advice: {
     'quorum.lost': {
-      next: 'Guests keep running, but nothing can be started or changed. Nodes that run HA guests reset themselves after 60 s.',
+      next: 'Until quorum is back, nothing can be started or changed, and HA recovers nothing.',
       action: 'Power on the nodes that are offline, or repair the network between them. `quorum` shows which.',
     },
     'quorum.margin': {
@@ -100,7 +102,7 @@ export const incidents = {
     },
     'cluster.unseen': {
       next: 'Quorum keeps trying. What the cluster does meanwhile is unknown.',
-      action: 'Check the network between Quorum and the nodes: `doctor`',
+      action: 'Check that the nodes have power, then the network between Quorum and them: `doctor`',
     },
     'task.failed': { next: 'HA tries again by itself.', action: 'If it fails again, look at the reason: `why {vmid}`' },
     'storage.lost': {
@@ -120,6 +122,34 @@ export const incidents = {
       action: 'Correct the cause and run the backup again.',
     },
   },
+  /** What to do when the nodes answer and Quorum still cannot read them. */
+  refusals: {
+    'token-refused':
+      'In Proxmox, check Datacenter → Permissions → API Tokens. If the token is gone, give Quorum a new one and restart it. Then: `doctor`',
+    'token-forbidden': 'Give the token its role again. `doctor` shows how.',
+    'certificate-refused':
+      'If the certificate was renewed, put its fingerprint or its CA into the configuration of Quorum. `doctor` shows the certificate.',
+  },
+  /** The cluster has lost quorum, or no node answers. */
+  outage: {
+    missing: ['Node {nodes} is off or unreachable.', 'Nodes {nodes} are off or unreachable.'],
+    split: 'The nodes that respond do not all reach each other.',
+    resetting: [
+      '{nodes} resets itself about 60 s after the loss of quorum (self-fencing by HA).',
+      '{nodes} reset themselves about 60 s after the loss of quorum (self-fencing by HA).',
+    ],
+    willStop: ['{guests} stops then.', '{guests} stop then.'],
+    reset: [
+      '{nodes} has probably reset itself (self-fencing).',
+      '{nodes} have probably reset themselves (self-fencing).',
+    ],
+    check: [
+      'Check {nodes}: if it is off, power it on; if it is on, check its network cable and switch.',
+      'Check {nodes}: if they are off, power them on; if they are on, check their network cables and switch.',
+    ],
+    repairNetwork: 'Check the cluster network (cables, switch) and the service corosync on each node.',
+    resolved: 'Resolved: cluster {cluster} had no quorum for {time}',
+  },
   /** Likely causes, by code. */
   causes: {
     'storage-missing': 'Likely cause: a storage that it needs does not exist there.',
@@ -136,6 +166,7 @@ export const incidents = {
     'timed-out': 'It timed out for an unknown reason.',
     'start-failed': 'It did not start on the nodes that were tried.',
     'token-refused': 'Its nodes respond, but refuse the token: it is wrong, expired or disabled.',
+    'token-forbidden': 'Its nodes respond, but the token lacks the privilege Sys.Audit.',
     'certificate-refused': 'Its nodes show a certificate that is not trusted.',
     'one-witness': 'Only one node responds, so no other node confirms this.',
     'lost-lock': 'The node lost its HA lock, so HA does nothing there.',
@@ -153,11 +184,12 @@ export const incidents = {
   },
   acts: {
     ack: 'Acknowledged by {who} until {until}',
+    take: 'Taken over from {from} by {who} until {until}',
     note: 'Note by {who}: {text}',
     resolve: 'Resolved by {who}',
     resolveWhy: 'Resolved by {who}: {text}',
     expired: 'The acknowledgement by {who} has expired',
-    recovered: 'Resolved automatically: everything that ran before runs again',
+    recovered: 'Resolved automatically',
   },
   /** Who was notified, and how that went. */
   told: {
@@ -174,6 +206,7 @@ export const incidents = {
     severity: 'Severity',
     cluster: 'Cluster',
     since: 'Since',
+    failedBackups: 'Not backed up',
     told: 'On call',
     announced: 'Maintenance',
     previous: 'Earlier incident',
@@ -185,7 +218,7 @@ export const incidents = {
     online: 'Node {node} is online again',
     resolved: 'Resolved: node {node} was offline for {time}',
     affected: '{guests} affected',
-    notRunning: '{guests} not running yet',
+    notRunning: '{guests} not seen running yet',
     stopped: '{guests} still stopped',
     recovered: '{count} recovered',
   },
@@ -197,6 +230,7 @@ export const incidents = {
   },
   resolvedTitle: 'Resolved: {line}',
   unreachable: ['{guests} is down or unreachable since {since}.', '{guests} are down or unreachable since {since}.'],
+  notRunning: ['{guests} is not running.', '{guests} are not running.'],
   runningNow: ['{guests} runs on {node}.', '{guests} run on {node}.'],
   runningAfter: '{guests} runs on {node} (downtime {down}).',
   /** `{guests}`: `web1 (downtime 2 min)`. */
@@ -206,10 +240,15 @@ export const incidents = {
     '{guests} are not managed by HA. They start now only if they are set to start at boot.',
   ],
   failingBack: 'HA may move guests back to {node} within 2 minutes.',
-  allRunning: 'Everything that ran before is running.',
+  waitForBoot: 'Wait a minute: this card then offers to start what is still stopped.',
+  outcome: {
+    running: ['{guests} is running.', '{guests} are running.'],
+    stopped: ['{guests} was stopped on request.', '{guests} were stopped on request.'],
+    deleted: ['{guests} was deleted.', '{guests} were deleted.'],
+  },
   downtimes: 'Downtime: {guests}.',
   ackedAfter: 'Acknowledged after {time} by {who}.',
-  leftDown: 'Not running: {guests}.',
+  leftDown: 'Not seen running: {guests}.',
   /** Asked before a failure that goes on is resolved. */
   resolveAsk: 'Resolve: {title}?',
   resolveBroken: 'It is not over. If you resolve it, nobody is alerted about it any more.',
@@ -219,11 +258,14 @@ export const incidents = {
   isAcknowledged: 'acknowledged by {who} until {until}',
   isResolved: 'resolved by {who}, {at}',
   isRecovered: 'resolved automatically, {at}',
-  stale: 'The cluster has not been seen since {since}. The rest of this card may be out of date.',
+  stale: 'No node with quorum has been seen since {since}. The rest of this card may be out of date.',
   byHand: 'Proxmox does not show when this is over: press Resolve when it is.',
   moreGuests: 'and {count} more',
   start: 'Start {guest}',
   powerOn: 'Power on {node}',
+  staysDown: 'If {node} stays down',
+  backUp: 'Back up {guest}',
+  takeOver: 'Take over',
   note: 'Note',
   noteAsk: 'Note for incident {incident}: {title}',
   pressButton: 'Press "{label}" on its card',

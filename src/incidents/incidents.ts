@@ -11,6 +11,8 @@ export interface Act {
   kind: 'ack' | 'note' | 'resolve' | 'expired' | 'recovered'
   /** Absent: it happened by itself. */
   by?: Identity | undefined
+  /** The person from whom an acknowledgement took the incident over. */
+  from?: Identity | undefined
   /** The note, or the reason for resolving. */
   text?: string | undefined
   /** ISO 8601: when an acknowledgement ends. */
@@ -52,14 +54,36 @@ export interface Affected {
   name?: string | undefined
   /** Proxmox's HA state as last seen (`started`, `error`…); absent: not managed by HA, so nothing restarts it elsewhere. */
   haState?: string | undefined
-  /** `down`: not seen running since. `off`: stopped on request. */
+  /** `down`: stopped, or its state is unknown. `off`: stopped on request, or deleted. */
   state: 'down' | 'running' | 'off'
-  /** Its node is online and shows it as stopped. */
+  /** ISO 8601, Proxmox's clock: when it last went down. Absent: when the incident began, or never. */
+  downSince?: string | undefined
+  /** It no longer exists. A guest that has its VMID now is another one. */
+  isDeleted?: true | undefined
+  /** Its node answers and shows it as stopped. */
+  isSeenStopped?: true | undefined
+  /** It has stayed stopped for so long that Proxmox will not start it at boot any more. */
   stopped?: true | undefined
   /** Where it ran when the incident began, and where it was last seen. */
   from?: string | undefined
   node?: string | undefined
+  /** The sum of its downtimes that have ended. */
   downSeconds?: number | undefined
+}
+
+/** A node that does not answer may be off, or running without a network. */
+export interface NodeReach {
+  name: string
+  answers: boolean
+}
+
+/** The nodes during an outage of the whole cluster. */
+interface Outage {
+  nodes: readonly NodeReach[]
+  /** Nodes answer that do not see each other. */
+  isSplit: boolean
+  /** Nodes that are about to reset themselves (self-fencing). */
+  resetting: readonly string[]
 }
 
 /** Something that is wrong until an event, or the state of the cluster, shows that it is over. */
@@ -112,6 +136,7 @@ export interface Incident {
   lastAt: string
   problems: Problem[]
   affected: Affected[]
+  outage?: Outage
   /** The current or the last acknowledgement. */
   ack?: { by: Identity; at: string; until: string } | undefined
   /** ISO 8601, our clock: the first acknowledgement, for MTTA. */
@@ -141,9 +166,9 @@ export function mainEvent({ timeline }: Incident): IncidentEvent | undefined {
   return events.find(({ kind }) => kind === 'node.lost') ?? events[0]
 }
 
-/** What a person can do. `forMs`: how long an acknowledgement is valid. */
+/** What a person can do. `take` acknowledges even if a colleague has. `forMs`: how long an acknowledgement is valid. */
 export type PersonAction = { by: Identity; once?: string | undefined } & (
-  | { kind: 'ack'; forMs?: number }
+  | { kind: 'ack' | 'take'; forMs?: number }
   | { kind: 'note'; text: string }
   | { kind: 'resolve'; text?: string | undefined }
 )

@@ -64,6 +64,8 @@ export class OncallNotifier {
   readonly #options: Options
   /** Incidents that are open, or resolved and the pager does not know it yet. */
   readonly #incidents = new Map<string, Incident>()
+  /** Incidents whose direct messages do not show their last change yet. */
+  readonly #outdatedIds = new Set<string>()
   /** Position in the changes of incidents. */
   #seq = 0
 
@@ -79,6 +81,8 @@ export class OncallNotifier {
     for (const incident of this.#incidents.values()) {
       // An error with one incident must not stop the notifications of the others.
       try {
+        if (this.#outdatedIds.has(incident.id)) await this.#updateMessages(incident)
+        this.#outdatedIds.delete(incident.id)
         const isPagerDone = !updatePager || (await updatePager(incident, context))
         for (const page of pagesDue(incident, context)) await this.#send(page, incident.id)
         if (incident.state === 'resolved' && isPagerDone) this.#incidents.delete(incident.id)
@@ -96,7 +100,7 @@ export class OncallNotifier {
       for (const incident of changed) {
         const { id, resolved } = incident
         if (resolved !== undefined && oncall.now() - Date.parse(resolved.at) > updateResolvedForMs) continue
-        await this.#updateMessages(incident)
+        this.#outdatedIds.add(id)
         this.#incidents.set(id, incident)
       }
       if (seq === this.#seq) return
@@ -172,16 +176,23 @@ export class OncallNotifier {
   }
 
   async #checkPending(): Promise<void> {
-    const { redis, seal, oncall, incidents } = this.#options
+    const { redis, log } = this.#options
     for (const [page, sealed] of Object.entries(await redis.hgetall(this.#key('pending')))) {
-      const pending = seal.unwrap<PendingPage>('oncall-pending', page, sealed)
-      const waitedMs = oncall.now() - (pending?.at ?? 0)
-      if (!pending || waitedMs > giveUpAfterMs || (await this.#recordDelivery(pending))) {
-        await redis.hdel(this.#key('pending'), page)
-      } else if (waitedMs >= acceptedWithinMs * pending.tried) {
-        const incident = await incidents.get(pending.incident)
-        if (incident?.state === 'open') await this.#tryNextAccount(pending, incident)
-      }
+      await this.#checkPage(page, sealed).catch((err) =>
+        log.error({ page, err }, 'a direct message could not be checked'),
+      )
+    }
+  }
+
+  async #checkPage(page: string, sealed: string): Promise<void> {
+    const { redis, seal, oncall, incidents } = this.#options
+    const pending = seal.unwrap<PendingPage>('oncall-pending', page, sealed)
+    const waitedMs = oncall.now() - (pending?.at ?? 0)
+    if (!pending || waitedMs > giveUpAfterMs || (await this.#recordDelivery(pending))) {
+      await redis.hdel(this.#key('pending'), page)
+    } else if (waitedMs >= acceptedWithinMs * pending.tried) {
+      const incident = await incidents.get(pending.incident)
+      if (incident?.state === 'open') await this.#tryNextAccount(pending, incident)
     }
   }
 

@@ -42,7 +42,9 @@ const longestSummary = 1024
 export function pagerClient({ url, key }: { url: string; key: Secret }) {
   return async (event: PagerEvent): Promise<void> => {
     const { action, dedupKey, summary, ...rest } = event
-    const payload = { summary: summary.slice(0, longestSummary), ...rest }
+    // The summary becomes the title of PagerDuty's incident, by which `readAction` recognises it.
+    const suffix = ` [${dedupKey}]`
+    const payload = { summary: summary.slice(0, longestSummary - suffix.length) + suffix, ...rest }
     const body = {
       routing_key: key.reveal(),
       event_action: action,
@@ -86,24 +88,38 @@ const webhook = z.object({
     event_type: z.enum(['incident.acknowledged', 'incident.resolved']),
     occurred_at: z.string().transform(Date.parse).pipe(z.number()),
     agent: z.object({ id: z.string(), type: z.literal('user_reference') }),
-    data: z.object({ incident_key: z.string() }),
+    data: z.object({ incident_key: z.string().nullish(), title: z.string().nullish() }),
   }),
 })
 const mostBytes = 64 * 1024
 
 /** Receives PagerDuty's V3 webhooks. Without a valid signature they are answered with 401 and ignored. */
-export function pagerHook(app: Hono, secret: Secret, onAction: (action: PagerUserAction) => Promise<void>): void {
+export function pagerHook(
+  app: Hono,
+  secret: Secret,
+  onAction: (action: PagerUserAction) => Promise<void>,
+  log: { info(text: string): void },
+): void {
   app.post('/hooks/pager', bodyLimit({ maxSize: mostBytes }), async (c) => {
     const body = await c.req.text()
     if (!isSigned(body, c.req.header('x-pagerduty-signature'), secret)) return c.body(null, 401)
-    const { success, data } = webhook.safeParse(parseJson(body))
-    if (success) {
-      const { event_type, occurred_at, agent, data: about } = data.event
-      const by = `pager:${agent.id.replaceAll(/[^\w.-]/g, '').slice(0, 64)}`
-      await onAction({ kind: kinds[event_type], key: about.incident_key, at: occurred_at, by })
-    }
+    const action = readAction(body)
+    if (action) await onAction(action)
+    else log.info('a webhook of the pager was ignored: it is no action of a person on an alert of Quorum')
     return c.body(null, 202)
   })
+}
+
+/** An incident that PagerDuty made from an alert has no `incident_key` (REST reference, "List incidents"), only its title. */
+function readAction(body: string): PagerUserAction | undefined {
+  const parsed = webhook.safeParse(parseJson(body))
+  if (!parsed.success) return undefined
+  const { event_type, occurred_at, agent, data } = parsed.data.event
+  const keyInTitle = /\[(quorum-[\w#-]+)\]\s*$/.exec(data.title ?? '')?.[1]
+  const key = [data.incident_key, keyInTitle].find((one) => one?.startsWith('quorum-'))
+  if (!key) return undefined
+  const by = `pager:${agent.id.replaceAll(/[^\w.-]/g, '').slice(0, 64)}`
+  return { kind: kinds[event_type], key, at: occurred_at, by }
 }
 
 /** While the secret is being replaced, the header has one signature for each valid secret. */

@@ -63,7 +63,7 @@ class WatchedInstallation extends Installation {
       expectations: async () => [],
       showExpected: async () => {},
       windows: async () => [],
-      readGuests: async () => this.guests,
+      readCluster: async () => ({ isQuorate: true, isSplit: false, nodes: [], guests: this.guests }),
       pollMs: 2000,
       incidentNow: services.now,
     })

@@ -1,8 +1,8 @@
 import { CardStage } from '../../core/outbox.ts'
-import type { ObservedGuest } from '../../incidents/affected.ts'
 import { eventCard } from '../../incidents/incident-card.ts'
 import { readerOf } from '../../incidents/incident-lines.ts'
 import { IncidentUpdater } from '../../incidents/incident-updater.ts'
+import { readCluster } from '../../incidents/read-cluster.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { openIncidents } from '../incidents.ts'
 import { openOncall } from '../oncall.ts'
@@ -36,31 +36,11 @@ export function startIncidentUpdaters(
       },
       windows: () => oncall.windows(),
       audit: runtime.audit.log.append,
-      readGuests: (signal) => readGuests(clusters.get(cluster), signal),
+      readCluster: (options) => readCluster(clusters.get(cluster), options),
       makeId,
       now: Date.now,
       incidentNow: runtime.now,
       log,
     }).start(),
   )
-}
-
-/**
- * All guests with their state. Undefined: half of the nodes or more are offline, so the node that answered may be cut off
- * from the others and show old data.
- */
-export async function readGuests(proxmox: Proxmox, signal: AbortSignal): Promise<ObservedGuest[] | undefined> {
-  const { guests, nodes } = await proxmox.resources({ signal })
-  const online = nodes.filter(({ status }) => status === 'online')
-  if (online.length * 2 <= nodes.length) return undefined
-  return guests
-    .filter(({ template }) => !template)
-    .map(({ vmid, kind, name, node, status, uptime, haState }) => ({
-      guest: `${kind === 'qemu' ? 'vm' : 'ct'}:${vmid}`,
-      name,
-      node,
-      running: status === 'unknown' ? undefined : status === 'running',
-      uptime,
-      haState,
-    }))
 }

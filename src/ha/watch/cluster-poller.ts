@@ -1,12 +1,21 @@
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
+import { readBackupResults } from './backup-results.ts'
 import { isBadNews, isOutside } from './freshness.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate, type PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
 type Requests = Pick<
   Proxmox,
-  'haStatus' | 'managerStatus' | 'clusterStatus' | 'resources' | 'clusterTasks' | 'votes' | 'qdevice' | 'replication'
+  | 'haStatus'
+  | 'managerStatus'
+  | 'clusterStatus'
+  | 'resources'
+  | 'clusterTasks'
+  | 'taskLog'
+  | 'votes'
+  | 'qdevice'
+  | 'replication'
 >
 type Part = 'manager' | 'ha' | 'status'
 
@@ -19,7 +28,11 @@ const mostAtOnce = 2
 /** A request for data that changes slowly. */
 interface SlowRequest {
   everyMs: number
-  send(options: CallOptions, snapshot: ClusterSnapshot): Promise<Partial<ClusterSnapshot>>
+  send(
+    options: CallOptions,
+    snapshot: ClusterSnapshot,
+    state: WatchState | undefined,
+  ): Promise<Partial<ClusterSnapshot>>
   sentAt?: number
   isPending?: boolean
 }
@@ -50,7 +63,7 @@ export class ClusterPoller {
         everyMs: 6_000,
         send: async (o, { watchedMs }) => ({ resources: { ...(await proxmox.resources(o)), watchedMs } }),
       },
-      { everyMs: 6_000, send: async (o) => ({ tasks: await proxmox.clusterTasks(o) }) },
+      { everyMs: 6_000, send: (o, _, state) => this.#tasks(o, state) },
       { everyMs: 15_000, send: async (o) => ({ qdevice: await proxmox.qdevice(o) }) },
       { everyMs: 15_000, send: (o, snapshot) => this.#replication(o, snapshot) },
       { everyMs: 60_000, send: async (o) => ({ votes: await proxmox.votes(o) }) },
@@ -66,7 +79,7 @@ export class ClusterPoller {
     if (isQuorate(snapshot) !== true || isOutside(state, snapshot)) return snapshot
     const node = answeredBy(snapshot)
     const options = { timeoutMs, ...(node === undefined ? {} : { prefer: node }) }
-    for (const request of this.#dueRequests(time.watchedMs)) void this.#sendSlow(request, options, snapshot)
+    for (const request of this.#dueRequests(time.watchedMs)) void this.#sendSlow(request, options, snapshot, state)
     return { ...snapshot, ...answers }
   }
 
@@ -116,7 +129,20 @@ export class ClusterPoller {
       return isFirstOutside ? { ...second, witnesses: [secondNode] } : { ...first, witnesses: [firstNode] }
     }
     const best = isQuorate(second) || !isQuorate(first) ? second : first
-    return { ...best, witnesses: [firstNode, secondNode] }
+    const majority = isQuorate(best) ? undefined : await this.#findMajority([first, second], time)
+    return { ...(majority ?? best), witnesses: [firstNode, secondNode] }
+  }
+
+  /** In a larger cluster, several nodes can be cut off while the others have quorum. Undefined: no such node answers. */
+  async #findMajority(minorities: readonly ClusterSnapshot[], time: PollTime): Promise<ClusterSnapshot | undefined> {
+    const members = minorities.flatMap(({ status }) => status?.members ?? [])
+    const avoid = [...new Set(members.filter(({ online }) => online).map(({ name }) => name))]
+    const nodeCount = new Set(members.map(({ name }) => name)).size
+    if (avoid.length * 2 > nodeCount || minorities.length >= nodeCount) return undefined
+    const next = await this.#fastParts(time, { avoid })
+    const node = answeredBy(next)
+    if (node === undefined || avoid.includes(node) || !next.status?.cluster) return undefined
+    return isQuorate(next) ? next : this.#findMajority([...minorities, next], time)
   }
 
   /** The slow requests to send now, the longest overdue first. */
@@ -138,15 +164,28 @@ export class ClusterPoller {
   }
 
   /** Not awaited by `poll`, so that a long list never delays news of HA. The answer is in the next snapshot. */
-  async #sendSlow(request: SlowRequest, options: CallOptions, snapshot: ClusterSnapshot): Promise<void> {
+  async #sendSlow(
+    request: SlowRequest,
+    options: CallOptions,
+    snapshot: ClusterSnapshot,
+    state: WatchState | undefined,
+  ): Promise<void> {
     request.isPending = true
     try {
-      Object.assign(this.#slowAnswers, await request.send(options, snapshot))
+      // A poll replaces `#slowAnswers` in the meantime, so it is looked up after the answer.
+      const answer = await request.send(options, snapshot, state)
+      Object.assign(this.#slowAnswers, answer)
     } catch (error) {
       this.#options.onError(error)
     } finally {
       request.isPending = false
     }
+  }
+
+  async #tasks(o: CallOptions, state: WatchState | undefined): Promise<Partial<ClusterSnapshot>> {
+    const { proxmox } = this.#options
+    const tasks = await proxmox.clusterTasks(o)
+    return state ? { tasks, backups: await readBackupResults(proxmox, tasks, state, o) } : { tasks }
   }
 
   /** A node knows the jobs of its own guests only, so the online nodes are asked in turn. */
@@ -160,6 +199,7 @@ export class ClusterPoller {
 
 function refusalOf(error: unknown): Pick<ClusterSnapshot, 'refusal'> {
   if (error instanceof PveError && error.status === 401) return { refusal: 'token-refused' }
+  if (error instanceof PveError && error.status === 403) return { refusal: 'token-forbidden' }
   const isCertificate = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
   return isCertificate ? { refusal: 'certificate-refused' } : {}
 }

@@ -2,7 +2,8 @@ import type { ClusterEvent } from '../event.ts'
 import { EventCollector } from './event-collector.ts'
 import { type ClusterView, compareFreshness, describeView, isOutside } from './freshness.ts'
 import { compareManager } from './ha-manager.ts'
-import { compareLrms, compareNodes } from './nodes.ts'
+import { updateInventory } from './inventory.ts'
+import { compareLrms, compareNodes, noteOutage } from './nodes.ts'
 import { reportRecoveredGuests } from './recovery.ts'
 import { compareStartTimes } from './restarts.ts'
 import { compareServices, keepServices } from './services.ts'
@@ -32,7 +33,7 @@ export interface Comparison {
  * 3. Nodes: online according to corosync and the HA manager; fencing and maintenance.
  * 4. Guests under HA: state and node. Uses step 3 to tell a recovery after a failure from a migration.
  * 5. What needs the result of step 4: crashed guests, downtime of recovered guests, guests that are stuck.
- * 6. LRMs, failed tasks, storages, votes and replication jobs.
+ * 6. LRMs, the inventory of guests, failed tasks, storages, votes and replication jobs.
  *
  * The first snapshot of a cluster yields no events: everything in it is only the starting point.
  *
@@ -51,7 +52,10 @@ export function compareSnapshot(
   const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }
   const collector = new EventCollector(cluster, next, snapshot)
   next.freshness = compareFreshness(before, snapshot, collector)
-  if (next.freshness.state === 'fresh') compareCluster(next, snapshot, collector)
+  if (next.freshness.state === 'fresh') {
+    next.nodes = noteOutage(before, snapshot)
+    compareCluster(next, snapshot, collector)
+  }
   next.eventCounts = collector.counts
   const keys = Object.keys(next) as (keyof WatchState)[]
   const isUnchanged = state !== undefined && keys.every((key) => next[key] === state[key])
@@ -87,6 +91,7 @@ function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: E
 
   if (isManagerAlive) compareLrms(snapshot, nodes, collector)
   next.nodes = nodes.value
+  next.inventory = updateInventory(next, snapshot)
   next.tasks = compareTasks(next, snapshot, compared.services, collector)
   next.storages = compareStorages(next, snapshot, collector)
   next.votes = compareVotes(next, snapshot, collector)

@@ -32,7 +32,10 @@ export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, 
   const state = quorate === undefined ? 'unseen' : quorate ? 'fresh' : 'stale'
   const next = { ...before.freshness }
   if (state !== next.state) {
-    if (next.state === 'fresh') next.lastSeen = new Date(snapshot.at - snapshot.gapMs).toISOString()
+    if (next.state === 'fresh') {
+      next.lastSeen = new Date(snapshot.at - snapshot.gapMs).toISOString()
+      next.lostAt = collector.now
+    }
     next.state = state
     next.since = snapshot.watchedMs
     next.sinceAt = new Date(snapshot.at).toISOString()
@@ -46,6 +49,7 @@ export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, 
   if (state === 'fresh') {
     next.hasBeenFresh = true
     delete next.lastSeen
+    delete next.lostAt
     if (next.isLossReported) collector.report('quorum.back', '', {})
     next.isLossReported = false
   }
@@ -60,7 +64,24 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
   if (!isConfirmed && before.state !== 'stale') return
   next.isLossReported = true
   const onlyWitness = isConfirmed ? undefined : answeredBy(snapshot)
-  collector.report('quorum.lost', '', { node: onlyWitness, cause: onlyWitness && 'one-witness' })
+  collector.report('quorum.lost', '', {
+    node: onlyWitness,
+    cause: onlyWitness && 'one-witness',
+    since: beginningOf(next),
+    fencing: findArmedNodes(snapshot),
+  })
+}
+
+const beginningOf = ({ lostAt }: Freshness): string | undefined =>
+  lostAt === undefined ? undefined : new Date(lostAt).toISOString()
+
+/** The nodes with an active watchdog: those whose LRM is not idle, and that of the HA manager while it has guests. */
+function findArmedNodes({ manager }: ClusterSnapshot): string[] {
+  if (!manager || manager.disarm) return []
+  const lrms = Object.entries(manager.lrms).filter(([, { state }]) => state === 'active' || state === 'lost_agent_lock')
+  const nodes = new Set(lrms.map(([node]) => node))
+  if (manager.master !== undefined && Object.keys(manager.services).length > 0) nodes.add(manager.master)
+  return [...nodes].sort()
 }
 
 function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: EventCollector): void {
@@ -72,7 +93,7 @@ function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: Eve
   next.isUnseenReported = true
   next.flaps += 1
   next.flapSince = snapshot.watchedMs
-  collector.report('cluster.unseen', '', { cause: snapshot.refusal })
+  collector.report('cluster.unseen', '', { cause: snapshot.refusal, since: beginningOf(next) })
 }
 
 /**

@@ -51,7 +51,8 @@ export function explainNodeChange(change: ServiceChange): 'recovered' | 'moved' 
   return old.state === 'stopped' ? undefined : 'moved'
 }
 
-const hasMigrationFailed = ({ old, now, snapshot }: ServiceChange): boolean =>
+const hasMigrationFailed = ({ sid, old, now, before, snapshot }: ServiceChange): boolean =>
+  !before.tasks.busy?.includes(sid.split(':')[1]!) &&
   isMigrating(old.state) &&
   old.state !== 'request_start_balance' &&
   settledStates.has(now.state) &&

@@ -47,9 +47,21 @@ export function compareNodes(
     if (old.isOnline && !isOnline) markOffline(name, node, snapshot, collector)
     if (haState !== undefined && old.ha !== undefined) compareHaState(name, old, node, collector)
     if (!old.isOnline && isOnline) markOnline(name, node, snapshot, collector)
+    delete node.isUnseenSinceOutage
     nodes.set(name, node)
   }
   return nodes
+}
+
+/** After a loss of quorum or of all connections, any node may have been off or reset since its beginning. */
+export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: ClusterSnapshot): WatchState['nodes'] {
+  const { lostAt, isLossReported, isUnseenReported } = freshness
+  if (lostAt === undefined || !(isLossReported || isUnseenReported)) return nodes
+  const next = new Draft(nodes)
+  for (const [name, node] of Object.entries(nodes)) {
+    if (node.isOnline) next.set(name, { ...node, since: watchedMs, lostAt, isUnseenSinceOutage: true })
+  }
+  return next.value
 }
 
 function markOffline(name: string, node: NodeState, snapshot: ClusterSnapshot, collector: EventCollector): void {
@@ -57,11 +69,13 @@ function markOffline(name: string, node: NodeState, snapshot: ClusterSnapshot, c
   node.since = snapshot.watchedMs
   delete node.planned
   delete node.isFencingReported
-  node.lostAt = collector.now
+  const outageAt = node.isUnseenSinceOutage ? node.lostAt : undefined
+  const since = outageAt === undefined ? undefined : new Date(outageAt).toISOString()
+  node.lostAt = outageAt ?? collector.now
   node.lostUncertaintyMs = snapshot.gapMs + corosyncTokenMs
   if (isLeaving(name, node, snapshot)) node.planned = true
   const values = node.mode === undefined || node.mode === 'active' ? {} : { values: { mode: node.mode } }
-  collector.report('node.lost', name, { node: name, ...plannedOf(node), ...values })
+  collector.report('node.lost', name, { node: name, since, ...plannedOf(node), ...values })
 }
 
 /** `lostAt` and `planned` stay until the next loss, because HA may recover guests of a node that is back already. */

@@ -49,9 +49,16 @@ export function compareStartTimes(
     // Proxmox goes on listing the guests of an offline node with their last uptime.
     if (!isRunning || row.node !== service.node || !nodes[row.node]?.isOnline) continue
     if (row.status !== 'running' || row.uptime <= 0) continue
-    guests.set(sid, compareStart(sid, guest, { node: row.node, startedAt }, service, snapshot, collector))
+    const previous = guest && isStartAfterNodeLoss(guest, startedAt, nodes[row.node]!) ? undefined : guest
+    guests.set(sid, compareStart(sid, previous, { node: row.node, startedAt }, service, snapshot, collector))
   }
   return guests
+}
+
+/** A guest that went down with its node has not crashed. After an outage HA first needs a master, then the node's lock. */
+function isStartAfterNodeLoss(guest: GuestState, startedAt: number, { lostAt, since }: NodeState): boolean {
+  const isFirstStart = guest.startedAt < since && !isNear(startedAt, guest.startedAt)
+  return lostAt !== undefined && isFirstStart && startedAt - since < 2 * haStartsWithinMs
 }
 
 function compareStart(

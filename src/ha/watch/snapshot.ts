@@ -8,6 +8,7 @@ import type {
   Task,
   Votes,
 } from '../../proxmox/port.ts'
+import type { BackupResult } from './backup-results.ts'
 
 /** What Proxmox answered in one poll. A part that was not requested, or not answered, is absent: it means "unknown". */
 export interface ClusterSnapshot {
@@ -30,18 +31,20 @@ export interface ClusterSnapshot {
   resources?: {
     /** `ClusterSnapshot.watchedMs` when the list was requested. Absent: it was requested with this snapshot. */
     watchedMs?: number
-    guests: readonly Pick<Guest, 'vmid' | 'kind' | 'node' | 'status' | 'uptime'>[]
+    guests: readonly (Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' | 'status' | 'uptime'>)[]
     storages: readonly Pick<StorageOnNode, 'storage' | 'node' | 'status'>[]
   }
   /** `GET /cluster/tasks`. Times are seconds on the node's clock. */
   tasks?: readonly Task[]
+  /** By UPID: what the logs of new backups among `tasks` say. */
+  backups?: Readonly<Record<string, readonly BackupResult[]>>
   votes?: readonly Votes[]
   /** Empty: the cluster has no QDevice. */
   qdevice?: Qdevice
   /** The replication jobs of one node. */
   replication?: { node: string; jobs: readonly ReplicationJob[] }
   /** Why Proxmox refused to answer. Absent when nodes answered, or none could be reached. */
-  refusal?: 'token-refused' | 'certificate-refused'
+  refusal?: 'token-refused' | 'token-forbidden' | 'certificate-refused'
   /** The nodes that were asked because the first answer was bad news. */
   witnesses?: readonly string[]
 }

@@ -27,6 +27,8 @@ export interface WatchState {
   services: Table<ServiceState>
   /** When guests under HA were started, by `vm:100`. */
   guests: Table<GuestState>
+  /** All guests, by `vm:100`. Absent until their list has been read. */
+  inventory?: Table<KnownGuest>
   /** By `storage/node`. */
   storages: Readonly<Record<string, StorageState>>
   tasks: TaskState
@@ -43,6 +45,8 @@ export interface Freshness {
   sinceAt: string
   /** ISO 8601: the last snapshot with quorum; absent while the data is fresh. */
   lastSeen?: string
+  /** Milliseconds on Proxmox's clock: the first snapshot without quorum or without an answer; absent while the data is fresh. */
+  lostAt?: number
   hasBeenFresh: boolean
   isLossReported: boolean
   isUnseenReported: boolean
@@ -79,6 +83,8 @@ export interface NodeState {
   /** Milliseconds on Proxmox's clock: when it went offline last, and how much earlier that may have been. */
   lostAt?: number
   lostUncertaintyMs?: number
+  /** `lostAt` is the beginning of an outage of the whole cluster, and the node has not been seen since. */
+  isUnseenSinceOutage?: true
   /** It was shut down or rebooted on request. */
   planned?: true
   /** Fencing was reported since it went offline. */
@@ -124,6 +130,17 @@ export interface GuestState {
   restartTask?: readonly [start: number, end: number]
 }
 
+/** A guest as it was last listed while its node was online. */
+export interface KnownGuest {
+  name: string
+  node: string
+  /** Absent: not managed by HA. */
+  haState?: string | undefined
+  isRunning: boolean
+  /** Since when it is listed as stopped although it still counts as running. */
+  stoppedSince?: number
+}
+
 export interface StorageState {
   isAvailable: boolean
   /** Snapshots in a row that contradict `isAvailable`. */
@@ -132,12 +149,14 @@ export interface StorageState {
 }
 
 export interface TaskState {
-  /** Failed tasks that were handled and may still be listed: UPID → node. */
+  /** Failed tasks and backup jobs that were handled and may still be listed: UPID → node. */
   handled: Readonly<Record<string, string>>
   /** Guest and task type → error and end (seconds) of the last failure. Removed by a later success. */
   failing: Readonly<Record<string, { error: string; at: number }>>
   /** Guests that a task is migrating now. */
   migrating: readonly string[]
+  /** VMIDs that HA could not start lately because a rollback, restore, reboot or backup had locked them. */
+  busy?: readonly string[]
 }
 
 export interface ReplicationState {

@@ -20,7 +20,11 @@ export function compareStorages(
   const names = new Set(rows.map(({ storage, node }) => `${storage}/${node}`))
   // A storage that was lost is kept, because a list without it may be incomplete.
   storages.keepOnly((name) => names.has(name) || before.storages[name]?.isLossReported === true)
+  // `local` is a folder on the node's own disk. If even that is unknown, pvestatd hangs, which says nothing about any storage.
+  const unreported = new Set(rows.filter((row) => row.storage === 'local').map(({ node }) => node))
+  for (const { node, status } of rows) if (status === 'available') unreported.delete(node)
   for (const { storage, node, status } of rows) {
+    if (unreported.has(node)) continue
     const name = `${storage}/${node}`
     const isAvailable = status === 'available'
     const old = storages.get(name)

@@ -1,8 +1,10 @@
 import type { Task } from '../../proxmox/port.ts'
-import { Draft, type TableDraft } from './copy-on-write.ts'
+import { type BackupResult, hasFailed } from './backup-results.ts'
+import { findBusyGuests, hasCollided } from './busy-guests.ts'
+import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
-import type { ReplicationState, ServiceState, TaskState, WatchState } from './state.ts'
+import type { KnownGuest, ReplicationState, ServiceState, TaskState, WatchState } from './state.ts'
 
 type ServiceNames = Pick<TableDraft<ServiceState>, 'get'>
 
@@ -41,61 +43,102 @@ const causeOf = (error = ''): string | undefined => causes.find(([, pattern]) =>
  */
 export function compareTasks(
   before: WatchState,
-  { tasks }: ClusterSnapshot,
+  { tasks, backups = {} }: ClusterSnapshot,
   services: ServiceNames,
   collector: EventCollector,
 ): TaskState {
   if (!tasks) return before.tasks
-  const handled = new Draft(before.tasks.handled)
-  const failing = new Draft(before.tasks.failing)
+  const old = before.tasks
+  const handled = new Draft(old.handled)
+  const failing = new Draft(old.failing)
+  const inventory = new TableDraft<KnownGuest>(before.inventory ?? emptyTable)
+  const context = { failing, inventory, services, collector }
   for (const task of tasks.toSorted((a, b) => (a.endtime ?? 0) - (b.endtime ?? 0))) {
-    if (task.endtime === undefined) continue
+    if (task.endtime === undefined || handled.get(task.upid) !== undefined) continue
     const guest = guestOf(task, services)
-    const name = `${guest} ${task.type}`
-    const lastFailure = failing.get(name)
-    if (!hasFailed(task)) {
-      if (guest === undefined || lastFailure === undefined || task.endtime <= lastFailure.at) continue
-      failing.delete(name)
-      reportSuccess(task, guest, collector)
-      continue
-    }
     const isBackup = task.type === 'vzdump'
-    if (!isBackup && (guest === undefined || !isByHa(task))) continue
-    if (handled.get(task.upid) !== undefined) continue
-    handled.set(task.upid, task.node)
+    if (!isBackup && guest === undefined) continue
+    if (hasFailed(task) || task.upid in backups) handled.set(task.upid, task.node)
     if (task.endtime < before.startedAt) continue
-    const error = task.exit ?? ''
-    if (guest !== undefined) failing.set(name, { error, at: task.endtime })
-    if (isBackup || lastFailure?.error !== error) reportFailure(task, guest, error, collector)
+    if (isBackup) compareBackup(task, backups[task.upid] ?? [], context)
+    else if (!hasFailed(task)) reportSuccess(task, guest!, context)
+    else if (isByHa(task) && !hasCollided(task, tasks)) reportHaFailure(task, guest!, context)
   }
   forgetUnlisted(handled, tasks)
   const migrating = migratingGuests(tasks, services)
-  const old = before.tasks
-  const isUnchanged =
-    handled.value === old.handled && failing.value === old.failing && migrating.join() === old.migrating.join()
-  return isUnchanged ? old : { handled: handled.value, failing: failing.value, migrating }
+  const busy = findBusyGuests(tasks, collector.now / 1000)
+  const hasSameGuests = migrating.join() === old.migrating.join() && busy.join() === (old.busy ?? []).join()
+  const isUnchanged = handled.value === old.handled && failing.value === old.failing && hasSameGuests
+  return isUnchanged ? old : { handled: handled.value, failing: failing.value, migrating, busy }
 }
 
-const hasFailed = ({ exit }: Task) => exit !== 'OK' && !exit?.startsWith('WARNINGS')
+interface Context {
+  failing: Draft<TaskState['failing'][string]>
+  inventory: TableDraft<KnownGuest>
+  services: ServiceNames
+  collector: EventCollector
+}
+
 const isByHa = (task: Task) => haTasks.test(task.type) && task.user === 'root@pam' && task.tokenid === undefined
 
-function reportFailure(task: Task, guest: string | undefined, error: string, collector: EventCollector): void {
-  const { type, node, upid, endtime = 0 } = task
+function reportHaFailure(task: Task, guest: string, { failing, collector }: Context): void {
+  const { type, node, upid, exit: error = '', endtime = 0 } = task
+  const isRepeated = failing.get(`${guest} ${type}`)?.error === error
+  failing.set(`${guest} ${type}`, { error, at: endtime })
+  if (isRepeated) return
   const details = { node, guest, raw: error, upid, cause: causeOf(error), values: { type } }
-  collector.report(type === 'vzdump' ? 'backup.failed' : 'task.failed', guest ?? node, details, endtime * 1000)
+  collector.report('task.failed', guest, details, endtime * 1000)
 }
 
-function reportSuccess({ type, node, upid, endtime }: Task, guest: string, collector: EventCollector): void {
+/** @param logged what the task's log says; empty if it was not read, or if the task ended before its first guest */
+function compareBackup(task: Task, logged: readonly BackupResult[], context: Context): void {
+  const { type, node, upid, exit: raw = '', endtime = 0 } = task
+  const results = logged.length > 0 ? logged : resultsWithoutLog(task)
+  for (const result of results) {
+    if (result.outcome === 'failed') reportBackupFailure(task, result, context)
+    else for (const guest of sidsOf(result.vmid)) reportSuccess(task, guest, context)
+  }
+  if (!hasFailed(task) || results.some(({ outcome }) => outcome === 'failed')) return
+  const details = { node, raw, upid, cause: causeOf(raw), values: { type } }
+  context.collector.report('backup.failed', node, details, endtime * 1000)
+}
+
+function resultsWithoutLog(task: Task): BackupResult[] {
+  const { id: vmid, exit: error = '' } = task
+  if (!/^\d+$/.test(vmid)) return []
+  return [hasFailed(task) ? { vmid, outcome: 'failed', error } : { vmid, outcome: 'done' }]
+}
+
+function reportBackupFailure(task: Task, { vmid, error }: { vmid: string; error: string }, context: Context): void {
+  const { type, node, upid, endtime = 0 } = task
+  const { inventory, services, failing, collector } = context
+  const guest = sidsOf(vmid).find((sid) => inventory.get(sid) ?? services.get(sid)) ?? `vm:${vmid}`
+  failing.set(`${guest} ${type}`, { error, at: endtime })
+  const details = { node, guest, raw: error, upid, cause: causeOf(error), values: valuesOf(task, guest, context) }
+  collector.report('backup.failed', guest, details, endtime * 1000)
+}
+
+/** Only the first success after a failure is reported. */
+function reportSuccess(task: Task, guest: string, context: Context): void {
+  const { type, node, upid, endtime = 0 } = task
+  const lastFailure = context.failing.get(`${guest} ${type}`)
+  if (lastFailure === undefined || endtime <= lastFailure.at) return
+  context.failing.delete(`${guest} ${type}`)
   const kind = type === 'vzdump' ? 'backup.done' : 'task.done'
-  collector.report(kind, guest, { node, guest, upid, values: { type } }, (endtime ?? 0) * 1000)
+  context.collector.report(kind, guest, { node, guest, upid, values: valuesOf(task, guest, context) }, endtime * 1000)
 }
 
-/** The task names only the number; whether it is a VM or a container is known for guests under HA. */
-function guestOf(task: Task, services: ServiceNames): string | undefined {
-  if (task.id === '') return undefined
-  const sid = [`vm:${task.id}`, `ct:${task.id}`].find((each) => services.get(each) !== undefined)
-  return sid ?? (task.type === 'vzdump' && /^\d+$/.test(task.id) ? `vm:${task.id}` : undefined)
+function valuesOf({ type }: Task, guest: string, { inventory }: Context): Record<string, string> {
+  const known = inventory.get(guest)
+  return known ? { type, name: known.name } : { type }
 }
+
+/** A task names only the number, which may be that of a VM or of a container. */
+const sidsOf = (vmid: string): string[] => [`vm:${vmid}`, `ct:${vmid}`]
+
+/** Undefined: the task is about no guest under HA. */
+const guestOf = ({ id }: Task, services: ServiceNames): string | undefined =>
+  sidsOf(id).find((sid) => services.get(sid) !== undefined)
 
 /**
  * A node lists only its newest 25 or so tasks. A failure is forgotten when its node lists others but not this one; while

@@ -1,0 +1,116 @@
+import { z } from 'zod'
+import { answer, defineCommand } from '../src/core/command.ts'
+import { fill } from '../src/core/language.ts'
+import { commandButton, optionalField } from '../src/core/message.ts'
+import { reads } from '../src/core/needs.ts'
+import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/incidents/affected.ts'
+import { titleOf } from '../src/incidents/incident-card.ts'
+import { guestTitle, readerOf } from '../src/incidents/incident-lines.ts'
+import type { Incident } from '../src/incidents/incidents.ts'
+import { readCluster } from '../src/incidents/read-cluster.ts'
+
+const mostGuests = 20
+const mostIncidents = 5
+const mostButtons = 4
+const timeoutMs = 4000
+
+/** Says which nodes and guests are down. Each node is asked itself, and open incidents tell which guests ran before. */
+export default defineCommand({
+  aliases: { es: ['caídos'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.cluster, reads.guests, reads.nodes],
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Which nodes and guests are down',
+      args: {},
+      words: {
+        title: 'Nodes online: {onlineCount} of {nodeCount}. Guests seen running: {runningCount} of {guestCount}',
+        noQuorum: 'The cluster has no quorum: nothing can be started or changed.',
+        nothing: 'No node or guest is known to have failed.',
+        nodes: 'Nodes that are off or unreachable',
+        failed: 'Stopped, but should be running',
+        unknown: 'State unknown: their node does not answer',
+        stopped: 'Stopped, with no sign of a failure',
+        incidents: 'Open incidents',
+        guest: '{guest} on {node}',
+        why: 'What to do: {name}',
+      },
+    },
+    es: {
+      summary: 'Qué nodos y guests están caídos',
+      args: {},
+      words: {
+        title:
+          'Nodos en línea: {onlineCount} de {nodeCount}. Guests vistos en ejecución: {runningCount} de {guestCount}',
+        noQuorum: 'El clúster no tiene quórum: no se puede iniciar ni cambiar nada.',
+        nothing: 'No se conoce ninguna falla de un nodo o guest.',
+        nodes: 'Nodos apagados o inalcanzables',
+        failed: 'Detenidos, pero deberían estar en ejecución',
+        unknown: 'Estado desconocido: su nodo no responde',
+        stopped: 'Detenidos, sin señales de una falla',
+        incidents: 'Incidentes abiertos',
+        guest: '{guest} en {node}',
+        why: 'Qué hacer: {name}',
+      },
+    },
+  },
+  examples: [{ say: 'down', answers: true }],
+  async plan({ proxmox, cluster, asker, say, services, signal }) {
+    const reader = readerOf(services.words, services.access, asker)
+    const [{ nodes, guests, isQuorate }, incidents] = await Promise.all([
+      readCluster(proxmox, { isWanted: () => true, timeoutMs, signal }),
+      services.incidents.list({ cluster, live: true, most: 50 }),
+    ])
+    const offline = nodes.filter(({ answers }) => !answers).map(({ name }) => name)
+    const { running, failed, unknown, stopped } = groupGuests(guests, incidents)
+    const list = (some: readonly ObservedGuest[]): string => {
+      const lines = some.slice(0, mostGuests).map((one) => say('guest', { guest: guestTitle(one), node: one.node }))
+      const restCount = some.length - lines.length
+      if (restCount > 0) lines.push(fill(reader.words.incidents.moreGuests, { count: restCount }))
+      return lines.join('\n')
+    }
+    const incidentLines = incidents.map((one) => `${titleOf(one, reader)} (\`incident show ${one.id}\`)`)
+    const card = {
+      title: say('title', {
+        onlineCount: nodes.length - offline.length,
+        nodeCount: nodes.length,
+        runningCount: running.length,
+        guestCount: guests.length,
+      }),
+      fields: [
+        ...optionalField(say('nodes'), offline.join(', ')),
+        ...optionalField(say('failed'), list(failed)),
+        ...optionalField(say('unknown'), list(unknown)),
+        ...optionalField(say('stopped'), list(stopped)),
+        ...optionalField(say('incidents'), incidentLines.slice(0, mostIncidents).join('\n')),
+      ],
+      actions: [
+        ...offline.map((name) => commandButton(`why ${name}`, say('why', { name }))),
+        ...failed.map(({ guest, name }) => commandButton(`why ${guest.split(':')[1]}`, say('why', { name }))),
+      ].slice(0, mostButtons),
+    }
+    if (!isQuorate) return answer({ ...card, state: 'failed', text: say('noQuorum') })
+    if (offline.length > 0 || failed.length > 0) return answer({ ...card, state: 'failed' })
+    if (unknown.length > 0 || incidents.length > 0) return answer({ ...card, state: 'warning' })
+    return answer({ ...card, state: 'ok', text: say('nothing') })
+  },
+})
+
+type Groups = Record<'running' | 'failed' | 'unknown' | 'stopped', ObservedGuest[]>
+
+function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incident[]): Groups {
+  const ranBefore = new Map(incidents.flatMap(guestsStillDown).map((one) => [one.guest, one]))
+  const groups: Groups = { running: [], failed: [], unknown: [], stopped: [] }
+  for (const seen of guests) {
+    const before = ranBefore.get(seen.guest)
+    const isWantedByHa = seen.haState !== undefined && seen.haState !== 'ignored' && !isStoppedByHa(seen)
+    // After five minutes Proxmox no longer lists the names of an offline node's guests.
+    if (seen.running === undefined) groups.unknown.push({ ...seen, name: before?.name ?? seen.name })
+    else if (seen.running) groups.running.push(seen)
+    else if (before || isWantedByHa) groups.failed.push(seen)
+    else groups.stopped.push(seen)
+  }
+  return groups
+}

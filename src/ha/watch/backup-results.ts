@@ -1,0 +1,43 @@
+import type { CallOptions, Proxmox, Task } from '../../proxmox/port.ts'
+import type { WatchState } from './state.ts'
+
+/** What a backup task did for one guest. */
+export type BackupResult = { vmid: string; outcome: 'done' } | { vmid: string; outcome: 'failed'; error: string }
+
+/** vzdump writes "VM" for containers too. */
+const failedLine = /ERROR: Backup of VM (\d+) failed - (.*)/
+const finishedLine = /INFO: Finished Backup of VM (\d+)/
+
+export const hasFailed = ({ exit }: Task): boolean => exit !== 'OK' && !exit?.startsWith('WARNINGS')
+
+/**
+ * Reads the logs of the backups that have ended since the last poll; the results are by UPID. The task of a backup job names no
+ * guest and fails with `job errors`: only its log says which guests failed and why. A log that cannot be read has no results.
+ */
+export async function readBackupResults(
+  proxmox: Pick<Proxmox, 'taskLog'>,
+  tasks: readonly Task[],
+  state: WatchState,
+  options: CallOptions,
+): Promise<Record<string, BackupResult[]>> {
+  const read = async ({ upid }: Task): Promise<[string, BackupResult[]]> => {
+    const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 0 }, options).catch(() => ({ lines: [] }))
+    return [upid, lines.flatMap(parseLine)]
+  }
+  return Object.fromEntries(await Promise.all(tasks.filter((task) => needsLog(task, state)).map(read)))
+}
+
+function needsLog(task: Task, { startedAt, tasks }: WatchState): boolean {
+  const { type, id, upid, endtime = 0 } = task
+  if (type !== 'vzdump' || endtime === 0 || endtime < startedAt || upid in tasks.handled) return false
+  if (hasFailed(task)) return true
+  // A job that succeeded matters only if it may have made up for a failure.
+  return id === '' && Object.entries(tasks.failing).some(([name, { at }]) => name.endsWith(' vzdump') && at < endtime)
+}
+
+function parseLine(line: string): BackupResult[] {
+  const failed = failedLine.exec(line)
+  if (failed) return [{ vmid: failed[1]!, outcome: 'failed', error: failed[2]! }]
+  const finished = finishedLine.exec(line)
+  return finished ? [{ vmid: finished[1]!, outcome: 'done' }] : []
+}

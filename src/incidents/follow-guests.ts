@@ -1,0 +1,81 @@
+/** Keeps the guests of an incident in agreement with what their nodes show. */
+import { isSettled, isStoppedByHa, markDown, markRunning, type ObservedGuest } from './affected.ts'
+import type { Affected, Incident } from './incidents.ts'
+import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
+import type { ClusterReading } from './read-cluster.ts'
+import { msBetween } from './timeline.ts'
+
+/** A guest counts as stopped for good only after this time without an event, because Proxmox may still start it at boot. */
+const startsWithinMs = 60_000
+
+/**
+ * Updates all guests of an incident. Returns the same object if nothing changed.
+ * @param at ISO 8601, Proxmox's clock: when the cluster was read
+ */
+export function followGuests(incident: Incident, { guests, isQuorate }: Partial<ClusterReading>, at: string): Incident {
+  if (!guests) return incident
+  const current = new Map(guests.map((one) => [one.guest, one]))
+  return mapGuests(incident, (guest) => {
+    const seen = current.get(guest.guest)
+    // Only the list of a node with quorum proves that a guest no longer exists.
+    if (!seen) return isQuorate ? markDeleted(guest) : guest
+    return followGuest(guest, seen, incident, at)
+  })
+}
+
+/** No node answers, so the state of every guest is unknown. */
+export function forgetGuestStates(incident: Incident, at: string): Incident {
+  if (!followsGuests(incident)) return incident
+  return mapGuests(incident, (guest) =>
+    guest.state === 'off' ? guest : markDown(guest, stopTime(guest, incident, at)),
+  )
+}
+
+function mapGuests(incident: Incident, change: (guest: Affected) => Affected): Incident {
+  const affected = incident.affected.map(change)
+  return JSON.stringify(affected) === JSON.stringify(incident.affected) ? incident : { ...incident, affected }
+}
+
+function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, at: string): Affected {
+  if (known.isDeleted || (known.state !== 'down' && !followsGuests(incident))) return known
+  const sinceMs = Date.parse(known.downSince ?? incident.openedAt)
+  if ((seen.replacedAt ?? 0) > sinceMs) return markDeleted(known)
+  const guest = { ...known, node: seen.node, haState: seen.haState }
+  if (isSettled(seen)) return followRunning(guest, seen, incident, at)
+  const isStoppedByPerson = seen.haState === undefined && (seen.stopRequestedAt ?? 0) > sinceMs
+  if (guest.state === 'off' || isStoppedByHa(seen) || isStoppedByPerson) return markOff(guest)
+  const down = markDown(guest, stopTime(guest, incident, at))
+  if (seen.isUnreachable) return down
+  if (seen.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined }
+  // A single request without an answer changes nothing, unless the guest was seen running on another node.
+  if (seen.running === undefined) return known.node === seen.node ? guest : down
+  // Proxmox starts no guest at boot until the node has quorum.
+  const mayStart = hasProblem(incident, 'quorum') || msBetween(incident.lastAt, at) < startsWithinMs
+  if (mayStart && !known.stopped) return { ...down, isSeenStopped: true }
+  return { ...down, isSeenStopped: true, stopped: true }
+}
+
+function followRunning(guest: Affected, { uptime }: ObservedGuest, incident: Incident, at: string): Affected {
+  const startedAtMs = uptime === undefined ? 0 : Date.parse(at) - uptime * 1000
+  // Its node may have reset itself and started it again between two readings.
+  const stoppedAt = stopTime(guest, incident, at)
+  const hasRestarted = guest.state === 'running' && guest.node === guest.from && startedAtMs > Date.parse(stoppedAt)
+  return markRunning(hasRestarted ? markDown(guest, stoppedAt) : guest, startedAtMs, incident)
+}
+
+/** When a guest that was running has stopped: when its node reset itself, or else when that was noticed. */
+function stopTime({ node = '', downSeconds }: Affected, incident: Incident, noticedAt: string): string {
+  const resetAt = selfFencingTime(incident, node)
+  if (resetAt === undefined || downSeconds !== undefined || msBetween(resetAt, noticedAt) < 0) return noticedAt
+  const quorumBackAt = incident.problems.findLast(({ key }) => key === 'quorum')?.over ?? noticedAt
+  return msBetween(resetAt, quorumBackAt) >= 0 ? resetAt : noticedAt
+}
+
+const markOff = (guest: Affected): Affected => ({
+  ...guest,
+  state: 'off',
+  stopped: undefined,
+  isSeenStopped: undefined,
+})
+
+const markDeleted = (guest: Affected): Affected => ({ ...markOff(guest), isDeleted: true })

@@ -1,0 +1,50 @@
+/** An outage is an incident about the whole cluster: it has lost quorum, or none of its nodes answers. */
+import { type Incident, type IncidentEvent, isActive } from './incidents.ts'
+import type { ClusterReading } from './read-cluster.ts'
+import { msBetween } from './timeline.ts'
+
+export const isOutage = ({ subject }: Pick<Incident, 'subject'>): boolean =>
+  subject === 'quorum' || subject === 'unseen'
+
+export const isOutageEvent = ({ kind }: Pick<IncidentEvent, 'kind'>): boolean =>
+  /^(quorum\.(lost|back)|cluster\.)/.test(kind)
+
+/** Nodes that refuse Quorum's token do answer, so nothing suggests that a guest has stopped. */
+export const beginsOutage = ({ kind, cause }: IncidentEvent): boolean =>
+  kind === 'quorum.lost' || (kind === 'cluster.unseen' && cause === undefined)
+
+/** Whether the incident is about the failure of a node or of the cluster, so that it follows all guests that ran there. */
+export const followsGuests = (incident: Incident): boolean =>
+  isOutage(incident) || incident.problems.some(({ key }) => key === `node ${incident.node}`)
+
+export const hasProblem = ({ problems }: Incident, key: string): boolean =>
+  problems.some((problem) => problem.key === key && isActive(problem))
+
+export const newestEvent = ({ timeline }: Incident, kind: string): IncidentEvent | undefined =>
+  timeline.findLast(({ event }) => event?.kind === kind)?.event
+
+/** Without quorum the HA services stop updating the watchdog, which resets the node after this time (`watchdog-mux.c`). */
+const watchdogMs = 60_000
+/** The hardware watchdog adds 10 s, and the HA services notice the loss in their next round. */
+const watchdogToleranceMs = 20_000
+
+/** ISO 8601: when the node resets itself after the last loss of quorum. Undefined: its watchdog was not active. */
+export function selfFencingTime(incident: Incident, node: string): string | undefined {
+  const lost = newestEvent(incident, 'quorum.lost')
+  if (!lost?.fencing?.includes(node)) return undefined
+  return new Date(Date.parse(lost.since ?? lost.at) + watchdogMs).toISOString()
+}
+
+/** Notes which nodes answer, and which of them are about to reset themselves. The same object if nothing changed. */
+export function updateOutage(incident: Incident, reading: Partial<ClusterReading>, at: string): Incident {
+  const { nodes, isSplit = false } = reading
+  if (!isOutage(incident) || incident.state === 'resolved' || !nodes) return incident
+  const isResetAhead = (node: string): boolean => {
+    const resetAt = selfFencingTime(incident, node)
+    const hasStoppedGuests = incident.affected.some((one) => one.node === node && one.haState && one.isSeenStopped)
+    return resetAt !== undefined && msBetween(resetAt, at) < watchdogToleranceMs && !hasStoppedGuests
+  }
+  const resetting = nodes.filter(({ name, answers }) => answers && isResetAhead(name)).map(({ name }) => name)
+  const outage = { nodes, isSplit, resetting }
+  return JSON.stringify(outage) === JSON.stringify(incident.outage) ? incident : { ...incident, outage }
+}
