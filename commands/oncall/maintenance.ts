@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { spellNodeName } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { moment } from '../../src/core/time.ts'
 
@@ -91,7 +92,7 @@ export default defineCommand({
     const when = (at: number) => moment(at, asker)
     const open = (await oncall.windows()).filter((one) => one.until > from && one.cluster === cluster)
     const explain = { shell: [], clicks: [] }
-    const { end, node, why } = args
+    const { end, why } = args
     if (end !== undefined) {
       const window = open.find(({ id }) => id === end)
       if (!window) throw new Refused('unknown-window', { given: end })
@@ -102,13 +103,15 @@ export default defineCommand({
       }
       return act({ title: say('ending', { id: end }), shows, explain, act: ended })
     }
-    if (node === undefined) {
+    if (args.node === undefined) {
       const title = say('list', { count: open.length })
       if (open.length === 0) return answer({ title, text: say('none') })
       const rows = open.map((one) => [one.id, one.node ?? cluster, when(one.until), one.why ?? ''])
       return answer({ title, table: { columns: [say('id'), say('node'), say('until'), say('why')], rows } })
     }
-    const nodes = (await proxmox.resources({ signal })).nodes.map(({ name }) => name)
+    const resources = await proxmox.resources({ signal })
+    const node = spellNodeName(resources.nodes, args.node)
+    const nodes = resources.nodes.map(({ name }) => name)
     if (!nodes.includes(node)) {
       throw new Refused('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
     }

@@ -52,6 +52,6 @@ export const outlookEn = {
     error: 'Correct the cause, then disable {guests} in HA and enable it again.',
     disarmed: 'Arm HA.',
     noTarget: 'If {node} stays offline, change the HA rules of {guests}.',
-    frozen: 'A reboot can take 10 minutes.',
+    frozen: 'If {node} is not back in 10 minutes, power it on.',
   },
 }

@@ -53,6 +53,6 @@ export const outlookEs: Same<typeof outlookEn> = {
     error: 'Corrige la causa; luego desactiva {guests} en HA y vuelve a activar.',
     disarmed: 'Arma HA.',
     noTarget: 'Si {node} no vuelve, cambia las reglas de HA de {guests}.',
-    frozen: 'Un reinicio puede tardar 10 minutos.',
+    frozen: 'Si {node} no vuelve en 10 minutos, enciéndelo.',
   },
 }

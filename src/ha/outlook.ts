@@ -100,13 +100,16 @@ export function describeOutlook(facts: OutlookFacts, reader: { words: Words; lan
     }
   }
   const isRecovering = groups.some(({ forecast }) => forecast === 'restarts')
+  const isRebooting = groups.some(({ forecast }) => forecast === 'frozen')
   const isOffline = node.state !== 'online'
   const isUnreachable = isOffline && !node.isOff
   const wake = `node wake ${node.name}`
-  if (isOffline && actions.length === 0 && !isRecovering) commands.push(wake)
+  const dependsOnNode = commands.includes(wake)
+  if (isUnreachable || (isOffline && actions.length === 0 && !isRecovering)) commands.push(wake)
   if (isUnreachable) actions.unshift(fill(outlook.checkNode, { node: node.name }))
-  else if (commands.includes(wake)) actions.unshift(fill(outlook.powerOn, { node: node.name }))
-  if (commands.includes(wake) && down.length > 0) commands.push(`node recover ${node.name}`)
+  else if (commands.includes(wake) && hasQuorum && !isRebooting)
+    actions.unshift(fill(outlook.powerOn, { node: node.name }))
+  if (dependsOnNode) commands.push(`node recover ${node.name}`)
   const [one, many] = isUnreachable ? [outlook.unknown, outlook.unknownMany] : [outlook.down, outlook.downMany]
   return {
     broken: down.length === 0 ? '' : fill(down.length === 1 ? one : many, { guests: list(down) }),

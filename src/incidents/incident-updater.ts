@@ -39,6 +39,8 @@ interface Options {
   now(): number
   /** Milliseconds, for the times in incidents: in the lab the clock of the simulated cluster. */
   incidentNow(): number
+  /** The simulator's clock, in milliseconds. Absent: Proxmox's clock is ours plus the skew that the watcher measures. */
+  clusterTime?: (() => number) | undefined
   log: { error(about: object, text: string): void }
 }
 
@@ -227,7 +229,10 @@ export class IncidentUpdater {
     if (isWatcherStopped) return { ...observation, staleSince: new Date(polledAt).toISOString() }
     if (view === undefined) return observation
     const reading = view.state === 'unseen' ? {} : await this.#observer.readIfDue(incidents.filter(needsGuests))
-    const seen = { ...observation, ...reading, seenAt: view.clock ?? view.lastSeen }
+    // Uptimes are subtracted from this time, so it must be that of the reading and not that of the last poll.
+    const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
+    const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
+    const seen = { ...observation, ...reading, seenAt }
     if (view.state === 'fresh') return seen
     if (now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs) return { ...seen, isQuorate: false }
     return { ...seen, isQuorate: false, isUnseen: view.state === 'unseen', staleSince: view.since }

@@ -63,3 +63,24 @@ test('a note needs no id while one incident alone is open', async () => {
   expect(await stage.say('incident note the switch in rack 2 was off')).toMatchObject({ state: 'ok' })
   expect((await stage.incidents.get('i-only1'))!.timeline.at(-1)!.act!.text).toBe('the switch in rack 2 was off')
 })
+
+test('a colleague takes over an acknowledged incident, by command or by button', async () => {
+  stage.incidents.begin('i-take1', { kind: 'node.lost', node: 'pve2' })
+  await stage.say('incident ack i-take1', 'ana')
+  expect((await stage.say('incident ack i-take1', 'admin')).error?.hint).toContain('incident take i-take1')
+  expect((await stage.say('incident take i-take1', 'viewer')).state).toBe('refused')
+  expect((await stage.say('incident take i-take1', 'admin')).text).toMatch(/^acknowledged by web:admin/)
+  await press('i-take1', 'run.incident.take')
+  const { table } = await stage.say('incident show i-take1')
+  expect(table!.rows.at(-1)![1]).toMatch(/^Taken over from web:admin by web:operator/)
+})
+
+test.each([
+  ['token-refused', 'API Tokens'],
+  ['certificate-refused', 'fingerprint'],
+])('the advice for %s is not about the network', async (cause, advice) => {
+  stage.incidents.begin('i-refused', { kind: 'cluster.unseen', cause })
+  const card = JSON.stringify(await stage.say('incident show i-refused'))
+  expect(card).toContain(advice)
+  expect(card).not.toContain('network')
+})

@@ -6,7 +6,7 @@ import type { Incident } from '../../src/incidents/incidents.ts'
 import { en } from '../../src/text/en.ts'
 import { es } from '../../src/text/es.ts'
 
-const offline: OutlookNode = { name: 'pve1', state: 'offline' }
+const offline: OutlookNode = { name: 'pve1', state: 'offline', isOff: true }
 const online: OutlookNode = { name: 'pve1', state: 'online' }
 const web1: OutlookGuest = { guest: 'vm:100', name: 'web1', running: true, haState: 'started' }
 const db1: OutlookGuest = { guest: 'vm:101', name: 'db1', running: true }
@@ -38,9 +38,9 @@ const cases: Case[] = [
     when: 'the node has just failed, and Proxmox still calls its guests running',
     facts: { guests: [web1, db1] },
     broken: 'web1 and db1 are not running.',
-    next: 'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA and stays down until pve1 is powered on.',
-    action: 'Power on pve1 to recover db1.',
-    commands: ['node wake pve1'],
+    next: 'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA, so no other node takes it over.',
+    action: 'Power on pve1.',
+    commands: ['node wake pve1', 'node recover pve1'],
   },
   {
     when: 'all guests of the failed node are managed by HA',
@@ -75,8 +75,8 @@ const cases: Case[] = [
     facts: { node: { ...offline, offlineSeconds: 400 }, guests: [web1] },
     broken: 'web1 is not running.',
     next: 'HA should have restarted web1 on another node by now.',
-    action: 'Power on pve1, and look at what keeps HA from it.',
-    commands: ['ha status', 'node wake pve1'],
+    action: 'Power on pve1. Look at what keeps HA from restarting web1.',
+    commands: ['ha status', 'node wake pve1', 'node recover pve1'],
   },
   {
     when: 'the node is offline and its guests run elsewhere',
@@ -105,9 +105,9 @@ const cases: Case[] = [
     when: 'the cluster has no quorum',
     facts: { guests: [web1, db1], hasQuorum: false },
     broken: 'web1 and db1 are not running.',
-    next: 'The cluster has no quorum: nothing is started or recovered until it is back, and nodes that run HA guests reset themselves after 60 s. db1 is not managed by HA and stays down until pve1 is powered on.',
-    action: 'Power on the nodes that are offline, or repair the network between them. Power on pve1 to recover db1.',
-    commands: ['quorum', 'node wake pve1'],
+    next: 'The cluster has no quorum: nothing is started or recovered until it is back, and nodes that run HA guests reset themselves after 60 s. db1 is not managed by HA, so no other node takes it over.',
+    action: 'Power on the nodes that are offline, or repair the network between them.',
+    commands: ['quorum', 'node wake pve1', 'node recover pve1'],
   },
   {
     when: 'HA is disarmed',
@@ -130,8 +130,8 @@ const cases: Case[] = [
     facts: { node: { ...offline, state: 'fenced' }, guests: [{ ...web1, haState: 'recovery' }] },
     broken: 'web1 is not running.',
     next: 'HA finds no node that may run web1. It keeps trying.',
-    action: 'Power on pve1, or change the HA rules of web1.',
-    commands: ['node wake pve1'],
+    action: 'Power on pve1. If pve1 stays offline, change the HA rules of web1.',
+    commands: ['node wake pve1', 'node recover pve1'],
   },
   {
     when: 'the node was rebooted and is not back',
@@ -139,7 +139,7 @@ const cases: Case[] = [
     broken: 'web1 is not running.',
     next: 'web1 starts when pve1 is back from its reboot. No other node takes it over.',
     action: 'If pve1 is not back in 10 minutes, power it on.',
-    commands: ['node wake pve1'],
+    commands: ['node wake pve1', 'node recover pve1'],
   },
   {
     when: 'the guest was stopped on request',
@@ -160,9 +160,9 @@ describe('the outlook when', () => {
 test('the same in Spanish', () => {
   expect(spanish({ guests: [web1, db1] })).toEqual({
     broken: 'web1 y db1 no funcionan.',
-    next: 'HA reinicia web1 en otro nodo en 2 a 4 minutos. db1 no tiene HA y seguirá sin funcionar hasta que se encienda pve1.',
-    action: 'Enciende pve1 para recuperar db1.',
-    commands: ['node wake pve1'],
+    next: 'HA reinicia web1 en otro nodo en 2 a 4 minutos. db1 no tiene HA, así que ningún otro nodo toma su lugar.',
+    action: 'Enciende pve1.',
+    commands: ['node wake pve1', 'node recover pve1'],
   })
 })
 
@@ -201,7 +201,7 @@ describe('why NODE', () => {
   test('after a minute Proxmox no longer tells which guests ran; the open incident does', () => {
     const guests = [guest(100, 'web1', 'unknown'), guest(101, 'db1', 'unknown'), guest(102, 'old1', 'unknown')]
     const { broken, next } = explain(site('offline', guests), [incident])
-    expect(broken).toBe('web1 and db1 are not running.')
+    expect(broken).toBe('web1 and db1 are down or unreachable: their state is unknown.')
     // It was last heard from 90 s ago.
     expect(next).toContain('HA restarts web1 on another node in 1 to 3 minutes.')
   })

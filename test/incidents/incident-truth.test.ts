@@ -24,10 +24,12 @@ test('the incident of a failed node stays open until every guest runs again, als
   expect(failed.title).toBe('Node pve1 offline: 2 VMs affected')
   expect(failed.text).toMatch(/^web1 and db1 are down or unreachable since \d+ \w+, \d\d:\d\d UTC\.$/)
   expect(field(failed, 'What happens next')).toBe(
-    'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA and stays down until pve1 is powered on.',
+    'HA restarts web1 on another node in 2 to 4 minutes. db1 is not managed by HA, so no other node takes it over.',
   )
-  expect(field(failed, 'What to do')).toBe('Power on pve1 to recover db1.')
-  expect(buttons(failed)).toEqual(['Acknowledge', 'Power on pve1', 'Note', 'Resolve'])
+  expect(field(failed, 'What to do')).toBe(
+    'Check pve1: if it is off, power it on; if it is on, check its network cable and switch.',
+  )
+  expect(buttons(failed)).toEqual(['Acknowledge', 'Power on pve1', 'If pve1 stays down', 'Note', 'Resolve'])
   const spanish = await card('guardia')
   expect(spanish.title).toBe('Nodo pve1 fuera de línea: afecta a 2 VM')
   expect(field(spanish, 'Qué pasará')).toMatch(/^HA reinicia web1 en otro nodo en 2 a 4 minutos\. db1 no tiene HA/)
@@ -35,7 +37,9 @@ test('the incident of a failed node stays open until every guest runs again, als
   await cluster.until('the recovery', async () => /recovered/.test((await card()).title))
   expect(await card()).toMatchObject({
     title: 'Node pve1 offline: 1 VM affected, 1 recovered',
-    text: expect.stringMatching(/^db1 is not running\. web1 runs on pve[23] \(downtime \d min( \d+ s)?\)\.$/),
+    text: expect.stringMatching(
+      /^db1 is down or unreachable since .*\. web1 runs on pve[23] \(downtime \d min( \d+ s)?\)\.$/,
+    ),
   })
 
   cluster.powerOn('pve1')
@@ -50,9 +54,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   await cluster.until('the end', async () => (await card()).state === 'ok')
   expect(await card()).toMatchObject({
     title: expect.stringMatching(/^Resolved: node pve1 was offline for \d min( \d+ s)?$/),
-    text: expect.stringMatching(
-      /^Everything that ran before is running\. Downtime: db1 \d+ min( \d+ s)?, web1 \d min( \d+ s)?\.$/,
-    ),
+    text: expect.stringMatching(/^db1 and web1 are running\. Downtime: db1 \d+ min( \d+ s)?, web1 \d min( \d+ s)?\.$/),
   })
 
   // Minutes later the same node fails again: another card, which leads to the first one.
@@ -100,4 +102,13 @@ test('a VM that was migrated away just before its node failed is not listed as a
   cluster.cutPower('pve1')
   await cluster.until('the card', async () => (await cluster.cards()).length > 0)
   expect((await cluster.only()).affected.map(({ name }) => name)).toEqual(['db1'])
+}, 60_000)
+
+test('a token that has lost its role is not blamed on the network', async () => {
+  const cluster = await WatchedCluster.start(ground, 4)
+  await cluster.call('PUT', '/access/acl', { path: '/', tokens: 'quorum@pve!read', roles: 'PVEAuditor', delete: 1 })
+  await cluster.until('the card', async () => (await cluster.cards()).length > 0)
+  const [card] = await cluster.cards()
+  expect(card!.title).toBe('Cluster main cannot be read')
+  expect(field(card!, 'What to do')).toMatch(/^Give the token its role again/)
 }, 60_000)

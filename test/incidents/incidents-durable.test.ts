@@ -118,7 +118,7 @@ test('an incident has a card in every channel of its cluster, in its language, w
   expect(card).toMatchObject({
     incident: incident!.id,
     event: { kind: 'node.lost', cluster: 'main', severity: 'critical', node: 'pve1', at: '2026-01-01T00:00:00.000Z' },
-    actions: [{ id: 'ack' }, { id: 'note' }, { id: 'resolve' }],
+    actions: [{ id: 'ack' }, { id: 'run.node.wake.pve1' }, { id: 'note' }, { id: 'resolve' }],
   })
   expect((await installation.cards.get(`${english}.3`))!.message).toMatchObject({
     thread: english,
@@ -220,7 +220,12 @@ describe('people', () => {
       expect(message.fields?.find(({ name }) => /Status|Estado/.test(name))?.value).toContain(
         access.person(holder)?.name ?? holder,
       )
-      expect(message.actions?.map((action) => action.id)).toEqual(['run.node.wake.pve1', 'note', 'resolve'])
+      expect(message.actions?.map((action) => action.id)).toEqual([
+        'run.node.wake.pve1',
+        'note',
+        'resolve',
+        'run.incident.take',
+      ])
     }
     expect(installation.audited.map(({ kind }) => kind)).toEqual(people.map(() => 'acknowledged'))
   })
@@ -342,3 +347,15 @@ test('while the cluster cannot be read its cards say so, and no incident is reso
   await updater.refresh()
   expect((await incidents.list({ most: 5 })).map(({ staleSince }) => staleSince)).toEqual([undefined, undefined])
 })
+
+test.each(['problems', 'affected', 'timeline'])(
+  'an incident with damaged %s does not stop the others',
+  async (list) => {
+    const { installation, updater, store, id } = await startWithFailedNode()
+    const before = (await store.get(id))!
+    await store.commit('main', [{ before, after: { ...before, version: before.version + 1, [list]: [null] } }])
+    await installation.report(['node.lost', { node: 'pve2' }])
+    await updater.processEvents()
+    expect(Object.values(await installation.shownCards())).toContain('failed Node pve2 offline')
+  },
+)

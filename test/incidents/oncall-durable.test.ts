@@ -315,12 +315,13 @@ describe('the pager', () => {
     expect(JSON.stringify(card.fields)).toContain('NOT notified: pager (pager): trigger: HTTP 400')
   })
 
-  test('its webhook is accepted only with a valid signature', async () => {
+  test('its webhook is accepted only with a valid signature, also for an incident that has no key', async () => {
     const actions: PagerUserAction[] = []
     const app = new Hono()
-    pagerHook(app, new Secret('S'), async (what) => void actions.push(what))
-    const event = (event_type: string, type = 'user_reference') => {
-      const details = { occurred_at: '2026-01-06T12:00:00Z', agent: { id: 'PU1', type }, data: { incident_key: 'k' } }
+    const ignored: string[] = []
+    pagerHook(app, new Secret('S'), async (what) => void actions.push(what), { info: (text) => ignored.push(text) })
+    const event = (event_type: string, type = 'user_reference', data: object = { incident_key: 'quorum-i-1' }) => {
+      const details = { occurred_at: '2026-01-06T12:00:00Z', agent: { id: 'PU1', type }, data }
       return JSON.stringify({ event: { event_type, ...details } })
     }
     const send = async (body: string, secret: string | undefined) => {
@@ -337,7 +338,14 @@ describe('the pager', () => {
     expect(await send(event('incident.resolved', 'service_reference'), 'S')).toBe(202)
     expect(await send('{', 'S')).toBe(202)
     expect(await send(' '.repeat(70_000), 'S')).toBe(413)
-    expect(actions).toEqual([{ kind: 'ack', key: 'k', by: 'pager:PU1', at: Date.parse('2026-01-06T12:00:00Z') }])
+    expect(actions).toEqual([
+      { kind: 'ack', key: 'quorum-i-1', by: 'pager:PU1', at: Date.parse('2026-01-06T12:00:00Z') },
+    ])
+    expect(ignored).toHaveLength(2)
+
+    const withoutKey = { incident_key: null, title: 'main: Node pve1 offline [quorum-i-2#2]' }
+    await send(event('incident.acknowledged', 'user_reference', withoutKey), 'S')
+    expect(actions.at(-1)).toMatchObject({ kind: 'ack', key: 'quorum-i-2#2' })
   })
 })
 

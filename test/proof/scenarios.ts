@@ -4,6 +4,7 @@ import { forger } from './scenarios/forger.ts'
 import { hostileInput } from './scenarios/hostile-input.ts'
 import { hosts } from './scenarios/hosts.ts'
 import { kill } from './scenarios/kill.ts'
+import { outages } from './scenarios/outages.ts'
 import { proxmoxFaults } from './scenarios/proxmox-faults.ts'
 import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
@@ -17,6 +18,7 @@ export const scenarios: readonly Scenario[] = [
   hosts,
   upgrade,
   proxmoxFaults,
+  outages,
   chatOutage,
   forger,
   hostileInput,

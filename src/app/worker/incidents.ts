@@ -5,6 +5,7 @@ import { IncidentUpdater } from '../../incidents/incident-updater.ts'
 import { readCluster } from '../../incidents/read-cluster.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { openIncidents } from '../incidents.ts'
+import { countLoopError } from '../loop-health.ts'
 import { openOncall } from '../oncall.ts'
 import { type Runtime, words } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
@@ -40,7 +41,13 @@ export function startIncidentUpdaters(
       makeId,
       now: Date.now,
       incidentNow: runtime.now,
-      log,
+      clusterTime: runtime.labTime,
+      log: {
+        error(about, text) {
+          log.error(about, text)
+          void countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster, pollMs }, 'incidents')
+        },
+      },
     }).start(),
   )
 }

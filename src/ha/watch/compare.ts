@@ -7,7 +7,7 @@ import { compareLrms, compareNodes, noteOutage } from './nodes.ts'
 import { reportRecoveredGuests } from './recovery.ts'
 import { compareStartTimes } from './restarts.ts'
 import { compareServices, keepServices } from './services.ts'
-import type { ClusterSnapshot } from './snapshot.ts'
+import { type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import { newState, stateVersion, type WatchState } from './state.ts'
 import { compareStorages } from './storages.ts'
 import { reportStuckServices } from './stuck.ts'
@@ -118,8 +118,11 @@ const isOtherCluster = ({ clusterName, nodes }: WatchState, { status }: ClusterS
   !status.members.some(({ name }) => nodes[name] !== undefined)
 
 /** Measured only when the HA manager has just written a new timestamp: an older one does not say what time it is now. */
-function measureClockSkew(before: WatchState, { manager, at, gapMs }: ClusterSnapshot): number {
-  const { clockSkewMs, ha } = before
+function measureClockSkew(before: WatchState, snapshot: ClusterSnapshot): number {
+  const { clockSkewMs, ha, freshness } = before
+  const { manager, at, gapMs } = snapshot
+  // Without quorum the manager writes nothing, so its last timestamp would stop the clock for the whole outage.
+  if (freshness.state !== 'fresh' || !isQuorate(snapshot)) return clockSkewMs
   const seconds = manager?.timestamp
   if (seconds === undefined || seconds <= ha.timestamp || ha.timestamp === 0) return clockSkewMs
   const measured = seconds * 1000 - at

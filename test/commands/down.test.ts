@@ -1,0 +1,33 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { cutNetwork } from '../../src/simulator/power.ts'
+import { Stage } from './stage.ts'
+
+test('"what is down" names the nodes and guests, and calls unknown what cannot be reached', async () => {
+  const stage = await Stage.open()
+  onTestFinished(() => stage.close())
+  const { cluster } = stage.sim
+  await stage.ended(await stage.proxmox.createGuest('pve1', 'qemu', { vmid: 100, name: 'spare' }))
+  await stage.ended(await stage.proxmox.createGuest('pve2', 'qemu', { vmid: 101, name: 'mail', start: true }))
+  cluster.clock.setSpeed(0)
+  await cluster.clock.advance(20)
+  const spare = { name: 'Stopped, with no sign of a failure', value: 'VM 100 (spare) on pve1' }
+  expect(await stage.say('down', 'viewer')).toMatchObject({ state: 'ok', fields: [spare] })
+
+  cutNetwork(cluster, cluster.nodes[1]!)
+  await cluster.clock.advance(20)
+  expect(await stage.say('what is down?', 'viewer')).toMatchObject({
+    title: 'Nodes online: 2 of 3. Guests seen running: 0 of 2',
+    state: 'failed',
+    fields: [
+      { name: 'Nodes that are off or unreachable', value: 'pve2' },
+      { name: 'State unknown: their node does not answer', value: 'VM 101 (mail) on pve2' },
+      spare,
+    ],
+    actions: [{ line: 'why pve2' }],
+  })
+  expect((await stage.say('caídos', 'viewer', 'es')).title).toMatch(/^Nodos en línea: 2 de 3/)
+  const why = await stage.say('why pve2', 'viewer')
+  expect(why.text).toBe('mail is down or unreachable: its state is unknown.')
+  expect(JSON.stringify(why.fields)).toContain('check its network cable')
+  expect((await stage.say('why mail', 'viewer')).title).toBe('VM 101 (mail): state unknown')
+})
