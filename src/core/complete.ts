@@ -84,7 +84,7 @@ export async function complete(
   const words = line.slice(lead.length).split(/\s+/)
   const typed = words.at(-1) ?? ''
   const before = line.slice(0, line.length - typed.length)
-  const found = catalogue.find(words.slice(0, -1).map((text) => ({ text, quoted: false })))
+  const found = catalogue.find(words.slice(0, -1).map((text) => ({ text, quoted: false, endsQuoted: false })))
   if (!found || !('entry' in found))
     return commands(lead.replace(/pve$/, 'pve '), words, catalogue, ask).slice(0, ask.most)
   const { entry } = found

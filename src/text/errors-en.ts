@@ -59,7 +59,7 @@ export const errorsEn = {
   'unknown-incident': { says: 'There is no incident "{given}".', hint: 'incident list all:true' },
   'already-acknowledged': {
     says: 'Already acknowledged by {who} at {at}, until {until}.',
-    hint: 'incident show {incident}',
+    hint: 'incident take {incident}',
   },
   'already-resolved': { says: 'Already resolved by {who}, {at}.', hint: 'incident show {incident}' },
   'which-incident': { says: 'Several incidents are open: {ids}.', hint: '{command} {newest}' },

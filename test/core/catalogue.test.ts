@@ -120,7 +120,7 @@ describe('find', () => {
     const word = fc.oneof(fc.constantFrom(...paths.flatMap((path) => path.split(' '))), fc.string({ maxLength: 10 }))
     fc.assert(
       fc.property(fc.array(word, { maxLength: 4 }), (texts) => {
-        const found = catalogue.find(texts.map((text) => ({ text, quoted: false })))
+        const found = catalogue.find(texts.map((text) => ({ text, quoted: false, endsQuoted: false })))
         if (found && 'unknown' in found) for (const close of found.near) expect(known).toContain(close)
       }),
     )

@@ -119,7 +119,7 @@ export function linesIn({ text, isHint }: Pick<Text, 'text' | 'isHint'>, catalog
   return found
 }
 
-const words = (line: string): Token[] => line.split(/\s+/).map((text) => ({ text, quoted: false }))
+const words = (line: string): Token[] => line.split(/\s+/).map((text) => ({ text, quoted: false, endsQuoted: false }))
 
 /** What a person puts there: a place to fill, or a word in capitals. */
 const isOpen = (value: string) => value.includes('{') || /^[^a-záéíóúñ]*\p{Lu}[^a-záéíóúñ]*$/u.test(value)
