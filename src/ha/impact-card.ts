@@ -39,7 +39,7 @@ export function nodeImpactCard(
   // The same sentences that `why` and the incident card show after the failure.
   const { broken, next } = describeOutlook(
     {
-      node: { name: node, state: 'offline', isManager: isMaster },
+      node: { name: node, state: 'offline', isManager: isMaster, isOff: kind !== 'network' },
       guests: predictions.flatMap(outlookOf),
       hasQuorum: after.quorate,
       isHaDisarmed,
