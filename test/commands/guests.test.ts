@@ -170,7 +170,8 @@ describe('vm clone', () => {
         keys.scsi0 = 'Storage:base-9000-disk-0,size=16G'
       },
       async () => {
-        const { error } = await stage.say('vm clone 9000 name:web2')
+        expect((await stage.say('vm clone 9000 name:web2 --explain')).title).toContain('full clone')
+        const { error } = await stage.say('vm clone 9000 name:web2 full:false')
         expect(error).toMatchObject({
           code: 'no-links',
           says: expect.stringContaining('Storage (lvm)'),
@@ -182,7 +183,7 @@ describe('vm clone', () => {
     ))
 
   test('a linked clone stays where its template is', async () => {
-    const { error } = await stage.say('vm clone 9000 name:web2 storage:Storage')
+    const { error } = await stage.say('vm clone 9000 name:web2 full:false storage:Storage')
     expect(error).toMatchObject({ code: 'linked-stays' })
     expect((await stage.say(error!.hint)).state).toBe('queued')
   })
@@ -220,7 +221,7 @@ describe('vm create', () => {
     const resources = { ...others, nodes: nodes.map((node) => ({ ...node, cpus: 0, memory: 0, maxMemory: 0 })) }
     const required = { cores: 1, memoryBytes: 1024 }
     for (const given of [undefined, 'pve2']) {
-      const { node } = await chooseNode(stage.proxmox, resources, required, { given, cluster: 'main' })
+      const { node } = await chooseNode(stage.proxmox, resources, required, { given, cluster: 'main', drained: [] })
       expect(node.name).toBe(given ?? 'pve1')
     }
   })
@@ -292,9 +293,9 @@ describe('vm create', () => {
 describe('vm create preset', () => {
   const shell = async (line: string) => field(await stage.say(`${line} --explain`), 'By hand, in a shell')
 
-  test("the thesis's machine needs no drivers; a Linux one stays as it was", async () => {
+  test("the thesis's machine needs no drivers; a Linux one has the wizard's hardware", async () => {
     expect(await shell('vm create old preset:thesis storage:Storage vmid:105')).toBe(
-      'qm create 105 --name old --cores 4 --memory 8048 --ostype win10 --scsihw virtio-scsi-pci --sata0 Storage:64 --net0 e1000,bridge=vmbr0',
+      "qm create 105 --name old --cores 4 --memory 8048 --cpu x86-64-v2-AES --ostype win10 --scsihw virtio-scsi-pci --sata0 Storage:64 --net0 e1000,bridge=vmbr0,firewall=1 --boot 'order=sata0;ide2;net0' --ide2 none,media=cdrom",
     )
     expect(await shell('vm create new storage:Storage vmid:105 iso:debian-12.iso')).toBe(
       'qm create 105 --name new --cores 1 --memory 2048 --ostype l26 --scsihw virtio-scsi-single --scsi0 Storage:32 --net0 virtio,bridge=vmbr0 --ide2 NASAccess:iso/debian-12.iso,media=cdrom',

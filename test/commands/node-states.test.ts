@@ -1,0 +1,162 @@
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { cutPower } from '../../src/simulator/power.ts'
+import { Reply } from '../../src/simulator/router.ts'
+import { fieldOf } from '../guests/installation.ts'
+import { prepareExamples } from './example-cluster.ts'
+import { catalogue, Stage } from './stage.ts'
+
+let stage: Stage
+beforeAll(async () => {
+  stage = await Stage.open()
+  await stage.machine(103, 'spare', { node: 'pve3' })
+  await prepareExamples(stage.sim.cluster, stage.proxmox)
+  stage.sim.cluster.clock.setSpeed(0)
+  await stage.sim.cluster.clock.advance(11)
+})
+afterAll(() => stage.close())
+
+const say = (line: string) => stage.say(line, 'admin')
+
+/** The examples of all commands that read a cluster, in a form that changes nothing. */
+const lines = [
+  ...new Set(
+    catalogue.entries
+      .filter(({ command }) => command.cluster !== false)
+      .flatMap(({ command }) =>
+        command.examples.map((example) => (command.risk === 'reads' ? example.say : `${example.say} --explain`)),
+      ),
+  ),
+]
+
+async function outcomesOf(some: string[]) {
+  const outcomes: string[] = []
+  for (const line of some) {
+    const { error, title } = await say(line)
+    outcomes.push(`${line.toLowerCase()}: ${error?.code ?? title}`)
+  }
+  return outcomes
+}
+
+test('every command finds a node in any case of letters', async () => {
+  const withNodes = [
+    ...lines.filter((line) => /pve[1-3]/.test(line)),
+    'backup run node:pve1 --explain',
+    'storage update NASAccess nodes:pve1,pve2 --explain',
+    'backup restore app1 node:pve2 overwrite:true --explain',
+  ]
+  expect(await outcomesOf(withNodes.map((line) => line.replace(/pve(?=[1-3])/g, 'PVE')))).toEqual(
+    await outcomesOf(withNodes),
+  )
+})
+
+test('every command answers the same while a node sends no statistics', { timeout: 180_000 }, async () => {
+  const { nodes } = stage.sim.cluster
+  const expected = await outcomesOf(lines)
+  nodes[0]!.reporting = false
+  onTestFinished(() => {
+    nodes[0]!.reporting = true
+  })
+  expect(await outcomesOf(lines)).toEqual(expected)
+})
+
+test('a storage that hangs on a node without statistics is asked once, and hides no other one', async () => {
+  const { cluster } = stage.sim
+  let hangingCount = 0
+  cluster.nodes[1]!.reporting = false
+  cluster.intercept = ({ params }, carryOut) =>
+    params.storage === 'NASAccess' ? new Promise(() => hangingCount++) : carryOut()
+  onTestFinished(() => {
+    delete cluster.intercept
+    cluster.nodes[1]!.reporting = true
+  })
+  await stage.proxmox.resources()
+  const { storages } = await stage.proxmox.resources()
+  expect(storages.filter(({ status }) => status === 'unknown')).toMatchObject([{ node: 'pve2', storage: 'NASAccess' }])
+  expect(hangingCount).toBe(1)
+})
+
+test('a renamed guest is found by its new name at once, and its old name means the guest that has it now', async () => {
+  const rename = (node: string, vmid: number, name: string) =>
+    stage.proxmox.updateGuest({ node, kind: 'qemu', vmid }, { name })
+  await rename('pve1', 101, 'retired')
+  await rename('pve3', 103, 'db1')
+  expect((await stage.proxmox.resources()).guests.find(({ vmid }) => vmid === 101)?.name).toBe('db1')
+  expect((await say('vm show retired')).title).toContain('101')
+  expect((await say('why retired')).title).toContain('101')
+  expect((await say('vm start db1 --explain')).title).toContain('103')
+  await rename('pve1', 101, 'db1')
+  await rename('pve3', 103, 'spare')
+})
+
+test('new guests use a bridge that their node has', async () => {
+  const { cluster } = stage.sim
+  cluster.intercept = async ({ path }, carryOut) =>
+    path.endsWith('/network')
+      ? new Reply([
+          { iface: 'office', type: 'vnet' },
+          { iface: 'vmbr1', type: 'OVSBridge' },
+        ])
+      : carryOut()
+  onTestFinished(() => void delete cluster.intercept)
+  for (const line of ['vm create new1', 'vm create new1 image:debian-13', 'ct create new1']) {
+    expect(JSON.stringify(await say(`${line} --explain`)), line).toContain('bridge=vmbr1')
+  }
+  expect((await say('vm create new1 template:9000')).error?.says).toContain('vmbr1')
+})
+
+test('new guests avoid a drained node, unless it is named', async () => {
+  await stage.drains.save('main', { node: 'pve1', drainedAtMs: 0, guests: [] })
+  await stage.drains.save('main', { node: 'pve3', drainedAtMs: 0, guests: [] })
+  for (const line of ['vm create new1', 'ct create new1', 'vm clone ha1 new1']) {
+    expect(fieldOf(await say(`${line} --explain`), 'Node'), line).toBe('pve2')
+    expect(JSON.stringify(await say(`${line} node:pve3 --explain`)), line).toContain('node undrain pve3')
+  }
+})
+
+test('the log of a listed task is found by its ID, its UPID and its guest', async () => {
+  const { table } = await say('task list app1 type:vzdump')
+  expect(table?.rows).toMatchObject([[expect.any(String), expect.any(String), 'vzdump 120', 'quorum@pve!bot', 'OK']])
+  const task = stage.sim.cluster.nodes[1]!.tasks.find(({ type }) => type === 'vzdump')!
+  for (const id of [table!.rows[0]![0], `task:${task.upid}`, task.upid]) {
+    const { log, error } = await say(`task log ${id} lines:3`)
+    expect(log, JSON.stringify(error)).toEqual(task.lines.slice(-3))
+  }
+  expect((await say('task log app1')).title).toBe('Task qmsnapshot 120 on pve2')
+  expect((await say('task list failed:true')).table).toBeUndefined()
+})
+
+describe('five minutes after a node went off', () => {
+  beforeAll(async () => {
+    const { cluster } = stage.sim
+    cutPower(cluster, cluster.nodes[2]!)
+    await cluster.clock.advance(310)
+    cluster.clock.setSpeed(20)
+  })
+
+  test.each(['why spare', 'vm show spare', 'ha add spare', 'backup list spare'])(
+    '%s says that the names of its guests are unknown',
+    async (line) => {
+      expect((await say(line)).error).toMatchObject({
+        code: 'guest-names-unknown',
+        says: expect.stringMatching(/pve3.*103/),
+      })
+    },
+  )
+
+  test('answers name what could not be read', async () => {
+    expect((await say('storage show NASAccess')).text).toContain('pve3: VM 103')
+    expect(JSON.stringify(await say('task list'))).toContain('The tasks of pve3 are unknown')
+    expect(JSON.stringify(await say('blueprint export'))).toContain('does not answer: VM 103')
+  })
+
+  test('nothing that its guests may use is removed', async () => {
+    expect((await say('storage remove NASAccess')).error?.code).toBe('guests-unread')
+    expect((await say('storage delete NASAccess:iso/Win11.iso')).error?.code).toBe('guests-unread')
+  })
+
+  test('no command fails because it asks that node', { timeout: 180_000 }, async () => {
+    expect(
+      (await outcomesOf(lines)).filter((outcome) => /: (?:node-unreachable|internal|proxmox-\w+)$/.test(outcome)),
+    ).toEqual([])
+  })
+})
