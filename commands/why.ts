@@ -185,7 +185,10 @@ function explainGuest(site: HaSite, { vmid, title, guest }: Subject, facts: WhyF
   const isNormal = first ? normal.includes(first.code) : !isBroken
   const isSevere = first !== undefined && severe.includes(first.code)
   const hasNextStep = first !== undefined && withNextStep.includes(first.code)
-  const state = guest.template ? 'isTemplate' : isRunning ? 'running' : 'notRunning'
+  // A node without a network can go on running its guests.
+  const isUnreachable = isBroken && node.state !== 'online' && !node.isOff
+  const otherwise = isUnreachable ? 'unclear' : 'notRunning'
+  const state = guest.template ? 'isTemplate' : isRunning ? 'running' : otherwise
   return {
     title: say(state, { guest: title, node: guest.node }),
     state: isNormal ? 'info' : isBroken || isSevere ? 'failed' : 'warning',

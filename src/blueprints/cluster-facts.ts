@@ -1,8 +1,9 @@
 import { Refused } from '../core/errors.ts'
 import { type HaSite, readHa } from '../guests/ha-state.ts'
+import { readStartFacts, type StartFacts } from '../ha/start-facts.ts'
 import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../proxmox/port.ts'
 import { type Lun, lookAtLun } from '../storage/lun.ts'
-import { readConfigs } from '../storage/storage-users.ts'
+import { readConfigs, withoutOfflineNodes } from '../storage/storage-users.ts'
 import type { Blueprint } from './schema.ts'
 
 /** Each guest needs one request, and a plan must be ready within seconds. */
@@ -26,6 +27,8 @@ export interface ClusterFacts {
   files: ReadonlyMap<string, readonly string[]>
   /** New storage → its LUN, or why it cannot be used. Absent when the LUN is not visible yet. */
   luns: ReadonlyMap<string, Lun | Refused>
+  /** Decides where the existing guests that the blueprint puts under HA can start. */
+  startFacts: StartFacts
 }
 
 type Basics = Pick<ClusterFacts, 'status' | 'ha' | 'storages'>
@@ -41,21 +44,24 @@ export async function readClusterFacts(
     readHa(proxmox, signal),
     proxmox.storageConfig({ signal }),
   ])
+  const managed = new Set(blueprint?.ha.guests.map(({ guest }) => guest))
   const guests = ha.guests.filter(({ vmid, kind, template }) =>
-    blueprint ? blueprint.guests.some(({ id }) => id === vmid) : kind === 'qemu' && !template,
+    blueprint ? managed.has(vmid) || blueprint.guests.some(({ id }) => id === vmid) : kind === 'qemu' && !template,
   )
   if (guests.length > mostGuests) throw new Refused('blueprint-too-large', { count: guests.length, most: mostGuests })
   const basics = { status, ha, storages }
   const [{ version }, configs, bridges, files, luns, network] = await Promise.all([
     proxmox.capabilities({ signal }),
-    readConfigs(proxmox, guests, signal),
+    readConfigs(proxmox, withoutOfflineNodes(guests, ha.nodes), signal),
     readBridges(proxmox, blueprint?.guests ?? [], basics, signal),
     blueprint ? readFiles(proxmox, blueprint, basics, signal) : [],
     blueprint ? readLuns(proxmox, blueprint, basics, signal) : [],
     blueprint ? readLoneHost(proxmox, blueprint, basics, signal) : readLinks(proxmox, basics, signal),
   ])
+  const managedConfigs = configs.filter(({ guest }) => managed.has(guest.vmid)).map(({ config }) => config)
   return {
     ...basics,
+    startFacts: await readStartFacts(proxmox, managedConfigs, signal),
     version,
     bridges,
     configs: new Map(configs.map(({ guest, config }) => [guest.vmid, config])),

@@ -81,6 +81,12 @@ export function guestFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfi
   return Object.assign(staticFigures(guest, node ?? viewer), current)
 }
 
+/** A guest as its own node shows it. Unlike the cluster's list, that looks at the process and is never out of date. */
+export function localGuestFigures(sim: SimCluster, node: SimNode, guest: GuestConfig): GuestFigures {
+  const { node: _, type: __, ...current } = liveFigures(sim, guest, node)
+  return Object.assign(staticFigures(guest, node), current)
+}
+
 function staticFigures(guest: GuestConfig, node: SimNode) {
   const { keys } = guest
   return {

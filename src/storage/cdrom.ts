@@ -1,14 +1,9 @@
 import { parseConfig } from '../guests/config/parse.ts'
-import { type Drive, drivesOf, isCloudInit } from '../guests/guest.ts'
 import { isDriversIso } from '../guests/presets.ts'
 import type { GuestConfig } from '../proxmox/port.ts'
 
 /** Proxmox's name for an empty CD-ROM drive. */
 export const noDisc = 'none'
-
-/** CD-ROM drives in which discs can be changed. */
-export const discDrives = (config: Readonly<Record<string, string>>): Drive[] =>
-  drivesOf(config).filter((drive) => drive.cdrom && !isCloudInit(drive))
 
 /**
  * The disc in a CD-ROM drive: a volume id, `none`, or `cdrom` for the drive of the node. Undefined when the VM has no

@@ -6,7 +6,7 @@ import { storageOfVolume } from '../guests/config/grammar.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 import { guestTitle } from '../guests/guest.ts'
 import { PveError } from '../proxmox/errors.ts'
-import type { Guest, GuestConfig, Proxmox, StorageConfig } from '../proxmox/port.ts'
+import type { Guest, GuestConfig, Node, Proxmox, StorageConfig } from '../proxmox/port.ts'
 import { namesOfData } from './storage-compare.ts'
 import type { StorageSettings } from './storage-params.ts'
 
@@ -47,18 +47,19 @@ export async function readConfigs(
   return answers.flat()
 }
 
+/** A call about a guest on an offline node can take longer to fail than a plan may take. */
+export function withoutOfflineNodes(guests: readonly Guest[], nodes: readonly Node[]): Guest[] {
+  const offline = new Set(nodes.filter(({ status }) => status === 'offline').map(({ name }) => name))
+  return guests.filter(({ node }) => !offline.has(node))
+}
+
 /** The configurations of all guests, and the guests that cannot be read now. */
 async function readAllConfigs(
   proxmox: Proxmox,
   signal?: AbortSignal,
 ): Promise<{ guests: Guest[]; configs: ConfiguredGuest[]; unread: Guest[] }> {
   const { guests, nodes } = await readResources(proxmox, signal)
-  const offline = new Set(nodes.filter(({ status }) => status === 'offline').map(({ name }) => name))
-  const configs = await readConfigs(
-    proxmox,
-    guests.filter(({ node }) => !offline.has(node)),
-    signal,
-  )
+  const configs = await readConfigs(proxmox, withoutOfflineNodes(guests, nodes), signal)
   const readVmids = new Set(configs.map(({ guest }) => guest.vmid))
   return { guests, configs, unread: guests.filter(({ vmid }) => !readVmids.has(vmid)) }
 }

@@ -5,7 +5,7 @@ import { type GuestConfig, guestsOn } from '../model/guests.ts'
 import { parseProperties } from '../properties.ts'
 import type { Context, Json, Routes } from '../router.ts'
 import { MIB } from '../sizes.ts'
-import { guestFigures } from '../stats.ts'
+import { localGuestFigures } from '../stats.ts'
 import { dhcpAddress } from './guest-agent.ts'
 import { findGuest } from './guest-configs.ts'
 import { haStatus } from './qemu-list.ts'
@@ -23,7 +23,7 @@ export const routes: Routes = {
 }
 
 function show(ctx: Context, guest: GuestConfig) {
-  const { maxcpu, memhost: _, ...figures } = guestFigures(ctx.sim, ctx.node, guest)
+  const { maxcpu, memhost: _, ...figures } = localGuestFigures(ctx.sim, ctx.node, guest)
   return {
     vmid: guest.vmid,
     type: 'lxc',

@@ -5,7 +5,7 @@ import { isHaManaged } from '../model/ha.ts'
 import { isPve9 } from '../model.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
 import { MIB } from '../sizes.ts'
-import { guestFigures, noise } from '../stats.ts'
+import { localGuestFigures, noise } from '../stats.ts'
 import { findGuest } from './guest-configs.ts'
 
 export const routes: Routes = {
@@ -24,7 +24,7 @@ const qmpStatus = ({ node }: Context, { vmid }: GuestConfig) => node.processes.g
 
 /** The keys that the list and `status/current` have in common. */
 function show(ctx: Context, guest: GuestConfig) {
-  const { maxcpu, memhost, diskread, diskwrite, ...figures } = guestFigures(ctx.sim, ctx.node, guest)
+  const { maxcpu, memhost, diskread, diskwrite, ...figures } = localGuestFigures(ctx.sim, ctx.node, guest)
   const process = ctx.node.processes.get(guest.vmid)
   return {
     vmid: guest.vmid,
@@ -75,7 +75,7 @@ export function haStatus({ config }: Context, guest: GuestConfig): Json {
 }
 
 function nics(ctx: Context, guest: GuestConfig): Json {
-  const { netin, netout } = guestFigures(ctx.sim, ctx.node, guest)
+  const { netin, netout } = localGuestFigures(ctx.sim, ctx.node, guest)
   const nets = Object.keys(guest.keys).filter(isNetKey)
   return Object.fromEntries(
     nets.map((key, i) => [
