@@ -87,7 +87,8 @@ function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
     })
   }
   const hookSecret = oncall.pager?.hookSecret
-  if (hookSecret) pagerHook(app, hookSecret, applyPagerAction({ ...runtime, redis: runtime.queueRedis }, incidents))
+  if (hookSecret)
+    pagerHook(app, hookSecret, applyPagerAction({ ...runtime, redis: runtime.queueRedis }, incidents), runtime.log)
   if (http.publicUrl !== undefined) {
     const box = openSecrets(runtime, runtime.requestRedis)
     app.route('/', secretPages({ box, publicUrl: http.publicUrl, longest: longestSecret, log: runtime.log }))
