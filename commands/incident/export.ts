@@ -51,7 +51,15 @@ export default defineCommand({
 /** One JSON document, with one line for each entry of the timeline. */
 function asJson(incident: Incident, reader: Reader): string[] {
   const { timeline, version: _, alerts: __, alertedAt: ___, ...about } = incident
-  const whole = { ...about, title: plainMoments(titleOf(incident, reader)), ...timesOf(incident) }
+  // `troubles` and `alone` are former names that scripts may still read.
+  const affected = incident.affected.map((guest) => (guest.haState === undefined ? { ...guest, alone: true } : guest))
+  const whole = {
+    ...about,
+    affected,
+    troubles: incident.problems,
+    title: plainMoments(titleOf(incident, reader)),
+    ...timesOf(incident),
+  }
   const lines = timeline.map(({ at, event, act, told }) =>
     JSON.stringify({ at, ...(event && { event }), ...(act && { act }), ...(told && { told }) }),
   )
