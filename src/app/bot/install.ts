@@ -4,6 +4,7 @@ import type { Config } from '../../config.ts'
 import { Refused } from '../../core/errors.ts'
 import { fill, type Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
+import { shellLine } from '../../core/shell.ts'
 import { answerFile } from '../../hosts/answer-file.ts'
 import type { Installs } from '../../hosts/install.ts'
 import { installEn } from '../../hosts/install-en.ts'
@@ -39,7 +40,7 @@ export function mediumCommand(config: Config, url: string, host: string, seal: S
   const pin = pinOf(config)
   return [
     'proxmox-auto-install-assistant prepare-iso proxmox-ve.iso --fetch-from http',
-    `--url ${url}/answer/${installToken(seal, host)}`,
+    shellLine`--url ${url}/answer/${installToken(seal, host)}`,
     ...(pin === undefined ? [] : [`--cert-fingerprint ${pin}`]),
   ].join(' ')
 }
