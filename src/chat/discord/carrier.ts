@@ -6,7 +6,7 @@ import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, codeOf, forDelivery, isCode, isGone } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
-import { markOf, renderNotice, renderPush, renderShort } from './render.ts'
+import { filesOf, markOf, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
 import { cut, plain } from './text.ts'
 
@@ -85,7 +85,8 @@ export class DiscordCarrier {
     const postAs = (drawings: Drawing<object>[]): Promise<string> =>
       this.#postInPlace({ card, drawings, nonce: nonceOf(card.key + earlier), again }, rootPosted)
     const look = this.#o.lookOf(card)
-    if (person === undefined && !isAnswer(card)) {
+    const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
+    if (person === undefined && !isAnswer(card) && !isAttachment) {
       // Nobody is waiting for this card, so people first see it as a notification.
       const pushed = await postAs([{ body: renderPush(card.message, card.key, look) }])
       await this.#redraw(card, parsePlace(pushed))

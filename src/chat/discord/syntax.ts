@@ -8,6 +8,11 @@ import { isShellField } from '../cards.ts'
 import { type SlashCommand, slashCommands, splitArguments } from './layout.ts'
 import { completedLine } from './line.ts'
 
+/** A suggestion in prose follows a colon and ends its clause: `To power it on: node wake pve2.` */
+const afterColon = /(?<=: )[a-z]+ [a-z][^`\n()]{0,200}?(?=[.,;](?:\s|$)|\)|$)/gm
+/** These words tell a report such as `cluster join failed` from a command. */
+const reportWords = / (?:failed|aborted|timed|is|was|has)\b/
+
 /** Writes the commands that cards suggest as Discord takes them: `vm iniciar web1` becomes `/vm start guest:web1`. */
 export class SlashSyntax {
   readonly #catalogue: Catalogue
@@ -19,23 +24,32 @@ export class SlashSyntax {
   }
 
   rewrite(message: Message): Message {
-    const { text, fields, error } = message
+    const { text, fields, table, error } = message
     const rewritten = { ...message }
     if (text) rewritten.text = this.#rewriteText(text)
     if (fields)
       rewritten.fields = fields.map((field) =>
         isShellField(field) ? field : { ...field, value: this.#rewriteText(field.value) },
       )
+    if (table)
+      rewritten.table = { ...table, rows: table.rows.map((row) => row.map((cell) => this.#rewriteProse(cell))) }
     if (error) rewritten.error = { ...error, hint: this.#rewriteText(this.#rewriteLine(error.hint)) }
     return rewritten
   }
 
-  /** In other texts than a next step, a command is in backticks or is a line that begins with `/pve`. */
+  /** In other texts than a next step, a command follows a colon, is in backticks, or is a line that begins with `/pve`. */
   #rewriteText(text: string): string {
-    return text
+    return this.#rewriteProse(text)
       .replaceAll('`--explain`', '`explain:True`')
       .replace(/^\/pve .*/gm, (line) => this.#rewriteLine(line))
       .replace(/`([^`\n]+)`/g, (_, line: string) => `\`${this.#rewriteLine(line)}\``)
+  }
+
+  #rewriteProse(text: string): string {
+    return text.replace(afterColon, (clause) => {
+      const beginsWithGroup = this.#catalogue.groups.has(clause.split(' ')[0]!)
+      return beginsWithGroup && !reportWords.test(clause) ? this.#rewriteLine(clause) : clause
+    })
   }
 
   /** A line that is no command stays as it is. */

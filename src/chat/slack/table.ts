@@ -6,35 +6,37 @@ import { andMore } from '../cards.ts'
 import { cut, dateFormats } from './text.ts'
 
 /** Slack's limits are 100 rows, 20 columns and 10,000 characters in all cells (docs.slack.dev, table block). */
-const limits = { rows: 99, columns: 20, cell: 400, all: 9000 }
+const limits = { rows: 99, columns: 20, all: 9000 }
 
 /** Rows that do not fit are counted in the last row. Slack refuses empty cells and rows of different lengths. */
 export function tableBlock({ columns, rows }: NonNullable<Message['table']>, language: Language): TableBlock {
   const width = Math.min(columns.length, limits.columns)
   const even = [columns, ...rows].map((row) => Array.from({ length: width }, (_, i) => row[i] ?? ''))
+  // A cell can hold a name or a shell line, so it is cut only as far as one row needs to fit.
+  const longestCell = Math.floor(limits.all / Math.max(width, 4))
   const kept: ReturnType<typeof cell>[][] = []
   let left = limits.all
   for (const row of even.slice(0, limits.rows)) {
-    const cells = row.map(cell)
-    const length = row.reduce((sum, text) => sum + cut(text, limits.cell).length, 0)
+    const cells = row.map((text) => cell(text, longestCell))
+    const length = row.reduce((sum, text) => sum + cut(text, longestCell).length, 0)
     if (length > left && kept.length > 0) break
     left -= length
     kept.push(cells)
   }
   const more = even.length - kept.length
-  if (more > 0) kept.push(even[0]!.map((_, i) => cell(i === 0 ? andMore(more, language) : '')))
+  if (more > 0) kept.push(even[0]!.map((_, i) => cell(i === 0 ? andMore(more, language) : '', longestCell)))
   return { type: 'table', rows: kept }
 }
 
 /** Only rich text shows times in the reader's zone. */
-function cell(text: string) {
+function cell(text: string, most: number) {
   const parts = splitMoments(text)
-  if (parts.every((part) => typeof part === 'string')) return rawText(text)
+  if (parts.every((part) => typeof part === 'string')) return rawText(text, most)
   const elements = parts.map((part) => {
-    if (typeof part === 'string') return { type: 'text' as const, text: cut(part, limits.cell) }
+    if (typeof part === 'string') return { type: 'text' as const, text: cut(part, most) }
     return { type: 'date' as const, timestamp: part.seconds, format: dateFormats[part.style], fallback: part.text }
   })
   return { type: 'rich_text' as const, elements: [{ type: 'rich_text_section' as const, elements }] }
 }
 
-const rawText = (text: string) => ({ type: 'raw_text' as const, text: cut(text, limits.cell) || '–' })
+const rawText = (text: string, most: number) => ({ type: 'raw_text' as const, text: cut(text, most) || '–' })

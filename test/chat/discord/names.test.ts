@@ -61,6 +61,8 @@ test.each([
   ['vm shutdown 100 --force cluster:main', '/vm shutdown guest:100 force:True cluster:main'],
   ['See `/pve help vm create`, or add `--explain`.', 'See `/help command:vm create`, or add `explain:True`.'],
   ['Run `quorum secret set s-1` on the `node`', 'Run `quorum secret set s-1` on the `node`'],
+  ['See: node list. If it is down: node wake pve2', 'See: /node list. If it is down: /node wake node:pve2'],
+  ['Reason: cluster join failed', 'Reason: cluster join failed'],
   ['pvecm status', 'pvecm status'],
 ])('the suggestion %j reads %j', (hint, shown) => expect(suggested(hint)).toBe(shown))
 
