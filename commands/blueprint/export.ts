@@ -23,6 +23,7 @@ export default defineCommand({
         container: 'containers: {names}',
         template: 'templates: {names}',
         storage: 'storages: {names}',
+        unread: 'VMs whose node does not answer: {names}',
         disks: 'VMs without a disk or with several: {names}',
         ha: 'HA resource affinity rules: {names}',
       },
@@ -37,6 +38,7 @@ export default defineCommand({
         container: 'contenedores: {names}',
         template: 'plantillas: {names}',
         storage: 'almacenamientos: {names}',
+        unread: 'VM cuyo nodo no responde: {names}',
         disks: 'VM sin disco o con varios: {names}',
         ha: 'reglas de afinidad de recursos de HA: {names}',
       },
@@ -45,7 +47,7 @@ export default defineCommand({
   examples: [{ say: 'blueprint export', answers: true }],
   async plan({ proxmox, cluster, say, services, signal }) {
     const { blueprint, omitted } = exportBlueprint(await readClusterFacts(proxmox, undefined, signal))
-    const kinds = ['container', 'template', 'storage', 'disks', 'ha'] as const
+    const kinds = ['container', 'template', 'storage', 'disks', 'ha', 'unread'] as const
     const lines = kinds
       .filter((kind) => omitted[kind].length > 0)
       .map((kind) => say(kind, { names: omitted[kind].join(', ') }))
