@@ -17,7 +17,7 @@ import { runHa } from '../../src/simulator/ha/daemons.ts'
 import { formCluster, introduceHosts, makeHost } from '../../src/simulator/hosts.ts'
 import { isRunning, nodeByName, RELEASES, type SimCluster } from '../../src/simulator/model.ts'
 import { makeAuthority } from '../../src/simulator/pki.ts'
-import * as power from '../../src/simulator/power.ts'
+import { cutNetwork, cutPower, healNetwork, powerOn } from '../../src/simulator/power.ts'
 import { createRandom } from '../../src/simulator/random.ts'
 import type { Method } from '../../src/simulator/router.ts'
 import { en } from '../../src/text/en.ts'
@@ -39,14 +39,15 @@ interface Options {
   reachesCutNodes?: boolean
 }
 
-export type Fault = 'cutPower' | 'powerOn' | 'cutNetwork' | 'healNetwork'
+const faults = { cutPower, powerOn, cutNetwork, healNetwork }
+export type Fault = keyof typeof faults
 
 const beganMs = Date.parse('2026-01-01T00:00:00Z')
 const authority = await makeAuthority('outage-lab', beganMs)
 
 /**
  * A simulated cluster of any size with the real poller, comparison, incident updater and cards. It has neither sockets nor Redis,
- * so that an hour of it takes about a second and the same steps always give the same cards. `WatchedCluster` has both.
+ * so that it is fast and the same steps always give the same cards. `WatchedCluster` has both.
  */
 export class OutageLab {
   readonly sim: SimCluster
@@ -103,7 +104,7 @@ export class OutageLab {
   }
 
   apply(fault: Fault, ...nodes: string[]) {
-    for (const node of nodes) power[fault](this.sim, nodeByName(this.sim, node)!)
+    for (const node of nodes) faults[fault](this.sim, nodeByName(this.sim, node)!)
   }
 
   call = (method: Method, path: string, params?: object) =>

@@ -54,6 +54,9 @@ export function compareSnapshot(
   next.freshness = compareFreshness(before, snapshot, collector)
   if (next.freshness.state === 'fresh') {
     next.nodes = noteOutage(before, snapshot)
+    // No node can take over as master without quorum, so that time does not count.
+    if (before.freshness.state !== 'fresh' && next.ha.deadSince !== undefined)
+      next.ha = { ...next.ha, deadSince: watchedMs }
     compareCluster(next, snapshot, collector)
   }
   next.eventCounts = collector.counts
