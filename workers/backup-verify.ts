@@ -131,7 +131,7 @@ export default defineWorker({
     const { payload, proxmox, job } = context
     const restores = upids.map(parseUpid).filter(({ type }) => type === taskType(payload, 'restore'))
     const last = restores.sort((a, b) => a.starttime - b.starttime).at(-1)
-    if (!last) return
+    if (!last || (await proxmox.nextId(Number(last.id))).free) return
     const guest = { node: last.node, kind: payload.kind, vmid: Number(last.id) }
     // A restore that fails or is interrupted leaves a VM without any settings.
     const isEmpty = async (): Promise<boolean> =>

@@ -46,6 +46,7 @@ export default defineCommand({
         made: 'Made',
         without: 'No backup found',
         earlier: 'Of deleted guests with the same VMID',
+        unchecked: 'Not checked for a reused VMID',
         damaged: 'Verification failed',
         next: 'To restore one as a copy: `/pve backup restore {vmid} {id}`',
         more: 'Showing the newest {count}.',
@@ -60,6 +61,7 @@ export default defineCommand({
         made: 'Creado',
         without: 'Sin respaldo encontrado',
         earlier: 'De guests eliminados con el mismo VMID',
+        unchecked: 'Sin comprobar si su VMID se reutilizó',
         damaged: 'Verificación fallida',
         next: 'Para restaurar uno como copia: `/pve backup restore {vmid} {id}`',
         more: 'Se muestran los {count} más recientes.',
@@ -75,9 +77,11 @@ export default defineCommand({
     const words = services.words[asker.language]
     const resources = await readResources(proxmox, signal)
     const vmid = args.guest === undefined ? undefined : vmidOf(resources, args.guest, cluster)
-    const { backups, ofEarlierGuests, unread } = await (vmid === undefined
+    const list = await (vmid === undefined
       ? readAllBackups(context, resources)
       : readGuestBackups(context, resources, vmid))
+    const { backups, ofEarlierGuests, unread } = list
+    const unchecked = 'unchecked' in list ? list.unchecked : []
     const isEmpty = backups.length + ofEarlierGuests.length === 0
     if (isEmpty && unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
     const sound = backups.filter(({ isDamaged }) => !isDamaged)
@@ -88,6 +92,7 @@ export default defineCommand({
     const title = say(vmid === undefined ? 'ofAll' : 'ofGuest', { cluster, guest: args.guest, count: listed.length })
     const fields = [
       ...optionalField(say('without'), listNames(without, words)),
+      ...optionalField(say('unchecked'), listNames(unchecked, words)),
       ...optionalField(say('damaged'), listIds(backups.filter(({ isDamaged }) => isDamaged))),
       ...optionalField(say('earlier'), listIds(ofEarlierGuests)),
       ...optionalField(

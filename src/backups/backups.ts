@@ -6,7 +6,6 @@ import { redact } from '../core/redact.ts'
 import { moment } from '../core/time.ts'
 import { findStorage, storagesFor } from '../guests/choose-storage.ts'
 import { configOfFile } from '../guests/config/file.ts'
-import { parseOptions } from '../guests/config/grammar.ts'
 import type { WithWords } from '../guests/guest-command.ts'
 import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../proxmox/port.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
@@ -102,7 +101,3 @@ export function chooseBackupStorage(
     storages: possible.map(({ storage }) => storage).join(', ') || '-',
   })
 }
-
-/** VMIDs are used again. A VM records when it was created; for containers and clones this cannot be told. */
-export const isOfEarlierGuest = ({ madeAt }: Backup, config: GuestConfig): boolean =>
-  madeAt < Number(parseOptions(config.meta).ctime ?? 0)

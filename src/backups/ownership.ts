@@ -19,10 +19,15 @@ export interface GuestBackups extends OwnedBackups {
   hasHistory: boolean
 }
 
+export interface AllBackups extends OwnedBackups {
+  /** The guests whose backups may be those of a predecessor: their configurations were not compared. */
+  unchecked: Guest[]
+}
+
 /** A list of all guests reads the configuration of no more than this many. */
 const inspectedGuestLimit = 20
 
-const isNamedIn = ({ name }: Guest, { notes }: Backup): boolean => notes.includes(name)
+const isNamedIn = ({ name }: Guest, { notes }: Backup): boolean => name !== '' && notes.split(/[^\w.-]+/).includes(name)
 
 const ownByHistory = (guest: Guest, backups: readonly Backup[], events: readonly VmidEvent[]): Backup[] =>
   backups.filter(({ kind, madeAt }) => kind === guest.kind && isSameGuestSince(events, madeAt))
@@ -75,7 +80,7 @@ export async function readGuestBackups(context: Context, resources: Resources, v
 }
 
 /** The same for all guests. Configurations are read only where the newest backup gives reason to doubt. */
-export async function readAllBackups(context: Context, resources: Resources): Promise<OwnedBackups> {
+export async function readAllBackups(context: Context, resources: Resources): Promise<AllBackups> {
   const { backups, unread } = await readBackups(context, resources)
   const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
   for (const backup of backups) backupsByVmid.get(backup.vmid)?.push(backup)
@@ -85,13 +90,19 @@ export async function readAllBackups(context: Context, resources: Resources): Pr
     resources,
     guests.map(({ vmid }) => vmid),
   )
+  const unchecked: Guest[] = []
   let inspectedCount = 0
   const lists = await requestEach(guests, async (guest) => {
     const [ofVmid, events] = [backupsByVmid.get(guest.vmid)!, eventsByVmid.get(guest.vmid)!]
     const own = ownByHistory(guest, ofVmid, events)
     const isCertain = isConclusive(guest, events) || (own[0] !== undefined && isNamedIn(guest, own[0]))
-    if (isCertain || !isOnOnlineNode(resources, guest) || ++inspectedCount > inspectedGuestLimit) return own
-    return ownByConfig(context, guest, ofVmid).catch(() => own)
+    if (isCertain) return own
+    if (isOnOnlineNode(resources, guest) && ++inspectedCount <= inspectedGuestLimit) {
+      const inspected = await ownByConfig(context, guest, ofVmid).catch(() => undefined)
+      if (inspected) return inspected
+    }
+    if (own.length > 0) unchecked.push(guest)
+    return own
   })
   const own = new Set(lists.flat())
   const isOfEarlierGuest = (backup: Backup): boolean => backupsByVmid.has(backup.vmid) && !own.has(backup)
@@ -99,5 +110,6 @@ export async function readAllBackups(context: Context, resources: Resources): Pr
     backups: backups.filter((one) => !isOfEarlierGuest(one)),
     ofEarlierGuests: backups.filter(isOfEarlierGuest),
     unread,
+    unchecked,
   }
 }

@@ -1,3 +1,4 @@
+import { LostJob } from '../core/errors.ts'
 import type { Identity } from '../core/roles.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { cardOf, viewOf } from './job-card.ts'
@@ -21,7 +22,7 @@ export async function endJob(state: EndState, run: Run, parts: Parts): Promise<v
       break
     case 'failed': {
       await run.endExpectation({ succeeded: false })
-      await run.cleanUp()
+      await cleanUp(run, parts)
       const left = await run.leftovers()
       await auditEnd(run, { result: state.error.code }, parts)
       await showState(state, run, parts, { left })
@@ -30,7 +31,7 @@ export async function endJob(state: EndState, run: Run, parts: Parts): Promise<v
     case 'cancelled': {
       const by = await ports.runs.read<Identity>(id, 'cancel')
       const problems = await run.stopTasks()
-      await run.cleanUp()
+      await cleanUp(run, parts)
       const left = [...problems, await run.leftovers()].join('\n')
       await run.requireOwner()
       await run.endExpectation({ succeeded: false })
@@ -51,6 +52,16 @@ export async function endJob(state: EndState, run: Run, parts: Parts): Promise<v
   }
   await rememberEnd(state, run.record, parts)
   await parts.jobs.releaseLocks(run.record)
+}
+
+/** The job ends also if this fails: its card then names what is left on the cluster. */
+async function cleanUp(run: Run, { log }: Parts): Promise<void> {
+  try {
+    await run.cleanUp()
+  } catch (error) {
+    if (error instanceof LostJob) throw error
+    log.error({ job: run.record.id, error: String(error) }, 'a job could not clean up')
+  }
 }
 
 /** In a file on this host, where nobody who can write to Redis can change it. */

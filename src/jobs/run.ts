@@ -206,7 +206,7 @@ export class Run {
     await board.follow(upid, AbortSignal.timeout(stopWithinMs), () => {})
   }
 
-  /** Lets the worker remove what is temporary. If that fails, `leftovers` tells people what to remove. */
+  /** Lets the worker remove what is temporary. */
   async cleanUp(): Promise<void> {
     const { worker, ports } = this.#options
     if (!worker.cleanUp) return
@@ -216,8 +216,6 @@ export class Run {
     const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpWithinMs)
     try {
       await worker.cleanUp(run.#context(1, this.#request), await ports.runs.upids(this.record.id))
-    } catch (error) {
-      if (error instanceof LostJob) throw error
     } finally {
       clearTimeout(timer)
     }

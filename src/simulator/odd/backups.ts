@@ -14,7 +14,7 @@ export function addOddBackups(sim: SimCluster): void {
   const proxy = addContainer(sim, 323, 'proxy', {})
   const sensors = addVm(sim, 324, 'sensors', { usb0: 'host=10c4:ea60' })
   const ledger = addVm(sim, 325, 'ledger', {})
-  const beforePayroll = { ...payroll, keys: { ...payroll.keys, hostname: 'scratch', net0: containerNic(999) } }
+  const beforePayroll = { ...payroll, keys: { ...payroll.keys, hostname: 'payroll-old', net0: containerNic(999) } }
   const volumes: Volume[] = [
     ...[tunnel, gallery, sensors, beforePayroll].map((guest) => backupOf(sim, guest, 1)),
     backupOf(sim, { ...ledger, vmid: proxy.vmid }, 1),
