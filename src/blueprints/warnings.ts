@@ -1,5 +1,9 @@
 import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
+import { guestTitle } from '../guests/guest.ts'
+import { sidOf } from '../guests/ha-state.ts'
+import { affinitiesOf, allowedNodes } from '../ha/affinity.ts'
+import { findStartBlockers } from '../ha/start-blockers.ts'
 import { isInNetwork } from '../hosts/ipv4.ts'
 import { sharingOf } from '../storage/storage-features.ts'
 import { storageParams } from '../storage/storage-params.ts'
@@ -10,6 +14,7 @@ import type { Blueprint } from './schema.ts'
 export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, words: Words): string[] => [
   ...linkWarnings(blueprint, words),
   ...diskWarnings(blueprint, current, words),
+  ...startWarnings(blueprint, current, words),
 ]
 
 function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Words): string[] {
@@ -26,10 +31,22 @@ function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings }
 
 const hostOf = (address: string): string => address.replace(/:\d+$/, '')
 
-/** HA can recover a VM on another node only if its disk is on a shared storage. */
+/** What keeps the existing guests that are to be under HA from starting on other nodes. */
+function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ClusterFacts, words: Words): string[] {
+  const nodes = ha.nodes.map(({ name }) => name)
+  const affinities = affinitiesOf(ha)
+  const managed = ha.guests.filter(({ vmid }) => blueprint.ha.guests.some(({ guest }) => guest === vmid))
+  return managed.flatMap((guest) => {
+    const targets = allowedNodes(affinities, sidOf(guest), nodes)
+    const blockers = findStartBlockers(guest, configs.get(guest.vmid) ?? {}, startFacts, targets)
+    return blockers.map(({ code, values }) => fill(words.errors[code].says, { ...values, name: guestTitle(guest) }))
+  })
+}
+
+/** A VM that is still to be created has no replica, so HA can recover it only from a shared storage. */
 function diskWarnings(
   { guests, ha, storage: planned }: Blueprint,
-  { storages }: ClusterFacts,
+  { storages, configs }: ClusterFacts,
   { blueprint: { warnings } }: Words,
 ): string[] {
   const isShared = (name: string): boolean => {
@@ -39,6 +56,7 @@ function diskWarnings(
     return storageParams(added.type, added).shared === true || sharingOf(added.type) === 'always'
   }
   return guests
+    .filter(({ id }) => !configs.has(id))
     .filter(({ id, disk }) => ha.guests.some(({ guest }) => guest === id) && !isShared(disk.storage))
     .map(({ id, name, disk }) => fill(warnings['not-shared'], { name, id, storage: disk.storage }))
 }

@@ -6,7 +6,7 @@ import { allowedNodesIn } from '../ha/affinity.ts'
 import { findStartBlockers, isLocalStorage } from '../ha/start-blockers.ts'
 import { readStartFacts } from '../ha/start-facts.ts'
 import type { Node, Proxmox, StorageConfig, StorageOnNode } from '../proxmox/port.ts'
-import { readConfigs } from './storage-users.ts'
+import { readConfigs, withoutOfflineNodes } from './storage-users.ts'
 
 /** A problem that HA or a disk failure would cause. */
 export interface StorageRisk {
@@ -47,7 +47,7 @@ interface MissingDisk extends Pick<StorageRisk, 'code' | 'storage'> {
 async function haRisks(proxmox: Proxmox, site: HaSite, sections: readonly StorageConfig[], signal: AbortSignal) {
   const managed = site.guests.filter((guest) => site.managed.some(({ sid }) => sid === sidOf(guest)))
   if (managed.length === 0) return []
-  const configs = await readConfigs(proxmox, managed, signal)
+  const configs = await readConfigs(proxmox, withoutOfflineNodes(managed, site.nodes), signal)
   const current = await readStartFacts(
     proxmox,
     configs.map(({ config }) => config),

@@ -8,7 +8,7 @@ import { refuseDiskInSnapshot } from '../../../src/guests/disk-facts.ts'
 import { findUnusedDisk } from '../../../src/guests/disks.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
 import { idOf } from '../../../src/guests/guest-job.ts'
-import { readConfigs } from '../../../src/storage/storage-users.ts'
+import { readConfigs, withoutOfflineNodes } from '../../../src/storage/storage-users.ts'
 import diskDelete from '../../../workers/disk-delete.ts'
 
 /** Deletes an unused disk with its data. An attached one has to be detached first. */
@@ -77,7 +77,7 @@ export default defineCommand({
 
     // People hand a disk to another guest by detaching it here and attaching it there. Proxmox would delete it all the same.
     const others = facts.guests.filter((other) => other.vmid !== vmid)
-    const configs = await readConfigs(proxmox, others, signal)
+    const configs = await readConfigs(proxmox, withoutOfflineNodes(others, facts.nodes), signal)
     for (const other of configs) {
       const used = parseConfig(other.config).drives.find(
         (drive) => drive.kind !== 'unused' && sourceOf(drive) === volid,
