@@ -1,6 +1,4 @@
 import { z } from 'zod'
-import { rootRestoreErrorsEn } from '../src/backups/backups-en.ts'
-import { rootRestoreErrorsEs } from '../src/backups/backups-es.ts'
 import {
   needsRoot,
   RestoreOrder,
@@ -34,7 +32,6 @@ export default defineWorker({
         incomplete:
           'If the restore has begun, its disks may be incomplete. To choose another backup: `backup list {vmid}`',
       },
-      refusals: rootRestoreErrorsEn,
     },
     es: {
       steps: {
@@ -48,7 +45,6 @@ export default defineWorker({
         incomplete:
           'Si la restauración empezó, sus discos pueden estar incompletos. Para elegir otro respaldo: `backup list {vmid}`',
       },
-      refusals: rootRestoreErrorsEs,
     },
   },
   async run(context) {

@@ -1,6 +1,4 @@
 import { z } from 'zod'
-import { rootRestoreErrorsEn } from '../src/backups/backups-en.ts'
-import { rootRestoreErrorsEs } from '../src/backups/backups-es.ts'
 import { needsRoot, RestoreOrder, restoreCopy, restoreNeeds, warnOfMissingSettings } from '../src/backups/restore.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { describeLeftGuests, hasCreatedGuest } from '../src/guests/create-guest.ts'
@@ -22,7 +20,6 @@ export default defineWorker({
         before: 'Before you start it',
         sameAddress: 'If the original has a fixed IP address, the copy has the same one.',
       },
-      refusals: rootRestoreErrorsEn,
     },
     es: {
       steps: { choose: 'Elegir un VMID', create: 'Restaurar los discos' },
@@ -31,7 +28,6 @@ export default defineWorker({
         before: 'Antes de iniciar',
         sameAddress: 'Si el original tiene una dirección IP fija, la copia tiene la misma.',
       },
-      refusals: rootRestoreErrorsEs,
     },
   },
   async run(context) {

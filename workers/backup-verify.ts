@@ -1,6 +1,4 @@
 import { z } from 'zod'
-import { rootRestoreErrorsEn } from '../src/backups/backups-en.ts'
-import { rootRestoreErrorsEs } from '../src/backups/backups-es.ts'
 import { findSharedDevices, isolationParams } from '../src/backups/isolation.ts'
 import { needsRoot, RestoreOrder, restoreCopy, restoreNeeds } from '../src/backups/restore.ts'
 import { Refused } from '../src/core/errors.ts'
@@ -45,7 +43,6 @@ export default defineWorker({
         shared: 'It would use the same devices or disks as the original: {keys}.',
         deleted: '{vmid} (the copy was deleted)',
       },
-      refusals: rootRestoreErrorsEn,
     },
     es: {
       steps: {
@@ -67,7 +64,6 @@ export default defineWorker({
         shared: 'Usaría los mismos dispositivos o discos que el original: {keys}.',
         deleted: '{vmid} (la copia se eliminó)',
       },
-      refusals: rootRestoreErrorsEs,
     },
   },
   async run(context) {

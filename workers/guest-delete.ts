@@ -69,7 +69,7 @@ export default defineWorker({
       id: String(vmid),
       send: () => proxmox.deleteGuest({ node, kind, vmid }, { purge: true, 'destroy-unreferenced-disks': true }),
     })
-    const end = await follow('delete', upid)
+    await follow('delete', upid)
     return step('check', async () => {
       const isGone = async () => {
         const { guests } = await proxmox.resources()
@@ -78,7 +78,7 @@ export default defineWorker({
       if (!(await until(isGone, { everyMs: 1000, withinMs: goneWithinMs }))) {
         throw new Refused('still-there', { name, vmid })
       }
-      return { values: { guest: guestTitle(payload) }, warnings: end.exit === 'OK' ? [] : [end.exit] }
+      return { values: { guest: guestTitle(payload) } }
     })
   },
   async leftovers({ payload, proxmox, say }) {

@@ -90,7 +90,6 @@ export default defineWorker({
       send: () => proxmox.guestPower({ node, kind, vmid }, action, { timeout: timeoutSeconds, forceStop: force }),
     })
     const end = await follow('act', upid)
-    const warnings = end.exit === 'OK' ? [] : [end.exit]
     const guest = guestTitle(payload)
     const wanted = stateAfter[action]
     // The task type tells whether HA took it over. The HA configuration may have changed since.
@@ -100,10 +99,10 @@ export default defineWorker({
         const withinMs = haTimeoutMs + (timeoutSeconds ?? 0) * 1000
         const found = await until(() => nodeWhere(proxmox, payload, wanted), { everyMs: 2000, withinMs })
         if (found === undefined) {
-          return { values: { guest, now: say('waiting') }, warnings: [...warnings, say('late', { vmid })] }
+          return { values: { guest, now: say('waiting') }, warnings: [say('late', { vmid })] }
         }
         const fields = found === node ? [] : [{ name: words.labels.node, value: found }]
-        return { values: { guest, now: say(`did-${action}`, { node: found }) }, fields, warnings }
+        return { values: { guest, now: say(`did-${action}`, { node: found }) }, fields }
       }
       if (action === 'reboot') {
         const isBack = () => hasRebooted(proxmox, { node, kind, vmid }, end.starttime)
@@ -116,7 +115,7 @@ export default defineWorker({
           throw new Refused('not-there-after', { what: `${guest}: ${words.guestStates[wanted]}` })
         }
       }
-      return { values: { guest, now: say(`did-${action}`, { node }) }, warnings }
+      return { values: { guest, now: say(`did-${action}`, { node }) } }
     })
   },
   leftovers: describeGuestNow,

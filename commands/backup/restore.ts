@@ -65,7 +65,7 @@ export default defineCommand({
         copyRunning: 'Restoring {guest} as {name}',
         copyClick: 'Select the storage, then "Backups", the backup and "Restore"; tick "Unique"',
         lost: 'Its disks and snapshots are deleted: everything since {time} is lost, also if the restore fails.',
-        mounts: 'Mount points that are not in the backup are emptied too.',
+        mounts: 'Volumes that are not in the backup are deleted too. Bind mounts keep their files.',
       },
       refusals: {
         'not-the-original': {
@@ -94,7 +94,8 @@ export default defineCommand({
         copyRunning: 'Restaurando {guest} como {name}',
         copyClick: 'Selecciona el almacenamiento, luego «Backups», el respaldo y «Restore»; marca «Unique»',
         lost: 'Se eliminan sus discos y snapshots: se pierde todo desde el {time}, incluso si la restauración falla.',
-        mounts: 'También se vacían los puntos de montaje que no están en el respaldo.',
+        mounts:
+          'También se eliminan los volúmenes que no están en el respaldo. Los bind mounts conservan sus archivos.',
       },
       refusals: {
         'not-the-original': {
@@ -161,7 +162,7 @@ async function planOverwrite(
   if (kind === 'qemu' && args.storage === undefined && returnsToOwnStorages(plan)) payload.storage = undefined
   if (payload.storage !== undefined && isOnOneStorage(plan.placement)) refuseTooSmallStorage(facts, payload.storage)
   const warnings = [say('lost', { time: moment(plan.backup.madeAt * 1000, asker) })]
-  if (kind === 'lxc') warnings.push(say('mounts'))
+  if (parseConfig(facts.config).disks.some(({ key }) => key.startsWith('mp'))) warnings.push(say('mounts'))
   return runOnGuest(context, facts, backupOverwrite.job(payload), {
     shows: [...plan.shows, ...storageField(payload, plan, words)],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, words), ...plan.warnings, ...method.warnings],

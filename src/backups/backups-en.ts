@@ -36,12 +36,8 @@ export const backupErrorsEn = {
     hint: 'backup run {vmid}',
     button: 'Back up instead',
   },
-} as const
-
-/** The shared text for this error is about joining a cluster. */
-export const rootRestoreErrorsEn = {
-  'root-second-factor': {
+  'restore-second-factor': {
     says: 'root@pam has a second factor, so Quorum cannot log in. Nothing was changed.',
-    hint: 'Repeat the command with --explain, and run the line that it shows in a shell on {host}.',
+    hint: 'backup restore {vmid} backup:{id} --explain   # shows the line to run as root',
   },
-}
+} as const

@@ -38,11 +38,8 @@ export const backupErrorsEs = {
     hint: 'backup run {vmid}',
     button: 'Respaldar en su lugar',
   },
-} as const
-
-export const rootRestoreErrorsEs = {
-  'root-second-factor': {
+  'restore-second-factor': {
     says: 'root@pam tiene un segundo factor, así que Quorum no puede iniciar sesión. No se cambió nada.',
-    hint: 'Repite el comando con --explain y ejecuta la línea que muestra en una shell de {host}.',
+    hint: 'backup restore {vmid} backup:{id} --explain   # muestra la línea para ejecutar como root',
   },
-}
+} as const

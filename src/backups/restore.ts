@@ -1,5 +1,7 @@
 /** What the workers that restore a backup share. */
+
 import { z } from 'zod'
+import { Refused } from '../core/errors.ts'
 import { fill } from '../core/language.ts'
 import { quoteForShell, shellOptions } from '../core/shell.ts'
 import type { RunContext } from '../core/worker.ts'
@@ -9,7 +11,7 @@ import { nameKey } from '../guests/guest.ts'
 import { createNeeds } from '../guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
 import type { GuestConfig, GuestRef, Params } from '../proxmox/port.ts'
-import { backupNeeds } from './backups.ts'
+import { backupId, backupNeeds } from './backups.ts'
 
 /** What to restore, and where. */
 export const RestoreOrder = z.object({
@@ -77,7 +79,12 @@ export async function withRestoreRights<Step extends string, Payload extends Res
   const { payload, job, root, effect, change } = context
   if (!needsRoot(payload)) return restore(context)
   const place = { host: payload.node, cluster: job.cluster }
-  const proxmox = await logInAsRoot(root, place, await readRootPassword(context, step, place))
+  const proxmox = await logInAsRoot(root, place, await readRootPassword(context, step, place)).catch((error) => {
+    // The text of this error is about joining a cluster.
+    const hasSecondFactor = error instanceof Refused && error.code === 'root-second-factor'
+    const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1]
+    throw hasSecondFactor ? new Refused('restore-second-factor', { vmid, id: backupId(payload) }) : error
+  })
   try {
     const guest = await restore({
       ...context,
