@@ -1,5 +1,6 @@
 import { requestEach } from '../core/parallel.ts'
 import type { Client } from './api.ts'
+import type { RequestOptions } from './engine.ts'
 import type { CallOptions } from './port.ts'
 import { ClusterStatusReply } from './replies/cluster.ts'
 import {
@@ -37,11 +38,14 @@ export class MissingStatistics {
       this.#hangingStorages.clear()
       return resources
     }
-    const options = { ...o, timeoutMs }
-    const { members } = await read(ClusterStatusReply, api(options).cluster.status.$get()).catch(() => ({
-      members: [],
-    }))
-    const online = members.filter((member) => member.online && unreported.includes(member.name)).map(({ name }) => name)
+    const statusCall = api({ ...o, timeoutMs }).cluster.status.$get()
+    const status = await read(ClusterStatusReply, statusCall).catch(() => undefined)
+    if (!status) return resources
+    // A slow read would otherwise be repeated through each other endpoint, and all of them lead to the same node.
+    const options = { ...o, timeoutMs, only: (await statusCall).endpoint }
+    const online = status.members
+      .filter((member) => member.online && unreported.includes(member.name))
+      .map(({ name }) => name)
     const completed = structuredClone(resources)
     const storages = completed.storages.filter(({ node }) => online.includes(node))
     await Promise.all([
@@ -51,7 +55,7 @@ export class MissingStatistics {
     return completed
   }
 
-  async #fillNode(resources: Resources, name: string, options: CallOptions): Promise<void> {
+  async #fillNode(resources: Resources, name: string, options: RequestOptions): Promise<void> {
     const { api, read } = this.#client
     const nodeApi = api(options).nodes.$(name)
     const [statistics, vms, containers] = await Promise.all([
@@ -65,7 +69,7 @@ export class MissingStatistics {
   }
 
   /** Each storage has a request of its own, so that one which hangs does not hide the others. */
-  async #fillStorage(entry: StorageOnNode, options: CallOptions): Promise<void> {
+  async #fillStorage(entry: StorageOnNode, options: RequestOptions): Promise<void> {
     const { api, read } = this.#client
     const { node, storage } = entry
     const key = `${node}/${storage}`
