@@ -199,7 +199,7 @@ export const guestErrorsEn = {
   },
   'no-backup': { says: 'There is no backup of {vmid}.', hint: 'backup run {vmid}', button: 'Back up' },
   'backup-of-earlier-guest': {
-    says: 'The newest backup of VMID {vmid} is older than this VM: it is of a deleted guest with the same VMID.',
+    says: 'The newest backup of VMID {vmid} is older than this guest: it is of a deleted guest with the same VMID.',
     hint: 'backup list {vmid}   # name a backup to use it anyway',
   },
   'unknown-backup': { says: 'There is no backup "{given}" of {vmid}.', hint: 'backup list {vmid}' },

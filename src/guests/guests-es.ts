@@ -178,7 +178,7 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
   'snapshot-not-newest': 'ZFS solo puede revertir al snapshot más reciente. Elimina primero los más nuevos.',
   'no-backup': { says: 'No hay ningún respaldo de {vmid}.', hint: 'backup run {vmid}', button: 'Respaldar' },
   'backup-of-earlier-guest': {
-    says: 'El respaldo más reciente del VMID {vmid} es anterior a esta VM: es de un guest eliminado con el mismo VMID.',
+    says: 'El respaldo más reciente del VMID {vmid} es anterior a este guest: es de un guest eliminado con el mismo VMID.',
     hint: 'backup list {vmid}   # indica un respaldo para usarlo de todos modos',
   },
   'unknown-backup': 'No hay un respaldo «{given}» de {vmid}.',
