@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { spellNodeName } from '../../src/core/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import {
@@ -103,9 +104,10 @@ export default defineCommand({
     const words = services.words[asker.language]
     const { ha } = words
     const rule = ruleName(args.name)
-    const nodes = parseNodes(args.order)
-    if (!nodes) throw new Refused('ha-bad-nodes', { given: args.order, rule })
+    const typedNodes = parseNodes(args.order)
+    if (!typedNodes) throw new Refused('ha-bad-nodes', { given: args.order, rule })
     const site = await readHa(proxmox, signal)
+    const nodes = typedNodes.map((one) => ({ ...one, node: spellNodeName(site.nodes, one.node) }))
     refuseWithoutQuorum(site, cluster)
     if (site.rules?.some((one) => one.rule === rule && one.type === 'resource-affinity')) {
       throw new Refused('is-a-bond', { rule })

@@ -1,16 +1,7 @@
 import { Refused } from '../core/errors.ts'
 import { findGuest, readResources } from '../core/find.ts'
-import type {
-  HaEntry,
-  HaGroup,
-  HaResource,
-  HaRule,
-  ManagerStatus,
-  Proxmox,
-  Resources,
-  StorageConfig,
-} from '../proxmox/port.ts'
-import { type Drive, guestTitle, isCloudInit } from './guest.ts'
+import type { HaEntry, HaGroup, HaResource, HaRule, ManagerStatus, Proxmox, Resources } from '../proxmox/port.ts'
+import { guestTitle } from './guest.ts'
 
 /** The HA state and configuration of a cluster, with its nodes, guests and storages. */
 export interface HaSite extends Resources {
@@ -79,23 +70,6 @@ export function refuseWithoutQuorum({ entries }: Pick<HaSite, 'entries'>, cluste
 /** Any online node: its clock dates a job that runs on no node in particular. */
 export const someNode = ({ nodes }: Pick<HaSite, 'nodes'>): string =>
   nodes.find(({ status }) => status === 'online')?.name ?? nodes[0]?.name ?? ''
-
-/** The drives that some of `nodes` cannot reach. `lacking`: those nodes; `local`: the storage exists on one node only. */
-export function unreachable(
-  drives: readonly Drive[],
-  storages: readonly StorageConfig[],
-  nodes: readonly string[],
-): { key: string; storage: string; cdrom: boolean; local: boolean; lacking: string[] }[] {
-  return drives.flatMap((drive) => {
-    const { key, storage } = drive
-    const cdrom = drive.cdrom && !isCloudInit(drive)
-    if (storage === undefined) return []
-    const config = storages.find((one) => one.storage === storage)
-    const local = config !== undefined && !config.shared
-    const lacking = nodes.filter((node) => !config || config.disabled || (config.nodes && !config.nodes.includes(node)))
-    return local || lacking.length > 0 ? [{ key, storage, cdrom, local, lacking }] : []
-  })
-}
 
 /** The name of an affinity rule, if Proxmox accepts it. @throws Refused `ha-bad-name` */
 export function ruleName(given: string): string {

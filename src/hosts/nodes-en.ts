@@ -177,6 +177,7 @@ export const hostsEn = {
     'prefers-other': 'its HA group prefers other nodes',
     memory: '{node} has too little free memory',
     'node-offline': 'its node is offline',
+    bridge: '{key} uses a bridge that other nodes lack',
     'no-node': 'no other node that is online and not drained can run it',
   },
 }

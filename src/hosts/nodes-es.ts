@@ -161,6 +161,7 @@ export const hostsEs: typeof hostsEn = {
     'prefers-other': 'su grupo de HA prefiere otros nodos',
     memory: '{node} no tiene suficiente memoria libre',
     'node-offline': 'su nodo está fuera de línea',
+    bridge: '{key} usa un bridge que otros nodos no tienen',
     'no-node': 'ningún otro nodo en línea y sin vaciar puede ejecutarlo',
   },
 }

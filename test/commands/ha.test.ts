@@ -185,15 +185,16 @@ describe('a session', () => {
 
     await clock.advance(15)
     const db = await stage.say('why db')
-    expect(db).toMatchObject({ state: 'failed', title: 'VM 101 (db) is not running' })
+    expect(db).toMatchObject({ state: 'failed', title: 'VM 101 (db): state unknown' })
     expect(fieldOf(db, 'What happens next')).toMatch(/^HA restarts db on another node in [23] to 4 minutes\.$/)
-    expect(fieldOf(db, 'What to do')).toBe('Nothing to do.')
+    expect(fieldOf(db, 'What to do')).toMatch(/^Check pve\d: if it is off, power it on; if it is on, check its network/)
     const cache = await stage.say('why cache')
-    expect(fieldOf(cache, 'What to do')).toBe(
-      `Power on ${node.name} to recover cache.\n\`/pve node wake ${node.name}\``,
-    )
+    expect(fieldOf(cache, 'What to do')).toBe(`${fieldOf(db, 'What to do')}\n\`/pve node recover ${node.name}\``)
     const both = await stage.say(`why ${node.name}`)
-    expect(both).toMatchObject({ state: 'failed', text: 'db and cache are not running.' })
+    expect(both).toMatchObject({
+      state: 'failed',
+      text: 'db and cache are down or unreachable: their state is unknown.',
+    })
     expect(fieldOf(both, 'What happens next')).toContain(fieldOf(db, 'What happens next'))
     expect(fieldOf(both, 'What happens next')).toContain(fieldOf(cache, 'What happens next'))
     expect(await refused(`impact ${node.name}`)).toMatchObject({ code: 'already-offline', hint: `why ${node.name}` })

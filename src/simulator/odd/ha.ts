@@ -1,0 +1,24 @@
+import type { SimCluster } from '../model.ts'
+import { addGuest } from './add-guest.ts'
+
+/** An HA guest without failback, in a restricted group that prefers another node. On 9 the upgrade has renamed the group. */
+export function addOddHaStates(sim: SimCluster): void {
+  addGuest(sim, {
+    vmid: 360,
+    name: 'licensed',
+    node: 'pve2',
+    state: 'ha',
+    keys: { scsi0: 'Storage:vm-360-disk-0,size=8G' },
+  })
+  const { ha } = sim.nodes[0]!.config
+  const resource = ha.resources.get('vm:360')!
+  const nodes = 'pve1:2,pve2:1'
+  if (sim.pve.version === '9.2') {
+    const rule = 'ha-group-licensed'
+    ha.rules.set(rule, { rule, type: 'node-affinity', order: 2, keys: { resources: 'vm:360', nodes, strict: 1 } })
+    resource.keys.failback = 0
+  } else {
+    ha.groups.set('licensed', { nodes, restricted: 1, nofailback: 1 })
+    resource.keys.group = 'licensed'
+  }
+}
