@@ -29,7 +29,8 @@ export function fillReferences(data: unknown, options: Options): { data: unknown
 
 function fill(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
   const use = useOf(options.role, path)
-  if (use === 'never') return dropped
+  // The key of a power webhook stays without its value, so that the bot plans with the same device as the workers.
+  if (use === 'never') return path[0] === 'power' ? undefined : dropped
   const own: Finding[] = []
   const filled = fillBelow(value, path, options, own)
   if (use === 'may' && own.length > 0) return dropped

@@ -148,6 +148,8 @@ const shortcuts: ReadonlyMap<string, string> = new Map([
   ['acknowledge', 'incident ack'],
   ['reconocer', 'incidente ack'],
   ['incidents', 'incident list'],
+  ['tasks', 'task list'],
+  ['tareas', 'tarea list'],
   ['incidentes', 'incidente list'],
 ])
 
