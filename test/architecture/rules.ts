@@ -15,6 +15,7 @@ interface Layer {
 const subjects = [
   ...['access', 'audit', 'backups', 'blueprints', 'charts', 'doctor', 'drills'],
   ...['guests', 'ha', 'hosts', 'incidents', 'storage'],
+  ...['ceph', 'classroom', 'health', 'lessons', 'updates'],
 ].map((name) => `src/${name}/`)
 
 const onRedis = ['src/jobs/', 'src/messaging/', 'src/store/']
