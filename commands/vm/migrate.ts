@@ -208,7 +208,8 @@ export default defineCommand({
     const { vmid, kind } = guest
     const migrationFacts = await readMigrationFacts(proxmox, (one) => one.vmid === vmid, signal)
     refuseWithoutQuorum(migrationFacts.site.ha, cluster)
-    const target = findNode(nodes, args.node ?? chooseTarget(migrationFacts, facts), cluster)
+    const drained = (await services.drains.list(cluster)).map((drain) => drain.node)
+    const target = findNode(nodes, args.node ?? chooseTarget(migrationFacts, facts, drained), cluster)
     const node = target.name
     if (node === guest.node) return answer({ title: say('there', { guest: guestTitle(guest), node }), state: 'ok' })
 
@@ -236,6 +237,9 @@ export default defineCommand({
     const migration = { target: node, running, localDisks: args.local || localDisks.length > 0, storage }
     const free = target.maxMemory - target.memory
     const isTight = running && target.maxMemory > 0 && free < guest.maxMemory
+    const warnings: string[] = []
+    if (isTight) warnings.push(say('tight', { node, free: formatSize(free), memory: formatSize(guest.maxMemory) }))
+    if (drained.includes(node)) warnings.push(fill(services.words[asker.language].hosts.drained, { node }))
     return runOnGuest(context, facts, guestMigrate.job({ ...idOf(guest), ...migration }), {
       values: { node },
       shows: [
@@ -243,16 +247,20 @@ export default defineCommand({
         { name: say('mode'), value: say(mode) },
         ...optionalField(say('copied'), localDisks.map((key) => (storage ? `${key} → ${storage}` : key)).join(', ')),
       ],
-      warnings: isTight ? [say('tight', { node, free: formatSize(free), memory: formatSize(guest.maxMemory) })] : [],
-      risk: mode === 'restart' || isTight ? 'endangers' : undefined,
+      warnings,
+      risk: mode === 'restart' || warnings.length > 0 ? 'endangers' : undefined,
       shell: migrationLine(guest, migration),
     })
   },
 })
 
 /** The node that `node drain` would choose. If none can take the guest, any other one, so that the plan can say why. */
-function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts): string {
-  const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid }).moves
+function chooseTarget(
+  migrationFacts: MigrationFacts,
+  { guest, sid, nodes }: GuestFacts,
+  drained: readonly string[],
+): string {
+  const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid, avoid: drained }).moves
   const target = move?.target ?? nodes.find(({ name, status }) => name !== guest.node && status === 'online')?.name
   if (target === undefined) throw new Refused('no-other-node')
   return target
