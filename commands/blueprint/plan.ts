@@ -21,7 +21,7 @@ export default defineCommand({
       words: {
         title: 'Blueprint {file}: {todo} steps to do, {done} done, {impossible} not possible',
         nothing: 'Blueprint {file}: nothing to do',
-        next: 'To apply it: `blueprint apply {file}`',
+        next: 'To apply it: `blueprint apply {file}{until}`',
       },
     },
     es: {
@@ -30,7 +30,7 @@ export default defineCommand({
       words: {
         title: 'Plano {file}: {todo} pasos por hacer, {done} hechos, {impossible} no son posibles',
         nothing: 'Plano {file}: nada que hacer',
-        next: 'Para aplicarlo: `blueprint apply {file}`',
+        next: 'Para aplicarlo: `blueprint apply {file}{until}`',
       },
     },
   },
@@ -43,10 +43,11 @@ export default defineCommand({
     const { file, words, blueprint, current, steps, counts } = await planBlueprint(context)
     const warnings = describeWarnings(blueprint, current, words)
     const { todo, impossible } = counts
+    const until = context.args.until === undefined ? '' : ` until:${context.args.until}`
     return answer({
       title: todo + impossible === 0 ? say('nothing', { file }) : say('title', { file, ...counts }),
       state: impossible > 0 ? 'warning' : 'info',
-      ...(todo > 0 && impossible === 0 ? { text: say('next', { file }) } : {}),
+      ...(todo > 0 && impossible === 0 ? { text: say('next', { file, until }) } : {}),
       ...(warnings.length > 0 ? { fields: warnings.map((value) => ({ name: words.say.warning, value })) } : {}),
       table: stepsTable(steps, words),
     })
