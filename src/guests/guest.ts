@@ -1,4 +1,3 @@
-import { parseSize } from '../core/args.ts'
 import { Refused } from '../core/errors.ts'
 import { findGuest, findNode, guestsCalled, readResources } from '../core/find.ts'
 import { refuseOldName } from '../core/renamed-guests.ts'
@@ -95,41 +94,3 @@ export function refuseRunning({ guest, state }: GuestFacts): void {
 /** Whether a shutdown can ask the guest agent. Containers need none. */
 export const hasAgent = ({ guest, config }: { guest: Pick<Guest, 'kind'>; config: GuestConfig }): boolean =>
   guest.kind === 'lxc' || parseConfig(config).isAgentEnabled
-
-/** A disk or CD-ROM drive in a guest's configuration. */
-export interface Drive {
-  /** `scsi0`, `ide2`, `rootfs`. */
-  key: string
-  /** Absent for an empty drive. */
-  volid?: string
-  storage?: string
-  bytes?: number
-  cdrom: boolean
-}
-
-const driveKey = /^(?:(?:ide|sata|scsi|virtio|mp)\d+|efidisk0|tpmstate0|rootfs)$/
-
-/** Disks and CD-ROM drives, sorted by name. A file or drive of the node itself has no storage. */
-export function drivesOf(config: Readonly<Record<string, string>>): Drive[] {
-  return Object.entries(config)
-    .filter(([key]) => driveKey.test(key))
-    .sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
-    .map(([key, value]) => {
-      const [first = '', ...options] = value.split(',')
-      const volid = first.replace(/^(?:file|volume)=/, '')
-      const size = options.find((option) => option.startsWith('size='))?.slice('size='.length)
-      const bytes = size === undefined ? undefined : parseSize(size, 'G')
-      const storage = /^([\w.-]+):/.exec(volid)?.[1]
-      return {
-        key,
-        cdrom: options.includes('media=cdrom'),
-        ...(volid === 'none' ? {} : { volid }),
-        ...(storage === undefined ? {} : { storage }),
-        ...(bytes === undefined ? {} : { bytes }),
-      }
-    })
-}
-
-/** A cloud-init drive is a CD-ROM drive whose disc Proxmox makes from the settings of the VM. It cannot be ejected. */
-export const isCloudInit = ({ volid = '' }: Pick<Drive, 'volid'>): boolean =>
-  /[:/]vm-\d+-cloudinit(?:\.\w+)?$/.test(volid)

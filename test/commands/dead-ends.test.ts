@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { addOddStates } from '../../src/simulator/odd/odd-states.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import { SuggestionWalk } from './dead-ends.ts'
 import { prepareExamples } from './example-cluster.ts'
@@ -8,11 +9,16 @@ let stage: Stage
 let oddGuests: { vmid: number; node: string }[]
 
 beforeAll(async () => {
-  stage = await Stage.open({ scenario: 'odd' })
+  stage = await Stage.open()
   const { cluster } = stage.sim
-  oddGuests = [...cluster.nodes[0]!.config.guests.values()].map(({ vmid, node }) => ({ vmid, node }))
   await prepareExamples(cluster, stage.proxmox)
+  // The odd states come last: while the clock runs fast, a node with HA guests would reset itself on a busy machine.
   cluster.clock.setSpeed(0)
+  addOddStates(cluster)
+  await cluster.clock.advance(60)
+  oddGuests = [...cluster.nodes[0]!.config.guests.values()]
+    .filter(({ vmid }) => vmid >= 300)
+    .map(({ vmid, node }) => ({ vmid, node }))
 })
 afterAll(() => stage.close())
 
@@ -32,8 +38,7 @@ const examplesAbout = ({ vmid }: { vmid: number }) => [
 async function expectNoDeadEnd(lines: string[]) {
   const walk = new SuggestionWalk(stage)
   for (const line of lines) await walk.follow(line)
-  console.log(walk.cards.size, [...walk.faults].join('\n'))
-  expect([...walk.faults].length).toEqual(0)
+  expect([...walk.faults]).toEqual([])
   expect(stage.reported).toEqual([])
   expect(walk.cards.size).toBeGreaterThan(new Set(lines).size)
 }
@@ -55,6 +60,5 @@ test('nor while a node is off', { timeout }, async () => {
   const { cluster } = stage.sim
   cutPower(cluster, cluster.nodes[2]!)
   await cluster.clock.advance(600)
-  cluster.clock.setSpeed(50)
   await expectNoDeadEnd([...examples, ...onThirdNode()])
 })

@@ -3,10 +3,15 @@ import { linesIn } from '../core/suggested-lines.ts'
 import { catalogue, type Stage } from './stage.ts'
 
 /** What a person would put in place of a word in capitals. A line with another such word is not typed. */
-const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '2T', NAME: 'fresh', NODES: 'pve1,pve2,pve3' }
+const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '40G', NODES: 'pve1,pve2,pve3' }
 
-/** Their next step is a list from which a person has to choose. */
-const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots']
+/** Their next step is a card from which a person has to choose: a list of snapshots, of failed checks, or a diagnosis. */
+const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots', 'checks-failed', 'node-offline']
+
+/** A plan says how to undo it. Its job has not run here, so that line finds nothing to undo. */
+const nothingToUndo = ['already-running', 'is-armed', 'host-is-on', 'not-drained']
+
+const isPlan = ({ state }: Message) => state === 'queued' || state === 'waiting'
 
 /** Types lines, then every line that their cards suggest, and so on. No job runs, so each line meets the same cluster. */
 export class SuggestionWalk {
@@ -26,9 +31,15 @@ export class SuggestionWalk {
     if (card.error && card.state === 'failed') this.faults.add(`${line} fails: ${card.error.says}`)
     const unfilled = /(?<!\/)\{[a-z]\w*\}|\bundefined\b|\bNaN\b/.exec(textsOf(card).join(' '))
     if (unfilled) this.faults.add(`${line} shows ${unfilled[0]}`)
+    // These cards list the names and the syntax of commands, which are no advice.
+    if (/^(?:help|doctor show:all)/.test(line)) return
     for (const next of suggestionsOf(card)) {
       const { error } = await this.#type(next)
-      if (error && !(await this.#leadsToChange(next, []))) this.faults.add(`${line} → ${next}: ${error.code}`)
+      if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
+      // A corrected line can have a second fault, which was in the typed line too.
+      const isSecondFault = card.error && card.error.code !== error?.code && commandOf(next) === commandOf(line)
+      if (error && !isSecondFault && !(await this.#leadsToChange(next, [])))
+        this.faults.add(`${line} → ${next}: ${error.code}`)
       await this.follow(next)
     }
   }
@@ -37,7 +48,7 @@ export class SuggestionWalk {
   async #leadsToChange(line: string, trail: string[]): Promise<boolean> {
     if (trail.includes(line)) return false
     const card = await this.#type(line)
-    if (!card.error) return card.form !== undefined || card.state === 'queued' || card.state === 'waiting'
+    if (!card.error) return card.form !== undefined || isPlan(card)
     if (refusalsWithChoice.includes(card.error.code)) return true
     for (const next of suggestionsOf(card)) if (await this.#leadsToChange(next, [...trail, line])) return true
     return false
@@ -52,6 +63,8 @@ export class SuggestionWalk {
     return this.cards.get(line)!
   }
 }
+
+const commandOf = (line: string) => line.split(' ', 2).join(' ')
 
 const textsOf = ({ title, text = '', fields = [], table, error }: Message): string[] => [
   title,
@@ -70,7 +83,11 @@ function suggestionsOf(card: Message): string[] {
     ...inTexts.filter(({ whole }) => whole).map(({ line }) => line),
   ]
   const filled = lines.map((line) =>
-    line.replace(/^\/pve /, '').replace(/\b[A-Z]{2,}\b/g, (word) => placeholders[word] ?? word),
+    line.replace(/^\/pve | \(.*/g, '').replace(/\b[A-Z]{2,}\b/g, (word) => placeholders[word] ?? word),
   )
-  return [...new Set(filled)].filter((line) => !/[ :][A-Z]{2,}\b|…/.test(line))
+  const isEndOfAnother = (line: string) => filled.some((other) => other.endsWith(`:${line}`))
+  return [...new Set(filled)].filter((line) => !notForTyping.test(line) && !isEndOfAnother(line))
 }
+
+/** A line with a place to fill, one for a shell, and a status that begins like a command. */
+const notForTyping = /[ :][A-Z]{2,}\b|…|^quorum \w|^node offline$/

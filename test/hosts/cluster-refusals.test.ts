@@ -276,7 +276,7 @@ describe('a node cannot be removed', () => {
         'leave-guests',
         { resources: async () => ({ guests: [guest as never], nodes: [], storages: [] }) },
         /pve3.*105/,
-        /qm|mv|105/,
+        /node recover pve3/,
       ],
       [
         'leave-ha',
@@ -305,7 +305,7 @@ describe('a node cannot be removed', () => {
         'leave-guests',
         { resources: async () => ({ guests: [{ ...guest, kind: 'lxc' } as never], nodes: [], storages: [] }) },
         /pve3.*105/,
-        /nodes\/pve3\/lxc\/105\.conf/,
+        /node recover pve3/,
       ],
       ['leave-ceph', { cephNodes: async () => ['pve2', 'pve3'] }, /Ceph/, /ceph|https/],
       ['leave-qdevice', { qdevice: async () => ({ state: 'Connected' }) }, /QDevice/i, /qdevice/],

@@ -3,7 +3,7 @@
  * for a guest that is off, and some of them while it runs.
  */
 import { badParams, fail } from '../fault.ts'
-import { isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, parseDrive } from '../model/drives.ts'
+import { disksOf, isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, parseDrive } from '../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
 import type { NodeContext } from '../model.ts'
 import { splitList } from '../properties.ts'
@@ -86,7 +86,7 @@ const printBootOrder = (devices: string[]) => (devices.length === 0 ? ' ' : `ord
 async function deleteUnused(place: NodeContext, guest: GuestConfig, volid: string, worker: Worker) {
   const key = Object.keys(guest.keys).find((name) => isUnusedKey(name) && guest.keys[name] === volid)
   if (key === undefined) return
-  if (guest.snapshots.some(({ keys }) => Object.values(keys).some((value) => String(value).startsWith(volid)))) {
+  if (guest.snapshots.some(({ keys }) => disksOf(keys).some(({ drive }) => drive.file === volid))) {
     throw fail(`unable to delete '${volid}' - volume is still in use (snapshot?)`)
   }
   if (ownVolume(place, guest.vmid, volid) !== undefined) await deleteVolume(place, worker, volid)

@@ -1,6 +1,7 @@
 import type { SimCluster } from '../model.ts'
 import { addOddBackups } from './backups.ts'
 import { addGuestsOnFiles, addOddDisks } from './disks.ts'
+import { addOddHaStates } from './ha.ts'
 import { addGuestsWithNodeResources, addReplicatedGuests } from './placement.ts'
 
 /** Turns the scenario `cluster` into `odd`: states that are common on real clusters and easy to get wrong. */
@@ -10,4 +11,5 @@ export function addOddStates(sim: SimCluster): void {
   addOddDisks(sim)
   addGuestsOnFiles(sim)
   addOddBackups(sim)
+  addOddHaStates(sim)
 }
