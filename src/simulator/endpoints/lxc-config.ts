@@ -111,7 +111,8 @@ function move(ctx: Context): Json {
   checkLock(guest)
   if (ctx.node.processes.has(vmid)) throw fail('cannot move volumes of a running container')
   const mount = mountOf(guest, key)
-  if (isUnusedKey(key)) throw fail('moving an unused volume to another storage is not possible')
+  if (isUnusedKey(key))
+    throw fail(`cannot move volume '${key}', only configured volumes can be moved to another storage`)
   return ctx.task('move_volume', vmid, async (task) => {
     if (!findStorage(ctx.config, storage).content.includes('rootdir')) {
       throw fail(`content type 'rootdir' is not available or configured on storage '${storage}'`)
