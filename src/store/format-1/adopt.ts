@@ -87,7 +87,8 @@ async function adoptView(key: string, id: string, hash: Hash, { redis, seal }: M
 
 async function* findWebMessages(channel: string, { redis, prefix, seal }: Migration): AsyncGenerator<Conversion> {
   const key = `${prefix}:chan:${channel}:bodies`
-  const [bodies, times] = await Promise.all([redis.hgetall(key), redis.hgetall(`${prefix}:chan:${channel}:times`)])
+  const bodies = await redis.hgetall(key)
+  const times = await redis.hgetall(`${prefix}:chan:${channel}:times`)
   const timeOf = (field: string): number => Number(times[field]) || 0
   const unsigned = Object.entries(bodies).filter(([, json]) => json.startsWith('{'))
   // Format 1 had no list of channels. The newest message comes first, so that it dates the channel there.

@@ -1,0 +1,56 @@
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { LoopMonitor } from '../../src/app/loop-health.ts'
+import { words } from '../../src/app/runtime.ts'
+import { parseRedisUrl } from '../../src/config.ts'
+import type { Card } from '../../src/core/outbox.ts'
+import { connectOnce } from '../../src/store/redis.ts'
+import { Crew } from '../crew.ts'
+
+let crew: Crew
+beforeAll(async () => {
+  crew = await Crew.start()
+})
+afterAll(() => crew.close())
+
+test('/readyz and /metrics answer on the main listener only where no proxy leads to it', async () => {
+  const http = { listen: '127.0.0.1:0', monitoring: { listen: '127.0.0.1:0' } }
+  const local = await crew.bot('local')
+  const proxied = await crew.bot('proxied', { http: { ...http, publicUrl: 'https://quorum.example.com' } })
+  for (const path of ['/readyz', '/metrics']) {
+    expect((await fetch(local.http + path)).status).toBe(200)
+    expect((await fetch(local.http + path, { headers: { 'x-forwarded-for': '192.0.2.1' } })).status).toBe(404)
+    expect((await fetch(proxied.http + path)).status).toBe(404)
+  }
+})
+
+test('dead workers are announced on one card, which only a new poll takes back', async () => {
+  const redis = await connectOnce(parseRedisUrl(crew.redis.url))
+  onTestFinished(() => redis.disconnect())
+  const cards = new Map<string, Card>()
+  const titles = () => [...cards.values()].map(({ message }) => message.title)
+  let polledAt = 1
+  const startMonitor = () =>
+    new LoopMonitor({
+      redis,
+      prefix: 'silent',
+      cluster: 'main',
+      pollMs: 2000,
+      checkEveryMs: 30_000,
+      lastPolledAt: async () => polledAt,
+      outbox: { put: async (card) => Boolean(cards.set(card.key, card)) },
+      posts: [{ target: 'web:alertas', reader: { words: words.es, language: 'es', tz: 'UTC', nameOf: String } }],
+    })
+  const monitor = startMonitor()
+  await monitor.check()
+  await monitor.check()
+  expect(monitor.failing).toEqual([])
+  await monitor.check()
+  await monitor.check()
+  expect(monitor.failing).toEqual(['watcher'])
+  await startMonitor().check()
+  expect(titles()).toEqual(['Quorum no está vigilando main'])
+  polledAt = 2
+  await monitor.check()
+  expect(monitor.failing).toEqual([])
+  expect(titles()).toEqual(['Quorum vuelve a vigilar main'])
+})
