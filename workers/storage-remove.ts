@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { isStorageThere } from '../src/storage/find-storage.ts'
@@ -27,10 +28,13 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, change }) {
-    const { id } = payload
-    const params =
-      payload.params ?? (await proxmox.storageConfig()).find(({ storage }) => storage === id)?.options ?? {}
-    const isRemoved = async () => !(await isStorageThere(proxmox, { ...payload, params }))
+    const { id, type, params } = payload
+    const isRemoved = async (): Promise<boolean> => {
+      if (params) return !(await isStorageThere(proxmox, { id, type, params }))
+      const found = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
+      if (found && found.type !== type) throw new Refused('storage-other', { id, type: found.type })
+      return found === undefined
+    }
     // Not a step: it is checked again after a crash.
     if (!(await isRemoved())) await refuseUsedStorage(proxmox, id)
     await change('remove', {

@@ -1,7 +1,11 @@
 import { z } from 'zod'
-import { type Fields, mapValues, rename } from './fields.ts'
+import { type Fields, fieldsOf, mapValues, rename } from './fields.ts'
 
-export const upgradeLastPoll = (value: unknown): Fields => rename(value, { steady: 'watchedMs' })
+/** Format 2 could not read the watched time of format 1, and stored null from then on. */
+export function upgradeLastPoll(value: unknown): Fields {
+  const { steady = 0, ...poll } = fieldsOf(value)
+  return { ...poll, watchedMs: steady }
+}
 
 /** Only names have changed. Without this state the watcher would miss what happened during the upgrade. */
 export function upgradeWatchState(value: unknown): Fields {
