@@ -114,7 +114,8 @@ function applyState(
   if (state === 'off') return { ...markDown(guest, event.at), state }
   if (state === 'down') return markDown(guest, event.at)
   // HA also moves guests that are stopped, and a guest can fail again before its start is reported.
-  if (seen && seen.running !== true) return guest
+  const isOutdated = guest.state === 'down' && event.at < (guest.downSince ?? '')
+  if (isOutdated || (seen && seen.running !== true)) return guest
   const running = markRunning(guest, Date.parse(event.at), incident)
   const { downSeconds, uncertaintySeconds = 0, planned } = event
   if (downSeconds === undefined) return running

@@ -19,6 +19,9 @@ export function followGuests(incident: Incident, { guests, isQuorate }: Partial<
     const seen = current.get(guest.guest)
     // Only the list of a node with quorum proves that a guest no longer exists.
     if (!seen) return isQuorate ? markDeleted(guest) : guest
+    // Nothing moves without quorum: a node that has the guest elsewhere has missed its last move.
+    const isOutdated = isQuorate === false && seen.node !== guest.node && !seen.running
+    if (isOutdated) return guest.state === 'off' ? guest : markDown(guest, at)
     return followGuest(guest, seen, incident, at)
   })
 }
@@ -65,6 +68,8 @@ function followRunning(guest: Affected, { uptime }: ObservedGuest, incident: Inc
 
 /** When a guest that was running has stopped: when its node reset itself, or else when that was noticed. */
 function stopTime({ node = '', downSeconds }: Affected, incident: Incident, noticedAt: string): string {
+  // A node that was still seen after its predicted reset is no longer listed as resetting.
+  if (!incident.outage?.resetting.includes(node)) return noticedAt
   const resetAt = selfFencingTime(incident, node)
   if (resetAt === undefined || downSeconds !== undefined || msBetween(resetAt, noticedAt) < 0) return noticedAt
   const quorumBackAt = incident.problems.findLast(({ key }) => key === 'quorum')?.over ?? noticedAt

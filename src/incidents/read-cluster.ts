@@ -1,4 +1,5 @@
 import { sidOf } from '../guests/ha-state.ts'
+import { PveError } from '../proxmox/errors.ts'
 import type { CallOptions, ClusterStatus, Guest, Proxmox, Task } from '../proxmox/port.ts'
 import type { ObservedGuest } from './affected.ts'
 import type { NodeReach } from './incidents.ts'
@@ -39,24 +40,29 @@ export async function readCluster(
   ])
   const listed = resources.guests.filter(({ template }) => !template)
   const wanted = listed.filter((guest) => isWanted(sidOf(guest)))
+  // A node without quorum may not know that a guest has moved, so every node is asked for all guests then.
+  const wantedOn = (node: string): Guest[] => wanted.filter((guest) => guest.node === node || !hasQuorum(main))
   const answers = partitions.flatMap((partition) =>
-    onlineNodesOf(partition).map((node) => readNodeGuests(proxmox, node, wanted, sendTo(partition, options))),
+    onlineNodesOf(partition).map((node) => readNodeGuests(proxmox, node, wantedOn(node), sendTo(partition, options))),
   )
-  const current = new Map((await Promise.all(answers)).flat().map((row) => [`${row.node} ${row.vmid}`, row]))
+  const rows = (await Promise.all(answers)).flat()
+  const running = new Map(rows.filter(({ status }) => status !== 'stopped').map((row) => [row.vmid, row]))
+  const current = new Map(rows.map((row) => [`${row.node} ${row.vmid}`, row]))
   const reachable = new Set(partitions.flatMap(onlineNodesOf))
   const stops = findRequestedStops(tasks)
   const replacements = lastEndsOf(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type)))
   const observe = (guest: Guest): ObservedGuest => {
-    const row = current.get(`${guest.node} ${guest.vmid}`)
+    const row = running.get(guest.vmid) ?? current.get(`${guest.node} ${guest.vmid}`)
+    const { node } = row ?? guest
     return {
       guest: sidOf(guest),
       name: row?.name || guest.name,
-      node: guest.node,
+      node,
       haState: guest.haState,
       running: row && row.status !== 'stopped',
       uptime: row?.uptime,
       listedStatus: guest.status,
-      isUnreachable: !reachable.has(guest.node),
+      isUnreachable: !reachable.has(node),
       stopRequestedAt: stops.get(guest.vmid),
       replacedAt: replacements.get(guest.vmid),
     }
@@ -102,8 +108,17 @@ async function readNodeGuests(
   wanted: readonly Guest[],
   options: CallOptions,
 ): Promise<NodeGuest[]> {
-  const kinds = new Set(wanted.filter((guest) => guest.node === node).map(({ kind }) => kind))
-  const lists = await Promise.all([...kinds].map((kind) => proxmox.nodeGuests(node, kind, options).catch(() => [])))
+  const kinds = new Set(wanted.map(({ kind }) => kind))
+  const readList = async (kind: Guest['kind']): Promise<Omit<NodeGuest, 'node'>[]> => {
+    try {
+      return await proxmox.nodeGuests(node, kind, options)
+    } catch (error) {
+      // Behind a gateway that does not pass this call, no incident would ever end without the cluster's list.
+      const isUnsupported = error instanceof PveError && [404, 501].includes(error.status)
+      return isUnsupported ? wanted.filter((guest) => guest.node === node && guest.kind === kind) : []
+    }
+  }
+  const lists = await Promise.all([...kinds].map(readList))
   const rows = lists.flat().filter(({ status }) => status !== 'unknown')
   return rows.map((row) => ({ ...row, node }))
 }

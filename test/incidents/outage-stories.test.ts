@@ -129,6 +129,7 @@ describe('no incident is opened', () => {
 
   test.each([
     ['a rollback', '/nodes/pve1/qemu/100/snapshot/before/rollback', { start: 1 }],
+    ['a backup in stop mode', '/nodes/pve1/vzdump', { vmid: 100, mode: 'stop', storage: 'local' }],
     ['a reboot', '/nodes/pve1/qemu/100/status/reboot', {}],
   ])('by %s of a VM under HA, at any moment of HA’s round', async (_, path, params) => {
     const lab = await startLab()

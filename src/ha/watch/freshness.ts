@@ -75,13 +75,11 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
 const beginningOf = ({ lostAt }: Freshness): string | undefined =>
   lostAt === undefined ? undefined : new Date(lostAt).toISOString()
 
-/** The nodes with an active watchdog: those whose LRM is not idle, and that of the HA manager while it has guests. */
+/** The nodes whose LRM is not idle. The HA manager alone resets no node: it closes its watchdog when it loses its lock. */
 function findArmedNodes({ manager }: ClusterSnapshot): string[] {
   if (!manager || manager.disarm) return []
   const lrms = Object.entries(manager.lrms).filter(([, { state }]) => state === 'active' || state === 'lost_agent_lock')
-  const nodes = new Set(lrms.map(([node]) => node))
-  if (manager.master !== undefined && Object.keys(manager.services).length > 0) nodes.add(manager.master)
-  return [...nodes].sort()
+  return lrms.map(([node]) => node).sort()
 }
 
 function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: EventCollector): void {

@@ -7,6 +7,8 @@ import type { NodeState, WatchState } from './state.ts'
 const leavingModes = new Set(['shutdown', 'restart', 'maintenance'])
 /** Corosync notices the loss of a node this late. */
 const corosyncTokenMs = 4_000
+/** Guests under HA stop at the beginning of an outage, or up to this much later, when their node resets itself. */
+const selfFencingMs = 70_000
 /** After the boot of a node corosync is online before its LRM, so a silent LRM is reported only after this time. */
 const lrmStartMs = 60_000
 
@@ -59,7 +61,8 @@ export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: Clus
   if (lostAt === undefined || !(isLossReported || isUnseenReported)) return nodes
   const next = new Draft(nodes)
   for (const [name, node] of Object.entries(nodes)) {
-    if (node.isOnline) next.set(name, { ...node, since: watchedMs, lostAt, isUnseenSinceOutage: true })
+    if (node.isOnline)
+      next.set(name, { ...node, since: watchedMs, lostAt, lostUncertaintyMs: selfFencingMs, isUnseenSinceOutage: true })
   }
   return next.value
 }
@@ -72,7 +75,7 @@ function markOffline(name: string, node: NodeState, snapshot: ClusterSnapshot, c
   const outageAt = node.isUnseenSinceOutage ? node.lostAt : undefined
   const since = outageAt === undefined ? undefined : new Date(outageAt).toISOString()
   node.lostAt = outageAt ?? collector.now
-  node.lostUncertaintyMs = snapshot.gapMs + corosyncTokenMs
+  node.lostUncertaintyMs = outageAt === undefined ? snapshot.gapMs + corosyncTokenMs : selfFencingMs
   if (isLeaving(name, node, snapshot)) node.planned = true
   const values = node.mode === undefined || node.mode === 'active' ? {} : { values: { mode: node.mode } }
   collector.report('node.lost', name, { node: name, since, ...plannedOf(node), ...values })
