@@ -77,5 +77,13 @@ export function outlookGuestsOfNode(site: HaSite, node: OutlookNode, incidents: 
     .filter((guest) => guest.node === node.name && !guest.template)
     .map((guest) => ({ ...outlookGuest(site, guest), isListed: isListReliable && guest.status !== 'stopped' }))
     .filter(({ guest, haState, isListed }) => haState !== undefined || missed.has(guest) || isListed)
-    .map(({ isListed, ...guest }) => ({ ...guest, name: names.get(guest.guest) ?? guest.name }))
+    .map(({ isListed, ...guest }) => ({
+      ...guest,
+      name: names.get(guest.guest) ?? guest.name,
+      isTied: isTiedIn(incidents, guest.guest),
+    }))
 }
+
+/** Only an incident knows this of a guest on a failed node, whose configuration cannot be read. */
+export const isTiedIn = (incidents: readonly Incident[], sid: string): boolean =>
+  incidents.some(({ affected }) => affected.some(({ guest, isTied }) => guest === sid && isTied))

@@ -30,7 +30,7 @@ export interface OutlookGuest {
   /** The node on which HA is expected to restart it, where that is predicted. */
   target?: string
   /** No other node can start it: a disk, a CD image or a device exists only on this node. */
-  isTied?: boolean
+  isTied?: boolean | undefined
 }
 
 export interface OutlookFacts {

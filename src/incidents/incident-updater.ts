@@ -2,6 +2,7 @@ import type { WriteAudit } from '../core/audit.ts'
 import type { Expectation } from '../core/expected.ts'
 import type { Outbox } from '../core/outbox.ts'
 import type { ClusterEvent } from '../ha/event.ts'
+import type { StartBlockerCache } from '../ha/start-blocker-cache.ts'
 import type { EventLog } from '../ha/watch/event-log.ts'
 import { pause } from '../store/pause.ts'
 import { guestsStillDown } from './affected.ts'
@@ -32,6 +33,7 @@ interface Options {
   /** Maintenance windows. */
   windows(): Promise<readonly Window[]>
   readCluster: ReadCluster
+  startBlockers?: StartBlockerCache
   audit: WriteAudit
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
@@ -47,6 +49,7 @@ interface Options {
 const mostEvents = 500
 /** Keeps a forged event, which nobody can read, from causing a busy loop. */
 const pauseBetweenEventsMs = 100
+const startBlockersEveryMs = 30_000
 const refreshEveryMs = 1000
 /** Incident cards show a lack of quorum or of answers only after this time. */
 const staleAfterMs = 6000
@@ -78,7 +81,11 @@ export class IncidentUpdater {
       await events.wait((await store.readPosition(cluster)).cursor, signal)
       if (!signal.aborted) await this.processEvents()
     }
+    const readStartBlockers = async (): Promise<void> =>
+      this.#options.startBlockers?.refresh(this.#options.now(), signal)
     this.#done ??= Promise.all([
+      // A cluster that cannot be read is an incident of its own.
+      repeat(readStartBlockers, { everyMs: startBlockersEveryMs, signal, onError: () => {} }),
       repeat(processNext, { everyMs: pauseBetweenEventsMs, signal, onError: this.#logError }),
       repeat(() => this.refresh(), { everyMs: refreshEveryMs, signal, onError: this.#logError }),
     ])
@@ -114,10 +121,11 @@ export class IncidentUpdater {
   }
 
   async #apply(events: readonly ClusterEvent[]): Promise<{ before: Incident[]; after: Incident[] }> {
-    const { store, severities, makeId, windows } = this.#options
+    const { store, severities, makeId, windows, startBlockers } = this.#options
     const reading = await this.#observer.readFor(events, await this.#recent())
     // Reading takes a moment, in which people may have changed an incident.
     const before = await this.#recent()
+    for (const seen of reading.guests ?? []) seen.isTied = startBlockers?.isTied(seen.guest, seen.node)
     const context = { ...reading, severities, windows: await windows(), makeId, now: this.#options.incidentNow() }
     const after = this.#applyToIntact(before, events, context)
     // After a lost position, events are read again whose incidents ended long ago: these are not new.

@@ -58,6 +58,8 @@ export interface Affected {
   state: 'down' | 'running' | 'off'
   /** ISO 8601, Proxmox's clock: when it last went down. Absent: when the incident began, or never. */
   downSince?: string | undefined
+  /** When its node failed, it was known that HA cannot start it on another one. */
+  isTied?: boolean | undefined
   /** It no longer exists. A guest that has its VMID now is another one. */
   isDeleted?: true | undefined
   /** Its node answers and shows it as stopped. */

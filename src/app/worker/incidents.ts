@@ -1,4 +1,5 @@
 import { CardStage } from '../../core/outbox.ts'
+import { StartBlockerCache } from '../../ha/start-blocker-cache.ts'
 import { eventCard } from '../../incidents/incident-card.ts'
 import { readerOf } from '../../incidents/incident-lines.ts'
 import { IncidentUpdater } from '../../incidents/incident-updater.ts'
@@ -38,6 +39,7 @@ export function startIncidentUpdaters(
       windows: () => oncall.windows(),
       audit: runtime.audit.log.append,
       readCluster: (options) => readCluster(clusters.get(cluster), options),
+      startBlockers: new StartBlockerCache(clusters.get(cluster)),
       makeId,
       now: Date.now,
       incidentNow: runtime.now,
