@@ -82,8 +82,9 @@ export default defineCommand({
       : readGuestBackups(context, resources, vmid))
     const { backups, ofEarlierGuests, unread } = list
     const unchecked = 'unchecked' in list ? list.unchecked : []
-    const isEmpty = backups.length + ofEarlierGuests.length === 0
-    if (isEmpty && unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
+    const storages = resources.storages.filter(({ content }) => content.includes('backup'))
+    const isNothingRead = storages.every((storage) => unread.includes(storageLabel(storage)))
+    if (isNothingRead && unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
     const sound = backups.filter(({ isDamaged }) => !isDamaged)
     const listed = vmid === undefined ? newestOfEach(sound) : backups
     const protectedVmids = new Set(sound.map((backup) => backup.vmid))

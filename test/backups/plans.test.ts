@@ -46,6 +46,15 @@ describe('which backup counts', () => {
     expect(fieldOf(await stage.say('backup list'), 'No backup found')).toContain(name)
   })
 
+  test('a storage that does not answer is named, and the list is still shown', async () => {
+    const nas = stage.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
+    nas.unreachable = true
+    const card = await stage.say('backup list 9000')
+    nas.unreachable = false
+    expect(card.state).toBe('info')
+    expect(fieldOf(card, 'Warning')).toContain('NASAccess')
+  })
+
   test('a renamed container keeps its backups', async () => {
     await stage.proxmox.updateGuest({ ...vm(320), kind: 'lxc' }, { hostname: 'vpn' })
     await stage.sim.cluster.clock.sleep(11)

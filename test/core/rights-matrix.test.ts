@@ -93,7 +93,10 @@ function house() {
     audit: async (entry) => void audited.push(entry),
     trail: new Trail(new Chain(randomBytes(32), 'matrix'), log, () => []),
     outbox: { put: async (card) => Boolean(cards.set(card.key, card)), find: async (key) => cards.get(key) },
-    volumes: () => ({ storageContents: async () => acted('volumes', []) }),
+    volumes: () => ({
+      storageContents: async () => acted('volumes', []),
+      backupConfig: async () => acted('volumes', ''),
+    }),
     pendingOrders: {
       find: async (card) => pendingOrders.get(card),
       save: async (pending) => Boolean(pendingOrders.set(pending.order.card, pending)),
