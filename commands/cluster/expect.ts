@@ -12,7 +12,7 @@ export default defineCommand({
   aliases: { es: ['votos'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.cluster],
+  needs: [reads.cluster, reads.nodes],
   workers: [clusterExpect],
   args: z.object({}),
   text: {

@@ -68,7 +68,7 @@ export default defineCommand({
         noFailback: 'Before Proxmox VE 9 failback is a setting of the HA group, so it is ignored here.',
       },
       refusals: {
-        'ha-already': { says: '{name} is already managed by HA.', hint: 'ha set {vmid} {options}' },
+        'ha-already': { says: '{name} is already managed by HA.', hint: '{next}' },
       },
     },
     es: {
@@ -96,7 +96,7 @@ export default defineCommand({
         noFailback: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que aquí se ignora.',
       },
       refusals: {
-        'ha-already': { says: '{name} ya tiene HA.', hint: 'ha set {vmid} {options}' },
+        'ha-already': { says: '{name} ya tiene HA.', hint: '{next}' },
       },
     },
   },
@@ -122,8 +122,13 @@ export default defineCommand({
     const groups = listGroups(site, drafts)
     const groupName = readGroupArgument(groups, args)
     const rule = groupName === 'none' ? undefined : groupName
-    if (site.managed.some((one) => one.sid === sid)) {
-      throw new Refused('ha-already', { name, vmid, options: rule === undefined ? 'state:started' : `group:${rule}` })
+    const existing = site.managed.find((one) => one.sid === sid)
+    if (existing) {
+      const options: string[] = []
+      if (existing.state !== args.state) options.push(`state:${args.state}`)
+      if (groups.some((group) => group.name === rule && !group.sids.includes(sid))) options.push(`group:${rule}`)
+      const next = options.length > 0 ? `ha set ${vmid} ${options.join(' ')}` : `why ${vmid}`
+      throw new Refused('ha-already', { name, vmid, next })
     }
     const failback = args.failback ?? !groups.find((group) => group.name === rule)?.nofailback
     const joined = rule === undefined ? [] : joinNodeAffinity(site, drafts, sid, rule)

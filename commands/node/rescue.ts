@@ -43,7 +43,7 @@ export default defineCommand({
         howText:
           'The API cannot do this. You get lines to run as root on {target}. Quorum then checks which guests can start there.',
         risk: 'Confirm only if you have seen that the power of {node} is off. If only its network has failed, its guests still run, and a second copy destroys their data.',
-        noDisks: '{target} sees no disk of {guests}, which stay. See: backup list {first}',
+        noDisks: 'Not moved, because {target} sees none of their disks: {guests}. See: backup list {first}',
         more: '{count} more guests can follow afterwards: node rescue {node}',
       },
       refusals: {
@@ -75,7 +75,7 @@ export default defineCommand({
         howText:
           'La API no puede hacerlo. Recibes líneas para ejecutar como root en {target}. Después Quorum revisa qué guests pueden iniciar allí.',
         risk: 'Confirma solo si viste que {node} no tiene energía. Si solo falla su red, sus guests siguen en ejecución, y una segunda copia destruye sus datos.',
-        noDisks: '{target} no ve ningún disco de {guests}, que se quedan. Mira: backup list {first}',
+        noDisks: 'Sin mover, porque {target} no ve ninguno de sus discos: {guests}. Mira: backup list {first}',
         more: 'Después pueden seguir {count} guests más: node rescue {node}',
       },
       refusals: {

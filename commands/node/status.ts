@@ -31,7 +31,7 @@ export default defineCommand({
       words: {
         title: 'Node {node}: {state}',
         silent:
-          'It does not answer, so the state of its guests is unknown. Check its power, its network and its console.',
+          'The cluster cannot reach it, so the state of its guests is unknown. Check its power, its network and its console.',
         quorum: 'Quorum',
         version: 'Version',
         maintenance: 'It is in the maintenance mode of HA.',
@@ -44,7 +44,8 @@ export default defineCommand({
       args: { node: 'El nodo. Por defecto: una lista de todos' },
       words: {
         title: 'Nodo {node}: {state}',
-        silent: 'No responde, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
+        silent:
+          'El clúster no llega a él, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
         quorum: 'Quórum',
         version: 'Versión',
         maintenance: 'Está en el modo de mantenimiento de HA.',

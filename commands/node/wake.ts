@@ -9,9 +9,9 @@ import nodeWake from '../../workers/node-wake.ts'
 
 const redfish = {
   name: 'BMC (Redfish)',
-  line: `curl -u USER --json '{"ResetType":"On"}' https://BMC/redfish/v1/Systems/ID/Actions/ComputerSystem.Reset`,
+  shell: `curl -u USER --json '{"ResetType":"On"}' https://BMC/redfish/v1/Systems/ID/Actions/ComputerSystem.Reset`,
 }
-const webhook = { name: 'Webhook', line: `curl --json '{"power":"on"}' URL` }
+const webhook = { name: 'Webhook', shell: `curl --json '{"power":"on"}' URL` }
 
 /** Powers on a node by its configured power device, or else by a Wake-on-LAN packet from another node. */
 export default defineCommand({
@@ -81,7 +81,7 @@ export default defineCommand({
     return run(nodeWake.job({ node }), {
       ...plan,
       shows: [{ name: say('device'), value: device.name }],
-      explain: { shell: [device.line], clicks: [say('deviceClick', { node })] },
+      explain: { shell: [device.shell], clicks: [say('deviceClick', { node })] },
     })
   },
 })

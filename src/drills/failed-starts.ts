@@ -31,13 +31,13 @@ export class FailedStarts {
   async announce({ sid, node, reason }: FailedStart): Promise<void> {
     const key = `start.${numberOf(sid)}.${node}`
     if (this.#lines.has(key)) return
-    const { say, says, shows } = this.#context
+    const { say, says, shows, words } = this.#context
     const name = this.#baseline.impact.predictions.find((one) => one.sid === sid)?.name
     const title = say('startFailed', { name, sid, node })
     const text = say('startFailedText', { reason, guest: numberOf(sid) })
-    await shows([{ name: title, value: reason }])
     await says(key, { title, state: 'failed', text })
     this.#lines.set(key, `${title}: ${text}`)
+    await shows([{ name: words.say.warning, value: this.lines.join('\n') }])
   }
 
   /** Announces the starts by HA that have failed. HA's own state shows neither them nor their reason; only their tasks do. */

@@ -19,7 +19,7 @@ const nodeOf = (vmid: number) => stage.sim.cluster.nodes[0]!.config.guests.get(v
 describe('a session', () => {
   test('without HA guests the status card says how to begin', async () => {
     const card = await stage.say('ha status', 'viewer')
-    expect(card).toMatchObject({ state: 'info', text: expect.stringContaining('ha prefer grupoHA') })
+    expect(card).toMatchObject({ state: 'info', text: expect.stringContaining('ha group create') })
     expect(fieldOf(card, 'Fencing')).toContain('standby: HA manages no guests')
     expect(fieldOf(card, 'HA manager')).toContain('none yet')
   })

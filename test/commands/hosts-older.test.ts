@@ -27,6 +27,6 @@ test('node drain on 8.4 disables the failback of the HA group, and undrain enabl
   expect(await group()).toMatchObject({ nofailback: true, comment: expect.stringContaining('shop [quorum') })
   await stage.sim.cluster.clock.advance(60)
   expect(stage.sim.cluster.nodes[0]!.config.guests.get(100)?.node).toBe('pve2')
-  expect((await done(stage, 'node undrain pve1')).outcome?.values).toEqual({ node: 'pve1', ids: 'home' })
+  expect((await done(stage, 'node undrain pve1')).outcome?.values).toEqual({ node: 'pve1' })
   expect(await group()).toMatchObject({ nofailback: false, comment: 'shop' })
 })

@@ -247,7 +247,9 @@ test('node reboot lists the guests that will stop, and ends when the node is bac
   const before = host('pve1').bootedAt
   await stage.ended(await stage.proxmox.guestPower({ node: 'pve1', kind: 'qemu', vmid: 103 }, 'start'))
   const card = await stage.say('node reboot pve1', 'admin')
-  expect(warningsOf(card).join('\n')).toMatch(/Not managed by HA, will stop: own \(vm:103\)/)
+  expect(warningsOf(card).join('\n')).toMatch(
+    /Not managed by HA, will stop: db \(vm:101\), mail \(vm:102\), own \(vm:103\)/,
+  )
   const back = await done(stage, 'node reboot pve1', 'admin')
   expect(back.outcome?.values).toMatchObject({ now: 'back {"votes":3,"expected":3}' })
   const { bootedAt } = host('pve1')
@@ -292,11 +294,11 @@ test('node update-check lists the updates and the nodes that could not refresh t
     { name: 'proxmox-kernel-6.17', old: '6.17.4', version: '6.17.9', origin: 'Proxmox' },
   ]
   const { outcome } = await done(stage, 'node update-check')
-  expect(outcome?.values).toEqual({ count: 2 })
+  expect(outcome?.values).toEqual({ count: 'atLeast {"updates":2}' })
   expect(outcome?.fields?.map(({ value }) => value)).toEqual([
     'some {"count":2,"names":"proxmox-kernel-6.17 6.17.4 → 6.17.9, vim 9.0 → 9.1"}',
     'none',
-    'none',
+    'unknown',
   ])
-  expect(outcome?.warnings).toEqual(['failed {"node":"pve3"}', 'kernel {"node":"pve1"}'])
+  expect(outcome?.warnings).toEqual([expect.stringMatching(/^failed .*pve3.*401/), 'kernel {"node":"pve1"}'])
 })

@@ -40,10 +40,11 @@ const leavesChat = new RegExp(
 )
 /** Names of what only `--explain` shows. */
 const explains =
-  /shell|click|^(?:explain|nextVmid|packet|resourceCommand|(?:add|create|download|failback|restore)Line)$/i
+  /shell|click|^(?:explain|nextVmid|packet|resourceCommand|(?:add|create|download|failback|move|restore)Line)$/i
 
 /** Next steps that cannot be a command, by the reason: `NAME` of a text, `PATH NAME`, or `PATH` for all its texts. */
 const outsideOfChat: Record<string, string[]> = {
+  'no API lowers the expected votes or takes a guest from a dead node': ['workers/cluster-expect.ts', 'moveConfigLine'],
   'no API unlocks a container': ['container-lock'],
   'the login to a new guest': ['workers/guest-provision.ts fields'],
   'no API for the maintenance mode': ['maintenanceIs'],
@@ -61,7 +62,7 @@ const outsideOfChat: Record<string, string[]> = {
   ],
   'no API shows a RAID below a storage': ['commands/storage/add.ts lvm', 'commands/storage/add.ts zfspool'],
   'no API tests a connection from a node': ['realm-silent', 'join-unreachable'],
-  'the call goes to a node that is offline': ['no-wake-address', 'leave-guests', 'leave-ceph', 'network-not-back'],
+  'the call goes to a node that is offline': ['no-wake-address', 'leave-ceph', 'network-not-back'],
   'the token does not reach a host before it joins': [
     'join-guests',
     'join-guests-found',

@@ -56,6 +56,7 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
 
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
+  'commands/ha/groups': ['commands/ha/group/list'],
   'commands/vm/create': ['src/guests/new-guest', 'src/guests/provision'],
   'commands/vm/set': ['src/guests/settings'],
   'workers/cluster-join': ['src/hosts/joined-node', 'src/hosts/start-join'],
@@ -133,6 +134,6 @@ test('Spanish is that of Latin America: tú, clúster, nodo, máquina', () => {
   const foreign = /\b(?:vosotros|ordenador|usted|vos|clusters?|hacé|escribí|habéis|podéis)\b/i
   // What stands in braces, before a colon, in backticks or quotes is typed or clicked and not said; so are our commands.
   const typed =
-    /\{\w+\}|→ Cluster\b|Cluster Name|pve-cluster|\bcluster (?:create|join|info|remove)\b|\w+:|`[^`]*`|«[^»]*»/g
+    /\{\w+\}|→ Cluster\b|Cluster Name|pve-cluster|\bcluster (?:create|expect|join|info|remove)\b|\w+:|`[^`]*`|«[^»]*»/g
   expect(all.filter((text) => foreign.test(text.replace(typed, '')))).toEqual([])
 })

@@ -1,0 +1,74 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { done, openHaStage, warningsOf } from './ha-stage.ts'
+import type { Stage } from './stage.ts'
+
+describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve) => {
+  let stage: Stage
+  beforeAll(async () => {
+    stage = await openHaStage({ pve })
+  })
+  afterAll(() => stage.close())
+
+  const listed = async () => (await stage.say('ha groups', 'viewer')).table?.rows ?? []
+  async function nodeAfterHaActed(vmid: number) {
+    await stage.sim.cluster.clock.advance(90)
+    return stage.sim.cluster.nodes.find(({ processes }) => processes.has(vmid))?.name
+  }
+
+  test('a group is created and changed before it has guests', async () => {
+    await done(stage, 'ha group create shop nodes:PVE2:2,pve1:1 nofailback:true')
+    await done(stage, 'ha group set shop restricted:true')
+    expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'none']])
+  })
+
+  test('guests that join later get its settings', async () => {
+    await done(stage, 'ha add web group:shop')
+    await done(stage, 'ha add db')
+    await done(stage, 'ha set db group:shop')
+    expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'web (vm:100), db (vm:101)']])
+    expect([await nodeAfterHaActed(100), await nodeAfterHaActed(101)]).toEqual(['pve1', 'pve1'])
+    expect((await stage.say('ha migrate web pve3')).error?.code).toBe('ha-not-allowed')
+  })
+
+  test('a guest that changes its group follows the new one', async () => {
+    await done(stage, 'ha group create data pve3 guests:db')
+    expect(await nodeAfterHaActed(101)).toBe('pve3')
+  })
+
+  test('with failback enabled HA migrates to the preferred node', async () => {
+    await done(stage, 'ha group set shop nofailback:false')
+    expect(await nodeAfterHaActed(100)).toBe('pve2')
+  })
+
+  test.each([
+    ['ha group create shop pve1', 'ha-group-exists'],
+    ['ha group create none pve1', 'ha-group-reserved'],
+    ['ha group create other pve1,PVE1', 'ha-bad-group-nodes'],
+    ['ha group create other pve9', 'unknown-node'],
+    ['ha group set shop guests:mail', 'ha-not-managed'],
+    ['ha group set shop', 'ha-nothing-to-change'],
+    ['ha add mail group:other', 'ha-no-group'],
+  ])('%s is refused', async (line, code) => {
+    expect((await stage.say(line)).error?.code).toBe(code)
+  })
+
+  test('a group outlives its last guest, and is then deleted without a question', async () => {
+    await done(stage, 'ha remove db')
+    expect((await listed())[0]).toEqual(['data', 'pve3', 'no', 'no', 'none'])
+    await done(stage, 'ha add db group:data')
+    await done(stage, 'ha set db group:none')
+    expect(JSON.stringify(await done(stage, 'ha group delete data'))).not.toMatch(/confirmed/i)
+    expect((await listed()).map(([name]) => name)).toEqual(['shop'])
+  })
+
+  test('deleting a group in use asks, and leaves its guests in HA', async () => {
+    for (const line of ['ha group delete shop', 'ha unrule shop']) {
+      const card = await stage.say(line)
+      expect(card.state).toBe('waiting')
+      expect(warningsOf(card).join()).toContain('in use by web (vm:100)')
+    }
+    expect(JSON.stringify(await done(stage, 'ha group delete shop'))).toMatch(/confirmed/i)
+    expect(await listed()).toEqual([])
+    expect(await stage.proxmox.haResources()).toHaveLength(2)
+  })
+})
