@@ -1,4 +1,4 @@
-import { Client, Events, GatewayIntentBits, Options, REST, Status } from 'discord.js'
+import { Client, Events, GatewayIntentBits, Options, REST, type RESTOptions, Status } from 'discord.js'
 import type { Catalogue } from '../../core/catalogue.ts'
 import type { Secret } from '../../core/secret.ts'
 import type { DeliveryErrors, Log, LookOf } from '../cards.ts'
@@ -36,6 +36,12 @@ export interface DiscordConnection {
 
 const apiOf = ({ apiUrl }: Pick<Access, 'apiUrl'>) => (apiUrl === undefined ? {} : { api: apiUrl })
 
+/**
+ * By default discord.js hands uploads to whichever copy of undici was loaded first, and a newer copy cannot read its form
+ * data. Node's `fetch` encodes the form itself.
+ */
+const makeRequest = fetch as unknown as RESTOptions['makeRequest']
+
 /** Retries by itself and waits for rate limits. */
 const restOf = (access: Access) => new REST(apiOf(access)).setToken(access.token.reveal())
 
@@ -69,7 +75,9 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
   const applicationId = await ready
   log.info({ servers: client.guilds.cache.size }, 'Discord is connected')
   // Neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it.
-  const rest = new REST({ ...apiOf(options), retries: 0, rejectOnRateLimit: () => true }).setToken(token.reveal())
+  const rest = new REST({ ...apiOf(options), makeRequest, retries: 0, rejectOnRateLimit: () => true }).setToken(
+    token.reveal(),
+  )
   return {
     carrier: (errors, lookOf) => new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf, syntax }),
     register: () => registerDiscord(options),
