@@ -29,7 +29,10 @@ export function lookAtCertificate(endpoint: string, trust: TlsTrust, timeoutMs: 
     shown = certificate
   })
   return new Promise((resolve) => {
+    // The connector's socket does not keep the process alive, so without this timer a command would end before the answer.
+    const timer = setTimeout(() => resolve({ kind: 'silent', why: 'ETIMEDOUT' }), 2 * timeoutMs)
     connect({ hostname, port: port || '443', protocol, host }, (error, socket) => {
+      clearTimeout(timer)
       if (error) return resolve(refusal(error))
       socket.destroy()
       if (!shown) return resolve({ kind: 'other-certificate', got: undefined })

@@ -112,7 +112,7 @@ test('a privilege that was taken away is told after the next report, in Spanish 
   }, 'the report')
   expect(row(card, 'main: vm clone')).toEqual(['main: vm clone', 'FALLA', 'a quorum@pve!act le falta VM.Clone en /vms'])
   expect(card.fields).toContainEqual({
-    name: 'Siguiente paso: vm clone',
+    name: 'Siguiente paso: vm clone, vm create',
     value: 'pveum role modify Quorum --append 1 --privs "VM.Clone"',
   })
 })
