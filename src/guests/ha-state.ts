@@ -52,6 +52,7 @@ export function findManaged(site: HaSite, given: string, cluster: string) {
   const sid = byId?.sid ?? sidOf(guest!)
   const resource = byId ?? site.managed.find((one) => one.sid === sid)
   const name = guest?.name || String(numberOf(sid))
+  if (!resource && guest?.template) throw new Refused('ha-template', { name, guest: guest.vmid })
   if (!resource) throw new Refused('ha-not-under', { name, guest: numberOf(sid) })
   const vmid = numberOf(sid)
   return { sid, name, vmid, title: titleOfSid(sid, name), resource, ...(guest ? { guest } : {}) }

@@ -44,7 +44,7 @@ export function planReturn(
     const managed = model.managed.find((one) => one.sid === sid && one.wanted !== 'ignored')
     const hasFailback = managed?.wanted === 'started' && (managed.failback || failbackSids.includes(sid))
     const allowed = (hasFailback ? preferredNodes : allowedNodes)(model.affinities, sid, online)
-    const [obstacle] = findObstacles(facts, guest, node, { isAllowed: !managed })
+    const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
     const why = whyNotMovable(model, guest) ?? obstacle?.why
     if (why) stays.push({ sid, name, why, key: obstacle?.key ?? '' })
     else if (managed && !allowed.includes(node)) stays.push({ sid, name, why: 'prefers-other', key: '' })
@@ -52,7 +52,7 @@ export function planReturn(
     else if (running && guest.memory > freeBytes) stays.push({ sid, name, why: 'memory', key: '' })
     else {
       if (running) freeBytes -= guest.memory
-      const localDisks = !managed && localDisksOf(facts.site, numberOf(sid)).length > 0
+      const localDisks = localDisksOf(facts.site, numberOf(sid)).length > 0
       moves.push({ sid, name, source: guest.node, target: node, ha: managed !== undefined, running, localDisks })
     }
   }

@@ -52,21 +52,22 @@ export function planDrain(
   for (const guest of model.guests.filter((one) => one.node === node && (only ?? one.sid) === one.sid)) {
     const { sid, name, running } = guest
     const managed = model.managed.find((one) => one.sid === sid && one.wanted !== 'ignored')
-    // HA does not copy disks.
-    const canCopy = copies && !managed
-    const obstaclesTo = (target: string) => findObstacles(facts, guest, target, { isAllowed: canCopy })
+    const obstaclesTo = (target: string) => findObstacles(facts, guest, target, { isAllowed: copies })
     const open = others.map((one) => one.name).filter((one) => obstaclesTo(one).length === 0)
     const prediction = predictions.find((one) => one.sid === sid)
     const found = managed ? chooseByHa(model, managed, open, prediction) : { target: mostFree(guest, open, freeMemory) }
     if (found.target !== undefined) {
       if (running) freeMemory.set(found.target, freeMemory.get(found.target)! - guest.memory)
-      const localDisks = !managed && localDisksOf(facts.site, numberOf(sid)).length > 0
+      const localDisks = localDisksOf(facts.site, numberOf(sid)).length > 0
       const isPreferred = preferredNodes(model.affinities, sid, onlineNames).includes(found.target)
       const bounces = managed !== undefined && (prediction?.home === node || (managed.failback && !isPreferred))
       drain.moves.push({ sid, name, target: found.target, ha: managed !== undefined, running, localDisks, bounces })
       continue
     }
-    const [obstacle] = found.why ? [] : others.flatMap((one) => obstaclesTo(one.name))
+    // A local disk is the reason only if copying it would help.
+    const byTarget = found.why ? [] : others.map((one) => obstaclesTo(one.name))
+    const onlyDisks = byTarget.find((obstacles) => obstacles.every(({ why }) => why === 'local-disk'))
+    const obstacle = onlyDisks?.[0] ?? byTarget.flat().find(({ why }) => why !== 'local-disk')
     drain.stays.push({ sid, name, why: found.why ?? obstacle?.why ?? 'no-node', key: obstacle?.key ?? '' })
   }
   return drain
