@@ -92,7 +92,13 @@ function predictPlacement(
   }
   if (to === undefined) {
     const { code, values } = findBlocker(startBlockers, first)!
-    return { outcome: 'down', code: codeOfBlocker[code], values: { ...values, to: first }, to: first }
+    const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
+    return {
+      outcome: 'down',
+      code: isLeftOutOfReplica ? 'no-replica' : codeOfBlocker[code],
+      values: { ...values, to: first },
+      to: first,
+    }
   }
   const home = managed.failback ? findHome(model, sid, to, failure) : undefined
   const target: Partial<Prediction> = {

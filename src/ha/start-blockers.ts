@@ -127,7 +127,7 @@ const canReplicate = (disk: Disk, { storages }: StartFacts): boolean =>
 
 /** The replicas from which the guest would start on other nodes. A guest whose disks are all shared uses none. */
 export function replicasOf(vmid: number, config: GuestConfig, facts: StartFacts): Replica[] {
-  if (facts.replicas === 'unknown' || !parseConfig(config).disks.some((disk) => canReplicate(disk, facts))) return []
+  if (facts.replicas === 'unknown' || !parseConfig(config).disks.some((disk) => isLocalDisk(disk, facts))) return []
   return facts.replicas.filter((replica) => replica.vmid === vmid)
 }
 

@@ -12,6 +12,8 @@ export const storageEn = {
   someReach: 'available on {count} of {all} nodes',
   risks: {
     local: '{storage} is not shared. If {node} fails, HA cannot recover {guests} on another node.',
+    unreplicated:
+      'No replica of {guests} is known on {nodes}. Without one, HA cannot start a guest from {storage} there.',
     limited: '{storage} is not available on {nodes}, where HA may start {guests}. They would fail there. See: ha rules',
     unreached: '{nodes} cannot use {storage} now. HA may start {guests} there, and they would fail.',
     single:

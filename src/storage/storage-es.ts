@@ -16,6 +16,8 @@ export const storageEs: Same<typeof storageEn> = {
   someReach: 'disponible en {count} de {all} nodos',
   risks: {
     local: '{storage} no es compartido. Si falla {node}, HA no puede recuperar {guests} en otro nodo.',
+    unreplicated:
+      'No se conoce ninguna réplica de {guests} en {nodes}. Sin ella, HA no puede iniciar ahí un guest de {storage}.',
     limited: '{storage} no está disponible en {nodes}, donde HA puede iniciar {guests}. Ahí fallarían. Mira: ha rules',
     unreached: '{nodes} no puede usar {storage} ahora. HA puede iniciar ahí {guests}, y fallarían.',
     single:

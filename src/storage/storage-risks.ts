@@ -67,6 +67,8 @@ async function haRisks(proxmox: Proxmox, site: HaSite, sections: readonly Storag
     for (const { values } of byConfig) storages.delete(values.storage)
     return [
       ...byConfig.map(({ code, values: { storage, nodes } }): MissingDisk => {
+        if (code === 'ha-no-replica' || code === 'ha-start-unknown')
+          return { code: 'unreplicated', storage, nodes, ...about }
         if (code !== 'ha-storage' && isLocalStorage(storage, facts))
           return { code: 'local', storage, nodes: '', ...about }
         return { code: 'limited', storage, nodes, ...about }

@@ -16,7 +16,7 @@ const impactOn = async (name: string, kind = 'power') =>
 
 test.each([
   ['replicated', /restarts on pve[23].*loses what was written since the last sync/],
-  ['half-replicated', /stays down.*scsi1 is on tank/],
+  ['half-replicated', /stays down.*scsi1 on tank has no replica/],
   ['one-replica', /restarts on pve3/],
   ['local-cloudinit', /restarts on/],
   ['shared-folder', /restarts on/],
@@ -56,6 +56,7 @@ test.each([
   ['vm show physical-disk', /0001-0:0, 3.64 TiB/],
   ['vm show spice-usb', /#v1:0:=qemu%2F307.*"Guest agent","value":"enabled"/],
   ['ct show local-folder', /all cores of the node \(\d+\)/],
+  ['storage show tank', /No replica of one-replica \(303\) is known on pve2/],
   ['why mapped-usb', /no entry for pve2, pve3/],
 ])('%s', async (line, expected) => {
   const card = await stage.say(`${line} --explain`)
