@@ -1,0 +1,97 @@
+/** What the `learn` commands use. docs/architecture.md shows how a student's lab is kept apart from everything else. */
+import type { Language } from '../core/language.ts'
+import type { Proxmox } from '../proxmox/port.ts'
+
+declare module '../core/services.ts' {
+  interface Services {
+    /** Only the services of a student's lab have it. Their jobs, incidents and drills are that student's own. */
+    student?: Student
+  }
+}
+
+/** The name of every student's cluster, for the services that ask for one. */
+export const practiceCluster = 'practice'
+
+export interface Student {
+  progress(): Progress
+  saveProgress(progress: Progress): Promise<void>
+  cluster: StudentCluster
+}
+
+export interface StudentCluster {
+  /** Reads the cluster through its API, as commands do. A reset replaces the client. */
+  proxmox(): Proxmox
+  /** The hardware as it really is, also while no node answers. */
+  nodes(): NodeSwitches[]
+  /** Replaces the cluster, and with it all jobs, incidents and drill reports. Its clock runs in real time again. */
+  reset(state: StartingState): Promise<void>
+  /** @throws Error if the cluster has no such node */
+  change(change: HardwareChange): void
+  /** Simulated seconds per real second. */
+  speed(): number
+  setSpeed(speed: number): void
+}
+
+export interface NodeSwitches {
+  name: string
+  power: 'on' | 'off' | 'booting' | 'stopping'
+  network: 'up' | 'cut'
+}
+
+/** What a person would do by hand in the server room. */
+export interface HardwareChange {
+  kind: 'cut-power' | 'restore-power' | 'cut-network' | 'restore-network'
+  node: string
+}
+
+/** A scenario of the simulator, and what is done to it before the student gets it. The steps take no real time. */
+export interface StartingState {
+  /** `empty`: three hosts in no cluster. `cluster`: three nodes with shared storages and a template. */
+  scenario: 'empty' | 'cluster'
+  steps: readonly StartingStep[]
+}
+
+export type StartingStep = ApiCall | HardwareChange | { kind: 'wait'; seconds: number }
+
+/** A call as root@pam, on the node that the path names or else on pve1. The next step waits for the end of its task. */
+export interface ApiCall {
+  kind: 'call'
+  method: 'POST' | 'PUT' | 'DELETE'
+  path: string
+  params: Readonly<Record<string, string | number>>
+}
+
+/** Stored as JSON. */
+export interface Progress {
+  /** The id of the open lesson. A student who has only joined has none. */
+  lessonId?: string
+  /** By the id of the lesson. */
+  results: Record<string, LessonResult>
+}
+
+export interface LessonResult {
+  /** ISO 8601. */
+  passedAt?: string
+  checkCount: number
+  hintCount: number
+}
+
+/** The open lesson, as the page shows it beside the chat. In texts, `/pve …` between backticks can be clicked. */
+export interface LessonView {
+  /** From 1. */
+  number: number
+  title: string
+  explanation: string
+  task: string
+  isPassed: boolean
+  /** Each sends its line to the chat. */
+  buttons: { label: string; line: string }[]
+}
+
+/** What the page and the teacher's reports know of the lessons. */
+export interface Course {
+  /** In the order of the course. */
+  lessons: readonly { id: string; title: Record<Language, string> }[]
+  /** Undefined while no lesson is open. */
+  view(progress: Progress, language: Language): LessonView | undefined
+}
