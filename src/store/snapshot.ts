@@ -1,4 +1,5 @@
 /** All keys of an installation as plain values. Unlike DUMP, these can be written to any version of Redis or Valkey. */
+import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import type { Redis } from './redis.ts'
 
@@ -70,8 +71,24 @@ export async function writeSnapshot(redis: Redis, prefix: string, keys: readonly
   const transaction = redis.multi()
   for (const key of present) transaction.del(key)
   for (const { key, type, rows, expiresAtMs } of keys) {
-    for (const row of rows) transaction.call(fillCommands[type], key, ...row.map((text) => Buffer.from(text, 'latin1')))
+    const rowsPerCommand = type === 'stream' ? 1 : 500
+    for (let i = 0; i < rows.length; i += rowsPerCommand) {
+      transaction.call(
+        fillCommands[type],
+        key,
+        ...rows
+          .slice(i, i + rowsPerCommand)
+          .flat()
+          .map(toArgument),
+      )
+    }
     if (expiresAtMs !== undefined) transaction.pexpire(key, expiresAtMs - Date.now())
   }
   for (const [error] of (await transaction.exec()) ?? []) if (error) throw error
+}
+
+/** ioredis needs much less memory for a text than for a Buffer, so only what is not UTF-8 stays one. */
+function toArgument(latin1: string): string | Buffer {
+  const bytes = Buffer.from(latin1, 'latin1')
+  return isUtf8(bytes) ? bytes.toString() : bytes
 }

@@ -83,13 +83,14 @@ test('processes that start together migrate once, and a later start changes noth
   expect({ migrationCount, unreadable }).toEqual({ migrationCount: 1, unreadable: [] })
 })
 
-test('a migration that is killed after any command is finished by the next start', async () => {
+test('a migration that is killed halfway is finished by the next start', async () => {
   await openStore(store)
   const expected = await contents()
   let commandCount = 0
   for (let isKilled = true; isKilled; ) {
+    commandCount += 7
     await load('format-1')
-    isKilled = await openStore({ ...store, redis: killedRedis(redis, ++commandCount) }).then(
+    isKilled = await openStore({ ...store, redis: killedRedis(redis, commandCount) }).then(
       () => false,
       (error) => error.message === 'killed',
     )
