@@ -202,7 +202,13 @@ export class Stage {
       },
       doctor: createDoctor({
         catalogue,
-        installation: () => ({ file: undefined, clusters: 1, data: { dir: '.' }, key: { kind: 'given' } }),
+        installation: () => ({
+          file: undefined,
+          clusters: 1,
+          clustersWithoutChannel: [],
+          data: { dir: '.' },
+          key: { kind: 'given' },
+        }),
         redis: { at: undefined, look: () => Promise.reject(new Error('no Redis')) },
         clusters: [this.#watched()],
         chat: { slack: 'off', discord: 'off' },
