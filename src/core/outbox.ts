@@ -22,6 +22,8 @@ export interface Card {
   seenAtSeconds?: number | undefined
   /** Absent: the language of its channel. */
   language?: Language
+  /** The card is about this student's simulated cluster, and its buttons act there. */
+  student?: Identity
   /** Shown to this person only, where the platform can do that. */
   onlyTo?: Identity
   /** Of a direct message that a job waits for: where the person gave the order, in case they accept no direct messages. */

@@ -1,0 +1,55 @@
+import type { ApiCall, HardwareChange, StartingState, StartingStep } from '../../classroom/student.ts'
+import { allRoutes } from '../../simulator/api.ts'
+import { dispatch } from '../../simulator/dispatch.ts'
+import { nodeByName, type SimCluster, type SimNode } from '../../simulator/model.ts'
+import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/power.ts'
+import { settle } from '../../simulator/saved-cluster.ts'
+import { loadSchema } from '../../simulator/schema/load.ts'
+import { type RunningSim, startSim } from '../../simulator/sim.ts'
+import { hasFailed } from '../../simulator/tasks.ts'
+
+/** Starts a simulated cluster on free ports, in the state with which a lesson begins. */
+export async function startSimulation({ scenario, steps }: StartingState): Promise<RunningSim> {
+  const sim = await startSim({ scenario, port: 0 })
+  try {
+    for (const step of steps) await runStep(sim.cluster, step)
+    return sim
+  } catch (error) {
+    await sim.close()
+    throw error
+  }
+}
+
+async function runStep(cluster: SimCluster, step: StartingStep): Promise<void> {
+  if (step.kind === 'call') await callAsRoot(cluster, step)
+  else if (step.kind === 'wait') await cluster.clock.advance(step.seconds)
+  else changeHardware(cluster, step)
+}
+
+async function callAsRoot(cluster: SimCluster, { method, path, params }: ApiCall): Promise<void> {
+  const api = { sim: cluster, schema: loadSchema(cluster.pve.version), routes: allRoutes() }
+  const node = requireNode(cluster, /^\/nodes\/([^/]+)/.exec(path)?.[1] ?? 'pve1')
+  const texts = Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]))
+  const call = { method, path, credentials: {} }
+  const { data } = await dispatch(api, node, call, { userid: 'root@pam' }, { params: texts, encoding: 'form' })
+  await settle(cluster)
+  const task = node.tasks.find(({ upid }) => upid === data)
+  if (task && hasFailed(task)) throw new Error(`${method} ${path}: ${task.exitstatus}`)
+}
+
+const hardwareChanges = {
+  'cut-power': cutPower,
+  'restore-power': powerOn,
+  'cut-network': cutNetwork,
+  'restore-network': healNetwork,
+}
+
+export function changeHardware(cluster: SimCluster, { kind, node }: HardwareChange): void {
+  hardwareChanges[kind](cluster, requireNode(cluster, node))
+}
+
+function requireNode(cluster: SimCluster, name: string): SimNode {
+  const node = nodeByName(cluster, name)
+  if (!node) throw new Error(`the simulated cluster has no node ${name}`)
+  return node
+}

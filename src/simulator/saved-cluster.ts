@@ -1,0 +1,57 @@
+/** Saves a simulated cluster and starts it again. Every field of `SimCluster` that is plain data is carried, also new ones. */
+import { randomInt } from 'node:crypto'
+import { deserialize, serialize } from 'node:v8'
+import { emit, isRunning, type SimCluster, type SimNode } from './model.ts'
+import { createRandom } from './random.ts'
+import { type RunningSim, startSim } from './sim.ts'
+import { isTaskRunning } from './tasks.ts'
+
+interface SavedCluster {
+  /** The secrets of the tokens and root's password follow from it. */
+  seed: number
+  ca: string
+  nowSeconds: number
+  data: Omit<SimCluster, 'clock' | 'random' | 'listeners' | 'ha' | 'intercept'>
+}
+
+/** Tasks, boots and corosync's timeouts wait on timers, which cannot be saved. A cluster without any of them is idle. */
+export const isIdle = ({ nodes }: SimCluster): boolean => nodes.every(isNodeIdle)
+
+function isNodeIdle(node: SimNode): boolean {
+  if (node.power === 'booting' || node.power === 'stopping' || node.tasks.some(isTaskRunning)) return false
+  return node.member === (isRunning(node) && node.network === 'up')
+}
+
+const longestSettleSeconds = 3600
+
+/** Jumps ahead until the cluster is idle, by an hour at most. */
+export async function settle(cluster: SimCluster): Promise<void> {
+  for (let seconds = 0; seconds < longestSettleSeconds && !isIdle(cluster); seconds++) await cluster.clock.advance(1)
+}
+
+/** V8's format keeps maps, and objects that several nodes share. The cluster must be idle. */
+export function saveCluster({ seed, ca, cluster }: RunningSim): Buffer {
+  const { clock, random, listeners, ha, intercept, ...data } = cluster
+  return serialize({ seed, ca, nowSeconds: clock.now(), data } satisfies SavedCluster)
+}
+
+/** The HA daemons start anew. After this time they have a master and have written their status. */
+const haStartSeconds = 30
+
+/** Starts a saved cluster on free ports. @throws Error if the bytes are no saved cluster */
+export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
+  const { seed, ca, nowSeconds, data } = deserialize(bytes) as SavedCluster
+  const fill = (cluster: SimCluster): void => {
+    // The same sequence of random numbers would give new guests the MAC addresses of existing ones.
+    Object.assign(cluster, data, { random: createRandom(randomInt(2 ** 31)) })
+    // A clock that ran fast is ahead of real time and must not go back. It has no timers yet, so it jumps at once.
+    void cluster.clock.advance(Math.max(0, nowSeconds - cluster.clock.now()))
+  }
+  const scenario = { name: data.scenario, hosts: data.nodes, fill }
+  const sim = await startSim({ port: 0, seed, pve: data.pve.version, scenario })
+  sim.ca = ca
+  // Every server listens at first. This event closes those of the nodes that are off.
+  for (const node of data.nodes) if (!isRunning(node)) emit(sim.cluster, { kind: 'power', node })
+  await sim.cluster.clock.advance(haStartSeconds)
+  return sim
+}
