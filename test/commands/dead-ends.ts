@@ -3,7 +3,7 @@ import { linesIn } from '../core/suggested-lines.ts'
 import { catalogue, type Stage } from './stage.ts'
 
 /** What a person would put in place of a word in capitals. A line with another such word is not typed. */
-const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '40G', NODES: 'pve1,pve2,pve3' }
+const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+1G', NODES: 'pve1,pve2,pve3' }
 
 /** Their next step is a card from which a person has to choose: a list of snapshots, of failed checks, or a diagnosis. */
 const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots', 'checks-failed', 'node-offline']
