@@ -1,4 +1,5 @@
 import type { Config, Environment } from '../config.ts'
+import type { DispatchServices } from '../core/events.ts'
 import { replan } from '../core/replan.ts'
 import { stillAllowed } from '../core/rights.ts'
 import type { Membership } from '../core/roles.ts'
@@ -21,7 +22,7 @@ import { openIncidents } from './incidents.ts'
 import { watchForLostRecords } from './lost-records.ts'
 import { createMembership } from './membership.ts'
 import { startOncall } from './oncall.ts'
-import { openJobService, openRuntime, openSecrets, words } from './runtime.ts'
+import { openJobService, openRuntime, openSecrets, type Runtime, words } from './runtime.ts'
 import { startWatchers } from './watch.ts'
 import { openAccess } from './worker/access.ts'
 import { startScheduleManager } from './worker/drill-schedules.ts'
@@ -31,28 +32,43 @@ import { createHostMeasurer } from './worker/measure-hosts.ts'
 import { openPlanning } from './worker/planning.ts'
 import { openRoot } from './worker/root.ts'
 
-/**
- * The worker process: runs jobs on Proxmox, watches the clusters and calls people on call. Any number can run, on any
- * host.
- */
-export async function startWorker(options: {
+interface WorkerOptions {
   config: Config
   environment: Environment
-  key: Buffer
-  membership: Membership
   /** Also runs jobs that need root's password. The configuration must be loaded for the role `root-worker`. */
   root?: boolean
   /** If no channel is configured, the lab posts incidents to its own chat. */
   lab?: boolean
-  /** The simulated clock, in milliseconds. */
-  labTime?: () => number
-}): Promise<{ close(): Promise<void> }> {
-  const { config } = options
+}
+
+/**
+ * The worker process: runs jobs on Proxmox, watches the clusters and calls people on call. Any number can run, on any
+ * host. `labTime` is the simulated clock, in milliseconds.
+ */
+export async function startWorker(
+  options: WorkerOptions & { key: Buffer; membership: Membership; labTime?: () => number },
+): Promise<{ close(): Promise<void> }> {
   const membership = createMembership(options.membership)
   const runtime = await openRuntime({ ...options, membership, name: 'worker' })
   // Only the bot has the chat tokens, so workers ask it who is in which group.
   const facts = new MembershipFacts({ ...runtime, redis: runtime.queueRedis, now: Date.now }, ['slack', 'discord'])
   membership.add(facts)
+  const worker = await runWorker(runtime, options)
+  return {
+    async close() {
+      await worker.close()
+      await facts.close()
+      await runtime.close()
+    },
+  }
+}
+
+/** Starts everything that a worker does, on a runtime that the caller closes. `services` are those with which it plans. */
+export async function runWorker(
+  runtime: Runtime,
+  options: WorkerOptions,
+): Promise<{ services: DispatchServices; close(): Promise<void> }> {
+  const { config } = options
   const writers = openWriters(runtime)
   const jobService = openJobService(runtime, writers)
   const boards = new Map(
@@ -161,6 +177,7 @@ export async function startWorker(options: {
   })
   runtime.log.info({ clusters: writers.names, root: options.root === true }, 'worker ready')
   return {
+    services: planning.services,
     async close() {
       stopAudit()
       stopMonitor()
@@ -179,8 +196,6 @@ export async function startWorker(options: {
       await access.close()
       await looks?.close()
       await volumeLists.close()
-      await facts.close()
-      await runtime.close()
     },
   }
 }

@@ -16,6 +16,7 @@ const replacedNames = (prefix: string): string[] => [
   'audit-head.log',
   `audit-${prefix}`,
   'nodes',
+  'students',
   formatFileName(prefix),
 ]
 
