@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { Refused } from '../core/errors.ts'
 import { readResources } from '../core/find.ts'
 import { requestEach } from '../core/parallel.ts'
@@ -53,11 +54,30 @@ export function withoutOfflineNodes(guests: readonly Guest[], nodes: readonly No
   return guests.filter(({ node }) => !offline.has(node))
 }
 
-/** The configurations of all guests, and the guests that cannot be read now. */
-async function readAllConfigs(
-  proxmox: Proxmox,
-  signal?: AbortSignal,
-): Promise<{ guests: Guest[]; configs: ConfiguredGuest[]; unread: Guest[] }> {
+interface AllConfigs {
+  guests: Guest[]
+  configs: ConfiguredGuest[]
+  /** The guests that cannot be read now. */
+  unread: Guest[]
+}
+
+const mostReadAttempts = 3
+const listCatchesUpMs = 1000
+
+/** Starts again if a guest was deleted or migrated after it was listed, since only a new list says which of the two. */
+async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Promise<AllConfigs> {
+  for (let attemptCount = 1; ; attemptCount++) {
+    try {
+      return await readListedConfigs(proxmox, signal)
+    } catch (error) {
+      const hasLeftNode = error instanceof PveError && /^Configuration file .* does not exist/.test(error.text)
+      if (!hasLeftNode || attemptCount === mostReadAttempts) throw error
+      await delay(listCatchesUpMs)
+    }
+  }
+}
+
+async function readListedConfigs(proxmox: Proxmox, signal?: AbortSignal): Promise<AllConfigs> {
   const { guests, nodes } = await readResources(proxmox, signal)
   const configs = await readConfigs(proxmox, withoutOfflineNodes(guests, nodes), signal)
   const readVmids = new Set(configs.map(({ guest }) => guest.vmid))
