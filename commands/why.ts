@@ -9,7 +9,7 @@ import { formatDuration } from '../src/core/time.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { findManaged, type HaSite, numberOf, readHa, sidOf } from '../src/guests/ha-state.ts'
 import { describeOutlook, outlookFields } from '../src/ha/outlook.ts'
-import { outlookCluster, outlookGuest, outlookGuestsOfNode, outlookNode } from '../src/ha/outlook-facts.ts'
+import { isTiedIn, outlookCluster, outlookGuest, outlookGuestsOfNode, outlookNode } from '../src/ha/outlook-facts.ts'
 import { whyOf } from '../src/ha/why.ts'
 import { type ReasonCode, readWhyFacts, type WhyFacts } from '../src/ha/why-facts.ts'
 import type { Incident } from '../src/incidents/incidents.ts'
@@ -99,14 +99,12 @@ export default defineCommand({
     const site = await readHa(proxmox, signal)
     const given = args.guest.trim().toLowerCase()
     const node = site.nodes.find(({ name }) => name.toLowerCase() === given)?.name
-    if (node !== undefined) {
-      const incidents = await services.incidents.list({ cluster, live: true, most: 50 }).catch(() => [])
-      return answer(explainNode(site, node, incidents, reader))
-    }
+    const incidents = await services.incidents.list({ cluster, live: true, most: 50 }).catch(() => [])
+    if (node !== undefined) return answer(explainNode(site, node, incidents, reader))
     const subject = findSubject(site, given, cluster)
     const explainError = (error: string) => sentenceOf(words.errors, services.explainLine(error)?.code)
     const facts = await readWhyFacts(proxmox, site, subject, { signal, explainError })
-    return answer(explainGuest(site, subject, facts, reader))
+    return answer(explainGuest(site, subject, facts, incidents, reader))
   },
 })
 
@@ -155,7 +153,13 @@ function findSubject(site: HaSite, given: string, cluster: string): Subject {
   return { sid: sidOf(guest), vmid: guest.vmid, name: guest.name, title: guestTitle(guest), guest }
 }
 
-function explainGuest(site: HaSite, { vmid, title, guest }: Subject, facts: WhyFacts, reader: Reader): Answer {
+function explainGuest(
+  site: HaSite,
+  { vmid, title, guest }: Subject,
+  facts: WhyFacts,
+  incidents: readonly Incident[],
+  reader: Reader,
+): Answer {
   const { say, words } = reader
   const reasons = whyOf(facts).map(({ code, values, raw }) => ({
     code,
@@ -166,8 +170,12 @@ function explainGuest(site: HaSite, { vmid, title, guest }: Subject, facts: WhyF
   const also = others.map((one) => ({ name: say('also'), value: one.text }))
   if (!guest) return { title, state: 'failed', text, fields: also }
   const node = outlookNode(site, guest.node)
+  const isTied = isTiedIn(incidents, facts.sid)
   const outlookOf = (state: typeof node, running?: boolean) =>
-    describeOutlook({ node: state, guests: [outlookGuest(site, guest, running)], ...outlookCluster(site) }, reader)
+    describeOutlook(
+      { node: state, guests: [{ ...outlookGuest(site, guest, running), isTied }], ...outlookCluster(site) },
+      reader,
+    )
   const status = facts.guest?.status
   if (status === 'no-answer') {
     const { next } = outlookOf({ ...node, state: 'offline' })
