@@ -21,7 +21,7 @@ import {
 
 /** Shows the end of the log of any Proxmox task. */
 export default defineCommand({
-  aliases: { en: ['show'], es: ['registro', 'ver'] },
+  aliases: { es: ['registro'] },
   role: 'viewer',
   risk: 'reads',
   needs: [reads.guests, reads.nodes],

@@ -53,18 +53,6 @@ export default defineCommand({
         clickClone: 'Click "Clone"',
       },
       refusals: {
-        'not-a-template': {
-          says: '{source} is not a template, and only templates have linked clones.',
-          hint: 'vm clone {source} name:{new} full:true',
-        },
-        'no-links': {
-          says: 'Storage {storage} ({type}) does not support linked clones of {source}.',
-          hint: 'vm clone {source} name:{new} full:true',
-        },
-        'linked-stays': {
-          says: 'A linked clone uses the storage of its template. Only full clones can use another one.',
-          hint: 'vm clone {source} name:{new} storage:{storage} full:true',
-        },
         'source-is-local': {
           says: '{source} has disks on {storage}, which exists only on {from}, so the clone must be on {from} too.',
           hint: 'vm clone {source} name:{new}',
@@ -97,18 +85,6 @@ export default defineCommand({
         clickClone: 'Clic en «Clone»',
       },
       refusals: {
-        'not-a-template': {
-          says: '{source} no es una plantilla, y solo las plantillas tienen clones enlazados.',
-          hint: 'vm clone {source} name:{new} full:true',
-        },
-        'no-links': {
-          says: 'El almacenamiento {storage} ({type}) no admite clones enlazados de {source}.',
-          hint: 'vm clone {source} name:{new} full:true',
-        },
-        'linked-stays': {
-          says: 'Un clon enlazado usa el almacenamiento de su plantilla. Solo un clon completo puede usar otro.',
-          hint: 'vm clone {source} name:{new} storage:{storage} full:true',
-        },
         'source-is-local': {
           says: '{source} tiene discos en {storage}, que solo existe en {from}; el clon también tiene que estar en {from}.',
           hint: 'vm clone {source} name:{new}',

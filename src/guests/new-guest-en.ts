@@ -43,6 +43,18 @@ export const newGuestErrorsEn = {
     says: 'Proxmox clones to another node only onto shared storage, and {storage} is not shared.',
     hint: 'storage list node:{node}',
   },
+  'not-a-template': {
+    says: '{source} is not a template, and only templates have linked clones.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
+  'no-links': {
+    says: 'Storage {storage} ({type}) does not support linked clones of {source}.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
+  'linked-stays': {
+    says: 'A linked clone uses the storage of its template. Only full clones can use another one.',
+    hint: 'vm clone {source} name:{new} storage:{storage} full:true',
+  },
   'not-on-target': { says: 'Node {node} cannot reach storage {storage}.', hint: 'storage list node:{node}' },
   'raw-disk-without-snapshots': {
     says: 'On {storage} only qcow2 images support snapshots. These disks have another format: {disks}. They can be converted in place, one by one; a TPM state only while the VM is stopped.',

@@ -28,6 +28,18 @@ export const newGuestErrorsEs: Same<typeof newGuestErrorsEn> = translateErrors(n
   'stopped-after-start': 'El guest se inició y volvió a detenerse.',
   'clone-of-node-path': 'Proxmox no puede clonar {source}: {key} es una carpeta o un dispositivo de su nodo ({path}).',
   'clone-to-local-storage': 'Proxmox solo clona hacia otro nodo en un almacenamiento compartido, y {storage} no lo es.',
+  'not-a-template': {
+    says: '{source} no es una plantilla, y solo las plantillas tienen clones enlazados.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
+  'no-links': {
+    says: 'El almacenamiento {storage} ({type}) no admite clones enlazados de {source}.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
+  'linked-stays': {
+    says: 'Un clon enlazado usa el almacenamiento de su plantilla. Solo un clon completo puede usar otro.',
+    hint: 'vm clone {source} name:{new} storage:{storage} full:true',
+  },
   'not-on-target': 'El nodo {node} no llega al almacenamiento {storage}.',
   'raw-disk-without-snapshots': {
     says: 'En {storage} solo las imágenes qcow2 admiten snapshots. Estos discos tienen otro formato: {disks}. Se pueden convertir ahí mismo, uno por uno; el estado del TPM solo con la VM detenida.',

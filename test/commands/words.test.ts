@@ -57,9 +57,18 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
   'commands/ha/groups': ['commands/ha/group/list'],
-  'commands/vm/create': ['src/guests/new-guest', 'src/guests/provision'],
+  'commands/ct/create': ['src/guests/new-guest'],
+  'commands/task/log': ['src/proxmox/task-history'],
+  'commands/vm/clone': ['src/guests/clone-plan'],
+  'commands/vm/create': [
+    'src/guests/clone-plan',
+    'src/guests/from-template',
+    'src/guests/new-guest',
+    'src/guests/provision',
+  ],
   'commands/vm/set': ['src/guests/settings'],
   'workers/cluster-join': ['src/hosts/joined-node', 'src/hosts/start-join'],
+  'workers/vm-clone': ['src/guests/clone-guest'],
   'workers/drill': readdirSync(`${root}src/drills`)
     .filter((file) => file.endsWith('.ts'))
     .map((file) => `src/drills/${file.replace(/\.ts$/, '')}`),
