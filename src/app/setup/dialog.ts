@@ -27,8 +27,10 @@ export interface Dialog {
   choose<T extends string>(message: string, choices: readonly [Choice<T>, ...Choice<T>[]]): Promise<T>
   /** Asks before the changes that the person has described. Flags need no such question. */
   confirmChanges(message: string): Promise<void>
-  /** Asks for what only a person can check or do. Without a terminal the setup ends with `refusal`. */
-  requirePerson(message: string, refusal: string): Promise<void>
+  /** Asks for what only a person can check; Enter alone says no. Without a terminal the setup ends with `refusal`. */
+  confirmTrust(message: string, refusal: string): Promise<void>
+  /** Waits while the person does something elsewhere. Without a terminal the setup ends with `refusal`. */
+  waitForPerson(message: string, refusal: string): Promise<void>
   info(text: string): void
   /** Prints a link in one piece, so that it can be clicked or copied. */
   link(url: string): void
@@ -53,7 +55,8 @@ export function createFlagDialog(say: Say, print: (text: string) => void): Dialo
     askSecret: ask,
     choose: async (_message, [first]) => first.value,
     confirmChanges: async () => {},
-    requirePerson: (_message, refusal) => Promise.reject(new UserError(refusal)),
+    confirmTrust: (_message, refusal) => Promise.reject(new UserError(refusal)),
+    waitForPerson: (_message, refusal) => Promise.reject(new UserError(refusal)),
     info: print,
     link: print,
     success: (text) => print(`✓ ${text}`),

@@ -35,7 +35,9 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   })
   dialog.success(say('testMessageSent'))
 
-  const guilds = [...new Set([...(installation.config.chat.discord?.guilds ?? []), server.id])]
+  const saved = installation.config.chat.discord
+  const servesEveryServer = saved?.token && saved.guilds.length === 0
+  const guilds = servesEveryServer ? [] : [...new Set([...(saved?.guilds ?? []), server.id])]
   const secrets = [{ key: 'token', variable: 'DISCORD_TOKEN', value: access.token.reveal() }]
   return { platform: 'discord', settings: { guilds, apiUrl: access.apiUrl }, secrets, admin, channelId }
 }
@@ -63,7 +65,7 @@ async function askForServer(access: Access, { flags, dialog, say, installation }
   dialog.link(await inviteLink(access))
   let servers = await listServers(access)
   while (servers.length === 0) {
-    await dialog.requirePerson(say('discordInvited'), say('discordNoServer'))
+    await dialog.waitForPerson(say('discordInvited'), say('discordNoServer'))
     servers = await listServers(access)
   }
   const names = servers.map((server) => server.names[0])

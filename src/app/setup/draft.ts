@@ -1,5 +1,5 @@
 import { parseEnv } from 'node:util'
-import { type Document, isAlias, isCollection, isNode, isScalar, parseDocument } from 'yaml'
+import { type Document, isAlias, isCollection, isNode, isScalar, parseDocument, visit } from 'yaml'
 import { mask, unmask } from '../../config/mask.ts'
 import { cleanPastedYaml } from '../../config/pasted-yaml.ts'
 import type { Installation } from './installation.ts'
@@ -32,8 +32,14 @@ export class Draft {
 
   set(path: Path, value: unknown): void {
     this.#provideMap(path.slice(0, -1))
-    const node = typeof value === 'string' ? value : this.#document.createNode(value, { flow: true })
-    this.#document.setIn(path, node)
+    const node = this.#document.createNode(value)
+    visit(node, {
+      Scalar(_key, scalar) {
+        // Other programs that read YAML would round the id of a Discord server.
+        if (/^\d+$/.test(String(scalar.value))) scalar.type = 'QUOTE_DOUBLE'
+      },
+    })
+    this.#document.setIn(path, typeof value === 'string' ? value : node)
   }
 
   delete(path: Path): void {

@@ -7,8 +7,21 @@ import type { Say } from './texts.ts'
 /** The person has ended the setup. Unlike a wrong answer, this is not followed by the same question. */
 class Cancelled extends Error {}
 
+const marginColumns = 4
+
 /** Asks for what the flags leave open, and again after a wrong answer. */
-export function openTerminalDialog(say: Say, streams: { input: Readable; output: Writable }): Dialog {
+export function openTerminalDialog(
+  say: Say,
+  streams: { input: Readable; output: Writable & { columns?: number } },
+): Dialog {
+  /** The library wraps questions but not messages, which the terminal would then break inside a word. */
+  function wrap(message: string): string {
+    const width = Math.max(40, (streams.output.columns || 80) - marginColumns)
+    const fullRow = new RegExp(`(?=.{${width + 1}})(.{1,${width}}|\\S+) `, 'gy')
+    // A line to paste must stay in one piece.
+    return message.replace(/^(?!pveum).+/gm, (line) => line.replace(fullRow, '$1\n'))
+  }
+
   async function answerTo<T>(prompt: Promise<T | symbol>): Promise<T> {
     const answer = await prompt
     if (typeof answer === 'symbol') throw new Cancelled(say('cancelled'))
@@ -27,7 +40,7 @@ export function openTerminalDialog(say: Say, streams: { input: Readable; output:
         return await accept(answer)
       } catch (error) {
         if (!(error instanceof UserError)) throw error
-        log.error(error.message, streams)
+        log.error(wrap(error.message), streams)
         answer = ''
       }
     }
@@ -58,11 +71,12 @@ export function openTerminalDialog(say: Say, streams: { input: Readable; output:
       )) as T
     },
     confirmChanges: (message) => requireYes({ message, initialValue: true }),
-    requirePerson: (message) => requireYes({ message, initialValue: false }),
-    info: (message) => log.info(message, streams),
+    confirmTrust: (message) => requireYes({ message, initialValue: false }),
+    waitForPerson: (message) => requireYes({ message, initialValue: true }),
+    info: (message) => log.info(wrap(message), streams),
     link: (url) => void streams.output.write(`\n${url}\n\n`),
-    success: (message) => log.success(message, streams),
-    warn: (message) => log.warn(message, streams),
+    success: (message) => log.success(wrap(message), streams),
+    warn: (message) => log.warn(wrap(message), streams),
     finish: (message) => outro(message, streams),
   }
 }

@@ -37,7 +37,7 @@ export async function confirmCertificate(
     await readGivenAuthority(flags.ca, [node], context)
   } else if (!(await verifiesAll(configuredTrustOf(cluster), [node]))) {
     dialog.info(say('compareCertificate'))
-    await dialog.requirePerson(say('sameFingerprint'), say('fingerprintMissing', { fingerprint }))
+    await dialog.confirmTrust(say('sameFingerprint'), say('fingerprintMissing', { fingerprint }))
   }
   return { endpoint, tls: { fingerprints: [fingerprint] } }
 }
