@@ -1,6 +1,6 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { done, openHaStage, warningsOf } from './ha-stage.ts'
-import type { Stage } from './stage.ts'
+import { Stage } from './stage.ts'
 
 describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve) => {
   let stage: Stage
@@ -71,4 +71,12 @@ describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve
     expect(await listed()).toEqual([])
     expect(await stage.proxmox.haResources()).toHaveLength(2)
   })
+})
+
+test('a group that the upgrade to 9 has renamed keeps its name and its nofailback', async () => {
+  const stage = await Stage.open({ scenario: 'odd' })
+  onTestFinished(() => stage.close())
+  const card = JSON.stringify(await stage.say('ha add replicated-no-ha group:licensed --explain'))
+  expect(card).toContain('--failback 0')
+  expect(card).toContain('ha-group-licensed --resources vm:301,vm:360')
 })
