@@ -1,16 +1,14 @@
-import { z } from 'zod'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
 
 /** A node that `node drain` has emptied. It gets no new guests until `node undrain`. */
-export const drainedNodeSchema = z.object({
-  node: z.string(),
-  drainedAtMs: z.number(),
+export interface DrainedNode {
+  node: string
+  drainedAtMs: number
   /** The guests to migrate back. `seenAtSeconds`, on the clock of Proxmox, tells each from a later guest with the same VMID. */
-  guests: z.array(z.object({ sid: z.string(), name: z.string(), seenAtSeconds: z.number() })),
-})
-export type DrainedNode = z.output<typeof drainedNodeSchema>
+  guests: { sid: string; name: string; seenAtSeconds: number }[]
+}
 
 export interface Drains {
   /** Sorted by the name of the node. */
