@@ -150,6 +150,9 @@ drills:
   provenWithin: 90d                         # a guest without a passed drill in this time is overdue
   remind: off                               # weekly: post what is overdue
 
+# The course: each student gets a simulated cluster and needs no role. Admins are teachers too. docs/teaching.md
+# classroom: { students: ["slack:group:S2"], teachers: [ana], size: 30 }
+
 # The folder with the files that `blueprint plan NAME` reads: docs/blueprints.md
 # blueprints: ./blueprints
 

@@ -1,4 +1,4 @@
-import type { FileContents } from './schema.ts'
+import { classSizes, type FileContents } from './schema.ts'
 import { type ProcessRole, useOf } from './secret-places.ts'
 
 interface Source {
@@ -78,6 +78,11 @@ function withoutRealWorld(config: Config): Config {
     heartbeat: undefined,
     power: {},
     probes: {},
+    classroom: config.classroom ?? {
+      students: ['web:*', ...config.roles.flatMap(({ who }) => who)],
+      teachers: [],
+      size: classSizes.usual,
+    },
     oncall: { ...config.oncall, pager: undefined },
     chat: {
       slack: slack?.botToken && slack,

@@ -95,7 +95,9 @@ function* unknownNames(file: Place, role: ProcessRole): Iterable<Finding> {
   const clusters = [...file.all('channels.*.cluster'), ...file.all('roles.*.clusters.*')]
   // The lab brings clusters of its own.
   if (role !== 'lab') yield* unlisted(clusters, 'cluster', file.all('clusters.*.name'), 'clusters')
-  const holders = file.all('roles.*.who.*').filter(({ text }) => !text?.includes(':'))
+  const holders = ['roles.*.who.*', 'classroom.students.*', 'classroom.teachers.*']
+    .flatMap((path) => file.all(path))
+    .filter(({ text }) => !text?.includes(':'))
   const people = [...holders, ...file.all('oncall.rotation.everyone.*')]
   yield* unlisted(people, 'person', file.all('people.*.name'), 'people')
 }

@@ -78,6 +78,9 @@ const steps = list(
 /** A severity for each kind of event, instead of its own. */
 const eventSeverities = Object.fromEntries(eventKinds.map((kind) => [kind, oneOf(...severities).optional()]))
 
+/** Numbers of students. All their clusters run in one process. */
+export const classSizes = { usual: 30, largest: 60 }
+
 /** The keys of quorum.yaml. `role` decides which secrets must be set; relative paths start at `folder`. */
 export function fileSchema(role: ProcessRole, folder: string) {
   const needed = <T extends z.ZodType>(kind: T, ...place: string[]) =>
@@ -198,6 +201,11 @@ export function fileSchema(role: ProcessRole, folder: string) {
       remind: oneOf('weekly', 'off').prefault('off'),
     }).prefault({}),
     audit: map({ keep: days(60, 3650).prefault('400d') }).prefault({}),
+    classroom: map({
+      students: list(somebody, '[ana, "slack:group:S1"]'),
+      teachers: list(somebody, '[luis]', 0).prefault([]),
+      size: wholeNumber(1, classSizes.largest).prefault(classSizes.usual),
+    }).optional(),
     blueprints: folderPath(folder).optional(),
     redis: map({ prefix: redisPrefix.prefault('quorum') }).prefault({}),
   })
