@@ -46,7 +46,7 @@ const explains =
 const outsideOfChat: Record<string, string[]> = {
   'no API lowers the expected votes or takes a guest from a dead node': ['workers/cluster-expect.ts', 'moveConfigLine'],
   'no API unlocks a container': ['container-lock'],
-  'the login to a new guest': ['workers/guest-provision.ts fields'],
+  'the login to a new guest': ['describeStartedGuest'],
   'no API for the maintenance mode': ['maintenanceIs'],
   'no API sets up or removes a QDevice': ['commands/quorum.ts two', 'commands/quorum.ts even', 'leave-qdevice'],
   'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],
@@ -93,10 +93,12 @@ const outsideOfChat: Record<string, string[]> = {
   "Quorum's own tokens and configuration": [
     'unauthorized',
     'forbidden',
+    'token-refused',
     'src/access/least-privilege.ts',
     'src/config/',
   ],
   '`quorum doctor` must help in a shell, before the chat works': ['src/doctor/'],
+  '`quorum setup` and the start of Redis come before there is a chat': ['src/app/setup/', 'src/store/redis-process.ts'],
   'the access token has no Sys.Modify, which creating a role needs': ['newRoleLine'],
 }
 
