@@ -19,6 +19,8 @@ export interface TypedLine {
   target: Target
   /** The card in whose thread it was typed. */
   thread?: string
+  /** It was typed in a direct message, on a platform whose targets do not show that. */
+  isDirect?: boolean
   text: string
   /** Language tags of this person on the platform (`es-EC`), the preferred one first. */
   locales: string[]
