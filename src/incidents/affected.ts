@@ -105,6 +105,9 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
   return { ...incident, affected: [...incident.affected.filter((one) => one !== before), now] }
 }
 
+/** A guest's uptime and the end of its start task differ by up to this much. */
+const sameDowntimeSeconds = 5
+
 function applyState(
   guest: Affected,
   event: ClusterEvent,
@@ -119,10 +122,10 @@ function applyState(
   const isOutdated = guest.state === 'down' && event.at < (guest.downSince ?? '')
   if (isOutdated || (seen && seen.running !== true)) return guest
   const running = markRunning(guest, Date.parse(event.at), incident)
-  const { downSeconds, uncertaintySeconds = 0, planned } = event
+  const { downSeconds, planned } = event
   if (downSeconds === undefined) return running
   // The watcher has the exact times of the tasks, but knows only the last of several downtimes.
-  const isSameDowntime = Math.abs((running.downSeconds ?? downSeconds) - downSeconds) <= uncertaintySeconds
+  const isSameDowntime = Math.abs((running.downSeconds ?? downSeconds) - downSeconds) <= sameDowntimeSeconds
   return planned || isSameDowntime ? { ...running, downSeconds } : running
 }
 

@@ -208,8 +208,8 @@ class Week {
     this.#take(events, now)
     const at = new Date(now).toISOString()
     for (const [id, incident] of this.#known) {
-      const guests = needsGuests(incident) ? this.#guests : undefined
-      const sight = view.state === 'fresh' ? { now, seenAt: at, guests } : { now, staleSince: view.since }
+      const reading = needsGuests(incident) ? { guests: this.#guests } : {}
+      const sight = view.state === 'fresh' ? { now, seenAt: at, ...reading } : { now, staleSince: view.since }
       this.#known.set(id, refreshIncident(incident, { ...sight, windows: this.#windows }))
     }
     this.#page(now)

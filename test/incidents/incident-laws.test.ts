@@ -70,8 +70,8 @@ function applySteps(steps: Steps, check: (before: Incident | undefined, after: I
       })
       store(applyEvents(all, events, { now, severities: {}, guests, makeId }))
     } else if (step.type === 'refresh') {
-      const guestsSeen = step.isRunning ? guests : undefined
-      const observation = step.isFresh ? { now, seenAt: at, guests: guestsSeen } : { now, staleSince: at }
+      const reading = step.isRunning ? { guests } : {}
+      const observation = step.isFresh ? { now, seenAt: at, ...reading } : { now, staleSince: at }
       store(all.map((one) => refreshIncident(one, observation)))
     } else if (all.length > 0) {
       const incident = all[step.index % all.length]!

@@ -114,7 +114,12 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
     'the acknowledgement',
     'ops',
   )
-  expect(acked.message.actions?.map((action) => action.id)).toEqual(['run.node.wake.pve1', 'note', 'resolve'])
+  expect(acked.message.actions?.map((action) => action.id)).toEqual([
+    'run.node.wake.pve1',
+    'note',
+    'resolve',
+    'run.incident.take',
+  ])
 
   expect(await bot.click('luis', web.id, 'ack')).toBe(202)
   const late = await bot.card(({ error }) => error?.code === 'already-acknowledged', 'who was first', 'ops')

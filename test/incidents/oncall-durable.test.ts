@@ -137,7 +137,12 @@ describe('notifying people', () => {
     expect(await installation.pages()).toHaveLength(2)
     // What they were sent shows it too, and has no button to acknowledge any more.
     const sent = await installation.cards.get(`${id}.1.0.ana.slack.UANA`)
-    expect(sent!.message.actions?.map((action) => action.id)).toEqual(['run.node.wake.pve1', 'note', 'resolve'])
+    expect(sent!.message.actions?.map((action) => action.id)).toEqual([
+      'run.node.wake.pve1',
+      'note',
+      'resolve',
+      'run.incident.take',
+    ])
   })
 
   test('an acknowledgement while alerts are being sent stops them', async () => {
