@@ -125,7 +125,7 @@ const words = (line: string): Token[] => line.split(/\s+/).map((text) => ({ text
 const isOpen = (value: string) => value.includes('{') || /^[^a-záéíóúñ]*\p{Lu}[^a-záéíóúñ]*$/u.test(value)
 
 /** Subcommands of the `quorum` executable: `quorum doctor` is typed in a shell. The chat has a command `quorum` too, without words behind it. */
-const shell = new Set(createProgram().commands.map((command) => command.name()))
+const shell = new Set(['--version', ...createProgram().commands.map((command) => command.name())])
 
 /** Why a line could not be typed; undefined where it can. */
 export function faultOf({ line, whole }: Suggested, catalogue: Catalogue): string | undefined {
