@@ -9,7 +9,7 @@ import { Workload } from '../workload.ts'
 const run = promisify(execFile)
 
 /** The commit of the previous version, and a command for which it has no worker. Update both after a release. */
-const previous = { commit: '2f06620f69', unknownCommand: 'vm set load0 memory:256M' }
+const previous = { commit: 'd245b1b', unknownCommand: 'vm create app template:debian-12-template vmid:500 start:false' }
 
 export const upgrade: Scenario = {
   name: 'upgrade',
