@@ -1,13 +1,14 @@
 import { createRequire } from 'node:module'
 import { parentPort } from 'node:worker_threads'
 import { Resvg } from '@resvg/resvg-js'
-import { init } from 'echarts'
+import { type EChartsCoreOption, init } from 'echarts'
 import { chartOf } from '../drills/picture/options.ts'
 import type { Picture } from '../drills/report-picture.ts'
 import { type UsageChart, usageChartOf } from '../guests/usage-chart.ts'
+import { type PlatformChart, platformChartOf } from '../lessons/platform-chart.ts'
 
 /** The data of a chart. Its options are made in the thread, because they contain functions. */
-export type Chart = Picture | UsageChart
+export type Chart = Picture | UsageChart | PlatformChart
 
 /** Twice the size, for the screens of phones. */
 const zoom = 2
@@ -21,8 +22,14 @@ const font = {
   defaultFontFamily: 'DejaVu Sans',
 }
 
+function layOut(data: Chart): { width: number; height: number; option: EChartsCoreOption } {
+  if (data.kind === 'usage') return usageChartOf(data)
+  if (data.kind === 'platforms') return platformChartOf(data)
+  return chartOf(data)
+}
+
 parentPort?.on('message', (data: Chart) => {
-  const { width, height, option } = data.kind === 'usage' ? usageChartOf(data) : chartOf(data)
+  const { width, height, option } = layOut(data)
   const chart = init(null, undefined, { renderer: 'svg', ssr: true, width, height })
   chart.setOption(option)
   const svg = chart.renderToSVGString()

@@ -1,5 +1,6 @@
 /** What the `learn` commands use. docs/architecture.md shows how a student's lab is kept apart from everything else. */
 import type { Language } from '../core/language.ts'
+import type { Weights } from '../lessons/platforms.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 
 declare module '../core/services.ts' {
@@ -51,7 +52,11 @@ export interface StartingState {
   steps: readonly StartingStep[]
 }
 
-export type StartingStep = ApiCall | HardwareChange | { kind: 'wait'; seconds: number }
+export type StartingStep =
+  | ApiCall
+  | HardwareChange
+  | { kind: 'wait'; seconds: number }
+  | { kind: 'boot-from-usb'; node: string }
 
 /** A call as root@pam, on the node that the path names or else on pve1. The next step waits for the end of its task. */
 export interface ApiCall {
@@ -67,11 +72,16 @@ export interface Progress {
   lessonId?: string
   /** By the id of the lesson. */
   results: Record<string, LessonResult>
+  /** The latest weights with which the student has compared the platforms in the open lesson. */
+  triedWeights?: Weights[]
 }
 
 export interface LessonResult {
-  /** ISO 8601. */
+  /** A check has found nothing missing, so the question can be answered. */
+  isTaskDone?: boolean
+  /** ISO 8601: when the question was first answered correctly. */
   passedAt?: string
+  wrongAnswerCount?: number
   checkCount: number
   hintCount: number
 }
@@ -91,7 +101,7 @@ export interface LessonView {
 /** What the page and the teacher's reports know of the lessons. */
 export interface Course {
   /** In the order of the course. */
-  lessons: readonly { id: string; title: Record<Language, string> }[]
+  lessons: readonly { id: string; title: Record<Language, string>; isOptional?: boolean }[]
   /** Undefined while no lesson is open. */
   view(progress: Progress, language: Language): LessonView | undefined
 }

@@ -23,7 +23,12 @@ export async function startSimulation({ scenario, steps }: StartingState): Promi
 async function runStep(cluster: SimCluster, step: StartingStep): Promise<void> {
   if (step.kind === 'call') await callAsRoot(cluster, step)
   else if (step.kind === 'wait') await cluster.clock.advance(step.seconds)
+  else if (step.kind === 'boot-from-usb') bootFromUsb(requireNode(cluster, step.node))
   else changeHardware(cluster, step)
+}
+
+function bootFromUsb({ hardware }: SimNode): void {
+  hardware.disks[0] = { ...hardware.disks[0]!, type: 'usb', model: 'USB Flash Drive', wearout: 'N/A' }
 }
 
 async function callAsRoot(cluster: SimCluster, { method, path, params }: ApiCall): Promise<void> {

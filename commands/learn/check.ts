@@ -1,0 +1,58 @@
+import { z } from 'zod'
+import { defineCommand } from '../../src/core/command.ts'
+import { learnButtons, questionCard } from '../../src/lessons/cards.ts'
+import { changeLab } from '../../src/lessons/plans.ts'
+import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/lessons/progress.ts'
+import { describeDisconnected, runCheck } from '../../src/lessons/run-check.ts'
+import { lessonNumber } from '../../src/lessons/syllabus.ts'
+
+export default defineCommand({
+  aliases: { es: ['comprobar', 'revisar', 'verificar'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Check your task; says what is still missing',
+      args: {},
+      words: {
+        title: 'Check lesson {number}',
+        notYet: 'Lesson {number}: not done yet',
+        busy: 'Still in progress: {job}. Check again when it has finished.',
+      },
+    },
+    es: {
+      summary: 'Comprobar tu tarea; dice qué falta',
+      args: {},
+      words: {
+        title: 'Comprobar la lección {number}',
+        notYet: 'Lección {number}: todavía falta algo',
+        busy: 'Sigue en curso: {job}. Comprueba de nuevo cuando termine.',
+      },
+    },
+  },
+  examples: [{ say: 'learn check', refuses: 'course-off' }],
+  plan({ asker: { language }, say, services }) {
+    const student = requireStudent(services)
+    const lesson = requireOpenLesson(student)
+    const number = lessonNumber(lesson)
+    return changeLab(say('title', { number }), async () => {
+      const missing = await runCheck(lesson, student, services)
+      const checkCount = resultOf(student.progress(), lesson).checkCount + 1
+      await saveResult(student, lesson, { checkCount, isTaskDone: missing.length === 0 })
+      if (missing.length === 0) return questionCard(lesson, language)
+      const jobs = await services.jobs.list({ live: true, most: 3 })
+      const lines = missing.map((finding) => `• ${finding[language]}`)
+      // A job may have switched a node off on purpose, and restoring it would spoil a drill.
+      if (jobs.length > 0) lines.push(...jobs.map((job) => say('busy', { job: job.title })))
+      else lines.push(...describeDisconnected(student).map((finding) => finding[language]))
+      return {
+        title: say('notYet', { number }),
+        state: 'warning',
+        text: lines.join('\n'),
+        actions: learnButtons(['check', 'hint', 'start'], language),
+      }
+    })
+  },
+})

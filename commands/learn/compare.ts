@@ -1,0 +1,109 @@
+import { z } from 'zod'
+import { dataUrlOf, draw } from '../../src/charts/draw.ts'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { changeLab } from '../../src/lessons/plans.ts'
+import { criteria, findWinners, platforms, totalOf } from '../../src/lessons/platforms.ts'
+
+const weight = arg.integer({ min: 0, max: 5 }).prefault('1')
+const mostStoredTries = 50
+
+const labels = {
+  en: {
+    scalability: 'Scalability',
+    storage: 'Shared storage',
+    ha: 'High availability',
+    resources: 'Use of resources',
+    installation: 'Easy installation',
+    support: 'Support',
+  },
+  es: {
+    scalability: 'Escalabilidad',
+    storage: 'Almacenamiento compartido',
+    ha: 'Alta disponibilidad',
+    resources: 'Uso de recursos',
+    installation: 'Instalación fácil',
+    support: 'Soporte',
+  },
+}
+
+export default defineCommand({
+  aliases: { en: ['weigh', 'weights'], es: ['comparar', 'pesos'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({
+    scalability: weight,
+    storage: weight,
+    ha: weight,
+    resources: weight,
+    installation: weight,
+    support: weight,
+  }),
+  text: {
+    en: {
+      summary: 'Compare Proxmox VE, oVirt and OpenStack with your own weights, from 0 to 5',
+      args: labels.en,
+      words: {
+        winner: '{names} wins with {points} points',
+        tie: 'Tie with {points} points: {names}',
+        method:
+          'Each score, from 1 to 3, is multiplied by its weight. A weight that you leave out is 1. The scores are from a 2023 thesis at the Universidad del Azuay.',
+        criterion: 'Criterion',
+        weight: 'Weight',
+        total: 'Weighted total',
+      },
+      refusals: {
+        'no-weights': { says: 'At least one weight must be above 0.', hint: 'learn compare installation:5' },
+      },
+    },
+    es: {
+      summary: 'Comparar Proxmox VE, oVirt y OpenStack con tus propios pesos, de 0 a 5',
+      args: labels.es,
+      words: {
+        winner: 'Gana {names} con {points} puntos',
+        tie: 'Empate con {points} puntos: {names}',
+        method:
+          'Cada puntaje, de 1 a 3, se multiplica por su peso. El peso que no indicas vale 1. Los puntajes son de una tesis de 2023 de la Universidad del Azuay.',
+        criterion: 'Criterio',
+        weight: 'Peso',
+        total: 'Total ponderado',
+      },
+      refusals: {
+        'no-weights': { says: 'Al menos un peso debe ser mayor que 0.', hint: 'aprender comparar installation:5' },
+      },
+    },
+  },
+  examples: [{ say: 'learn compare installation:5 scalability:0', answers: true }],
+  plan({ args: weights, asker: { language }, say, services: { student } }) {
+    if (criteria.every((criterion) => weights[criterion] === 0)) throw new Refused('no-weights')
+    const winners = findWinners(weights)
+    const title = say(winners.length === 1 ? 'winner' : 'tie', {
+      names: winners.map(({ name }) => name).join(', '),
+      points: totalOf(winners[0]!, weights),
+    })
+    const columns = [say('criterion'), say('weight'), ...platforms.map(({ name }) => name)]
+    const rows = criteria.map((criterion) => [
+      labels[language][criterion],
+      `${criterion}:${weights[criterion]}`,
+      ...platforms.map(({ scores }) => String(scores[criterion])),
+    ])
+    rows.push([say('total'), '-', ...platforms.map((platform) => String(totalOf(platform, weights)))])
+    const alt = platforms.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`).join(', ')
+    return changeLab(title, async () => {
+      if (student) {
+        const { triedWeights = [], ...progress } = student.progress()
+        await student.saveProgress({ ...progress, triedWeights: [...triedWeights, weights].slice(-mostStoredTries) })
+      }
+      const png = await draw({ kind: 'platforms', weights, labels: labels[language] })
+      return {
+        title,
+        state: 'info',
+        text: say('method'),
+        table: { columns, rows },
+        image: { alt, url: dataUrlOf(png) },
+      }
+    })
+  },
+})

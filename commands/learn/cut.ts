@@ -1,0 +1,58 @@
+import { z } from 'zod'
+import { practiceCluster } from '../../src/classroom/student.ts'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { findAnyNode } from '../../src/core/find.ts'
+import { commandButton } from '../../src/core/message.ts'
+import { changeLab } from '../../src/lessons/plans.ts'
+import { requireStudent } from '../../src/lessons/progress.ts'
+
+export default defineCommand({
+  aliases: { es: ['cortar', 'desconectar'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({ node: arg.node(), what: arg.choice(['power', 'network']).prefault('power') }),
+  positionals: ['node', 'what'],
+  text: {
+    en: {
+      summary: 'Cut the power or the network of a node in your simulated cluster',
+      args: { node: 'Node', what: 'What it loses' },
+      words: {
+        power: '{node} has no power',
+        network: '{node} has no network',
+        watch:
+          'The cluster needs a few seconds to notice. Watch it with `/pve status`, and undo it with `/pve learn restore {node}`.',
+        restore: 'Restore {node}',
+      },
+    },
+    es: {
+      summary: 'Cortar la energía o la red de un nodo de tu clúster simulado',
+      args: { node: 'Nodo', what: 'Qué pierde: power (energía) o network (red)' },
+      words: {
+        power: '{node} está sin energía',
+        network: '{node} está sin red',
+        watch:
+          'El clúster tarda unos segundos en notarlo. Obsérvalo con `/pve estado` y deshazlo con `/pve aprender reconectar {node}`.',
+        restore: 'Reconectar {node}',
+      },
+    },
+  },
+  examples: [
+    { say: 'learn cut pve3', refuses: 'course-off' },
+    { say: 'learn cut pve3 network', refuses: 'course-off' },
+  ],
+  plan({ args, say, services }) {
+    const { cluster } = requireStudent(services)
+    const node = findAnyNode(cluster.nodes(), args.node, practiceCluster).name
+    const title = say(args.what, { node })
+    return changeLab(title, async () => {
+      cluster.change({ kind: `cut-${args.what}`, node })
+      return {
+        title,
+        text: say('watch', { node }),
+        actions: [commandButton(`learn restore ${node}`, say('restore', { node }))],
+      }
+    })
+  },
+})

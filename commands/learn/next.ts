@@ -1,0 +1,73 @@
+import { z } from 'zod'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { learnButtons, questionCard } from '../../src/lessons/cards.ts'
+import { planLesson } from '../../src/lessons/plans.ts'
+import { findNextLesson, findOpenLesson, hasPassed, requireStudent, resultOf } from '../../src/lessons/progress.ts'
+import { lessonNumber, lessons, requiredLessons } from '../../src/lessons/syllabus.ts'
+
+export default defineCommand({
+  aliases: { es: ['siguiente', 'continuar', 'seguir'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Go on to the next lesson',
+      args: {},
+      words: {
+        complete: 'You have passed all {count} lessons',
+        practice:
+          'The cluster is still yours to practice on. Add `--explain` to a command to see how it is done in Proxmox itself.',
+        extra: 'Optional lesson: {title}. `/pve learn start {number}`',
+      },
+      refusals: {
+        'lesson-not-passed': {
+          says: 'You have not passed lesson {number} yet.',
+          hint: '`learn check` says what is missing. To skip it, choose another lesson from `learn progress`.',
+          button: 'Check',
+        },
+      },
+    },
+    es: {
+      summary: 'Pasar a la siguiente lección',
+      args: {},
+      words: {
+        complete: 'Aprobaste las {count} lecciones',
+        practice:
+          'El clúster sigue siendo tuyo para practicar. Agrega `--explain` a un comando para ver cómo se hace directamente en Proxmox.',
+        extra: 'Lección opcional: {title}. `/pve aprender empezar {number}`',
+      },
+      refusals: {
+        'lesson-not-passed': {
+          says: 'Todavía no apruebas la lección {number}.',
+          hint: '`aprender comprobar` dice qué falta. Para saltarla, elige otra lección en `aprender progreso`.',
+          button: 'Comprobar',
+        },
+      },
+    },
+  },
+  examples: [{ say: 'learn next', refuses: 'course-off' }],
+  plan(context) {
+    const { say, services } = context
+    const { language } = context.asker
+    const progress = requireStudent(services).progress()
+    const open = findOpenLesson(progress)
+    if (open && !hasPassed(progress, open)) {
+      if (resultOf(progress, open).isTaskDone) return answer(questionCard(open, language))
+      throw new Refused('lesson-not-passed', { number: lessonNumber(open) })
+    }
+    const next = findNextLesson(progress)
+    if (next) return planLesson(next, context)
+    const extras = lessons
+      .filter((lesson) => !hasPassed(progress, lesson))
+      .map((lesson) => say('extra', { title: lesson.text[language].title, number: lessonNumber(lesson) }))
+    return answer({
+      title: say('complete', { count: requiredLessons.length }),
+      state: 'ok',
+      text: [say('practice'), ...extras].join('\n\n'),
+      actions: learnButtons(['progress'], language),
+    })
+  },
+})

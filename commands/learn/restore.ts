@@ -1,0 +1,54 @@
+import { z } from 'zod'
+import { practiceCluster } from '../../src/classroom/student.ts'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { findAnyNode } from '../../src/core/find.ts'
+import { changeLab } from '../../src/lessons/plans.ts'
+import { requireStudent } from '../../src/lessons/progress.ts'
+import { isDisconnected } from '../../src/lessons/run-check.ts'
+
+export default defineCommand({
+  aliases: { es: ['reconectar', 'conectar', 'restaurar'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({ node: arg.node().optional() }),
+  positionals: ['node'],
+  text: {
+    en: {
+      summary: 'Give a node of your simulated cluster its power and network back',
+      args: { node: 'Node. Default: all' },
+      words: {
+        title: 'Reconnected: {nodes}',
+        nothing: 'Nothing to reconnect on {nodes}',
+        watch: 'A node needs a few seconds to come back. Watch it with `/pve status`.',
+      },
+    },
+    es: {
+      summary: 'Devolver la energía y la red a un nodo de tu clúster simulado',
+      args: { node: 'Nodo. Por defecto: todos' },
+      words: {
+        title: 'Reconectaste {nodes}',
+        nothing: 'No hay nada que reconectar en {nodes}',
+        watch: 'Un nodo tarda unos segundos en volver. Obsérvalo con `/pve estado`.',
+      },
+    },
+  },
+  examples: [{ say: 'learn restore pve3', refuses: 'course-off' }],
+  plan({ args, say, services }) {
+    const { cluster } = requireStudent(services)
+    const chosen =
+      args.node === undefined ? cluster.nodes() : [findAnyNode(cluster.nodes(), args.node, practiceCluster)]
+    const nodes = chosen.filter(isDisconnected).map(({ name }) => name)
+    if (nodes.length === 0)
+      return answer({ title: say('nothing', { nodes: chosen.map(({ name }) => name).join(', ') }) })
+    const title = say('title', { nodes: nodes.join(', ') })
+    return changeLab(title, async () => {
+      for (const node of nodes) {
+        cluster.change({ kind: 'restore-network', node })
+        cluster.change({ kind: 'restore-power', node })
+      }
+      return { title, text: say('watch') }
+    })
+  },
+})

@@ -1,0 +1,43 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { changeLab } from '../../src/lessons/plans.ts'
+import { requireStudent } from '../../src/lessons/progress.ts'
+
+export default defineCommand({
+  aliases: { en: ['clock'], es: ['velocidad', 'reloj'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({ speed: arg.integer({ min: 1, max: 50 }).optional() }),
+  positionals: ['speed'],
+  text: {
+    en: {
+      summary: 'Show or change how fast time passes in your simulated cluster',
+      args: { speed: 'Simulated seconds per real second. Default: show it' },
+      words: {
+        title: 'The clock of your cluster runs at ×{speed}',
+        usage: 'Cards report simulated time. Fast: `/pve learn speed 10`. Real time: `/pve learn speed 1`.',
+      },
+    },
+    es: {
+      summary: 'Mostrar o cambiar qué tan rápido pasa el tiempo en tu clúster simulado',
+      args: { speed: 'Segundos simulados por segundo real. Por defecto: mostrarla' },
+      words: {
+        title: 'El reloj de tu clúster va a ×{speed}',
+        usage:
+          'Las tarjetas muestran el tiempo simulado. Rápido: `/pve aprender velocidad 10`. Tiempo real: `/pve aprender velocidad 1`.',
+      },
+    },
+  },
+  examples: [{ say: 'learn speed 10', refuses: 'course-off' }],
+  plan({ args: { speed }, say, services }) {
+    const { cluster } = requireStudent(services)
+    const card = { title: say('title', { speed: speed ?? cluster.speed() }), text: say('usage') }
+    if (speed === undefined) return answer(card)
+    return changeLab(card.title, async () => {
+      cluster.setSpeed(speed)
+      return card
+    })
+  },
+})

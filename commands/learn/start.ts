@@ -1,0 +1,34 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { planLesson } from '../../src/lessons/plans.ts'
+import { findOpenLesson, requireStudent } from '../../src/lessons/progress.ts'
+import { lessons } from '../../src/lessons/syllabus.ts'
+
+export default defineCommand({
+  aliases: { en: ['show'], es: ['empezar', 'iniciar', 'comenzar', 'ver'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({ lesson: arg.integer({ min: 1, max: lessons.length }).optional() }),
+  positionals: ['lesson'],
+  text: {
+    en: {
+      summary: 'Start the course, show your lesson again, or open another one',
+      args: { lesson: 'Number. Another lesson replaces your simulated cluster. Default: the open one' },
+    },
+    es: {
+      summary: 'Empezar el curso, volver a ver tu lección o abrir otra',
+      args: { lesson: 'Número. Otra lección reemplaza tu clúster simulado. Por defecto: la abierta' },
+    },
+  },
+  examples: [
+    { say: 'learn start', refuses: 'course-off' },
+    { say: 'learn start 1', refuses: 'course-off' },
+  ],
+  plan(context) {
+    const { args, services } = context
+    if (args.lesson !== undefined) return planLesson(lessons[args.lesson - 1]!, context)
+    return planLesson(findOpenLesson(requireStudent(services).progress()) ?? lessons[0]!, context)
+  },
+})
