@@ -8,7 +8,7 @@ import { openEventLog } from '../../src/app/watch.ts'
 import { startIncidentUpdaters } from '../../src/app/worker/incidents.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { ClusterEvent, EventKind } from '../../src/ha/event.ts'
-import type { WatchState } from '../../src/ha/watch/state.ts'
+import { newState } from '../../src/ha/watch/state.ts'
 import { severityOf } from '../../src/incidents/severity.ts'
 import { cardWith, read, workspace } from '../chat/slack/crew.ts'
 import { Crew } from '../crew.ts'
@@ -76,7 +76,7 @@ async function startIncidentWorker(prefix: string) {
     const at = new Date(Date.UTC(2026, 0, 1)).toISOString()
     const event = { kind, cluster: 'main', key: kind, severity: severityOf({ kind, ...more }), at, ...more }
     const lease = await log.acquireLease('test', 60_000)
-    expect(await log.append(lease!, await log.loadState(), {} as WatchState, [event])).toBeDefined()
+    expect(await log.append(lease!, await log.loadState(), newState(0, 0, 0), [event])).toBeDefined()
   }
   const close = async () => {
     await Promise.all([oncall.close(), ...updaters.map((one) => one.stop())])

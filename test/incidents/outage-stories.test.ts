@@ -3,7 +3,9 @@ import { gunzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
 import { readBackupResults } from '../../src/ha/watch/backup-results.ts'
+import { hasCollided } from '../../src/ha/watch/busy-guests.ts'
 import { newState } from '../../src/ha/watch/state.ts'
+import type { Task } from '../../src/proxmox/port.ts'
 import { TaskLogReply, TasksReply } from '../../src/proxmox/replies/task.ts'
 import { type LabGuest, OutageLab } from './outage-lab.ts'
 
@@ -128,10 +130,10 @@ describe('no incident is opened', () => {
   })
 
   test.each([
-    ['a rollback', '/nodes/pve1/qemu/100/snapshot/before/rollback', { start: 1 }],
-    ['a backup in stop mode', '/nodes/pve1/vzdump', { vmid: 100, mode: 'stop', storage: 'local' }],
-    ['a reboot', '/nodes/pve1/qemu/100/status/reboot', {}],
-  ])('by %s of a VM under HA, at any moment of HA’s round', async (_, path, params) => {
+    ['a rollback', '/nodes/pve1/qemu/100/snapshot/before/rollback', { start: 1 }, true],
+    ['a backup in stop mode', '/nodes/pve1/vzdump', { vmid: 100, mode: 'stop', storage: 'local' }, false],
+    ['a reboot', '/nodes/pve1/qemu/100/status/reboot', {}, false],
+  ])('by %s of a VM under HA, at any moment of HA’s round', async (_, path, params, collidesWithHa) => {
     const lab = await startLab()
     await lab.call('POST', '/nodes/pve1/qemu/100/snapshot', { snapname: 'before' })
     await lab.pass(160)
@@ -140,10 +142,24 @@ describe('no incident is opened', () => {
       await lab.call('POST', path, params)
       await lab.pass(40)
     }
+    const failedStarts = lab.sim.nodes[0]!.tasks.filter((task) => task.type === 'qmstart' && task.exitstatus !== 'OK')
+    expect(failedStarts.length > 0).toBe(collidesWithHa)
     expect(lab.runningOn(100)).toBeDefined()
     expect(lab.events).toEqual([])
   })
 })
+
+test.each(['qmrestore', 'qmreboot', 'vzdump'])(
+  'only a start that fails on the lock of a running %s is excused',
+  (type) => {
+    const start = { id: '100', node: 'pve1', type: 'qmstart', starttime: 50, endtime: 51, exit: 'VM is locked' } as Task
+    const other = { id: '100', node: 'pve1', type, starttime: 10 } as Task
+    expect(hasCollided(start, [other])).toBe(true)
+    expect(hasCollided(start, [{ ...other, endtime: 20 }])).toBe(false)
+    expect(hasCollided(start, [{ ...other, id: '101' }])).toBe(false)
+    expect(hasCollided({ ...start, exit: 'no space left' }, [other])).toBe(false)
+  },
+)
 
 describe('a backup job', () => {
   test('names each failed guest with its reason, until a later job has backed it up', async () => {
