@@ -7,6 +7,7 @@ import { haEn, haErrorsEn } from '../ha/ha-en.ts'
 import { clusterErrorsEn } from '../hosts/cluster-en.ts'
 import { hostsEn } from '../hosts/nodes-en.ts'
 import { incidents } from '../incidents/incidents-en.ts'
+import { lessonErrorsEn } from '../lessons/errors.ts'
 import { storageEn, storageErrorsEn } from '../storage/storage-en.ts'
 import { errorsEn } from './errors-en.ts'
 
@@ -285,6 +286,7 @@ export const en = {
     ...clusterErrorsEn,
     ...storageErrorsEn,
     ...accessErrorsEn,
+    ...lessonErrorsEn,
     ...errorsEn,
   },
 } as const

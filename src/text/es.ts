@@ -8,6 +8,7 @@ import { haErrorsEs, haEs } from '../ha/ha-es.ts'
 import { clusterErrorsEs } from '../hosts/cluster-es.ts'
 import { hostsEs } from '../hosts/nodes-es.ts'
 import { incidents } from '../incidents/incidents-es.ts'
+import { lessonErrorsEs } from '../lessons/errors.ts'
 import { storageErrorsEs, storageEs } from '../storage/storage-es.ts'
 import type { en } from './en.ts'
 import { errorsEs } from './errors-es.ts'
@@ -282,6 +283,7 @@ export const es: Same<typeof en> = {
     ...clusterErrorsEs,
     ...storageErrorsEs,
     ...accessErrorsEs,
+    ...lessonErrorsEs,
     ...errorsEs,
   },
 }
