@@ -7,6 +7,8 @@ declare module '../core/services.ts' {
   interface Services {
     /** Only the services of a student's lab have it. Their jobs, incidents and drills are that student's own. */
     student?: Student
+    /** The installation offers the course, so greetings and help lead to it. */
+    hasCourse?: boolean
   }
 }
 
