@@ -68,7 +68,7 @@ export class WebSignIn {
     const [id = ''] = token.split('.')
     if ((await this.#o.redis.del(this.#link(id))) !== 1) return 'gone'
     await this.#o.history?.add('signed-in', id, found.identity)
-    return this.#open(found.identity)
+    return this.open(found.identity)
   }
 
   /** Only invalid links are limited, so that an attacker who sends many of them keeps nobody out. */
@@ -79,7 +79,8 @@ export class WebSignIn {
     return strays > strayPerMinute ? 'slow' : 'gone'
   }
 
-  async #open(identity: Identity): Promise<Session & { cookie: string }> {
+  /** Opens a session for somebody whom the caller has identified. */
+  async open(identity: Identity): Promise<Session & { cookie: string }> {
     const ticket: Ticket = {
       id: this.#o.random(16).toString('hex'),
       identity,

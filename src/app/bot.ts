@@ -1,12 +1,11 @@
+import { join } from 'node:path'
 import type { Config, Environment } from '../config.ts'
-import { Dispatch } from '../core/dispatch.ts'
 import { Forms } from '../core/forms.ts'
 import type { Membership } from '../core/roles.ts'
 import { RightsBoard } from '../doctor/rights-board.ts'
 import { HostMeasurer } from '../hosts/host-looks.ts'
 import { answerMembership } from '../hosts/membership-facts.ts'
 import { probeCarrier } from '../incidents/heartbeat.ts'
-import { type NoteForm, noteForm } from '../incidents/incident-clicks.ts'
 import { type Carrier, startDelivery } from '../messaging/delivery.ts'
 import { Inbox, startInbox } from '../messaging/inbox.ts'
 import { RedisPreferences } from '../messaging/preferences.ts'
@@ -20,6 +19,10 @@ import { openInstallListener } from './bot/install.ts'
 import { monitorLoops } from './bot/loop-health.ts'
 import { openSlack, openSlackClients, slackScopes } from './bot/slack.ts'
 import { openWeb } from './bot/web.ts'
+import type { ClassKeys } from './classroom/admission.ts'
+import { routeForms, routeNoteForm } from './classroom/dialogs.ts'
+import type { Registry } from './classroom/registry.ts'
+import { openRouter } from './classroom/router.ts'
 import { keepNodesKnown, openViews } from './clusters.ts'
 import { dispatchServices } from './dispatch-services.ts'
 import { openDoctor } from './doctor.ts'
@@ -37,6 +40,8 @@ export interface Running {
   http?: string
   /** Address that serves readiness and metrics. */
   monitoring?: string
+  /** The students, if the course is on. */
+  registry?: Registry | undefined
   close(): Promise<void>
 }
 
@@ -55,8 +60,10 @@ export async function startBot(options: {
   tempo?: number
   /** The simulated clock, in milliseconds. */
   labTime?: () => number
+  /** For `quorum class`: people join the web chat with these. */
+  classKeys?: ClassKeys
 }): Promise<Running> {
-  const { config, environment, tempo = 1, lab = false } = options
+  const { config, environment, key, classKeys, tempo = 1, lab = false } = options
   /** In the order of the start; the end goes backwards. */
   const closers: (() => unknown)[] = []
   const membership = createMembership(options.membership)
@@ -122,9 +129,12 @@ export async function startBot(options: {
     ends,
     lab,
   })
-  const dispatch = new Dispatch(services)
+  const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
+  const router = await openRouter({ runtime, services, environment, key, folder }, membership)
+  const { registry } = router
+  closers.push(router.close)
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
-  const inboxWorker = startInbox({ ...queues, seal, audit: runtime.audit.log.append, dispatch, log })
+  const inboxWorker = startInbox({ ...queues, seal, audit: runtime.audit.log.append, dispatch: router, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
   const inbox = new Inbox(requestRedis, prefix, seal)
   closers.push(
@@ -139,12 +149,24 @@ export async function startBot(options: {
     closers.push(() => worker.close(true))
   }
   if (config.heartbeat) deliver(probeCarrier)
-  const web = await openWeb({ config, environment, runtime, readers, inbox, incidents, ends, deliver, lab })
+  const web = await openWeb({
+    config,
+    environment,
+    runtime,
+    readers,
+    inbox,
+    incidents,
+    ends,
+    deliver,
+    lab,
+    registry,
+    classKeys,
+  })
   if (web) closers.push(web.close)
   const cached = withCompletionCache(readers)
-  const note: NoteForm = (asker) => noteForm(asker, services)
-  const forms = new Forms(services, (cluster) => cached.get(cluster)!)
-  const chat = { services, config, inbox, runtime, deliver, forms, note, lab }
+  const note = routeNoteForm(services, router)
+  const forms = routeForms(new Forms(services, (cluster) => cached.get(cluster)!), services, router)
+  const chat = { services, config, inbox, runtime, deliver, forms, note, lab, router }
   const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))
   if (slack) closers.push(() => slack.close())
   const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, jobs, known: discordAccess }))
@@ -165,6 +187,7 @@ export async function startBot(options: {
   return {
     ...(web ? { web: web.url } : {}),
     ...http.urls,
+    registry,
     async close() {
       for (const close of closers.reverse()) await Promise.resolve(close()).catch(() => {})
     },

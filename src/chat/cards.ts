@@ -28,7 +28,7 @@ export interface CardLook {
   simulated?: string
 }
 
-export type LookOf = (card: Pick<ShownCard, 'target' | 'language'>) => CardLook
+export type LookOf = (card: Pick<ShownCard, 'target' | 'language' | 'student'>) => CardLook
 
 const passing: readonly State[] = ['queued', 'running', 'stale']
 

@@ -21,12 +21,12 @@ export function channelsOf(config: Config) {
   }
 }
 
-/** The language of a card, or else of its channel. Cards of the lab are marked as simulated. */
+/** The language of a card, or else of its channel. Cards of the lab and of students are marked as simulated. */
 export function cardLookOf(config: Config, lab: boolean): LookOf {
   const { languageOf } = channelsOf(config)
   return (card) => {
     const language = card.language ?? languageOf(card.target) ?? 'en'
-    return { language, ...(lab ? { simulated: words[language].say.simulated } : {}) }
+    return { language, ...(lab || card.student ? { simulated: words[language].say.simulated } : {}) }
   }
 }
 

@@ -1,3 +1,4 @@
+import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
 import type { Config } from '../../config.ts'
 import { spoken } from '../../core/language.ts'
@@ -7,6 +8,8 @@ import { type Carrier, deliveryErrors } from '../../messaging/delivery.ts'
 import type { Inbox } from '../../messaging/inbox.ts'
 import type { RedisPreferences } from '../../messaging/preferences.ts'
 import { pause } from '../../store/pause.ts'
+import { routeArgumentHelp } from '../classroom/dialogs.ts'
+import type { Router } from '../classroom/router.ts'
 import type { Runtime } from '../runtime.ts'
 import { cardLookOf, channelsOf, type Readers, withCompletionCache } from './channels.ts'
 import { reportingUndelivered } from './undelivered.ts'
@@ -44,6 +47,7 @@ interface Parts {
   note: NoteForm
   lab: boolean
   known: Discord
+  router: Router
 }
 
 /** Receives messages from Discord and delivers cards there. A failed connection is tried again, at least every 5 min. */
@@ -91,26 +95,27 @@ export async function openDiscord(
 async function connect(parts: Parts): Promise<DiscordConnection> {
   const { config, inbox, runtime, readers, preferences, jobs, known, note } = parts
   const { connectDiscord } = await import('../../chat/discord/discord.ts')
-  const { argumentHelp } = await import('../../chat/discord/argument-help.ts')
   const { catalogue, access, seal, cards, log } = runtime
   const cached = withCompletionCache(readers)
   const clusters = readers.names
+  const help = argumentHelp({
+    ...channelsOf(config),
+    catalogue,
+    clusters,
+    access,
+    proxmox: (cluster) => cached.get(cluster),
+    languageOf: async (identity, locales) =>
+      (await preferences.language(identity)) ?? access.person(identity)?.language ?? spoken(...locales) ?? 'en',
+    jobs,
+  })
   return connectDiscord({
     ...known.access,
     membership: known.membership,
     inbox,
     catalogue,
     clusters,
-    argumentHelp: argumentHelp({
-      ...channelsOf(config),
-      catalogue,
-      clusters,
-      access,
-      proxmox: (cluster) => cached.get(cluster),
-      languageOf: async (identity, locales) =>
-        (await preferences.language(identity)) ?? access.person(identity)?.language ?? spoken(...locales) ?? 'en',
-      jobs,
-    }),
+    hasCourse: config.classroom !== undefined,
+    argumentHelp: routeArgumentHelp(help, parts.router),
     card: (key) => cards.get(key),
     note,
     cardOf: { said: (event) => `c-${seal.name(event)}`, clicked: (event) => `r-${seal.name(event)}` },

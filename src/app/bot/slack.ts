@@ -1,10 +1,10 @@
 import type { Config } from '../../config.ts'
 import type { DispatchServices } from '../../core/events.ts'
-import type { Forms } from '../../core/forms.ts'
 import { refuseUnseenApproval } from '../../core/unseen-approval.ts'
 import type { NoteForm } from '../../incidents/incident-clicks.ts'
 import { type Carrier, deliveryErrors } from '../../messaging/delivery.ts'
 import type { Inbox } from '../../messaging/inbox.ts'
+import type { DialogForms } from '../classroom/dialogs.ts'
 import type { Runtime } from '../runtime.ts'
 import { cardLookOf } from './channels.ts'
 import { reportingUndelivered } from './undelivered.ts'
@@ -12,14 +12,14 @@ import { reportingUndelivered } from './undelivered.ts'
 /**
  * Undefined without a token. Slack's SDK is loaded only here, because it takes longer to load than the rest of the bot.
  */
-export async function openSlackClients({ chat, roles }: Config, { log }: Runtime) {
+export async function openSlackClients({ chat, roles, classroom }: Config, { log }: Runtime) {
   const { botToken, apiUrl } = chat.slack ?? {}
   if (!botToken) {
     log.info('Slack is off: it has no token')
     return undefined
   }
   const { openClients } = await import('../../chat/slack/clients.ts')
-  const who = roles.flatMap((grant) => grant.who)
+  const who = roles.flatMap((grant) => grant.who).concat(classroom?.students ?? [], classroom?.teachers ?? [])
   const groups = who.some((name) => name.startsWith('slack:group:'))
   return openClients({ botToken, apiUrl, log, names: { members: who.includes('slack:*'), groups } })
 }
@@ -33,7 +33,7 @@ export async function openSlack(parts: {
   inbox: Inbox
   runtime: Runtime
   deliver: (carrier: Carrier) => void
-  forms: Forms
+  forms: DialogForms
   services: DispatchServices
   note: NoteForm
   clients: NonNullable<Awaited<ReturnType<typeof openSlackClients>>>

@@ -44,7 +44,7 @@ export const reportingUndelivered = (carrier: Carrier, runtime: Runtime): Carrie
 /** Admins get the title of each alert. Other channels get one warning a day without it, since they have other readers. */
 async function reportUndelivered(card: Card, reason: string, runtime: Runtime): Promise<void> {
   const isAlert = !isAnswer(card) && !card.thread && !card.onlyTo && !card.origin && !card.key.startsWith(keyPrefix)
-  if (!isAlert) return
+  if (!isAlert || card.student) return
   const { config, access, outbox, seal, log } = runtime
   const { taken, languageOf } = channelsOf(config)
   log.error({ target: card.target, reason }, 'an alert was not delivered')

@@ -1,7 +1,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { WebSignIn } from '../../access/web-sign-in.ts'
 import { webCarrier } from '../../chat/web/carrier.ts'
-import { webChat } from '../../chat/web/server.ts'
+import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import type { Config, Environment } from '../../config.ts'
 import { complete } from '../../core/complete.ts'
 import { spoken } from '../../core/language.ts'
@@ -15,6 +15,9 @@ import type { Carrier } from '../../messaging/delivery.ts'
 import type { Inbox } from '../../messaging/inbox.ts'
 import { CardStore } from '../../messaging/outbox.ts'
 import { RedisPreferences } from '../../messaging/preferences.ts'
+import type { ClassKeys } from '../classroom/admission.ts'
+import type { Registry } from '../classroom/registry.ts'
+import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { explainer } from '../explain-error.ts'
 import { type Runtime, words } from '../runtime.ts'
 import { channelsOf, type Readers, withCompletionCache } from './channels.ts'
@@ -30,6 +33,8 @@ export async function openWeb(parts: {
   ends: AuditedJobEnds
   deliver: (carrier: Carrier) => void
   lab: boolean
+  registry: Registry | undefined
+  classKeys: ClassKeys | undefined
 }): Promise<{ url: string; close(): Promise<void> } | undefined> {
   const { config, runtime } = parts
   const at = config.chat.web?.listen
@@ -59,12 +64,27 @@ export const openSignIn = ({ requestRedis, prefix, seal, ended, audit }: Runtime
     },
   })
 
-function openChat({ config, environment, runtime, readers, inbox, incidents, ends }: Parameters<typeof openWeb>[0]) {
+function openChat(parts: Parameters<typeof openWeb>[0]): ReturnType<typeof webChat> {
+  const { registry, classKeys } = parts
+  const ports = portsOf(parts)
+  if (!registry) return webChat(ports)
+  return webChat(classKeys ? withJoining(ports, registry, classKeys) : withCourse(ports, registry))
+}
+
+function portsOf({
+  config,
+  environment,
+  runtime,
+  readers,
+  inbox,
+  incidents,
+  ends,
+}: Parameters<typeof openWeb>[0]): WebPorts {
   const { requestRedis, subscriber, prefix, seal, access } = runtime
   // HTTP requests must fail at once while Redis does not answer, so they use `requestRedis`.
   const channels = new ChannelLog(requestRedis, subscriber, prefix, seal, runtime.now)
   const cards = new CardStore(requestRedis, prefix, seal)
-  return webChat({
+  return {
     inbox,
     channels,
     listChannels: async () => withConfigured(config, await channels.list()),
@@ -88,7 +108,7 @@ function openChat({ config, environment, runtime, readers, inbox, incidents, end
     newId: () => randomUUID().replaceAll('-', '').slice(0, 20),
     explain: explainer(config),
     report: runtime.report,
-  })
+  }
 }
 
 /** Resolves every open incident in the name of the lab. */

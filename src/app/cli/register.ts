@@ -108,7 +108,7 @@ function readConfig(): Config | undefined {
  * `isOptional`: a missing token is no error, because a release phase runs this on every deployment.
  */
 async function registerDiscord(say: Words, { isOptional }: { isOptional: boolean }): Promise<boolean> {
-  const { chat, clusters } = loadConfig({ role: 'tool' })
+  const { chat, clusters, classroom } = loadConfig({ role: 'tool' })
   const { token, guilds = [], apiUrl } = chat.discord ?? {}
   if (!token) {
     if (!isOptional) console.error(say.noToken)
@@ -129,7 +129,13 @@ async function registerDiscord(say: Words, { isOptional }: { isOptional: boolean
   const present = guilds.filter((id) => joined.includes(id))
   // An empty list would register the commands in every server.
   if (guilds.length > 0 && present.length === 0) return true
-  return registerCommands(say, { token, guilds: present, apiUrl, clusters: clusters.map(({ name }) => name) })
+  return registerCommands(say, {
+    token,
+    guilds: present,
+    apiUrl,
+    hasCourse: classroom !== undefined,
+    clusters: clusters.map(({ name }) => name),
+  })
 }
 
 type DiscordAccess = Omit<

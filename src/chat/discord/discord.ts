@@ -16,6 +16,8 @@ interface Access {
   guilds: readonly string[]
   /** Ends in `/api`; absent: Discord's own. */
   apiUrl?: string | undefined
+  /** Students type in direct messages, so the commands are offered there too. */
+  hasCourse?: boolean
 }
 
 export interface DiscordOptions extends Access, Omit<ListenPorts, 'tokens' | 'log'> {
@@ -90,10 +92,10 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
 export async function registerDiscord(
   options: Access & { catalogue: Catalogue; clusters: readonly string[]; log: Pick<Log, 'info' | 'error'> },
 ): Promise<{ changed: string[]; failed: string[] }> {
-  const { guilds, log } = options
+  const { guilds, log, hasCourse = false } = options
   try {
     const commands = definitions(options.catalogue, options.clusters)
-    return await register({ rest: restOf(options), guilds, commands, log })
+    return await register({ rest: restOf(options), guilds, commands, log, inDirectMessages: hasCourse })
   } catch (error) {
     log.error({ error: (error as Error).message }, 'the commands could not be registered with Discord')
     return { changed: [], failed: guilds.length > 0 ? [...guilds] : ['everywhere'] }

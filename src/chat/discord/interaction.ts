@@ -25,7 +25,8 @@ export const eventOf = ({ id }: Interaction): string => `discord:${id}`
 export function askerOf(interaction: Interaction) {
   const { channel, channelId, user } = interaction
   const place = channel?.isThread() ? (channel.parentId ?? channelId) : channelId
-  return { identity: `discord:${user.id}`, target: `discord:${place}`, locales: localesOf(interaction) }
+  const asker = { identity: `discord:${user.id}`, target: `discord:${place}`, locales: localesOf(interaction) }
+  return interaction.guildId === null ? { ...asker, isDirect: true } : asker
 }
 
 /** A command as the inbox stores it. One from a thread is answered in that thread. */

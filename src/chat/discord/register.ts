@@ -1,4 +1,4 @@
-import { type REST, Routes } from 'discord.js'
+import { InteractionContextType, type REST, Routes } from 'discord.js'
 import type { Definition } from './definitions.ts'
 
 export interface Registration {
@@ -6,11 +6,17 @@ export interface Registration {
   /** Empty: all servers that the bot is in. */
   guilds: readonly string[]
   commands: readonly Definition[]
+  inDirectMessages?: boolean
   log: { info(about: object, text: string): void; error(about: object, text: string): void }
 }
 
-/** Commands for all servers would otherwise also be offered in direct messages. */
-const inServersOnly = { contexts: [0], integration_types: [0] }
+/** The commands that belong to no single server. Only these can be offered in direct messages. */
+function globalCommands({ guilds, commands, inDirectMessages }: Registration): object[] {
+  const contexts: InteractionContextType[] = []
+  if (guilds.length === 0) contexts.push(InteractionContextType.Guild)
+  if (inDirectMessages) contexts.push(InteractionContextType.BotDM)
+  return contexts.length === 0 ? [] : commands.map((command) => ({ ...command, contexts, integration_types: [0] }))
+}
 
 /**
  * Registers the commands in each place where they have changed, since Discord accepts only 200 new ones a day. With `guilds`,
@@ -19,7 +25,7 @@ const inServersOnly = { contexts: [0], integration_types: [0] }
 export async function register(registration: Registration): Promise<{ changed: string[]; failed: string[] }> {
   const { rest, guilds, commands, log } = registration
   const { id } = (await rest.get(Routes.currentApplication())) as { id: string }
-  const everywhere = guilds.length > 0 ? [] : commands.map((command) => ({ ...command, ...inServersOnly }))
+  const everywhere = globalCommands(registration)
   const places: [name: string, route: `/${string}`, wanted: readonly object[]][] = [
     ['everywhere', Routes.applicationCommands(id), everywhere],
     ...guilds.map(
@@ -52,6 +58,7 @@ const comparedKeys = [
   'description',
   'description_localizations',
   'default_member_permissions',
+  'contexts',
   'required',
   'autocomplete',
   'choices',

@@ -18,6 +18,26 @@ const faults = {
     en: ['{identity} has no role in #{channel}.', 'To see who can give you one, type: whoami'],
     es: ['{identity} no tiene ningún rol en #{channel}.', 'Para saber quién puede darte uno, escribe: whoami'],
   },
+  'not-your-channel': {
+    status: 403,
+    en: ['You cannot write in #{channel}.', 'Open "My course" in the menu.'],
+    es: ['No puedes escribir en #{channel}.', 'Abre "Mi curso" en el menú.'],
+  },
+  'not-a-teacher': {
+    status: 403,
+    en: ['Only teachers see the whole class.', '/pve learn progress'],
+    es: ['Solo los docentes ven toda la clase.', '/pve learn progress'],
+  },
+  'not-started': {
+    status: 409,
+    en: ['You have no practice cluster yet.', '/pve learn start'],
+    es: ['Aún no tienes un clúster de práctica.', '/pve learn start'],
+  },
+  'class-elsewhere': {
+    status: 503,
+    en: ['This bot process does not run the course.', 'Wait ten seconds, or open the chat of the other process.'],
+    es: ['Este proceso del bot no ejecuta el curso.', 'Espera diez segundos o abre el chat del otro proceso.'],
+  },
   'wrong-host': {
     status: 403,
     en: ['This chat is not served as {name}.', 'Open it by its own address.'],

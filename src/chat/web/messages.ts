@@ -17,14 +17,17 @@ export interface MessagePorts extends ReadPorts {
   /** The channel that shows this card. */
   channelOf(card: string): Promise<string | undefined>
   complete(ask: { identity: string; channel: string; text: string; locales: string[] }): Promise<Completion[]>
+  /** Without it everybody may write in every channel. */
+  mayWrite?(identity: string, channel: string): boolean
   newId(): string
 }
 
 /** What the page does with messages: post, click, list, complete. */
 export function messageRoutes(app: Hono<Signed>, ports: MessagePorts): void {
-  const { inbox, channels, mayRead, newId } = ports
+  const { inbox, channels, mayRead, newId, mayWrite = () => true } = ports
   app.post('/api/messages', async (c) => {
     const { user, channel, text, thread } = await readBody(c, requests.message)
+    if (!mayWrite(user, channel)) throw new ApiFault('not-your-channel', { channel })
     const id = `m-${newId()}`
     const inThread = thread === undefined ? {} : { thread }
     const message: Message = { title: text, state: 'info', ...inThread }
@@ -38,6 +41,7 @@ export function messageRoutes(app: Hono<Signed>, ports: MessagePorts): void {
     const { user, messageId, actionId, plan, values } = await readBody(c, requests.action)
     const channel = await ports.channelOf(messageId)
     if (channel === undefined) throw new ApiFault('unknown-message')
+    if (!mayWrite(user, channel)) throw new ApiFault('not-your-channel', { channel })
     const texts = Object.entries(values ?? {}).map(([name, value]) => [name, String(value)] as const)
     await inbox.clicked({
       event: `a-${newId()}`,

@@ -2,18 +2,32 @@ import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { isOurHost, isOurOrigin } from '../../http/origin.ts'
 import { ApiFault, answerError, type FaultPorts } from './api-fault.ts'
+import { type ClassroomPorts, classroomRoutes } from './classroom.ts'
+import { type Admit, joinPages } from './join.ts'
 import { type LabPorts, labRoutes } from './lab.ts'
 import { type MessagePorts, messageRoutes } from './messages.ts'
-import { contentSecurityPolicy, pageAssets } from './page/assets.ts'
+import { type CourseKind, contentSecurityPolicy, pageAssets } from './page/assets.ts'
 import { requireSession, type SessionPorts, type Signed } from './session.ts'
 import { signInPages } from './sign-in.ts'
 import { streamRoute } from './stream.ts'
 
-export type WebPorts = MessagePorts & Parameters<typeof streamRoute>[1] & SessionPorts & LabPorts & FaultPorts
+interface CoursePorts {
+  /** Only where the course is on. */
+  classroom?: ClassroomPorts
+  /** Only in `quorum class`. */
+  admit?: Admit
+}
+
+export type WebPorts = CoursePorts &
+  MessagePorts &
+  Parameters<typeof streamRoute>[1] &
+  SessionPorts &
+  LabPorts &
+  FaultPorts
 
 /** The web chat: its page, its JSON API and its event stream. */
 export function webChat(ports: WebPorts): Hono<Signed> {
-  const { signIn, sessions, publicUrl } = ports
+  const { signIn, sessions, publicUrl, classroom, admit } = ports
   const app = new Hono<Signed>()
   app.onError((error, c) => answerError(error, c, ports))
   app.notFound((c) => answerError(new ApiFault('not-found'), c, ports))
@@ -24,6 +38,7 @@ export function webChat(ports: WebPorts): Hono<Signed> {
   app.use(bodyLimit({ maxSize: 64 * 1024, onError: tooLarge }))
   if (signIn === 'link') {
     if (sessions) app.route('/', signInPages(sessions, publicUrl))
+    if (sessions && admit) app.route('/', joinPages(admit, sessions, publicUrl))
     app.use('/api/*', async (c, next) => {
       await requireSession(c, ports)
       await next()
@@ -33,11 +48,17 @@ export function webChat(ports: WebPorts): Hono<Signed> {
   messageRoutes(app, ports)
   streamRoute(app, ports)
   labRoutes(app, ports)
-  for (const [path, { body, type }] of pageAssets({ signIn })) {
+  if (classroom) classroomRoutes(app, classroom)
+  for (const [path, { body, type }] of pageAssets({ signIn, course: courseKindOf(ports) })) {
     const headers = { 'content-type': type, 'content-security-policy': contentSecurityPolicy }
     app.get(path, (c) => c.body(new Uint8Array(body), 200, headers))
   }
   return app
+}
+
+function courseKindOf({ classroom, admit }: CoursePorts): CourseKind {
+  if (admit) return 'class'
+  return classroom ? 'on' : 'off'
 }
 
 /** Refuses requests that the page of another site makes a browser send, also by pointing its own name here (DNS rebinding). */

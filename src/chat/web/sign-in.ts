@@ -20,6 +20,7 @@ type NoLink = 'gone' | 'slow'
 export interface Sessions {
   look(token: string): Promise<{ identity: string } | NoLink>
   redeem(token: string): Promise<(Session & { cookie: string }) | NoLink>
+  open(identity: string): Promise<Session & { cookie: string }>
   /** Undefined for a cookie that is forged, expired or signed out. */
   who(cookie: string | undefined): Promise<Session | undefined>
   end(cookie: string | undefined): Promise<void>
@@ -59,14 +60,7 @@ export function signInPages(sessions: Sessions, publicUrl: string | undefined): 
     const { link } = await c.req.parseBody()
     const session = await sessions.redeem(typeof link === 'string' ? link : '')
     if (typeof session === 'string') return noLink(c, session)
-    const secure = cameByTls(c, publicUrl)
-    setCookie(c, secure ? names.secure : names.plain, session.cookie, {
-      path: '/',
-      httpOnly: true,
-      sameSite: 'Strict',
-      secure,
-      expires: new Date(session.until),
-    })
+    setSessionCookie(c, session, publicUrl)
     // Relative, since a proxy can serve the chat below a path.
     return c.redirect('./', 303)
   })
@@ -79,10 +73,25 @@ export function signInPages(sessions: Sessions, publicUrl: string | undefined): 
   return app
 }
 
+export function setSessionCookie(
+  c: Context,
+  session: Session & { cookie: string },
+  publicUrl: string | undefined,
+): void {
+  const secure = cameByTls(c, publicUrl)
+  setCookie(c, secure ? names.secure : names.plain, session.cookie, {
+    path: '/',
+    httpOnly: true,
+    sameSite: 'Strict',
+    secure,
+    expires: new Date(session.until),
+  })
+}
+
 const languageOf = (c: Context): Language => spoken(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
 
 /** With `no-referrer` the POST of our own form would have `Origin: null`. */
-const headers = { ...plainPageHeaders, 'referrer-policy': 'same-origin' }
+export const formHeaders = { ...plainPageHeaders, 'referrer-policy': 'same-origin' }
 
 function ask(c: Context, link: string, identity: string): Response {
   const language = languageOf(c)
@@ -93,7 +102,7 @@ function ask(c: Context, link: string, identity: string): Response {
 <input type="hidden" name="link" value="${escaped(link)}">
 <button type="submit">${escaped(fill(say.signInButton, { who }))}</button>
 </form>`
-  return c.body(plainPage({ language, title: say.signIn, body }), 200, headers)
+  return c.body(plainPage({ language, title: say.signIn, body }), 200, formHeaders)
 }
 
 function noLink(c: Context, why: NoLink): Response {
@@ -101,5 +110,5 @@ function noLink(c: Context, why: NoLink): Response {
   const say = words[language]
   const hint = why === 'slow' ? say.slow : fill(say.linkGoneHint, { command: 'quorum web-login NAME' })
   const page = plainPage({ language, title: say.linkGone, body: `<p>${escaped(hint)}</p>` })
-  return why === 'slow' ? c.body(page, 429, { ...headers, 'retry-after': '60' }) : c.body(page, 404, headers)
+  return why === 'slow' ? c.body(page, 429, { ...formHeaders, 'retry-after': '60' }) : c.body(page, 404, formHeaders)
 }

@@ -1,4 +1,4 @@
-import type { ApiError, Completion, Lab, Listed, ListedChannel } from './wire.ts'
+import type { ApiError, Completion, Listed, ListedChannel } from './wire.ts'
 
 /** A request that failed. `status` is 0 and the code `unreachable` if the server did not answer. */
 export class Fault extends Error {
@@ -67,14 +67,16 @@ export function signOut(language: string): Promise<unknown> {
   return post('/api/sign-out', {}, { language })
 }
 
-export function getLab(): Promise<Lab> {
-  return request('/api/lab')
+/** Reads something that depends on who asks. */
+export function getAs<T>(speaker: Speaker, path: string): Promise<T> {
+  return request(withUser(path, speaker), { headers: { 'accept-language': speaker.language } })
 }
 
-/** `path` below /api/lab: `nodes/pve1`, `clock`, `reset`. */
-export function postLab(speaker: Speaker, path: string, body: object): Promise<unknown> {
-  return post(`/api/lab/${path}`, body, speaker)
+export function postAs(speaker: Speaker, path: string, body: object): Promise<unknown> {
+  return post(withUser(path, speaker), body, speaker)
 }
+
+const withUser = (path: string, { user }: Speaker): string => (user ? `${path}?${new URLSearchParams({ user })}` : path)
 
 function post<T>(path: string, body: object, speaker: Speaker): Promise<T> {
   const headers = { 'content-type': 'application/json', 'accept-language': speaker.language }

@@ -10,6 +10,9 @@ interface Asset {
   type: string
 }
 
+/** `class`: the server is `quorum class`, which has nothing but the course. */
+export type CourseKind = 'off' | 'on' | 'class'
+
 const here = dirname(fileURLToPath(import.meta.url))
 const root = packageRoot(here)
 const sources = join(root, 'src/chat/web/page')
@@ -37,22 +40,29 @@ export const contentSecurityPolicy = [
  * the session says who speaks.
  * @throws Error if the scripts are not built
  */
-export function pageAssets({ signIn = 'none' }: { signIn?: 'none' | 'link' } = {}): Map<string, Asset> {
-  const html = index.replace('<html lang="en">', `<html lang="en" data-sign-in="${signIn}">`)
+export function pageAssets({
+  signIn = 'none',
+  course = 'off',
+}: {
+  signIn?: 'none' | 'link'
+  course?: CourseKind
+} = {}): Map<string, Asset> {
+  const html = index.replace('<html lang="en">', `<html lang="en" data-sign-in="${signIn}" data-course="${course}">`)
   const assets = new Map<string, Asset>([
     ['/', { body: Buffer.from(html), type: 'text/html; charset=utf-8' }],
     ['/page.css', file(join(sources, 'page.css'), 'text/css; charset=utf-8')],
     ['/page/icon.svg', file(join(sources, 'icon.svg'), 'image/svg+xml')],
   ])
-  for (const name of scripts()) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
+  for (const name of scripts(course)) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
   for (const [name, path] of vendored()) assets.set(`/vendor/${name}`, script(path))
   return assets
 }
 
 /** Listed from the sources, so that files in dist/ whose source was deleted are not served. */
-function scripts(): string[] {
+function scripts(course: CourseKind): string[] {
   return readdirSync(sources)
     .filter((name) => name.endsWith('.ts') && name !== 'assets.ts')
+    .filter((name) => course !== 'off' || !name.startsWith('course-'))
     .map((name) => name.replace(/\.ts$/, '.js'))
 }
 

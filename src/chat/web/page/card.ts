@@ -48,8 +48,9 @@ function Entry({ listed, replies, isEcho }: EntryProps): VNode {
 
 /** What a person typed. */
 function TypedLine({ listed }: { listed: Listed }): VNode {
+  const { studentName } = usePage()
   return html`<article class="said" data-id=${listed.id}>
-    <span class="who">${listed.author.replace(/^web:/, '')}</span><span class="typed">${listed.message.title}</span>
+    <span class="who">${studentName ?? listed.author.replace(/^web:/, '')}</span><span class="typed">${listed.message.title}</span>
     <${Time} listed=${listed} />
   </article>`
 }

@@ -16,7 +16,7 @@ export function Cluster({ view }: { view: LabView }): VNode {
   const { words } = usePage()
   const { lab, link, fault, changeLab } = view
   return html`<section class="cluster ${link === 'lost' ? 'old' : ''}" aria-label=${words.cluster}>
-    <p class="simulated"><strong>${words.simulated}</strong>${lab && html`<span>${words.scenario} ${lab.scenario}</span>`}</p>
+    <p class="simulated"><strong>${words.simulated}</strong>${lab && html`<span>${lab.course ? words.yourCluster : `${words.scenario} ${lab.scenario}`}</span>`}</p>
     ${link === 'lost' && html`<p class="line-note" role="status"><${Icon} name="stale" />${words.labLost}</p>`}
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
     ${lab && html`<${Quorum} lab=${lab} /><${Picture} lab=${lab} changeLab=${changeLab} /><${Tasks} tasks=${lab.tasks} /><${Controls} lab=${lab} changeLab=${changeLab} />`}
@@ -84,7 +84,7 @@ function Controls({ lab, changeLab }: PictureProps): VNode {
     <div class="clock"><span class="segments-label">${words.clock}</span><${Clock} now=${lab.clock.now} /></div>
     <${Segments} label=${words.speed} value=${String(lab.clock.speed)} onChange=${(speed: string) => changeLab('clock', { speed: Number(speed) })}
       options=${speeds.map((speed) => ({ value: String(speed), label: `${speed}×` }))} />
-    <${Reset} scenario=${lab.scenario} changeLab=${changeLab} />
+    ${!lab.course && html`<${Reset} scenario=${lab.scenario} changeLab=${changeLab} />`}
   </div>`
 }
 

@@ -4,17 +4,20 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { complete, errorOf, postAction, postMessage, type Speaker } from './api.ts'
 import { Cluster } from './cluster.ts'
 import { Composer } from './composer.ts'
+import type { Room } from './course-parts.ts'
 import { ErrorPart } from './error-part.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { withLocalTimes } from './local-times.ts'
 import { MessageList } from './message-list.ts'
+import { OpenIncidents } from './open-incidents.ts'
 import { type Page, PageContext } from './page-context.ts'
-import { clusterHref, hrefOf, type Route, useRoute } from './route.ts'
+import { hrefOf, type Route, useRoute } from './route.ts'
 import { remember, useSettings } from './settings.ts'
 import { Sidebar } from './sidebar.ts'
 import { findThread, threads } from './timeline.ts'
 import { type Channel, useChannel } from './use-channel.ts'
+import { useCourse } from './use-course.ts'
 import { useLab } from './use-lab.ts'
 import { useUnread } from './use-unread.ts'
 import { type Words, wordsOf } from './words.ts'
@@ -28,8 +31,14 @@ function App(): VNode {
   const { channel } = route
   const speaker = useMemo<Speaker>(() => ({ user: signedIn ? undefined : user, language }), [user, language])
   const chat = useChannel(channel, settings.read[channel])
-  const channels = useUnread(channel, chat.timeline, settings, change)
-  const view = useLab(speaker)
+  const course = useCourse(speaker)
+  const rooms = useMemo(() => course?.parts.roomsOf(course, language) ?? [], [course, language])
+  const room = rooms.find((one) => one.channel === channel)
+  const isPractice = channel === course?.channel
+  const channels = useUnread(channel, chat.timeline, settings, change).filter(
+    ({ name }) => !rooms.some((one) => one.channel === name),
+  )
+  const view = useLab(speaker, isPractice ? '/api/classroom/lab' : '/api/lab')
   const [drawer, setDrawer] = useState(false)
   const menu = useRef<HTMLButtonElement>(null)
   const closeDrawer = () => {
@@ -38,63 +47,75 @@ function App(): VNode {
     menu.current?.focus()
   }
   const [draft, setDraft] = useState<{ text: string }>()
-  useDocument(language, theme, channel)
+  useDocument(language, theme, room?.title ?? `#${channel}`)
 
   const page = useMemo<Page>(
     () => ({
       words: wordsOf[language],
       language,
       channel,
+      studentName: isPractice ? course.name : undefined,
       act: (click) => postAction(speaker, click).then(() => undefined, errorOf),
       suggest: (text) => {
-        if (route.isCluster) location.hash = hrefOf(channel)
+        if (route.tab) location.hash = hrefOf(channel)
         setDraft({ text })
       },
     }),
-    [speaker, language, channel, route],
+    [speaker, language, channel, route, course],
   )
   const { words } = page
 
   const all = useMemo(() => threads(withLocalTimes(chat.timeline, language)), [chat.timeline, language])
   const thread = route.thread === undefined ? undefined : findThread(all, route.thread)
 
+  const postAndShow = (text: string, to = channel) => {
+    location.hash = hrefOf(to)
+    return postMessage(speaker, to, text).then(() => undefined, errorOf)
+  }
   const send = (text: string) => {
     change({ history: remember(history, text) })
+    if (isPractice || (course?.mayStudy && course.parts.isLearnLine(text))) return postAndShow(text, course.channel)
     // Without a role a channel can be read once something was typed there.
     const sent = () => chat.fault && chat.reconnect()
     return postMessage(speaker, channel, text, thread?.card.id).then(sent, errorOf)
   }
 
-  const starters = view.lab?.quorate === null ? words.startersAlone : words.starters
+  const starters = room?.starters ?? (view.lab?.quorate === null ? words.startersAlone : words.starters)
   // The lab is rendered every second; the messages only when they change.
   const messages = useMemo(() => {
     const shown = route.thread === undefined ? all : thread ? [thread] : []
     return html`<${MessageList} key=${`${channel}/${route.thread}`} threads=${shown} isThread=${route.thread !== undefined}
       loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} />`
   }, [route, all, chat.link, chat.firstUnread, starters])
-  const hasLab = view.link === 'live' || view.link === 'lost'
+  const hasLab = (view.link === 'live' || view.link === 'lost') && (isPractice || !room)
+  const tabs = { panel: room?.tab, chat: words.chat, cluster: hasLab && words.cluster }
+  const tab = route.tab && tabs[route.tab] ? route.tab : 'chat'
   const classes = [
     'app',
     hasLab && 'has-lab',
     hasLab && settings.cluster && 'with-cluster',
-    `tab-${hasLab && route.isCluster ? 'cluster' : 'chat'}`,
+    room && 'with-panel',
+    `tab-${tab}`,
   ]
 
   return html`<${PageContext.Provider} value=${page}>
     <div class=${[...classes, drawer && 'drawer'].filter(Boolean).join(' ')}>
-      <${Sidebar} settings=${settings} change=${change} channel=${channel} channels=${channels} signedIn=${signedIn} open=${drawer} onClose=${closeDrawer} />
+      <${Sidebar} settings=${settings} change=${change} channel=${channel} channels=${channels} course=${course} signedIn=${signedIn} open=${drawer} onClose=${closeDrawer} />
       <div class="veil" onClick=${closeDrawer}></div>
       <header class="top">
         <button type="button" class="icon-button menu" ref=${menu} aria-label=${words.menu} aria-expanded=${drawer} aria-controls="sidebar" onClick=${() => setDrawer(!drawer)}>
           <${Icon} name="menu" />${channels.some(({ unread }) => unread) && html`<span class="unread"></span>`}
         </button>
-        <${Heading} route=${route} words=${words} />
+        <${Heading} route=${route} room=${room} words=${words} />
+        ${hasLab && html`<span class="badge">${words.simulated}</span>`}
+        ${(hasLab || room) && html`<${Tabs} channel=${channel} names=${tabs} open=${tab} />`}
         ${
           hasLab &&
-          html`<span class="badge">${words.simulated}</span><${Tabs} route=${route} words=${words} />
-            <button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => change({ cluster: !settings.cluster })}><${Icon} name="nodes" />${words.cluster}</button>`
+          html`<button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => change({ cluster: !settings.cluster })}><${Icon} name="nodes" />${words.cluster}</button>`
         }
       </header>
+      <${OpenIncidents} threads=${all} />
+      ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${view.lab} post=${postAndShow} />`}
       <main class="chat" aria-label=${words.chat}>
         ${messages}
         <${LinkLine} chat=${chat} words=${words} />
@@ -108,17 +129,28 @@ function App(): VNode {
 }
 
 /** The name of the channel, which in a thread is a link back to it. */
-function Heading({ route: { channel, thread }, words }: { route: Route; words: Words }): VNode {
-  const name = html`<span class="hash" aria-hidden="true">#</span><span class="channel-name">${channel}</span>`
+function Heading({
+  route: { channel, thread },
+  room,
+  words,
+}: {
+  route: Route
+  room: Room | undefined
+  words: Words
+}): VNode {
+  const name =
+    room?.title ?? html`<span class="hash" aria-hidden="true">#</span><span class="channel-name">${channel}</span>`
   if (thread === undefined) return html`<h1>${name}</h1>`
   return html`<h1><a href=${hrefOf(channel)}><${Icon} name="back" />${name}</a><span class="where">${words.thread}</span></h1>`
 }
 
-/** On a phone: the chat or the cluster. */
-function Tabs({ route: { channel, isCluster = false }, words }: { route: Route; words: Words }): VNode {
-  const tab = (name: string, href: string, isOpen: boolean) =>
-    html`<a href=${href} aria-current=${isOpen ? 'page' : undefined}>${name}</a>`
-  return html`<nav class="tabs">${tab(words.chat, hrefOf(channel), !isCluster)}${tab(words.cluster, clusterHref(channel), isCluster)}</nav>`
+/** On a phone: the lesson, the chat or the cluster. A tab without a name is left out. */
+function Tabs({ channel, names, open }: { channel: string; names: object; open: string }): VNode {
+  const links = Object.entries(names).map(([tab, name]) => {
+    const href = tab === 'chat' ? hrefOf(channel) : hrefOf(channel, tab)
+    return name && html`<a href=${href} aria-current=${tab === open ? 'page' : undefined}>${name}</a>`
+  })
+  return html`<nav class="tabs">${links}</nav>`
 }
 
 function LinkLine({ chat, words }: { chat: Channel; words: Words }): VNode | null {
@@ -134,7 +166,7 @@ function Announcement({ chat, words }: { chat: Channel; words: Words }): VNode {
   return html`<div class="unseen" role="status" aria-live="polite" id="aloud">${message && `${message.title}: ${words.states[message.state]}`}</div>`
 }
 
-function useDocument(language: string, theme: string, channel: string): void {
+function useDocument(language: string, theme: string, title: string): void {
   useEffect(() => {
     document.documentElement.lang = language
   }, [language])
@@ -142,8 +174,8 @@ function useDocument(language: string, theme: string, channel: string): void {
     document.documentElement.dataset.theme = theme
   }, [theme])
   useEffect(() => {
-    document.title = `#${channel} · Quorum`
-  }, [channel])
+    document.title = `${title} · Quorum`
+  }, [title])
 }
 
 const place = document.getElementById('app')

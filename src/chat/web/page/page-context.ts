@@ -11,6 +11,8 @@ export interface Page {
   language: Language
   /** The open channel. */
   channel: string
+  /** In a student's private channel: their name, which their account does not show. */
+  studentName?: string | undefined
   /** Sends a click or a form. Returns what went wrong, or undefined. */
   act(click: Click): Promise<ApiError | undefined>
   /** Puts a command into the input line without sending it. */

@@ -5,18 +5,14 @@ export interface Route {
   channel: string
   /** `#general/THREAD`: the id of the first message of a thread, or of the incident that it is about. */
   thread?: string
-  /** `#general/cluster`: a phone shows the simulated cluster instead of the chat. */
-  isCluster?: boolean
+  /** `#general/cluster`: a phone shows the simulated cluster, or the panel of the course, instead of the chat. */
+  tab?: 'cluster' | 'panel'
 }
-
-const cluster = 'cluster'
 
 /** The address of a channel or of one of its threads, for a link. */
 export function hrefOf(channel: string, thread?: string): string {
   return `#${encodeURIComponent(channel)}${thread === undefined ? '' : `/${encodeURIComponent(thread)}`}`
 }
-
-export const clusterHref = (channel: string): string => hrefOf(channel, cluster)
 
 /** Where the page is. An address without a channel is completed with `channel`, so that Back can return to it. */
 export function useRoute(channel: string): Route {
@@ -36,7 +32,7 @@ function parse(hash: string): Route | undefined {
   try {
     const [channel, thread] = hash.replace(/^#/, '').split('/').map(decodeURIComponent)
     if (!channel) return undefined
-    if (thread === cluster) return { channel, isCluster: true }
+    if (thread === 'cluster' || thread === 'panel') return { channel, tab: thread }
     return thread ? { channel, thread } : { channel }
   } catch {
     return undefined // the address was typed with an invalid escape

@@ -43,7 +43,7 @@ function read(): Settings {
     read: stored.read ?? {},
     ...(stored.since ? { since: stored.since } : {}),
     cluster: stored.cluster ?? true,
-    language: stored.language ?? browserLanguage(),
+    language: chosenAtJoin() ?? stored.language ?? browserLanguage(),
     theme: stored.theme ?? 'system',
     history: stored.history ?? [],
   }
@@ -65,6 +65,14 @@ function write(settings: Settings): void {
   } catch {
     // The storage is forbidden or full. The page works without it.
   }
+}
+
+/** The page for joining a class hands over its language once. */
+function chosenAtJoin(): Language | undefined {
+  const language = new URLSearchParams(location.search).get('language')
+  if (language !== 'en' && language !== 'es') return undefined
+  history.replaceState(null, '', location.pathname + location.hash)
+  return language
 }
 
 function browserLanguage(): Language {

@@ -6,6 +6,7 @@ import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { hrefOf } from './route.ts'
 import type { Settings, Theme } from './settings.ts'
+import { type Course, courseKind } from './use-course.ts'
 import type { ChannelMark } from './use-unread.ts'
 
 interface SidebarProps {
@@ -13,6 +14,7 @@ interface SidebarProps {
   change: (change: Partial<Settings>) => void
   channel: string
   channels: readonly ChannelMark[]
+  course: Course | undefined
   /** The session says who types, so there is no choice. */
   signedIn: boolean
   /** Whether it is visible on a narrow page. */
@@ -21,7 +23,7 @@ interface SidebarProps {
 }
 
 /** Channels, the person, and settings of the page. */
-export function Sidebar({ settings, change, channel, channels, signedIn, open, onClose }: SidebarProps): VNode {
+export function Sidebar({ settings, change, channel, channels, course, signedIn, open, onClose }: SidebarProps): VNode {
   const { words } = usePage()
   const aside = useRef<HTMLElement>(null)
   useEffect(() => {
@@ -33,9 +35,10 @@ export function Sidebar({ settings, change, channel, channels, signedIn, open, o
       <img src="/page/icon.svg" alt="" width="20" height="20" /><strong>Quorum</strong>
       <button type="button" class="icon-button close" aria-label=${words.close} onClick=${onClose}><${Icon} name="close" /></button>
     </div>
-    <${Channels} open=${channel} channels=${channels} onClose=${onClose} />
+    ${courseKind !== 'class' && html`<${Channels} open=${channel} channels=${channels} onClose=${onClose} />`}
+    ${course && html`<${course.parts.Links} member=${course} onClose=${onClose} />`}
     <div class="preferences">
-      ${signedIn ? html`<${SignedIn} />` : html`<${Person} user=${settings.user} onChange=${(user: string) => change({ user })} />`}
+      ${signedIn ? html`<${SignedIn} studentName=${course?.name} />` : html`<${Person} user=${settings.user} onChange=${(user: string) => change({ user })} />`}
       <${Segments} label=${words.language} value=${settings.language} onChange=${(language: 'en' | 'es') => change({ language })}
         options=${[{ value: 'en', label: 'English' }, { value: 'es', label: 'Español' }]} />
       <${Segments} label=${words.theme} value=${settings.theme} onChange=${(theme: Theme) => change({ theme })}
@@ -80,7 +83,7 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
 }
 
 /** Who is signed in, and the button to sign out. */
-function SignedIn(): VNode {
+function SignedIn({ studentName }: { studentName: string | undefined }): VNode {
   const { words, language } = usePage()
   const [name, setName] = useState<string>()
   // If nobody is signed in, the chat says so.
@@ -95,7 +98,7 @@ function SignedIn(): VNode {
       () => location.reload(),
       () => undefined,
     )
-  return html`<p class="signed-in">${name === undefined ? words.signedIn : words.signedInAs(name)}</p>
+  return html`<p class="signed-in">${name === undefined ? words.signedIn : words.signedInAs(studentName ?? name)}</p>
     ${name !== undefined && html`<button type="button" class="button" onClick=${leave}>${words.signOut}</button>`}`
 }
 

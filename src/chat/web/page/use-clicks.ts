@@ -25,7 +25,8 @@ export function useClicks(listed: Listed, replies: number): Clicks {
     setSent({ moment, ids: [...ids, actionId] })
     const plan = listed.message.actions?.find(({ id }) => id === actionId)?.plan
     const failed = await act({ messageId: listed.id, actionId, plan, values })
-    if (!failed) return
+    // The commands of the course are answered below, so their card gets no reply that would free its buttons.
+    if (!failed && !/^run\.(?:learn|aprender|class)\./.test(actionId)) return
     setFault(failed)
     setSent({ moment, ids })
   }

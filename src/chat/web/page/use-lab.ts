@@ -1,5 +1,5 @@
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
-import { errorOf, Fault, getLab, postLab, type Speaker } from './api.ts'
+import { errorOf, Fault, getAs, postAs, type Speaker } from './api.ts'
 import type { ApiError, Lab } from './wire.ts'
 
 const everyMs = 1000
@@ -10,15 +10,18 @@ export interface LabView {
   /** `absent`: this server has no lab. `lost`: the lab does not answer, and `lab` is its last known state. */
   link: 'unknown' | 'live' | 'lost' | 'absent'
   fault: ApiError | undefined
-  /** Changes the lab, and reads it again at once. `path`: below /api/lab. */
+  /** Changes the lab, and reads it again at once. `path`: below the lab's address. */
   changeLab(path: string, body: object): void
 }
 
-/** The state of the lab, read every second while the page is visible. */
-export function useLab(speaker: Speaker): LabView {
-  const [view, set] = useState<Omit<LabView, 'changeLab'>>({ lab: undefined, link: 'unknown', fault: undefined })
+const unknown: Omit<LabView, 'changeLab'> = { lab: undefined, link: 'unknown', fault: undefined }
+
+/** The state of the simulated cluster at `address`, read every second while the page is visible. */
+export function useLab(speaker: Speaker, address: string): LabView {
+  const [view, set] = useState(unknown)
   const look = useRef<() => Promise<void>>(async () => undefined)
 
+  useEffect(() => set(unknown), [address])
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined
     let stopped = false
@@ -27,7 +30,7 @@ export function useLab(speaker: Speaker): LabView {
       clearTimeout(timer)
       if (stopped || document.visibilityState === 'hidden') return
       const mine = ++looking
-      const seen = await seeLab()
+      const seen = await seeLab(speaker, address)
       if (stopped || mine !== looking) return // a later look overtook this one
       set((before) => ({ ...before, ...seen }))
       if (seen.link !== 'absent') timer = setTimeout(() => void look.current(), everyMs)
@@ -40,24 +43,25 @@ export function useLab(speaker: Speaker): LabView {
       clearTimeout(timer)
       document.removeEventListener('visibilitychange', visible)
     }
-  }, [])
+  }, [speaker, address])
 
   const changeLab = useCallback(
     (path: string, body: object) => {
-      postLab(speaker, path, body)
+      postAs(speaker, `${address}/${path}`, body)
         .then(() => undefined, errorOf)
         .then((fault) => set((before) => ({ ...before, fault })))
         .then(() => look.current())
     },
-    [speaker],
+    [speaker, address],
   )
   return { ...view, changeLab }
 }
 
-async function seeLab(): Promise<Partial<LabView> & Pick<LabView, 'link'>> {
+async function seeLab(speaker: Speaker, address: string): Promise<Partial<LabView> & Pick<LabView, 'link'>> {
   try {
-    return { lab: await getLab(), link: 'live' }
+    return { lab: await getAs<Lab>(speaker, address), link: 'live' }
   } catch (thrown) {
+    if (errorOf(thrown).code === 'not-started') return unknown
     return thrown instanceof Fault && thrown.status === 404 ? { lab: undefined, link: 'absent' } : { link: 'lost' }
   }
 }

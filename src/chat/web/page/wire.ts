@@ -28,6 +28,8 @@ export interface Lab {
   guests: LabGuest[]
   storages: LabStorage[]
   tasks: LabTask[]
+  /** Only a student's cluster has it: GET /api/classroom/lab. */
+  course?: CourseState
 }
 
 export interface LabNode {
@@ -63,4 +65,43 @@ export interface LabTask {
   upid: string
   status: string
   percent?: number
+}
+
+/** The answer of GET /api/classroom: what the person who asks is in the course. */
+export interface Member {
+  /** The person's private channel. */
+  channel: string
+  mayStudy: boolean
+  isTeacher: boolean
+  name: string | undefined
+  personalPin: string | undefined
+}
+
+export interface CourseState {
+  lesson: Lesson | undefined
+  passedCount: number
+  lessonCount: number
+}
+
+export interface Lesson {
+  number: number
+  title: string
+  explanation: string
+  task: string
+  isPassed: boolean
+  buttons: { label: string; line: string }[]
+}
+
+/** The answer of GET /api/classroom/students. */
+export interface Roster {
+  size: number
+  table: { columns: string[]; rows: string[][] }
+  /** Rows of a name and its PIN. */
+  personalPins: string[][]
+  invitation?: Invitation
+}
+
+export interface Invitation {
+  url: string
+  pin: string
 }

@@ -1,0 +1,21 @@
+import { defineSwitchCommand } from '../../src/classroom/switch-command.ts'
+
+export default defineSwitchCommand({
+  verb: 'cut',
+  opposite: 'restore',
+  spanishVerb: 'cortar',
+  text: {
+    en: {
+      summary: 'Cut the power or the network of a node in every practice cluster',
+      power: 'Power of {node} cut for the class',
+      network: 'Network of {node} cut for the class',
+      button: 'Restore',
+    },
+    es: {
+      summary: 'Cortar la energía o la red de un nodo en todos los clústeres de práctica',
+      power: 'Energía de {node} cortada para la clase',
+      network: 'Red de {node} cortada para la clase',
+      button: 'Restaurar',
+    },
+  },
+})

@@ -1,0 +1,32 @@
+import { z } from 'zod'
+import { resultsCsv } from '../../src/classroom/results.ts'
+import { requireTeacher, teacherRefusals } from '../../src/classroom/teaching.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+
+export default defineCommand({
+  aliases: { es: ['exportar'] },
+  role: 'anyone',
+  risk: 'reads',
+  cluster: false,
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Export the results of the class as CSV',
+      args: {},
+      words: { title: 'Results of the class', file: 'results.csv' },
+      refusals: teacherRefusals.en,
+    },
+    es: {
+      summary: 'Exportar los resultados de la clase en CSV',
+      args: {},
+      words: { title: 'Resultados de la clase', file: 'resultados.csv' },
+      refusals: teacherRefusals.es,
+    },
+  },
+  examples: [{ say: 'class export', refuses: 'no-class' }],
+  async plan({ asker, say, services }) {
+    const teaching = await requireTeacher(services, asker)
+    const text = resultsCsv(teaching.students(), asker.language)
+    return answer({ title: say('title'), files: [{ name: say('file'), text }] })
+  },
+})

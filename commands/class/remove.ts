@@ -1,0 +1,65 @@
+import { z } from 'zod'
+import { requireTeacher, teacherRefusals } from '../../src/classroom/teaching.ts'
+import { arg } from '../../src/core/args.ts'
+import { act, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+
+export default defineCommand({
+  aliases: { es: ['quitar'] },
+  role: 'anyone',
+  risk: 'endangers',
+  cluster: false,
+  args: z.object({ student: arg.text({ longest: 100 }) }),
+  positionals: ['student'],
+  text: {
+    en: {
+      summary: 'Remove a student from the class, which frees a place',
+      args: { student: 'Name or account of the student' },
+      words: {
+        will: 'Remove {name} from the class',
+        done: '{name} removed from the class',
+        account: 'Account',
+        lost: 'The practice cluster and the progress of this student are deleted.',
+      },
+      refusals: {
+        ...teacherRefusals.en,
+        'unknown-student': { says: 'The class has no student {given}.', hint: '/pve class progress' },
+      },
+    },
+    es: {
+      summary: 'Quitar a un estudiante de la clase, lo que libera un cupo',
+      args: { student: 'Nombre o cuenta del estudiante' },
+      words: {
+        will: 'Quitar a {name} de la clase',
+        done: 'Se quitó a {name} de la clase',
+        account: 'Cuenta',
+        lost: 'Se eliminan el clúster de práctica y el progreso de este estudiante.',
+      },
+      refusals: {
+        ...teacherRefusals.es,
+        'unknown-student': { says: 'En la clase no está {given}.', hint: '/pve class progress' },
+      },
+    },
+  },
+  examples: [{ say: 'class remove ana', refuses: 'no-class' }],
+  async plan({ args: { student: given }, asker, say, services }) {
+    const teaching = await requireTeacher(services, asker)
+    const students = teaching.students()
+    const student =
+      students.find(({ identity }) => identity === given) ??
+      students.find(({ name }) => name.toLowerCase() === given.toLowerCase())
+    if (!student) throw new Refused('unknown-student', { given })
+    const { name, identity } = student
+    return act({
+      title: say('will', { name }),
+      shows: [{ name: say('account'), value: identity }],
+      warnings: [say('lost')],
+      state: identity,
+      explain: { shell: [], clicks: [] },
+      async act() {
+        await teaching.remove(identity)
+        return { title: say('done', { name }) }
+      },
+    })
+  },
+})

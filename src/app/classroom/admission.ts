@@ -1,0 +1,35 @@
+import { randomBytes, randomInt } from 'node:crypto'
+import type { Admission, Applicant } from '../../chat/web/join.ts'
+import type { Registry } from './registry.ts'
+
+/** How people get into `quorum class`. */
+export interface ClassKeys {
+  /** Everybody in the room knows it. */
+  pin: string
+  /** Part of the teacher's link. */
+  teacherKey: string
+}
+
+export const teacherIdentity = 'web:teacher'
+
+const longestName = 60
+
+/** A new student needs the PIN of the class. One who returns needs their personal PIN, so that nobody can take another's name. */
+export async function admit(applicant: Applicant, keys: ClassKeys, registry: Registry): Promise<Admission> {
+  const pin = applicant.pin.replace(/[\s-]/g, '')
+  if (pin === keys.teacherKey) return { identity: teacherIdentity }
+  if (!registry.isOpen) return { refused: 'starting' }
+  const name = applicant.name
+    .normalize()
+    .replace(/[\p{C}\s]+/gu, ' ')
+    .trim()
+  const known = registry.students().find((other) => other.name.localeCompare(name, 'en', { sensitivity: 'base' }) === 0)
+  if (known?.personalPin === pin) return { identity: known.identity }
+  if (pin !== keys.pin) return { refused: 'wrong-pin' }
+  if (name === '' || name.length > longestName) return { refused: 'bad-name', limit: longestName }
+  if (known) return { refused: 'name-taken' }
+  const identity = `web:student-${randomBytes(6).toString('hex')}`
+  const personalPin = String(randomInt(10_000_000, 100_000_000))
+  const seat = await registry.enroll({ identity, name, personalPin, chatLanguage: applicant.language })
+  return seat === 'class-full' ? { refused: seat, limit: registry.size } : { identity }
+}

@@ -1,0 +1,33 @@
+import { type NoticeCode, refusal } from '../../classroom/notices.ts'
+import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
+import type { Language, Values } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
+import { CardStage } from '../../core/outbox.ts'
+import { cardOf, localeOf, localeOfLine, tryReadLine } from '../../core/read-order.ts'
+
+/** The first word of the command that a line orders, in English. Empty if it orders none. */
+export const groupOf = (line: string, { catalogue }: DispatchServices): string =>
+  tryReadLine(line, catalogue)?.entry.path.split(' ')[0] ?? ''
+
+/** Answers a line where it was typed, to its author alone. */
+export async function answerLine(
+  said: TypedLine,
+  services: DispatchServices,
+  write: (language: Language) => Message,
+): Promise<void> {
+  const { language } = await localeOfLine(said, services)
+  const card = { key: cardOf(said, services), target: said.target, onlyTo: said.identity, language }
+  await services.outbox.put({ ...card, message: write(language), order: CardStage.waiting })
+}
+
+export async function refuse(
+  event: TypedLine | Click,
+  services: DispatchServices,
+  code: NoticeCode,
+  values: Values = {},
+): Promise<void> {
+  if ('text' in event) return answerLine(event, services, (language) => refusal(code, language, values))
+  const { language } = await localeOf(event, services)
+  const card = { key: `r-${services.hash(event.event)}`, target: event.target, onlyTo: event.identity, language }
+  await services.outbox.put({ ...card, message: refusal(code, language, values), order: CardStage.waiting })
+}

@@ -1,0 +1,56 @@
+import { repeat } from '../../incidents/repeat.ts'
+import { startInbox } from '../../messaging/inbox.ts'
+import { takeover } from '../../store/queues.ts'
+import { ClassDispatch } from './class-dispatch.ts'
+import type { Host } from './installation.ts'
+import type { Registry } from './registry.ts'
+
+/** KEYS lease; ARGV holder milliseconds. Takes or extends the lease, and returns 1 to its holder. */
+const holdScript = `
+if (redis.call('GET', KEYS[1]) or ARGV[1]) ~= ARGV[1] then return 0 end
+redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
+return 1`
+
+const saveEveryMs = 10_000
+
+/** The class has an inbox of its own, so that no number of students delays a command for a real cluster. */
+export const classPrefixOf = ({ runtime }: Host): string => `${runtime.prefix}:classroom`
+
+/** Runs the students' clusters while this process holds the lease, because a cluster lives in the memory of one process. */
+export async function hostClass(host: Host, registry: Registry): Promise<{ close(): Promise<void> }> {
+  const { queueRedis: redis, requestRedis, seal, log, audit, process: holder } = host.runtime
+  const { takeoverMs = takeover.lockDuration } = host.environment
+  const prefix = classPrefixOf(host)
+  const leaseKey = `${prefix}:host`
+  const inboxOptions = { redis, prefix, takeoverMs, seal, log, audit: audit.log.append }
+  const stopping = new AbortController()
+  let inbox: ReturnType<typeof startInbox> | undefined
+
+  async function followLease(): Promise<void> {
+    const isHolder = (await requestRedis.eval(holdScript, 1, leaseKey, holder, takeoverMs)) === 1
+    if (isHolder === registry.isOpen) return
+    if (!isHolder) return stopHosting()
+    await registry.open()
+    inbox = startInbox({ ...inboxOptions, dispatch: new ClassDispatch(host, registry) })
+  }
+
+  async function stopHosting(): Promise<void> {
+    await inbox?.close(true)
+    await registry.close()
+  }
+
+  const { signal } = stopping
+  const onError = ({ message }: Error): void => log.warn({ error: message }, 'classroom')
+  await followLease().catch(onError)
+  const leasing = repeat(followLease, { everyMs: takeoverMs / 4, signal, onError })
+  void repeat(() => registry.maintain(Date.now()), { everyMs: saveEveryMs, signal, onError })
+  return {
+    async close(): Promise<void> {
+      stopping.abort()
+      await leasing
+      await stopHosting()
+      // A lease of one millisecond lets the next process begin at once.
+      await requestRedis.eval(holdScript, 1, leaseKey, holder, 1)
+    },
+  }
+}

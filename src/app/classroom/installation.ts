@@ -1,0 +1,165 @@
+/**
+ * A whole Quorum for one student's simulated cluster. It has its own key, Redis prefix and folder, and a configuration that is
+ * built from the defaults, so it knows no real cluster, channel, person or pager.
+ */
+import { hkdfSync } from 'node:crypto'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { conversationOf } from '../../classroom/conversation.ts'
+import { practiceCluster } from '../../classroom/student.ts'
+import type { StudentRecord } from '../../classroom/student-files.ts'
+import { type Config, type Environment, loadConfig } from '../../config.ts'
+import type { DispatchServices } from '../../core/events.ts'
+import type { Language } from '../../core/language.ts'
+import { CardStage, stageOf } from '../../core/outbox.ts'
+import { Secret } from '../../core/secret.ts'
+import type { BullOutbox } from '../../messaging/outbox.ts'
+import { KnownNodes } from '../../proxmox/known-nodes.ts'
+import type { RunningSim } from '../../simulator/sim.ts'
+import { ready } from '../../store/redis.ts'
+import { localMembership } from '../membership.ts'
+import { openRuntime, type Runtime } from '../runtime.ts'
+import { runWorker } from '../worker.ts'
+
+/** The bot in whose process the students' clusters run. */
+export interface Host {
+  runtime: Runtime
+  services: DispatchServices
+  environment: Environment
+  key: Buffer
+  /** The folder below which students are stored. */
+  folder: string
+}
+
+export interface Installation {
+  services: DispatchServices
+  /** Of its incidents. */
+  language: Language
+  /** Ends jobs and the watcher. The services work until `close`. */
+  stopWorker(): Promise<void>
+  /** Marks the cards of running jobs and open incidents as ended, for a cluster that is about to be deleted. */
+  endCards(reason: string): Promise<void>
+  close(): Promise<void>
+}
+
+interface Options {
+  host: Host
+  record: StudentRecord
+  sim: RunningSim
+  language: Language
+  outbox: BullOutbox
+  services: Pick<DispatchServices, 'student' | 'preferences'>
+}
+
+const prefixOf = ({ runtime }: Host, clusterId: string): string => `${runtime.prefix}-student-${clusterId}`
+const folderOf = ({ folder }: Host, clusterId: string): string => join(folder, 'practice', clusterId)
+
+export async function startInstallation(options: Options): Promise<Installation> {
+  const { host, record, sim, language, outbox } = options
+  const dataDir = folderOf(host, record.clusterId)
+  const caPath = join(dataDir, 'pve-root-ca.pem')
+  await mkdir(dataDir, { recursive: true, mode: 0o700 })
+  await writeFile(caPath, sim.ca)
+  const config = configOf(options, caPath)
+  // Students break their clusters on purpose, so warnings would only fill the log of the real installation.
+  const environment: Environment = { ...host.environment, dataDir, labControl: sim.control, logLevel: 'error' }
+  const opened = await openRuntime({
+    config,
+    environment,
+    key: Buffer.from(hkdfSync('sha256', host.key, record.clusterId, 'quorum student v1', 32)),
+    name: 'student',
+    membership: localMembership(false),
+    labTime: () => Math.round(sim.cluster.clock.now() * 1000),
+  })
+  const nodes = new SimulatedNodes(sim)
+  const runtime = { ...opened, outbox, nodes: new Map([[practiceCluster, nodes]]) }
+  await ready(runtime.requestRedis)
+  const worker = await runWorker(runtime, { config, environment, root: true, lab: true })
+  // The chats find the card that answers an event by the host's hash. The worker plans with this same object.
+  const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
+  return {
+    services,
+    language,
+    stopWorker: worker.close,
+    endCards: (reason) => endCards(runtime, services, record, reason),
+    close: opened.close,
+  }
+}
+
+/** Deletes the jobs, incidents, reports and audit trail of a cluster whose installation is closed. */
+export async function deleteInstallation(host: Host, clusterId: string): Promise<void> {
+  const redis = host.runtime.queueRedis
+  for await (const keys of redis.scanStream({ match: `${prefixOf(host, clusterId)}:*`, count: 5000 })) {
+    if (keys.length > 0) await redis.unlink(keys)
+  }
+  await rm(folderOf(host, clusterId), { recursive: true, force: true })
+}
+
+const defaults = loadConfig({ role: 'lab', env: {} })
+
+function configOf({ host, record, sim, language }: Options, ca: string): Config {
+  const { identity, name, clusterId } = record
+  const token = ({ id, secret }: RunningSim['token']) => ({ id, secret: new Secret(secret) })
+  const tokens = { read: token(sim.readToken), act: token(sim.token), access: token(sim.accessToken) }
+  const password = new Secret(sim.root.password)
+  // Hosts that are in no cluster each answer for themselves, so the others are asked only once they have joined the first.
+  const endpoints = sim.endpoints.slice(0, 1)
+  return {
+    ...defaults,
+    clusters: [{ name: practiceCluster, endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000 }],
+    hosts: sim.cluster.nodes.map(({ name }, i) => ({ name, endpoint: sim.endpoints[i]!, password, tls: { ca } })),
+    channels: [{ cluster: practiceCluster, post: [conversationOf(identity)], language }],
+    people: [{ name, ids: [identity] }],
+    roles: [{ role: 'admin', who: [identity] }],
+    approvals: { drill: 0, destroys: 0, endangers: 0, access: 0, soloMs: undefined },
+    oncall: { ...defaults.oncall, tz: host.runtime.access.person(identity)?.tz ?? host.runtime.config.oncall.tz },
+    redis: { prefix: prefixOf(host, clusterId) },
+  }
+}
+
+/** A simulated node names an address such as 172.16.1.104, which a real machine may have. Only its loopback port is used. */
+class SimulatedNodes extends KnownNodes {
+  readonly #sim: RunningSim
+
+  constructor(sim: RunningSim) {
+    super()
+    this.#sim = sim
+    this.learn()
+    sim.cluster.listeners.add(() => this.learn())
+  }
+
+  override learn(): void {
+    const { cluster, endpoints } = this.#sim
+    const members = cluster.nodes.filter(({ config }) => config === cluster.nodes[0]!.config)
+    super.learn(
+      members.map((node) => ({
+        name: node.name,
+        origin: endpoints[cluster.nodes.indexOf(node)]!,
+        fingerprint: node.certificate.fingerprint,
+      })),
+    )
+  }
+}
+
+async function endCards(
+  { runs, outbox }: Runtime,
+  { jobs, incidents }: DispatchServices,
+  { identity }: StudentRecord,
+  text: string,
+): Promise<void> {
+  for (const { id } of await incidents.list({ live: true, most: 500 })) {
+    await incidents.act(id, { kind: 'resolve', by: identity, text }, {})
+  }
+  for (const { id, title } of await jobs.list({ live: true, most: 500 })) {
+    const job = await runs.record(id)
+    if (!job) continue
+    const { card: key, target, language } = job
+    await outbox.put({
+      key,
+      target,
+      language,
+      message: { title, state: 'warning', text },
+      order: stageOf(job, CardStage.final),
+    })
+  }
+}

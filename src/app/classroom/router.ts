@@ -1,0 +1,90 @@
+/** Decides for each line, click, form and completion whether it is about the installation's clusters or a student's. */
+import { conversationOf, isCourseChannel, isInOwnConversation, type Speaker } from '../../classroom/conversation.ts'
+import { originalCard } from '../../core/approvals.ts'
+import { Dispatch } from '../../core/dispatch.ts'
+import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
+import { tryReadLine } from '../../core/read-order.ts'
+import type { Identity, Membership } from '../../core/roles.ts'
+import { Inbox } from '../../messaging/inbox.ts'
+import { groupOf, refuse } from './answers.ts'
+import { classPrefixOf, hostClass } from './hosting.ts'
+import type { Host } from './installation.ts'
+import { Registry } from './registry.ts'
+
+export interface Router {
+  /** Absent while the course is switched off. */
+  registry?: Registry
+  say(said: TypedLine): Promise<void>
+  click(clicked: Click): Promise<void>
+  /** Whether what this person types in this place must stay away from the installation's clusters. */
+  isPractice(speaker: Speaker): Promise<boolean>
+  /** Undefined unless this process runs a cluster for that student. */
+  servicesOf(student: Identity): Promise<DispatchServices | undefined>
+  close(): Promise<void>
+}
+
+const courseGroups = ['learn', 'class']
+
+export async function openRouter(host: Host, membership: Membership): Promise<Router> {
+  const { services, runtime } = host
+  if (!runtime.config.classroom) return withoutCourse(services)
+  const dispatch = new Dispatch({ ...services, hasCourse: true })
+  const registry = new Registry(host, runtime.config.classroom, membership)
+  const classInbox = new Inbox(runtime.queueRedis, classPrefixOf(host), runtime.seal)
+  const hosting = await hostClass(host, registry)
+
+  const isPractice = async (speaker: Speaker): Promise<boolean> =>
+    isCourseChannel(speaker.target) || (isInOwnConversation(speaker) && registry.isEnrolled(speaker.identity))
+
+  /** `quorum class` has no cluster but those of its students. */
+  function needsMissingCluster(line: string): boolean {
+    if (services.clusterNames.length > 0) return false
+    const read = tryReadLine(line, services.catalogue)
+    return read !== undefined && read.entry.command.cluster !== false
+  }
+
+  const isClassLine = (line: string): boolean =>
+    courseGroups.includes(groupOf(line, services)) || needsMissingCluster(line)
+
+  return {
+    registry,
+    isPractice,
+    servicesOf: async (student) => (await registry.seatOf(student)?.open())?.services,
+    async say(said): Promise<void> {
+      if (isClassLine(said.text) || (await isPractice(said))) await classInbox.said(said)
+      else await dispatch.say(said)
+    },
+    /** The card decides, not the place: a real alert in a student's direct messages keeps its real buttons. */
+    async click(clicked): Promise<void> {
+      const card = await services.outbox.find(clicked.card)
+      if (card?.student !== undefined) return classInbox.clicked(clicked)
+      const line = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
+      if (line !== undefined && isClassLine(line)) return classInbox.said({ ...clicked, text: line })
+      const pending = await services.pendingOrders.find(originalCard(clicked.card))
+      if (pending?.order.path.startsWith('class ')) return classInbox.clicked(clicked)
+      await dispatch.click(clicked)
+    },
+    async close(): Promise<void> {
+      await classInbox.close()
+      await hosting.close()
+    },
+  }
+}
+
+/** The cards and channels of a course that has ended must not begin to act on a real cluster. */
+function withoutCourse(services: DispatchServices): Router {
+  const dispatch = new Dispatch(services)
+  const isOwnChannel = ({ identity, target }: Speaker): boolean =>
+    isCourseChannel(target) && target === conversationOf(identity)
+  return {
+    isPractice: async (speaker) => isOwnChannel(speaker),
+    servicesOf: async () => undefined,
+    say: (said) => (isOwnChannel(said) ? refuse(said, services, 'course-off') : dispatch.say(said)),
+    async click(clicked): Promise<void> {
+      const card = await services.outbox.find(clicked.card)
+      if (card?.student === undefined) await dispatch.click(clicked)
+      else await refuse(clicked, services, 'course-off')
+    },
+    close: async () => {},
+  }
+}

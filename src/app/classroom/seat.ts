@@ -1,0 +1,80 @@
+import type { StudentFiles, StudentRecord } from '../../classroom/student-files.ts'
+import type { Host } from './installation.ts'
+import type { StudentLab } from './student-lab.ts'
+
+const stopAfterIdleMs = 30 * 60_000
+
+/** A student's place in the class. It starts their lab when it is needed, and does one thing at a time, whatever the number of tabs. */
+export class Seat {
+  readonly record: StudentRecord
+  /** The calls that wait or run. */
+  waitingCount = 0
+  readonly #host: Host
+  readonly #files: StudentFiles
+  #lab: StudentLab | undefined
+  #lastCall: Promise<unknown> = Promise.resolve()
+  #usedAtMs = 0
+  #isClosed = false
+
+  constructor(host: Host, files: StudentFiles, record: StudentRecord) {
+    this.#host = host
+    this.#files = files
+    this.record = record
+  }
+
+  /** Runs `work` after all that was asked for before. */
+  use<T>(work: (lab: StudentLab) => Promise<T> | T): Promise<T> {
+    this.#usedAtMs = Date.now()
+    return this.#inTurn(async () => {
+      if (this.#isClosed) throw new Error('the student has been removed, or the class has ended')
+      // The simulator is loaded with the first student.
+      const { StudentLab } = await import('./student-lab.ts')
+      this.#lab ??= await StudentLab.start(this.#host, this.#files, this.record)
+      return work(this.#lab)
+    })
+  }
+
+  /** The lab, without waiting for commands: for the page, forms and completion. */
+  async open(): Promise<StudentLab> {
+    this.#usedAtMs = Date.now()
+    return this.#lab ?? this.use((lab) => lab)
+  }
+
+  /** Saves a running cluster, and stops one that nobody has used for a while. */
+  maintain(nowMs: number): Promise<void> {
+    return this.#inTurn(async () => {
+      if (nowMs - this.#usedAtMs > stopAfterIdleMs) await this.#stop()
+      else await this.#lab?.saveIfIdle()
+    })
+  }
+
+  close(): Promise<void> {
+    return this.#inTurn(() => {
+      this.#isClosed = true
+      return this.#stop()
+    })
+  }
+
+  async delete(): Promise<void> {
+    await this.close()
+    const { deleteInstallation } = await import('./installation.ts')
+    await this.#files.deleteRecord(this.record.identity)
+    await this.#files.deleteCluster(this.record.clusterId)
+    await deleteInstallation(this.#host, this.record.clusterId)
+  }
+
+  async #stop(): Promise<void> {
+    const lab = this.#lab
+    this.#lab = undefined
+    await lab?.stop()
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    this.waitingCount += 1
+    const result = this.#lastCall.then(work).finally(() => {
+      this.waitingCount -= 1
+    })
+    this.#lastCall = result.catch(() => {})
+    return result
+  }
+}

@@ -1,0 +1,160 @@
+import { notice } from '../../classroom/notices.ts'
+import { practiceCluster, type StartingState, type Student } from '../../classroom/student.ts'
+import { newClusterId, type StudentFiles, type StudentRecord } from '../../classroom/student-files.ts'
+import { StudentOutbox } from '../../classroom/student-outbox.ts'
+import type { DispatchServices } from '../../core/events.ts'
+import type { Language } from '../../core/language.ts'
+import { CardStage } from '../../core/outbox.ts'
+import type { Preferences } from '../../core/services.ts'
+import { type LabState, labState } from '../../simulator/lab-state.ts'
+import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
+import type { RunningSim } from '../../simulator/sim.ts'
+import { deleteInstallation, type Host, type Installation, startInstallation } from './installation.ts'
+import { changeHardware, startSimulation } from './simulation.ts'
+
+/** A student's simulated cluster and the installation that manages it, while they run. `Seat` makes one call at a time. */
+export class StudentLab {
+  readonly #host: Host
+  readonly #files: StudentFiles
+  readonly #record: StudentRecord
+  readonly #outbox: StudentOutbox
+  #sim!: RunningSim
+  #installation!: Installation
+  /** The command that resets a cluster still runs in the old installation, which is therefore closed after it. */
+  readonly #replaced: { installation: Installation; clusterId: string }[] = []
+
+  private constructor(host: Host, files: StudentFiles, record: StudentRecord) {
+    this.#host = host
+    this.#files = files
+    this.#record = record
+    this.#outbox = new StudentOutbox(record.identity, host.runtime)
+  }
+
+  static async start(host: Host, files: StudentFiles, record: StudentRecord): Promise<StudentLab> {
+    const lab = new StudentLab(host, files, record)
+    lab.#sim = await lab.#loadCluster()
+    try {
+      await lab.#startInstallation()
+    } catch (error) {
+      await lab.#sim.close()
+      throw error
+    }
+    return lab
+  }
+
+  get services(): DispatchServices {
+    return this.#installation.services
+  }
+
+  get sim(): RunningSim {
+    return this.#sim
+  }
+
+  get #language(): Language {
+    return this.#record.chosenLanguage ?? this.#record.chatLanguage
+  }
+
+  state = (): LabState => labState(this.#sim.cluster)
+
+  readonly student: Student = {
+    progress: () => structuredClone(this.#record.progress),
+    saveProgress: (progress) => this.#update({ progress }),
+    cluster: {
+      proxmox: () => this.services.clusters.get(practiceCluster),
+      nodes: () => this.#sim.cluster.nodes.map(({ name, power, network }) => ({ name, power, network })),
+      reset: (state) => this.#reset(state),
+      change: (change) => changeHardware(this.#sim.cluster, change),
+      speed: () => this.#sim.cluster.clock.speed,
+      setSpeed: (speed) => this.#sim.cluster.clock.setSpeed(speed),
+    },
+  }
+
+  readonly #preferences: Preferences = {
+    language: async () => this.#language,
+    setLanguage: (_identity, chosenLanguage) => this.#update({ chosenLanguage }),
+  }
+
+  /** Handles a line or a click of the student. */
+  async handle(chatLanguage: Language, work: (services: DispatchServices) => Promise<void>): Promise<void> {
+    if (chatLanguage !== this.#record.chatLanguage) await this.#update({ chatLanguage })
+    await work(this.services)
+    await this.#deleteReplaced()
+    if (this.#installation.language === this.#language) return
+    // A worker reads the language of incidents when it starts. Its jobs go on afterwards.
+    await this.#installation.stopWorker()
+    await this.#installation.close()
+    await this.#startInstallation()
+  }
+
+  async saveIfIdle(): Promise<void> {
+    if (isIdle(this.#sim.cluster)) await this.#files.saveCluster(this.#record.clusterId, saveCluster(this.#sim))
+  }
+
+  /** Running tasks are brought to their end first. Their jobs find the results at the next start. */
+  async stop(): Promise<void> {
+    try {
+      await this.#installation.stopWorker()
+      await settle(this.#sim.cluster)
+      await this.saveIfIdle()
+    } finally {
+      await this.#installation.close()
+      await this.#outbox.close()
+      await this.#sim.close()
+    }
+  }
+
+  async #update(change: Partial<StudentRecord>): Promise<void> {
+    await this.#files.saveRecord({ ...this.#record, ...change })
+    Object.assign(this.#record, change)
+  }
+
+  async #loadCluster(): Promise<RunningSim> {
+    const { clusterId, startingState, identity } = this.#record
+    try {
+      return await restoreCluster(await this.#files.readCluster(clusterId))
+    } catch (error) {
+      const { code, syscall, message } = error as NodeJS.ErrnoException
+      if (code === 'ENOENT') return startSimulation(startingState)
+      // A machine that is out of ports or open files says nothing about the saved cluster.
+      if (syscall) throw error
+      this.#host.runtime.log.warn({ clusterId, error: message }, 'a saved practice cluster cannot be read')
+    }
+    const language = this.#language
+    const message = notice('cluster-lost', language)
+    await this.#outbox.put({ key: `lost-${clusterId}`, target: identity, language, message, order: CardStage.final })
+    await this.#update({ clusterId: newClusterId() })
+    await deleteInstallation(this.#host, clusterId)
+    return startSimulation(startingState)
+  }
+
+  async #startInstallation(): Promise<void> {
+    this.#installation = await startInstallation({
+      host: this.#host,
+      record: this.#record,
+      sim: this.#sim,
+      language: this.#language,
+      outbox: this.#outbox,
+      services: { student: this.student, preferences: this.#preferences },
+    })
+  }
+
+  async #reset(startingState: StartingState): Promise<void> {
+    const old = { sim: this.#sim, installation: this.#installation, clusterId: this.#record.clusterId }
+    this.#sim = await startSimulation(startingState)
+    await old.installation.stopWorker()
+    await old.installation.endCards(notice('cluster-replaced', this.#language).title)
+    await old.sim.close()
+    await this.#update({ startingState, clusterId: newClusterId() })
+    await this.saveIfIdle()
+    await this.#startInstallation()
+    this.#replaced.push(old)
+  }
+
+  async #deleteReplaced(): Promise<void> {
+    for (const { installation, clusterId } of this.#replaced.splice(0)) {
+      await installation.close()
+      await deleteInstallation(this.#host, clusterId)
+      await this.#files.deleteCluster(clusterId)
+    }
+  }
+}

@@ -1,0 +1,81 @@
+import { ApiFault } from '../../chat/web/api-fault.ts'
+import type { ClassroomPorts } from '../../chat/web/classroom.ts'
+import type { WebPorts } from '../../chat/web/server.ts'
+import { conversationOf, isCourseChannel } from '../../classroom/conversation.ts'
+import { countPassed, lessonCount, progressTable } from '../../classroom/results.ts'
+import { complete } from '../../core/complete.ts'
+import { course } from '../../lessons/course.ts'
+import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
+import type { Registry } from './registry.ts'
+import type { Seat } from './seat.ts'
+
+const isOwnChannel = (identity: string, channel: string): boolean => conversationOf(identity) === `web:${channel}`
+const isPrivate = (channel: string): boolean => isCourseChannel(`web:${channel}`)
+
+/** Adds the course to the web chat. A student's channel is in no list, and nobody else reads or writes there, whatever their role. */
+export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { classroom: ClassroomPorts } {
+  return {
+    ...ports,
+    classroom: classroomPorts(registry),
+    listChannels: async () => (await ports.listChannels()).filter(({ name }) => !isPrivate(name)),
+    mayRead: async (identity, channel) =>
+      isPrivate(channel) ? isOwnChannel(identity, channel) : ports.mayRead(identity, channel),
+    mayWrite: (identity, channel) => !isPrivate(channel) || isOwnChannel(identity, channel),
+    async complete(ask) {
+      if (!isCourseChannel(ask.channel)) return ports.complete(ask)
+      const lab = await registry.seatOf(ask.identity)?.open()
+      if (!lab) return []
+      const language = (await lab.services.preferences.language(ask.identity)) ?? 'en'
+      const proxmox = lab.student.cluster.proxmox()
+      return complete(ask.text, lab.services.catalogue, { language, proxmox, may: () => true, most: 20 })
+    },
+  }
+}
+
+/** The web chat of `quorum class`: people join with a PIN, and students have no channel but their own. */
+export function withJoining(ports: WebPorts, registry: Registry, keys: ClassKeys): WebPorts {
+  const coursePorts = withCourse(ports, registry)
+  return {
+    ...coursePorts,
+    classroom: { ...coursePorts.classroom, invitation: { url: `${ports.publicUrl}/join`, pin: keys.pin } },
+    admit: (applicant) => admit(applicant, keys, registry),
+    mayWrite: (identity, channel) =>
+      isOwnChannel(identity, channel) || (identity === teacherIdentity && !isPrivate(channel)),
+  }
+}
+
+function classroomPorts(registry: Registry): ClassroomPorts {
+  async function requireSeat(identity: string): Promise<Seat> {
+    if (!registry.isOpen) throw new ApiFault('class-elsewhere')
+    const seat = registry.seatOf(identity)
+    if (!seat || !(await registry.mayStudy(identity))) throw new ApiFault('not-started')
+    return seat
+  }
+  return {
+    async member(identity) {
+      const { name, personalPin } = registry.seatOf(identity)?.record ?? {}
+      const channel = conversationOf(identity).slice('web:'.length)
+      return {
+        channel,
+        name,
+        personalPin,
+        mayStudy: await registry.mayStudy(identity),
+        isTeacher: await registry.isTeacher(identity),
+      }
+    },
+    async lab(identity, language) {
+      const seat = await requireSeat(identity)
+      const state = (await seat.open()).state()
+      const { progress, chosenLanguage = language } = seat.record
+      const lesson = course.view(progress, chosenLanguage)
+      return { ...state, course: { lesson, passedCount: countPassed(progress), lessonCount } }
+    },
+    cluster: async (identity) => (await (await requireSeat(identity)).open()).student.cluster,
+    roster(language) {
+      if (!registry.isOpen) throw new ApiFault('class-elsewhere')
+      const students = registry.students()
+      const personalPins = students.flatMap(({ name, personalPin }) => (personalPin ? [[name, personalPin]] : []))
+      return { size: registry.size, table: progressTable(students, language), personalPins }
+    },
+  }
+}

@@ -1,0 +1,57 @@
+import type { Context, Hono } from 'hono'
+import { z } from 'zod'
+import { type Language, spoken } from '../../core/language.ts'
+import { ApiFault, localesOf } from './api-fault.ts'
+import type { CourseState, Invitation, Member, Roster } from './page/wire.ts'
+import { readBody, readQuery, requests } from './requests.ts'
+import type { Signed } from './session.ts'
+
+export interface ClassroomPorts {
+  /** Only `quorum class` has one. */
+  invitation?: Invitation
+  member(identity: string): Promise<Member>
+  /** The student's cluster as GET /api/lab describes one, and the open lesson. */
+  lab(identity: string, language: Language): Promise<{ course: CourseState }>
+  cluster(identity: string): Promise<{
+    nodes(): { name: string }[]
+    change(change: { kind: `${'cut' | 'restore'}-${'power' | 'network'}`; node: string }): void
+    setSpeed(speed: number): void
+  }>
+  roster(language: Language): Roster
+}
+
+const person = requests.message.pick({ user: true })
+const nodeChange = z.union([
+  z.object({ power: z.enum(['on', 'off']) }).transform(({ power }) => power),
+  z.object({ network: z.enum(['up', 'cut']) }).transform(({ network }) => network),
+])
+const changeKinds = { off: 'cut-power', on: 'restore-power', cut: 'cut-network', up: 'restore-network' } as const
+/** A faster clock would take the processor from the rest of the class. */
+const clockChange = z.object({ speed: z.number().min(1).max(50) })
+
+const identityOf = (c: Context<Signed>): string => readQuery(c, person).user
+const languageOf = (c: Context): Language => spoken(...localesOf(c)) ?? 'en'
+
+/** What the page shows of the course. No route names a student: each one is about the person who asks. */
+export function classroomRoutes(app: Hono<Signed>, classroom: ClassroomPorts): void {
+  app.get('/api/classroom', async (c) => c.json(await classroom.member(identityOf(c))))
+  app.get('/api/classroom/lab', async (c) => c.json(await classroom.lab(identityOf(c), languageOf(c))))
+  app.post('/api/classroom/lab/nodes/:node', async (c) => {
+    const node = c.req.param('node')
+    const kind = changeKinds[await readBody(c, nodeChange)]
+    const cluster = await classroom.cluster(identityOf(c))
+    if (!cluster.nodes().some(({ name }) => name === node)) throw new ApiFault('not-found')
+    cluster.change({ kind, node })
+    return c.json({})
+  })
+  app.post('/api/classroom/lab/clock', async (c) => {
+    const { speed } = await readBody(c, clockChange)
+    const cluster = await classroom.cluster(identityOf(c))
+    cluster.setSpeed(speed)
+    return c.json({})
+  })
+  app.get('/api/classroom/students', async (c) => {
+    if (!(await classroom.member(identityOf(c))).isTeacher) throw new ApiFault('not-a-teacher')
+    return c.json({ ...classroom.roster(languageOf(c)), invitation: classroom.invitation })
+  })
+}

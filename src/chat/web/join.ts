@@ -1,0 +1,133 @@
+import { getConnInfo } from '@hono/node-server/conninfo'
+import { type Context, Hono } from 'hono'
+import { type Bilingual, fill, type Language, spoken } from '../../core/language.ts'
+import { escaped, plainPage } from '../../http/plain-page.ts'
+import { localesOf } from './api-fault.ts'
+import { formHeaders, type Sessions, sessionCookie, setSessionCookie } from './sign-in.ts'
+
+export interface Applicant {
+  name: string
+  pin: string
+  language: Language
+}
+
+export type Admission = { identity: string } | { refused: keyof typeof en.refusals; limit?: number }
+
+export type Admit = (applicant: Applicant) => Promise<Admission>
+
+const en = {
+  title: 'Join the class',
+  name: 'Your name',
+  pin: 'PIN',
+  note: 'The first time, use the PIN of the class. To return, use your personal PIN.',
+  join: 'Join',
+  teach: 'Open the class as its teacher',
+  otherLanguage: '<a href="?language=es" lang="es">Español</a>',
+  refusals: {
+    'wrong-pin': 'This PIN is wrong. Ask your teacher for it.',
+    'bad-name': 'Write a name of 1 to {limit} characters.',
+    'name-taken':
+      'This name is in the class already. If it is you, enter your personal PIN: your teacher has it too. Otherwise add your last name.',
+    'class-full': 'The class is full: it has room for {limit} students. Ask your teacher to free a place.',
+    'too-many-tries': 'Too many wrong PINs. Wait a minute, then try again.',
+    starting: 'The class is starting. Try again in ten seconds.',
+  },
+}
+
+const texts: Bilingual<typeof en> = {
+  en,
+  es: {
+    title: 'Entrar a la clase',
+    name: 'Tu nombre',
+    pin: 'PIN',
+    note: 'La primera vez, usa el PIN de la clase. Para volver, usa tu PIN personal.',
+    join: 'Entrar',
+    teach: 'Abrir la clase como docente',
+    otherLanguage: '<a href="?language=en" lang="en">English</a>',
+    refusals: {
+      'wrong-pin': 'Este PIN es incorrecto. Pídeselo a tu docente.',
+      'bad-name': 'Escribe un nombre de 1 a {limit} caracteres.',
+      'name-taken':
+        'Este nombre ya está en la clase. Si eres tú, escribe tu PIN personal: tu docente también lo tiene. Si no, agrega tu apellido.',
+      'class-full': 'La clase está llena: tiene cupo para {limit} estudiantes. Pide a tu docente que libere un cupo.',
+      'too-many-tries': 'Demasiados PIN incorrectos. Espera un minuto e inténtalo otra vez.',
+      starting: 'La clase está iniciando. Inténtalo otra vez en diez segundos.',
+    },
+  },
+}
+
+const statuses = {
+  'wrong-pin': 403,
+  'bad-name': 400,
+  'name-taken': 409,
+  'class-full': 409,
+  'too-many-tries': 429,
+  starting: 503,
+} as const
+
+const wrongPinsPerMinute = 10
+
+/** `/join` asks students for a name and a PIN. `/teach?key=…` is the teacher's link. Both open a session of the web chat. */
+export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | undefined): Hono {
+  const app = new Hono()
+  const admitFrom = limitWrongPins(admit)
+  app.get('/', async (c, next) => ((await sessions.who(sessionCookie(c, publicUrl))) ? next() : c.redirect('join')))
+  app.get('/join', (c) => c.body(joinPage(languageOf(c), '', ''), 200, formHeaders))
+  app.get('/teach', (c) => c.body(teachPage(languageOf(c), c.req.query('key') ?? ''), 200, formHeaders))
+  app.post('/join', async (c) => {
+    const { name = '', pin = '' } = await c.req.parseBody()
+    const language = languageOf(c)
+    const applicant = { name: String(name), pin: String(pin), language }
+    const admission = await admitFrom(getConnInfo(c).remote.address ?? '', applicant)
+    if ('refused' in admission) {
+      const alert = `<p role="alert">${fill(texts[language].refusals[admission.refused], admission)}</p>`
+      return c.body(joinPage(language, applicant.name, alert), statuses[admission.refused], formHeaders)
+    }
+    setSessionCookie(c, await sessions.open(admission.identity), publicUrl)
+    return c.redirect(`./?language=${language}`, 303)
+  })
+  return app
+}
+
+/** Each address is counted by itself, so that a student who guesses keeps nobody else out. */
+function limitWrongPins(admit: Admit): (address: string, applicant: Applicant) => Promise<Admission> {
+  const wrongCounts = new Map<string, number>()
+  let countedSinceMs = 0
+  return async (address, applicant) => {
+    if (Date.now() - countedSinceMs > 60_000) {
+      wrongCounts.clear()
+      countedSinceMs = Date.now()
+    }
+    const wrongCount = wrongCounts.get(address) ?? 0
+    if (wrongCount >= wrongPinsPerMinute) return { refused: 'too-many-tries' }
+    const admission = await admit(applicant)
+    if ('refused' in admission && admission.refused === 'wrong-pin') wrongCounts.set(address, wrongCount + 1)
+    return admission
+  }
+}
+
+const languageOf = (c: Context): Language => spoken(c.req.query('language'), ...localesOf(c)) ?? 'en'
+
+function joinPage(language: Language, name: string, alertHtml: string): string {
+  const say = texts[language]
+  const body = `${alertHtml}
+<form method="post" action="join?language=${language}">
+<label for="name">${say.name}</label>
+<input id="name" name="name" value="${escaped(name)}" autocomplete="name" required>
+<label for="pin">${say.pin}</label>
+<input id="pin" name="pin" inputmode="numeric" autocomplete="off" aria-describedby="note" required>
+<p class="note" id="note">${say.note}</p>
+<button type="submit">${say.join}</button>
+</form>
+<p>${say.otherLanguage}</p>`
+  return plainPage({ language, title: say.title, body })
+}
+
+function teachPage(language: Language, key: string): string {
+  const say = texts[language]
+  const body = `<form method="post" action="join?language=${language}">
+<input type="hidden" name="pin" value="${escaped(key)}">
+<button type="submit">${say.join}</button>
+</form>`
+  return plainPage({ language, title: say.teach, body })
+}

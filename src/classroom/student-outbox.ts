@@ -1,0 +1,29 @@
+import type { Card } from '../core/outbox.ts'
+import type { Identity } from '../core/roles.ts'
+import { BullOutbox } from '../messaging/outbox.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+import { conversationOf } from './conversation.ts'
+
+/** The only way out of a student's lab. Whomever a card is addressed to, it reaches that student and nobody else. */
+export class StudentOutbox extends BullOutbox {
+  readonly #student: Identity
+
+  constructor(student: Identity, { queueRedis, prefix, seal }: { queueRedis: Redis; prefix: string; seal: Seal }) {
+    super(queueRedis, prefix, seal)
+    this.#student = student
+  }
+
+  override put({ onlyTo, origin, ...card }: Card): Promise<boolean> {
+    const own = { ...card, target: conversationOf(this.#student), student: this.#student }
+    return super.put(isAnswerToCommand(card) ? withoutThread(own) : own)
+  }
+}
+
+const isAnswerToCommand = ({ key }: Card): boolean => /^c-\w+$/.test(key)
+
+/** A course that is followed by its buttons would otherwise take place in the thread of its first card. */
+function withoutThread({ thread, ...card }: Card): Card {
+  const { thread: _, ...message } = card.message
+  return { ...card, message }
+}
