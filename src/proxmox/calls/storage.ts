@@ -6,6 +6,7 @@ import {
   type Scan,
   StorageActiveReply,
   StorageConfigReply,
+  StorageHistoryReply,
   type StorageState,
   scanReply,
   UrlFactsReply,
@@ -33,6 +34,9 @@ export const storageReads = ({ api, read }: Client) => ({
       throw error
     }
   },
+  /** Its usage during the last month, oldest first. */
+  storageHistory: (node: string, storage: string, o?: CallOptions) =>
+    read(StorageHistoryReply, storageAt(api(o), node, storage).rrddata.$get({ timeframe: 'month' })),
   volumeGroups: (node: string, o?: CallOptions) => read(VolumeGroupsReply, api(o).nodes.$(node).disks.lvm.$get()),
   zfsPool: (node: string, pool: string, o?: CallOptions) =>
     read(ZfsPoolReply, api(o).nodes.$(node).disks.zfs.$(pool).$get()),

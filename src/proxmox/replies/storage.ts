@@ -147,3 +147,18 @@ export const scanReply = (what: Scan): z.ZodType<string[]> =>
   z
     .array(z.looseObject({ [names[what]]: z.string() }))
     .transform((rows) => [...new Set(rows.map((row) => String(row[names[what]])))])
+
+export interface StorageSample {
+  atSeconds: number
+  usedBytes: number
+  totalBytes: number
+}
+
+/** `rrddata` of a storage, without the rows of times at which nothing was measured. */
+export const StorageHistoryReply: z.ZodType<StorageSample[]> = z
+  .array(z.object({ time: Num, used: Num.catch(0), total: Num.catch(0) }))
+  .transform((rows) =>
+    rows
+      .filter(({ total }) => total > 0)
+      .map(({ time, used, total }) => ({ atSeconds: time, usedBytes: used, totalBytes: total })),
+  )
