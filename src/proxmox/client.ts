@@ -2,6 +2,7 @@ import { proxmoxApi } from 'proxmox-api'
 import type { Api, Client } from './api.ts'
 import { accessReads, accessWrites } from './calls/access.ts'
 import { backupReads, backupWrites } from './calls/backup.ts'
+import { cephReads, cephRootWrites, cephWrites } from './calls/ceph.ts'
 import { clusterReads, clusterWrites } from './calls/cluster.ts'
 import { guestReads, guestWrites } from './calls/guest.ts'
 import { haReads, haWrites } from './calls/ha.ts'
@@ -66,11 +67,18 @@ export function createProxmoxAccess(options: ProxmoxOptions): ProxmoxAccess {
 /** A client for the calls that Proxmox allows only to root@pam. */
 export function createProxmoxRoot(options: ProxmoxOptions): ProxmoxRoot {
   const { client, reads } = start(options)
-  return { ...reads, ...writesOf(client), ...rootWrites(client), logIn: (o) => logIn(reads, o) }
+  return {
+    ...reads,
+    ...writesOf(client),
+    ...rootWrites(client),
+    ...cephRootWrites(client),
+    logIn: (o) => logIn(reads, o),
+  }
 }
 
 const writesOf = (client: Client) => ({
   ...backupWrites(client),
+  ...cephWrites(client),
   ...clusterWrites(client),
   ...guestWrites(client),
   ...haWrites(client),
@@ -127,6 +135,7 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
     capabilities: () => capabilities.get(),
     ...accessReads(client),
     ...backupReads(client),
+    ...cephReads(client),
     ...cluster,
     resources: async (o?: CallOptions) => missingStatistics.fill(await cluster.resources(o), o),
     ...guestReads(client),

@@ -10,6 +10,7 @@
 import type { Secret } from '../core/secret.ts'
 import type { accessReads, accessWrites } from './calls/access.ts'
 import type { backupReads, backupWrites } from './calls/backup.ts'
+import type { cephReads, cephRootWrites, cephWrites } from './calls/ceph.ts'
 import type { clusterReads, clusterWrites } from './calls/cluster.ts'
 import type { guestReads, guestWrites } from './calls/guest.ts'
 import type { haReads, haWrites } from './calls/ha.ts'
@@ -21,6 +22,8 @@ import type { nodeReads } from './find-nodes.ts'
 import type { Version } from './replies/cluster.ts'
 
 export type * from './replies/access.ts'
+export type * from './replies/ceph.ts'
+export type * from './replies/ceph-status.ts'
 export type * from './replies/cluster.ts'
 export type * from './replies/guest.ts'
 export type * from './replies/ha.ts'
@@ -71,6 +74,7 @@ export interface Capabilities {
 export interface Proxmox
   extends ReturnType<typeof accessReads>,
     ReturnType<typeof backupReads>,
+    ReturnType<typeof cephReads>,
     ReturnType<typeof clusterReads>,
     ReturnType<typeof guestReads>,
     ReturnType<typeof haReads>,
@@ -91,6 +95,7 @@ export interface Proxmox
 export interface ProxmoxWriter
   extends Proxmox,
     ReturnType<typeof backupWrites>,
+    ReturnType<typeof cephWrites>,
     ReturnType<typeof clusterWrites>,
     ReturnType<typeof guestWrites>,
     ReturnType<typeof haWrites>,
@@ -99,7 +104,7 @@ export interface ProxmoxWriter
     ReturnType<typeof taskWrites> {}
 
 /** Acts as root@pam, with a ticket. Only a worker started with `--root` has the password for it. */
-export interface ProxmoxRoot extends ProxmoxWriter, ReturnType<typeof rootWrites> {
+export interface ProxmoxRoot extends ProxmoxWriter, ReturnType<typeof rootWrites>, ReturnType<typeof cephRootWrites> {
   /** Whether the password is right; other failures are thrown. */
   logIn(o?: CallOptions): Promise<'in' | 'wrong-password' | 'second-factor'>
   close(): Promise<void>

@@ -67,10 +67,16 @@ export const DisksReply = z.array(
       used: Text.optional(),
       health: z.string().default('UNKNOWN'),
       wearout: z.unknown().optional(),
+      osdid: Num.default(-1),
+      'osdid-list': z.array(Num).optional(),
     })
     // `wearout` is the remaining life in percent, or a text such as `N/A`.
-    .transform(({ wearout, ...disk }) =>
-      present({ ...disk, lifeLeft: typeof wearout === 'number' ? wearout : undefined }),
+    .transform(({ wearout, osdid, 'osdid-list': osdIds = [osdid], ...disk }) =>
+      present({
+        ...disk,
+        osdIds: osdIds.filter((id) => id >= 0),
+        lifeLeft: typeof wearout === 'number' ? wearout : undefined,
+      }),
     ),
 )
 

@@ -1,0 +1,111 @@
+import type { Reply } from '../answer.ts'
+import { type Api, type Client, send, startTask } from '../api.ts'
+import { PveError } from '../errors.ts'
+import type { CallOptions, Params } from '../port.ts'
+import {
+  CephConfigReply,
+  CephFlagsReply,
+  CephManagersReply,
+  CephMonitorsReply,
+  CephOsdDevicesReply,
+  CephOsdsReply,
+  CephPoolsReply,
+  CephSafetyReply,
+  CephVersionsReply,
+} from '../replies/ceph.ts'
+import { type CephState, type CephStatus, CephStatusReply } from '../replies/ceph-status.ts'
+
+type SafetyQuestion = { service: 'osd' | 'mon'; id: string | number; action: 'stop' | 'destroy' }
+
+export const cephReads = ({ api, read }: Client) => ({
+  /** Ceph as one node sees it, with the status if it runs. */
+  cephState: (node: string, o?: CallOptions) => stateOf(read(CephStatusReply, api(o).nodes.$(node).ceph.status.$get())),
+  /** The same from whichever node answers: `not-installed` says nothing about the others. */
+  clusterCephState: (o?: CallOptions) => stateOf(read(CephStatusReply, api(o).cluster.ceph.status.$get())),
+  /** The version by node, also without Ceph or its quorum. A node that was just installed may be missing. */
+  cephVersions: (o?: CallOptions) => read(CephVersionsReply, api(o).cluster.ceph.metadata.$get({ scope: 'versions' })),
+  /** The section `global` of ceph.conf: `public_network`, `osd_pool_default_size`, … It needs no quorum. */
+  cephConfig: (node: string, o?: CallOptions) => read(CephConfigReply, api(o).nodes.$(node).ceph.cfg.raw.$get()),
+  /** All monitors of the cluster. It needs no quorum. */
+  cephMonitors: (node: string, o?: CallOptions) => read(CephMonitorsReply, api(o).nodes.$(node).ceph.mon.$get()),
+  cephManagers: (node: string, o?: CallOptions) => read(CephManagersReply, api(o).nodes.$(node).ceph.mgr.$get()),
+  /** All OSDs of the cluster. Without an active manager it fails with `got timeout`. */
+  cephOsds: (node: string, o?: CallOptions) => read(CephOsdsReply, api(o).nodes.$(node).ceph.osd.$get()),
+  /** The disks that an OSD had at its last start. */
+  cephOsdDevices: (node: string, osdId: number, o?: CallOptions) =>
+    read(CephOsdDevicesReply, api(o).nodes.$(node).ceph.osd.$(osdId).metadata.$get()),
+  cephPools: (node: string, o?: CallOptions) =>
+    read(
+      CephPoolsReply,
+      callPools(api(o), node, (pools) => pools.$get()),
+    ),
+  /** The names of the flags that are set. */
+  cephFlags: (o?: CallOptions) => read(CephFlagsReply, api(o).cluster.ceph.flags.$get()),
+  /** Ceph's own verdict on one daemon. It also calls an OSD that does not exist safe to stop. */
+  cephSafety: (node: string, question: SafetyQuestion, o?: CallOptions) =>
+    read(CephSafetyReply, api(o).nodes.$(node).ceph['cmd-safety'].$get(question)),
+})
+
+export const cephWrites = ({ api }: Client) => ({
+  /** A second call keeps the sizes and overwrites the networks, also those of a running cluster. */
+  initCeph: (node: string, params: Params, o?: CallOptions) => send(api(o).nodes.$(node).ceph.init.$post(params)),
+  /** The first monitor also starts a manager. Its task must end before the next starts, or there will be two clusters. */
+  createCephMonitor: (node: string, params: Params, o?: CallOptions) =>
+    startTask(api(o).nodes.$(node).ceph.mon.$(node).$post(params)),
+  createCephManager: (node: string, o?: CallOptions) => startTask(api(o).nodes.$(node).ceph.mgr.$(node).$post()),
+  /** The task ends OK for a pool that exists, and can fail and leave the pool behind. */
+  createCephPool: (node: string, params: Params, o?: CallOptions) =>
+    startTask(callPools(api(o), node, (pools) => pools.$post(params))),
+  setCephFlag: (flag: string, value: boolean, o?: CallOptions) =>
+    send(api(o).cluster.ceph.flags.$(flag).$put({ value })),
+  markOsdOut: (node: string, osdId: number, o?: CallOptions) =>
+    send(api(o).nodes.$(node).ceph.osd.$(osdId).out.$post()),
+  markOsdIn: (node: string, osdId: number, o?: CallOptions) => send(api(o).nodes.$(node).ceph.osd.$(osdId).in.$post()),
+  /** `service` is a daemon of that node, such as `osd.2` or `mon.pve1`. */
+  startCephService: (node: string, service: string, o?: CallOptions) =>
+    startTask(api(o).nodes.$(node).ceph.start.$post({ service })),
+  stopCephService: (node: string, service: string, o?: CallOptions) =>
+    startTask(api(o).nodes.$(node).ceph.stop.$post({ service })),
+})
+
+export const cephRootWrites = ({ api }: Client) => ({
+  /** The task ends some seconds before the OSD is up. */
+  createOsd: (node: string, params: Params, o?: CallOptions) => startTask(api(o).nodes.$(node).ceph.osd.$post(params)),
+  /** Proxmox requires it to be out and down, but does not look for other copies. The task ends OK even if the disk was not wiped. */
+  destroyOsd: (node: string, osdId: number, o?: CallOptions) =>
+    startTask(api(o).nodes.$(node).ceph.osd.$(osdId).$delete({ cleanup: true })),
+  wipeDisk: (node: string, devpath: string, o?: CallOptions) =>
+    startTask(api(o).nodes.$(node).disks.wipedisk.$put({ disk: devpath })),
+})
+
+const stateMessages = [
+  [/binary not installed/, 'not-installed'],
+  [/pveceph configuration not (?:initialized|enabled)/, 'not-initialized'],
+  [/rados_connect failed - No such file or directory/, 'no-monitor'],
+  [/got timeout|rados_connect failed - Connection timed out/, 'no-quorum'],
+] as const
+
+/** Proxmox tells how far Ceph is only through the errors of the status call. */
+async function stateOf(status: Promise<CephStatus>): Promise<CephState> {
+  try {
+    return { state: 'running', status: await status }
+  } catch (error) {
+    if (!(error instanceof PveError) || error.status !== 500) throw error
+    const known = stateMessages.find(([message]) => message.test(error.text))
+    if (!known) throw error
+    return { state: known[1] }
+  }
+}
+
+type Pools = ReturnType<Api['nodes']['$']>['ceph']['pool']
+
+/** In Proxmox VE 7.2 the path is `pools`. After 501 nothing has happened, so a write may be sent there too. */
+async function callPools(api: Api, node: string, call: (pools: Pools) => Promise<Reply>): Promise<Reply> {
+  const ceph = api.nodes.$(node).ceph as unknown as Record<'pool' | 'pools', Pools>
+  try {
+    return await call(ceph.pool)
+  } catch (error) {
+    if (error instanceof PveError && error.status === 501) return call(ceph.pools)
+    throw error
+  }
+}

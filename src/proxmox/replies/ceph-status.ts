@@ -1,0 +1,112 @@
+import { z } from 'zod'
+import { Flag, Num, Text } from './parse.ts'
+
+export type CephHealth = 'HEALTH_OK' | 'HEALTH_WARN' | 'HEALTH_ERR'
+
+export interface CephCheck {
+  /** `OSD_DOWN`, `PG_DEGRADED`, … */
+  code: string
+  severity: CephHealth
+  message: string
+  details: string[]
+  isMuted: boolean
+}
+
+/** Without an active manager, the figures about placement groups, objects and space are the last ones that it reported. */
+export interface CephStatus {
+  fsid: string
+  health: CephHealth
+  checks: CephCheck[]
+  monitors: { name: string; isInQuorum: boolean }[]
+  hasActiveManager: boolean
+  osdCount: number
+  upOsdCount: number
+  inOsdCount: number
+  poolCount: number
+  pgCount: number
+  /** The placement groups by their states, such as `['active', 'clean']`. */
+  pgStates: { states: string[]; count: number }[]
+  objectCount: number
+  /** Copies of objects that are missing. */
+  degradedCopyCount: number
+  degradedRatio: number
+  /** Copies that exist and have to move to another OSD. */
+  misplacedCopyCount: number
+  misplacedRatio: number
+  recoveryBytesPerSecond: number
+  recoveryObjectsPerSecond: number
+  /** The stored data, counted once. The raw figures count every copy. */
+  dataBytes: number
+  rawUsedBytes: number
+  rawTotalBytes: number
+}
+
+/** How far Ceph is on a node. `no-quorum` also shows for some seconds during every election of the monitors. */
+export type CephState =
+  | { state: 'not-installed' | 'not-initialized' | 'no-monitor' | 'no-quorum' }
+  | { state: 'running'; status: CephStatus }
+
+const Health = z.enum(['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'])
+const Message = z.object({ message: z.string() }).transform(({ message }) => message)
+const Check = z.object({ severity: Health, summary: Message, detail: z.array(Message).default([]), muted: Flag })
+
+/** Ceph leaves out the figures that are zero. */
+const Figure = Num.default(0)
+
+const PgMap = z.object({
+  pgs_by_state: z.array(z.object({ state_name: z.string(), count: Num })).default([]),
+  num_pgs: Figure,
+  num_pools: Figure,
+  num_objects: Figure,
+  degraded_objects: Figure,
+  degraded_ratio: Figure,
+  misplaced_objects: Figure,
+  misplaced_ratio: Figure,
+  recovering_bytes_per_sec: Figure,
+  recovering_objects_per_sec: Figure,
+  data_bytes: Figure,
+  bytes_used: Figure,
+  bytes_total: Figure,
+})
+
+export const CephStatusReply: z.ZodType<CephStatus> = z
+  .object({
+    fsid: z.string(),
+    health: z.object({ status: Health, checks: z.record(z.string(), Check).default({}) }),
+    quorum_names: z.array(Text),
+    monmap: z.object({ mons: z.array(z.object({ name: Text })) }),
+    mgrmap: z.object({ available: Flag }),
+    osdmap: z.object({ num_osds: Num, num_up_osds: Num, num_in_osds: Num }),
+    pgmap: PgMap,
+  })
+  .transform(({ fsid, health, quorum_names, monmap, mgrmap, osdmap, pgmap }) => ({
+    fsid,
+    health: health.status,
+    checks: Object.entries(health.checks)
+      .map(([code, { severity, summary, detail, muted }]) => ({
+        code,
+        severity,
+        message: summary,
+        details: detail,
+        isMuted: muted,
+      }))
+      .sort((a, b) => a.code.localeCompare(b.code)),
+    monitors: monmap.mons.map(({ name }) => ({ name, isInQuorum: quorum_names.includes(name) })),
+    hasActiveManager: mgrmap.available,
+    osdCount: osdmap.num_osds,
+    upOsdCount: osdmap.num_up_osds,
+    inOsdCount: osdmap.num_in_osds,
+    poolCount: pgmap.num_pools,
+    pgCount: pgmap.num_pgs,
+    pgStates: pgmap.pgs_by_state.map(({ state_name, count }) => ({ states: state_name.split('+'), count })),
+    objectCount: pgmap.num_objects,
+    degradedCopyCount: pgmap.degraded_objects,
+    degradedRatio: pgmap.degraded_ratio,
+    misplacedCopyCount: pgmap.misplaced_objects,
+    misplacedRatio: pgmap.misplaced_ratio,
+    recoveryBytesPerSecond: pgmap.recovering_bytes_per_sec,
+    recoveryObjectsPerSecond: pgmap.recovering_objects_per_sec,
+    dataBytes: pgmap.data_bytes,
+    rawUsedBytes: pgmap.bytes_used,
+    rawTotalBytes: pgmap.bytes_total,
+  }))
