@@ -1,4 +1,5 @@
 import type { Proxmox } from 'proxmox-api'
+import type { WebSocket } from 'undici'
 import type { z } from 'zod'
 import type { Reply } from './answer.ts'
 import type { RequestOptions } from './engine.ts'
@@ -42,6 +43,7 @@ export const guestAt = (api: Api, { node, kind, vmid }: GuestRef): Vm => api.nod
 export interface Client {
   /** The API for one call. */
   api(o?: RequestOptions): Api
+  openSocket(endpoint: string, pathWithQuery: string): Promise<WebSocket>
   /** Parses the answer to a call that changes nothing. `select` also gives access to what Proxmox sends in addition to the data. */
   read<T>(schema: z.ZodType<T>, call: Promise<Reply>, select?: (reply: Reply) => unknown): Promise<T>
 }

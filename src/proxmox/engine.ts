@@ -1,4 +1,5 @@
 import type { ApiRequestable } from 'proxmox-api'
+import type { WebSocket } from 'undici'
 import { type Reply, readAnswer } from './answer.ts'
 import { type Auth, type Credentials, createCredentials, removeSecrets, type Session } from './credentials.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
@@ -70,6 +71,11 @@ export class Engine {
     } finally {
       deadline.end()
     }
+  }
+
+  async openSocket(endpoint: string, pathWithQuery: string): Promise<WebSocket> {
+    const session = await this.#credentials.session()
+    return this.#transport.openSocket(`${endpoint}${apiPath}${pathWithQuery}`, session.headers('GET'))
   }
 
   close(): Promise<void> {

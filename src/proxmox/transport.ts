@@ -1,4 +1,4 @@
-import { Agent, type buildConnector } from 'undici'
+import { Agent, type buildConnector, WebSocket } from 'undici'
 import { LostJob } from '../core/errors.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
 import type { Endpoints, Preference } from './endpoints.ts'
@@ -32,6 +32,8 @@ export interface Transport {
    * caller's signal.
    */
   send(outgoing: Outgoing, deadline: Deadline, preference?: Preference): Promise<Answer>
+  /** Its certificate is verified like that of any request. */
+  openSocket(url: string, headers: Record<string, string>): WebSocket
   close(): Promise<void>
 }
 
@@ -104,6 +106,7 @@ export function createTransport(o: {
 
   return {
     send,
+    openSocket: (url, headers) => new WebSocket(url, { protocols: ['binary'], headers, dispatcher: writeAgent }),
     async close() {
       await Promise.all([readAgent.destroy(), writeAgent.destroy()])
     },

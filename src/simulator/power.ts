@@ -5,6 +5,7 @@
 import type { GuestProcess } from './model/guests.ts'
 import { sidOf } from './model/guests.ts'
 import { isHaManaged } from './model/ha.ts'
+import { bootNewestKernel } from './model/packages.ts'
 import type { SimCluster, SimNode } from './model.ts'
 import { clusterNodes, emit, isRunning, viewOf } from './model.ts'
 import { rememberGuests, rememberNode, rememberTasks } from './stats.ts'
@@ -69,6 +70,7 @@ export function powerOn(sim: SimCluster, node: SimNode) {
   delete node.offBy
   node.bootedAt = sim.clock.now()
   node.services.clear()
+  bootNewestKernel(node)
   emit(sim, { kind: 'power', node })
   const { bootedAt } = node
   const isStill = (power: string) => node.power === power && node.bootedAt === bootedAt

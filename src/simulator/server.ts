@@ -2,10 +2,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { WebSocketServer } from 'ws'
 import { type Api, dispatch, identify } from './dispatch.ts'
 import { PveFault } from './fault.ts'
 import type { Credentials } from './login.ts'
 import { isRunning, type NodeCertificate, type SimNode } from './model.ts'
+import { connectTerminal } from './terminal/termproxy.ts'
 import { checkMethod, type Format, parseTarget, readParams, sendFault, sendReply } from './wire.ts'
 
 /** pveproxy closes idle connections after this long. */
@@ -73,12 +76,22 @@ export async function startNodeServer(
   return listener
 }
 
+/** `closeAllConnections` leaves WebSockets open. */
+const upgradedSockets = new WeakMap<Server, Set<Duplex>>()
+
 function makeServer(api: Api, node: () => SimNode): Server {
   const { certificate } = node()
   const server = createServer(
     { key: certificate.key, cert: chainOf(node()), keepAliveTimeout: IDLE_MS },
     (request, response) => void answer(api, node(), request, response),
   )
+  const sockets = new Set<Duplex>()
+  upgradedSockets.set(server, sockets)
+  server.on('upgrade', (request, socket, head) => {
+    sockets.add(socket)
+    socket.on('close', () => sockets.delete(socket))
+    void acceptWebSocket(api, node(), request, socket, head)
+  })
   // Clients that end the connection during the handshake.
   server.on('tlsClientError', () => {})
   return server
@@ -113,6 +126,7 @@ function stop(server: Server | undefined): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve())
     server.closeAllConnections()
+    for (const socket of upgradedSockets.get(server) ?? []) socket.destroy()
   })
 }
 
@@ -136,6 +150,28 @@ async function answer(api: Api, node: SimNode, request: IncomingMessage, respons
   } finally {
     // An unread body would block the connection.
     request.resume()
+  }
+}
+
+const webSockets = new WebSocketServer({ noServer: true, clientTracking: false })
+
+async function acceptWebSocket(
+  api: Api,
+  node: SimNode,
+  request: IncomingMessage,
+  socket: Duplex,
+  head: Buffer,
+): Promise<void> {
+  socket.on('error', () => socket.destroy())
+  try {
+    const { path, query } = parseTarget(request)
+    const call = { method: 'GET' as const, path: cleanPath(path), credentials: credentialsOf(request) }
+    await dispatch(api, node, call, await identify(api, node, call), await readParams(request, 'GET', query))
+    webSockets.handleUpgrade(request, socket, head, (client) =>
+      connectTerminal(node, query.get('vncticket') ?? '', client),
+    )
+  } catch (error) {
+    socket.end(`HTTP/1.1 ${error instanceof PveFault ? error.status : 500} Refused\r\n\r\n`)
   }
 }
 

@@ -14,6 +14,7 @@ import {
   UpdatesReply,
 } from '../replies/host.ts'
 import { AddressesReply, BridgesReply, NetworkReply } from '../replies/network.ts'
+import { InstalledPackagesReply } from '../replies/packages.ts'
 
 export const hostReads = ({ api, read }: Client) => ({
   hostStatus: (node: string, o?: CallOptions) => read(HostStatusReply, api(o).nodes.$(node).status.$get()),
@@ -48,6 +49,9 @@ export const hostReads = ({ api, read }: Client) => ({
   subscription: (node: string, o?: CallOptions) => read(SubscriptionReply, api(o).nodes.$(node).subscription.$get()),
   /** The updates that apt knew after its last refresh. Proxmox requires `Sys.Modify` for this. */
   updates: (node: string, o?: CallOptions) => read(UpdatesReply, api(o).nodes.$(node).apt.update.$get()),
+  /** Only the packages that `pveversion -v` lists, among them all kernels. It takes seconds. */
+  installedPackages: (node: string, o?: CallOptions) =>
+    read(InstalledPackagesReply, api(o).nodes.$(node).apt.versions.$get()),
   /** The MAC address for wake-on-LAN, if one is configured for the node. */
   wakeAddress: (node: string, o?: CallOptions) => read(NodeConfigReply, api(o).nodes.$(node).config.$get()),
 })

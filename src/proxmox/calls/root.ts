@@ -1,6 +1,7 @@
 import type { Secret } from '../../core/secret.ts'
 import { type Client, send, startTask } from '../api.ts'
 import type { CallOptions, Params } from '../port.ts'
+import { openTerminal, type TerminalProgram } from '../terminal.ts'
 
 export interface JoinRequest {
   /** The member where the joining host logs in as root. */
@@ -13,7 +14,8 @@ export interface JoinRequest {
 }
 
 /** The calls that Proxmox allows only to root@pam with its password. */
-export const rootWrites = ({ api }: Client) => ({
+export const rootWrites = ({ api, openSocket }: Client) => ({
+  openTerminal: (node: string, program: TerminalProgram) => openTerminal({ api, openSocket }, node, program),
   createCluster: (params: Params, o?: CallOptions) => startTask(api(o).cluster.config.$post(params)),
   joinCluster: ({ hostname, fingerprint, password, links }: JoinRequest, o?: CallOptions) => {
     const addresses = Object.fromEntries(links.map((address, i) => [`link${i}`, address]))

@@ -1,13 +1,16 @@
 /** A node's version, status, time and settings, and the commands that shut it down or wake it. */
 import { badParams, fail } from '../fault.ts'
+import { managerVersion, runningKernel } from '../model/packages.ts'
 import { nodeByName, type SimNode } from '../model.ts'
 import { powerOn, shutDown } from '../power.ts'
 import { sha1Hex } from '../random.ts'
 import type { Context, Routes } from '../router.ts'
 import { nodeFigures, noise } from '../stats.ts'
+import { routes as terminal } from '../terminal/termproxy.ts'
 import { readLines } from './node-tasks.ts'
 
 export const routes: Routes = {
+  ...terminal,
   'GET /version': version,
   'GET /nodes/{node}/version': version,
   'GET /nodes/{node}/status': status,
@@ -28,18 +31,18 @@ export const routes: Routes = {
   'GET /nodes/{node}/syslog': (ctx) => readLines(ctx, ctx.node.syslog),
 }
 
-function version({ sim }: Context) {
-  const { full, repoid } = sim.pve
+function version({ sim, node }: Context) {
+  const { repoid } = sim.pve
+  const full = managerVersion(sim, node)
   return { version: full, release: /^\d+\.\d+/.exec(full)?.[0] ?? full, repoid }
 }
 
-const KERNELS = { '7.2': '5.15.30-2-pve', '8.4': '6.8.12-9-pve', '9.2': '6.17.4-2-pve' }
 const BUILD = '#1 SMP PREEMPT_DYNAMIC'
 
 function status({ sim, node, now }: Context) {
   const { cpuModel, cpuVendor, cpuFlags, mhz, cores, cpus, sockets, machine } = node.hardware
   const { cpu, mem, maxmem, disk, maxdisk, uptime } = nodeFigures(sim, node)
-  const release = KERNELS[sim.pve.version]
+  const release = runningKernel(sim, node)
   return {
     uptime,
     cpu,
@@ -58,7 +61,7 @@ function status({ sim, node, now }: Context) {
     'boot-info': { mode: 'legacy-bios' },
     kversion: `Linux ${release} ${BUILD}`,
     'current-kernel': { sysname: 'Linux', machine: machine ?? 'x86_64', release, version: BUILD },
-    pveversion: `pve-manager/${sim.pve.full}/${sim.pve.repoid}`,
+    pveversion: `pve-manager/${managerVersion(sim, node)}/${sim.pve.repoid}`,
   }
 }
 

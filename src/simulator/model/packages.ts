@@ -1,0 +1,43 @@
+/** The packages of a node that differ from a new installation, and the kernel that it runs. */
+import type { SimCluster, SimNode } from '../model.ts'
+
+export interface PackageUpdate {
+  name: string
+  old: string
+  version: string
+  origin: string
+  /** Its script fails, it asks about a configuration file, or it conflicts with `proxmox-ve`. */
+  fault?: 'fails' | 'asks' | 'removes'
+}
+
+export interface UpdatedPackage extends PackageUpdate {
+  state: 'UnPacked' | 'HalfConfigured' | 'Installed'
+}
+
+const KERNELS = { '7.2': '5.15.30-2-pve', '8.4': '6.8.12-9-pve', '9.2': '6.17.4-2-pve' }
+
+export const runningKernel = (sim: SimCluster, node: SimNode): string => node.bootedKernel ?? KERNELS[sim.pve.version]
+
+export function bootNewestKernel(node: SimNode): void {
+  const installed = (node.updatedPackages ?? []).filter(({ state }) => state === 'Installed')
+  node.bootedKernel = installed.flatMap(({ name }) => /-kernel-(\d.*-pve)/.exec(name)?.[1] ?? []).at(-1)
+}
+
+export const managerVersion = (sim: SimCluster, node: SimNode): string =>
+  node.updatedPackages?.findLast(({ name }) => name === 'pve-manager')?.version ?? sim.pve.full
+
+export const unconfiguredPackages = (node: SimNode): UpdatedPackage[] =>
+  (node.updatedPackages ?? []).filter(({ state }) => state !== 'Installed')
+
+/** Makes the next kernel, the next pve-manager and a package of Debian available. */
+export function publishUpdates(sim: SimCluster, node: SimNode): void {
+  const increase = (number: string): string => String(Number(number) + 1)
+  const kernel = runningKernel(sim, node).replace(/\d+(?=-pve)/, increase)
+  const manager = managerVersion(sim, node)
+  node.repositories = { 'no-subscription': true }
+  node.updates = [
+    { name: `proxmox-kernel-${kernel}-signed`, old: '', version: kernel.replace('-pve', ''), origin: 'Proxmox' },
+    { name: 'pve-manager', old: manager, version: manager.replace(/\d+$/, increase), origin: 'Proxmox' },
+    { name: 'openssh-server', old: '1:10.0p1-7', version: '1:10.0p1-8', origin: 'Debian' },
+  ]
+}

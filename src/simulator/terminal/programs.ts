@@ -1,0 +1,142 @@
+/** The programs in a node's terminal. Their output without faults is recorded in test/recordings/operations/term.jsonl.gz. */
+import { type UpdatedPackage, unconfiguredPackages } from '../model/packages.ts'
+import { isRunning, type NodeContext } from '../model.ts'
+import { startTask } from '../tasks.ts'
+
+export interface Console extends NodeContext {
+  print(text: string): void
+  /** Rejects when the client has disconnected. A program that reads nothing more runs to its end. */
+  readLine(): Promise<string>
+}
+
+const CONFIGURE_SECONDS = 5
+
+export async function runUpgrade(tty: Console): Promise<void> {
+  tty.print('Starting system upgrade: apt-get dist-upgrade\n')
+  await distUpgrade(tty)
+  const leftCount = tty.node.updates?.length ?? 0
+  if (leftCount === 0) tty.print('\nYour System is up-to-date\n\n')
+  else tty.print(`\nSystem not fully up to date (found ${leftCount} new packages)\n\n`)
+  tty.print('starting shell\n')
+  await runShell(tty)
+}
+
+const CEPH_RELEASES: Record<string, string> = {
+  quincy: '17.2 Quincy',
+  reef: '18.2 Reef',
+  squid: '19.2 Squid',
+  tentacle: '20.2 Tentacle',
+}
+
+export async function runCephInstall(tty: Console, options: readonly string[]): Promise<void> {
+  const release = options.find((option) => option in CEPH_RELEASES) ?? 'squid'
+  tty.print('update available package list\nstart installation\nThe following NEW packages will be installed:\n')
+  tty.print('  ceph ceph-base ceph-common ceph-fuse ceph-mds ceph-volume gdisk nvme-cli\n')
+  if (!(await confirm(tty, '0 upgraded, 8 newly installed, 0 to remove'))) {
+    return tty.print('apt failed during ceph installation (256)\n')
+  }
+  await work(tty, CONFIGURE_SECONDS)
+  tty.print(
+    `\ninstalled Ceph ${CEPH_RELEASES[release]} successfully!\n\nreloading API to load new Ceph RADOS library...\n`,
+  )
+}
+
+/** A shell that knows `;`, `&&` and the commands for updating a node. */
+export async function runShell(tty: Console): Promise<void> {
+  for (;;) {
+    tty.print(`\u001b[?2004hroot@${tty.node.name}:~# `)
+    const line = await tty.readLine()
+    if (line === 'exit') return tty.print('logout\n')
+    let exitCode = 0
+    for (const list of line.split('; ')) {
+      for (const command of list.split(' && ')) {
+        exitCode = await runCommand(tty, command.replace('$?', String(exitCode)))
+        if (exitCode !== 0) break
+      }
+    }
+  }
+}
+
+async function runCommand(tty: Console, command: string): Promise<number> {
+  const { sim, node } = tty
+  if (command.startsWith('echo ')) return exitWith(tty, 0, command.slice('echo '.length))
+  switch (command) {
+    case 'apt-get dist-upgrade':
+      return distUpgrade(tty)
+    case 'apt-get -f install':
+    case 'dpkg --configure -a':
+      return checkLock(tty) || configurePackages(tty)
+    case 'LC_ALL=C apt-get -qq check':
+      return checkLock(tty)
+    case 'dpkg --audit':
+      for (const { name } of unconfiguredPackages(node))
+        tty.print(`The following packages are only half configured:\n ${name}\n`)
+      return 0
+    case `pvesh create /nodes/${node.name}/apt/update`:
+      startTask(sim, node, { type: 'aptupdate', user: 'root@pam' }, (task) => task.log('starting apt-get update'))
+      return 0
+    default:
+      return exitWith(tty, 127, `-bash: ${command}: command not found`)
+  }
+}
+
+function exitWith(tty: Console, exitCode: number, line: string): number {
+  tty.print(`${line}\n`)
+  return exitCode
+}
+
+const checkLock = (tty: Console): number =>
+  tty.node.isAptRunning ? exitWith(tty, 100, 'E: Could not get lock /var/lib/dpkg/lock-frontend') : 0
+
+async function confirm(tty: Console, summary: string): Promise<boolean> {
+  tty.print(`${summary} and 0 not upgraded.\nDo you want to continue? [Y/n] `)
+  const isConfirmed = /^y?$/i.test(await tty.readLine())
+  if (!isConfirmed) tty.print('Abort.\n')
+  return isConfirmed
+}
+
+async function distUpgrade(tty: Console): Promise<number> {
+  const { node } = tty
+  if (node.isAptRunning) return checkLock(tty)
+  const updates = node.updates ?? []
+  tty.print('\rReading package lists... 0%\r\rReading package lists... Done\r\n')
+  if (updates.length === 0) return configurePackages(tty)
+  const removeCount = updates.filter(({ fault }) => fault === 'removes').length
+  if (removeCount > 0) tty.print('The following packages will be REMOVED:\n  proxmox-ve\n')
+  tty.print(`The following packages will be upgraded:\n  ${updates.map(({ name }) => name).join(' ')}\n`)
+  if (!(await confirm(tty, `${updates.length} upgraded, 0 newly installed, ${removeCount} to remove`))) return 1
+  // A package leaves the list of updates when it is unpacked, long before it works.
+  node.updates = []
+  node.updatedPackages ??= []
+  for (const update of updates) node.updatedPackages.push({ ...update, state: 'UnPacked' })
+  return configurePackages(tty)
+}
+
+async function configurePackages(tty: Console): Promise<number> {
+  tty.node.isAptRunning = true
+  try {
+    for (const unpacked of unconfiguredPackages(tty.node)) await configurePackage(tty, unpacked)
+  } finally {
+    tty.node.isAptRunning = false
+  }
+  if (unconfiguredPackages(tty.node).length === 0) return 0
+  return exitWith(tty, 100, 'E: Sub-process /usr/bin/dpkg returned an error code (1)')
+}
+
+async function configurePackage(tty: Console, unpacked: UpdatedPackage): Promise<void> {
+  const { name, version, fault } = unpacked
+  tty.print(`Setting up ${name} (${version}) ...\n`)
+  if (fault === 'asks') {
+    tty.print(`Configuration file '/etc/${name}.conf'\n*** ${name}.conf (Y/I/N/O/D/Z) [default=N] ? `)
+    await tty.readLine()
+  }
+  unpacked.state = 'HalfConfigured'
+  await work(tty, CONFIGURE_SECONDS)
+  if (fault === 'fails') tty.print(`dpkg: error processing package ${name} (--configure):\n`)
+  else unpacked.state = 'Installed'
+}
+
+async function work({ sim, node }: Console, seconds: number): Promise<void> {
+  await sim.clock.sleep(seconds)
+  if (!isRunning(node)) throw new Error('the node has lost power')
+}

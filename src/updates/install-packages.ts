@@ -1,0 +1,125 @@
+/** Installs packages on a node. Proxmox has no API call for that: it takes root's terminal, or a person with a shell. */
+import { Refused } from '../core/errors.ts'
+import type { Need } from '../core/needs.ts'
+import type { RunContext, WorkerWords } from '../core/worker.ts'
+import { askToPaste } from '../hosts/paste.ts'
+import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
+import type { Terminal, TerminalProgram } from '../proxmox/terminal.ts'
+import { auditPackages, followApt } from './apt-dialog.ts'
+
+declare module '../core/services.ts' {
+  interface Services {
+    /** Whether a worker with root's password for this cluster has reported in the last 20 minutes. */
+    hasRootWorker(cluster: string): Promise<boolean>
+  }
+}
+
+export const terminalNeed: Need = { rootOnly: 'POST /nodes/{node}/termproxy' }
+
+/** The worker has a step `install`, which it uses for nothing else. */
+export type InstallContext = Omit<RunContext<unknown, WorkerWords & { steps: { install: string } }>, 'say'>
+
+export interface Installation {
+  node: string
+  /** Counts the installations of one job, from 1. */
+  round: number
+  program: TerminalProgram
+  /** The same for a person to paste. */
+  lines: string[]
+  /** The chat command that continues after a failure. */
+  retryLine: string
+  /** Reads from the cluster whether the packages are installed. */
+  isDone(): Promise<boolean>
+}
+
+const checkEveryMs = 3000
+const installsWithinMs = 3600_000
+/** The API restarts after an installation. */
+const showsWithinMs = 60_000
+
+/**
+ * Shows the lines to paste, and returns when the cluster shows the result.
+ * @throws Refused `packages-not-installed` after an hour
+ */
+export async function installByPaste(context: InstallContext, installation: Installation): Promise<void> {
+  const { node, lines, round } = installation
+  // Each node gets a message of its own, because an edited one notifies nobody.
+  const says: InstallContext['says'] = (name, message) => context.says(`${name}-${node}`, message)
+  const wait = (): Promise<void> => requireDone(context, installation, installsWithinMs)
+  await context.step('install', () => askToPaste({ says, words: context.words }, node, lines, wait), round)
+}
+
+/**
+ * Runs the program in root's terminal and reads the result back. After a crash it is run again only if the node shows that
+ * apt does not run, has left nothing unfinished, and has not installed the packages.
+ * @throws Refused with a code of `installRefusals`
+ */
+export async function installAsRoot(context: InstallContext, installation: Installation): Promise<void> {
+  const { node, program, round, isDone } = installation
+  async function install(): Promise<void> {
+    if (context.job.mayHaveActed) await requireAptFinished(context, installation)
+    const send = (): Promise<void> => runProgram(context, installation)
+    await context.change(
+      'install',
+      { call: `POST /nodes/${node}/termproxy`, id: program.command, isDone, send },
+      2 * round,
+    )
+    await requireDone(context, installation, showsWithinMs)
+  }
+  await context.step('install', install, 2 * round - 1)
+}
+
+/** Once apt is confirmed, a cancelled job waits for its end too, because closing the terminal would interrupt dpkg. */
+async function runProgram(context: InstallContext, installation: Installation): Promise<void> {
+  const { node, program, retryLine } = installation
+  const { end, lastLines } = await inTerminal(context, node, program, (terminal) => followApt(terminal, context.signal))
+  if (end !== 'finished') throw new Refused(`apt-${end}`, { node, retryLine }, { raw: lastLines.join('\n') })
+}
+
+/**
+ * Waits until apt no longer runs on the node. The API cannot tell: a package leaves its list of updates when it is unpacked.
+ * @throws Refused `apt-unfinished` if a package is not configured
+ */
+export async function requireAptFinished(context: InstallContext, { node, retryLine }: Installation): Promise<void> {
+  const report = await inTerminal(context, node, { command: 'login' }, (terminal) => {
+    async function readOnceUnlocked(): Promise<string[] | undefined> {
+      const lines = await auditPackages(terminal)
+      if (!lines) throw new Refused('apt-disconnected', { node, retryLine })
+      return lines.some((line) => line.includes('Could not get lock')) ? undefined : lines
+    }
+    return context.until(readOnceUnlocked, { everyMs: checkEveryMs, withinMs: installsWithinMs })
+  })
+  if (!report) throw new Refused('packages-not-installed', { node, retryLine })
+  if (report.length > 0) throw new Refused('apt-unfinished', { node, retryLine }, { raw: report.join('\n') })
+}
+
+async function inTerminal<T>(
+  context: InstallContext,
+  node: string,
+  program: TerminalProgram,
+  use: (terminal: Terminal) => Promise<T>,
+): Promise<T> {
+  const place = { host: node, cluster: context.job.cluster }
+  const root = await logInAsRoot(context.root, place, await readRootPassword(context, 'install', place))
+  try {
+    const terminal = await root.openTerminal(node, program)
+    return await use(terminal).finally(() => terminal.close())
+  } finally {
+    await root.close()
+  }
+}
+
+async function requireDone({ until }: InstallContext, installation: Installation, withinMs: number): Promise<void> {
+  const { node, isDone, retryLine } = installation
+  async function look(): Promise<true | undefined> {
+    try {
+      return (await isDone()) || undefined
+    } catch (error) {
+      if (error instanceof Refused) throw error
+      // Packages restart the API while they are installed.
+      return undefined
+    }
+  }
+  if (!(await until(look, { everyMs: checkEveryMs, withinMs })))
+    throw new Refused('packages-not-installed', { node, retryLine })
+}
