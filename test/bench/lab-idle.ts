@@ -40,7 +40,7 @@ async function cpuMsASecond(pid: number): Promise<number> {
 }
 
 /** In ticks of a hundredth of a second, as the kernel counts. */
-async function cpuMs(pid: number): Promise<number> {
+export async function cpuMs(pid: number): Promise<number> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8')
   const [user = 0, system = 0] = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 14).map(Number)
   return (user + system) * 10

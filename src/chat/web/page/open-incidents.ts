@@ -14,6 +14,7 @@ export function OpenIncidents({ threads }: { threads: readonly Thread[] }): VNod
     .filter(({ id, message }) => id.startsWith('i-') && message.actions?.length)
   if (open.length === 0) return null
   return html`<nav class="open-incidents" aria-label=${words.openIncidents}>${open.map(
-    ({ id, message }) => html`<a href=${hrefOf(channel, id)}><${Icon} name="warning" />${message.title}</a>`,
+    ({ id, message }) =>
+      html`<a class="open-incident" href=${hrefOf(channel, id)}><${Icon} name="warning" />${message.title}</a>`,
   )}</nav>`
 }
