@@ -69,6 +69,7 @@ export function dispatchServices(parts: {
     explainLine,
     incidents: parts.incidents,
     ownTokens: ownTokens(config, parts.rights),
+    hasRootWorker: async (cluster) => (await parts.rights.read(cluster, 'root')) !== undefined,
     volumes: parts.volumes,
     measureHosts: parts.hostLooks.ask,
     oncall: openOncall(runtime),

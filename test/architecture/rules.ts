@@ -51,7 +51,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'simulator',
     files: /^src\/simulator\//,
-    may: ['HERE/', 'node:', 'hono', '@hono/node-server', 'selfsigned', 'zod'],
+    may: ['HERE/', 'node:', 'hono', '@hono/node-server', 'selfsigned', 'ws', 'zod'],
   },
   {
     name: 'configuration',

@@ -166,6 +166,7 @@ export class Stage {
   readonly hosts: KnownHost[]
   /** What a worker with root's password tells of hosts in no cluster. */
   lone: HostMeasurements | undefined
+  hasRootWorker = false
   readonly drills = new MemoryDrills()
   readonly incidents = new MemoryIncidents((a, b) => a === b)
   readonly #dispatch: Dispatch
@@ -231,6 +232,7 @@ export class Stage {
         access: sim.accessToken.id,
       }),
       volumes: () => this.proxmox,
+      hasRootWorker: async () => this.hasRootWorker,
       measureHosts: async () => this.lone,
       oncall: this.oncall,
       drills: this.drills,
