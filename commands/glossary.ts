@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
-import { findTerm, terms } from '../src/core/glossary.ts'
+import { findTerm, terms } from '../src/lessons/glossary.ts'
 
 export default defineCommand({
   aliases: { es: ['glosario'] },
@@ -36,10 +36,12 @@ export default defineCommand({
   ],
   plan({ args, asker, say }) {
     const { language } = asker
-    const all = terms.map((term) => term[language])
+    const all = terms.map((term) => term[language]).sort((a, b) => a.name.localeCompare(b.name, language))
     if (args.term === undefined) {
       return answer({
         title: say('title'),
+        // Slack and Discord cut a table of this length, so the names come first.
+        text: all.map(({ name }) => name).join(' · '),
         table: { columns: [say('term'), say('meaning')], rows: all.map(({ name, means }) => [name, means]) },
       })
     }

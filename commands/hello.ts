@@ -5,6 +5,7 @@ import type { Values } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
 import type { ProxmoxPort } from '../src/core/ports.ts'
 import { holds } from '../src/core/roles.ts'
+import { withInvitation } from '../src/lessons/invitation.ts'
 
 /** Answers a greeting with the first commands to try and the state of the cluster. */
 export default defineCommand({
@@ -55,7 +56,7 @@ export default defineCommand({
     const lines = [say(state?.node === undefined ? 'tryCluster' : 'tryHosts')]
     if (state?.node !== undefined) lines.unshift(say('host', state))
     else if (state) lines.unshift(say('cluster', { cluster, ...state }))
-    return answer({ title, text: lines.join('\n') })
+    return answer(withInvitation({ title, text: lines.join('\n') }, services, asker.language))
   },
 })
 

@@ -10,6 +10,7 @@ import { tokenize } from '../src/core/parse.ts'
 import { wants } from '../src/core/refusal.ts'
 import { holds, type Place, type Role, roles } from '../src/core/roles.ts'
 import type { Services } from '../src/core/services.ts'
+import { withInvitation } from '../src/lessons/invitation.ts'
 
 /** Lists the commands that the asker may run and who can run the others, or explains one command or group. */
 export default defineCommand({
@@ -107,7 +108,7 @@ export default defineCommand({
     const limited = await Promise.all(roles.map((role) => services.access.poolsOf(asker.identity, place, role)))
     const inPools = new Map(roles.map((role, i) => [role, limited[i]!]))
     const words = { say: say as Say, language: asker.language, services, place, role: asker.role, inPools }
-    if (args.command === undefined) return answer(overview(words))
+    if (args.command === undefined) return answer(withInvitation(overview(words), services, asker.language))
     const asked = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))
     const typed = asked.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(typed)?.name

@@ -8,7 +8,7 @@ import { changeLab } from '../../src/lessons/plans.ts'
 import { requireStudent } from '../../src/lessons/progress.ts'
 
 export default defineCommand({
-  aliases: { es: ['cortar', 'desconectar'] },
+  aliases: { es: ['cortar', 'desenchufar'] },
   role: 'anyone',
   risk: 'reads',
   cluster: false,

@@ -6,7 +6,7 @@ import { hasPassed, requireStudent } from '../../src/lessons/progress.ts'
 import { lessonNumber, lessons, requiredLessons } from '../../src/lessons/syllabus.ts'
 
 export default defineCommand({
-  aliases: { en: ['list'], es: ['progreso', 'avance', 'listar'] },
+  aliases: { es: ['progreso', 'avance', 'listar'] },
   role: 'anyone',
   risk: 'reads',
   cluster: false,

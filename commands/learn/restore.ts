@@ -8,7 +8,7 @@ import { requireStudent } from '../../src/lessons/progress.ts'
 import { isDisconnected } from '../../src/lessons/run-check.ts'
 
 export default defineCommand({
-  aliases: { es: ['reconectar', 'conectar', 'restaurar'] },
+  aliases: { es: ['reconectar', 'enchufar'] },
   role: 'anyone',
   risk: 'reads',
   cluster: false,

@@ -2,6 +2,7 @@ import type { Aliases, Command, Group } from './command.ts'
 import type { Language } from './language.ts'
 import type { Token } from './parse.ts'
 import { cleanName, withoutPunctuation } from './pasted.ts'
+import { translateArguments } from './spanish-arguments.ts'
 import { plain, suggestCommands } from './suggest.ts'
 import type { Worker } from './worker.ts'
 
@@ -117,7 +118,8 @@ export class Catalogue {
       const found = this.#findSpelling(typed.join(' '))
       if (found) {
         const { entry, language } = found
-        return { entry, rest: tokens.slice(count), ...(language === undefined ? {} : { language }) }
+        const rest = translateArguments(tokens.slice(count), entry.command)
+        return { entry, rest, ...(language === undefined ? {} : { language }) }
       }
     }
     return suggestCommands(tokens, this)

@@ -15,6 +15,7 @@ import { cardOf, localeOf, localeOfLine, readOrder, tryReadLine } from './read-o
 import { redact } from './redact.ts'
 import { fixButtons, refusalMessage, withCommands } from './refusal.ts'
 import type { Identity } from './roles.ts'
+import { suggestByName } from './suggest-by-name.ts'
 import { moment } from './time.ts'
 
 /** What somebody typed or clicked, and where they get the answer if it fails. */
@@ -48,7 +49,7 @@ export class Dispatch {
     try {
       await executeOrder(await readOrder(said, locale, services), services)
     } catch (thrown) {
-      await this.#answerError(thrown, attempt)
+      await this.#answerError(await suggestByName(thrown, said, services), attempt)
     }
   }
 

@@ -27,11 +27,42 @@ const fillers = [
   'cayo',
 ]
 
+/** "nodos", "ver los nodos", "¿cuántos nodos hay?" */
+const listing = (things: string): RegExp =>
+  new RegExp(
+    `^(?:(?:muestra|muestrame|mostrar|listar?|lista de|ver|que|cuant[oa]s) )?(?:l[oa]s |mis )?(?:${things})(?: hay| tengo)?$`,
+    'i',
+  )
+
+/** What students say during the course. These lines reach only their own simulated cluster. */
+const courseRules: readonly Rule[] = [
+  {
+    language: 'en',
+    pattern: /^(?:(?:i want to )?learn(?: proxmox)?|(?:start (?:the )?)?(?:course|lesson)|tutorial|teach me)$/i,
+    line: 'learn start',
+  },
+  {
+    language: 'es',
+    pattern:
+      /^(?:(?:quiero )?aprender(?: proxmox)?|(?:(?:quiero )?(?:empezar|comenzar|iniciar|ver) (?:el |la )?)?(?:curso|leccion)|ensename)$/i,
+    line: 'learn start',
+  },
+  { language: 'en', pattern: /^(?:lesson|learn) (\d+)$/i, line: 'learn start $1' },
+  { language: 'es', pattern: /^(?:leccion|aprender) (\d+)$/i, line: 'learn start $1' },
+  { language: 'en', pattern: /^(?:(?:give me a )?hint|i(?: a)?m stuck)$/i, line: 'learn hint' },
+  { language: 'es', pattern: /^(?:(?:dame |necesito )?(?:una |otra )?pista)$/i, line: 'learn hint' },
+  { language: 'en', pattern: /^next lesson$/i, line: 'learn next' },
+  { language: 'es', pattern: /^siguiente leccion$/i, line: 'learn next' },
+  { language: 'en', pattern: /^(?:lessons|my progress)$/i, line: 'learn progress' },
+  { language: 'es', pattern: /^(?:lecciones|mi progreso)$/i, line: 'learn progress' },
+]
+
 /**
  * Greetings and plain questions of people who know no command yet, and the command that answers each. Patterns match a whole
- * line without accents and punctuation; the first match wins. Only commands that read may stand here.
+ * line without accents and punctuation; the first match wins. No command that changes a real cluster may stand here.
  */
 const rules: readonly Rule[] = [
+  ...courseRules,
   {
     language: 'en',
     pattern: /^(?:hi|hello|hey|good (?:morning|afternoon|evening))(?: (?:there|all|quorum|bot))?$/i,
@@ -41,6 +72,30 @@ const rules: readonly Rule[] = [
     language: 'es',
     pattern: /^(?:hola|buenas|buen dia|buen[oa]s (?:dias|tardes|noches)|que tal)(?: (?:a todos|quorum|bot))?$/i,
     line: 'hello',
+  },
+  { language: 'en', pattern: /^(?:(?:how|where) do i (?:start|begin)|i(?: a)?m (?:new|a student))$/i, line: 'hello' },
+  {
+    language: 'es',
+    pattern:
+      /^(?:hola (?!hello$|thanks$)[a-z ]{1,40}|(?:como|por donde) (?:empiezo|comienzo)|empezar|comenzar|soy (?:nuev[oa]|estudiante)|no entiendo|no se que hacer|que hago(?: ahora)?|que es esto|menu)$/i,
+    line: 'hello',
+  },
+  { language: 'es', pattern: /^(?:(?:habla|hablas|hablame) )?(?:en )?espanol(?: por favor)?$/i, line: 'language es' },
+  { language: 'es', pattern: listing('nodos|servidores'), line: 'node list' },
+  { language: 'es', pattern: listing('almacenamientos'), line: 'storage list' },
+  { language: 'es', pattern: listing('contenedores'), line: 'ct list' },
+  { language: 'es', pattern: listing('isos|imagenes iso'), line: 'storage contents content:iso' },
+  { language: 'es', pattern: listing('maquinas(?: virtuales)?'), line: 'vm list' },
+  { language: 'es', pattern: /^donde esta (?:la vm )?([\w.-]+)$/i, line: 'vm show $1' },
+  {
+    language: 'es',
+    pattern: /^que (?:pasa|pasaria) si (?:se cae|cae|falla) (?:el nodo )?([\w.-]+)$/i,
+    line: 'impact $1',
+  },
+  {
+    language: 'es',
+    pattern: /^que (?:pasa|pasaria) si (?:apago|se apaga) (?:el nodo )?([\w.-]+)$/i,
+    line: 'impact $1 kind:shutdown',
   },
   { language: 'en', pattern: /^who are you$/i, line: 'hello' },
   { language: 'es', pattern: /^(?:y tu )?quien eres$/i, line: 'hello' },
@@ -71,7 +126,8 @@ const rules: readonly Rule[] = [
   { language: 'en', pattern: /^(?:show|list)(?: me)?(?: all)?(?: the)? (?:vms|virtual machines)$/i, line: 'vm list' },
   {
     language: 'es',
-    pattern: /^(?:muestra|muestrame|lista|ver)(?: todas)?(?: las)? (?:vms?|maquinas(?: virtuales)?)$/i,
+    pattern:
+      /^(?:muestra|muestrame|mostrar|listar?|ver|que|cuantas)(?: todas)?(?: las| mis)? (?:vms?|maquinas(?: virtuales)?)(?: hay| tengo)?$/i,
     line: 'vm list',
   },
   {
@@ -93,7 +149,14 @@ const rules: readonly Rule[] = [
     line: 'why $1',
   },
   { language: 'en', pattern: new RegExp(`^what(?: is|s| are) ${articles.en}(.+)$`, 'i'), line: 'glossary $1' },
-  { language: 'es', pattern: new RegExp(`^que (?:es|son|significa) ${articles.es}(.+)$`, 'i'), line: 'glossary $1' },
+  {
+    language: 'es',
+    pattern: new RegExp(
+      `^(?:que (?:es|son|significa)|para que sirven?|explicame|como funciona) ${articles.es}(.+)$`,
+      'i',
+    ),
+    line: 'glossary $1',
+  },
 ]
 
 const longestQuestion = 200
@@ -101,14 +164,18 @@ const longestQuestion = 200
 /** The command that answers a greeting or a plain question, and the language it was asked in; undefined for anything else. */
 export function questionIn(text: string): { line: string; language: Language } | undefined {
   if (text.length > longestQuestion) return undefined
-  const said = text
-    .normalize('NFD')
-    .replace(/\p{Diacritic}/gu, '')
-    .replace(/(?<![¿?¡!.,;:'’])[¿?¡!.,;:'’]+(?=\s|$)|(?<=^|\s)[¿¡]+|['’]/gu, '')
-    .trim()
-    .replace(/\s+/g, ' ')
+  const said = normalizeQuestion(text)
   for (const { pattern, line, language } of rules) {
     if (pattern.test(said)) return { line: said.replace(pattern, line), language }
   }
   return undefined
 }
+
+/** A line without accents, punctuation and repeated spaces. */
+export const normalizeQuestion = (text: string): string =>
+  text
+    .normalize('NFD')
+    .replace(/\p{Diacritic}/gu, '')
+    .replace(/(?<![¿?¡!.,;:'’])[¿?¡!.,;:'’]+(?=\s|$)|(?<=^|\s)[¿¡]+|['’]/gu, '')
+    .trim()
+    .replace(/\s+/g, ' ')

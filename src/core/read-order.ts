@@ -11,6 +11,7 @@ import { questionIn } from './questions.ts'
 import { isComplete } from './refusal.ts'
 import { placeOf, requireRole, rightsFor } from './rights.ts'
 import type { Identity } from './roles.ts'
+import { beginsInSpanish, suggestCommands, withoutFillers } from './suggest.ts'
 import { refuseLongLine } from './tokenize.ts'
 
 /**
@@ -85,7 +86,9 @@ export async function localeOf(
 /** How to answer a line: in the language that it is written in, if its words tell, else in the person's. */
 export async function localeOfLine(said: TypedLine, services: DispatchServices): Promise<Locale> {
   const locale = await localeOf(said, services)
-  return { ...locale, language: tryReadLine(said.text, services.catalogue)?.language ?? locale.language }
+  const read = tryReadLine(said.text, services.catalogue)
+  if (read) return { ...locale, language: read.language ?? locale.language }
+  return beginsInSpanish(said.text, services.catalogue) ? { ...locale, language: 'es' } : locale
 }
 
 /** The command of a line and what is left for its arguments. */
@@ -111,7 +114,8 @@ export function readLine(text: string, catalogue: Catalogue): ReadLine {
   const help = catalogue.get('help')
   const group = tokens.length === 1 ? catalogue.groupNamed(found.unknown) : undefined
   if (help && group) return { entry: help, rest: tokens, ...(group.language ? { language: group.language } : {}) }
-  throw unknownCommand(found, tokens, catalogue)
+  const essential = withoutFillers(tokens)
+  throw unknownCommand(suggestCommands(essential, catalogue), essential, catalogue)
 }
 
 /** `readLine`, but undefined for a line that cannot be read. */

@@ -27,6 +27,48 @@ const synonyms: readonly (readonly string[])[] = [
 /** All words with the meaning of this one, itself included. */
 export const wordsLike = (word: string): readonly string[] => synonyms.find((words) => words.includes(word)) ?? [word]
 
+/** Spanish verbs as people say them, and the alias that commands have for each. */
+const spanishVerbs: readonly (readonly [RegExp, string])[] = [
+  [/^(?:crea|creo|nuev[ao])$/, 'crear'],
+  [/^(?:encender|enciend[eo]|prender?|inici[ao]|arrancar?)$/, 'iniciar'],
+  [/^apag[ao]$/, 'apagar'],
+  [/^(?:deten|parar)$/, 'detener'],
+  [/^reinici[ao]$/, 'reiniciar'],
+  [/^(?:mover|muev[eo]|migr[ao])$/, 'migrar'],
+  [/^(?:borr|elimin)[ao]$/, 'eliminar'],
+  [/^clon[ao]$/, 'clonar'],
+  [/^(?:anadir|agreg[ao])$/, 'agregar'],
+  [/^corta$/, 'cortar'],
+]
+
+const aliasOfVerb = (word: string): string => spanishVerbs.find(([pattern]) => pattern.test(word))?.[1] ?? word
+
+const spanishFiller = /^¿?(?:quiero|necesito|puedo|como|se|por|favor|una?|el|la|los|las|mi|al|del?|llamad[ao])$/
+const otherFiller = /^(?:please|an?|the|to|virtual)$/
+
+/** What counts in a sentence: of "quiero crear una máquina virtual", "crear máquina". Never empty. */
+export function withoutFillers(tokens: readonly Token[]): readonly Token[] {
+  const essential = tokens
+    .filter(({ text, quoted }) => quoted || !(spanishFiller.test(plain(text)) || otherFiller.test(plain(text))))
+    .map((token) => ({ ...token, text: token.text.replace(/^¿|\?$/g, '') || token.text }))
+  return essential.length > 0 ? essential : tokens
+}
+
+/** Whether a line that is no command should be answered in Spanish, judged by its first two words. */
+export function beginsInSpanish(line: string, catalogue: Catalogue): boolean {
+  const words = plain(line.slice(0, 80))
+    .replace(/^\/?pve\s+/, '')
+    .split(/\s+/, 2)
+  const aliases = catalogue.entries.flatMap(({ command }) => command.aliases?.es ?? []).map(plain)
+  return words.some(
+    (word) =>
+      word.startsWith('¿') ||
+      spanishFiller.test(word) ||
+      aliases.includes(aliasOfVerb(word)) ||
+      catalogue.groupNamed(word)?.language === 'es',
+  )
+}
+
 /** Commands that people look for in another place. */
 export const elsewhere: Readonly<Record<string, string>> = {
   'vm backup': 'backup run',
@@ -48,13 +90,15 @@ export function suggestCommands(tokens: readonly Token[], catalogue: Catalogue):
   const [first = '', second = ''] = tokens.map(({ text }) => plain(text))
   const both = second === '' ? first : `${first} ${second}`
   const group = catalogue.groupNamed(first)?.name
-  if (group !== undefined) return { unknown: both, near: paths(inGroup(group, second, catalogue)) }
+  if (group !== undefined) return { unknown: both, near: paths(inGroup(group, aliasOfVerb(second), catalogue)) }
   const joined = catalogue.entries.find(({ path }) => plain(path).replaceAll(' ', '') === first)
   if (joined) return { unknown: first, near: [joined.path] }
-  const swapped = catalogue.spellings.get(`${second.replace(/s$/, '')} ${first}`)
+  const singular = second.replace(/s$/, '')
+  const swapped =
+    catalogue.spellings.get(`${singular} ${first}`) ?? catalogue.spellings.get(`${singular} ${aliasOfVerb(first)}`)
   if (swapped) return { unknown: both, near: [swapped.entry.path] }
   // Only the group was left out: `start web1`.
-  const named = withWord(first, catalogue)
+  const named = withWord(aliasOfVerb(first), catalogue)
   const [only] = named.length === 1 ? named : named.filter((entry) => entry.group === 'vm')
   if (only) return { unknown: first, near: [only.path] }
   const groups = closestMatches(first, catalogue.groups.keys())
@@ -80,7 +124,8 @@ const withWord = (word: string, { entries }: Catalogue): Entry[] =>
 /** What is meant by a word behind a group: the same meaning in other words, or a typing error. */
 function inGroup(group: string, typed: string, catalogue: Catalogue): Entry[] {
   if (typed === '') return []
-  const [known] = withWord(typed, catalogue)
+  // The course has verbs of its own: its `ver` is `start`, which no other group means by it.
+  const known = withWord(typed, catalogue).find((entry) => entry.group !== 'learn')
   // The command's own word for another name: `migrate` for `migrar`.
   const word = known ? lastWords(known)[0]! : typed
   const moved = catalogue.get(elsewhere[`${group} ${word}`] ?? '')

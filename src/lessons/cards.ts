@@ -1,7 +1,7 @@
 import type { Answer } from '../core/command.ts'
-import { findTerm } from '../core/glossary.ts'
 import { fill, type Language } from '../core/language.ts'
 import { type Action, commandButton } from '../core/message.ts'
+import { findTerm } from './glossary.ts'
 import { answerLetters, type Lesson } from './lesson.ts'
 import { lessonNumber, requiredLessons } from './syllabus.ts'
 import { courseTexts } from './texts.ts'

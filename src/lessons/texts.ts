@@ -8,7 +8,9 @@ const en = {
   whenDone: 'When you are done: `/pve learn check`. If you are stuck: `/pve learn hint`.',
   terms: 'New terms: {terms}. Look one up like this: `/pve glossary {first}`',
   taskDone: 'Task done. One question to finish lesson {number}',
-  howToAnswer: 'Answer with a button.',
+  howToAnswer: 'Press a button, or answer like this: `/pve learn answer a`.',
+  invitation: 'New to Proxmox? `/pve learn start` opens a course on a simulated cluster of your own.',
+  wayBack: 'Your lesson: `/pve learn start` · a hint: `/pve learn hint` · when you are done: `/pve learn check`',
   buttons: {
     start: 'Show the lesson',
     check: 'Check',
@@ -27,7 +29,10 @@ export const courseTexts: Bilingual<typeof en> = {
     whenDone: 'Cuando termines: `/pve aprender comprobar`. Si no sabes cómo seguir: `/pve aprender pista`.',
     terms: 'Términos nuevos: {terms}. Consúltalos así: `/pve glosario {first}`',
     taskDone: 'Tarea cumplida. Una pregunta para terminar la lección {number}',
-    howToAnswer: 'Responde con un botón.',
+    howToAnswer: 'Pulsa un botón, o responde así: `/pve aprender responder a`.',
+    invitation: '¿Primera vez con Proxmox? `/pve aprender empezar` abre un curso en tu propio clúster simulado.',
+    wayBack:
+      'Tu lección: `/pve aprender empezar` · una pista: `/pve aprender pista` · cuando termines: `/pve aprender comprobar`',
     buttons: {
       start: 'Ver la lección',
       check: 'Comprobar',

@@ -1,0 +1,50 @@
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import type { Dispatch } from '../core/dispatch.ts'
+import type { DispatchServices } from '../core/events.ts'
+import { type Language, spoken } from '../core/language.ts'
+import { tryReadLine } from '../core/read-order.ts'
+
+type Handler = Pick<Dispatch, 'say' | 'click'>
+
+/**
+ * The language of the person who uses the lab, for cards that answer no command, such as incidents. The bot learns it and the
+ * worker needs it, so it is kept in a file.
+ */
+export class LabLanguage {
+  readonly #file: string
+  #browserLanguage: Language | undefined
+
+  constructor(file: string) {
+    this.#file = file
+  }
+
+  read(): Language {
+    if (!existsSync(this.#file)) return 'en'
+    return spoken(readFileSync(this.#file, 'utf8')) ?? 'en'
+  }
+
+  /** Only a change counts, so that somebody who writes Spanish in an English browser keeps Spanish. */
+  noteBrowser(locales: readonly string[]): void {
+    const language = spoken(...locales) ?? this.#browserLanguage ?? 'en'
+    if (language !== this.#browserLanguage) this.#write(language)
+    this.#browserLanguage = language
+  }
+
+  /** Returns a handler that also learns from each typed line. */
+  observe(handler: Handler, { preferences, catalogue }: DispatchServices): Handler {
+    return {
+      click: (clicked) => handler.click(clicked),
+      say: async (said) => {
+        this.noteBrowser(said.locales)
+        await handler.say(said)
+        const language = (await preferences.language(said.identity)) ?? tryReadLine(said.text, catalogue)?.language
+        if (language) this.#write(language)
+      },
+    }
+  }
+
+  #write(language: Language): void {
+    writeFileSync(`${this.#file}.new`, language)
+    renameSync(`${this.#file}.new`, this.#file)
+  }
+}

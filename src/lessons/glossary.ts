@@ -1,0 +1,28 @@
+import type { Language } from '../core/language.ts'
+import { plain } from '../core/suggest.ts'
+import { clusterTerms } from './terms/cluster.ts'
+import { guestTerms } from './terms/guest.ts'
+import { haTerms } from './terms/ha.ts'
+import { storageTerms } from './terms/storage.ts'
+
+interface Explained {
+  name: string
+  /** Other words for it. */
+  also?: readonly string[]
+  means: string
+}
+
+export type Term = Readonly<Record<Language, Explained>> & {
+  /** A command that shows it. */
+  command: string
+}
+
+export const terms: readonly Term[] = [...clusterTerms, ...guestTerms, ...storageTerms, ...haTerms]
+
+/** A term by any of its names in either language; the plural is understood too. */
+export function findTerm(typed: string): Term | undefined {
+  const wanted = plain(typed.trim())
+  const isNamed = ({ name, also = [] }: Explained) =>
+    [name, ...also].some((one) => [plain(one), `${plain(one)}s`, `${plain(one)}es`].includes(wanted))
+  return terms.find((term) => isNamed(term.en) || isNamed(term.es))
+}

@@ -1,0 +1,32 @@
+import { normalizeQuestion } from '../core/questions.ts'
+
+/** Words that are about the lesson only if a student says them. Elsewhere they must not enroll anybody. */
+const studentReplies: readonly { pattern: RegExp; line: string }[] = [
+  { pattern: /^(?:(?:i(?: a)?m )?done|check|finished)$/i, line: 'learn check' },
+  {
+    pattern: /^(?:list[oa]|(?:ya )?(?:termine|esta|lo hice)|comprobar|verificar|revisar)$/i,
+    line: 'aprender comprobar',
+  },
+  { pattern: /^(?:next|continue)$/i, line: 'learn next' },
+  { pattern: /^(?:siguiente|continuar|seguir)$/i, line: 'aprender siguiente' },
+  { pattern: /^(?:start|what now|what do i do(?: now)?)$/i, line: 'learn start' },
+  {
+    pattern: /^(?:empezar|comenzar|iniciar|y ahora(?: que)?|que (?:hago|tengo que hacer)(?: ahora)?)$/i,
+    line: 'aprender empezar',
+  },
+  { pattern: /^(?:no entiendo|no se(?: que hacer)?|estoy perdid[oa])$/i, line: 'aprender pista' },
+  { pattern: /^progress$/i, line: 'learn progress' },
+  { pattern: /^(?:progreso|como voy)$/i, line: 'aprender progreso' },
+  { pattern: /^(?:answer )?([abc])\)?$/i, line: 'learn answer $1' },
+  { pattern: /^(?:(?:es )?la|respuesta|responder) ([abc])$/i, line: 'aprender responder $1' },
+]
+
+const longestReply = 60
+
+/** The command for a short reply such as "listo" or "b". Any other line is returned as it is. */
+export function expandReply(text: string): string {
+  if (text.length > longestReply) return text
+  const said = normalizeQuestion(text.replace(/^\/pve\s+/, ''))
+  const reply = studentReplies.find(({ pattern }) => pattern.test(said))
+  return reply ? said.replace(reply.pattern, reply.line) : text
+}
