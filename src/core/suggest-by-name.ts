@@ -28,7 +28,7 @@ const timeoutMs = 2000
  */
 export async function suggestByName(error: unknown, said: TypedLine, services: DispatchServices): Promise<unknown> {
   if (!(error instanceof Refused) || !misunderstood.test(error.code)) return error
-  const typed = withoutPunctuation(unwrapLine(said.text).replace(/^\/?pve\s+/i, ''))
+  const typed = withoutPunctuation(unwrapLine(said.text))
   const [word = '', name = '', ...rest] = typed.split(/\s+/).filter((one) => !filler.test(plain(one)))
   const verb = verbs.find(({ pattern }) => pattern.test(plain(word)))
   if (!verb || name === '') return error

@@ -20,7 +20,7 @@ export async function startSimulation({ scenario, steps }: StartingState): Promi
   }
 }
 
-async function runStep(cluster: SimCluster, step: StartingStep): Promise<void> {
+export async function runStep(cluster: SimCluster, step: StartingStep): Promise<void> {
   if (step.kind === 'call') await callAsRoot(cluster, step)
   else if (step.kind === 'wait') await cluster.clock.advance(step.seconds)
   else if (step.kind === 'boot-from-usb') bootFromUsb(requireNode(cluster, step.node))
