@@ -19,6 +19,7 @@ const built: Plugin = {
 /** Their SDKs keep state of the whole process, and these tests count what is left unhandled in it. */
 const ownProcess = [
   'test/app/guided-setup.test.ts',
+  'test/classroom/platforms.test.ts',
   'test/chat/{slack,discord}/!(pace|render|stand-in-discord-answers).test.ts',
   'test/chat/{vm-create-everywhere,story-delete,guides}.test.ts',
   'test/{incidents/incidents-platforms,incidents/oncall-story,drills/picture-story,proxmox/exit,doctor/platforms}.test.ts',

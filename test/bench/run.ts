@@ -22,6 +22,7 @@ const parts: Record<string, () => Promise<Part>> = {
   start: () => import('./start.ts'),
   'lab-idle': () => import('./lab-idle.ts'),
   'lab-start': () => import('./lab-start.ts'),
+  classroom: () => import('./classroom.ts'),
   'host-check': () => import('./host-check.ts'),
   drill: () => import('./drill.ts'),
   pager: () => import('./pager.ts'),

@@ -47,6 +47,12 @@ const subcommands: readonly Subcommand[] = [
     load: () => import('./lab.ts'),
   },
   {
+    usage: 'class',
+    summary: 'Teach the course from this machine: each student gets a simulated cluster',
+    needs: 'nothing',
+    load: () => import('./class.ts'),
+  },
+  {
     usage: 'sim',
     summary: 'Run only the simulated cluster, and print how to reach it',
     needs: 'nothing',
