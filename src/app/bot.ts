@@ -134,7 +134,8 @@ export async function startBot(options: {
   const { registry } = router
   closers.push(router.close)
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
-  const inboxWorker = startInbox({ ...queues, seal, audit: runtime.audit.log.append, dispatch: router, log })
+  const dispatch = runtime.labLanguage?.observe(router, services) ?? router
+  const inboxWorker = startInbox({ ...queues, seal, audit: runtime.audit.log.append, dispatch, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
   const inbox = new Inbox(requestRedis, prefix, seal)
   closers.push(

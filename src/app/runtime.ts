@@ -26,6 +26,7 @@ import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
 import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
 import { openNodes } from './clusters.ts'
+import type { LabLanguage } from './lab-language.ts'
 import { migrateStore, UnreadableRecords } from './store.ts'
 
 /** Every text in both languages. */
@@ -94,6 +95,7 @@ export interface Runtime {
   process: string
   /** Only in the lab: the simulated clock in milliseconds, which can run faster than real time. */
   labTime?: (() => number) | undefined
+  labLanguage?: LabLanguage | undefined
   /** The time that people see on cards, in milliseconds: the simulated clock in the lab, else this host's clock. */
   now(): number
   /** Logs a bug with its stack, and returns the id that the person sees. */
@@ -107,6 +109,7 @@ export async function openRuntime(options: {
   key: Buffer
   name: string
   membership: Membership
+  labLanguage?: LabLanguage | undefined
   labTime?: (() => number) | undefined
 }): Promise<Runtime> {
   const { config, environment } = options
@@ -150,6 +153,7 @@ export async function openRuntime(options: {
     audit,
     process: randomUUID(),
     labTime: options.labTime,
+    labLanguage: options.labLanguage,
     now: options.labTime ?? Date.now,
     report(error, about) {
       const incident = `q-${randomUUID().slice(0, 8)}`

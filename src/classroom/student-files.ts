@@ -24,6 +24,8 @@ export interface StudentRecord {
   startingState: StartingState
 }
 
+export const languageOf = (record: StudentRecord): Language => record.chosenLanguage ?? record.chatLanguage
+
 export const newClusterId = (): string => randomBytes(8).toString('hex')
 
 const requiredFields = z.object({

@@ -1,21 +1,22 @@
 import type { Card } from '../core/outbox.ts'
-import type { Identity } from '../core/roles.ts'
 import { BullOutbox } from '../messaging/outbox.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
 import { conversationOf } from './conversation.ts'
+import { languageOf, type StudentRecord } from './student-files.ts'
 
 /** The only way out of a student's lab. Whomever a card is addressed to, it reaches that student and nobody else. */
 export class StudentOutbox extends BullOutbox {
-  readonly #student: Identity
+  readonly #student: StudentRecord
 
-  constructor(student: Identity, { queueRedis, prefix, seal }: { queueRedis: Redis; prefix: string; seal: Seal }) {
+  constructor(student: StudentRecord, { queueRedis, prefix, seal }: { queueRedis: Redis; prefix: string; seal: Seal }) {
     super(queueRedis, prefix, seal)
     this.#student = student
   }
 
   override put({ onlyTo, origin, ...card }: Card): Promise<boolean> {
-    const own = { ...card, target: conversationOf(this.#student), student: this.#student }
+    const student = this.#student.identity
+    const own = { language: languageOf(this.#student), ...card, target: conversationOf(student), student }
     return super.put(isAnswerToCommand(card) ? withoutThread(own) : own)
   }
 }

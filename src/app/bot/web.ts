@@ -101,6 +101,7 @@ function portsOf({
     },
     complete: completer(runtime, config, readers, new RedisPreferences(requestRedis, prefix, access)),
     labControl: environment.labControl,
+    labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
     labWasReset: (locales) => closeAll(incidents, words[spoken(...locales) ?? 'en'].say.labReset),
     signIn: config.chat.web!.signIn,
     sessions: openSignIn(runtime, ends),

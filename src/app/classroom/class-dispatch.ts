@@ -5,6 +5,7 @@ import { Unavailable } from '../../core/errors.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
 import { CardStage } from '../../core/outbox.ts'
 import { localeOf, localeOfLine } from '../../core/read-order.ts'
+import { expandReply } from '../../lessons/student-replies.ts'
 import { answerLine, groupOf, refuse } from './answers.ts'
 import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
@@ -38,7 +39,7 @@ export class ClassDispatch {
     const seat = this.#registry.seatOf(identity) ?? (await this.#enroll(said))
     if (seat === 'class-full') return refuse(said, services, seat, { size: this.#registry.size })
     const event = isInOwnConversation(said) ? said.event : await this.#pointToConversation(said)
-    const { thread, ...line } = { ...said, event, target: conversationOf(identity) }
+    const { thread, ...line } = { ...said, event, text: expandReply(said.text), target: conversationOf(identity) }
     await this.#runInLab(seat, line, (dispatch) => dispatch.say(line))
   }
 

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { conversationOf } from '../../classroom/conversation.ts'
 import { notice } from '../../classroom/notices.ts'
 import type { HardwareChange } from '../../classroom/student.ts'
-import { newClusterId, StudentFiles, type StudentRecord } from '../../classroom/student-files.ts'
+import { languageOf, newClusterId, StudentFiles, type StudentRecord } from '../../classroom/student-files.ts'
 import type { Teaching } from '../../classroom/teaching.ts'
 import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/outbox.ts'
@@ -103,9 +103,14 @@ export class Registry implements Teaching {
     const seat = this.seatOf(identity)
     if (!seat) return
     const { outbox, queueRedis } = this.#host.runtime
-    const { clusterId, chatLanguage, chosenLanguage: language = chatLanguage } = seat.record
+    const language = languageOf(seat.record)
     await seat.delete()
-    const card = { key: `removed-${clusterId}`, target: conversationOf(identity), language, student: identity }
+    const card = {
+      key: `removed-${seat.record.clusterId}`,
+      target: conversationOf(identity),
+      language,
+      student: identity,
+    }
     await outbox.put({ ...card, message: notice('removed', language), order: CardStage.final })
     this.#seats.delete(identity)
     await queueRedis.srem(this.#enrolledKey, identity)

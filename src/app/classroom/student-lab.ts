@@ -1,6 +1,6 @@
 import { notice } from '../../classroom/notices.ts'
 import { practiceCluster, type StartingState, type Student } from '../../classroom/student.ts'
-import { newClusterId, type StudentFiles, type StudentRecord } from '../../classroom/student-files.ts'
+import { languageOf, newClusterId, type StudentFiles, type StudentRecord } from '../../classroom/student-files.ts'
 import { StudentOutbox } from '../../classroom/student-outbox.ts'
 import type { DispatchServices } from '../../core/events.ts'
 import type { Language } from '../../core/language.ts'
@@ -27,7 +27,7 @@ export class StudentLab {
     this.#host = host
     this.#files = files
     this.#record = record
-    this.#outbox = new StudentOutbox(record.identity, host.runtime)
+    this.#outbox = new StudentOutbox(record, host.runtime)
   }
 
   static async start(host: Host, files: StudentFiles, record: StudentRecord): Promise<StudentLab> {
@@ -51,7 +51,7 @@ export class StudentLab {
   }
 
   get #language(): Language {
-    return this.#record.chosenLanguage ?? this.#record.chatLanguage
+    return languageOf(this.#record)
   }
 
   state = (): LabState => labState(this.#sim.cluster)
