@@ -6,7 +6,7 @@ import { hasPassed, requireStudent } from '../../src/lessons/progress.ts'
 import { lessonNumber, lessons, requiredLessons } from '../../src/lessons/syllabus.ts'
 
 export default defineCommand({
-  aliases: { es: ['progreso', 'avance', 'listar'] },
+  aliases: { es: ['progreso', 'avance'] },
   role: 'anyone',
   risk: 'reads',
   cluster: false,

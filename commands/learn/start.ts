@@ -6,7 +6,7 @@ import { findOpenLesson, requireStudent } from '../../src/lessons/progress.ts'
 import { lessons } from '../../src/lessons/syllabus.ts'
 
 export default defineCommand({
-  aliases: { es: ['empezar', 'iniciar', 'comenzar', 'ver'] },
+  aliases: { es: ['empezar', 'iniciar', 'comenzar'] },
   role: 'anyone',
   risk: 'reads',
   cluster: false,

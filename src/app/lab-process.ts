@@ -1,7 +1,9 @@
+import { join } from 'node:path'
 import { type Config, type Environment, loadConfig, loadKey, parseRedisUrl, readEnvironment } from '../config.ts'
 import { Secret } from '../core/secret.ts'
 import { startBot } from './bot.ts'
 import type { ClockMessage, LabSettings, ReadyMessage } from './lab-child.ts'
+import { LabLanguage } from './lab-language.ts'
 import { LabTime } from './lab-time.ts'
 import { labRoles, localMembership } from './membership.ts'
 import { startWorker } from './worker.ts'
@@ -22,6 +24,7 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
     key: loadKey({ dataDir: environment.dataDir }),
     membership: localMembership(true),
     labTime: time.now,
+    labLanguage: new LabLanguage(join(environment.dataDir, 'lab', 'language')),
     lab: true,
   }
   if (role === 'worker') {

@@ -4,21 +4,25 @@ import { readResources } from './find.ts'
 import { unwrapLine, withoutPunctuation } from './pasted.ts'
 import { isComplete } from './refusal.ts'
 import { holds } from './roles.ts'
-import { plain } from './suggest.ts'
+import { aliasOfVerb, plain, withoutFillers } from './suggest.ts'
+import { tokenize } from './tokenize.ts'
 
 /** Verbs that people use for guests and nodes alike, and the command for each. */
 const verbs = [
-  { pattern: /^(?:start|boot|wake|encender|enciende|prender?|iniciar?|arrancar?)$/, guest: 'start', node: 'wake' },
-  { pattern: /^(?:shutdown|halt|apagar?)$/, guest: 'shutdown', node: 'shutdown' },
-  { pattern: /^(?:stop|poweroff|detener|deten|parar)$/, guest: 'stop', node: 'shutdown' },
-  { pattern: /^(?:reboot|restart|reiniciar?)$/, guest: 'reboot', node: 'reboot' },
+  { pattern: /^(?:start|boot|wake|iniciar)$/, guest: 'start', node: 'wake' },
+  { pattern: /^(?:shutdown|halt|apagar)$/, guest: 'shutdown', node: 'shutdown' },
+  { pattern: /^(?:stop|poweroff|detener)$/, guest: 'stop', node: 'shutdown' },
+  { pattern: /^(?:reboot|restart|reiniciar)$/, guest: 'reboot', node: 'reboot' },
   { pattern: /^(?:show|status|info|ver|mostrar|muestra|estado)$/, guest: 'show', node: 'status' },
+  { pattern: /^(?:migrate|move|migrar)$/, guest: 'migrate', node: 'drain' },
 ]
 
-/** Articles, and the words for a kind of thing, which may be the wrong kind. */
-const filler = /^(?:the|of|el|la|mi|del?|vm|ct|maquina|virtual|contenedor|node|host|nodo|server|servidor)$/
+/** The words for a kind of thing, which may be the wrong kind. */
+const kindWord = /^(?:vm|ct|maquina|contenedor|node|host|nodo|server|servidor)$/
 
 const misunderstood = /^(?:unknown-(?:command|guest|node)|left-over)/
+
+const unknownName = /^unknown-(?:guest|node)/
 
 const timeoutMs = 2000
 
@@ -28,10 +32,14 @@ const timeoutMs = 2000
  */
 export async function suggestByName(error: unknown, said: TypedLine, services: DispatchServices): Promise<unknown> {
   if (!(error instanceof Refused) || !misunderstood.test(error.code)) return error
-  const typed = withoutPunctuation(unwrapLine(said.text))
-  const [word = '', name = '', ...rest] = typed.split(/\s+/).filter((one) => !filler.test(plain(one)))
-  const verb = verbs.find(({ pattern }) => pattern.test(plain(word)))
+  const typed = unwrapLine(said.text)
+  const [word = '', name = '', ...rest] = withoutFillers(tokenize(typed))
+    .map(({ text }) => withoutPunctuation(text))
+    .filter((text) => !kindWord.test(plain(text)))
+  const verb = verbs.find(({ pattern }) => pattern.test(aliasOfVerb(plain(word))))
   if (!verb || name === '') return error
+  // In `vm migrate web1 pve9` the command fits the name, and something else is unknown.
+  if (unknownName.test(error.code) && error.values.given !== name) return error
   const namedCluster = /\bcluster[:=](\S+)/.exec(typed)?.[1]
   const groups = await findGroupsOf(name.toLowerCase(), namedCluster, said, services).catch(() => [])
   const paths = groups.map((group) => `${group} ${group === 'node' ? verb.node : verb.guest}`)

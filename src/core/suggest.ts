@@ -38,13 +38,12 @@ const spanishVerbs: readonly (readonly [RegExp, string])[] = [
   [/^(?:borr|elimin)[ao]$/, 'eliminar'],
   [/^clon[ao]$/, 'clonar'],
   [/^(?:anadir|agreg[ao])$/, 'agregar'],
-  [/^corta$/, 'cortar'],
 ]
 
-const aliasOfVerb = (word: string): string => spanishVerbs.find(([pattern]) => pattern.test(word))?.[1] ?? word
+export const aliasOfVerb = (word: string): string => spanishVerbs.find(([pattern]) => pattern.test(word))?.[1] ?? word
 
 const spanishFiller = /^¿?(?:quiero|necesito|puedo|como|se|por|favor|una?|el|la|los|las|mi|al|del?|llamad[ao])$/
-const otherFiller = /^(?:please|an?|the|to|virtual)$/
+const otherFiller = /^(?:please|an?|the|to|of|virtual)$/
 
 /** What counts in a sentence: of "quiero crear una máquina virtual", "crear máquina". Never empty. */
 export function withoutFillers(tokens: readonly Token[]): readonly Token[] {
@@ -124,8 +123,7 @@ const withWord = (word: string, { entries }: Catalogue): Entry[] =>
 /** What is meant by a word behind a group: the same meaning in other words, or a typing error. */
 function inGroup(group: string, typed: string, catalogue: Catalogue): Entry[] {
   if (typed === '') return []
-  // The course has verbs of its own: its `ver` is `start`, which no other group means by it.
-  const known = withWord(typed, catalogue).find((entry) => entry.group !== 'learn')
+  const [known] = withWord(typed, catalogue)
   // The command's own word for another name: `migrate` for `migrar`.
   const word = known ? lastWords(known)[0]! : typed
   const moved = catalogue.get(elsewhere[`${group} ${word}`] ?? '')

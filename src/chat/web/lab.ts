@@ -5,13 +5,19 @@ import type { Signed } from './session.ts'
 export interface LabPorts {
   /** The address of the simulated cluster's control API. Absent outside of the lab. */
   labControl: string | undefined
+  /** Tells the lab in which languages the person reads the incident that may follow. */
+  labIsChanging?(locales: string[]): void
   /** Resolves the incidents of the cluster that a reset has deleted. */
   labWasReset(locales: string[]): Promise<void>
 }
 
 /** In the lab, requests below /api/lab are passed on to the simulated cluster. */
-export function labRoutes(app: Hono<Signed>, { labControl, labWasReset }: LabPorts): void {
+export function labRoutes(app: Hono<Signed>, { labControl, labIsChanging, labWasReset }: LabPorts): void {
   if (labControl === undefined) return
+  app.post('/api/lab/*', (c, next) => {
+    labIsChanging?.(localesOf(c))
+    return next()
+  })
   app.post('/api/lab/reset', async (c) => {
     const reply = await forward(c, labControl)
     if (reply.ok) await labWasReset(localesOf(c))
