@@ -1,6 +1,5 @@
-import type { Config } from '../config.ts'
-import type { Access } from '../core/roles.ts'
-import { readerOf } from '../incidents/incident-lines.ts'
+import type { Language } from '../core/language.ts'
+import { type Reader, readerOf } from '../incidents/incident-lines.ts'
 import { IncidentService } from '../incidents/incident-service.ts'
 import { IncidentStore } from '../incidents/incident-store.ts'
 import type { Post } from '../incidents/post-incident.ts'
@@ -8,9 +7,9 @@ import { type Runtime, words } from './runtime.ts'
 
 /** The incidents in Redis, and the channels that they are posted to. */
 export function openIncidents(runtime: Runtime, lab: boolean) {
-  const { access, outbox, audit, config } = runtime
+  const { access, outbox, audit } = runtime
   const store = new IncidentStore(runtime.queueRedis, runtime.prefix, runtime.seal)
-  const posts = (cluster: string) => postsOf(config, access, cluster, lab)
+  const posts = (cluster: string) => postsOf(runtime, cluster, lab)
   const incidents = new IncidentService({
     store,
     outbox,
@@ -25,9 +24,20 @@ export function openIncidents(runtime: Runtime, lab: boolean) {
 /**
  * The channels of a cluster, each in its language. Without any, the lab posts to its own chat, and others post nothing.
  */
-function postsOf({ channels, oncall }: Config, access: Access, cluster: string, lab: boolean): Post[] {
-  const listed = channels.filter((channel) => (channel.cluster ?? cluster) === cluster)
-  const places = listed.flatMap(({ post, language }) => post.map((target) => ({ target, language: language ?? 'en' })))
-  const shown = channels.length === 0 && lab ? [{ target: 'web:general', language: 'en' as const }] : places
-  return shown.map(({ target, language }) => ({ target, reader: readerOf(words, access, { language, tz: oncall.tz }) }))
+function postsOf(runtime: Runtime, cluster: string, lab: boolean): Post[] {
+  const { channels, oncall } = runtime.config
+  const readerIn = (language: Language = 'en'): Reader => readerOf(words, runtime.access, { language, tz: oncall.tz })
+  if (channels.length === 0 && lab) {
+    const labChat: Post = {
+      target: 'web:general',
+      // Posts are kept for the life of a process, and the person in the lab can change their language.
+      get reader(): Reader {
+        return readerIn(runtime.labLanguage?.read())
+      },
+    }
+    return [labChat]
+  }
+  return channels
+    .filter((channel) => (channel.cluster ?? cluster) === cluster)
+    .flatMap(({ post, language }) => post.map((target) => ({ target, reader: readerIn(language) })))
 }
