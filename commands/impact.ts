@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { readCephLoss } from '../src/ceph/loss.ts'
 import { arg } from '../src/core/args.ts'
 import { closestMatches } from '../src/core/closest-matches.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
@@ -98,7 +99,8 @@ export default defineCommand({
     const model = modelCluster(look)
     const ip = look.status.members.find((member) => member.name === name)?.ip
     const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
-    const facts = { look, ownParts, isHaDisarmed: model.disarmed }
+    const cephLoss = await readCephLoss(proxmox, { node: name }, { signal })
+    const facts = { look, ownParts, cephLoss, isHaDisarmed: model.disarmed }
     return answer(nodeImpactCard(impactOf(model, { node: name, kind: args.kind }), facts, reader))
   },
 })

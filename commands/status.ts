@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import { summarizeCeph } from '../src/ceph/problems.ts'
+import { isCephType, readCeph } from '../src/ceph/read.ts'
 import { formatSize } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { readResources } from '../src/core/find.ts'
@@ -20,7 +22,7 @@ import type { ClusterStatus, HaEntry, Node, Qdevice, StorageOnNode, Task, Votes 
 const nearlyFull = 0.85
 const mostTasks = 5
 
-/** The whole cluster on one card, in seven requests. What cannot be read is shown as unknown, never left out. */
+/** The whole cluster on one card, in a fixed number of requests. What cannot be read is shown as unknown, never left out. */
 export default defineCommand({
   aliases: { es: ['estado'] },
   role: 'viewer',
@@ -105,6 +107,7 @@ export default defineCommand({
     const texts: Texts = { say: say as Texts['say'], words }
     const isOffNode = ({ node }: { node: string }) =>
       nodes.some(({ name, status }) => name === node && !isOnline({ status }))
+    const ceph = storages.some(isCephType) ? summarizeCeph(await readCeph(proxmox, { signal }), asker.language) : []
     const lines = [
       quorumLine(status, votes, device, texts),
       haLine(ha, nodes, texts),
@@ -113,6 +116,7 @@ export default defineCommand({
         storages.filter((storage) => !isOffNode(storage)),
         texts,
       ),
+      ...ceph,
       tasksLine(tasks, texts),
       jobsLine(jobs, texts),
       incidentsLine(incidents, readerOf(services.words, services.access, asker), texts),

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { numbered } from '../src/blueprints/describe.ts'
+import { cleanUpNoout } from '../src/ceph/noout.ts'
 import type { Field } from '../src/core/message.ts'
 import { leftOfParts } from '../src/core/parts.ts'
 import { defineWorker, partOf } from '../src/core/worker.ts'
@@ -95,6 +96,7 @@ export default defineWorker({
       return { passed: areMet && isAsPredicted, lines }
     }
   },
+  cleanUp: cleanUpNoout,
   leftovers: ({ payload, ...rest }) =>
     leftOfParts(
       payload.drills.map((expected) => drill.job(expected.drill)),

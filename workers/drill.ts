@@ -1,3 +1,4 @@
+import { cleanUpNoout, listNooutLeftovers, nooutNeed, releaseNoout } from '../src/ceph/noout.ts'
 import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
 import { defineWorker } from '../src/core/worker.ts'
@@ -23,6 +24,7 @@ export default defineWorker({
   needs: [
     reads.cluster,
     reads.storages,
+    nooutNeed,
     { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
@@ -38,7 +40,11 @@ export default defineWorker({
     try {
       const result = await breakAndRestore(drill)
       const report = await reportDrill(drill, result)
-      if (result.restored?.node !== 'still-down') return reportOutcome(report, context.words)
+      if (result.restored?.node !== 'still-down') {
+        const { fields = [], warnings = [], ...outcome } = reportOutcome(report, context.words)
+        const ceph = await releaseNoout(context, drill.nooutOwner)
+        return { ...outcome, fields: [...fields, ...ceph.fields], warnings: [...warnings, ...ceph.warnings] }
+      }
       const { node, storage } = context.payload
       throw storage === undefined ? new Refused('never-back', { node }) : new Refused('still-cut', { node, storage })
     } finally {
@@ -46,9 +52,12 @@ export default defineWorker({
     }
   },
 
-  leftovers({ results, ...context }) {
+  cleanUp: cleanUpNoout,
+
+  async leftovers({ results, ...context }) {
     const prepared = results.check as { result: Prepared } | undefined
-    return listLeftovers(context, prepared?.result)
+    const noout = await listNooutLeftovers(context.proxmox, results, context.job.language)
+    return [...(await listLeftovers(context, prepared?.result)), ...noout]
   },
 })
 

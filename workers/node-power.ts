@@ -1,4 +1,7 @@
 import { z } from 'zod'
+import { readCephLoss, reducesCopies, requireSafeLoss } from '../src/ceph/loss.ts'
+import { lossRefusals } from '../src/ceph/loss-texts.ts'
+import { cleanUpNoout, listNooutLeftovers, nooutNeed, nooutTexts, releaseNoout, setNoout } from '../src/ceph/noout.ts'
 import { Refused, Unavailable } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../src/core/ports.ts'
@@ -32,16 +35,18 @@ export default defineWorker({
     /** There is no other node to ask. */
     lone: z.boolean(),
   }),
-  needs: [reads.cluster, reads.storages, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }],
+  needs: [reads.cluster, reads.storages, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }, nooutNeed],
   locks: ({ node }) => ['ha', `node:${node}`],
   text: {
     en: {
       steps: {
         predict: 'Predict the impact',
+        noout: nooutTexts.en.noout,
         act: 'Send the command',
         down: 'Wait until it is off',
         recovered: 'Wait until HA has recovered its guests on other nodes',
         back: 'Wait until it is back in the cluster',
+        redundancy: nooutTexts.en.redundancy,
       },
       done: 'Node {node}: {now}',
       words: {
@@ -59,6 +64,7 @@ export default defineWorker({
           says: 'Node {node} has booted again since this shutdown was ordered. No other command was sent.',
           hint: 'node shutdown {node}',
         },
+        ...lossRefusals.en,
         'still-up': { says: 'Node {node} is still running one hour after the command.', hint: 'node list' },
         'not-back': { says: 'Node {node} went down and has not come back.', hint: 'node wake {node}' },
       },
@@ -66,10 +72,12 @@ export default defineWorker({
     es: {
       steps: {
         predict: 'Prever el impacto',
+        noout: nooutTexts.es.noout,
         act: 'Enviar la orden',
         down: 'Esperar a que se apague',
         recovered: 'Esperar a que HA recupere sus guests en otros nodos',
         back: 'Esperar a que vuelva al clúster',
+        redundancy: nooutTexts.es.redundancy,
       },
       done: 'Nodo {node}: {now}',
       words: {
@@ -87,12 +95,14 @@ export default defineWorker({
           says: 'El nodo {node} arrancó otra vez desde que se pidió apagarlo. No se envió otra orden.',
           hint: 'node shutdown {node}',
         },
+        ...lossRefusals.es,
         'still-up': { says: 'El nodo {node} sigue encendido una hora después de la orden.', hint: 'node list' },
         'not-back': { says: 'El nodo {node} se apagó y no ha vuelto.', hint: 'node wake {node}' },
       },
     },
   },
-  async run({ payload, job, proxmox, step, change, until, say, expectChanges, signal }) {
+  async run(context) {
+    const { payload, job, proxmox, step, change, until, say, expectChanges, signal } = context
     const { node, action } = payload
     const expected = await step('predict', () => predictImpact(proxmox, payload, signal))
     // After a crash this shows whether the node has rebooted. If Redis has lost it, the signed time of the order counts.
@@ -116,6 +126,7 @@ export default defineWorker({
       return until(look, { everyMs: 2000, withinMs })
     }
 
+    const nooutOwner = action === 'reboot' && expected.stopsOsds ? await setNoout(context) : 'nobody'
     await expectChanges(expected.changes, { forMs: downWithinMs })
     let isSent = job.mayHaveActed
     await change('act', {
@@ -129,6 +140,8 @@ export default defineWorker({
         return isDown
       },
       async send() {
+        // A job that is resumed, or is a part of another, was planned long before this moment.
+        if (expected.needsCephCheck) requireSafeLoss(await readCephLoss(proxmox, { node }, { signal }), job.language)
         isSent = true
         await proxmox.hostPower(node, action)
       },
@@ -154,22 +167,27 @@ export default defineWorker({
       return { values: { node, now }, fields: [{ name: node, value: say('wake', { node }) }], warnings }
     }
     await expectChanges(expected.changes, { forMs: bootsWithinMs })
-    return step('back', async () => {
+    const back = await step('back', async () => {
       const state = await waitFor((one) => one.online && one.quorate && one.hasRebooted, backWithinMs)
       if (!state && (await readState()).lacksApi) throw new Refused('node-without-api', { node })
       if (!state) throw new Refused('not-back', { node })
       return { values: { node, now: say('back', { votes: state.votes, expected: state.expected }) } }
     })
+    return { ...back, ...(await releaseNoout(context, nooutOwner)) }
   },
+  cleanUp: cleanUpNoout,
   async hasActed({ payload, job, proxmox }) {
     const { uptime, lacksApi } = await readNodeState(proxmox, payload.node, payload.lone)
     if (uptime === undefined) return !lacksApi
     return uptime < (await proxmox.nodeTime(job.ordered.node)) - job.ordered.at
   },
   showsWithinMs,
-  async leftovers({ payload, proxmox, say }) {
+  async leftovers({ payload, job, proxmox, results, say }) {
     const { online } = await readNodeState(proxmox, payload.node, payload.lone)
-    return [say('left', { node: payload.node, state: say(online ? 'on' : 'offline') })]
+    return [
+      say('left', { node: payload.node, state: say(online ? 'on' : 'offline') }),
+      ...(await listNooutLeftovers(proxmox, results, job.language)),
+    ]
   },
 })
 
@@ -179,9 +197,10 @@ async function predictImpact(
   { node, action }: { node: string; action: 'shutdown' | 'reboot' },
   signal: AbortSignal,
 ) {
-  const [site, isOnlyWay] = await Promise.all([
+  const [site, isOnlyWay, cephLoss] = await Promise.all([
     readSite(proxmox, (guest) => guest.node === node, signal),
     isOnlyWayIn(proxmox, node, signal),
+    readCephLoss(proxmox, { node }, { signal }),
   ])
   const staysOff = action === 'shutdown'
   const impact = impactOf(modelCluster(site), { node, kind: action })
@@ -189,6 +208,8 @@ async function predictImpact(
   return {
     changes: changesOf(impact, { staysOff, isOnlyWayIn: isOnlyWay }),
     isOnlyWayIn: isOnlyWay,
+    needsCephCheck: cephLoss.verdict !== 'no-ceph' && site.status.members.length > 1,
+    stopsOsds: reducesCopies(cephLoss),
     recovering: isOnlyWay || !staysOff ? [] : recovering.map(({ sid, name }) => ({ sid, name })),
     recoveryMs: (impact.down.to + slackSeconds) * 1000,
   }

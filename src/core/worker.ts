@@ -187,7 +187,7 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
    * Removes what a failed or cancelled job has made for temporary use. Its steps need names or rounds that `run` does not use.
    * @param upids the tasks that the job has caused
    */
-  cleanUp?(context: RunContext<z.output<S>, E>, upids: readonly string[]): Promise<void>
+  cleanUp?(context: RunContext<z.output<S>, E>, upids: readonly string[], results: Results): Promise<void>
   /** Asked before a retry: true if it can finish what the failed run has made. It then keeps its plan. */
   canResume?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
   /** What exists on the cluster because of a job that did not end well; asked after a failure or a cancel. */

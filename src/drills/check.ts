@@ -1,3 +1,4 @@
+import { type CephLoss, isSafeLoss } from '../ceph/loss.ts'
 import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
 import type { ClusterModel } from '../ha/cluster-model.ts'
@@ -37,6 +38,7 @@ export interface Surroundings {
 
 interface CommonFacts extends Surroundings {
   site: ClusterModel
+  cephLoss: CephLoss
   impact: Impact
   /** State of the node's HA service: `active`, `idle`, `old timestamp - dead?`. Undefined: HA does not know the node. */
   lrm: string | undefined
@@ -138,6 +140,7 @@ function commonChecks(facts: CommonFacts, after: Impact['after']): Check[] {
     check('quorum', 'fail', !after.quorate),
     // Without quorum a further failure changes nothing.
     ...(after.quorate ? [check('margin', 'warn', !after.margin)] : []),
+    ...cephChecks(facts.cephLoss),
     check('armed', 'fail', site.disarmed),
     check('lrm', 'fail', isLrmNeeded && lrm !== 'active' ? [lrm ?? '?'] : []),
     check('in-error', 'fail', inError),
@@ -145,6 +148,13 @@ function commonChecks(facts: CommonFacts, after: Impact['after']): Check[] {
     check('jobs', 'fail', facts.jobs),
     check('incidents', 'warn', facts.incidents),
   ]
+}
+
+function cephChecks(loss: CephLoss): Check[] {
+  if (loss.verdict === 'no-ceph') return []
+  if (loss.verdict === 'unknown') return [check('ceph-read', 'fail', true)]
+  if (loss.isDegraded || loss.verdict === 'degraded') return [check('ceph-degraded', 'fail', true)]
+  return [check('ceph-degraded', 'fail', false), check('ceph-copies', 'fail', !isSafeLoss(loss))]
 }
 
 /** Quorum must survive the fault, and see the cluster meanwhile. */

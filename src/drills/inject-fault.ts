@@ -1,3 +1,4 @@
+import { readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
 import { Refused } from '../core/errors.ts'
 import { describeDeviceError } from '../hosts/power-device.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
@@ -32,7 +33,7 @@ export async function findEarlyStop({ context }: Drill): Promise<StopReason | un
  * even if the node is online, because it may have been down and come back.
  * @throws Refused `device-failed`, or what Proxmox refuses
  */
-export async function injectFault({ context, clockNode }: Drill): Promise<InjectedFault> {
+export async function injectFault({ context, clockNode, nooutOwner }: Drill): Promise<InjectedFault> {
   const { payload, job, proxmox, drills, change, step } = context
   const { node, kind } = payload
   const readTime = () => proxmox.nodeTime(clockNode, { avoid: [node] })
@@ -41,6 +42,8 @@ export async function injectFault({ context, clockNode }: Drill): Promise<Inject
   const from = await step('inject', async () => {
     const earlier = await findUnrecordedFault(context)
     isResumed = earlier !== undefined
+    // After a crash, the checks of the first phase may be old.
+    if (!isResumed && nooutOwner !== 'nobody') requireSafeLoss(await readCephLoss(proxmox, { node }), job.language)
     return earlier ?? readTime()
   })
   const isByProxmox = kind === 'shutdown' || kind === 'migrate' || kind === 'reboot'

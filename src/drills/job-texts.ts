@@ -1,9 +1,13 @@
+import { lossRefusals } from '../ceph/loss-texts.ts'
+import { nooutTexts } from '../ceph/noout.ts'
+
 /** What the job of a drill says: its steps, what it asks people to do, and why it fails. */
 export const drillJobTexts = {
   en: {
     title: 'Drill on {node} ({kind})',
     steps: {
       check: 'Check again',
+      noout: nooutTexts.en.noout,
       expect: 'Record the prediction',
       announce: 'Announce the start',
       guard: 'Arm the dead-man switch',
@@ -13,6 +17,7 @@ export const drillJobTexts = {
       restart: 'Start the guests without HA',
       verify: 'Verify that everything is as before',
       report: 'Write the report',
+      redundancy: nooutTexts.en.redundancy,
     },
     done: '{title}',
     words: {
@@ -45,6 +50,7 @@ export const drillJobTexts = {
       storageReached: '{node} can reach {storage}.',
     },
     refusals: {
+      ...lossRefusals.en,
       'checks-failed': {
         says: 'Something has changed since the drill was planned. Nothing was done.\n{checks}',
         hint: 'drill plan {node}',
@@ -68,6 +74,7 @@ export const drillJobTexts = {
     title: 'Simulacro en {node} ({kind})',
     steps: {
       check: 'Comprobar otra vez',
+      noout: nooutTexts.es.noout,
       expect: 'Registrar lo previsto',
       announce: 'Anunciar el inicio',
       guard: 'Activar el interruptor de emergencia',
@@ -77,6 +84,7 @@ export const drillJobTexts = {
       restart: 'Iniciar los guests sin HA',
       verify: 'Verificar que todo está como antes',
       report: 'Escribir el informe',
+      redundancy: nooutTexts.es.redundancy,
     },
     done: '{title}',
     words: {
@@ -107,6 +115,7 @@ export const drillJobTexts = {
       storageReached: '{node} llega a {storage}.',
     },
     refusals: {
+      ...lossRefusals.es,
       'checks-failed': {
         says: 'Algo cambió desde que se planeó el simulacro. No se hizo nada.\n{checks}',
         hint: 'drill plan {node}',

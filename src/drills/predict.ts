@@ -1,3 +1,4 @@
+import { type CephLoss, readCephLoss } from '../ceph/loss.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
 import { readSite, type SiteLook } from '../guests/prediction.ts'
@@ -20,6 +21,7 @@ export interface DrillPlan {
 /** What the prediction and the checks are made from. */
 interface DrillFacts extends Surroundings {
   look: SiteLook
+  cephLoss: CephLoss
   means: DrillMeans
   hasWakeAddress: boolean
   /** For a drill in which the node loses a storage. */
@@ -67,11 +69,12 @@ const consoleTask = /^(?:vnc|spice|term)/
 
 /** Reads from the cluster what a plan needs. */
 export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
-  const [look, tasks, isOnlyWay, hasWakeAddress] = await Promise.all([
+  const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
     readSite(proxmox, (guest) => guest.node === node, signal),
     proxmox.clusterTasks({ signal }).catch(() => []),
     isOnlyWayIn(proxmox, node, signal),
     proxmox.wakeAddress(node, { signal }).then(Boolean, () => false),
+    readCephLoss(proxmox, { node }, { signal }),
   ])
   const { nodes } = look.ha
   const cut = storage === undefined ? {} : { cut: await readCut(proxmox, storage, { sections: look.storages, nodes }) }
@@ -84,6 +87,7 @@ export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: 
     look,
     isOnlyWay,
     hasWakeAddress,
+    cephLoss,
     ...cut,
     tasks: running.map(({ type, id, node: at }) => `${type} ${id} (${at})`),
   }

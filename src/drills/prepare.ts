@@ -1,3 +1,5 @@
+import { reducesCopies } from '../ceph/loss.ts'
+import { type NooutOwner, setNoout } from '../ceph/noout.ts'
 import { Refused } from '../core/errors.ts'
 import type { RunContext } from '../core/worker.ts'
 import { sidOf } from '../guests/ha-state.ts'
@@ -54,6 +56,7 @@ export interface Drill extends Prepared {
   observer: ClusterObserver
   probes: DowntimeProbes
   failedStarts: FailedStarts
+  nooutOwner: NooutOwner
 }
 
 /** If the job ends without a word, its predicted events open incidents again after this time. */
@@ -61,13 +64,14 @@ const expectedForMs = 3600_000
 
 /**
  * The first phase: predicts and checks again, since the approval may be hours old, and tells the watcher which events to
- * expect. Nothing has been changed when it throws.
+ * expect. Nothing has been broken when it throws.
  * @throws Refused `checks-failed`, `device-test-failed`
  */
 export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const { payload, job, step, drills } = context
-  const { changes, ...prepared } = await step('check', () => readBaseline(context))
+  const { changes, stopsOsds, ...prepared } = await step('check', () => readBaseline(context))
   const { baseline, guests } = prepared
+  const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'
   await step('expect', () => context.expectChanges(changes, { forMs: expectedForMs }))
   const start = { kind: 'drill.started', node: payload.node, drill: job.id, at: baseline.at } as const
   await step('announce', () => drills.postEvent(start))
@@ -76,6 +80,7 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
     ...prepared,
     context,
     observer,
+    nooutOwner,
     failedStarts: new FailedStarts(context, baseline),
     probes: await startProbes(context, guests, observer),
   }
@@ -110,7 +115,8 @@ async function readBaseline({ payload, proxmox, drills, words, signal }: DrillCo
   }
   const guests = running.filter((guest) => guest.node === node)
   const changes = changesOf(impact, { storages: read.cut?.gone })
-  return { baseline, guests, withinSeconds, clockNode, changes }
+  const stopsOsds = payload.kind !== 'storage' && reducesCopies(read.cephLoss)
+  return { baseline, guests, withinSeconds, clockNode, changes, stopsOsds }
 }
 
 /** Guests that HA does not start again. */

@@ -1,3 +1,5 @@
+import { type CephLoss, isSafeLoss, lossFields } from '../ceph/loss.ts'
+import { impactCaveats } from '../ceph/loss-texts.ts'
 import { formatSize } from '../core/args.ts'
 import type { Answer } from '../core/command.ts'
 import { fill, type Language } from '../core/language.ts'
@@ -16,12 +18,13 @@ interface NodeFacts {
   /** What of Quorum runs on the node. */
   ownParts: readonly ('bot' | 'redis')[]
   isHaDisarmed: boolean
+  cephLoss: CephLoss
 }
 
 /** What would happen if a node failed or was shut down. */
 export function nodeImpactCard(
   impact: Impact,
-  { look, ownParts, isHaDisarmed }: NodeFacts,
+  { look, ownParts, isHaDisarmed, cephLoss }: NodeFacts,
   reader: { words: Words; language: Language },
 ): Answer {
   const { words } = reader
@@ -29,10 +32,11 @@ export function nodeImpactCard(
   const { node, kind, after, memory, down, isMaster } = impact
   const predictions = impact.predictions.filter(({ outcome }) => outcome !== 'off')
   const has = (outcome: Prediction['outcome']) => predictions.some((one) => one.outcome === outcome)
-  const isBad = !after.quorate || ownParts.length > 0 || has('down')
+  const isBad = !after.quorate || ownParts.length > 0 || has('down') || !isSafeLoss(cephLoss)
   const isOdd =
     after.margin === 0 ||
     has('waits') ||
+    cephLoss.verdict === 'stays-degraded' ||
     has('unknown') ||
     predictions.some(({ tight, replica }) => tight || replica === 'stale')
   const isSudden = kind === 'power' || kind === 'network'
@@ -50,15 +54,15 @@ export function nodeImpactCard(
   const hasDowntime = !isSudden && has('moves')
   const downtime = { from: formatDuration(down.from), to: formatDuration(down.to) }
   const unread = [...(look.votes ? [] : ['corosync.conf']), ...(look.options ? [] : ['datacenter.cfg'])]
+  const text =
+    predictions.length === 0 ? card.nobody : [summary, fill(card.prediction, { node, kind })].filter(Boolean).join('\n')
   return {
     title: fill(titles[kind], { node }),
     state: isBad ? 'failed' : isOdd ? 'warning' : 'ok',
-    text:
-      predictions.length === 0
-        ? card.nobody
-        : [summary, fill(card.prediction, { node, kind })].filter(Boolean).join('\n'),
+    text: isSafeLoss(cephLoss) ? text : impactCaveats[reader.language],
     fields: [
       { name: card.quorum, value: describeQuorum(after, words) },
+      ...lossFields(cephLoss, reader.language),
       ...(isMaster && after.quorate ? [{ name: card.manager, value: fill(card.managerHere, { node }) }] : []),
       ...(hasDowntime ? [{ name: card.downtime, value: fill(card.downtimeIs, downtime) }] : []),
       ...ownParts.map((part) => ({ name: card.lives, value: part === 'bot' ? card.livesBot : card.livesRedis })),

@@ -132,6 +132,10 @@ export const clusterErrorsEn = {
     says: 'Guests are still replicated to {node}: {jobs}.',
     hint: 'cluster remove {node} unplugged:yes replication:delete',
   },
+  'leave-ceph-copies': {
+    says: '{node} still has Ceph services, and its disks may hold copies that Ceph lacks. Keep them until redundancy is whole: bring {node} back, or add a node with OSDs.',
+    hint: 'ceph status',
+  },
   'leave-ceph': {
     says: '{node} still has Ceph services.',
     hint: 'ceph -s   # remove its OSDs, monitor, manager and metadata server first',

@@ -127,6 +127,10 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   },
   'leave-ha': 'Reglas o grupos de HA todavía contienen a {node}: {rules}.',
   'leave-replication': 'Todavía se replican guests hacia {node}: {jobs}.',
+  'leave-ceph-copies': {
+    says: '{node} todavía tiene servicios de Ceph, y sus discos pueden tener copias que le faltan a Ceph. Consérvalos hasta que la redundancia esté completa: recupera {node} o agrega un nodo con OSD.',
+    hint: 'ceph status',
+  },
   'leave-ceph': {
     says: '{node} todavía tiene servicios de Ceph.',
     hint: 'ceph -s   # quita antes sus OSD, monitor, manager y servidor de metadatos',

@@ -1,3 +1,5 @@
+import { readCeph } from '../ceph/read.ts'
+import { redundancyOf } from '../ceph/redundancy.ts'
 import { Refused } from '../core/errors.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 
@@ -80,5 +82,11 @@ async function refuseWhatIsLeft(proxmox: ProxmoxPort, node: string, o: Options):
     ...groups.filter(({ nodes }) => named(nodes)).map(({ group }) => group),
   ]
   if (inRules.length > 0) throw new Refused('leave-ha', { node, rules: list(inRules), first: inRules[0] })
-  if (ceph.includes(node)) throw new Refused('leave-ceph', { node })
+  if (ceph.includes(node)) {
+    // The advice to destroy its OSDs is safe only when other nodes have all copies.
+    const reading = await readCeph(proxmox, o)
+    const lacksCopies =
+      reading.state === 'running' ? redundancyOf(reading.status) !== 'whole' : reading.state !== 'absent'
+    throw new Refused(lacksCopies ? 'leave-ceph-copies' : 'leave-ceph', { node })
+  }
 }

@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import { lossFields, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
+import { lossRefusals } from '../ceph/loss-texts.ts'
 import { arg } from '../core/args.ts'
 import { type Aliases, type Command, defineCommand, run } from '../core/command.ts'
 import { findNode, readResources } from '../core/find.ts'
@@ -29,8 +31,8 @@ export function nodePowerCommand(
     args: z.object({ node: arg.node() }),
     positionals: ['node'],
     text: {
-      en: { summary: summary.en, args: { node: 'The node' } },
-      es: { summary: summary.es, args: { node: 'El nodo' } },
+      en: { summary: summary.en, args: { node: 'The node' }, refusals: lossRefusals.en },
+      es: { summary: summary.es, args: { node: 'El nodo' }, refusals: lossRefusals.es },
     },
     examples: [
       { say: `node ${action} pve3`, plans: 'node-power' },
@@ -44,10 +46,13 @@ export function nodePowerCommand(
       const otherNodes = nodes
         .filter(({ name, status }) => name !== node && status === 'online')
         .map(({ name }) => name)
-      const [look, wakeAddress] = await Promise.all([
+      const [look, wakeAddress, cephLoss] = await Promise.all([
         readSite(proxmox, (guest) => guest.node === node, signal),
         proxmox.wakeAddress(node, { signal }).catch(() => undefined),
+        readCephLoss(proxmox, { node }, { signal }),
       ])
+      // On a single node, all guests stop together with Ceph.
+      if (nodes.length > 1) requireSafeLoss(cephLoss, asker.language)
       const { before, after, predictions } = impactOf(modelCluster(look), { node, kind: action })
       const address = look.status.members.find(({ name }) => name === node)?.ip
       const ownServices = address === undefined ? [] : await services.doctor.ownServicesAt([address])
@@ -81,7 +86,7 @@ export function nodePowerCommand(
       return run(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: fill(power.titles[action], { node }),
         node: otherNodes[0] ?? node,
-        shows: isInCluster ? [...quorum, ...outcomes] : outcomes,
+        shows: isInCluster ? [...quorum, ...lossFields(cephLoss, asker.language), ...outcomes] : outcomes,
         warnings: warnings.flatMap(([applies, text]) => (applies ? [text] : [])),
         explain: {
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],

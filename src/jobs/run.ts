@@ -215,7 +215,8 @@ export class Run {
     run.card.end()
     const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpWithinMs)
     try {
-      await worker.cleanUp(run.#context(1, this.#request), await ports.runs.upids(this.record.id))
+      const { id } = this.record
+      await worker.cleanUp(run.#context(1, this.#request), await ports.runs.upids(id), await ports.runs.results(id))
     } finally {
       clearTimeout(timer)
     }

@@ -37,6 +37,7 @@ function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
       impact: impactOf(of, { node: 'pve1', kind }),
       lrm: 'active',
       hasWakeAddress: true,
+      cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
       hasServices: true,
       tasks: [],
     },

@@ -128,6 +128,7 @@ const noOtherFacts = {
   kind: 'power',
   lrm: 'active',
   hasWakeAddress: true,
+  cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
   hasServices: false,
   tasks: [],
   jobs: [],

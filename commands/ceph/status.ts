@@ -1,0 +1,128 @@
+import { z } from 'zod'
+import { joinNames, listProblems, stateOfProblems } from '../../src/ceph/problems.ts'
+import { readCeph } from '../../src/ceph/read.ts'
+import { describeRedundancy } from '../../src/ceph/redundancy.ts'
+import { findSlowOsds, readDetails } from '../../src/ceph/status-details.ts'
+import { statusTexts } from '../../src/ceph/status-texts.ts'
+import { formatSize } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { fill } from '../../src/core/language.ts'
+import { commandButton, optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { describeForecast } from '../../src/storage/forecast.ts'
+
+/** Ceph on one card. The number of requests does not depend on the number of OSDs. */
+export default defineCommand({
+  aliases: { es: ['estado'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.cluster, reads.nodes, reads.storages],
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'The health of Ceph with causes and next steps, its redundancy, recovery and usage',
+      args: {},
+      words: {
+        title: 'Ceph on {cluster}: {health}',
+        absent: 'Ceph is not set up on {cluster}',
+        plan: 'To see whether it suits these nodes: `ceph plan`',
+        planButton: 'Plan Ceph',
+        noPool: 'Ceph has no pool yet. To finish it: `ceph setup`',
+        problem: '{cause}\nNext step: {next}',
+        services: 'Services',
+        monitors: '{up} of {count} monitors in quorum',
+        down: 'OSDs down',
+        replace: 'If the disk has failed: `ceph osd replace {id}`',
+        out: 'OSDs marked out (they get no data)',
+        slow: 'Slow OSDs',
+        slowAdvice: '{osds}. If it lasts, check the disk (SMART).',
+        raw: 'Disk space, counting all copies',
+        usage: '{used} of {total} used ({percent} %)',
+        storage: 'Storage {storage}',
+      },
+    },
+    es: {
+      summary: 'La salud de Ceph con causas y siguientes pasos, su redundancia, recuperación y uso',
+      args: {},
+      words: {
+        title: 'Ceph en {cluster}: {health}',
+        absent: 'Ceph no está configurado en {cluster}',
+        plan: 'Para ver si conviene en estos nodos: `ceph plan`',
+        planButton: 'Planear Ceph',
+        noPool: 'Ceph aún no tiene un pool. Para terminarlo: `ceph setup`',
+        problem: '{cause}\nSiguiente paso: {next}',
+        services: 'Servicios',
+        monitors: '{up} de {count} monitores en quórum',
+        down: 'OSD caídos',
+        replace: 'Si el disco falló: `ceph osd replace {id}`',
+        out: 'OSD marcados out (no reciben datos)',
+        slow: 'OSD lentos',
+        slowAdvice: '{osds}. Si sigue así, revisa el disco (SMART).',
+        raw: 'Espacio en disco, con todas las copias',
+        usage: '{used} de {total} en uso ({percent} %)',
+        storage: 'Almacenamiento {storage}',
+      },
+    },
+  },
+  examples: [{ say: 'ceph status', answers: true }],
+  async plan({ proxmox, cluster, say, services, asker, signal }) {
+    const texts = statusTexts[asker.language]
+    const { unknown } = services.words[asker.language].say
+    const reading = await readCeph(proxmox, { signal })
+    if (reading.state === 'absent') {
+      return answer({
+        title: say('absent', { cluster }),
+        text: say('plan'),
+        actions: [commandButton('ceph plan', say('planButton'))],
+      })
+    }
+    const problems = listProblems(reading, asker.language)
+    const state = stateOfProblems(problems)
+    const title = say('title', { cluster, health: texts.health[state] })
+    const problemFields = problems.map(({ code, cause, next }) => ({
+      name: code,
+      value: say('problem', { cause, next }),
+    }))
+    if (reading.state !== 'running')
+      return answer({ title, state, text: problemFields.map(({ value }) => value).join('\n') })
+
+    const { status } = reading
+    const { osds, onlineNodes, storages } = await readDetails(proxmox, status, { signal })
+    const describeUsage = (usedBytes: number, totalBytes: number): string => {
+      if (totalBytes === 0) return unknown
+      const percent = Math.round((usedBytes / totalBytes) * 100)
+      return say('usage', { used: formatSize(usedBytes), total: formatSize(totalBytes), percent })
+    }
+    const nameOsd = ({ id, node }: { id: number; node: string }): string => `osd.${id} (${node})`
+    const down = osds.filter(({ isUp }) => !isUp)
+    const downLines = [joinNames(down.map(nameOsd))]
+    const replaceable = down.find(({ node }) => onlineNodes.includes(node))
+    // While data is unavailable, a disk that is down may hold its last copy.
+    if (replaceable && state !== 'failed') downLines.push(say('replace', { id: replaceable.id }))
+    const slow = joinNames(findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`))
+    const counts = [
+      fill(texts.osdsUp, { up: status.upOsdCount, count: status.osdCount }),
+      say('monitors', {
+        up: status.monitors.filter(({ isInQuorum }) => isInQuorum).length,
+        count: status.monitors.length,
+      }),
+    ]
+    return answer({
+      title,
+      state,
+      text: status.poolCount === 0 ? say('noPool') : describeRedundancy(status, asker.language),
+      fields: [
+        ...problemFields,
+        ...optionalField(say('down'), downLines.join('\n')),
+        ...optionalField(say('out'), joinNames(osds.filter(({ isUp, isIn }) => isUp && !isIn).map(nameOsd))),
+        ...optionalField(say('slow'), slow && say('slowAdvice', { osds: slow })),
+        { name: say('services'), value: counts.join(' · ') },
+        ...storages.map(({ storage, usedBytes, totalBytes, forecast }) => ({
+          name: say('storage', { storage }),
+          value: `${describeUsage(usedBytes, totalBytes)}; ${describeForecast(forecast, asker)}`,
+        })),
+        { name: say('raw'), value: describeUsage(status.rawUsedBytes, status.rawTotalBytes) },
+      ],
+    })
+  },
+})
