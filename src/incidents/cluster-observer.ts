@@ -3,7 +3,7 @@ import { knownGuestsOf } from '../ha/watch/inventory.ts'
 import type { KnownGuest, WatchState } from '../ha/watch/state.ts'
 import type { ObservedGuest } from './affected.ts'
 import type { Incident } from './incidents.ts'
-import { beginsOutage, isOutageEvent } from './outage.ts'
+import { beginsOutage, hasProblem, isOutageEvent } from './outage.ts'
 import type { ClusterReading, ReadingOptions } from './read-cluster.ts'
 
 export type ReadCluster = (options: ReadingOptions) => Promise<ClusterReading>
@@ -41,7 +41,10 @@ export class ClusterObserver {
     this.#lastRefresh = { now, incidentNow }
     const wanted = new Set(incidents.flatMap(guestsOf))
     const isWanted = (guest: string): boolean => wanted.has(guest)
-    return readCluster({ isWanted, timeoutMs: refreshTimeoutMs, signal }).catch(() => ({}))
+    return readCluster({ isWanted, timeoutMs: refreshTimeoutMs, signal }).then(
+      (reading) => doubtLostNodes(reading, incidents),
+      () => ({}),
+    )
   }
 
   /** The cluster now, and which guests ran before these events. Empty: the events are about neither guests nor nodes. */
@@ -72,6 +75,17 @@ const guestsOf = ({ affected }: Incident): string[] => affected.map(({ guest }) 
 
 const needsReading = (event: ClusterEvent): boolean =>
   event.guest !== undefined || event.kind.startsWith('node.') || isOutageEvent(event)
+
+/** A node that left while the others still had quorum shows its HA guests as stopped, although HA may have started them elsewhere. */
+function doubtLostNodes(reading: ClusterReading, incidents: readonly Incident[]): ClusterReading {
+  if (reading.isQuorate) return reading
+  const lostNodes = new Set(incidents.filter((one) => hasProblem(one, `node ${one.node}`)).map(({ node }) => node))
+  const guests = reading.guests.map((seen) => {
+    const mayRunElsewhere = seen.haState !== undefined && seen.running === false && lostNodes.has(seen.node)
+    return mayRunElsewhere ? { ...seen, running: undefined, isUnreachable: true } : seen
+  })
+  return { ...reading, guests }
+}
 
 /** Adds what Proxmox no longer shows after a failure. A guest of which nothing is known may have been running. */
 function addHistory(seen: ObservedGuest, known: KnownGuest | undefined): ObservedGuest {

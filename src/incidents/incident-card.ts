@@ -57,9 +57,9 @@ export function titleOf(incident: Incident, reader: Reader): string {
   }
   const isNodeLost = event?.kind === 'node.lost'
   if (incident.state === 'resolved') {
-    const offline = isNodeLost ? durationOf(incident, 'node.lost', `node ${node}`) : undefined
+    const offline = isNodeLost ? durationOf(incident, `node ${node}`) : undefined
     if (offline !== undefined) return fill(titles.resolved, { node, time: offline })
-    const time = durationOf(incident, 'quorum.lost', 'quorum')
+    const time = durationOf(incident, 'quorum')
     return time === undefined ? fill(resolvedTitle, { line }) : fill(outage.resolved, { cluster, time })
   }
   if (isNodeLost) return nodeTitle(incident, line, reader)
@@ -102,12 +102,16 @@ function nodeTitle(incident: Incident, offline: string, reader: Reader): string 
   return counts.length === 0 ? offline : `${offline}: ${counts.join(', ')}`
 }
 
-/** From the first event of a kind until the last end of its problem; undefined: it goes on, or there was none. */
-function durationOf({ timeline, problems }: Incident, kind: string, problemKey: string): string | undefined {
-  const first = timeline.find(({ event }) => event?.kind === kind)?.event
-  const from = first?.since ?? first?.at
-  const until = problems.findLast(({ key }) => key === problemKey)?.over
-  return from && until ? formatDuration((Date.parse(until) - Date.parse(from)) / 1000) : undefined
+/** How long a problem lasted, over all the times that it returned; undefined: it goes on, or there was none. */
+function durationOf({ timeline, problems }: Incident, problemKey: string): string | undefined {
+  const periods = problems.filter(({ key }) => key === problemKey)
+  if (periods.length === 0 || periods.some(isActive)) return undefined
+  let totalMs = 0
+  for (const { kind, at, over = at } of periods) {
+    const since = timeline.find(({ event }) => event?.kind === kind && event.at === at)?.event?.since
+    totalMs += Date.parse(over) - Date.parse(since ?? at)
+  }
+  return formatDuration(totalMs / 1000)
 }
 
 function countGuests(guests: readonly Affected[], { words }: Reader): string {

@@ -87,7 +87,11 @@ export class CardChecker {
       if (!this.#history.at(-1)!.running.has(name)) yield `${name} is stopped`
     }
     for (const { name = '', downSeconds = 0 } of incident.affected) {
-      const stopped = measure(this.#since(beganAt), ({ running }) => !running.has(name))
+      // A guest that came to the node later had its earlier downtime in the incident of another node.
+      const isOnNode = ({ running }: Moment) => running.get(name) === incident.node
+      const cameLater = incident.node !== undefined && before!.running.has(name) && !isOnNode(before!)
+      const cameAt = cameLater ? this.#since(beganAt).find(isOnNode)?.at : undefined
+      const stopped = measure(this.#since(cameAt ?? beganAt), ({ running }) => !running.has(name))
       const unavailable = measure(this.#history, (moment) => moment.unavailable.has(name))
       if (downSeconds < stopped.leastSeconds) yield `${name} was stopped for more than ${stopped.leastSeconds} s`
       if (downSeconds > unavailable.mostSeconds) yield `${name} was down for less than ${unavailable.mostSeconds} s`
