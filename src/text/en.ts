@@ -1,6 +1,7 @@
 import { accessErrorsEn } from '../access/access-en.ts'
 import { backupErrorsEn, backupsEn } from '../backups/backups-en.ts'
 import { blueprintEn, blueprintErrorsEn } from '../blueprints/blueprint-en.ts'
+import { cephSetupEn, cephSetupErrorsEn } from '../ceph/setup/setup-en.ts'
 import { guestErrorsEn, guestsEn } from '../guests/guests-en.ts'
 import { newGuestEn, newGuestErrorsEn } from '../guests/new-guest-en.ts'
 import { haEn, haErrorsEn } from '../ha/ha-en.ts'
@@ -277,12 +278,14 @@ export const en = {
   ha: haEn,
   storage: storageEn,
   blueprint: blueprintEn,
+  cephSetup: cephSetupEn,
   errors: {
     ...guestErrorsEn,
     ...newGuestErrorsEn,
     ...backupErrorsEn,
     ...haErrorsEn,
     ...blueprintErrorsEn,
+    ...cephSetupErrorsEn,
     ...clusterErrorsEn,
     ...storageErrorsEn,
     ...accessErrorsEn,

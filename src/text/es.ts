@@ -1,6 +1,7 @@
 import { accessErrorsEs } from '../access/access-es.ts'
 import { backupErrorsEs, backupsEs } from '../backups/backups-es.ts'
 import { blueprintErrorsEs, blueprintEs } from '../blueprints/blueprint-es.ts'
+import { cephSetupErrorsEs, cephSetupEs } from '../ceph/setup/setup-es.ts'
 import type { Same } from '../core/language.ts'
 import { guestErrorsEs, guestsEs } from '../guests/guests-es.ts'
 import { newGuestErrorsEs, newGuestEs } from '../guests/new-guest-es.ts'
@@ -274,12 +275,14 @@ export const es: Same<typeof en> = {
   ha: haEs,
   storage: storageEs,
   blueprint: blueprintEs,
+  cephSetup: cephSetupEs,
   errors: {
     ...guestErrorsEs,
     ...newGuestErrorsEs,
     ...backupErrorsEs,
     ...haErrorsEs,
     ...blueprintErrorsEs,
+    ...cephSetupErrorsEs,
     ...clusterErrorsEs,
     ...storageErrorsEs,
     ...accessErrorsEs,
