@@ -2,9 +2,16 @@
 import { routes as acl } from './endpoints/acl.ts'
 import { routes as aplinfo } from './endpoints/aplinfo.ts'
 import { routes as backupJobs } from './endpoints/backup-jobs.ts'
+import { routes as cephConfig } from './endpoints/ceph-config.ts'
+import { routes as cephDaemons } from './endpoints/ceph-daemons.ts'
+import { routes as cephOsds } from './endpoints/ceph-osds.ts'
+import { routes as cephPools } from './endpoints/ceph-pools.ts'
+import { routes as cephSafety } from './endpoints/ceph-safety.ts'
+import { routes as cephStatus } from './endpoints/ceph-status.ts'
 import { routes as cloudinit } from './endpoints/cloudinit.ts'
 import { routes as cluster } from './endpoints/cluster.ts'
 import { routes as corosync } from './endpoints/corosync.ts'
+import { routes as disks } from './endpoints/disks.ts'
 import { routes as folders } from './endpoints/folders.ts'
 import { routes as guestAgent } from './endpoints/guest-agent.ts'
 import { routes as guestConfig } from './endpoints/guest-config.ts'
@@ -54,6 +61,7 @@ import type { Routes } from './router.ts'
 
 const FAMILIES: Routes[] = [
   ...[acl, realms, realmSync, ticket, users, pools],
+  ...[cephConfig, cephDaemons, cephOsds, cephPools, cephSafety, cephStatus, disks],
   ...[cluster, corosync, haGroups, haRead, haResources, haRules, notifications, resources],
   ...[folders, hardware, network, node, nodeGuests, nodeTasks, rrd, services],
   ...[

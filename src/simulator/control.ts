@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { createAdaptorServer } from '@hono/node-server'
 import { type Context, Hono } from 'hono'
 import { z } from 'zod'
+import { fillPool, insertDisk, pullDisk, reinsertDisk, setMonitorBlocked } from './ceph/controls.ts'
 import { MAX_SPEED } from './clock.ts'
 import { labState } from './lab-state.ts'
 import { type Backing, backingKey } from './model/storages.ts'
@@ -20,6 +21,12 @@ const NodeChange = z
   .refine((change) => change.power !== undefined || change.network !== undefined, 'power or network is needed')
 const ClockChange = z.strictObject({ speed: z.number().min(0).max(MAX_SPEED) })
 const StorageChange = z.strictObject({ network: z.enum(['cut', 'up']), node: z.string().optional() })
+const DiskChange = z.strictObject({
+  action: z.enum(['pull', 'reinsert', 'insert']),
+  disk: z.string().regex(/^\/dev\/[a-z0-9]{1,16}$/),
+})
+const MonitorChange = z.strictObject({ network: z.enum(['cut', 'up']) })
+const PoolChange = z.strictObject({ usedRatio: z.number().min(0).max(1) })
 const Reset = z.strictObject({ scenario: z.enum(SCENARIOS) })
 
 /** Every POST answers with the new state. `base`: path of the routes. */
@@ -66,6 +73,49 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
     await sim.reset(change.body.scenario)
     return c.json(labState(cluster))
   })
+  app.route('/', cephRoutes(cluster))
+  return app
+}
+
+const DISK_ACTIONS = { pull: pullDisk, reinsert: reinsertDisk, insert: insertDisk }
+
+function cephRoutes(cluster: SimCluster): Hono {
+  const app = new Hono()
+  app.onError((error, c) => {
+    if (!(error instanceof RangeError)) throw error
+    return c.json(
+      {
+        error: {
+          code: 'not-found',
+          says: error.message,
+          hint: 'In the chat, `ceph plan` lists the disks and `ceph status` the pools.',
+        },
+      },
+      404,
+    )
+  })
+  app.post('/nodes/:name/disks', async (c) => {
+    const change = await read(c, DiskChange)
+    if ('error' in change) return c.json(change, 400)
+    const node = nodeByName(cluster, c.req.param('name'))
+    if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+    DISK_ACTIONS[change.body.action](cluster, node, change.body.disk)
+    return c.json(labState(cluster))
+  })
+  app.post('/ceph/monitors/:name', async (c) => {
+    const change = await read(c, MonitorChange)
+    if ('error' in change) return c.json(change, 400)
+    const node = nodeByName(cluster, c.req.param('name'))
+    if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+    setMonitorBlocked(cluster, node, change.body.network === 'cut')
+    return c.json(labState(cluster))
+  })
+  app.post('/ceph/pools/:name', async (c) => {
+    const change = await read(c, PoolChange)
+    if ('error' in change) return c.json(change, 400)
+    fillPool(cluster, c.req.param('name'), change.body.usedRatio)
+    return c.json(labState(cluster))
+  })
   return app
 }
 
@@ -85,6 +135,9 @@ const EXAMPLES = new Map<z.ZodType, string>([
   [NodeChange, '{"power":"off"}, {"power":"on"}, {"network":"cut"} or {"network":"up"}'],
   [ClockChange, '{"speed":10}'],
   [StorageChange, '{"network":"cut"} or {"network":"up"}, with "node" for that one node alone'],
+  [DiskChange, '{"action":"pull|reinsert|insert","disk":"/dev/sdb"}'],
+  [MonitorChange, '{"network":"cut"} or {"network":"up"}'],
+  [PoolChange, '{"usedRatio":0.9}'],
   [Reset, `{"scenario":"${SCENARIOS.join('|')}"}`],
 ])
 

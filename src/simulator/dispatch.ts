@@ -32,6 +32,13 @@ const OPEN = new Set([
   'POST /access/openid/auth-url',
 ])
 
+/** Paths of Proxmox VE 7.2, and their later names. */
+const RENAMED_PATHS: Record<string, string> = {
+  '/nodes/{node}/ceph/config': '/nodes/{node}/ceph/cfg/raw',
+  '/nodes/{node}/ceph/pools': '/nodes/{node}/ceph/pool',
+  '/nodes/{node}/ceph/pools/{name}': '/nodes/{node}/ceph/pool/{name}',
+}
+
 /** Undefined for calls that need no login. Throws 401 after three seconds, as Proxmox does. */
 export async function identify({ sim }: Api, entry: SimNode, call: Call): Promise<Auth | undefined> {
   if (OPEN.has(`${call.method} ${call.path}`)) return undefined
@@ -53,7 +60,7 @@ export async function dispatch(
 ): Promise<Reply> {
   const { sim } = api
   const found = findEndpoint(api.schema, call.method, call.path)
-  const handler = found && api.routes[`${call.method} ${found.template}`]
+  const handler = found && api.routes[`${call.method} ${RENAMED_PATHS[found.template] ?? found.template}`]
   if (!found || !handler) {
     throw new PveFault(501, `Method '${call.method} ${call.path || '/'}' not implemented`)
   }

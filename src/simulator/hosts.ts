@@ -1,5 +1,5 @@
 /** Creates nodes as the installer leaves them, and joins them to a cluster. */
-import type { Hardware } from './model/hardware.ts'
+import type { DiskDevice, Hardware } from './model/hardware.ts'
 import type { Backing, StorageEntry } from './model/storages.ts'
 import {
   type ClusterConfig,
@@ -102,9 +102,24 @@ function installAccess({ access }: ClusterConfig) {
 const CPU_FLAGS =
   'fpu vme de pse tsc msr pae mce cx8 apic sep mtrr pge mca cmov pat pse36 clflush mmx fxsr sse sse2 ht syscall nx pdpe1gb rdtscp lm constant_tsc rep_good nopl xtopology nonstop_tsc cpuid pni pclmulqdq vmx ssse3 fma cx16 sse4_1 sse4_2 x2apic movbe popcnt aes xsave avx f16c rdrand lahf_lm abm ept vpid fsgsbase bmi1 avx2 smep bmi2 erms invpcid avx512f rdseed adx smap clflushopt avx512cd sha_ni xsaveopt'
 
+export const emptyDisk = (devpath: string, serial: string): DiskDevice => ({
+  devpath,
+  serial,
+  vendor: 'ATA',
+  model: 'INTEL SSDSC2KB960G8',
+  size: 960197124096,
+  type: 'ssd',
+  rpm: 0,
+  health: 'PASSED',
+  wearout: 99,
+  used: '',
+  gpt: false,
+})
+
 function hardware(sim: SimCluster): Hardware {
-  const disk = { vendor: 'ATA', rpm: 0, type: 'ssd' as const, health: 'PASSED', wearout: 99 }
   const serial = () => `S${sim.random.hex(11).toUpperCase()}`
+  const systemSerial = serial()
+  const batchSerial = serial()
   return {
     sockets: 1,
     cores: 12,
@@ -118,23 +133,14 @@ function hardware(sim: SimCluster): Hardware {
     rootUsed: 7 * GIB,
     disks: [
       {
-        ...disk,
-        devpath: '/dev/sda',
+        ...emptyDisk('/dev/sda', systemSerial),
         model: 'INTEL SSDSC2KB480G8',
-        serial: serial(),
         size: 480103981056,
         used: 'LVM',
         gpt: true,
       },
-      {
-        ...disk,
-        devpath: '/dev/sdb',
-        model: 'INTEL SSDSC2KB960G8',
-        serial: serial(),
-        size: 960197124096,
-        used: '',
-        gpt: false,
-      },
+      emptyDisk('/dev/sdb', `${batchSerial}1`),
+      emptyDisk('/dev/sdc', `${batchSerial}2`),
     ],
   }
 }

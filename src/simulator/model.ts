@@ -7,6 +7,7 @@
 import type { Clock } from './clock.ts'
 import type { HaStack } from './ha/daemons.ts'
 import type { AccessConfig, Directory } from './model/access.ts'
+import type { Ceph, CephPackages } from './model/ceph.ts'
 import type { GuestConfig, GuestProcess, LastSeen } from './model/guests.ts'
 import { emptyHa, type HaConfig } from './model/ha.ts'
 import type { Hardware, NetworkInterface } from './model/hardware.ts'
@@ -63,6 +64,8 @@ export interface ClusterConfig {
   /** replication.cfg by the id of the job. */
   replication?: Map<string, ReplicationJob>
   mappings?: Mapping[]
+  /** Absent before `pveceph init`. Ceph has its own quorum, so it is never read from a frozen copy. */
+  ceph?: Ceph
   log: ClusterLogEntry[]
   /** Backup jobs, by id. */
   backupJobs: Map<string, Record<string, string | number>>
@@ -140,6 +143,10 @@ export interface SimNode {
   /** Which of Proxmox's repositories are configured, and whether they are enabled. Absent: as installed. */
   repositories?: Partial<Record<'enterprise' | 'no-subscription' | 'test', boolean>>
   updates?: { name: string; old: string; version: string; origin: string }[]
+  /** Absent before `pveceph install`. */
+  cephPackages?: CephPackages
+  /** Nobody reaches a monitor of Ceph on this node. */
+  blocksCephMonitor?: boolean
   /** Seconds that its clock is ahead. */
   clockAhead?: number
   hosts: string

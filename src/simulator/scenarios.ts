@@ -1,5 +1,6 @@
 /** The scenarios with which a lab can start. */
 
+import { addCeph, addCephGuests } from './ceph/scenario.ts'
 import { formCluster, introduceHosts, makeHost } from './hosts.ts'
 import type { Directory } from './model/access.ts'
 import type { Backing, StorageEntry, Volume } from './model/storages.ts'
@@ -7,7 +8,7 @@ import type { ClusterConfig, NodeCertificate, SimCluster, SimNode } from './mode
 import { addOddStates } from './odd/odd-states.ts'
 import { GIB } from './sizes.ts'
 
-export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd'] as const
+export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd', 'ceph'] as const
 export type Scenario = (typeof SCENARIOS)[number]
 
 export interface HostAddress {
@@ -50,7 +51,7 @@ export function setupOf(scenario: Scenario, ips: readonly string[] = []): Scenar
   }
 }
 
-const isClustered = (scenario: Scenario): boolean => scenario === 'cluster' || scenario === 'odd'
+const isClustered = (scenario: Scenario): boolean => ['cluster', 'odd', 'ceph'].includes(scenario)
 
 const HOUR = 3600
 
@@ -83,6 +84,10 @@ function populate(
   sim.directories.set('dc1.lab.test', activeDirectory())
   if (isClustered(scenario)) addStoragesAndTemplate(sim)
   if (scenario === 'odd') addOddStates(sim)
+  if (scenario === 'ceph') {
+    addCeph(sim)
+    addCephGuests(sim)
+  }
 }
 
 /** The user `quorum@pve`: the token `bot` has all its privileges, the token `read` is an auditor. */

@@ -1,6 +1,7 @@
 /** Starts a simulated Proxmox cluster: nodes with HTTPS servers, and an API that controls power, network and time. */
 import { randomInt } from 'node:crypto'
 import { allRoutes } from './api.ts'
+import { runCeph } from './ceph/run.ts'
 import { createClock } from './clock.ts'
 import { type ControlServer, serveControl } from './control.ts'
 import type { Api } from './dispatch.ts'
@@ -146,6 +147,7 @@ function fill(cluster: SimCluster, setup: ScenarioSetup, identities: HostIdentit
   cluster.shared.clear()
   cluster.directories.clear()
   setup.fill(cluster, identities, secrets)
+  runCeph(cluster)
   if (setup.ha !== 'stopped') cluster.ha = runHa(cluster)
 }
 

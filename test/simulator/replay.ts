@@ -34,10 +34,10 @@ export interface Recording {
 
 const FOLDER = new URL('../recordings/', import.meta.url)
 
-/** All of them but daily work, in the order in which they were made; two may share a number. */
+/** All of them but daily work and Ceph, in the order in which they were made; two may share a number. */
 export function loadRecordings(): Recording[] {
   return readdirSync(FOLDER)
-    .filter((file) => file.endsWith('.jsonl.gz'))
+    .filter((file) => file.endsWith('.jsonl.gz') && file !== 'ceph.jsonl.gz')
     .flatMap(readRecordings)
     .sort((a, b) => a.seq.localeCompare(b.seq))
 }
@@ -45,7 +45,7 @@ export function loadRecordings(): Recording[] {
 /** One family of daily work: `access`, `lxc`, … */
 export const loadDaily = (family: string): Recording[] => readRecordings(`daily/${family}.jsonl.gz`)
 
-function readRecordings(file: string): Recording[] {
+export function readRecordings(file: string): Recording[] {
   const text = gunzipSync(readFileSync(new URL(file, FOLDER))).toString()
   const recordings = text
     .trim()

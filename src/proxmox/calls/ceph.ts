@@ -25,7 +25,7 @@ export const cephReads = ({ api, read }: Client) => ({
   /** The version by node, also without Ceph or its quorum. A node that was just installed may be missing. */
   cephVersions: (o?: CallOptions) => read(CephVersionsReply, api(o).cluster.ceph.metadata.$get({ scope: 'versions' })),
   /** The section `global` of ceph.conf: `public_network`, `osd_pool_default_size`, … It needs no quorum. */
-  cephConfig: (node: string, o?: CallOptions) => read(CephConfigReply, api(o).nodes.$(node).ceph.cfg.raw.$get()),
+  cephConfig: (node: string, o?: CallOptions) => read(CephConfigReply, getConfig(api(o), node)),
   /** All monitors of the cluster. It needs no quorum. */
   cephMonitors: (node: string, o?: CallOptions) => read(CephMonitorsReply, api(o).nodes.$(node).ceph.mon.$get()),
   cephManagers: (node: string, o?: CallOptions) => read(CephManagersReply, api(o).nodes.$(node).ceph.mgr.$get()),
@@ -97,15 +97,27 @@ async function stateOf(status: Promise<CephStatus>): Promise<CephState> {
   }
 }
 
-type Pools = ReturnType<Api['nodes']['$']>['ceph']['pool']
+type CephPaths = ReturnType<Api['nodes']['$']>['ceph']
 
-/** In Proxmox VE 7.2 the path is `pools`. After 501 nothing has happened, so a write may be sent there too. */
-async function callPools(api: Api, node: string, call: (pools: Pools) => Promise<Reply>): Promise<Reply> {
-  const ceph = api.nodes.$(node).ceph as unknown as Record<'pool' | 'pools', Pools>
+/** With the paths of Proxmox VE 7.2, which later versions have renamed. */
+type AllCephPaths = CephPaths & { pools: CephPaths['pool']; config: CephPaths['cfg']['raw'] }
+
+function callPools(api: Api, node: string, call: (pools: CephPaths['pool']) => Promise<Reply>): Promise<Reply> {
+  const ceph = api.nodes.$(node).ceph as AllCephPaths
+  return orOldPath(call(ceph.pool), () => call(ceph.pools))
+}
+
+function getConfig(api: Api, node: string): Promise<Reply> {
+  const ceph = api.nodes.$(node).ceph as AllCephPaths
+  return orOldPath(ceph.cfg.raw.$get(), () => ceph.config.$get())
+}
+
+/** After 501 nothing has happened, so a write may be sent to the old path too. */
+async function orOldPath(call: Promise<Reply>, callOldPath: () => Promise<Reply>): Promise<Reply> {
   try {
-    return await call(ceph.pool)
+    return await call
   } catch (error) {
-    if (error instanceof PveError && error.status === 501) return call(ceph.pools)
+    if (error instanceof PveError && error.status === 501) return callOldPath()
     throw error
   }
 }

@@ -9,7 +9,7 @@ export interface CephOsd {
   isIn: boolean
   /** `hdd`, `ssd` or `nvme`; empty before its first start. */
   deviceClass: string
-  /** Ceph reports 0 for an OSD that is out, and may do so for one that is down. */
+  /** 0 for an OSD that reports no size, because it is out or down. */
   totalBytes: number
   usedBytes: number
   /** Its share of the data, which is its size in TiB unless somebody changed it. */
@@ -46,7 +46,8 @@ function osdsBelow(bucket: z.infer<typeof CrushItem>): CephOsd[] {
       isUp: item.status === 'up',
       isIn: item.in,
       deviceClass: item.device_class,
-      totalBytes: item.total_space,
+      // Proxmox turns a missing size into 1 KiB.
+      totalBytes: item.total_space > 1024 ? item.total_space : 0,
       usedBytes: item.bytes_used,
       crushWeight: item.crush_weight,
       pgCount: item.pgs,

@@ -67,13 +67,15 @@ export const DisksReply = z.array(
       used: Text.optional(),
       health: z.string().default('UNKNOWN'),
       wearout: z.unknown().optional(),
+      mounted: Flag,
       osdid: Num.default(-1),
       'osdid-list': z.array(Num).optional(),
     })
     // `wearout` is the remaining life in percent, or a text such as `N/A`.
-    .transform(({ wearout, osdid, 'osdid-list': osdIds = [osdid], ...disk }) =>
+    .transform(({ wearout, mounted, osdid, 'osdid-list': osdIds = [osdid], ...disk }) =>
       present({
         ...disk,
+        isMounted: mounted,
         osdIds: osdIds.filter((id) => id >= 0),
         lifeLeft: typeof wearout === 'number' ? wearout : undefined,
       }),
@@ -82,8 +84,20 @@ export const DisksReply = z.array(
 
 export const CardsReply = z.array(
   z
-    .object({ id: z.string(), /** -1 without an IOMMU. */ iommugroup: Num.default(-1) })
-    .transform(({ id, iommugroup }) => present({ id, iommuGroup: iommugroup < 0 ? undefined : iommugroup })),
+    .object({
+      id: z.string(),
+      /** -1 without an IOMMU. */ iommugroup: Num.default(-1),
+      class: Text.default(''),
+      device_name: Text.default(''),
+    })
+    .transform(({ id, iommugroup, class: kind, device_name }) =>
+      present({
+        id,
+        name: device_name,
+        isNetwork: kind.startsWith('0x02'),
+        iommuGroup: iommugroup < 0 ? undefined : iommugroup,
+      }),
+    ),
 )
 
 /** One of Proxmox's own repositories; `on` is absent if it is not configured at all. */

@@ -1,13 +1,11 @@
-/** A node's disks, PCI devices, certificates, packages, and the CPU models and machine types of its QEMU. */
+/** A node's PCI devices, certificates, packages, and the CPU models and machine types of its QEMU. */
 import { X509Certificate } from 'node:crypto'
 import { fail } from '../fault.ts'
 import type { NodeCertificate } from '../model.ts'
 import { sha1Hex } from '../random.ts'
 import { bit, type Context, type Routes } from '../router.ts'
-import { MIB } from '../sizes.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/disks/list': disks,
   'GET /nodes/{node}/hardware/pci': pciDevices,
   'GET /nodes/{node}/certificates/info': ({ config, node }) => [
     showCertificate('pve-root-ca.pem', config.authority),
@@ -22,40 +20,6 @@ export const routes: Routes = {
   'GET /nodes/{node}/capabilities/qemu/cpu': cpuModels,
   'GET /nodes/{node}/capabilities/qemu/machines': machines,
 }
-
-const NO_CEPH = { osdid: -1, 'osdid-list': null }
-
-function disks(ctx: Context) {
-  const unusedOnly = ctx.optStr('type') === 'unused'
-  const found = ctx.node.hardware.disks
-    .filter(({ used }) => !unusedOnly || used === '')
-    .map((disk) => ({
-      ...{ ...disk, ...NO_CEPH, wwn: 'unknown' },
-      by_id_link: `/dev/disk/by-id/ata-${disk.model.replaceAll(' ', '_')}_${disk.serial}`,
-      gpt: bit(disk.gpt),
-      used: disk.used === '' ? undefined : disk.used,
-    }))
-  return ctx.flag('include-partitions') ? [...found, ...partitions(ctx)] : found
-}
-
-/** The three partitions that the installer makes on each disk that it uses. */
-const partitions = ({ node }: Context) =>
-  node.hardware.disks
-    .filter(({ used }) => used === 'LVM')
-    .flatMap(({ devpath, size }) =>
-      [
-        { used: 'BIOS boot', size: MIB },
-        { used: 'EFI', size: 1024 * MIB },
-        { used: 'LVM', size: size - 1025 * MIB },
-      ].map((part, i) => ({
-        ...part,
-        ...NO_CEPH,
-        devpath: `${devpath}${i + 1}`,
-        parent: devpath,
-        type: 'partition',
-        gpt: 1,
-      })),
-    )
 
 /** Id, class, device, name. */
 const PCI_DEVICES = [

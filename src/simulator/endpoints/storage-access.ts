@@ -1,5 +1,5 @@
 /** Finds storages and volumes, with Proxmox's errors. */
-import { fail } from '../fault.ts'
+import { fail, PveFault } from '../fault.ts'
 import { type Backing, backingOf, type StorageEntry, storageOnNode, type Volume } from '../model/storages.ts'
 import { type ClusterConfig, isQuorate, type NodeContext, type SimCluster, type SimNode, viewOf } from '../model.ts'
 import { requireEntry } from '../router.ts'
@@ -25,6 +25,7 @@ export const storageHere = ({ node }: Pick<NodeContext, 'node'>, storage: string
 export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backing {
   const backing = backingOf(sim, node, entry) ?? newFolder(node, entry)
   if (!backing) throw fail(activationError(sim, entry))
+  if (backing.condition === 'stalled') throw new PveFault(596, 'Connection timed out', { bare: true })
   return backing
 }
 

@@ -1,6 +1,6 @@
 /** `/nodes/{node}/storage/{storage}/content`: the volumes of a storage. */
 import { badParams, fail } from '../fault.ts'
-import type { StorageEntry, Volume } from '../model/storages.ts'
+import { backingOf, type StorageEntry, type Volume } from '../model/storages.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
 import { GIB, KIB, MIB } from '../sizes.ts'
 import type { TaskHandle } from '../tasks.ts'
@@ -17,10 +17,13 @@ export const routes: Routes = {
   'DELETE /nodes/{node}/storage/{storage}/content/{volume}': remove,
 }
 
-function list(ctx: Context): Json {
+const PROXY_TIMEOUT_SECONDS = 30
+
+async function list(ctx: Context): Promise<Json> {
   const entry = storageHere(ctx, ctx.str('storage'))
   const content = ctx.optStr('content')
   const vmid = ctx.optNum('vmid')
+  if (backingOf(ctx.sim, ctx.node, entry)?.condition === 'stalled') await ctx.worker.sleep(PROXY_TIMEOUT_SECONDS)
   return activate(ctx, entry)
     .volumes.filter((volume) => (content === undefined ? isListed(entry, volume) : volume.content === content))
     .filter((volume) => vmid === undefined || volume.vmid === vmid)

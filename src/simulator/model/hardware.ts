@@ -14,6 +14,8 @@ export interface Hardware {
   rootTotal: number
   rootUsed: number
   disks: DiskDevice[]
+  /** Disks that were taken out and can be put back. */
+  pulledDisks?: DiskDevice[]
   /** Absent: x86_64. */
   machine?: string
   /** Whether VT-d or AMD-Vi is on. Absent: it is. */
@@ -32,6 +34,10 @@ export interface DiskDevice {
   wearout: number | 'N/A'
   health: string
   gpt: boolean
+  /** The OSD whose data is on it, even if Ceph has forgotten that OSD. */
+  osdId?: number
+  /** Something holds it open, so it cannot be wiped. */
+  failsWipe?: boolean
 }
 
 /** An interface of /etc/network/interfaces, keys as the API shows them. */

@@ -42,12 +42,17 @@ export interface Volume {
   archived?: ConfigKeys
 }
 
+/** A `stalled` pool has too few copies or is paused: Proxmox shows its storage as active, but all access hangs. */
+export type PoolCondition = 'writable' | 'full' | 'stalled' | 'no-quorum'
+
 /** The disk space behind a storage: one per node for a local storage, one for all nodes for a shared one. */
 export interface Backing {
   total: number
   /** Bytes that are used by other things than the volumes. */
   baseUsed: number
   volumes: Volume[]
+  /** Only a pool of the cluster's own Ceph has one. */
+  condition?: PoolCondition
   /** A storage server that no node can reach. */
   unreachable?: boolean
   /** Nodes that cannot reach it. */
@@ -89,6 +94,7 @@ export function backingOf(sim: SimCluster, node: SimNode, entry: StorageEntry): 
   const array = lun === undefined ? undefined : viewOf(node).storages.get(String(lun).split(':')[0]!)
   // A volume group on a LUN is lost together with the storage server.
   if (array && array !== entry && !backingOf(sim, node, array)) return undefined
+  if (backing?.condition === 'no-quorum') return undefined
   return backing?.unreachable || backing?.lostBy?.has(node.name) ? undefined : backing
 }
 
@@ -108,6 +114,8 @@ export function isBlockedByStorage({ sim, node }: NodeContext, { keys }: Pick<Gu
   const { storages } = viewOf(node)
   return storagesOf(keys).some((storage) => {
     const entry = storages.get(storage)
-    return entry !== undefined && backingOf(sim, node, entry) === undefined
+    if (!entry) return false
+    const backing = backingOf(sim, node, entry)
+    return !backing || backing.condition === 'stalled' || backing.condition === 'full'
   })
 }

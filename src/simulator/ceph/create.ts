@@ -1,0 +1,102 @@
+/** Adds the parts of Ceph without any check, for endpoints and scenarios. */
+import type { Ceph, CephDaemon, CephPool, Osd } from '../model/ceph.ts'
+import type { DiskDevice } from '../model/hardware.ts'
+import type { StorageEntry } from '../model/storages.ts'
+import type { NodeContext, SimCluster } from '../model.ts'
+import { MIB } from '../sizes.ts'
+
+export const newCeph = (sim: SimCluster): Ceph => ({
+  fsid: sim.random.uuid(),
+  publicNetwork: '',
+  clusterNetwork: '',
+  defaultSize: 3,
+  defaultMinSize: 2,
+  monitors: [],
+  quorum: [],
+  electionEndsAt: 0,
+  managers: [],
+  osds: [],
+  pools: [],
+  lastPoolId: 0,
+  flags: new Set(),
+  extraChecks: [],
+  recoveryBytesPerSecond: 200 * MIB,
+  isRecovering: false,
+  placementKey: '',
+  updatedAt: sim.clock.now(),
+})
+
+export function newDaemon({ sim, node }: NodeContext, name: string): CephDaemon {
+  const now = sim.clock.now()
+  return { name, node: node.name, command: 'start', commandAt: now, lastSeenAt: now }
+}
+
+/** The OSD gets the lowest free id, so a replacement has the id of the one that was destroyed. */
+export function addOsd(place: NodeContext, ceph: Ceph, disk: DiskDevice): Osd {
+  const takenIds = new Set(ceph.osds.map(({ id }) => id))
+  let id = 0
+  while (takenIds.has(id)) id++
+  const osd: Osd = {
+    ...newDaemon(place, String(id)),
+    id,
+    devpath: disk.devpath,
+    diskSerial: disk.serial,
+    sizeBytes: disk.size,
+    deviceClass: disk.type === 'usb' ? 'hdd' : disk.type,
+    isUp: false,
+    placement: 'in',
+    latencyMs: 2,
+  }
+  disk.used = 'LVM'
+  disk.osdId = id
+  ceph.osds.push(osd)
+  ceph.osds.sort((a, b) => a.id - b.id)
+  // The manager makes a pool for itself as soon as there are enough OSDs.
+  if (ceph.osds.length >= ceph.defaultSize && !ceph.pools.some(({ name }) => name === '.mgr')) {
+    addPool(place.sim, ceph, '.mgr', 1).application = 'mgr'
+  }
+  return osd
+}
+
+export function addPool(sim: SimCluster, ceph: Ceph, name: string, groupCount: number): CephPool {
+  const pool: CephPool = {
+    id: ++ceph.lastPoolId,
+    name,
+    size: ceph.defaultSize,
+    minSize: ceph.defaultMinSize,
+    autoscaleMode: 'on',
+    application: 'rbd',
+    createdAt: sim.clock.now(),
+    groups: [],
+    backing: { total: 0, baseUsed: 0, volumes: [] },
+  }
+  setGroupCount(pool, groupCount)
+  ceph.pools.push(pool)
+  sim.shared.set(`ceph:${name}`, pool.backing)
+  return pool
+}
+
+/** A group that is split off starts on the OSDs of its parent. */
+export function setGroupCount(pool: CephPool, groupCount: number): void {
+  const parents = pool.groups
+  pool.groups = Array.from({ length: groupCount }, (_, index) => {
+    const { isCreated = false, targets = [], holders = [], outdated = [] } = parents[index % parents.length] ?? {}
+    return {
+      id: `${pool.id}.${index.toString(16)}`,
+      isCreated,
+      targets,
+      holders: [...holders],
+      outdated: [...outdated],
+      copiedBytes: 0,
+    }
+  })
+}
+
+export const storageFor = ({ name }: CephPool): StorageEntry => ({
+  storage: name,
+  type: 'rbd',
+  content: ['rootdir', 'images'],
+  shared: true,
+  disable: false,
+  options: { pool: name, krbd: 0 },
+})

@@ -1,0 +1,78 @@
+/** Which daemons run, and when the monitors notice. Durations are Ceph's defaults or those of test/recordings/ceph.jsonl.gz. */
+import type { Ceph, CephDaemon, Osd } from '../model/ceph.ts'
+import type { DiskDevice } from '../model/hardware.ts'
+import { isRunning, nodeByName, type SimCluster, type SimNode } from '../model.ts'
+
+export const ELECTION_SECONDS = 5
+const MANAGER_GRACE_SECONDS = 30
+const OSD_START_SECONDS = 4
+const OSD_GRACE_SECONDS = 20
+const DOWN_OUT_SECONDS = 600
+/** With a smaller share of OSDs in, the monitors mark no further one out. */
+const MIN_IN_RATIO = 0.75
+
+export const hostOf = (sim: SimCluster, daemon: CephDaemon): SimNode => nodeByName(sim, daemon.node)!
+
+/** Undefined while the disk is pulled. */
+export const diskOf = (sim: SimCluster, osd: Osd): DiskDevice | undefined =>
+  hostOf(sim, osd).hardware.disks.find(({ serial }) => serial === osd.diskSerial)
+
+export const isIn = (osd: Osd): boolean => osd.placement === 'in'
+
+export const isMajority = (ceph: Ceph, monitorCount: number): boolean =>
+  monitorCount > ceph.monitors.filter(({ membership }) => membership === 'member').length / 2
+
+export function isAnswering(sim: SimCluster, daemon: CephDaemon): boolean {
+  const node = hostOf(sim, daemon)
+  const isStarted = daemon.command === 'start' || daemon.commandAt < node.bootedAt
+  return isStarted && isRunning(node) && node.network === 'up'
+}
+
+export function updateMonitors(sim: SimCluster, ceph: Ceph): void {
+  const reachable = ceph.monitors.filter(
+    (monitor) => monitor.membership !== 'split' && isAnswering(sim, monitor) && !hostOf(sim, monitor).blocksCephMonitor,
+  )
+  if (!isMajority(ceph, reachable.filter(({ membership }) => membership === 'member').length)) {
+    ceph.quorum = []
+    return
+  }
+  for (const monitor of reachable) monitor.membership = 'member'
+  const quorum = reachable.map(({ name }) => name)
+  if (quorum.join() !== ceph.quorum.join()) ceph.electionEndsAt = ceph.updatedAt + ELECTION_SECONDS
+  ceph.quorum = quorum
+}
+
+/** A dead manager stays listed until its grace period ends. */
+export const listedManagers = (ceph: Ceph): CephDaemon[] =>
+  ceph.managers.filter(({ lastSeenAt }) => ceph.updatedAt - lastSeenAt < MANAGER_GRACE_SECONDS)
+
+export function updateManagers(sim: SimCluster, ceph: Ceph): void {
+  for (const manager of ceph.managers) if (isAnswering(sim, manager)) manager.lastSeenAt = ceph.updatedAt
+  // Those that are gone move to the end, so they return as standbys.
+  ceph.managers = [...new Set([...listedManagers(ceph), ...ceph.managers])]
+}
+
+export function updateOsds(sim: SimCluster, ceph: Ceph): void {
+  for (const osd of ceph.osds) {
+    const hasStarted = ceph.updatedAt >= osd.commandAt + OSD_START_SECONDS
+    if (hasStarted && isAnswering(sim, osd) && diskOf(sim, osd)) noticeRunning(ceph, osd)
+    else noticeMissing(ceph, osd, hostOf(sim, osd))
+  }
+}
+
+function noticeRunning(ceph: Ceph, osd: Osd): void {
+  osd.lastSeenAt = ceph.updatedAt
+  if (osd.isUp || ceph.flags.has('noup')) return
+  osd.isUp = true
+  if (osd.placement === 'auto-out' && !ceph.flags.has('noin')) osd.placement = 'in'
+}
+
+function noticeMissing(ceph: Ceph, osd: Osd, node: SimNode): void {
+  const missingSeconds = ceph.updatedAt - osd.lastSeenAt
+  // A daemon that ends is noticed at once; a silent node only by its missing heartbeats.
+  const isSilent = node.offBy === 'cut' || node.network === 'cut'
+  if (isSilent && missingSeconds < OSD_GRACE_SECONDS) return
+  if (!ceph.flags.has('nodown')) osd.isUp = false
+  if (osd.isUp || !isIn(osd) || missingSeconds < DOWN_OUT_SECONDS || ceph.flags.has('noout')) return
+  if (ceph.osds.filter(isIn).length / ceph.osds.length >= MIN_IN_RATIO) osd.placement = 'auto-out'
+}

@@ -1,0 +1,155 @@
+/** Ceph's health checks, in its own words. */
+import type { Ceph, HealthCheck } from '../model/ceph.ts'
+import { isIn, listedManagers } from './daemons.ts'
+import { actingOsds, allGroups, misplacedCopyCount, missingCopyCount, sum } from './placement.ts'
+import { stateOfGroup } from './recovery.ts'
+import { type Fullness, fullnessOf, groupCountOn, objectsPerGroup } from './usage.ts'
+
+export const IDEAL_GROUP_COUNT = 32
+const AUTOSCALER_SECONDS = 55
+
+export const healthChecks = (ceph: Ceph): HealthCheck[] => [
+  ...clusterChecks(ceph),
+  ...monitorChecks(ceph),
+  ...osdChecks(ceph),
+  ...groupChecks(ceph),
+  ...poolChecks(ceph),
+  ...spaceChecks(ceph),
+  ...ceph.extraChecks,
+]
+
+/** All copies of objects that there should be, and those that are missing or in the wrong place. */
+export function countCopies(ceph: Ceph): { total: number; degraded: number; misplaced: number } {
+  const groups = allGroups(ceph)
+  return {
+    total: sum(groups.map(({ pool }) => objectsPerGroup(pool) * pool.size)),
+    degraded: sum(groups.map(({ pool, group }) => objectsPerGroup(pool) * missingCopyCount(pool, group))),
+    misplaced: sum(groups.map(({ pool, group }) => objectsPerGroup(pool) * misplacedCopyCount(group))),
+  }
+}
+
+const warning = (code: string, message: string, details: string[] = []): HealthCheck => ({
+  code,
+  severity: 'HEALTH_WARN',
+  message,
+  details,
+})
+
+/** A warning with a line for each affected thing, or none if nothing is affected. */
+const warnOf = (code: string, message: string, details: string[]): HealthCheck[] =>
+  details.length > 0 ? [warning(code, message, details)] : []
+
+function clusterChecks(ceph: Ceph): HealthCheck[] {
+  const checks: HealthCheck[] = []
+  const osdCount = ceph.osds.length
+  if (osdCount > 0 && osdCount < ceph.defaultSize) {
+    checks.push(warning('TOO_FEW_OSDS', `OSD count ${osdCount} < osd_pool_default_size ${ceph.defaultSize}`))
+  }
+  if (osdCount > 0 && listedManagers(ceph).length === 0) checks.push(warning('MGR_DOWN', 'no active mgr'))
+  if (ceph.flags.size > 0) checks.push(warning('OSDMAP_FLAGS', `${flagNames(ceph).join()} flag(s) set`))
+  return checks
+}
+
+export const flagNames = ({ flags }: Ceph): string[] =>
+  [...flags].flatMap((flag) => (flag === 'pause' ? ['pauserd', 'pausewr'] : flag))
+
+function monitorChecks({ monitors, quorum }: Ceph): HealthCheck[] {
+  const members = monitors.filter(({ membership }) => membership === 'member')
+  const down = members.flatMap(({ name, address }, rank) => {
+    if (quorum.includes(name)) return []
+    return `mon.${name} (rank ${rank}) addr [v2:${address}:3300/0,v1:${address}:6789/0] is down (out of quorum)`
+  })
+  return warnOf('MON_DOWN', `${down.length}/${members.length} mons down, quorum ${quorum.join()}`, down)
+}
+
+/** Ceph no longer warns of an OSD once it is out. */
+function osdChecks({ osds }: Ceph): HealthCheck[] {
+  const down = osds.filter((osd) => !osd.isUp && isIn(osd))
+  const hosts = [...new Set(down.map(({ node }) => node))].filter(
+    (host) => !osds.some(({ node, isUp }) => node === host && isUp),
+  )
+  const countOn = (host: string): number => osds.filter(({ node }) => node === host).length
+  return [
+    ...warnOf(
+      'OSD_DOWN',
+      `${down.length} osds down`,
+      down.map(({ id, node }) => `osd.${id} (root=default,host=${node}) is down`),
+    ),
+    ...warnOf(
+      'OSD_HOST_DOWN',
+      `${counted(hosts, 'host')} (${sum(hosts.map(countOn))} osds) down`,
+      hosts.map((host) => `host ${host} (root=default) (${countOn(host)} osds) is down`),
+    ),
+  ]
+}
+
+const counted = ({ length }: unknown[], noun: string): string => `${length} ${noun}${length === 1 ? '' : 's'}`
+
+function groupChecks(ceph: Ceph): HealthCheck[] {
+  const lines = allGroups(ceph).map(
+    ({ pool, group }) =>
+      `pg ${group.id} is ${stateOfGroup(ceph, pool, group)}, acting [${actingOsds(group).map(({ id }) => id)}]`,
+  )
+  const inactive = lines.filter((line) => !line.includes('active'))
+  const degraded = lines.filter((line) => line.includes('degraded'))
+  const tooFull = lines.filter((line) => line.includes('backfill_toofull'))
+  const copies = countCopies(ceph)
+  const objects = `${copies.degraded}/${copies.total} objects degraded (${((100 * copies.degraded) / copies.total).toFixed(3)}%)`
+  return [
+    ...warnOf('PG_AVAILABILITY', `Reduced data availability: ${counted(inactive, 'pg')} inactive`, inactive),
+    ...warnOf('PG_DEGRADED', `Degraded data redundancy: ${objects}, ${counted(degraded, 'pg')} degraded`, degraded),
+    ...warnOf(
+      'PG_BACKFILL_FULL',
+      `Low space hindering backfill (add storage if this doesn't resolve itself): ${counted(tooFull, 'pg')} backfill_toofull`,
+      tooFull,
+    ),
+  ]
+}
+
+function poolChecks({ pools, updatedAt }: Ceph): HealthCheck[] {
+  const tooMany: string[] = []
+  const tooFew: string[] = []
+  for (const { name, groups, autoscaleMode, createdAt } of pools) {
+    if (autoscaleMode !== 'warn' || updatedAt - createdAt < AUTOSCALER_SECONDS) continue
+    const line = `Pool ${name} has ${groups.length} placement groups, should have ${IDEAL_GROUP_COUNT}`
+    if (groups.length > 3 * IDEAL_GROUP_COUNT) tooMany.push(line)
+    if (groups.length < IDEAL_GROUP_COUNT / 3) tooFew.push(line)
+  }
+  const single = pools.filter(({ size }) => size === 1).map(({ name }) => `pool '${name}' has no replicas configured`)
+  return [
+    ...warnOf('POOL_TOO_MANY_PGS', `${tooMany.length} pools have too many placement groups`, tooMany),
+    ...warnOf('POOL_TOO_FEW_PGS', `${tooFew.length} pools have too few placement groups`, tooFew),
+    ...warnOf('POOL_NO_REDUNDANCY', `${single.length} pool(s) have no replicas configured`, single),
+  ]
+}
+
+const SPACE_LEVELS: { level: Fullness; ofOsd: string; ofPool: string; severity: HealthCheck['severity'] }[] = [
+  { level: 'full', ofOsd: 'full', ofPool: 'full (no space)', severity: 'HEALTH_ERR' },
+  { level: 'backfillfull', ofOsd: 'backfill full', ofPool: 'backfillfull', severity: 'HEALTH_WARN' },
+  { level: 'nearfull', ofOsd: 'near full', ofPool: 'nearfull', severity: 'HEALTH_WARN' },
+]
+
+/** A pool is reported once, with the level of its fullest OSD. */
+function spaceChecks(ceph: Ceph): HealthCheck[] {
+  let unreported = ceph.pools
+  return SPACE_LEVELS.flatMap(({ level, ofOsd, ofPool, severity }) => {
+    const osds = ceph.osds.filter((osd) => osd.isUp && isIn(osd) && fullnessOf(ceph, osd) === level)
+    if (osds.length === 0) return []
+    const pools = unreported.filter((pool) => osds.some((osd) => groupCountOn(pool, osd) > 0))
+    unreported = unreported.filter((pool) => !pools.includes(pool))
+    const suffix = level.toUpperCase()
+    return [
+      {
+        code: `OSD_${suffix}`,
+        severity,
+        message: `${osds.length} ${level} osd(s)`,
+        details: osds.map(({ id }) => `osd.${id} is ${ofOsd}`),
+      },
+      ...warnOf(
+        `POOL_${suffix}`,
+        `${pools.length} pool(s) ${level}`,
+        pools.map(({ name }) => `pool '${name}' is ${ofPool}`),
+      ),
+    ]
+  })
+}

@@ -1,0 +1,82 @@
+/** Where the copies of each placement group belong, one per node, and the state that follows from where they are. */
+import type { Ceph, CephPool, Osd, PlacementGroup } from '../model/ceph.ts'
+import { sha1Hex } from '../random.ts'
+import { isIn } from './daemons.ts'
+
+export const sum = (values: number[]): number => values.reduce((total, value) => total + value, 0)
+
+export const allGroups = (ceph: Ceph): { pool: CephPool; group: PlacementGroup }[] =>
+  ceph.pools.flatMap((pool) => pool.groups.map((group) => ({ pool, group })))
+
+/** The OSDs that can serve the group now. */
+export const actingOsds = (group: PlacementGroup): Osd[] => group.holders.filter(({ isUp }) => isUp)
+
+export const isActive = (pool: CephPool, group: PlacementGroup): boolean => actingOsds(group).length >= pool.minSize
+
+export function missingCopyCount(pool: CephPool, group: PlacementGroup): number {
+  return group.isCreated ? Math.max(0, pool.size - actingOsds(group).length) : 0
+}
+
+export const misplacedCopyCount = (group: PlacementGroup): number =>
+  actingOsds(group).filter((osd) => !group.targets.includes(osd)).length
+
+/** The OSD that gets the next copy; undefined if none that is up needs one. */
+export function nextReceiver(group: PlacementGroup): Osd | undefined {
+  const needsCopy = (osd: Osd): boolean => osd.isUp && !group.holders.includes(osd)
+  return group.outdated.find(needsCopy) ?? group.targets.find(needsCopy)
+}
+
+export function placeGroups(ceph: Ceph): void {
+  const key = JSON.stringify([
+    ceph.osds.map(({ id, isUp, placement }) => [id, isUp, placement]),
+    ceph.pools.map(({ id, size, minSize, groups }) => [id, size, minSize, groups.length]),
+  ])
+  if (key === ceph.placementKey) return
+  ceph.placementKey = key
+  const nodes = [...new Set(ceph.osds.map(({ node }) => node))].sort()
+  const osdsByNode = nodes.map((node) => ceph.osds.filter((osd) => osd.node === node && isIn(osd)))
+  for (const pool of ceph.pools) {
+    for (const [index, group] of pool.groups.entries()) {
+      group.targets = chooseTargets(osdsByNode, pool, index)
+      peer(pool, group)
+    }
+  }
+}
+
+/** The groups are dealt out evenly within a node, as after Ceph's balancer has run, and in another order on each node. */
+function chooseTargets(osdsByNode: Osd[][], pool: CephPool, groupIndex: number): Osd[] {
+  const groupCount = pool.groups.length
+  const rank = ({ node }: Osd): string => sha1Hex(`${pool.id} ${groupIndex} ${node}`)
+  return osdsByNode
+    .flatMap((osds, nodeIndex) => osdAt(osds, ((groupIndex * (2 * nodeIndex + 1)) % groupCount) / groupCount) ?? [])
+    .sort((a, b) => rank(a).localeCompare(rank(b)))
+    .slice(0, pool.size)
+}
+
+/** The OSD at a position from 0 to 1, if all are laid end to end by their size. */
+function osdAt(osds: Osd[], position: number): Osd | undefined {
+  let offsetBytes = position * sum(osds.map(({ sizeBytes }) => sizeBytes))
+  for (const osd of osds) {
+    offsetBytes -= osd.sizeBytes
+    if (offsetBytes < 0) return osd
+  }
+  return undefined
+}
+
+/** Decides which copies count. An active group takes writes, which the copies that are down miss. */
+export function peer(pool: CephPool, group: PlacementGroup): void {
+  if (!group.isCreated) {
+    group.holders = group.targets.filter(({ isUp }) => isUp)
+    group.isCreated = group.holders.length > 0
+  }
+  if (!isActive(pool, group)) return
+  group.outdated.push(...group.holders.filter(({ isUp }) => !isUp))
+  const acting = actingOsds(group)
+  const placed = acting.filter((osd) => group.targets.includes(osd))
+  const misplaced = acting.filter((osd) => !placed.some(({ node }) => node === osd.node))
+  group.holders = [...placed, ...misplaced].slice(0, pool.size)
+  if (placed.length === pool.size) group.outdated = []
+  group.outdated = group.outdated.filter(
+    (osd) => group.targets.includes(osd) || !placed.some(({ node }) => node === osd.node),
+  )
+}

@@ -1,0 +1,75 @@
+/** Copies placement groups to where they belong, one after the other. */
+import type { Ceph, CephPool, Osd, PlacementGroup } from '../model/ceph.ts'
+import {
+  actingOsds,
+  allGroups,
+  isActive,
+  misplacedCopyCount,
+  missingCopyCount,
+  nextReceiver,
+  peer,
+} from './placement.ts'
+import { bytesPerGroup, hasRoomForGroup, OBJECT_BYTES } from './usage.ts'
+
+/** An OSD that returns only gets what was written without it. */
+const MISSED_WRITES_RATIO = 0.05
+
+export function recover(ceph: Ceph, seconds: number): void {
+  let budgetBytes = seconds * ceph.recoveryBytesPerSecond
+  const waiting = allGroups(ceph)
+    .filter(({ group }) => nextReceiver(group))
+    .sort((a, b) => actingOsds(a.group).length - actingOsds(b.group).length)
+  ceph.isRecovering = false
+  for (const { pool, group } of waiting) {
+    for (let osd = nextReceiver(group); osd && canCopy(ceph, pool, group, osd); osd = nextReceiver(group)) {
+      const leftBytes = Math.max(0, bytesToCopy(pool, group, osd) - group.copiedBytes)
+      if (leftBytes > budgetBytes) {
+        group.copiedBytes += budgetBytes
+        ceph.isRecovering = true
+        return
+      }
+      budgetBytes -= leftBytes
+      finishCopy(pool, group, osd)
+    }
+  }
+}
+
+function bytesToCopy(pool: CephPool, group: PlacementGroup, osd: Osd): number {
+  const ratio = group.outdated.includes(osd) ? MISSED_WRITES_RATIO : 1
+  return Math.max(OBJECT_BYTES, ratio * bytesPerGroup(pool))
+}
+
+function finishCopy(pool: CephPool, group: PlacementGroup, osd: Osd): void {
+  group.copiedBytes = 0
+  group.holders.push(osd)
+  group.outdated = group.outdated.filter((other) => other !== osd)
+  peer(pool, group)
+}
+
+function canCopy(ceph: Ceph, pool: CephPool, group: PlacementGroup, osd: Osd): boolean {
+  if (actingOsds(group).length === 0 || ceph.flags.has('norecover')) return false
+  if (group.outdated.includes(osd)) return true
+  if (ceph.flags.has('norebalance') && missingCopyCount(pool, group) === 0) return false
+  return !ceph.flags.has('nobackfill') && hasRoomForGroup(ceph, pool, osd)
+}
+
+/** The state as Ceph writes it, such as `active+undersized+degraded`. */
+export function stateOfGroup(ceph: Ceph, pool: CephPool, group: PlacementGroup): string {
+  if (!group.isCreated) return 'unknown'
+  if (group.holders.length === 0) return 'incomplete'
+  if (actingOsds(group).length === 0) return 'down'
+  const states = copyStates(ceph, pool, group)
+  if (missingCopyCount(pool, group) > 0) states.unshift('undersized', 'degraded')
+  if (states.length === 0) states.push('clean')
+  if (misplacedCopyCount(group) > 0 && !states.includes('remapped')) states.push('remapped')
+  return isActive(pool, group) ? `active+${states.join('+')}` : `${states.join('+')}+peered`
+}
+
+function copyStates(ceph: Ceph, pool: CephPool, group: PlacementGroup): string[] {
+  const osd = nextReceiver(group)
+  if (!osd) return []
+  const hasBegun = group.copiedBytes > 0
+  if (group.outdated.includes(osd)) return [hasBegun ? 'recovering' : 'recovery_wait']
+  if (!hasRoomForGroup(ceph, pool, osd)) return ['remapped', 'backfill_toofull']
+  return ['remapped', hasBegun ? 'backfilling' : 'backfill_wait']
+}

@@ -1,0 +1,50 @@
+/** Lets time pass for Ceph. Everything follows from stored times, so a saved cluster goes on where it was. */
+import type { Ceph, CephPool } from '../model/ceph.ts'
+import { type PoolCondition, usedOn } from '../model/storages.ts'
+import type { SimCluster } from '../model.ts'
+import { updateManagers, updateMonitors, updateOsds } from './daemons.ts'
+import { isActive, placeGroups } from './placement.ts'
+import { recover } from './recovery.ts'
+import { availableBytesOf } from './usage.ts'
+
+const TICK_SECONDS = 5
+
+/** A timer cannot be part of the saved state. */
+const ticking = new WeakSet<Ceph>()
+
+/** Keeps each Ceph of the simulation up to date from now on. Without one, no timer runs. */
+export function runCeph(sim: SimCluster): void {
+  for (const { config } of sim.nodes) {
+    if (!config.ceph || ticking.has(config.ceph)) continue
+    ticking.add(config.ceph)
+    tick(sim, config.ceph)
+  }
+}
+
+function tick(sim: SimCluster, ceph: Ceph): void {
+  updateCeph(sim, ceph)
+  sim.clock.after(TICK_SECONDS, () => tick(sim, ceph))
+}
+
+export function updateCeph(sim: SimCluster, ceph: Ceph): void {
+  const now = sim.clock.now()
+  const elapsedSeconds = Math.max(0, now - ceph.updatedAt)
+  ceph.updatedAt = now
+  updateMonitors(sim, ceph)
+  if (ceph.quorum.length > 0) {
+    updateManagers(sim, ceph)
+    updateOsds(sim, ceph)
+    placeGroups(ceph)
+    recover(ceph, ceph.isRecovering ? elapsedSeconds : 0)
+  }
+  for (const pool of ceph.pools) {
+    pool.backing.total = usedOn(pool.backing) + availableBytesOf(ceph, pool)
+    pool.backing.condition = conditionOf(ceph, pool)
+  }
+}
+
+function conditionOf(ceph: Ceph, pool: CephPool): PoolCondition {
+  if (ceph.quorum.length === 0) return 'no-quorum'
+  if (ceph.flags.has('pause') || !pool.groups.every((group) => isActive(pool, group))) return 'stalled'
+  return usedOn(pool.backing) < pool.backing.total ? 'writable' : 'full'
+}

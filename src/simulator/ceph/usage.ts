@@ -1,0 +1,44 @@
+/** How full OSDs and pools are. The data of a pool is spread evenly over its placement groups. */
+import type { Ceph, CephPool, Osd } from '../model/ceph.ts'
+import { usedOn } from '../model/storages.ts'
+import { MIB } from '../sizes.ts'
+
+const FULL_RATIO = 0.95
+const BACKFILL_FULL_RATIO = 0.9
+const NEAR_FULL_RATIO = 0.85
+const EMPTY_OSD_BYTES = 290 * MIB
+export const OBJECT_BYTES = 4 * MIB
+
+export type Fullness = 'ok' | 'nearfull' | 'backfillfull' | 'full'
+
+export const bytesPerGroup = (pool: CephPool): number => usedOn(pool.backing) / pool.groups.length
+
+export const objectsPerGroup = (pool: CephPool): number => Math.max(1, Math.ceil(bytesPerGroup(pool) / OBJECT_BYTES))
+
+export const groupCountOn = (pool: CephPool, osd: Osd): number =>
+  pool.groups.filter(({ holders, outdated }) => holders.includes(osd) || outdated.includes(osd)).length
+
+export const usedBytesOf = (ceph: Ceph, osd: Osd): number =>
+  Math.ceil(ceph.pools.reduce((bytes, pool) => bytes + groupCountOn(pool, osd) * bytesPerGroup(pool), EMPTY_OSD_BYTES))
+
+const freeBytesOf = (ceph: Ceph, osd: Osd): number =>
+  Math.max(0, Math.floor(FULL_RATIO * osd.sizeBytes) - usedBytesOf(ceph, osd))
+
+export function fullnessOf(ceph: Ceph, osd: Osd): Fullness {
+  if (freeBytesOf(ceph, osd) === 0) return 'full'
+  const ratio = usedBytesOf(ceph, osd) / osd.sizeBytes
+  if (ratio >= BACKFILL_FULL_RATIO) return 'backfillfull'
+  return ratio >= NEAR_FULL_RATIO ? 'nearfull' : 'ok'
+}
+
+export const hasRoomForGroup = (ceph: Ceph, pool: CephPool, osd: Osd): boolean =>
+  usedBytesOf(ceph, osd) + bytesPerGroup(pool) < BACKFILL_FULL_RATIO * osd.sizeBytes
+
+/** What the pool can take until the first of its OSDs is full. */
+export function availableBytesOf(ceph: Ceph, pool: CephPool): number {
+  const limits = ceph.osds.flatMap((osd) => {
+    const share = groupCountOn(pool, osd) / pool.groups.length
+    return share > 0 ? [Math.ceil(freeBytesOf(ceph, osd) / share)] : []
+  })
+  return limits.length > 0 ? Math.min(...limits) : 0
+}
