@@ -113,6 +113,7 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
   })
   const client: Client = {
     api: (o) => proxmoxApi(engine.with(o)) as unknown as Api,
+    openSocket: (endpoint, pathWithQuery) => engine.openSocket(endpoint, pathWithQuery),
     async read(schema, call, select) {
       try {
         const reply = await call

@@ -6,7 +6,7 @@ import type { Method } from './errors.ts'
  */
 const slowCalls: readonly { method: Method; path: RegExp; limitMs: number }[] = [
   // Reads the package lists of apt: 7 to 25 s on a small node.
-  { method: 'GET', path: /^\/nodes\/\*\/apt\/update$/, limitMs: 60_000 },
+  { method: 'GET', path: /^\/nodes\/\*\/apt\/(?:update|versions)$/, limitMs: 60_000 },
   // Ask disks, which may sleep, or their health.
   { method: 'GET', path: /^\/nodes\/\*\/disks\//, limitMs: 30_000 },
   // Without quorum of Ceph's monitors, every node waits 5 s for them before it says so.

@@ -4,6 +4,7 @@
  *
  * Times are simulated seconds (clock.ts), sizes bytes.
  */
+
 import type { Clock } from './clock.ts'
 import type { HaStack } from './ha/daemons.ts'
 import type { AccessConfig, Directory } from './model/access.ts'
@@ -12,6 +13,7 @@ import type { GuestConfig, GuestProcess, LastSeen } from './model/guests.ts'
 import { emptyHa, type HaConfig } from './model/ha.ts'
 import type { Hardware, NetworkInterface } from './model/hardware.ts'
 import type { Mapping } from './model/mappings.ts'
+import type { PackageUpdate, UpdatedPackage } from './model/packages.ts'
 import type { ReplicationJob } from './model/replication.ts'
 import type { Backing, DiskPool, StorageEntry } from './model/storages.ts'
 import type { Matcher, Notifications } from './notifications.ts'
@@ -142,11 +144,16 @@ export interface SimNode {
   wakeonlan?: string
   /** Which of Proxmox's repositories are configured, and whether they are enabled. Absent: as installed. */
   repositories?: Partial<Record<'enterprise' | 'no-subscription' | 'test', boolean>>
-  updates?: { name: string; old: string; version: string; origin: string }[]
   /** Absent before `pveceph install`. */
   cephPackages?: CephPackages
   /** Nobody reaches a monitor of Ceph on this node. */
   blocksCephMonitor?: boolean
+  updates?: PackageUpdate[]
+  /** Oldest first. */
+  updatedPackages?: UpdatedPackage[]
+  /** Absent: the kernel of the installation. */
+  bootedKernel?: string | undefined
+  isAptRunning?: boolean
   /** Seconds that its clock is ahead. */
   clockAhead?: number
   hosts: string

@@ -116,12 +116,18 @@ const PACKAGES = [
   ['swtpm', '0.7.1-1.5', 'misc', 'Libtpms-based TPM emulator'],
 ] as const
 
-function packages({ sim }: Context) {
-  return PACKAGES.map(([name, version, section, title]) => ({
-    ...packageEntry(name, title),
-    ...{ Version: version || sim.pve.full, OldVersion: version || sim.pve.full, Section: section },
-    ...{ CurrentState: 'Installed', Origin: version === '' ? 'Proxmox' : 'Debian' },
-  }))
+function packages({ sim, node }: Context) {
+  const updated = new Map(node.updatedPackages?.map((one) => [one.name, one]))
+  const kernels = [...updated.keys()].filter((name) => name.includes('-kernel-'))
+  const rows = [...PACKAGES, ...kernels.map((name) => [name, '', 'admin', 'Proxmox Kernel Image'] as const)]
+  return rows.map(([name, version, section, title]) => {
+    const installed = updated.get(name) ?? { version: version || sim.pve.full, state: 'Installed' }
+    return {
+      ...packageEntry(name, title),
+      ...{ Version: installed.version, OldVersion: installed.version, Section: section },
+      ...{ CurrentState: installed.state, Origin: version === '' ? 'Proxmox' : 'Debian' },
+    }
+  })
 }
 
 const CPU_MODELS: Record<string, string> = {
