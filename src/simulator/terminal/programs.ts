@@ -1,4 +1,5 @@
 /** The programs in a node's terminal. Their output without faults is recorded in test/recordings/operations/term.jsonl.gz. */
+import { installCeph } from '../ceph/install.ts'
 import { type UpdatedPackage, unconfiguredPackages } from '../model/packages.ts'
 import { isRunning, type NodeContext } from '../model.ts'
 import { startTask } from '../tasks.ts'
@@ -36,6 +37,7 @@ export async function runCephInstall(tty: Console, options: readonly string[]): 
     return tty.print('apt failed during ceph installation (256)\n')
   }
   await work(tty, CONFIGURE_SECONDS)
+  installCeph(tty.node, release)
   tty.print(
     `\ninstalled Ceph ${CEPH_RELEASES[release]} successfully!\n\nreloading API to load new Ceph RADOS library...\n`,
   )
