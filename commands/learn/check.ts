@@ -3,7 +3,7 @@ import { defineCommand } from '../../src/core/command.ts'
 import { learnButtons, questionCard } from '../../src/lessons/cards.ts'
 import { changeLab } from '../../src/lessons/plans.ts'
 import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/lessons/progress.ts'
-import { describeDisconnected, runCheck } from '../../src/lessons/run-check.ts'
+import { runCheck } from '../../src/lessons/run-check.ts'
 import { lessonNumber } from '../../src/lessons/syllabus.ts'
 
 export default defineCommand({
@@ -44,9 +44,7 @@ export default defineCommand({
       if (missing.length === 0) return questionCard(lesson, language)
       const jobs = await services.jobs.list({ live: true, most: 3 })
       const lines = missing.map((finding) => `• ${finding[language]}`)
-      // A job may have switched a node off on purpose, and restoring it would spoil a drill.
-      if (jobs.length > 0) lines.push(...jobs.map((job) => say('busy', { job: job.title })))
-      else lines.push(...describeDisconnected(student).map((finding) => finding[language]))
+      lines.push(...jobs.map((job) => say('busy', { job: job.title })))
       return {
         title: say('notYet', { number }),
         state: 'warning',

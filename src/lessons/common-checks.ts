@@ -19,12 +19,12 @@ const findings = {
     es: '{name} no está en ejecución y la administra HA. `/pve porqué {vmid}` dice qué hará HA.',
   },
   onOfflineNode: {
-    en: '{name} is on {node}, which is offline.',
-    es: '{name} está en {node}, que está fuera de línea.',
+    en: '{name} is on {node}, which is offline: `/pve learn restore {node}`',
+    es: '{name} está en {node}, que está fuera de línea: `/pve aprender reconectar {node}`',
   },
   offline: {
-    en: 'All three nodes must be online. Missing: {nodes}.',
-    es: 'Los tres nodos deben estar en línea. Falta: {nodes}.',
+    en: 'All three nodes must be online. Missing: {nodes}. `/pve learn restore` gives back power and network.',
+    es: 'Los tres nodos deben estar en línea. Falta: {nodes}. `/pve aprender reconectar` devuelve la energía y la red.',
   },
   noDisk: {
     en: '{name} has no disk. Start over with `/pve learn reset`.',
@@ -49,9 +49,9 @@ export function checkRunning(facts: LessonFacts, vm: LessonVm): Finding[] {
   if (!guest) return reportDeleted(vm)
   if (guest.status === 'running') return []
   const values = { name: vm.name, vmid: guest.vmid, node: guest.node }
-  if (!facts.onlineNodes.includes(guest.node)) return [fillFinding(findings.onOfflineNode, values)]
   if (guest.status === 'paused') return [fillFinding(findings.paused, values)]
   if (guest.haState && guest.haState !== 'stopped') return [fillFinding(findings.waitsForHa, values)]
+  if (!facts.onlineNodes.includes(guest.node)) return [fillFinding(findings.onOfflineNode, values)]
   return [fillFinding(findings.stopped, values)]
 }
 

@@ -41,5 +41,5 @@ export function platformChartOf({ weights, labels }: PlatformChart): {
     },
     series,
   }
-  return { width: 600, height: 300, option }
+  return { width: 600, height: 272, option }
 }

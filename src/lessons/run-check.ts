@@ -2,17 +2,11 @@ import type { NodeSwitches, Student } from '../classroom/student.ts'
 import { Unavailable } from '../core/errors.ts'
 import { readFromNodes } from '../core/find.ts'
 import { PveError } from '../proxmox/errors.ts'
-import { type Finding, fillFinding, type Lesson, type LessonFacts } from './lesson.ts'
+import type { Finding, Lesson, LessonFacts } from './lesson.ts'
 
-const findings = {
-  unreadable: {
-    en: 'The cluster cannot be read right now. Check again in a moment, or start over with `/pve learn reset`.',
-    es: 'Ahora no se puede leer el clúster. Comprueba de nuevo en un momento, o empieza otra vez con `/pve aprender reiniciar`.',
-  },
-  disconnected: {
-    en: 'Without power or network: {nodes}. If you need them: `/pve learn restore`',
-    es: 'Sin energía o sin red: {nodes}. Si hacen falta: `/pve aprender reconectar`',
-  },
+const unreadable = {
+  en: 'A node does not answer. If you have cut it, bring it back with `/pve learn restore`. Otherwise check again in a moment, or start over with `/pve learn reset`.',
+  es: 'Un nodo no responde. Si lo cortaste, recupéralo con `/pve aprender reconectar`. Si no, comprueba de nuevo en un momento, o empieza otra vez con `/pve aprender reiniciar`.',
 }
 
 const timeoutMs = 8000
@@ -29,18 +23,9 @@ export async function runCheck(
   try {
     return await lesson.check(await readFacts(student, services, signal))
   } catch (error) {
-    if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return [findings.unreadable]
+    if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return [unreadable]
     throw error
   }
-}
-
-/** A node that the student has cut and forgotten is a common reason for a failed check. */
-export function describeDisconnected({ cluster }: Student): Finding[] {
-  const nodes = cluster
-    .nodes()
-    .filter(isDisconnected)
-    .map(({ name }) => name)
-  return nodes.length === 0 ? [] : [fillFinding(findings.disconnected, { nodes: nodes.join(', ') })]
 }
 
 /** Proxmox's list of resources is up to ten seconds old, and students check right after a change. So the nodes are asked. */

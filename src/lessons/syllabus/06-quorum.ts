@@ -4,12 +4,12 @@ import { createVm, db1, waitForStatistics } from '../starting-steps.ts'
 
 const findings = {
   allOnline: {
-    en: 'All three nodes are online. Take one away, such as pve3.',
-    es: 'Los tres nodos están en línea. Desconecta uno, por ejemplo pve3.',
+    en: 'All three nodes are online. Take one away: `/pve learn cut pve3`',
+    es: 'Los tres nodos están en línea. Desconecta uno: `/pve aprender cortar pve3`',
   },
   noQuorum: {
-    en: 'Fewer than two nodes are online, so there is no quorum. Only one may be missing.',
-    es: 'Hay menos de dos nodos en línea, así que no hay quórum. Solo puede faltar uno.',
+    en: 'Fewer than two nodes are online, so there is no quorum. Bring them back with `/pve learn restore`, and cut only one.',
+    es: 'Hay menos de dos nodos en línea, así que no hay quórum. Recupéralos con `/pve aprender reconectar` y corta solo uno.',
   },
 }
 

@@ -39,11 +39,11 @@ export const templatesAndContainers: Lesson = {
       steps: [
         'Clone the template: `/pve vm clone debian-12-template web2`',
         'Create a container: `/pve ct create proxy1`',
-        'Compare their memory in `/pve vm list`, and start whichever is stopped.',
+        'Compare their memory in `/pve vm list` and `/pve ct list`, and start whichever is stopped.',
       ],
       hints: [
-        'The template itself never starts. Start its clone, and the container.',
-        'Type `/pve vm start web2` and `/pve ct start proxy1`.',
+        'The template itself never starts. A new container starts by itself, but a clone does not.',
+        'Type `/pve vm start web2`.',
       ],
       question: 'The accounting program of the shop needs Windows. Where do you run it?',
       answers: {
@@ -69,11 +69,11 @@ export const templatesAndContainers: Lesson = {
       steps: [
         'Clona la plantilla: `/pve vm clonar debian-12-template web2`',
         'Crea un contenedor: `/pve contenedor crear proxy1`',
-        'Compara su memoria en `/pve vm listar` e inicia lo que esté detenido.',
+        'Compara su memoria en `/pve vm listar` y `/pve contenedor listar`, e inicia lo que esté detenido.',
       ],
       hints: [
-        'La plantilla nunca se inicia. Inicia su clon y el contenedor.',
-        'Escribe `/pve vm iniciar web2` y `/pve contenedor iniciar proxy1`.',
+        'La plantilla nunca se inicia. Un contenedor nuevo se inicia solo, pero un clon no.',
+        'Escribe `/pve vm iniciar web2`.',
       ],
       question: 'El programa de contabilidad de la tienda necesita Windows. ¿Dónde lo ejecutas?',
       answers: {
