@@ -51,6 +51,8 @@ export interface Backing {
   /** Bytes that are used by other things than the volumes. */
   baseUsed: number
   volumes: Volume[]
+  /** How its usage has grown in the past, as its statistics show. Absent: not at all. */
+  growthBytesPerDay?: number
   /** Only a pool of the cluster's own Ceph has one. */
   condition?: PoolCondition
   /** A storage server that no node can reach. */
