@@ -5,6 +5,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { guestTitle, readGuest } from '../../src/guests/guest.ts'
 import { changesGuest, runOnGuest } from '../../src/guests/guest-command.ts'
 import { idOf } from '../../src/guests/guest-job.ts'
+import { findLockTask } from '../../src/guests/lock-task.ts'
 import guestUnset from '../../workers/guest-unset.ts'
 
 /** Removes the lock that an interrupted task has left. Proxmox allows that only to root@pam. */
@@ -71,19 +72,11 @@ export default defineCommand({
     const { lock, digest } = config
     if (lock === undefined) return answer({ title: say('notLocked', { guest: guestTitle(guest) }), state: 'ok' })
     if (lock === 'suspended') throw new Refused('is-hibernated', { vmid })
-    // A migration runs on the previous node, a clone is filed under its source, and a backup of several guests under none.
     const lists = await Promise.all([
       proxmox.tasks(node, { source: 'active' }, { signal }),
       proxmox.clusterTasks({ signal }),
     ])
-    const task = lists
-      .flat()
-      .filter(({ endtime, type }) => endtime === undefined && !type.endsWith('proxy'))
-      .find(
-        ({ id, type, node: on }) =>
-          id === String(vmid) ||
-          (lock === 'backup' ? type === 'vzdump' && id === '' && on === node : type.endsWith(lock)),
-      )
+    const task = findLockTask(guest, lock, lists.flat())
     if (task) throw new Refused('lock-in-use', { type: task.type, node: task.node, vmid })
     if (guest.kind === 'lxc') throw new Refused('container-lock', { vmid, node })
     return runOnGuest(context, facts, guestUnset.job({ ...idOf(guest), key: 'lock', digest }), {

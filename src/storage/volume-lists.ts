@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { Services } from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
 import { redact } from '../core/redact.ts'
+import type { TokenRights } from '../doctor/rights.ts'
 import type { Installation } from '../messaging/remote-answers.ts'
 import { answerQuestions, RemoteAnswers, type Topic } from '../messaging/remote-answers.ts'
 import type { Clusters, Proxmox, Volume } from '../proxmox/port.ts'
@@ -12,25 +13,33 @@ declare module '../core/services.ts' {
      * Lists the contents of storages with the token of a worker. To the read token Proxmox shows no backups, and gives no error:
      * seeing one needs `VM.Backup`, which also allows restoring it.
      */
-    volumes(cluster: string): Pick<Proxmox, 'storageContents' | 'backupConfig'>
+    volumes(cluster: string): Pick<Proxmox, 'storageContents' | 'backupConfig' | 'permissions'>
   }
 }
 
 const topic: Topic = { queue: 'volume-lists', freshMs: 15_000, waitMs: 10_000, checkEveryMs: 25 }
 
-/** The contents of a storage, or the configuration in a backup. */
-type Subject = { node: string; storage: string; content: string | undefined } | { node: string; volid: string }
+/** The contents of a storage, the configuration in a backup, or the permissions of the token that lists them. */
+type Subject =
+  | { node: string; storage: string; content: string | undefined }
+  | { node: string; volid: string }
+  | { token: 'act' }
 
 /** `id` makes each question a new one: a backup must be listed as soon as it is made. */
 type Question = Subject & { cluster: string; id: string }
 
-type Listed = { volumes: Volume[] } | { config: string } | { error: string }
+type Listed =
+  | { volumes: Volume[] }
+  | { config: string }
+  | { permissions: TokenRights['permissions'] }
+  | { error: string }
 
 /** Answers pass through Redis, so they have only what a plan needs: no notes, cloud-init passwords or environment. */
 const plannedLine =
   /^(?:(?:(?:ide|sata|scsi|virtio|mp|net|usb|hostpci|virtiofs|efidisk|tpmstate)\d+|rootfs|name|hostname|memory|boot|bootdisk|smbios1):.*|lxc\.[\w.-]+ *[:=]|\[.*)/gm
 
 async function readSubject(proxmox: Proxmox, subject: Subject): Promise<Listed> {
+  if ('token' in subject) return { permissions: await proxmox.permissions() }
   if ('storage' in subject)
     return { volumes: await proxmox.storageContents(subject.node, subject.storage, subject.content) }
   const lines = (await proxmox.backupConfig(subject.node, subject.volid)).match(plannedLine) ?? []
@@ -74,6 +83,11 @@ export function openVolumeLists(installation: Installation): Pick<Services, 'vol
         const listed = await ask(cluster, { node, storage, content }, o?.signal)
         if (listed && 'volumes' in listed) return listed.volumes
         throw unread(storage, listed)
+      },
+      async permissions(o) {
+        const listed = await ask(cluster, { token: 'act' }, o?.signal)
+        if (listed && 'permissions' in listed) return listed.permissions
+        throw unread(cluster, listed)
       },
       async backupConfig(node, volid, o) {
         const listed = await ask(cluster, { node, volid }, o?.signal)

@@ -14,6 +14,8 @@ export type RecordKind =
   | 'expiry'
   | 'ha-draft'
   | 'drain'
+  | 'snooze'
+  | 'brief'
 
 export interface RecordState {
   /** Never goes down while only Quorum writes the record. */

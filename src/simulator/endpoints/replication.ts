@@ -1,10 +1,13 @@
 /** The configuration and the state of replication jobs. Not recorded. */
+
 import { fail } from '../fault.ts'
+import { isPve9 } from '../model.ts'
 import type { Context, Json, Routes } from '../router.ts'
 
 export const routes: Routes = {
   'GET /cluster/replication': listJobs,
   'GET /nodes/{node}/replication': listStates,
+  'POST /nodes/{node}/replication/{id}/schedule_now': runNow,
   'DELETE /cluster/replication/{id}': (ctx) => {
     if (!ctx.config.replication?.has(ctx.str('id'))) throw fail(`no such job '${ctx.str('id')}'`)
     // Without `force` a job is removed by its next run.
@@ -27,13 +30,37 @@ function listJobs({ config }: Context): Json {
   }))
 }
 
-function listStates({ sim, config, node }: Context): Json {
-  const lastRun = Math.floor(sim.clock.now() / INTERVAL_SECONDS) * INTERVAL_SECONDS
+function listStates({ now, config, node }: Context): Json {
+  const startOfInterval = (seconds: number): number => Math.floor(seconds / INTERVAL_SECONDS) * INTERVAL_SECONDS
   return [...(config.replication ?? [])]
     .filter(([, job]) => config.guests.get(job.guest)?.node === node.name)
-    .map(([id, { guest, target, error, hasNeverSynced }]) => {
+    .map(([id, { guest, target, error, hasNeverSynced, isDisabled, stalledAt, requestedAt = 0 }]) => {
       const failCount = error === undefined ? 0 : 1
-      const lastSync = hasNeverSynced ? 0 : lastRun - failCount * INTERVAL_SECONDS
-      return { id, guest, target, type: 'local', error, fail_count: failCount, last_sync: lastSync }
+      const lastTry = stalledAt ?? Math.max(startOfInterval(now), requestedAt)
+      return {
+        id,
+        guest,
+        target,
+        type: 'local',
+        error,
+        disable: isDisabled ? 1 : undefined,
+        fail_count: failCount,
+        last_try: lastTry,
+        last_sync: hasNeverSynced ? 0 : lastTry - failCount * INTERVAL_SECONDS,
+        next_sync: startOfInterval(lastTry) + INTERVAL_SECONDS,
+      }
     })
+}
+
+/** Proxmox runs the job within a minute. Here it has run when the call returns. */
+function runNow(ctx: Context): Json {
+  const job = ctx.config.replication?.get(ctx.str('id'))
+  if (!job) throw fail(`no such replication job '${ctx.str('id')}'`)
+  if (isPve9(ctx.sim)) ctx.check(`/vms/${job.guest}`, 'VM.Replicate')
+  job.requestedAt = Math.floor(ctx.now)
+  delete job.stalledAt
+  if (job.keepsFailing) return null
+  delete job.error
+  delete job.hasNeverSynced
+  return null
 }

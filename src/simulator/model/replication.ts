@@ -15,6 +15,12 @@ export interface ReplicationJob {
   error?: string
   /** No run has succeeded yet, so the target has no replica. */
   hasNeverSynced?: boolean
+  /** A run on request fails with `error` too. */
+  keepsFailing?: boolean
+  /** Its last run, after which the scheduler has not run it any more. */
+  stalledAt?: number
+  /** Its last run on request. */
+  requestedAt?: number
 }
 
 const jobsOf = ({ replication }: ClusterConfig, { vmid }: GuestConfig): ReplicationJob[] =>

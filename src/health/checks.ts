@@ -1,0 +1,42 @@
+import type { Check, Kind } from './check.ts'
+import { backups } from './checks/backups.ts'
+import { ceph } from './checks/ceph.ts'
+import { certificates } from './checks/certificates.ts'
+import { disks } from './checks/disks.ts'
+import { ha } from './checks/ha.ts'
+import { locks } from './checks/locks.ts'
+import { reboots } from './checks/reboots.ts'
+import { replication } from './checks/replication.ts'
+import { repositories } from './checks/repositories.ts'
+import { snapshots } from './checks/snapshots.ts'
+import { storage } from './checks/storage.ts'
+import { unusedDisks } from './checks/unused-disks.ts'
+import { versions } from './checks/versions.ts'
+import { visibility } from './checks/visibility.ts'
+import { zfs } from './checks/zfs.ts'
+
+/** Findings of the same severity are shown in this order. */
+export const checks: readonly Check[] = [
+  visibility,
+  ceph,
+  zfs,
+  disks,
+  storage,
+  backups,
+  replication,
+  ha,
+  locks,
+  certificates,
+  repositories,
+  versions,
+  reboots,
+  snapshots,
+  unusedDisks,
+]
+
+/** The checks that people can name in a command. */
+export const checkIds = checks.filter(({ kinds }) => kinds.length > 0).map(({ id }) => id) as [string, ...string[]]
+
+export const kindsById: ReadonlyMap<string, { kind: Kind; check: Check }> = new Map(
+  checks.flatMap((check) => check.kinds.map((kind) => [kind.id, { kind, check }] as const)),
+)

@@ -1,0 +1,53 @@
+import { type Check, daySeconds, type Finding, finding, type Kind } from '../check.ts'
+
+/** Proxmox renews an ACME certificate 30 days before its end, so by now that has failed for more than a week. */
+const warnBeforeSeconds = 21 * daySeconds
+
+const en = { button: 'Renew', advice: 'Replace it on the node with `{tool}`.' }
+const es = { button: 'Renovar', advice: 'Reemplázalo en el nodo con `{tool}`.' }
+const expired: Kind = {
+  id: 'certificate-expired',
+  severity: 'critical',
+  en: { ...en, says: 'Certificate {filename} of {node} expired on {day}.' },
+  es: { ...es, says: 'El certificado {filename} de {node} venció el {day}.' },
+}
+const expiring: Kind = {
+  id: 'certificate-expiring',
+  severity: 'warning',
+  en: { ...en, says: 'Certificate {filename} of {node} expires on {day}.' },
+  es: { ...es, says: 'El certificado {filename} de {node} vence el {day}.' },
+}
+const authority: Kind = {
+  id: 'authority-expiring',
+  severity: 'critical',
+  en: {
+    says: "The cluster's certificate authority is valid only until {day}.",
+    advice: 'It has to be created again, and with it the certificate of each node.',
+  },
+  es: {
+    says: 'La autoridad certificadora del clúster solo es válida hasta el {day}.',
+    advice: 'Hay que crearla de nuevo, y con ella el certificado de cada nodo.',
+  },
+}
+
+export const certificates: Check = {
+  id: 'certificates',
+  title: { en: 'Certificates', es: 'Certificados' },
+  kinds: [expired, authority, expiring],
+  async checkNode({ proxmox, nowSeconds }, node) {
+    const describe = async (filename: string, atSeconds: number): Promise<Finding> => {
+      if (filename === 'pve-root-ca.pem') return finding(authority, filename, { atSeconds })
+      const kind = atSeconds <= nowSeconds ? expired : expiring
+      const [subject, values] = [`${node}/${filename}`, { node, filename, atSeconds }]
+      if (filename === 'pve-ssl.pem')
+        return finding(kind, subject, { ...values, tool: 'pvecm updatecerts --force && systemctl restart pveproxy' })
+      if (await proxmox.usesAcme(node))
+        return { ...finding(kind, subject, values), fix: `node renew-certificate ${node}` }
+      return finding(kind, subject, { ...values, tool: 'pvenode cert set' })
+    }
+    const ending = (await proxmox.certificateDates(node)).filter(
+      ({ expiresAtSeconds }) => expiresAtSeconds - nowSeconds < warnBeforeSeconds,
+    )
+    return Promise.all(ending.map(({ filename, expiresAtSeconds }) => describe(filename, expiresAtSeconds)))
+  },
+}

@@ -1,0 +1,28 @@
+import { findPendingKernel } from '../../updates/pending-reboot.ts'
+import { type Check, finding, type Kind } from '../check.ts'
+
+const pending: Kind = {
+  id: 'reboot-pending',
+  severity: 'warning',
+  en: {
+    says: '{node} needs a reboot: it runs kernel {running}, and {installed} is installed.',
+    button: 'Update and reboot',
+  },
+  es: {
+    says: '{node} necesita un reinicio: usa el kernel {running} y tiene instalado el {installed}.',
+    button: 'Actualizar y reiniciar',
+  },
+}
+
+export const reboots: Check = {
+  id: 'reboots',
+  title: { en: 'Pending reboots', es: 'Reinicios pendientes' },
+  kinds: [pending],
+  isSlow: true,
+  async checkNode({ proxmox }, node) {
+    const { kernel: running } = await proxmox.hostStatus(node)
+    const installed = findPendingKernel(running, await proxmox.installedPackages(node))
+    if (installed === undefined) return []
+    return [{ ...finding(pending, node, { node, running, installed }), fix: `node update ${node}` }]
+  },
+}

@@ -1,0 +1,70 @@
+import type { StorageOnNode } from '../../proxmox/port.ts'
+import { readForecast } from '../../storage/forecast.ts'
+import { storageLabel } from '../../storage/volumes.ts'
+import { type Check, type CheckContext, finding, type Kind, type Result } from '../check.ts'
+import { unknown } from '../unknown.ts'
+
+const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, days: 30 } }
+
+const en = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' }
+const es = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' }
+const filling: Kind = {
+  id: 'storage-filling',
+  severity: 'warning',
+  en: { ...en, says: '{label} is at {percent} % and will be full around {day}.' },
+  es: { ...es, says: '{label} está al {percent} % y se llenará hacia el {day}.' },
+}
+const nearlyFull: Kind = {
+  id: 'storage-nearly-full',
+  severity: 'warning',
+  en: { ...en, says: '{label} is {percent} % full.' },
+  es: { ...es, says: '{label} está al {percent} %.' },
+}
+const fullSoon: Kind = { ...filling, id: 'storage-full-soon', severity: 'critical' }
+const full: Kind = { ...nearlyFull, id: 'storage-full', severity: 'critical' }
+
+export const storage: Check = {
+  id: 'storage',
+  title: { en: 'Storage', es: 'Almacenamiento' },
+  kinds: [full, fullSoon, filling, nearlyFull],
+  checkCluster(context) {
+    const byName = new Map<string, StorageOnNode>()
+    for (const one of context.resources.storages) {
+      if (!one.shared || !context.onlineNodes.includes(one.node)) continue
+      if (byName.get(one.storage)?.status !== 'available') byName.set(one.storage, one)
+    }
+    return checkAll(context, [...byName.values()])
+  },
+  checkNode: (context, node) =>
+    checkAll(
+      context,
+      context.resources.storages.filter((one) => !one.shared && one.node === node),
+    ),
+}
+
+async function checkAll(context: CheckContext, storages: readonly StorageOnNode[]): Promise<Result[]> {
+  const results: Result[] = []
+  for (const one of storages) results.push(...(await checkOne(context, one)))
+  return results
+}
+
+async function checkOne({ proxmox }: CheckContext, one: StorageOnNode): Promise<Result[]> {
+  const { storage, node, used = 0, total = 0 } = one
+  const subject = one.shared ? storage : `${storage}/${node}`
+  if (one.status !== 'available') return [unknown('no-answer', subject)]
+  // A storage of LUNs has no size.
+  if (total === 0 || used === 0) return []
+  const percent = Math.round((used / total) * 100)
+  const values = { label: storageLabel(one), storage, node, percent }
+  const forecast = await readForecast(proxmox, one)
+  if (forecast.kind === 'fills') {
+    const dated = { ...values, atSeconds: forecast.fullAtMs / 1000 }
+    if (percent >= limits.critical.percent || forecast.daysLeft <= limits.critical.days)
+      return [finding(fullSoon, subject, dated)]
+    if (percent >= limits.warning.percent || forecast.daysLeft <= limits.warning.days)
+      return [finding(filling, subject, dated)]
+  }
+  if (percent >= limits.critical.percent) return [finding(full, subject, values)]
+  if (percent >= limits.warning.percent) return [finding(nearlyFull, subject, values)]
+  return forecast.kind === 'unknown' && forecast.reason === 'unreadable' ? [unknown('unread-history', subject)] : []
+}

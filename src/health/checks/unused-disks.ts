@@ -1,0 +1,32 @@
+import { parseConfig } from '../../guests/config/parse.ts'
+import { guestTitle } from '../../guests/guest.ts'
+import { type Check, finding, type Kind } from '../check.ts'
+
+const unused: Kind = {
+  id: 'disk-unused',
+  severity: 'notice',
+  en: {
+    says: '{guest} has the unused disk {volid}.',
+    button: 'Delete disk',
+    advice: 'It cannot be deleted while the guest is protected.',
+  },
+  es: {
+    says: '{guest} tiene el disco sin usar {volid}.',
+    button: 'Eliminar disco',
+    advice: 'No se puede eliminar mientras el guest esté protegido.',
+  },
+}
+
+export const unusedDisks: Check = {
+  id: 'unused-disks',
+  title: { en: 'Unused disks', es: 'Discos sin usar' },
+  kinds: [unused],
+  checkGuests: (_, guests) =>
+    guests.flatMap(({ guest, config }) => {
+      const { unusedDisks, isProtected } = parseConfig(config)
+      return unusedDisks.map(({ key, volid }) => {
+        const found = finding(unused, `${guest.vmid}/${key}`, { guest: guestTitle(guest), name: guest.name, volid })
+        return isProtected ? found : { ...found, fix: `vm disk delete ${guest.vmid} ${key}` }
+      })
+    }),
+}

@@ -1,0 +1,76 @@
+import { type Check, type Finding, findingId, type Kind, severities } from './check.ts'
+import { kindsById } from './checks.ts'
+import type { Unknown } from './unknown.ts'
+
+/** What was last learned about one guest, or by one check about one node or the cluster. A time is 0 for never. */
+export interface Reading {
+  triedAtMs: number
+  /** When the findings were made. An attempt that fails keeps them. */
+  readAtMs: number
+  findings: Finding[]
+  unknowns: (Unknown & { check: string })[]
+}
+
+export type Readings = Record<string, Reading>
+
+export interface Report {
+  checkedAtMs: number
+  /** The same moment on the cluster's clock. Buttons mean the guests of that moment. */
+  seenAtSeconds: number
+  ofChecks: Readings
+  /** It has an entry for every guest but templates. */
+  ofGuests: Readings
+}
+
+export const neverRead: Reading = { triedAtMs: 0, readAtMs: 0, findings: [], unknowns: [] }
+
+export interface ListedFinding {
+  id: string
+  finding: Finding
+  kind: Kind
+  check: Check
+  readAtMs: number
+}
+
+/** Finding id → the end of its snooze, in milliseconds. */
+export type Snoozes = Record<string, number>
+
+export const isSnoozed = ({ id }: ListedFinding, snoozes: Snoozes, nowMs: number): boolean => (snoozes[id] ?? 0) > nowMs
+
+export const readingsOf = ({ ofChecks, ofGuests }: Report): Reading[] => [
+  ...Object.values(ofChecks),
+  ...Object.values(ofGuests),
+]
+
+/** Worst first, each once. A kind that only another version of Quorum knows is left out. */
+export function listFindings(report: Report): ListedFinding[] {
+  const byId = new Map<string, ListedFinding>()
+  for (const { findings, readAtMs } of readingsOf(report)) {
+    for (const finding of findings) {
+      const [id, known] = [findingId(finding), kindsById.get(finding.kind)]
+      if (known) byId.set(id, { id, finding, readAtMs, ...known })
+    }
+  }
+  const kindIds = [...kindsById.keys()]
+  const rankOf = ({ kind }: ListedFinding): number =>
+    severities.indexOf(kind.severity) * kindIds.length + kindIds.indexOf(kind.id)
+  return [...byId.values()].sort((a, b) => rankOf(a) - rankOf(b))
+}
+
+/** The findings of each kind, or of each check, in the order of the list. */
+export function groupFindings(findings: readonly ListedFinding[], by: 'kind' | 'check'): ListedFinding[][] {
+  return [...new Set(findings.map((one) => one[by]))].map((key) => findings.filter((one) => one[by] === key))
+}
+
+/** Combines two checks that overlapped in time. The later one says which nodes and guests exist. */
+export function mergeReports(a: Report, b: Report): Report {
+  const [earlier, later] = a.checkedAtMs <= b.checkedAtMs ? [a, b] : [b, a]
+  const merge = (part: 'ofChecks' | 'ofGuests'): Readings => {
+    const merged = { ...later[part] }
+    for (const [key, reading] of Object.entries(earlier[part])) {
+      if (merged[key] && reading.readAtMs > merged[key].readAtMs) merged[key] = reading
+    }
+    return merged
+  }
+  return { ...later, ofChecks: merge('ofChecks'), ofGuests: merge('ofGuests') }
+}
