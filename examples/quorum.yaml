@@ -156,6 +156,9 @@ drills:
 # The folder with the files that `blueprint plan NAME` reads: docs/blueprints.md
 # blueprints: ./blueprints
 
+# Workers run the checks of the health report, with this pause between two rounds, and post new findings. docs/health.md
+health: { background: on, every: 15m }
+
 # How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/running.md
 audit: { keep: 400d }
 

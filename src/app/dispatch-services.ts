@@ -3,6 +3,7 @@ import { type Environment, labBlueprints, openBlueprints } from '../config.ts'
 import type { DispatchServices } from '../core/events.ts'
 import type { RightsBoard } from '../doctor/rights-board.ts'
 import { drillClicks } from '../drills/schedule-cards.ts'
+import { RedisHealthStore } from '../health/health-store.ts'
 import { RedisDrains } from '../hosts/drains.ts'
 import type { HostMeasurer } from '../hosts/host-looks.ts'
 import { incidentClicks } from '../incidents/incident-clicks.ts'
@@ -64,6 +65,7 @@ export function dispatchServices(parts: {
     trail: runtime.audit.trail,
     drafts: new RedisDrafts(queueRedis, prefix, seal),
     drains: new RedisDrains(queueRedis, prefix, seal),
+    health: new RedisHealthStore({ redis: queueRedis, prefix, seal, now: runtime.now }),
     installs: openInstalls(runtime),
     blueprints: openBlueprints(config.blueprints ?? (parts.lab ? labBlueprints : undefined)),
     explainLine,

@@ -24,7 +24,10 @@ export function assemble(contents: FileContents, source: Source): Config {
   return source.role === 'lab' ? withoutRealWorld(config) : config
 }
 
-function normalize({ approvals, heartbeat, drills, audit, http, ...same }: FileContents, { file, role, port }: Source) {
+function normalize(
+  { approvals, heartbeat, drills, health, audit, http, ...same }: FileContents,
+  { file, role, port }: Source,
+) {
   const { solo, ...others } = approvals
   const listen = port === undefined ? { host: '127.0.0.1', port: 8485 } : { host: '0.0.0.0', port }
   return {
@@ -37,6 +40,7 @@ function normalize({ approvals, heartbeat, drills, audit, http, ...same }: FileC
     oncall: { ...same.oncall, policy: normalizePolicy(same.oncall) },
     heartbeat: heartbeat && { url: heartbeat.url, everyMs: heartbeat.every },
     drills: { provenWithinMs: drills.provenWithin * dayMs, remind: drills.remind },
+    health: { isInBackground: health.background === 'on', everyMs: health.every },
     audit: { keepMs: audit.keep * dayMs },
     http: { ...http, listen: http.listen ?? listen },
   }

@@ -200,6 +200,10 @@ export function fileSchema(role: ProcessRole, folder: string) {
       provenWithin: days(1, 3650).prefault('90d'),
       remind: oneOf('weekly', 'off').prefault('off'),
     }).prefault({}),
+    health: map({
+      background: oneOf('on', 'off').prefault('on'),
+      every: duration('10s', '24h').prefault('15m'),
+    }).prefault({}),
     audit: map({ keep: days(60, 3650).prefault('400d') }).prefault({}),
     classroom: map({
       students: list(somebody, '[ana, "slack:group:S1"]'),

@@ -234,6 +234,8 @@ export const en = {
         'drill-report': 'Drill reports: `drill history`',
         expiry: 'Expiry reminders for VMs, containers and snapshots: set the dates again with `vm keep`',
         drain: 'Drained nodes: `node list`',
+        snooze: 'Snoozed findings: `health`',
+        brief: 'Daily briefs: `brief`',
         'ha-draft': 'HA rules that have no guests yet: `ha rules`',
       },
     },

@@ -231,6 +231,8 @@ export const es: Same<typeof en> = {
         'drill-report': 'Informes de simulacros: `drill history`',
         expiry: 'Avisos de vencimiento de VMs, contenedores y snapshots: vuelve a fijar las fechas con `vm keep`',
         drain: 'Nodos vaciados: `node list`',
+        snooze: 'Hallazgos pospuestos: `health`',
+        brief: 'Resúmenes diarios: `brief`',
         'ha-draft': 'Reglas de HA que aún no tienen VMs ni contenedores: `ha rules`',
       },
     },

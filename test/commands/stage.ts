@@ -5,6 +5,7 @@ import { Trail } from '../../src/audit/trail.ts'
 import type { Draft, Drafts } from '../../src/blueprints/drafts.ts'
 import { labBlueprints, openBlueprints } from '../../src/config.ts'
 import { Dispatch } from '../../src/core/dispatch.ts'
+import type { DispatchServices } from '../../src/core/events.ts'
 import type { Language } from '../../src/core/language.ts'
 import type { ActionId, Message } from '../../src/core/message.ts'
 import type { Decision, Enqueue, PendingOrder, PendingOrders } from '../../src/core/order.ts'
@@ -23,6 +24,7 @@ import { explain, explainLine } from '../../src/proxmox/explain.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../src/simulator/sim.ts'
 import { MemoryLog } from '../fixtures/memory-log.ts'
+import { MemoryHealth } from '../health/memory-health.ts'
 import { addVm, type VmOptions, waitForTask } from './example-cluster.ts'
 import { MemoryDrains } from './memory-drains.ts'
 import { MemoryDrills } from './memory-drills.ts'
@@ -169,6 +171,7 @@ export class Stage {
   hasRootWorker = false
   readonly drills = new MemoryDrills()
   readonly incidents = new MemoryIncidents((a, b) => a === b)
+  readonly services: DispatchServices
   readonly #dispatch: Dispatch
   readonly #languages = new Map<Identity, Language>()
   #events = 0
@@ -183,7 +186,7 @@ export class Stage {
       auth: { token: sim.token },
       tls: { ca: sim.ca },
     })
-    this.#dispatch = new Dispatch({
+    this.services = {
       catalogue,
       access: this.access,
       words,
@@ -219,6 +222,7 @@ export class Stage {
       trail: this.trail,
       drafts: this.drafts,
       drains: this.drains,
+      health: new MemoryHealth(() => sim.cluster.clock.now() * 1000),
       blueprints: {
         list: () => openBlueprints(this.blueprints).list(),
         read: (name) => openBlueprints(this.blueprints).read(name),
@@ -249,7 +253,8 @@ export class Stage {
       now: Date.now,
       defaultTz: 'UTC',
       decideWithinMs: 60_000,
-    })
+    }
+    this.#dispatch = new Dispatch(this.services)
   }
 
   #watched(): WatchedCluster {
