@@ -6,6 +6,7 @@ import { leftOfParts } from '../src/core/parts.ts'
 import { defineWorker, type JobRequest, type Worker } from '../src/core/worker.ts'
 import type { Proxmox } from '../src/proxmox/port.ts'
 import { findVolume } from '../src/storage/volumes.ts'
+import cephSetup from './ceph-setup.ts'
 import clusterCreate from './cluster-create.ts'
 import clusterJoin from './cluster-join.ts'
 import haConfig from './ha-config.ts'
@@ -15,6 +16,7 @@ import vmCreate from './vm-create.ts'
 
 /** The workers that do the steps of a blueprint. */
 const workers = {
+  'ceph-setup': cephSetup,
   'cluster-create': clusterCreate,
   'cluster-join': clusterJoin,
   'ha-config': haConfig,

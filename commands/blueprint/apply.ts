@@ -87,6 +87,7 @@ export default defineCommand({
       }),
       warnings: [
         ...wiped.map((lun) => say('wipes', { lun })),
+        ...todo.flatMap(({ job }) => job.warnings ?? []),
         ...stopWarnings(current.ha, haChanges, words),
         ...describeWarnings(blueprint, current, words),
       ],

@@ -40,8 +40,11 @@ export default defineCommand({
     { say: 'blueprint plan nowhere', refuses: 'blueprint-unknown' },
   ],
   async plan({ say, ...context }) {
-    const { file, words, blueprint, current, steps, counts } = await planBlueprint(context)
-    const warnings = describeWarnings(blueprint, current, words)
+    const { file, words, blueprint, current, steps, todo: openSteps, counts } = await planBlueprint(context)
+    const warnings = [
+      ...openSteps.flatMap(({ job }) => job.warnings ?? []),
+      ...describeWarnings(blueprint, current, words),
+    ]
     const { todo, impossible } = counts
     const until = context.args.until === undefined ? '' : ` until:${context.args.until}`
     return answer({

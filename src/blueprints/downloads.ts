@@ -22,7 +22,7 @@ function downloadStep(wanted: Wanted, { cluster, storage: planned }: Blueprint, 
   const added = planned.find(({ id }) => id === storage)
   if (!existing && !added) return impossible(title, 'unreadable', { storage })
   const contents: readonly string[] = existing?.content ?? added?.content ?? [content]
-  if (!contents.includes(content)) return impossible(title, 'not-taken', { storage, content })
+  if (added?.type === 'ceph' || !contents.includes(content)) return impossible(title, 'not-taken', { storage, content })
   const node = existing?.node ?? added?.nodes?.[0] ?? cluster?.first ?? ''
   const checksum = wanted.checksum === undefined ? undefined : parseChecksum(wanted.checksum)
   return todo(title, {

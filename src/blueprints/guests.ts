@@ -44,6 +44,7 @@ function guestStep(wanted: Wanted, blueprint: Blueprint, current: ClusterFacts):
 
 function storageTypeOf(name: string, blueprint: Blueprint, { storages }: ClusterFacts): string {
   const section = storages.find(({ storage }) => storage === name) ?? blueprint.storage.find(({ id }) => id === name)
+  if (section?.type === 'ceph') return 'rbd'
   return section?.type ?? 'unknown'
 }
 

@@ -1,4 +1,5 @@
 import type { CommandWords, PlanContext } from '../core/command.ts'
+import { cephSteps } from './ceph.ts'
 import { clusterSteps } from './cluster.ts'
 import { readClusterFacts } from './cluster-facts.ts'
 import { findBlueprint, shortName } from './describe.ts'
@@ -15,14 +16,16 @@ type Context = PlanContext<{ file: string; until?: Section | undefined }, Comman
  * `until`.
  * @throws Refused as `findBlueprint`
  */
-export async function planBlueprint({ args, proxmox, services, asker, signal }: Omit<Context, 'say'>) {
+export async function planBlueprint({ args, proxmox, cluster, services, asker, signal }: Omit<Context, 'say'>) {
   const words = services.words[asker.language]
   const file = shortName(args.file)
   const blueprint = await findBlueprint(services.blueprints, file, words)
   const current = await readClusterFacts(proxmox, blueprint, signal)
   const hosts = services.hosts.map(({ name }) => name)
+  const hasRootWorker = (): Promise<boolean> => services.hasRootWorker(cluster)
   const all = [
     ...clusterSteps(blueprint, current, hosts),
+    ...(await cephSteps({ blueprint, current, proxmox, cluster, hasRootWorker, signal, texts: words.cephSetup })),
     ...storageSteps(blueprint, current),
     ...downloadSteps(blueprint, current),
     ...guestSteps(blueprint, current),

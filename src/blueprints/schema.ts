@@ -69,7 +69,7 @@ const kinds = {
   tries: whole(0, 10),
   boolean: parseBoolean,
   preset: (text: string) => parseChoice(presets, text),
-  storageType: (text: string) => parseChoice(storageTypes, text),
+  storageType: (text: string) => parseChoice(blueprintStorageTypes, text),
   content: (text: string) => parseChoice(contentTypes, text),
   state: (text: string) => parseChoice(states, text),
   drill: (text: string) => parseChoice(drills, text),
@@ -87,6 +87,8 @@ const kinds = {
   checksum: (text: string) => parseChecksum(text)?.sum,
 } as const
 
+/** `ceph` sets up Ceph on the nodes; `rbd` only adds a pool that exists. */
+const blueprintStorageTypes = [...storageTypes, 'ceph'] as const
 const states = ['started', 'stopped', 'disabled', 'ignored'] as const
 const drills = ['shutdown', 'power', 'network'] as const
 
@@ -95,7 +97,7 @@ type Value<K extends Expected> = Exclude<ReturnType<(typeof kinds)[K]>, undefine
 /** The allowed words of a kind, if there are few. */
 export const wordsOf: Partial<Record<Expected, readonly string[]>> = {
   preset: presets,
-  storageType: storageTypes,
+  storageType: blueprintStorageTypes,
   content: contentTypes,
   state: states,
   drill: drills,
@@ -147,6 +149,8 @@ const cluster = map({
   link1: leaf('cidr').optional(),
 })
 
+const cephKeys = ['disks', 'network'] as const
+
 const storage = map({
   id: leaf('storage'),
   type: leaf('storageType'),
@@ -156,17 +160,25 @@ const storage = map({
   shared: leaf('boolean').optional(),
   /** Data on its LUN may be lost. */
   wipe: leaf('boolean').optional(),
+  disks: wordList('word').optional(),
+  network: leaf('cidr').optional(),
 }).superRefine((value, context) => {
+  function refuseKeys(keys: string[], near: string): void {
+    for (const key of keys)
+      context.addIssue({ code: 'custom', message: 'stray', path: [key], params: { code: 'unknown-key', near } })
+  }
+  if (value.type === 'ceph') {
+    const allowed = ['nodes', ...cephKeys]
+    const stray = Object.keys(value).filter((key) => !['id', 'type', ...allowed].includes(key))
+    return refuseKeys(stray, allowed.join(', '))
+  }
   // A wrong type is reported on its own.
   const { required, hidden } = dependentStorageArgs(typeof value.type === 'string' ? value.type : undefined)
   const lacking = required.filter((key) => value[key] === undefined)
-  const stray = hidden.filter((key) => value[key] !== undefined)
+  const stray = [...hidden, ...cephKeys].filter((key) => value[key] !== undefined)
   for (const key of lacking)
     context.addIssue({ code: 'custom', message: 'missing', path: [key], params: { code: 'missing' } })
-  for (const key of stray) {
-    const near = required.join(', ') || 'content, nodes'
-    context.addIssue({ code: 'custom', message: 'stray', path: [key], params: { code: 'unknown-key', near } })
-  }
+  refuseKeys(stray, required.join(', ') || 'content, nodes')
 })
 
 /** A file that a node downloads to a storage. */

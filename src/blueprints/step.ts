@@ -34,7 +34,14 @@ export type Step = { title: StepTitle } & (
 
 /** The job that does a step. */
 export interface Job {
-  worker: 'cluster-create' | 'cluster-join' | 'ha-config' | 'storage-add' | 'storage-download' | 'vm-create'
+  worker:
+    | 'ceph-setup'
+    | 'cluster-create'
+    | 'cluster-join'
+    | 'ha-config'
+    | 'storage-add'
+    | 'storage-download'
+    | 'vm-create'
   payload: unknown
   /** The chat command for this step alone. */
   command: string
@@ -42,6 +49,8 @@ export interface Job {
   shell: string
   /** A LUN that will be erased although it may contain data. Another person must approve. */
   wipes?: string
+  /** What people should know before they confirm it. */
+  warnings?: string[]
 }
 
 /** A setting of something that exists: its name, its value on the cluster, and its value in the blueprint. */

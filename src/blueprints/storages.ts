@@ -1,21 +1,23 @@
 import { formatSize } from '../core/args.ts'
 import type { StorageConfig } from '../proxmox/port.ts'
-import { addLine, dataParams, secretOf, storageParams } from '../storage/storage-params.ts'
+import { addLine, dataParams, type StorageType, secretOf, storageParams } from '../storage/storage-params.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 import { compared, impossible, type Step, type StepTitle, todo } from './step.ts'
 
-type Wanted = Blueprint['storage'][number]
+type Wanted = Blueprint['storage'][number] & { type: StorageType }
 
 /**
  * Steps that add storages, in the order of the file: a storage comes after the one that it uses. An existing storage is
  * compared and never changed.
  */
 export const storageSteps = (blueprint: Blueprint, current: ClusterFacts): Step[] =>
-  blueprint.storage.map((wanted) => {
-    const existing = current.storages.find(({ storage }) => storage.toLowerCase() === wanted.id.toLowerCase())
-    return existing ? compareStep(wanted, existing) : addStep(wanted, blueprint, current)
-  })
+  blueprint.storage
+    .filter((wanted): wanted is Wanted => wanted.type !== 'ceph')
+    .map((wanted) => {
+      const existing = current.storages.find(({ storage }) => storage.toLowerCase() === wanted.id.toLowerCase())
+      return existing ? compareStep(wanted, existing) : addStep(wanted, blueprint, current)
+    })
 
 function addStep(wanted: Wanted, { cluster, storage: planned }: Blueprint, current: ClusterFacts): Step {
   const { id, type, base, nodes } = wanted

@@ -53,6 +53,7 @@ function diskWarnings(
     const existing = storages.find(({ storage }) => storage === name)
     const added = planned.find(({ id }) => id === name)
     if (existing || !added) return existing?.shared ?? true
+    if (added.type === 'ceph') return true
     return storageParams(added.type, added).shared === true || sharingOf(added.type) === 'always'
   }
   return guests

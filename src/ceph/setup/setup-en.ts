@@ -134,6 +134,14 @@ export const cephSetupErrorsEn = {
   },
   'ceph-no-result': { says: '{node} does not show the result of `{action}`, so the job stopped.', hint: 'ceph status' },
   'ceph-unknown-osd': { says: 'There is no OSD "{given}". OSDs: {osds}', hint: 'ceph status' },
+  'ceph-osd-changed': {
+    says: 'Somebody has marked {osd} in again or removed it, so the replacement stopped.',
+    hint: 'ceph status',
+  },
+  'ceph-disk-has-osds': {
+    says: 'Disk {disk} carries several OSDs, and Quorum replaces only disks with one.',
+    hint: 'Replace it in Proxmox: {node} → Ceph → OSD.',
+  },
   'ceph-no-osds': { says: 'This cluster has no Ceph OSDs.', hint: 'ceph plan' },
   'ceph-last-copy': {
     says: '{osd} may hold the last copy of some data, or one that Ceph needs to keep running, so it is not removed. Bring back the OSDs that are down or add empty disks, and wait for the recovery.',

@@ -106,6 +106,11 @@ export const cephSetupErrorsEs = translateErrors(cephSetupErrorsEn, {
   },
   'ceph-no-result': '{node} no muestra el resultado de `{action}`, así que el trabajo se detuvo.',
   'ceph-unknown-osd': 'No existe el OSD «{given}». Hay: {osds}',
+  'ceph-osd-changed': 'Alguien volvió a marcar {osd} como in o lo quitó, así que el reemplazo se detuvo.',
+  'ceph-disk-has-osds': {
+    says: 'El disco {disk} tiene varios OSD, y Quorum solo reemplaza discos con uno.',
+    hint: 'Reemplázalo en Proxmox: {node} → Ceph → OSD.',
+  },
   'ceph-no-osds': 'Este clúster no tiene ningún OSD de Ceph.',
   'ceph-last-copy':
     '{osd} puede tener la última copia de algunos datos, o una que Ceph necesita para funcionar, así que no se quita. Recupera los OSD caídos o agrega discos vacíos, y espera la recuperación.',

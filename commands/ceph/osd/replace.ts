@@ -1,0 +1,115 @@
+import { z } from 'zod'
+import { planReplacement, type Replacement } from '../../../src/ceph/replace/replacement.ts'
+import { destroyOsdLine } from '../../../src/ceph/replace/steps.ts'
+import { describeDisk } from '../../../src/ceph/setup/disks.ts'
+import { createOsdLine } from '../../../src/ceph/setup/osds.ts'
+import { arg, formatSize } from '../../../src/core/args.ts'
+import { defineCommand, run } from '../../../src/core/command.ts'
+import { reads } from '../../../src/core/needs.ts'
+import cephOsdReplace from '../../../workers/ceph-osd-replace.ts'
+
+export default defineCommand({
+  aliases: { es: ['reemplazar'] },
+  role: 'admin',
+  risk: 'destroys',
+  needs: [reads.cluster, reads.nodes],
+  workers: [cephOsdReplace],
+  args: z.object({ osd: arg.word(), disk: arg.text().optional() }),
+  positionals: ['osd', 'disk'],
+  text: {
+    en: {
+      summary: 'Replace the disk of an OSD, whether it still works or has failed',
+      args: {
+        osd: 'The OSD: 2 or osd.2',
+        disk: 'New disk in the same node: sdc. Default: an empty one, or the next one that you insert',
+      },
+      words: {
+        title: 'Replace osd.{osdId} on {node}',
+        running: 'Replacing osd.{osdId} on {node}',
+        oldDisk: 'Old disk',
+        newDisk: 'New disk',
+        notDetected: 'not detected by the node',
+        toBeInserted: 'the next empty disk of at least {size}; the job tells you when to insert it',
+        'move-first':
+          'Ceph first copies the data to the other OSDs, which can take hours. The OSD is destroyed only after that.',
+        'add-first':
+          'The other OSDs cannot take the data, so Ceph first copies it to the new disk, which can take hours. The OSD is destroyed only after that.',
+        'fewer-copies':
+          'No other OSD can take the data, so one copy is missing until the new disk is filled. Another failure in that time stops the disks of guests. If {node} has a free slot, insert the new disk first and repeat this command.',
+        overwrites:
+          'The old disk is wiped and the new one overwritten. The new OSD has no encryption and no separate DB or WAL disk.',
+        clickRemove: '{node} → Ceph → OSD → osd.{osdId}: "Out", wait for the recovery, "Stop", then More → "Destroy"',
+        clickCreate: '{node} → Ceph → OSD → "Create: OSD"',
+      },
+    },
+    es: {
+      summary: 'Reemplazar el disco de un OSD, tanto si aún funciona como si falló',
+      args: {
+        osd: 'El OSD: 2 u osd.2',
+        disk: 'Disco nuevo del mismo nodo: sdc. Por defecto: uno vacío, o el próximo que insertes',
+      },
+      words: {
+        title: 'Reemplazar osd.{osdId} de {node}',
+        running: 'Reemplazando osd.{osdId} de {node}',
+        oldDisk: 'Disco anterior',
+        newDisk: 'Disco nuevo',
+        notDetected: 'el nodo no lo detecta',
+        toBeInserted: 'el próximo disco vacío de al menos {size}; el trabajo te avisa cuándo insertarlo',
+        'move-first':
+          'Ceph primero copia los datos a los demás OSD, lo que puede tardar horas. El OSD se destruye solo después.',
+        'add-first':
+          'Los demás OSD no pueden recibir los datos, así que Ceph primero los copia al disco nuevo, lo que puede tardar horas. El OSD se destruye solo después.',
+        'fewer-copies':
+          'Ningún otro OSD puede recibir los datos, así que falta una copia hasta que se llene el disco nuevo. Otra falla en ese tiempo detiene los discos de los guests. Si {node} tiene una bahía libre, inserta primero el disco nuevo y repite este comando.',
+        overwrites:
+          'El disco anterior se borra y el nuevo se sobrescribe. El OSD nuevo no tiene cifrado ni un disco aparte para DB o WAL.',
+        clickRemove:
+          '{node} → Ceph → OSD → osd.{osdId}: «Out», espera la recuperación, «Stop» y luego More → «Destroy»',
+        clickCreate: '{node} → Ceph → OSD → «Create: OSD»',
+      },
+    },
+  },
+  examples: [
+    { say: 'ceph osd replace 2', refuses: 'ceph-no-osds' },
+    { say: 'ceph osd replace osd.2 disk:sdc', refuses: 'ceph-no-osds' },
+  ],
+  async plan({ args, proxmox, cluster, asker, services, say, signal }) {
+    const [replacement, hasRoot] = await Promise.all([
+      planReplacement(proxmox, args, { signal }),
+      services.hasRootWorker(cluster),
+    ])
+    const { osdId, node, method, oldDisk, newDisk, minSizeBytes } = replacement
+    const warnings = [say(method, { node }), say('overwrites')]
+    if (!hasRoot) warnings.push(services.words[asker.language].cephSetup.byPaste)
+    const clicks = [say('clickRemove', { node, osdId }), say('clickCreate', { node })]
+    return run(cephOsdReplace.job({ ...replacement, hasRoot }), {
+      title: say('title', { osdId, node }),
+      running: say('running', { osdId, node }),
+      node,
+      shows: [
+        { name: say('oldDisk'), value: oldDisk === 'not-detected' ? say('notDetected') : describeDisk(oldDisk) },
+        {
+          name: say('newDisk'),
+          value:
+            newDisk === 'to-be-inserted'
+              ? say('toBeInserted', { size: formatSize(minSizeBytes) })
+              : describeDisk(newDisk),
+        },
+      ],
+      warnings,
+      explain: { shell: shellLines(replacement), clicks: method === 'add-first' ? clicks.toReversed() : clicks },
+    })
+  },
+})
+
+function shellLines({ osdId, node, method, newDisk }: Replacement): string[] {
+  const question = method === 'fewer-copies' ? 'ok-to-stop' : 'safe-to-destroy'
+  const remove = [
+    `ceph osd out ${osdId}`,
+    `until ceph osd ${question} ${osdId}; do sleep 60; done`,
+    `pveceph stop --service osd.${osdId}   # ${node}`,
+    `${destroyOsdLine(osdId)}   # ${node}`,
+  ]
+  const create = `${newDisk === 'to-be-inserted' ? 'pveceph osd create /dev/DISK' : createOsdLine(newDisk)}   # ${node}`
+  return method === 'add-first' ? [create, ...remove] : [...remove, create]
+}

@@ -1,0 +1,111 @@
+import { z } from 'zod'
+import { layoutArgs, readLayoutArgs, setupCommand } from '../../src/ceph/setup/arguments.ts'
+import {
+  describeLosses,
+  describeMemory,
+  describeNetwork,
+  describeSpace,
+  findRisks,
+  findShortages,
+  osdsAfter,
+  recommend,
+} from '../../src/ceph/setup/assess.ts'
+import { describeDisk } from '../../src/ceph/setup/disks.ts'
+import { chooseDisks, chooseNetwork } from '../../src/ceph/setup/layout.ts'
+import { cephSetupEn } from '../../src/ceph/setup/setup-en.ts'
+import { cephSetupEs } from '../../src/ceph/setup/setup-es.ts'
+import { usableBytes } from '../../src/ceph/setup/sizing.ts'
+import { readSurvey } from '../../src/ceph/setup/survey.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { fill } from '../../src/core/language.ts'
+import { commandButton } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+
+export default defineCommand({
+  aliases: { es: ['planificar'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  args: z.object(layoutArgs),
+  text: {
+    en: {
+      summary: 'Check whether Ceph suits these nodes: disks, space, failures, network, memory',
+      args: cephSetupEn.args,
+      words: {
+        node: 'Node',
+        disk: 'Disk',
+        type: 'Type',
+        state: 'State',
+        chosen: '{state} → new OSD',
+        hasArray:
+          'You also have shared storage ({arrays}). It needs less of the nodes, but if it fails, all guests on it stop.',
+        hasData: 'Some of the named disks have data. A setup uses them only with wipe:yes and an approval.',
+        setup: 'Set up Ceph',
+      },
+    },
+    es: {
+      summary: 'Revisar si Ceph conviene en estos nodos: discos, espacio, fallas, red, memoria',
+      args: cephSetupEs.args,
+      words: {
+        node: 'Nodo',
+        disk: 'Disco',
+        type: 'Tipo',
+        state: 'Estado',
+        chosen: '{state} → OSD nuevo',
+        hasArray:
+          'También tienes almacenamiento compartido ({arrays}). Exige menos de los nodos, pero si falla se detienen todos sus guests.',
+        hasData:
+          'Algunos de los discos nombrados tienen datos. La instalación solo los usa con wipe:yes y una aprobación.',
+        setup: 'Instalar Ceph',
+      },
+    },
+  },
+  examples: [
+    { say: 'ceph plan', answers: true },
+    { say: 'ceph plan nodes:pve1,pve2', answers: true },
+    { say: 'ceph plan disks:pve1:sdz', refuses: 'ceph-unknown-disk' },
+  ],
+  async plan({ args, proxmox, cluster, asker, services, say, signal }) {
+    const texts = services.words[asker.language].cephSetup
+    const request = readLayoutArgs(args)
+    const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
+    // Nothing is changed here, so named disks count even if they have data.
+    const disks = chooseDisks(survey, { ...request, mayWipe: request.disks.length > 0 })
+    const osds = osdsAfter(survey, disks)
+    const shortages = findShortages(survey, osds, texts)
+    const { choice, arrays } = recommend(survey, shortages)
+    const values = { arrays: arrays.join(', '), count: disks.length }
+    const title = fill(texts.recommendations[choice].title, values)
+    const sentences = [...shortages, texts.recommendations[choice].why]
+    const isPossible = usableBytes(osds) > 0
+    const rows = survey.disks.map((disk) => {
+      const state = texts.diskStates[disk.state]
+      return [
+        disk.node,
+        describeDisk(disk),
+        disk.type,
+        isPossible && disks.includes(disk) ? say('chosen', { state }) : state,
+      ]
+    })
+    const table = { columns: [say('node'), say('disk'), say('type'), say('state')], rows }
+    if (!isPossible) return answer({ title, text: sentences.join('\n'), table })
+
+    const network = chooseNetwork(survey, request)
+    const needsWipe = disks.some(({ hasData }) => hasData)
+    if (choice === 'ceph' && arrays.length > 0) sentences.push(say('hasArray', values))
+    if (needsWipe) sentences.push(say('hasData'))
+    const isReady = disks.length > 0 && shortages.length === 0 && !needsWipe
+    return answer({
+      title,
+      text: [...sentences, ...findRisks(survey, disks, network, texts)].join('\n'),
+      fields: [
+        describeSpace(osds, texts),
+        ...describeLosses(osds, texts),
+        describeNetwork(survey, network, texts),
+        describeMemory(survey, osds, texts),
+      ],
+      table,
+      actions: isReady ? [commandButton(setupCommand(request), say('setup'))] : [],
+    })
+  },
+})

@@ -1,0 +1,124 @@
+import { z } from 'zod'
+import { layoutArgs, readLayoutArgs } from '../../src/ceph/setup/arguments.ts'
+import {
+  describeLosses,
+  describeSpace,
+  findRisks,
+  findShortages,
+  listDisks,
+  osdsAfter,
+} from '../../src/ceph/setup/assess.ts'
+import { isComplete, planLayout } from '../../src/ceph/setup/layout.ts'
+import { chooseInstallOptions, installLine } from '../../src/ceph/setup/packages.ts'
+import { setupLines } from '../../src/ceph/setup/services.ts'
+import { cephSetupEn } from '../../src/ceph/setup/setup-en.ts'
+import { cephSetupEs } from '../../src/ceph/setup/setup-es.ts'
+import { readSurvey } from '../../src/ceph/setup/survey.ts'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand, run } from '../../src/core/command.ts'
+import { reads } from '../../src/core/needs.ts'
+import cephSetup from '../../workers/ceph-setup.ts'
+
+/** Sets up Ceph, completes an interrupted setup, or adds new disks and nodes. */
+export default defineCommand({
+  aliases: { es: ['instalar', 'configurar'] },
+  role: 'admin',
+  risk: 'endangers',
+  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  workers: [cephSetup],
+  args: z.object({ name: arg.word().optional(), ...layoutArgs, wipe: arg.boolean().prefault('no') }),
+  positionals: ['name'],
+  text: {
+    en: {
+      summary: 'Set up Ceph with a pool and its storage, or add new disks to it',
+      args: {
+        name: 'Name of the pool and its storage. Default: the existing one, or ceph',
+        ...cephSetupEn.args,
+        wipe: 'yes: the data on the named disks may be lost',
+      },
+      words: {
+        title: 'Set up Ceph storage {storage}',
+        running: 'Setting up Ceph storage {storage}',
+        complete: 'Ceph storage {storage} is already set up, and there is no disk to add',
+        packages: 'Packages',
+        monitors: 'New monitors',
+        disks: 'Disks for new OSDs',
+        overwrites: 'Ceph overwrites the listed disks.',
+        wipes: 'All data on these disks will be lost:\n{disks}',
+        clickInstall: 'Each node → Ceph → "Install Ceph"; the first one asks for the network',
+        clickDaemons: 'Node → Ceph → Monitor → "Create", for monitors and managers',
+        clickOsds: 'Each node → Ceph → OSD → "Create: OSD"',
+        clickPool: 'Node → Ceph → Pools → "Create", with "Add as Storage"',
+      },
+    },
+    es: {
+      summary: 'Instalar Ceph con un pool y su almacenamiento, o agregarle discos nuevos',
+      args: {
+        name: 'Nombre del pool y de su almacenamiento. Por defecto: el que existe, o ceph',
+        ...cephSetupEs.args,
+        wipe: 'yes: se pueden perder los datos de los discos nombrados',
+      },
+      words: {
+        title: 'Instalar el almacenamiento Ceph {storage}',
+        running: 'Instalando el almacenamiento Ceph {storage}',
+        complete: 'El almacenamiento Ceph {storage} ya está instalado y no hay discos que agregar',
+        packages: 'Paquetes',
+        monitors: 'Monitores nuevos',
+        disks: 'Discos para los OSD nuevos',
+        overwrites: 'Ceph sobrescribe los discos de la lista.',
+        wipes: 'Se perderán todos los datos de estos discos:\n{disks}',
+        clickInstall: 'Cada nodo → Ceph → «Install Ceph»; el primero pregunta por la red',
+        clickDaemons: 'Nodo → Ceph → Monitor → «Create», para monitores y managers',
+        clickOsds: 'Cada nodo → Ceph → OSD → «Create: OSD»',
+        clickPool: 'Nodo → Ceph → Pools → «Create», con «Add as Storage»',
+      },
+    },
+  },
+  examples: [
+    { say: 'ceph setup', plans: 'ceph-setup' },
+    { say: 'ceph setup vms nodes:pve1,pve2', refuses: 'ceph-few-nodes' },
+    { say: 'ceph setup disks:sda', refuses: 'ceph-disk-in-use' },
+  ],
+  async plan({ args, proxmox, cluster, asker, services, say, signal }) {
+    const texts = services.words[asker.language].cephSetup
+    const request = { ...readLayoutArgs(args), storage: args.name, mayWipe: args.wipe }
+    const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
+    const layout = planLayout(survey, request)
+    const { storage, network, disks, installNodes } = layout
+    if (isComplete(layout)) return answer({ title: say('complete', { storage }) })
+
+    const [hasRoot, installOptions] = await Promise.all([
+      services.hasRootWorker(cluster),
+      chooseInstallOptions(proxmox, installNodes, { signal }),
+    ])
+    const osds = osdsAfter(survey, disks)
+    const wiped = disks.filter(({ hasData }) => hasData)
+    const warnings = [...findShortages(survey, osds, texts), ...findRisks(survey, disks, network, texts)]
+    if (disks.length > 0) warnings.unshift(say('overwrites'))
+    if (wiped.length > 0) warnings.unshift(say('wipes', { disks: listDisks(wiped) }))
+    if (!hasRoot) warnings.push(texts.byPaste)
+    return run(cephSetup.job({ request, confirmedDisks: disks, hasRoot }), {
+      title: say('title', { storage }),
+      running: say('running', { storage }),
+      node: layout.firstNode,
+      risk: wiped.length > 0 ? 'destroys' : 'endangers',
+      shows: [
+        { name: say('disks'), value: listDisks(disks) },
+        describeSpace(osds, texts),
+        ...describeLosses(osds, texts),
+        { name: texts.fields.network, value: network },
+        { name: say('monitors'), value: layout.monitorNodes.join(', ') },
+        {
+          name: say('packages'),
+          value: installNodes.length > 0 ? `${installNodes.join(', ')}: ${installLine(installOptions)}` : '',
+        },
+      ].filter(({ value }) => value !== ''),
+      warnings,
+      explain: {
+        shell: setupLines(layout, installOptions),
+        clicks: [say('clickInstall'), say('clickDaemons'), say('clickOsds'), say('clickPool')],
+      },
+      state: layout,
+    })
+  },
+})

@@ -1,0 +1,61 @@
+/** Proxmox lets only root@pam wipe disks and create or destroy OSDs. Without a root worker, a person pastes the line. */
+import { Refused } from '../../core/errors.ts'
+import { askToPaste } from '../../hosts/paste.ts'
+import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
+import { type StepContext, startsWithinMs, waitFor } from './wait.ts'
+
+export interface RootTask<Step extends string> {
+  step: Step
+  round: number
+  node: string
+  /** The type and the id of the task, as in its UPID. */
+  type: string
+  id: string
+  shellLine: string
+  /** Throws if the change is no longer safe. */
+  check(): Promise<unknown>
+  send(root: RootClient): Promise<string>
+  /** Reads the result from the cluster. */
+  isDone(): Promise<boolean>
+  /** Whether the cluster shows that the line was pasted, even if the result is not complete. A refusal withdraws the line. */
+  hasBegun(): Promise<boolean>
+}
+
+const pasteWithinMs = 24 * 3600_000
+
+/** @throws Refused `ceph-no-result` if the cluster does not show the result in time */
+export async function runRootTask<Step extends string>(
+  context: StepContext<Step>,
+  task: RootTask<Step>,
+): Promise<void> {
+  const run = context.payload.hasRoot ? runAsRoot : runByPaste
+  async function runAndVerify(): Promise<void> {
+    await run(context, task)
+    if (await waitFor(context, startsWithinMs, task.isDone)) return
+    throw new Refused('ceph-no-result', { node: task.node, action: task.shellLine })
+  }
+  await context.step(task.step, runAndVerify, task.round)
+}
+
+async function runAsRoot<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
+  const { step, round, node, type, id } = task
+  const place = { host: node, cluster: context.job.cluster }
+  const root = await logInAsRoot(context.root, place, await readRootPassword(context, step, place))
+  async function send(): Promise<string> {
+    await task.check()
+    return task.send(root)
+  }
+  try {
+    await context.follow(step, await context.effect(step, { node, types: [type], id, by: root, send }, round))
+  } finally {
+    await root.close()
+  }
+}
+
+async function runByPaste<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
+  if (!(await task.hasBegun())) await task.check()
+  // Each line gets a message of its own, because an edited one notifies nobody.
+  const says: typeof context.says = (name, message) => context.says(`${name}-${task.step}-${task.round}`, message)
+  const wait = (): Promise<boolean> => waitFor(context, pasteWithinMs, task.hasBegun)
+  await askToPaste({ says, words: context.words }, task.node, [task.shellLine], wait)
+}

@@ -1,0 +1,123 @@
+import { z } from 'zod'
+import { setupCommand } from '../src/ceph/setup/arguments.ts'
+import { ChosenDisk, describeDisk, isSameDisk } from '../src/ceph/setup/disks.ts'
+import { planLayout, SetupRequest } from '../src/ceph/setup/layout.ts'
+import { createOsd, createOsdNeed, wipeDisk } from '../src/ceph/setup/osds.ts'
+import { chooseInstallOptions, installCeph } from '../src/ceph/setup/packages.ts'
+import { addStorage, createManager, createMonitor, createPool, initCeph } from '../src/ceph/setup/services.ts'
+import { readSurvey } from '../src/ceph/setup/survey.ts'
+import { readStatus, startsWithinMs, waitFor } from '../src/ceph/setup/wait.ts'
+import { Refused } from '../src/core/errors.ts'
+import { defineWorker } from '../src/core/worker.ts'
+import { checkEveryNode } from '../src/storage/storage-reach.ts'
+import { terminalNeed } from '../src/updates/install-packages.ts'
+import { installRefusals } from '../src/updates/install-texts.ts'
+
+const setupEvents = ['ceph.unhealthy', 'ceph.unavailable', 'ceph.degraded', 'ceph.mon-down', 'ceph.osd-down']
+const setupTakesMs = 3600_000
+
+/** Creates what is missing of Ceph, from the packages to the storage. It removes nothing, so a failed setup can be repeated. */
+export default defineWorker({
+  payload: z.object({
+    request: SetupRequest,
+    /** A blueprint cannot see the disks of hosts that have not joined yet, so it confirms any that are empty. */
+    confirmedDisks: z.union([z.array(ChosenDisk), z.literal('any-empty')]),
+    hasRoot: z.boolean(),
+  }),
+  needs: [
+    terminalNeed,
+    createOsdNeed,
+    { rootOnly: 'PUT /nodes/{node}/disks/wipedisk' },
+    { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
+    { path: '/storage', privileges: ['Datastore.Allocate', 'Datastore.Audit'] },
+  ],
+  needsRoot: ({ hasRoot }) => hasRoot,
+  locks: () => ['ceph', 'cluster'],
+  unstoppable: true,
+  text: {
+    en: {
+      steps: {
+        check: 'Check nodes, disks and network',
+        install: 'Install the packages',
+        init: 'Create the configuration',
+        monitor: 'Create the monitors',
+        manager: 'Create the managers',
+        wipe: 'Wipe the approved disks',
+        osd: 'Create the OSDs',
+        pool: 'Create the pool and its storage',
+        verify: 'Check the storage on every node',
+      },
+      done: 'Ceph storage {storage} set up: {upCount} of {osdCount} OSDs up',
+      words: {
+        reports: 'Ceph reports: {checks}. See `ceph status`.',
+        installed: 'Ceph is installed on {nodes}. Repeating the command continues with what is missing.',
+        created: 'Monitors: {monitorCount}. OSDs: {osdCount}.',
+      },
+      refusals: installRefusals.en,
+    },
+    es: {
+      steps: {
+        check: 'Revisar nodos, discos y red',
+        install: 'Instalar los paquetes',
+        init: 'Crear la configuración',
+        monitor: 'Crear los monitores',
+        manager: 'Crear los managers',
+        wipe: 'Borrar los discos aprobados',
+        osd: 'Crear los OSD',
+        pool: 'Crear el pool y su almacenamiento',
+        verify: 'Revisar el almacenamiento en cada nodo',
+      },
+      done: 'Almacenamiento Ceph {storage} instalado: {upCount} de {osdCount} OSD activos',
+      words: {
+        reports: 'Ceph informa: {checks}. Mira `ceph status`.',
+        installed: 'Ceph está instalado en {nodes}. Si repites el comando, continúa con lo que falta.',
+        created: 'Monitores: {monitorCount}. OSD: {osdCount}.',
+      },
+      refusals: installRefusals.es,
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, job, step, say, signal } = context
+    const { request, confirmedDisks } = payload
+    const { layout, installOptions } = await step('check', async () => {
+      const layout = planLayout(await readSurvey(proxmox, job.cluster, request.nodes, signal), request)
+      const other = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
+      if (other) throw new Refused('ceph-disk-changed', { node: other.node, disk: describeDisk(other) })
+      return { layout, installOptions: await chooseInstallOptions(proxmox, layout.installNodes) }
+    })
+    const { storage, disks } = layout
+
+    await installCeph(context, layout.installNodes, installOptions, setupCommand(request))
+    // A new Ceph is unhealthy until it has its OSDs.
+    if (layout.monitorNodes.length > 0) await context.expectChanges([{ kinds: setupEvents }], { forMs: setupTakesMs })
+    if (layout.needsInit) await initCeph(context, layout)
+    for (const [i, node] of layout.monitorNodes.entries()) await createMonitor(context, node, i + 1)
+    for (const [i, node] of layout.managerNodes.entries()) await createManager(context, node, i + 1)
+    for (const [i, disk] of disks.filter(({ hasData }) => hasData).entries()) await wipeDisk(context, disk, i + 1)
+    for (const [i, disk] of disks.entries()) await createOsd(context, 'osd', disk, i + 1)
+    if (layout.storageStep === 'create-pool') await createPool(context, layout)
+    if (layout.storageStep === 'add-storage') await addStorage(context, layout)
+
+    return step('verify', async () => {
+      const { fields, warnings } = await checkEveryNode(storage, context)
+      const status = await waitFor(context, startsWithinMs, () => readStatus(proxmox, layout.firstNode))
+      if (!status) throw new Refused('ceph-not-answering')
+      const checks = status.checks.filter(({ isMuted }) => !isMuted).map(({ message }) => message)
+      if (checks.length > 0) warnings.push(say('reports', { checks: checks.join('; ') }))
+      return { values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount }, fields, warnings }
+    })
+  },
+  async leftovers({ proxmox, results, say }) {
+    const nodes = Object.keys(await proxmox.cephVersions()).sort()
+    if (!('check' in results) || nodes.length === 0) return []
+    const installed = say('installed', { nodes: nodes.join(', ') })
+    const status = await readStatus(proxmox, nodes[0]!)
+    if (!status) return [installed]
+    return [installed, say('created', { monitorCount: status.monitors.length, osdCount: status.osdCount })]
+  },
+})
+
+function isConfirmed(disk: ChosenDisk, confirmed: ChosenDisk[] | 'any-empty'): boolean {
+  if (confirmed === 'any-empty') return !disk.hasData
+  return confirmed.some((one) => isSameDisk(one, disk) && (one.hasData || !disk.hasData))
+}
