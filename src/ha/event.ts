@@ -41,6 +41,20 @@ export const eventKinds = [
   'backup.done',
   'drill.started',
   'drill.ended',
+  'ceph.unavailable',
+  'ceph.available',
+  'ceph.degraded',
+  'ceph.recovered',
+  'ceph.osd-down',
+  'ceph.osd-up',
+  'ceph.mon-down',
+  'ceph.mon-up',
+  'ceph.full',
+  'ceph.full-cleared',
+  'ceph.full-soon',
+  'ceph.space-ok',
+  'ceph.unhealthy',
+  'ceph.check-cleared',
 ] as const
 export type EventKind = (typeof eventKinds)[number]
 

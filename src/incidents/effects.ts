@@ -61,6 +61,20 @@ export const effects: Readonly<Record<EventKind, Effect>> = {
   'backup.done': { severity: 'info', subject: 'backup {node}', ends: ['backup {backup}'] },
   'drill.started': { severity: 'info', subject: 'cluster' },
   'drill.ended': { severity: 'info', subject: 'cluster' },
+  'ceph.unavailable': { severity: 'critical', subject: 'ceph', begins: 'ceph.unavailable' },
+  'ceph.available': { severity: 'info', subject: 'ceph', ends: ['ceph.unavailable'] },
+  'ceph.degraded': { severity: 'warning', subject: 'ceph', begins: 'ceph.degraded' },
+  'ceph.recovered': { severity: 'info', subject: 'ceph', ends: ['ceph.degraded'] },
+  'ceph.osd-down': { severity: 'warning', subject: 'ceph', begins: 'ceph.osd-down {item}' },
+  'ceph.osd-up': { severity: 'info', subject: 'ceph', ends: ['ceph.osd-down {item}'] },
+  'ceph.mon-down': { severity: 'warning', subject: 'ceph', begins: 'ceph.mon-down {item}' },
+  'ceph.mon-up': { severity: 'info', subject: 'ceph', ends: ['ceph.mon-down {item}'] },
+  'ceph.full': { severity: 'critical', subject: 'ceph space', begins: 'ceph.full' },
+  'ceph.full-cleared': { severity: 'info', subject: 'ceph space', ends: ['ceph.full'] },
+  'ceph.full-soon': { severity: 'warning', subject: 'ceph space', begins: 'ceph.full-soon' },
+  'ceph.space-ok': { severity: 'info', subject: 'ceph space', ends: ['ceph.full-soon'] },
+  'ceph.unhealthy': { severity: 'warning', subject: 'ceph {item}', begins: 'ceph.unhealthy {item}' },
+  'ceph.check-cleared': { severity: 'info', subject: 'ceph {item}', ends: ['ceph.unhealthy {item}'] },
 }
 
 /** `quorum.margin` with a margin above 0: the cluster can lose a node again. */
@@ -75,6 +89,7 @@ const valuesOf = ({ node, from, guest, storage, cluster, upid, key, values }: Cl
   from: from ?? node,
   guest: guest ?? node,
   storage,
+  item: values?.item,
   // A task for several guests cannot be matched with a later success, so it has a key of its own.
   task: guest === undefined ? (upid ?? key) : `${guest} ${values?.type}`,
   backup: guest ?? upid ?? key,

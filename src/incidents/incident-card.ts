@@ -1,3 +1,4 @@
+import { cephTitle, describeDegradedTime, isCephIncident } from '../ceph/watch/incident-card.ts'
 import { fill } from '../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../core/message.ts'
 import { formatDuration } from '../core/time.ts'
@@ -55,6 +56,7 @@ export function titleOf(incident: Incident, reader: Reader): string {
     const others = timeline.length + left - 1
     return others > 0 ? fill(more.others, { line, count: others }) : line
   }
+  if (isCephIncident(incident)) return cephTitle(incident, reader)
   const isNodeLost = event?.kind === 'node.lost'
   if (incident.state === 'resolved') {
     const offline = isNodeLost ? durationOf(incident, `node ${node}`) : undefined
@@ -166,6 +168,7 @@ function resolvedText(incident: Incident, reader: Reader): string {
   const { mtta } = timesOf(incident)
   const sentences = [
     describeOutcome(incident, reader),
+    describeDegradedTime(incident, reader),
     times.length > 0 && fill(downtimes, { guests: times.join(', ') }),
     mtta !== undefined && ack && fill(ackedAfter, { time: formatDuration(mtta), who: reader.nameOf(ack.by) }),
   ]

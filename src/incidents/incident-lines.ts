@@ -83,7 +83,8 @@ export const causeText = (event: IncidentEvent | undefined, { words }: Reader): 
   (words.incidents.causes as Record<string, string>)[event?.cause ?? '']
 
 /** Whether the event ends a problem. */
-const isGood = ({ kind }: IncidentEvent) => /\.(back|running|seen|armed|error-cleared|off)$/.test(kind)
+const isGood = ({ kind }: IncidentEvent) =>
+  kind.startsWith('ceph.') || /\.(back|running|seen|armed|error-cleared|off)$/.test(kind)
 
 function lineState(event: IncidentEvent): State {
   if (event.severity === 'info') return isGood(event) ? 'ok' : 'info'

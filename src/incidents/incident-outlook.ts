@@ -1,3 +1,4 @@
+import { cephOutlook, isCephIncident } from '../ceph/watch/incident-card.ts'
 import { fill } from '../core/language.ts'
 import { describeOutlook, type OutlookNode } from '../ha/outlook.ts'
 import { guestsStillDown } from './affected.ts'
@@ -20,6 +21,7 @@ export interface IncidentOutlook {
 
 /** What is broken, what happens next and what to do, as far as the incident shows. */
 export function outlookOf(incident: Incident, reader: Reader): IncidentOutlook {
+  if (isCephIncident(incident)) return cephOutlook(incident, reader)
   if (isOutage(incident)) return outageOutlook(incident, reader)
   // A node that was removed from the cluster cannot be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')

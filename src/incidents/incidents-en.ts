@@ -1,3 +1,5 @@
+import { cephEventTexts } from '../ceph/watch/texts.ts'
+
 /** What incident cards and the lines of their threads say. */
 export const incidents = {
   /** For each kind of event; with two texts, the second is for many events in one line. */
@@ -41,6 +43,7 @@ export const incidents = {
     'replication.done': 'Replication of {guest} works again',
     'backup.failed': ['Backup of {guest} failed on {node}', 'Backups of {count} guests failed'],
     'backup.done': 'A later backup of {guest} succeeded on {node}',
+    ...cephEventTexts.en.lines,
     'drill.started': 'Drill started: {node}',
     'drill.ended': 'Drill ended: {node}',
   },

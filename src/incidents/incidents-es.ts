@@ -1,3 +1,4 @@
+import { cephEventTexts } from '../ceph/watch/texts.ts'
 import type { Same } from '../core/language.ts'
 import type { incidents as en } from './incidents-en.ts'
 
@@ -51,6 +52,7 @@ export const incidents: Same<typeof en> = {
     'replication.done': 'La replicación de {guest} funciona otra vez',
     'backup.failed': ['Falló el respaldo de {guest} en {node}', 'Fallaron los respaldos de {count} guests'],
     'backup.done': 'Un respaldo posterior de {guest} terminó bien en {node}',
+    ...cephEventTexts.es.lines,
     'drill.started': 'Empezó un simulacro: {node}',
     'drill.ended': 'Terminó un simulacro: {node}',
   },

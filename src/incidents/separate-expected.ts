@@ -96,7 +96,7 @@ function markDuringJob(event: ClusterEvent, expectations: readonly Expectation[]
   return of ? { ...event, beyond: { job: of.job, why: 'other' } } : event
 }
 
-/** The node itself, its LRM and storages, and the votes that are lost with it. */
+/** The node itself, its LRM and storages, and the votes and copies on Ceph that are lost with it. */
 const nodeKinds: readonly EventKind[] = [
   'node.lost',
   'node.back',
@@ -111,6 +111,7 @@ const nodeKinds: readonly EventKind[] = [
   'maintenance.off',
   'master.changed',
   'quorum.margin',
+  'ceph.degraded',
 ]
 
 /** Lost quorum and lost connections. */

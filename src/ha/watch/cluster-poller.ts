@@ -1,3 +1,4 @@
+import { CephPoller, type CephRequests } from '../../ceph/watch/poller.ts'
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import { readBackupResults } from './backup-results.ts'
@@ -21,6 +22,8 @@ type Part = 'manager' | 'ha' | 'status'
 
 /** Also limits how long a node that does not answer delays a snapshot. */
 const timeoutMs = 6_000
+/** A node waits 5 s for the monitors of Ceph before it says that they have no quorum. */
+const cephTimeoutMs = 15_000
 /** One slow request is sent per slot; a watcher that polls less often sends up to two at once. */
 const slotMs = 2_000
 const mostAtOnce = 2
@@ -38,7 +41,7 @@ interface SlowRequest {
 }
 
 interface Options {
-  proxmox: Requests
+  proxmox: Requests & CephRequests
   /** Called for each request that failed. The snapshot goes without that part. */
   onError(error: unknown): void
 }
@@ -50,6 +53,7 @@ interface Options {
 export class ClusterPoller {
   readonly #options: Options
   readonly #slowRequests: SlowRequest[]
+  readonly #ceph: CephPoller
   #lastSlotAt: number | undefined
   /** Answers to slow requests since the last snapshot. */
   #slowAnswers: Partial<ClusterSnapshot> = {}
@@ -58,6 +62,7 @@ export class ClusterPoller {
   constructor(options: Options) {
     this.#options = options
     const { proxmox } = options
+    this.#ceph = new CephPoller(proxmox)
     this.#slowRequests = [
       {
         everyMs: 6_000,
@@ -80,7 +85,11 @@ export class ClusterPoller {
     const node = answeredBy(snapshot)
     const options = { timeoutMs, ...(node === undefined ? {} : { prefer: node }) }
     for (const request of this.#dueRequests(time.watchedMs)) void this.#sendSlow(request, options, snapshot, state)
-    return { ...snapshot, ...answers }
+    const whole = { ...snapshot, ...answers }
+    void this.#ceph
+      .poll(whole, { ...options, timeoutMs: cephTimeoutMs })
+      .then((answer) => Object.assign(this.#slowAnswers, answer))
+    return whole
   }
 
   /** Requests the three fast parts, if possible all from one node. An unreadable answer is requested again elsewhere. */

@@ -1,3 +1,4 @@
+import { compareCeph } from '../../ceph/watch/compare.ts'
 import type { ClusterEvent } from '../event.ts'
 import { EventCollector } from './event-collector.ts'
 import { type ClusterView, compareFreshness, describeView, isOutside } from './freshness.ts'
@@ -33,7 +34,7 @@ export interface Comparison {
  * 3. Nodes: online according to corosync and the HA manager; fencing and maintenance.
  * 4. Guests under HA: state and node. Uses step 3 to tell a recovery after a failure from a migration.
  * 5. What needs the result of step 4: crashed guests, downtime of recovered guests, guests that are stuck.
- * 6. LRMs, the inventory of guests, failed tasks, storages, votes and replication jobs.
+ * 6. LRMs, the inventory of guests, failed tasks, storages, votes, replication jobs and Ceph.
  *
  * The first snapshot of a cluster yields no events: everything in it is only the starting point.
  *
@@ -99,6 +100,7 @@ function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: E
   next.storages = compareStorages(next, snapshot, collector)
   next.votes = compareVotes(next, snapshot, collector)
   next.replication = compareReplication(next, snapshot, collector)
+  if (snapshot.ceph) next.ceph = compareCeph(next, snapshot.ceph, collector)
 }
 
 function withoutManager({ manager: _, ...rest }: ClusterSnapshot): ClusterSnapshot {

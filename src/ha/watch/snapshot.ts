@@ -1,3 +1,4 @@
+import type { CephSnapshot } from '../../ceph/watch/poller.ts'
 import type {
   Guest,
   HaEntry,
@@ -32,7 +33,7 @@ export interface ClusterSnapshot {
     /** `ClusterSnapshot.watchedMs` when the list was requested. Absent: it was requested with this snapshot. */
     watchedMs?: number
     guests: readonly (Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' | 'status' | 'uptime'>)[]
-    storages: readonly Pick<StorageOnNode, 'storage' | 'node' | 'status'>[]
+    storages: readonly (Partial<StorageOnNode> & Pick<StorageOnNode, 'storage' | 'node' | 'status'>)[]
   }
   /** `GET /cluster/tasks`. Times are seconds on the node's clock. */
   tasks?: readonly Task[]
@@ -43,6 +44,7 @@ export interface ClusterSnapshot {
   qdevice?: Qdevice
   /** The replication jobs of one node. */
   replication?: { node: string; jobs: readonly ReplicationJob[] }
+  ceph?: CephSnapshot
   /** Why Proxmox refused to answer. Absent when nodes answered, or none could be reached. */
   refusal?: 'token-refused' | 'token-forbidden' | 'certificate-refused'
   /** The nodes that were asked because the first answer was bad news. */

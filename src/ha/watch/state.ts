@@ -1,3 +1,4 @@
+import type { CephProblemState } from '../../ceph/watch/compare.ts'
 import { emptyTable, type Table } from './copy-on-write.ts'
 
 /** Raise it when a field changes its meaning: the watcher discards stored state of another version and starts again. */
@@ -35,6 +36,8 @@ export interface WatchState {
   votes: VotesState
   /** By job id. */
   replication: Readonly<Record<string, ReplicationState>>
+  /** By kind and item. Absent until Ceph has been seen. */
+  ceph?: Readonly<Record<string, CephProblemState>>
 }
 
 /** Whether the data is current. The states are those of `ClusterView`. */
