@@ -1,7 +1,7 @@
 import type { Language, Same } from '../core/language.ts'
 
 const en = {
-  'no-data': 'No running OSD with data stops with {target}, and the monitors keep their quorum.',
+  'no-data': 'No running OSD with data stops with {target}.',
   recovers:
     'Without {target}, {left} of {size} copies remain and disks keep working. After 10 minutes Ceph rebuilds the missing copies on other OSDs, if they have room and noout is not set.',
   'stays-degraded':
@@ -18,7 +18,7 @@ const en = {
 }
 
 const es: Same<typeof en> = {
-  'no-data': 'Con {target} no se detiene ningún OSD activo con datos, y los monitores conservan su quórum.',
+  'no-data': 'Con {target} no se detiene ningún OSD activo con datos.',
   recovers:
     'Sin {target} quedan {left} de {size} copias y los discos siguen funcionando. A los 10 minutos Ceph reconstruye las copias que faltan en otros OSD, si tienen espacio y noout no está activo.',
   'stays-degraded':

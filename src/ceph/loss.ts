@@ -39,7 +39,9 @@ const nameOf = (target: LossTarget): string => ('node' in target ? target.node :
 /** Predicts the loss with a fixed number of requests. It never throws: what cannot be read gives `unknown`. */
 export async function readCephLoss(proxmox: Proxmox, target: LossTarget, options: CallOptions = {}): Promise<CephLoss> {
   const unknown: CephLoss = { verdict: 'unknown', isDegraded: false, values: { target: nameOf(target) } }
-  const reading = await readCeph(proxmox, options)
+  let reading = await readCeph(proxmox, options)
+  // An election of the monitors is usually over after the 5 s that this answer has taken.
+  if (reading.state === 'silent') reading = await readCeph(proxmox, options)
   if (reading.state === 'absent') return { verdict: 'no-ceph', isDegraded: false, values: {} }
   if (reading.state !== 'running' || !reading.status.hasActiveManager) return unknown
   try {
@@ -69,6 +71,7 @@ export function predictLoss({ status, osds, pools, monitors, offlineNodes }: Los
   const isTarget = ({ node, id }: CephOsd): boolean => ('node' in target ? node === target.node : id === target.osdId)
   const isRunning = ({ isUp, node }: CephOsd): boolean => isUp && !offlineNodes.includes(node)
 
+  if (pools.length === 0) return conclude('no-data')
   const stoppedNodes = 'node' in target ? [...offlineNodes, target.node] : offlineNodes
   const monitorsLeft = monitors.filter(({ node, isInQuorum }) => isInQuorum && !stoppedNodes.includes(node))
   if (monitorsLeft.length * 2 <= status.monitors.length)
@@ -76,7 +79,7 @@ export function predictLoss({ status, osds, pools, monitors, offlineNodes }: Los
 
   const holders = osds.filter((osd) => isRunning(osd) && (osd.isIn || osd.pgCount > 0))
   const stopping = holders.find(isTarget)
-  if (!stopping || pools.length === 0) return conclude('no-data')
+  if (!stopping) return conclude('no-data')
 
   if (redundancy === 'unknown') return conclude('unknown')
   const stopped = osds.filter((osd) => !isRunning(osd))

@@ -32,7 +32,11 @@ export function describeRedundancy(status: CephStatus, language: Language): stri
   const copyCount = status.degradedCopyCount + status.misplacedCopyCount
   if (redundancy === 'unknown' || copyCount === 0) return sentence
   const percent = Math.max(0, Math.min(99, Math.floor(100 * (1 - status.degradedRatio - status.misplacedRatio))))
-  if (status.recoveryObjectsPerSecond === 0) return `${sentence} ${fill(texts.notRecovering, { percent })}`
+  if (status.recoveryObjectsPerSecond === 0) {
+    // Ceph rounds a slow recovery down to no objects a second.
+    const isCopying = status.recoveryBytesPerSecond > 0 || hasPgState(status, 'recovering', 'backfilling')
+    return `${sentence} ${fill(isCopying ? texts.recoveringSlowly : texts.notRecovering, { percent })}`
+  }
   const time = formatDuration(Math.ceil(copyCount / status.recoveryObjectsPerSecond))
   return `${sentence} ${fill(texts.recovering, { percent, time, speed: formatSize(status.recoveryBytesPerSecond) })}`
 }

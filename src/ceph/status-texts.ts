@@ -9,6 +9,7 @@ const en = {
     unknown: 'Redundancy is unknown: Ceph has no current figures.',
   },
   recovering: 'Recovery: {percent} % of the copies are in place, about {time} left at {speed}/s.',
+  recoveringSlowly: 'Recovery: {percent} % of the copies are in place. The time left is unknown.',
   notRecovering: '{percent} % of the copies are in place. Nothing is being copied now.',
   silent: {
     cause:
@@ -37,6 +38,7 @@ const es: Same<typeof en> = {
   },
   recovering:
     'Recuperación: el {percent} % de las copias está en su lugar; tiempo restante aproximado: {time}, a {speed}/s.',
+  recoveringSlowly: 'Recuperación: el {percent} % de las copias está en su lugar. El tiempo restante es desconocido.',
   notRecovering: 'El {percent} % de las copias está en su lugar. Ahora no se copia nada.',
   silent: {
     cause:

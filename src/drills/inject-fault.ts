@@ -1,4 +1,4 @@
-import { readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
+import { isSafeLoss, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
 import { Refused } from '../core/errors.ts'
 import { describeDeviceError } from '../hosts/power-device.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
@@ -43,7 +43,11 @@ export async function injectFault({ context, clockNode, nooutOwner }: Drill): Pr
     const earlier = await findUnrecordedFault(context)
     isResumed = earlier !== undefined
     // After a crash, the checks of the first phase may be old.
-    if (!isResumed && nooutOwner !== 'nobody') requireSafeLoss(await readCephLoss(proxmox, { node }), job.language)
+    if (!isResumed && nooutOwner !== 'nobody') {
+      const loss = await readCephLoss(proxmox, { node })
+      if (!isSafeLoss(loss)) await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime() })
+      requireSafeLoss(loss, job.language)
+    }
     return earlier ?? readTime()
   })
   const isByProxmox = kind === 'shutdown' || kind === 'migrate' || kind === 'reboot'

@@ -93,6 +93,7 @@ function checks(guests: ModelGuest[], more: object = {}) {
       cut: about,
       lrm: 'active',
       hasServices: true,
+      cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} } as const,
     },
     ...{ tasks: [], jobs: [], accepted: [], lives: [], isOnlyWay: false, incidents: [], means: { storage: true } },
     ...more,

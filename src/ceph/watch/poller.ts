@@ -2,6 +2,7 @@ import type { ClusterSnapshot } from '../../ha/watch/snapshot.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import type { CephOsd } from '../../proxmox/replies/ceph.ts'
 import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph } from '../read.ts'
+import { redundancyOf } from '../redundancy.ts'
 import { type CephStorageUsage, readStorageUsage } from '../status-details.ts'
 
 export type CephRequests = CephReader & Pick<Proxmox, 'cephOsds' | 'storageHistory'>
@@ -51,7 +52,9 @@ export class CephPoller {
     const reading = await readCeph(this.#proxmox, options)
     if (reading.state === 'absent') return {}
     const downOsds = await this.#readDownOsds(reading, status.members, options)
-    await this.#refreshForecasts(watchedMs, options)
+    // Ceph overstates the usage of a pool while copies are missing.
+    if (reading.state === 'running' && redundancyOf(reading.status) === 'whole')
+      await this.#refreshForecasts(watchedMs, options)
     this.#statusDueMs = watchedMs + statusEveryMs
     return { ceph: { reading, downOsds, storages: this.#storages } }
   }

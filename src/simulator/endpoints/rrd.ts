@@ -3,6 +3,7 @@
  * repeats the present value of everything else.
  */
 import { fail } from '../fault.ts'
+import { backingOf } from '../model/storages.ts'
 import { isPve9 } from '../model.ts'
 import type { Context, Json, Routes } from '../router.ts'
 import { guestFigures, nodeFigures, noise } from '../stats.ts'
@@ -17,7 +18,8 @@ export const routes: Routes = {
     const entry = findStorage(ctx.config, ctx.str('storage'))
     const { total, used, active } = spaceOf(ctx, entry)
     if (active === 0) throw fail(`storage '${entry.storage}' is not available on node '${ctx.node.name}'`)
-    return historyOf(ctx, 0, () => ({ total, used }))
+    const bytesPerSecond = (backingOf(ctx.sim, ctx.node, entry)?.growthBytesPerDay ?? 0) / 86_400
+    return historyOf(ctx, 0, (time) => ({ total, used: Math.max(0, used - (ctx.now - time) * bytesPerSecond) }))
   },
 }
 
