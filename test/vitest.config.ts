@@ -29,6 +29,7 @@ const ownProcess = [
 /** Kill processes again and again, or wait for minutes: `npm run test:long` runs these, `npm test` all others. */
 const long = [
   'test/app/installed.test.ts',
+  'test/ceph/noout.test.ts',
   'test/commands/dead-ends.test.ts',
   'test/guests/main-job.test.ts',
   'test/jobs/crash.test.ts',

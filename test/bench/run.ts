@@ -29,6 +29,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'join-saga': () => import('./join-saga.ts'),
   'blueprint-again': () => import('./blueprint-again.ts'),
   'seven-days': () => import('./seven-days.ts'),
+  'ceph-watch': () => import('./ceph-watch.ts'),
   'watch-diff': () => import('./watch-diff.ts'),
   'watch-latency': () => import('./watch-latency.ts'),
   'watch-size': () => import('./watch-size.ts'),
