@@ -16,7 +16,10 @@ export const routes: Routes = {
   'GET /nodes/{node}/status': status,
   'POST /nodes/{node}/status': ({ sim, node, params }) =>
     shutDown(sim, node, params.command === 'reboot' ? 'reboot' : 'shutdown'),
-  'GET /nodes/{node}/config': ({ node }) => ({ wakeonlan: node.wakeonlan }),
+  'GET /nodes/{node}/config': ({ node }) => ({
+    wakeonlan: node.wakeonlan,
+    acmedomain0: node.proxyCertificate?.acmeDomain,
+  }),
   'PUT /nodes/{node}/config': configure,
   'POST /nodes/{node}/wakeonlan': wake,
   'GET /nodes/{node}/time': time,
