@@ -1,10 +1,8 @@
 import { z } from 'zod'
-import { Refused } from '../src/core/errors.ts'
-import { redact } from '../src/core/redact.ts'
 import { defineWorker } from '../src/core/worker.ts'
+import { refreshPackageLists } from '../src/updates/refresh-lists.ts'
 
 const shownAtMost = 6
-const maxLogLines = 500
 
 /** Refreshes the package lists of the nodes and lists the available updates. Nothing is installed. */
 export default defineWorker({
@@ -26,8 +24,7 @@ export default defineWorker({
         none: 'up to date',
         some: '{count}: {names}',
         more: 'and {count} more',
-        kernel:
-          '{node} has a new kernel and needs a reboot after the update, one node at a time: node drain {node}, then node reboot {node}',
+        kernel: '{node} has a new kernel and needs a reboot after the update. This does both: node update {node}',
         failed: '{node} could not refresh its package lists ({reason}). Check its repositories: node check {node}',
         unequal: 'After these updates the nodes would have different versions. Update all of them.',
       },
@@ -43,7 +40,7 @@ export default defineWorker({
         some: '{count}: {names}',
         more: 'y {count} más',
         kernel:
-          '{node} recibe un kernel nuevo y hay que reiniciarlo después de actualizar, un nodo a la vez: node drain {node}, luego node reboot {node}',
+          '{node} recibe un kernel nuevo y hay que reiniciarlo después de actualizar. Para hacer ambas cosas: node update {node}',
         failed:
           '{node} no pudo actualizar sus listas de paquetes ({reason}). Revisa sus repositorios: node check {node}',
         unequal: 'Después de estas actualizaciones los nodos tendrían versiones distintas. Actualízalos todos.',
@@ -53,16 +50,7 @@ export default defineWorker({
   async run({ payload: { nodes, skipped = [] }, proxmox, step, effect, follow, say }) {
     const failures = new Map<string, string>()
     for (const [i, node] of nodes.entries()) {
-      const look = { node, types: ['aptupdate'], send: () => proxmox.refreshUpdates(node) }
-      const upid = await effect('refresh', look, i + 1)
-      try {
-        await follow('refresh', upid)
-      } catch (error) {
-        if (!(error instanceof Refused)) throw error
-        failures.set(node, error.raw ?? error.code)
-      }
-      const { lines } = await proxmox.taskLog(upid, { start: 0, limit: maxLogLines })
-      const aptError = findAptError(lines)
+      const aptError = await refreshPackageLists({ proxmox, effect, follow }, node, i + 1)
       if (aptError !== undefined) failures.set(node, aptError)
     }
     return step('list', async () => {
@@ -88,15 +76,6 @@ export default defineWorker({
     })
   },
 })
-
-/** The first repository that apt could not read, and why. When a server is unreachable, apt only warns and the task ends OK. */
-function findAptError(lines: readonly string[]): string | undefined {
-  const index = lines.findIndex((line) => /^(?:Err:\d|E: |W: (?:Failed to fetch|Some index files failed))/.test(line))
-  if (index < 0) return undefined
-  const [line, next = ''] = lines.slice(index)
-  const detail = next.startsWith(' ') ? next : ''
-  return redact(`${line}${detail}`.replace(/\s+/g, ' '))
-}
 
 /** Proxmox packages first, then the others. */
 function listText(

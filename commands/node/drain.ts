@@ -8,7 +8,7 @@ import { reads } from '../../src/core/needs.ts'
 import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/guests/ha-state.ts'
 import { readMigrationFacts } from '../../src/guests/migration.ts'
 import { planDrain } from '../../src/ha/drain.ts'
-import { failbackLine } from '../../src/hosts/failback.ts'
+import { failbackLine, findFailbacksToDisable } from '../../src/hosts/failback.ts'
 import { describeMove, describeStay, moveLine } from '../../src/hosts/move-guests.ts'
 import nodeDrain from '../../workers/node-drain.ts'
 
@@ -100,12 +100,8 @@ export default defineCommand({
       const list = staying.map(({ name, value }) => `${name} ${value}`).join('; ')
       throw new Refused('nothing-moves', { node, stays: list, next })
     }
-    const bouncing = ha.managed.filter(({ sid }) => moves.some((move) => move.sid === sid && move.bounces))
     const isGrouped = ha.groups !== undefined
-    const groups = (ha.groups ?? []).filter(({ group }) => bouncing.some((one) => one.group === group))
-    const failbacks = isGrouped
-      ? groups.map(({ group }) => ({ what: 'group' as const, id: group }))
-      : bouncing.map(({ sid }) => ({ what: 'resource' as const, id: sid }))
+    const failbacks = findFailbacksToDisable(ha, moves)
     const ids = failbacks.map(({ id }) => id).join(', ')
     return run(nodeDrain.job({ node, failbacks, moves: moves.map(({ bounces, ...move }) => move) }), {
       title: say('title', { node, moves: moves.length, stays: staying.length }),

@@ -7,9 +7,8 @@ import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/guests/ha-state.ts'
 import { readMigrationFacts } from '../../src/guests/migration.ts'
-import { unmarked } from '../../src/ha/drain.ts'
 import { findDrainedGuests, planReturn } from '../../src/ha/drain-return.ts'
-import { failbackLine } from '../../src/hosts/failback.ts'
+import { failbackLine, findDisabledFailbacks } from '../../src/hosts/failback.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/hosts/move-guests.ts'
 import nodeUndrain from '../../workers/node-undrain.ts'
 
@@ -69,16 +68,9 @@ export default defineCommand({
     const site = facts.site.ha
     refuseWithoutQuorum(site, cluster)
     const node = findNode(site.nodes, args.node, cluster).name
-    const is = ({ comment }: { comment?: string }) => unmarked(comment, node) !== undefined
-    const failbacks = [
-      ...site.managed.filter(is).map(({ sid }) => ({ what: 'resource' as const, id: sid })),
-      ...(site.groups ?? []).filter(is).map(({ group }) => ({ what: 'group' as const, id: group })),
-    ]
+    const { failbacks, failbackSids } = findDisabledFailbacks(site, node)
     if (!drain && failbacks.length === 0) throw new Refused('not-drained', { node })
     const ids = failbacks.map(({ id }) => id)
-    const failbackSids = site.managed
-      .filter(({ sid, group = '' }) => ids.includes(sid) || ids.includes(group))
-      .map(({ sid }) => sid)
     const { moves, stays } = planReturn(facts, { node, sids, failbackSids })
     return run(nodeUndrain.job({ node, failbacks, moves }), {
       title: say('title', { node }),

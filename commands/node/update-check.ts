@@ -19,7 +19,7 @@ export default defineCommand({
       args: { node: 'One node. Default: all that are online' },
       words: {
         title: 'Check {nodes} for updates',
-        after: 'The API cannot install updates. On the node: apt-get dist-upgrade',
+        after: 'node update',
         afterwards: 'To install',
         click: 'Select node {node}, then "Updates", and click "Refresh"',
       },
@@ -29,7 +29,7 @@ export default defineCommand({
       args: { node: 'Un nodo. Por defecto: todos los que están en línea' },
       words: {
         title: 'Buscar actualizaciones en {nodes}',
-        after: 'La API no puede instalar actualizaciones. En el nodo: apt-get dist-upgrade',
+        after: 'node update',
         afterwards: 'Para instalar',
         click: 'Selecciona el nodo {node}, luego «Updates», y haz clic en «Refresh»',
       },

@@ -44,8 +44,8 @@ function configured({ corosync, storages, guests, access, options, ha, backupJob
   }
 }
 
-const nodeState = ({ power, network, member, processes, local, interfaces }: SimNode) => ({
-  ...{ power, network, member, interfaces },
+const nodeState = ({ power, network, member, processes, local, interfaces, updatedPackages }: SimNode) => ({
+  ...{ power, network, member, interfaces, updatedPackages },
   processes: new Map([...processes].map(([vmid, { qmpstatus }]) => [vmid, qmpstatus])),
   volumes: new Map([...local].map(([name, { volumes }]) => [name, volumes.map((volume) => volume.name)])),
 })

@@ -31,7 +31,12 @@ export async function outcomeOf(world: World, { message }: Listed): Promise<Outc
 const comparable = (title: string): string => title.replace(/\b\d+ (?:s|min)\b|\w+(?=, next on)/g, '…')
 
 /** Calls that do the same when they are made twice, and those that change nothing. */
-const harmlessTwice = [/^POST \/nodes\/\w+\/wakeonlan /, /^POST \/access\/domains\/\w+\/sync .*"dry-run":"?1/]
+const harmlessTwice = [
+  // A terminal installs nothing until apt is confirmed. The state of the cluster has each installation.
+  /^POST \/nodes\/\w+\/termproxy /,
+  /^POST \/nodes\/\w+\/wakeonlan /,
+  /^POST \/access\/domains\/\w+\/sync .*"dry-run":"?1/,
+]
 
 /**
  * What is wrong with the outcome of an order that met trouble. Nothing was done more often than without trouble. If the card

@@ -1,4 +1,5 @@
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
+import { publishUpdates } from '../../src/simulator/model/packages.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import { prepareExamples } from '../commands/example-cluster.ts'
 import type { Crew } from '../crew.ts'
@@ -37,6 +38,7 @@ export async function openSituation(name: SituationName, settings: object = {}):
       node.hardware.memory *= 4 - i
     }
     if (!hasExamples) return
+    publishUpdates(sim.cluster, sim.cluster.nodes[2]!)
     for (const server of ['dc1.lab.test', '10.0.0.5']) {
       sim.cluster.directories.set(server, { binds: new Map(), users: [], groups: [] })
     }

@@ -1,6 +1,7 @@
 import { localMembership } from '../../src/app/membership.ts'
 import { labBlueprints, loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
+import { RightsBoard } from '../../src/doctor/rights-board.ts'
 import { Runs } from '../../src/jobs/runs.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import type { InterceptedCall, Reply } from '../../src/simulator/router.ts'
@@ -75,6 +76,8 @@ export class World {
     await prepare(crew)
     crew.sim.cluster.intercept = (call, carryOut) => world.#intercept(call, carryOut)
     world.bot = await crew.bot(prefix, world.#settings)
+    // Orders are planned before the first worker starts, which has root's password.
+    await new RightsBoard(world.redis, prefix, crew.seal).post('main', 'root', true)
     return world
   }
 

@@ -29,15 +29,27 @@ export const managerVersion = (sim: SimCluster, node: SimNode): string =>
 export const unconfiguredPackages = (node: SimNode): UpdatedPackage[] =>
   (node.updatedPackages ?? []).filter(({ state }) => state !== 'Installed')
 
-/** Makes the next kernel, the next pve-manager and a package of Debian available. */
-export function publishUpdates(sim: SimCluster, node: SimNode): void {
+/** The next kernel, the next pve-manager and a package of Debian. */
+export function nextUpdates(sim: SimCluster, node: SimNode): PackageUpdate[] {
   const increase = (number: string): string => String(Number(number) + 1)
   const kernel = runningKernel(sim, node).replace(/\d+(?=-pve)/, increase)
   const manager = managerVersion(sim, node)
-  node.repositories = { 'no-subscription': true }
-  node.updates = [
+  return [
     { name: `proxmox-kernel-${kernel}-signed`, old: '', version: kernel.replace('-pve', ''), origin: 'Proxmox' },
     { name: 'pve-manager', old: manager, version: manager.replace(/\d+$/, increase), origin: 'Proxmox' },
     { name: 'openssh-server', old: '1:10.0p1-7', version: '1:10.0p1-8', origin: 'Debian' },
   ]
+}
+
+/** Gives a node working repositories with updates. The last package gets the fault. */
+export function publishUpdates(sim: SimCluster, node: SimNode, fault?: PackageUpdate['fault']): void {
+  node.repositories = { 'no-subscription': true }
+  node.updates = nextUpdates(sim, node)
+  if (fault) node.updates.at(-1)!.fault = fault
+}
+
+/** What a person achieves in the shell after apt has stopped. */
+export function repairPackages(node: SimNode): void {
+  for (const update of node.updates ?? []) delete update.fault
+  for (const unpacked of unconfiguredPackages(node)) unpacked.state = 'Installed'
 }

@@ -1,0 +1,196 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { findAnyNode } from '../../src/core/find.ts'
+import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
+import { numberOf } from '../../src/guests/ha-state.ts'
+import type { ClusterModel } from '../../src/ha/cluster-model.ts'
+import { type Drain, planDrain } from '../../src/ha/drain.ts'
+import { kindOfMove, moveLine } from '../../src/hosts/move-guests.ts'
+import { requireHealthy } from '../../src/updates/cluster-checks.ts'
+import { listStays, readRunningFacts } from '../../src/updates/node-guests.ts'
+import { listBriefly, listGuests } from '../../src/updates/update-job.ts'
+import { updateTexts } from '../../src/updates/update-texts.ts'
+import nodeUpdate from '../../workers/node-update.ts'
+
+const updateArgs = z.object({
+  node: arg.node().optional(),
+  local: arg.boolean().prefault('false'),
+  shutdown: arg.boolean().prefault('false'),
+  reboot: arg.boolean().prefault('true'),
+  root: arg.boolean().prefault('true'),
+})
+type Args = z.output<typeof updateArgs>
+
+/** Updates the nodes one by one. An admin requests it, as for `node reboot`; an operator may approve it. */
+export default defineCommand({
+  aliases: { en: ['upgrade'], es: ['actualizar'] },
+  role: 'operator',
+  risk: 'destroys',
+  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  args: updateArgs,
+  positionals: ['node'],
+  text: {
+    en: {
+      summary: 'Install updates node by node; an admin requests it and another person approves',
+      args: {
+        node: 'One node. Default: all',
+        local: 'Also migrate guests with disks on local storage; their disks are copied',
+        shutdown: 'Shut down guests that cannot migrate while their node reboots',
+        reboot: 'false: do not reboot for a new kernel',
+        root: 'false: show the line to paste, even if a root worker runs',
+      },
+      words: {
+        title: 'Update {nodes}',
+        moves: 'Guests that migrate and return: {count}',
+        drained: 'Is drained. It gets its guests back after the update.',
+        steps: 'One node at a time',
+        withReboot: 'Check quorum and Ceph, drain, install, reboot for a new kernel, migrate the guests back',
+        withoutReboot: 'Check quorum and Ceph, drain, install, migrate the guests back',
+        installation: 'Installation',
+        byRoot: 'By the root worker',
+        byPaste: 'By you: one line to paste on each node',
+        restarts: 'Containers restart when they leave and when they return: {guests}',
+        copies: 'Local disks are copied twice: {guests}',
+        shutDown: 'Down while their node reboots: {guests}',
+        ownNode: 'Quorum itself runs on one of these nodes. The update continues only if Quorum starts at boot.',
+        click:
+          'Right-click {node}, "Bulk Migrate". Under "Updates" click "Refresh" and "Upgrade". For a new kernel, "Reboot". Migrate the guests back',
+      },
+      refusals: updateTexts.en.refusals,
+    },
+    es: {
+      summary: 'Instalar actualizaciones nodo por nodo; lo pide un admin y lo aprueba otra persona',
+      args: {
+        node: 'Un nodo. Por defecto: todos',
+        local: 'Migrar también los guests con discos en almacenamiento local; sus discos se copian',
+        shutdown: 'Apagar los guests que no pueden migrar mientras su nodo se reinicia',
+        reboot: 'false: no reiniciar por un kernel nuevo',
+        root: 'false: mostrar la línea para pegar, aunque haya un worker con root',
+      },
+      words: {
+        title: 'Actualizar {nodes}',
+        moves: 'Guests que migran y vuelven: {count}',
+        drained: 'Está vaciado. Sus guests vuelven después de actualizarlo.',
+        steps: 'Un nodo a la vez',
+        withReboot:
+          'Comprobar quórum y Ceph, vaciar, instalar, reiniciar si hay kernel nuevo, traer de vuelta los guests',
+        withoutReboot: 'Comprobar quórum y Ceph, vaciar, instalar, traer de vuelta los guests',
+        installation: 'Instalación',
+        byRoot: 'La hace el worker con root',
+        byPaste: 'La haces tú: una línea para pegar en cada nodo',
+        restarts: 'Los contenedores se reinician al salir y al volver: {guests}',
+        copies: 'Los discos locales se copian dos veces: {guests}',
+        shutDown: 'Apagados mientras su nodo se reinicia: {guests}',
+        ownNode:
+          'Quorum se ejecuta en uno de estos nodos. La actualización solo continúa si Quorum inicia al arrancar.',
+        click:
+          'Clic derecho en {node}, «Bulk Migrate». En «Updates» haz clic en «Refresh» y «Upgrade». Con un kernel nuevo, «Reboot». Migra los guests de vuelta',
+      },
+      refusals: updateTexts.es.refusals,
+    },
+  },
+  examples: [
+    { say: 'node update local:true', plans: 'node-update' },
+    { say: 'node update pve3', plans: 'node-update' },
+    { say: 'node update pve9', refuses: 'unknown-node' },
+  ],
+  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+    const { members } = await proxmox.clusterStatus({ signal })
+    const chosen = args.node === undefined ? members : [findAnyNode(members, args.node, cluster)]
+    const running = (await services.jobs.list({ cluster, live: true, most: 1000 })).find(
+      ({ worker }) => worker === 'node-update',
+    )
+    if (running) throw new Refused('update-running', { job: running.id })
+
+    // A node at which an earlier update has stopped is finished before another one is touched.
+    const drained = (await services.drains.list(cluster)).map(({ node }) => node)
+    const names = chosen.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+    const nodes = [
+      ...names.filter((name) => drained.includes(name)),
+      ...names.filter((name) => !drained.includes(name)),
+    ]
+    await requireHealthy(proxmox, nodes, asker.language)
+
+    const facts = await readRunningFacts(proxmox, nodes, signal)
+    const avoid = drained.filter((node) => !nodes.includes(node))
+    const drains = nodes.map((node) => ({ node, ...planDrain(facts, node, { copies: args.local, avoid }) }))
+    for (const drain of drains) requireDrainable(drain, args, facts.model, services.words[asker.language])
+    const moves = drains.flatMap((drain) => drain.moves)
+    const stays = drains.flatMap((drain) => drain.stays)
+    const restarting = moves.filter((move) => kindOfMove(move) === 'restarts')
+    const copied = moves.filter(({ localDisks }) => localDisks)
+    const ownServices = await services.doctor.ownServicesAt(chosen.flatMap(({ ip }) => ip ?? []))
+    const warnings: string[] = []
+    if (restarting.length > 0) warnings.push(say('restarts', { guests: listGuests(restarting) }))
+    if (copied.length > 0) warnings.push(say('copies', { guests: listGuests(copied) }))
+    if (stays.length > 0 && args.reboot) warnings.push(say('shutDown', { guests: listGuests(stays) }))
+    if (ownServices.length > 0) warnings.push(say('ownNode'))
+
+    const usesRoot = args.root && (await services.hasRootWorker(cluster))
+    const job = nodeUpdate.job({
+      nodes,
+      isSingleNode: members.length === 1,
+      usesRoot,
+      mayCopyDisks: args.local,
+      mayReboot: args.reboot,
+      stayingSids: stays.map(({ sid }) => sid).sort(),
+      retryLine: lineOf(args),
+    })
+    return run(job, {
+      title: say('title', { nodes: listBriefly(nodes) }),
+      node: nodes[0]!,
+      role: 'admin',
+      shows: [
+        ...drains.map(({ node, moves }) => ({
+          name: node,
+          value: say(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
+        })),
+        { name: say('steps'), value: say(args.reboot ? 'withReboot' : 'withoutReboot') },
+        { name: say('installation'), value: say(usesRoot ? 'byRoot' : 'byPaste') },
+      ],
+      warnings,
+      explain: {
+        shell: drains.flatMap(({ node, moves }) => [
+          `# ${node}`,
+          ...moves.map(moveLine),
+          'apt-get update',
+          'apt-get dist-upgrade',
+        ]),
+        clicks: nodes.map((node) => say('click', { node })),
+      },
+      state: restarting.map(({ sid }) => sid).sort(),
+    })
+  },
+})
+
+function requireDrainable(
+  { node, stays }: Drain & { node: string },
+  args: Args,
+  { managed, policy }: ClusterModel,
+  words: Words,
+): void {
+  if (stays.length === 0 || !args.reboot) return
+  if (!args.shutdown) {
+    const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
+    const next = lineOf(wouldCopyingHelp ? { ...args, local: true } : { ...args, shutdown: true })
+    throw new Refused('update-cannot-drain', { node, stays: listStays(stays, node, words), next })
+  }
+  const underHa = stays.find(({ sid }) => managed.some((one) => one.sid === sid && one.wanted !== 'ignored'))
+  if (underHa && (policy === 'migrate' || policy === 'failover')) {
+    throw new Refused('update-ha-policy', { name: underHa.name, guest: numberOf(underHa.sid), policy })
+  }
+}
+
+function lineOf({ node, local, shutdown, reboot, root }: Args): string {
+  const parts = [
+    node,
+    local && 'local:true',
+    shutdown && 'shutdown:true',
+    !reboot && 'reboot:false',
+    !root && 'root:false',
+  ]
+  return ['node update', ...parts.filter(Boolean)].join(' ')
+}

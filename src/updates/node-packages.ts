@@ -1,0 +1,94 @@
+/** Finds, installs and reads back the updates of one node. */
+import { Refused } from '../core/errors.ts'
+import { shellLine } from '../core/shell.ts'
+import type { Proxmox } from '../proxmox/port.ts'
+import { type Installation, installAsRoot, installByPaste, requireAptFinished } from './install-packages.ts'
+import { findPendingKernel } from './pending-reboot.ts'
+import { refreshPackageLists } from './refresh-lists.ts'
+import type { UpdateContext } from './update-job.ts'
+
+export interface NodeWork {
+  node: string
+  packages: string[]
+  needsReboot: boolean
+  /** An earlier update may have stopped here, in the middle of apt. */
+  wasDrained: boolean
+}
+
+/** After the last package, dpkg still runs triggers such as building the initramfs. */
+const triggerSeconds = 120
+
+/** @throws Refused if a repository cannot be read, or leads to another major version */
+export async function findWork(context: UpdateContext, node: string, round: number): Promise<NodeWork> {
+  const { proxmox, drains, job, payload } = context
+  async function read(): Promise<NodeWork> {
+    const aptError = await refreshPackageLists(context, node, round)
+    if (aptError !== undefined) throw new Refused('update-repositories', { node }, { raw: aptError })
+    const updates = await proxmox.updates(node)
+    const manager = updates.find(({ name }) => name === 'pve-manager')
+    if (manager?.from && manager.from.split('.')[0] !== manager.to.split('.')[0]) {
+      throw new Refused('update-major', { node, version: manager.to })
+    }
+    return {
+      node,
+      packages: updates.map(({ name }) => name),
+      needsReboot: payload.mayReboot && (await readPendingKernel(proxmox, node)) !== undefined,
+      wasDrained: (await drains.list(job.cluster)).some((drain) => drain.node === node),
+    }
+  }
+  return context.step('refresh', read, round)
+}
+
+export async function readPendingKernel(proxmox: Proxmox, node: string): Promise<string | undefined> {
+  const [{ kernel }, packages] = await Promise.all([proxmox.hostStatus(node), proxmox.installedPackages(node)])
+  return findPendingKernel(kernel, packages)
+}
+
+/** The second command starts a task, which tells Quorum that the first one has ended well. */
+export const upgradeLine = (node: string): string =>
+  shellLine`apt-get dist-upgrade && pvesh create /nodes/${node}/apt/update`
+
+export async function upgradeAsRoot(context: UpdateContext, work: NodeWork): Promise<void> {
+  const installation = installationOf(context, work)
+  if (work.packages.length > 0) return installAsRoot(context, installation)
+  await context.step('install', () => requireAptFinished(context, installation))
+}
+
+/**
+ * Waits for the task of `upgradeLine`. An upgrade that was started in another way counts only if the API shows the state of all
+ * its packages, since any other one could still be waiting for an answer.
+ */
+export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Promise<void> {
+  const { proxmox } = context
+  const { node, packages } = work
+  if (packages.length === 0 && !work.wasDrained && (await areInstalled(proxmox, work))) return
+  const since = await context.step('time', () => proxmox.nodeTime(node))
+  let installedAtSeconds: number | undefined
+  async function isDone(): Promise<boolean> {
+    if (!(await areInstalled(proxmox, work))) return false
+    const refreshes = await proxmox.tasks(node, { source: 'all', typefilter: 'aptupdate', since })
+    if (refreshes.some(({ user, tokenid }) => user === 'root@pam' && tokenid === undefined)) return true
+    const shownNames = (await proxmox.installedPackages(node)).map(({ name }) => name)
+    if (packages.length === 0 || !packages.every((name) => shownNames.includes(name))) return false
+    const nowSeconds = await proxmox.nodeTime(node)
+    installedAtSeconds ??= nowSeconds
+    return nowSeconds - installedAtSeconds >= triggerSeconds
+  }
+  await installByPaste(context, { ...installationOf(context, work), isDone })
+}
+
+function installationOf({ proxmox, payload }: UpdateContext, work: NodeWork): Installation {
+  return {
+    node: work.node,
+    round: 1,
+    program: { command: 'upgrade' },
+    lines: [upgradeLine(work.node)],
+    retryLine: payload.retryLine,
+    isDone: () => areInstalled(proxmox, work),
+  }
+}
+
+async function areInstalled(proxmox: Proxmox, { node, packages }: NodeWork): Promise<boolean> {
+  if ((await proxmox.updates(node)).some(({ name }) => packages.includes(name))) return false
+  return (await proxmox.installedPackages(node)).every(({ state }) => state === 'Installed')
+}
