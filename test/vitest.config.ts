@@ -34,6 +34,7 @@ const long = [
   'test/guests/main-job.test.ts',
   'test/jobs/crash.test.ts',
   'test/lessons/{whole-course,lab-language}.test.ts',
+  'test/updates/surprises.test.ts',
   'test/drills/crash.test.ts',
   'test/drills/kinds.test.ts',
   'test/incidents/incident-lab-story.test.ts',

@@ -12,6 +12,7 @@ import type { JobService } from '../jobs/job-service.ts'
 import { droppedOrderOf, RedisPendingOrders } from '../jobs/pending-orders.ts'
 import type { RedisPreferences } from '../messaging/preferences.ts'
 import { explainLine } from '../proxmox/explain.ts'
+import { resumeUpdateClicks } from '../updates/resume-clicks.ts'
 import { channelsOf, type Readers } from './bot/channels.ts'
 import { openInstalls } from './bot/install.ts'
 import { ownTokens } from './bot/own-tokens.ts'
@@ -49,7 +50,7 @@ export function dispatchServices(parts: {
     words,
     clusters: readers,
     clusterNames: readers.names,
-    cardClicks: [drillClicks, incidentClicks],
+    cardClicks: [drillClicks, incidentClicks, resumeUpdateClicks(runtime.runs)],
     hosts: config.hosts.map(({ name, endpoint }) => ({ name, endpoint })),
     channels: channelsOf(config),
     preferences: parts.preferences,

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { loadConfig, readEnvironment } from '../config.ts'
+import { nextUpdates } from '../simulator/model/packages.ts'
 import { type RunningSim, type SimOptions, startSim } from '../simulator/sim.ts'
 import { startPrivateRedis } from '../store/private-redis.ts'
 import { LabChild, type LabSettings } from './lab-child.ts'
@@ -23,6 +24,7 @@ export async function runLab(options: {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   const redis = environment.redis ? undefined : await startPrivateRedis({ dir: folder, kind: 'lab' })
   const sim = await startSim(options.simulator)
+  for (const node of sim.cluster.nodes) node.updates = nextUpdates(sim.cluster, node)
   const ca = join(folder, 'pve-root-ca.pem')
   writeFileSync(ca, sim.ca)
   const logFile = join(folder, 'lab.log')
