@@ -54,12 +54,24 @@ function explainCertificate(error: CertificateMismatch | CertificateUntrusted): 
 /** Of a reverse proxy that cannot reach the node. */
 const gatewayErrors = [502, 503, 504]
 
+const isCephTimeout = ({ path, text }: PveError): boolean =>
+  /^\/(?:cluster|nodes\/[^/]+)\/ceph\//.test(path) && text.endsWith('got timeout')
+
+const isStorageTimeout = ({ method, path, status, text }: PveError): boolean =>
+  method === 'GET' && path.endsWith('/content') && status === 596 && text === 'Connection timed out'
+
 function explainPve(error: PveError, service: string, who: { cluster: string; user: string }): Refused | Unavailable {
   const raw = `${error.status} ${error.text || error.reason}`.trim()
   const vmid = /\/(?:qemu|lxc)\/(\d+)/.exec(error.path)?.[1]
   const known = vmid === undefined ? {} : { vmid }
   const refused = (code: string, values: Values = {}) =>
     new Refused(code, { cluster: who.cluster, user: who.user, service, ...known, ...values }, { raw, cause: error })
+  if (isStorageTimeout(error)) return new Unavailable('storage-timeout', { service, cause: error })
+  if (isCephTimeout(error)) {
+    // A read may be repeated after the monitors' election. A write may have arrived.
+    if (error.method === 'GET') return new Unavailable('pve-ceph-no-answer', { service, cause: error })
+    return refused('pve-ceph-no-answer')
+  }
   if (error.nodeUnreachable) return new Unavailable('node-unreachable', { service, cause: error })
   if (gatewayErrors.includes(error.status)) return new Unavailable('proxmox-unreachable', { service, cause: error })
   if (error.status === 401) return refused('unauthorized', { owner: who.user.split('!')[0] })
