@@ -6,6 +6,7 @@ import { cephReads, cephRootWrites, cephWrites } from './calls/ceph.ts'
 import { clusterReads, clusterWrites } from './calls/cluster.ts'
 import { guestReads, guestWrites } from './calls/guest.ts'
 import { haReads, haWrites } from './calls/ha.ts'
+import { healthReads, healthWrites } from './calls/health.ts'
 import { hostReads, hostWrites } from './calls/host.ts'
 import { rootWrites } from './calls/root.ts'
 import { storageReads, storageWrites } from './calls/storage.ts'
@@ -82,6 +83,7 @@ const writesOf = (client: Client) => ({
   ...clusterWrites(client),
   ...guestWrites(client),
   ...haWrites(client),
+  ...healthWrites(client),
   ...hostWrites(client),
   ...storageWrites(client),
   ...taskWrites(client),
@@ -141,6 +143,7 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
     resources: async (o?: CallOptions) => missingStatistics.fill(await cluster.resources(o), o),
     ...guestReads(client),
     ...haReads(client),
+    ...healthReads(client),
     ...hostReads(client),
     ...nodeReads(client, endpoints, cluster.joinInfo),
     ...storageReads(client),

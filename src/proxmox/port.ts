@@ -14,6 +14,7 @@ import type { cephReads, cephRootWrites, cephWrites } from './calls/ceph.ts'
 import type { clusterReads, clusterWrites } from './calls/cluster.ts'
 import type { guestReads, guestWrites } from './calls/guest.ts'
 import type { haReads, haWrites } from './calls/ha.ts'
+import type { healthReads, healthWrites } from './calls/health.ts'
 import type { hostReads, hostWrites } from './calls/host.ts'
 import type { rootWrites } from './calls/root.ts'
 import type { storageReads, storageWrites } from './calls/storage.ts'
@@ -78,6 +79,7 @@ export interface Proxmox
     ReturnType<typeof clusterReads>,
     ReturnType<typeof guestReads>,
     ReturnType<typeof haReads>,
+    ReturnType<typeof healthReads>,
     ReturnType<typeof hostReads>,
     ReturnType<typeof nodeReads>,
     ReturnType<typeof storageReads>,
@@ -99,6 +101,7 @@ export interface ProxmoxWriter
     ReturnType<typeof clusterWrites>,
     ReturnType<typeof guestWrites>,
     ReturnType<typeof haWrites>,
+    ReturnType<typeof healthWrites>,
     ReturnType<typeof hostWrites>,
     ReturnType<typeof storageWrites>,
     ReturnType<typeof taskWrites> {}

@@ -1,5 +1,7 @@
 /** All endpoints of the simulated Proxmox. A new file in endpoints/ needs a line in both lists. */
+
 import { routes as acl } from './endpoints/acl.ts'
+import { routes as acme } from './endpoints/acme.ts'
 import { routes as aplinfo } from './endpoints/aplinfo.ts'
 import { routes as backupJobs } from './endpoints/backup-jobs.ts'
 import { routes as cephConfig } from './endpoints/ceph-config.ts'
@@ -63,7 +65,7 @@ const FAMILIES: Routes[] = [
   ...[acl, realms, realmSync, ticket, users, pools],
   ...[cephConfig, cephDaemons, cephOsds, cephPools, cephSafety, cephStatus, disks],
   ...[cluster, corosync, haGroups, haRead, haResources, haRules, notifications, resources],
-  ...[folders, hardware, network, node, nodeGuests, nodeTasks, rrd, services],
+  ...[acme, folders, hardware, network, node, nodeGuests, nodeTasks, rrd, services],
   ...[
     aplinfo,
     backupJobs,

@@ -10,6 +10,7 @@ import { z } from 'zod'
 import { fillPool, insertDisk, pullDisk, reinsertDisk, setMonitorBlocked } from './ceph/controls.ts'
 import { MAX_SPEED } from './clock.ts'
 import { labState } from './lab-state.ts'
+import { publishUpdates, repairPackages } from './model/packages.ts'
 import { type Backing, backingKey } from './model/storages.ts'
 import { nodeByName, type SimCluster } from './model.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from './power.ts'
@@ -19,6 +20,10 @@ import type { RunningSim } from './sim.ts'
 const NodeChange = z
   .strictObject({ power: z.enum(['on', 'off']).optional(), network: z.enum(['cut', 'up']).optional() })
   .refine((change) => change.power !== undefined || change.network !== undefined, 'power or network is needed')
+const UpdatesChange = z.strictObject({
+  action: z.enum(['publish', 'repair']),
+  fault: z.enum(['fails', 'asks', 'removes']).optional(),
+})
 const ClockChange = z.strictObject({ speed: z.number().min(0).max(MAX_SPEED) })
 const StorageChange = z.strictObject({ network: z.enum(['cut', 'up']), node: z.string().optional() })
 const DiskChange = z.strictObject({
@@ -43,6 +48,15 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
     if (change.body.power === 'on') powerOn(cluster, node)
     if (change.body.network === 'cut') cutNetwork(cluster, node)
     if (change.body.network === 'up') healNetwork(cluster, node)
+    return c.json(labState(cluster))
+  })
+  app.post('/nodes/:name/updates', async (c) => {
+    const change = await read(c, UpdatesChange)
+    if ('error' in change) return c.json(change, 400)
+    const node = nodeByName(cluster, c.req.param('name'))
+    if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+    if (change.body.action === 'publish') publishUpdates(cluster, node, change.body.fault)
+    else repairPackages(node)
     return c.json(labState(cluster))
   })
   // A TCP port that answers while the guest runs, to measure its downtime.

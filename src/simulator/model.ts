@@ -108,6 +108,8 @@ export interface SimNode {
   bootedAt: number
   hardware: Hardware
   certificate: NodeCertificate
+  /** pveproxy-ssl.pem, which somebody has uploaded or ordered by ACME. */
+  proxyCertificate?: { notAfter: number; acmeDomain?: string }
   /** The node's next join fails after the vote, before the cluster has a certificate for it. */
   failsJoin?: boolean
   /** `/etc/pve/nodes/NAME/pve-ssl.pem` does not exist: the node uses its certificate from before the join, which no member trusts. */

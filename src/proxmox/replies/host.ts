@@ -65,7 +65,7 @@ export const DisksReply = z.array(
       size: Num.default(0),
       /** `LVM`, `EFI`, `BIOS boot`, `ZFS`; absent if nothing is found on it. */
       used: Text.optional(),
-      health: z.string().default('UNKNOWN'),
+      health: z.string().catch('UNKNOWN'),
       wearout: z.unknown().optional(),
       mounted: Flag,
       osdid: Num.default(-1),
@@ -77,7 +77,7 @@ export const DisksReply = z.array(
         ...disk,
         isMounted: mounted,
         osdIds: osdIds.filter((id) => id >= 0),
-        lifeLeft: typeof wearout === 'number' ? wearout : undefined,
+        lifeLeft: typeof wearout === 'number' && wearout >= 0 && wearout <= 100 ? wearout : undefined,
       }),
     ),
 )

@@ -7,10 +7,7 @@ import { bit, type Context, type Routes } from '../router.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/hardware/pci': pciDevices,
-  'GET /nodes/{node}/certificates/info': ({ config, node }) => [
-    showCertificate('pve-root-ca.pem', config.authority),
-    showCertificate('pve-ssl.pem', node.certificate),
-  ],
+  'GET /nodes/{node}/certificates/info': certificates,
   'GET /nodes/{node}/apt/repositories': repositories,
   'PUT /nodes/{node}/apt/repositories': (ctx) => setRepository(ctx, ctx.str('handle'), true),
   'POST /nodes/{node}/apt/repositories': changeRepository,
@@ -90,6 +87,16 @@ function refresh(ctx: Context) {
     }
     task.log('Reading package lists...')
   })
+}
+
+function certificates({ config, node }: Context): ReturnType<typeof showCertificate>[] {
+  const listed = [
+    showCertificate('pve-root-ca.pem', config.authority),
+    showCertificate('pve-ssl.pem', node.certificate),
+  ]
+  if (node.proxyCertificate)
+    listed.push(showCertificate('pveproxy-ssl.pem', { ...node.certificate, ...node.proxyCertificate }))
+  return listed
 }
 
 function showCertificate(filename: string, { pem, fingerprint, sans, notBefore, notAfter }: NodeCertificate) {
