@@ -1,6 +1,7 @@
 import { accessErrorsEn } from '../access/access-en.ts'
 import { backupErrorsEn, backupsEn } from '../backups/backups-en.ts'
 import { blueprintEn, blueprintErrorsEn } from '../blueprints/blueprint-en.ts'
+import { cephRefusalsEn } from '../ceph/refusals-en.ts'
 import { cephSetupEn, cephSetupErrorsEn } from '../ceph/setup/setup-en.ts'
 import { guestErrorsEn, guestsEn } from '../guests/guests-en.ts'
 import { newGuestEn, newGuestErrorsEn } from '../guests/new-guest-en.ts'
@@ -290,6 +291,7 @@ export const en = {
     ...cephSetupErrorsEn,
     ...clusterErrorsEn,
     ...storageErrorsEn,
+    ...cephRefusalsEn,
     ...accessErrorsEn,
     ...lessonErrorsEn,
     ...errorsEn,

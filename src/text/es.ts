@@ -1,6 +1,7 @@
 import { accessErrorsEs } from '../access/access-es.ts'
 import { backupErrorsEs, backupsEs } from '../backups/backups-es.ts'
 import { blueprintErrorsEs, blueprintEs } from '../blueprints/blueprint-es.ts'
+import { cephRefusalsEs } from '../ceph/refusals-es.ts'
 import { cephSetupErrorsEs, cephSetupEs } from '../ceph/setup/setup-es.ts'
 import type { Same } from '../core/language.ts'
 import { guestErrorsEs, guestsEs } from '../guests/guests-es.ts'
@@ -287,6 +288,7 @@ export const es: Same<typeof en> = {
     ...cephSetupErrorsEs,
     ...clusterErrorsEs,
     ...storageErrorsEs,
+    ...cephRefusalsEs,
     ...accessErrorsEs,
     ...lessonErrorsEs,
     ...errorsEs,

@@ -32,7 +32,7 @@ test('a line that does not exist is found, wherever it stands', () => {
 })
 
 const shellTools = [
-  String.raw`pve(?:sh|sm|um|cm|sr|am|node|ceph)|proxmox-[\w-]+|ha-manager|vzdump|qm|qmrestore|pct|\{tool\}|ceph`,
+  String.raw`pve(?:sh|sm|um|cm|sr|am|node|ceph)|proxmox-[\w-]+|ha-manager|vzdump|qm|qmrestore|pct|\{tool\}|ceph(?! (?:status|plan|setup|osd replace))`,
   'systemctl|journalctl|chronyc|ifreload|apt|zpool|zfs|pvs|vgs|lvs|ssh|scp|ping|nc|ip|ls|mv|rm|nano|echo|curl',
 ].join('|')
 const leavesChat = new RegExp(
@@ -45,6 +45,8 @@ const explains =
 /** Next steps that cannot be a command, by the reason: `NAME` of a text, `PATH NAME`, or `PATH` for all its texts. */
 const outsideOfChat: Record<string, string[]> = {
   'no API lowers the expected votes or takes a guest from a dead node': ['workers/cluster-expect.ts', 'moveConfigLine'],
+  'Quorum does not manage CephFS': ['src/ceph/refusals-en.ts pve-ceph-fs-', 'src/ceph/refusals-es.ts pve-ceph-fs-'],
+  "Proxmox's own messages are no next steps": ['src/proxmox/known-ceph-errors.ts'],
   'no API unlocks a container': ['container-lock'],
   'the login to a new guest': ['describeStartedGuest'],
   'no API for the maintenance mode': ['maintenanceIs'],
