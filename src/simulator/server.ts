@@ -16,6 +16,9 @@ const IDLE_MS = 5000
 /** Pause between attempts while another process uses the node's port. */
 const RETRY_MS = 200
 
+/** `host:port` of all nodes in this process. A node that is off does not listen, but will need its port again. */
+const reservedAddresses = new Set<string>()
+
 export interface NodeServer {
   port: number
   /** Opens or closes the port as the node's power requires, and restarts for a new certificate, as pveproxy does. */
@@ -55,6 +58,7 @@ export async function startNodeServer(
     },
     async close() {
       closed = true
+      reservedAddresses.delete(`${host}:${listener.port}`)
       await lastUpdate
       await stop(server)
       server = undefined
@@ -73,6 +77,7 @@ export async function startNodeServer(
   certificate = current().certificate
   server = await listenFrom(() => makeServer(api, current), host, port)
   listener.port = (server.address() as AddressInfo).port
+  reservedAddresses.add(`${host}:${listener.port}`)
   return listener
 }
 
@@ -102,6 +107,7 @@ const chainOf = ({ certificate, config }: SimNode) => `${certificate.pem}${confi
 
 async function listenFrom(make: () => Server, host: string, port: number): Promise<Server> {
   for (let candidate = port; ; candidate += 1) {
+    if (reservedAddresses.has(`${host}:${candidate}`)) continue
     try {
       return await listen(make, host, candidate)
     } catch (error) {
