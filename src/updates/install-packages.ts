@@ -14,7 +14,7 @@ declare module '../core/services.ts' {
   }
 }
 
-export const terminalNeed: Need = { rootOnly: 'POST /nodes/{node}/termproxy' }
+export const terminalNeed: Need = { rootOnly: 'POST /nodes/{node}/termproxy cmd' }
 
 /** The worker has a step `install`, which it uses for nothing else. */
 export type InstallContext = Omit<RunContext<unknown, WorkerWords & { steps: { install: string } }>, 'say'>

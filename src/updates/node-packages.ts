@@ -1,7 +1,9 @@
 /** Finds, installs and reads back the updates of one node. */
 import { Refused } from '../core/errors.ts'
 import { shellLine } from '../core/shell.ts'
+import { readVoters } from '../ha/voters.ts'
 import type { Proxmox } from '../proxmox/port.ts'
+import { requireSpareVotes } from './cluster-checks.ts'
 import { type Installation, installAsRoot, installByPaste, requireAptFinished } from './install-packages.ts'
 import { findPendingKernel } from './pending-reboot.ts'
 import { refreshPackageLists } from './refresh-lists.ts'
@@ -65,10 +67,16 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
   const since = await context.step('time', () => proxmox.nodeTime(node))
   let installedAtSeconds: number | undefined
   async function isDone(): Promise<boolean> {
-    if (!(await areInstalled(proxmox, work))) return false
+    // The line is withdrawn if a node fails before anybody has pasted it. Later, packages may restart corosync.
+    if (await areUpdatesPending(proxmox, work)) {
+      requireSpareVotes(await readVoters(proxmox, {}), [node])
+      return false
+    }
+    const shown = await proxmox.installedPackages(node)
+    if (shown.some(({ state }) => state !== 'Installed')) return false
     const refreshes = await proxmox.tasks(node, { source: 'all', typefilter: 'aptupdate', since })
     if (refreshes.some(({ user, tokenid }) => user === 'root@pam' && tokenid === undefined)) return true
-    const shownNames = (await proxmox.installedPackages(node)).map(({ name }) => name)
+    const shownNames = shown.map(({ name }) => name)
     if (packages.length === 0 || !packages.every((name) => shownNames.includes(name))) return false
     const nowSeconds = await proxmox.nodeTime(node)
     installedAtSeconds ??= nowSeconds
@@ -88,7 +96,11 @@ function installationOf({ proxmox, payload }: UpdateContext, work: NodeWork): In
   }
 }
 
-async function areInstalled(proxmox: Proxmox, { node, packages }: NodeWork): Promise<boolean> {
-  if ((await proxmox.updates(node)).some(({ name }) => packages.includes(name))) return false
-  return (await proxmox.installedPackages(node)).every(({ state }) => state === 'Installed')
+async function areUpdatesPending(proxmox: Proxmox, { node, packages }: NodeWork): Promise<boolean> {
+  return (await proxmox.updates(node)).some(({ name }) => packages.includes(name))
+}
+
+async function areInstalled(proxmox: Proxmox, work: NodeWork): Promise<boolean> {
+  if (await areUpdatesPending(proxmox, work)) return false
+  return (await proxmox.installedPackages(work.node)).every(({ state }) => state === 'Installed')
 }
