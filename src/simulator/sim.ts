@@ -34,6 +34,8 @@ export interface SimOptions {
   ips?: readonly string[]
   /** Determines passwords, secrets and addresses. @default random */
   seed?: number
+  /** One for each node. Clusters that get the same array also share the certificates of their nodes. @default new ones */
+  authorities?: NodeCertificate[]
   /** Simulated seconds per real second, 0 to 1000. */
   speed?: number
   /** Port of the control API. @default any free port */
@@ -75,7 +77,7 @@ export async function startSim(o: SimOptions = {}): Promise<RunningSim> {
   secrets.access = createRandom(seed + 1).uuid()
   const nowMs = Date.now()
   const setup = typeof o.scenario === 'object' ? o.scenario : setupOf(o.scenario ?? 'cluster', o.ips)
-  const authorities = await Promise.all(setup.hosts.map(() => makeAuthority(random.uuid(), nowMs)))
+  const authorities = o.authorities ?? (await Promise.all(setup.hosts.map(() => makeAuthority(random.uuid(), nowMs))))
   const identities = createIdentities(authorities, nowMs)
   const cluster: SimCluster = {
     pve: RELEASES[version],
@@ -123,9 +125,12 @@ export async function startSim(o: SimOptions = {}): Promise<RunningSim> {
 
 type Identify = (setup: ScenarioSetup) => Promise<HostIdentity[]>
 
+const identitiesByAuthorities = new WeakMap<NodeCertificate[], Map<string, Promise<HostIdentity>>>()
+
 /** Makes a certificate for each host, signed by its own authority or all by the first one. A reset gets the same ones. */
 function createIdentities(authorities: NodeCertificate[], nowMs: number): Identify {
-  const made = new Map<string, Promise<HostIdentity>>()
+  const made = identitiesByAuthorities.get(authorities) ?? new Map<string, Promise<HostIdentity>>()
+  identitiesByAuthorities.set(authorities, made)
   const make = async (host: HostAddress, authority: NodeCertificate) => ({
     authority,
     certificate: await makeNodeCertificate(authority, host, nowMs),
