@@ -22,6 +22,7 @@ export default defineWorker({
       steps: { send: 'Power it on', back: 'Wait until it is back in the cluster' },
       done: '{node} is online: {votes} of {expected} votes',
       words: {
+        byLab: '{node} has no address for it, so the simulator switched it on.',
         wasOn: '{node} already had power. Unless it is booting, check its network and its console.',
         noQuorum: 'The cluster has no quorum yet. See: quorum',
         left: '{node} is still offline',
@@ -45,6 +46,7 @@ export default defineWorker({
       steps: { send: 'Encenderlo', back: 'Esperar a que vuelva al clúster' },
       done: '{node} está en línea: {votes} de {expected} votos',
       words: {
+        byLab: '{node} no tiene una dirección configurada, así que lo encendió el simulador.',
         wasOn: '{node} ya tenía energía. Si no está arrancando, revisa su red y su consola.',
         noQuorum: 'El clúster todavía no tiene quórum. Mira: quorum',
         left: '{node} sigue fuera de línea',
@@ -81,9 +83,12 @@ export default defineWorker({
             throw new Refused('power-device', { node, why: describeDeviceError(error, words) })
           })
         }
-        await proxmox.wakeHost(node, { avoid: [node] }).catch((error: unknown) => {
-          if (/no wake on lan mac/i.test(String(error))) throw new Refused('no-wake-address', { node })
-          throw error
+        await proxmox.wakeHost(node, { avoid: [node] }).catch(async (error: unknown) => {
+          if (!/no wake on lan mac/i.test(String(error))) throw error
+          if (means.restore !== 'lab') throw new Refused('no-wake-address', { node })
+          // A simulated node has no shell in which a student could add the address.
+          await drills.power(node, 'on')
+          await shows([{ name: 'Wake-on-LAN', value: say('byLab', { node }) }])
         })
       },
       showsWithinMs: 1000,

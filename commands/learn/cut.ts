@@ -12,26 +12,28 @@ export default defineCommand({
   role: 'anyone',
   risk: 'reads',
   cluster: false,
-  args: z.object({ node: arg.node(), what: arg.choice(['power', 'network']).prefault('power') }),
+  args: z.object({ node: arg.node(), what: arg.choice(['power', 'network', 'disk']).prefault('power') }),
   positionals: ['node', 'what'],
   text: {
     en: {
-      summary: 'Cut the power or the network of a node in your simulated cluster',
+      summary: 'Cut the power or the network of a node in your simulated cluster, or pull a disk',
       args: { node: 'Node', what: 'What it loses' },
       words: {
         power: '{node} has no power',
         network: '{node} has no network',
+        disk: 'One data disk of {node} is pulled out',
         watch:
           'The cluster needs a few seconds to notice. Watch it with `/pve status`, and undo it with `/pve learn restore {node}`.',
         restore: 'Restore {node}',
       },
     },
     es: {
-      summary: 'Cortar la energía o la red de un nodo de tu clúster simulado',
-      args: { node: 'Nodo', what: 'Qué pierde: power (energía) o network (red)' },
+      summary: 'Cortar la energía o la red de un nodo de tu clúster simulado, o sacarle un disco',
+      args: { node: 'Nodo', what: 'Qué pierde: power (energía), network (red) o disk (un disco)' },
       words: {
         power: '{node} está sin energía',
         network: '{node} está sin red',
+        disk: 'Un disco de datos de {node} está fuera',
         watch:
           'El clúster tarda unos segundos en notarlo. Obsérvalo con `/pve estado` y deshazlo con `/pve aprender reconectar {node}`.',
         restore: 'Reconectar {node}',

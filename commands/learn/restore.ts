@@ -16,7 +16,7 @@ export default defineCommand({
   positionals: ['node'],
   text: {
     en: {
-      summary: 'Give a node of your simulated cluster its power and network back',
+      summary: 'Give a node of your simulated cluster its power, network and disk back',
       args: { node: 'Node. Default: all' },
       words: {
         title: 'Reconnected: {nodes}',
@@ -25,7 +25,7 @@ export default defineCommand({
       },
     },
     es: {
-      summary: 'Devolver la energía y la red a un nodo de tu clúster simulado',
+      summary: 'Devolver la energía, la red y el disco a un nodo de tu clúster simulado',
       args: { node: 'Nodo. Por defecto: todos' },
       words: {
         title: 'Reconectaste {nodes}',
@@ -39,12 +39,13 @@ export default defineCommand({
     const { cluster } = requireStudent(services)
     const chosen =
       args.node === undefined ? cluster.nodes() : [findAnyNode(cluster.nodes(), args.node, practiceCluster)]
-    const nodes = chosen.filter(isDisconnected).map(({ name }) => name)
+    const nodes = chosen.filter((node) => isDisconnected(node) || node.hasPulledDisk).map(({ name }) => name)
     if (nodes.length === 0)
       return answer({ title: say('nothing', { nodes: chosen.map(({ name }) => name).join(', ') }) })
     const title = say('title', { nodes: nodes.join(', ') })
     return changeLab(title, async () => {
       for (const node of nodes) {
+        cluster.change({ kind: 'restore-disk', node })
         cluster.change({ kind: 'restore-network', node })
         cluster.change({ kind: 'restore-power', node })
       }

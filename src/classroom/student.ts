@@ -39,11 +39,12 @@ export interface NodeSwitches {
   name: string
   power: 'on' | 'off' | 'booting' | 'stopping'
   network: 'up' | 'cut'
+  hasPulledDisk: boolean
 }
 
 /** What a person would do by hand in the server room. */
 export interface HardwareChange {
-  kind: 'cut-power' | 'restore-power' | 'cut-network' | 'restore-network'
+  kind: 'cut-power' | 'restore-power' | 'cut-network' | 'restore-network' | 'cut-disk' | 'restore-disk'
   node: string
 }
 

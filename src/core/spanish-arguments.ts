@@ -28,7 +28,7 @@ const englishNames: ReadonlyMap<string, string> = new Map(
 )
 
 const englishChoices: ReadonlyMap<string, string> = new Map(
-  Object.entries({ energia: 'power', red: 'network', apagado: 'shutdown', espanol: 'es', ingles: 'en' }),
+  Object.entries({ energia: 'power', red: 'network', disco: 'disk', apagado: 'shutdown', espanol: 'es', ingles: 'en' }),
 )
 
 /** Reads `memoria:4G` as `memory:4G` and `red` as `network`, but only where the command has that argument or choice. */

@@ -11,6 +11,7 @@ import { templatesAndContainers } from './syllabus/09-templates-and-containers.t
 import { haGroups } from './syllabus/10-ha-groups.ts'
 import { shutdownAndCrash } from './syllabus/11-shutdown-and-crash.ts'
 import { twoNodesLost } from './syllabus/12-two-nodes-lost.ts'
+import { ownStorage } from './syllabus/13-own-storage.ts'
 
 /** In the order of the course. */
 export const lessons: readonly Lesson[] = [
@@ -26,6 +27,7 @@ export const lessons: readonly Lesson[] = [
   haGroups,
   shutdownAndCrash,
   twoNodesLost,
+  ownStorage,
 ]
 
 export const requiredLessons: readonly Lesson[] = lessons.filter(({ isOptional }) => !isOptional)

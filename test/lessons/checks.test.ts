@@ -8,6 +8,7 @@ import { runCheck } from '../../src/lessons/run-check.ts'
 import { call, createVm, db1, startVm, waitForStatistics, web1 } from '../../src/lessons/starting-steps.ts'
 import { lessons } from '../../src/lessons/syllabus.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
+import { addCeph } from '../../src/simulator/ceph/scenario.ts'
 import { formCluster } from '../../src/simulator/hosts.ts'
 import { MemoryDrills } from '../commands/memory-drills.ts'
 import { MemoryIncidents } from '../commands/memory-incidents.ts'
@@ -231,4 +232,17 @@ test('the nodes may return in any order, and both VMs must run', async () => {
   expect(await after(restore('pve3'), wait(300))).toContain('Missing: pve2.')
   expect(await after(restore('pve2'), wait(200))).toMatch(/^db1 is not running/)
   expect(await after(startVm(db1, 'pve3'))).toBe('passed')
+})
+
+test('a disk of any node may be pulled, and Ceph must have made its copies again', async () => {
+  const { after, sim } = await open('own-storage')
+  expect(await after()).toContain('no Ceph storage')
+  addCeph(sim.cluster)
+  expect(await after()).toContain('still on local-lvm')
+  expect(await after(call('POST', `${vm100}/move_disk`, { disk: 'scsi0', storage: 'vms' }))).toMatch(
+    /^Ceph has not lost a disk/,
+  )
+  expect(await after({ kind: 'cut-disk', node: 'pve3' }, wait(30))).toContain('lacks its third copy')
+  expect(await after(wait(900))).toBe('passed')
+  expect(await after({ kind: 'restore-disk', node: 'pve3' }, wait(30))).toMatch(/^Ceph has not lost a disk/)
 })

@@ -1,5 +1,6 @@
-import type { ApiCall, HardwareChange, StartingState, StartingStep } from '../../classroom/student.ts'
+import type { ApiCall, HardwareChange, NodeSwitches, StartingState, StartingStep } from '../../classroom/student.ts'
 import { allRoutes } from '../../simulator/api.ts'
+import { pullDisk, reinsertDisk } from '../../simulator/ceph/controls.ts'
 import { dispatch } from '../../simulator/dispatch.ts'
 import { nodeByName, type SimCluster, type SimNode } from '../../simulator/model.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/power.ts'
@@ -47,6 +48,24 @@ const hardwareChanges = {
   'restore-power': powerOn,
   'cut-network': cutNetwork,
   'restore-network': healNetwork,
+  'cut-disk': pullDataDisk,
+  'restore-disk': reinsertDisks,
+}
+
+export function switchesOf({ name, power, network, hardware: { pulledDisks = [] } }: SimNode): NodeSwitches {
+  return { name, power, network, hasPulledDisk: pulledDisks.length > 0 }
+}
+
+/** At most one disk of a node is out, and one in use is chosen first. The first disk holds the system and stays. */
+function pullDataDisk(cluster: SimCluster, node: SimNode): void {
+  if (switchesOf(node).hasPulledDisk) return
+  const dataDisks = node.hardware.disks.slice(1)
+  const disk = dataDisks.find(({ used }) => used !== '') ?? dataDisks[0]!
+  pullDisk(cluster, node, disk.devpath)
+}
+
+function reinsertDisks(cluster: SimCluster, node: SimNode): void {
+  for (const { devpath } of [...(node.hardware.pulledDisks ?? [])]) reinsertDisk(cluster, node, devpath)
 }
 
 export function changeHardware(cluster: SimCluster, { kind, node }: HardwareChange): void {

@@ -91,7 +91,7 @@ export const storageTerms: readonly Term[] = [
     },
   },
   {
-    command: 'storage list',
+    command: 'ceph status',
     en: {
       name: 'Ceph',
       means:
@@ -104,12 +104,12 @@ export const storageTerms: readonly Term[] = [
     },
   },
   {
-    command: 'storage list',
+    command: 'ceph status',
     en: { name: 'OSD', means: 'The Ceph service that stores data on one disk.' },
     es: { name: 'OSD', means: 'El servicio de Ceph que guarda datos en un disco.' },
   },
   {
-    command: 'storage list',
+    command: 'ceph status',
     en: {
       name: 'Monitor',
       means: 'The Ceph service that tracks which OSDs work. More than half of the monitors must be running.',
@@ -120,7 +120,7 @@ export const storageTerms: readonly Term[] = [
     },
   },
   {
-    command: 'storage list',
+    command: 'ceph status',
     en: {
       name: 'Pool',
       means:
@@ -133,7 +133,7 @@ export const storageTerms: readonly Term[] = [
     },
   },
   {
-    command: 'storage list',
+    command: 'ceph status',
     en: { name: 'Degraded', means: 'The data has fewer copies than it should, so another failure is more dangerous.' },
     es: {
       name: 'Degradado',
