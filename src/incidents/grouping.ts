@@ -214,7 +214,7 @@ export function isAlreadyOver({ problems }: Incident, event: ClusterEvent): bool
   return problems.some((problem) => problem.key === key && problem.over && msBetween(event.at, problem.over) > 0)
 }
 
-/** Whether the incident is about this node. Lost quorum and lost connections concern the whole cluster. */
+/** Whether the incident is about this node. Lost quorum, lost connections and Ceph concern the whole cluster. */
 function isAboutNode(incident: Incident, { kind }: ClusterEvent, node: string | undefined): boolean {
-  return node !== undefined && incident.node === node && !isOutageEvent({ kind })
+  return node !== undefined && incident.node === node && !isOutageEvent({ kind }) && !kind.startsWith('ceph.')
 }

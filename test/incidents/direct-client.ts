@@ -1,9 +1,11 @@
 import { proxmoxApi } from 'proxmox-api'
 import type { Api, Client } from '../../src/proxmox/api.ts'
+import { cephReads } from '../../src/proxmox/calls/ceph.ts'
 import { clusterReads } from '../../src/proxmox/calls/cluster.ts'
 import { guestReads } from '../../src/proxmox/calls/guest.ts'
 import { haReads } from '../../src/proxmox/calls/ha.ts'
 import { hostReads } from '../../src/proxmox/calls/host.ts'
+import { storageReads } from '../../src/proxmox/calls/storage.ts'
 import { taskReads } from '../../src/proxmox/calls/task.ts'
 import { Endpoints, type Preference } from '../../src/proxmox/endpoints.ts'
 import { nodeReads } from '../../src/proxmox/find-nodes.ts'
@@ -51,6 +53,6 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
     read: (parser, call, select) => call.then((reply) => parseReply(parser, reply, select?.(reply))),
   }
   const cluster = clusterReads(client)
-  const reads = [guestReads, haReads, hostReads, taskReads].map((make) => make(client))
+  const reads = [cephReads, storageReads, guestReads, haReads, hostReads, taskReads].map((make) => make(client))
   return Object.assign(cluster, nodeReads(client, endpoints, cluster.joinInfo), ...reads)
 }

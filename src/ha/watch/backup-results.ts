@@ -22,7 +22,7 @@ export async function readBackupResults(
 ): Promise<Record<string, BackupResult[]>> {
   const read = async ({ upid }: Task): Promise<[string, BackupResult[]]> => {
     const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 0 }, options).catch(() => ({ lines: [] }))
-    return [upid, lines.flatMap(parseLine)]
+    return [upid, lines.flatMap(parseBackupLine)]
   }
   return Object.fromEntries(await Promise.all(tasks.filter((task) => needsLog(task, state)).map(read)))
 }
@@ -35,7 +35,7 @@ function needsLog(task: Task, { startedAt, tasks }: WatchState): boolean {
   return id === '' && Object.entries(tasks.failing).some(([name, { at }]) => name.endsWith(' vzdump') && at < endtime)
 }
 
-function parseLine(line: string): BackupResult[] {
+export function parseBackupLine(line: string): BackupResult[] {
   const failed = failedLine.exec(line)
   if (failed) return [{ vmid: failed[1]!, outcome: 'failed', error: failed[2]! }]
   const finished = finishedLine.exec(line)
