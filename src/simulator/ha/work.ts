@@ -126,7 +126,8 @@ async function move(env: HaEnvironment, request: Request): Promise<number> {
   const { sid, state, target } = request
   if (target === undefined) return RESULT.error
   if (target === env.node) return RESULT.success
-  const online = env.isRunning(sid) && state === 'migrate'
+  // HA shuts a container down even if it was asked to migrate it.
+  const online = env.isRunning(sid) && state === 'migrate' && env.guest(sid)?.type === 'qemu'
   if (env.isRunning(sid) && !online) {
     if (!(await env.act(sid, { do: 'stop', timeoutSeconds: STOP_TIMEOUT }))) return RESULT.error
   }
