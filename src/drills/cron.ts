@@ -2,7 +2,7 @@ import { normalizeTimes, weekdays } from '../core/values/times.ts'
 
 /** Words that add nothing: `every month on the first tuesday at 10:00`. */
 const fillers = new Set(
-  'every each on the at of in month monthly weekly cada de del a las los la el en mes mensual semanal todos todas'.split(
+  'every each from on the at of in month monthly weekly cada de del a las los la el en mes mensual semanal todos todas'.split(
     ' ',
   ),
 )
@@ -30,10 +30,21 @@ export function cronOf(text: string): string | undefined {
   const times = [...plain.matchAll(/(?<![\d:])([01]?\d|2[0-3]):([0-5]\d)(?![\d:])/g)]
   const [time] = times
   if (!time || times.length > 1) return undefined
-  const rest = plain.replace(time[0], ' ').split(/[\s,]+/)
+  const rest = expandDayRanges(plain.replace(time[0], ' ')).split(/[\s,]+/)
   const words = rest.filter((word) => word !== '' && word !== 'y' && word !== 'and' && !fillers.has(word))
   const dates = datesOf(words)
   return dates && `${Number(time[2])} ${Number(time[1])} ${dates}`
+}
+
+const dayRange = new RegExp(`(${weekdays.join('|')})(?:-|\\.\\.| to | a )(${weekdays.join('|')})\\b`, 'g')
+
+/** `mon a wed` becomes `mon tue wed`. Otherwise the `a` would be dropped as a filler, and Tuesday with it. */
+function expandDayRanges(text: string): string {
+  const twoWeeks = [...weekdays, ...weekdays]
+  return text.replace(dayRange, (_, first, last) => {
+    const firstIndex = twoWeeks.indexOf(first)
+    return twoWeeks.slice(firstIndex, twoWeeks.indexOf(last, firstIndex) + 1).join(' ')
+  })
 }
 
 /** Day of the month, month and weekday. */

@@ -107,3 +107,7 @@ test.each([
 test.each(['every monday 3:00 PM', 'cada lunes a las 15h'])('a drill %s runs at 15:00', (when) => {
   expect(cronOf(when)).toBe('0 15 * * 1')
 })
+
+test.each(['de lunes a viernes a las 8am', 'Mon-Fri 8:00'])('a drill %s runs on five days', (when) => {
+  expect(cronOf(when)).toBe('0 8 * * 1,2,3,4,5')
+})
