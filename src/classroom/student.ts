@@ -26,7 +26,7 @@ export interface StudentCluster {
   proxmox(): Proxmox
   /** The hardware as it really is, also while no node answers. */
   nodes(): NodeSwitches[]
-  /** Replaces the cluster, and with it all jobs, incidents and drill reports. Its clock runs in real time again. */
+  /** Replaces the cluster, its clock, jobs, incidents and drill reports, after this command and before the next one. */
   reset(state: StartingState): Promise<void>
   /** @throws Error if the cluster has no such node */
   change(change: HardwareChange): void

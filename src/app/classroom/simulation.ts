@@ -6,12 +6,13 @@ import { nodeByName, type SimCluster, type SimNode } from '../../simulator/model
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/power.ts'
 import { settle } from '../../simulator/saved-cluster.ts'
 import { loadSchema } from '../../simulator/schema/load.ts'
+import { sideBySide } from '../../simulator/side-by-side.ts'
 import { type RunningSim, startSim } from '../../simulator/sim.ts'
 import { hasFailed } from '../../simulator/tasks.ts'
 
 /** Starts a simulated cluster on free ports, in the state with which a lesson begins. */
 export async function startSimulation({ scenario, steps }: StartingState): Promise<RunningSim> {
-  const sim = await startSim({ scenario, port: 0 })
+  const sim = await startSim({ ...(await sideBySide()), scenario })
   try {
     for (const step of steps) await runStep(sim.cluster, step)
     return sim
