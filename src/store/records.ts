@@ -157,6 +157,12 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'ha draft': record({ name: text, nodes: listOf({ node: text }) }),
   'install window': record({ by: text, target: text, until: number, settings: object }),
 
+  // The health report.
+  'health-report': record({ checkedAtMs: number, seenAtSeconds: number, ofChecks: object, ofGuests: object }),
+  'health-announced': record({ roundCount: number, lastSeenAtMsById: object }),
+  'health-snoozes': record({ untilMsById: object }),
+  'health-brief': record({ cluster: text, target: text, when: text, cronPattern: text, language, tz: text }),
+
   // What processes tell each other. It expires within minutes.
   rights: { schema: object },
   membership: { schema: remoteAnswer },
