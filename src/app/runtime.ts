@@ -103,16 +103,17 @@ export interface Runtime {
   close(): Promise<void>
 }
 
-export async function openRuntime(options: {
+interface RuntimeOptions {
   config: Config
   environment: Environment
   key: Buffer
-  name: string
   membership: Membership
   labLanguage?: LabLanguage | undefined
   labTime?: (() => number) | undefined
-}): Promise<Runtime> {
-  const { config, environment } = options
+}
+
+export async function openRuntime(options: RuntimeOptions & { name: string }): Promise<Runtime> {
+  const { environment } = options
   const log = openLog(environment, options.name)
   if (!environment.redis) throw new Error('REDIS_URL is not set')
   const onError = logOnce(log)
@@ -121,6 +122,33 @@ export async function openRuntime(options: {
   const requestRedis = connect(at, 'request', onError)
   const subscriber = connect(at, 'queue', onError)
   subscriber.setMaxListeners(0)
+  const disconnect = (): void => {
+    for (const redis of [queueRedis, requestRedis, subscriber]) redis.disconnect()
+  }
+  const catalogue = await loadCatalogue()
+  const runtime = createRuntime(options, { log, catalogue, queueRedis, requestRedis, subscriber, disconnect })
+  const { prefix } = runtime
+  try {
+    // Each lab begins with an empty store of its own.
+    if (!options.labTime) await migrateStore(runtime, { key: options.key, dataDir: environment.dataDir })
+  } catch (error) {
+    await runtime.close()
+    throw error
+  }
+  // A restart of Redis is dated by the first call after it.
+  queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
+  await readLossTime(queueRedis, prefix).catch(onError)
+  showPresence(subscriber, prefix)
+  return runtime
+}
+
+/** A runtime on connections that are open already. The labs of students share them with their bot. */
+export function createRuntime(
+  options: RuntimeOptions,
+  resources: Pick<Runtime, 'log' | 'catalogue' | 'queueRedis' | 'requestRedis' | 'subscriber'> & { disconnect(): void },
+): Runtime {
+  const { config, environment } = options
+  const { log, catalogue, queueRedis, requestRedis, subscriber } = resources
   const { prefix } = config.redis
   const access = new Access(config.roles, config.people, options.membership)
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
@@ -141,7 +169,7 @@ export async function openRuntime(options: {
     subscriber,
     prefix,
     nodes: openNodes(config, environment.dataDir),
-    catalogue: await loadCatalogue(),
+    catalogue,
     access,
     cards: new CardStore(queueRedis, prefix, seal),
     outbox,
@@ -162,20 +190,9 @@ export async function openRuntime(options: {
     },
     async close() {
       await outbox.close()
-      for (const redis of [queueRedis, requestRedis, subscriber]) redis.disconnect()
+      resources.disconnect()
     },
   }
-  try {
-    // Each lab begins with an empty store of its own.
-    if (!options.labTime) await migrateStore(runtime, { key: options.key, dataDir: environment.dataDir })
-  } catch (error) {
-    await runtime.close()
-    throw error
-  }
-  // A restart of Redis is dated by the first call after it.
-  queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
-  await readLossTime(queueRedis, prefix).catch(onError)
-  showPresence(subscriber, prefix)
   return runtime
 }
 

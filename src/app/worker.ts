@@ -3,7 +3,9 @@ import type { DispatchServices } from '../core/events.ts'
 import { replan } from '../core/replan.ts'
 import { stillAllowed } from '../core/rights.ts'
 import type { Membership } from '../core/roles.ts'
+import type { Secrets } from '../core/secrets.ts'
 import { RightsBoard } from '../doctor/rights-board.ts'
+import type { DrillServices } from '../drills/drills.ts'
 import { answerHostMeasurements } from '../hosts/host-looks.ts'
 import { MembershipFacts } from '../hosts/membership-facts.ts'
 import { JobRunner } from '../jobs/job-runner.ts'
@@ -53,23 +55,35 @@ export async function startWorker(
   // Only the bot has the chat tokens, so workers ask it who is in which group.
   const facts = new MembershipFacts({ ...runtime, redis: runtime.queueRedis, now: Date.now }, ['slack', 'discord'])
   membership.add(facts)
-  const worker = await runWorker(runtime, options)
+  const writers = openWriters(runtime)
+  const worker = await runWorker(runtime, { ...options, writers, secrets: openSecrets(runtime, runtime.queueRedis) })
+  const oncall = startOncall(runtime, openIncidents(runtime, options.lab === true))
+  const volumeLists = answerVolumeLists({ ...runtime, redis: runtime.queueRedis, now: Date.now }, writers, (error) =>
+    runtime.log.warn({ error: error.message }, 'volume lists'),
+  )
+  const stopLearning = keepNodesKnown(writers)
+  const stopAudit = keepAudit(runtime)
+  const stopMonitor = watchForLostRecords(runtime)
   return {
     async close() {
+      stopAudit()
+      stopMonitor()
+      stopLearning()
+      await oncall.close()
       await worker.close()
+      await volumeLists.close()
       await facts.close()
       await runtime.close()
     },
   }
 }
 
-/** Starts everything that a worker does, on a runtime that the caller closes. `services` are those with which it plans. */
+/** Runs jobs and watches the clusters, but calls nobody. The caller closes the runtime. `services` are those with which it plans. */
 export async function runWorker(
   runtime: Runtime,
-  options: WorkerOptions,
-): Promise<{ services: DispatchServices; close(): Promise<void> }> {
-  const { config } = options
-  const writers = openWriters(runtime)
+  options: WorkerOptions & { writers: ReturnType<typeof openWriters>; secrets: Secrets },
+): Promise<{ services: DispatchServices; drills: DrillServices; close(): Promise<void> }> {
+  const { config, writers } = options
   const jobService = openJobService(runtime, writers)
   const boards = new Map(
     writers.names.map((cluster) => [
@@ -112,9 +126,6 @@ export async function runWorker(
   const drills = openDrills(runtime, schedules, { ...options.environment, lab: options.lab === true })
   const planning = openPlanning(runtime, { ...options, jobs: jobService, schedules, ends: auditedEnds, writers })
   const expiries = startExpiryChecks(runtime, planning.services)
-  const volumeLists = answerVolumeLists({ ...runtime, redis: runtime.queueRedis, now: Date.now }, writers, (error) =>
-    runtime.log.warn({ error: error.message }, 'volume lists'),
-  )
   const worker = new JobRunner({
     redis: runtime.queueRedis,
     subscriber: runtime.subscriber,
@@ -129,7 +140,7 @@ export async function runWorker(
       expectations: runtime.expectations,
       audit: runtime.audit.log.append,
       outbox: runtime.outbox,
-      secrets: openSecrets(runtime, runtime.queueRedis),
+      secrets: options.secrets,
       ...(root ? { root } : {}),
       access,
       services: {
@@ -158,16 +169,12 @@ export async function runWorker(
   const readers = openReaders(runtime)
   const keepers = startIncidentUpdaters(runtime, readers, options.lab === true)
   const watchers = startWatchers(runtime, config, readers)
-  const oncall = startOncall(runtime, openIncidents(runtime, options.lab === true))
   const drillTimes = startScheduleManager(runtime, {
     ...options,
     schedules,
     drills,
     jobs: jobService,
   })
-  const stopAudit = keepAudit(runtime)
-  const stopMonitor = watchForLostRecords(runtime)
-  const stopLearning = keepNodesKnown(writers)
   const reports = reportRights({
     config,
     board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.seal),
@@ -178,16 +185,13 @@ export async function runWorker(
   runtime.log.info({ clusters: writers.names, root: options.root === true }, 'worker ready')
   return {
     services: planning.services,
+    drills,
     async close() {
-      stopAudit()
-      stopMonitor()
       expiries.stop()
-      stopLearning()
       auditedEnds.close()
       reports.stop()
       await Promise.all(keepers.map((keeper) => keeper.stop()))
       await watchers.close()
-      await oncall.close()
       await drillTimes.close()
       await worker.close()
       await planning.close()
@@ -195,7 +199,6 @@ export async function runWorker(
       await jobService.close()
       await access.close()
       await looks?.close()
-      await volumeLists.close()
     },
   }
 }

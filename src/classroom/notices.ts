@@ -48,6 +48,10 @@ const en = {
     says: 'Your saved cluster could not be read',
     hint: 'It is back at the start of the lesson. Your progress is kept.',
   },
+  'password-given': {
+    says: 'Filled in for you: {label}',
+    hint: 'With a real cluster you would enter it outside the chat. Never type a password here.',
+  },
   removed: {
     says: 'Your teacher has removed you from the course',
     hint: 'Your practice cluster and your progress are deleted. Direct messages to Quorum are no longer simulated.',
@@ -102,6 +106,10 @@ const texts: Bilingual<typeof en> = {
     'cluster-lost': {
       says: 'No se pudo leer tu clúster guardado',
       hint: 'Volvió al inicio de la lección. Tu progreso se conserva.',
+    },
+    'password-given': {
+      says: 'Quorum escribió por ti: {label}',
+      hint: 'Con un clúster real la ingresarías fuera del chat. Nunca escribas una contraseña aquí.',
     },
     removed: {
       says: 'Tu docente te quitó del curso',

@@ -36,6 +36,7 @@ const readBackMs = begunOrderLivesMs + eventLivesMs
 export class AuditedJobEnds {
   readonly #o: Parts
   #last: { id: string; seq: number; mac: string; isLost?: true } | undefined
+  #hasReadFiles = false
   #running: Promise<void> = Promise.resolve()
   #next: Promise<void> | undefined
   readonly #timer: NodeJS.Timeout
@@ -65,14 +66,13 @@ export class AuditedJobEnds {
   }
 
   async #read(): Promise<void> {
-    const { trail, log, now, broken, lost } = this.#o
+    const { log, broken, lost } = this.#o
     const written = [...log.unread]
     if (this.#last && !this.#last.isLost && (await log.hasLost(this.#last))) {
       this.#last.isLost = true
       lost(`${this.#last.seq}.${this.#last.mac}`)
     }
-    const entries = this.#last ? trail.entriesAfter(this.#last.id) : trail.entries(now() - readBackMs)
-    for await (const { id, seq, prev, mac, record } of entries) {
+    for await (const { id, seq, prev, mac, record } of this.#newEntries()) {
       if (!record) {
         broken((this.#last?.seq ?? 0) + 1)
         continue
@@ -83,8 +83,17 @@ export class AuditedJobEnds {
       await this.#remember(record)
       this.#last = { id, seq, mac }
     }
+    this.#hasReadFiles = true
     const [unread] = written.filter((head) => log.unread.delete(head))
     if (unread !== undefined) lost(unread)
+  }
+
+  /** New entries arrive in Redis, so the files are read only once, also while the trail is empty. */
+  #newEntries(): ReturnType<Trail['entries']> {
+    const { trail, now } = this.#o
+    if (this.#last) return trail.entriesAfter(this.#last.id)
+    const sinceMs = now() - readBackMs
+    return this.#hasReadFiles ? trail.entriesAfter(String(sinceMs)) : trail.entries(sinceMs)
   }
 
   async #remember({ kind, job, card, result, revoked }: AuditRecord): Promise<void> {

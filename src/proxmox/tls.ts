@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto'
 import { Socket } from 'node:net'
-import { createSecureContext, type TLSSocket } from 'node:tls'
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import { buildConnector } from 'undici'
 import { CertificateMismatch, CertificateUntrusted } from './errors.ts'
 
@@ -31,8 +31,7 @@ export function trustingConnector(
   const pins = (trust.fingerprints ?? []).map(normalizeFingerprint)
   const connect = buildConnector({
     timeout: connectTimeoutMs,
-    // Created once, because Node would otherwise read the authorities again for every connection.
-    secureContext: createSecureContext(trust.ca === undefined ? {} : { ca: trust.ca }),
+    secureContext: secureContextOf(trust),
     ...(pins.length === 0 ? {} : pinning(trust)),
   })
   return (options, callback) => {
@@ -53,6 +52,15 @@ export function trustingConnector(
     // While a call waits, its deadline keeps the process alive. A connection alone must not.
     if (connecting instanceof Socket) connecting.unref()
   }
+}
+
+const secureContexts = new Map<TlsTrust['ca'], SecureContext>()
+
+/** Created once for each authority, because Node would otherwise read it again for every connection. */
+function secureContextOf({ ca }: TlsTrust): SecureContext {
+  const context = secureContexts.get(ca) ?? createSecureContext({ ca })
+  secureContexts.set(ca, context)
+  return context
 }
 
 // With pins alone there is no authority by which Node could verify the certificate, so it must not reject it. Instead `compare`

@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
 import { emit, isRunning, type SimCluster, type SimNode } from './model.ts'
 import { createRandom } from './random.ts'
+import { sideBySide } from './side-by-side.ts'
 import { type RunningSim, startSim } from './sim.ts'
 import { isTaskRunning } from './tasks.ts'
 
@@ -48,7 +49,7 @@ export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
     void cluster.clock.advance(Math.max(0, nowSeconds - cluster.clock.now()))
   }
   const scenario = { name: data.scenario, hosts: data.nodes, fill }
-  const sim = await startSim({ port: 0, seed, pve: data.pve.version, scenario })
+  const sim = await startSim({ ...(await sideBySide()), seed, pve: data.pve.version, scenario })
   sim.ca = ca
   // Every server listens at first. This event closes those of the nodes that are off.
   for (const node of data.nodes) if (!isRunning(node)) emit(sim.cluster, { kind: 'power', node })

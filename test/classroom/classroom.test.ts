@@ -68,6 +68,13 @@ test('a student deletes without a second person, and reaches nothing but their o
   }
 })
 
+test('a job that needs a password gets that of the simulated server', async () => {
+  const question = await ana.say('storage add smb type:cifs server:172.16.1.20 share:backups username:ana')
+  await ana.click(question, 'confirm')
+  await ana.card(({ message }) => message.title.startsWith('Quorum escribió por ti'))
+  expect(text(await ana.cards())).not.toContain('secret set')
+})
+
 test('the teacher cuts a node for all; each student alone gets the incident, in their language', async () => {
   await luis.post('classroom/lab/clock', { speed: 50 })
   await school.student('admin').say('idioma es')

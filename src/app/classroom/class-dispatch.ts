@@ -81,7 +81,7 @@ export class ClassDispatch {
   async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
     const services = this.#services
     const { language } = await localeOf(event, services)
-    if (seat.waitingCount >= mostWaitingEvents)
+    if (seat.queue.waitingCount >= mostWaitingEvents)
       return refuse(event, services, 'too-many-lines', { count: mostWaitingEvents })
     try {
       await seat.use((lab) => lab.handle(language, (own) => run(new Dispatch(own))))

@@ -6,6 +6,7 @@ import { hkdfSync } from 'node:crypto'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { conversationOf } from '../../classroom/conversation.ts'
+import { practiceSecrets } from '../../classroom/practice-secrets.ts'
 import { practiceCluster } from '../../classroom/student.ts'
 import type { StudentRecord } from '../../classroom/student-files.ts'
 import { type Config, type Environment, loadConfig } from '../../config.ts'
@@ -13,12 +14,14 @@ import type { DispatchServices } from '../../core/events.ts'
 import type { Language } from '../../core/language.ts'
 import { CardStage, stageOf } from '../../core/outbox.ts'
 import { Secret } from '../../core/secret.ts'
+import type { DrillServices } from '../../drills/drills.ts'
 import type { BullOutbox } from '../../messaging/outbox.ts'
 import { KnownNodes } from '../../proxmox/known-nodes.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
-import { ready } from '../../store/redis.ts'
+import { connect } from '../../store/redis.ts'
+import { openWriters } from '../clusters.ts'
 import { localMembership } from '../membership.ts'
-import { openRuntime, type Runtime } from '../runtime.ts'
+import { createRuntime, type Runtime } from '../runtime.ts'
 import { runWorker } from '../worker.ts'
 
 /** The bot in whose process the students' clusters run. */
@@ -61,20 +64,16 @@ export async function startInstallation(options: Options): Promise<Installation>
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   await writeFile(caPath, sim.ca)
   const config = configOf(options, caPath)
-  // Students break their clusters on purpose, so warnings would only fill the log of the real installation.
-  const environment: Environment = { ...host.environment, dataDir, labControl: sim.control, logLevel: 'error' }
-  const opened = await openRuntime({
+  const environment = { ...host.environment, dataDir, labControl: sim.control }
+  const runtime = createStudentRuntime(options, config, environment)
+  const worker = await runWorker(runtime, {
     config,
     environment,
-    key: Buffer.from(hkdfSync('sha256', host.key, record.clusterId, 'quorum student v1', 32)),
-    name: 'student',
-    membership: localMembership(false),
-    labTime: () => Math.round(sim.cluster.clock.now() * 1000),
+    root: true,
+    lab: true,
+    secrets: practiceSecrets(outbox),
   })
-  const nodes = new SimulatedNodes(sim)
-  const runtime = { ...opened, outbox, nodes: new Map([[practiceCluster, nodes]]) }
-  await ready(runtime.requestRedis)
-  const worker = await runWorker(runtime, { config, environment, root: true, lab: true })
+  paceDrills(worker.drills, sim)
   // The chats find the card that answers an event by the host's hash. The worker plans with this same object.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
   return {
@@ -82,8 +81,38 @@ export async function startInstallation(options: Options): Promise<Installation>
     language,
     stopWorker: worker.close,
     endCards: (reason) => endCards(runtime, services, record, reason),
-    close: opened.close,
+    close: runtime.close,
   }
+}
+
+function createStudentRuntime(
+  { host, record, sim, outbox }: Options,
+  config: Config,
+  environment: Environment,
+): Runtime {
+  const { catalogue, queueRedis, requestRedis } = host.runtime
+  // Every queue of every student listens to the shared connection.
+  queueRedis.setMaxListeners(0)
+  // Subscriptions end with their connection, so this one is not shared. The host logs when Redis is away.
+  const subscriber = connect(environment.redis!, 'queue', () => {}).setMaxListeners(0)
+  // Students break their clusters on purpose, so warnings would only fill the log of the real installation.
+  const log = host.runtime.log.child({ student: record.identity }, { level: 'error' })
+  const key = Buffer.from(hkdfSync('sha256', host.key, record.clusterId, 'quorum student v1', 32))
+  const labTime = (): number => Math.round(sim.cluster.clock.now() * 1000)
+  const runtime = createRuntime(
+    { config, environment, key, labTime, membership: localMembership(false) },
+    { log, catalogue, queueRedis, requestRedis, subscriber, disconnect: () => subscriber.disconnect() },
+  )
+  return Object.assign(runtime, { outbox, nodes: new Map([[practiceCluster, new SimulatedNodes(sim)]]) })
+}
+
+/** A whole class runs its drills at once, so each reads its cluster only every five simulated seconds, within these bounds. */
+function paceDrills({ polling }: DrillServices, { cluster: { clock } }: RunningSim): void {
+  const followSpeed = (): void => {
+    polling.everyMs = Math.max(150, Math.min(1000, 5000 / clock.speed))
+  }
+  followSpeed()
+  clock.follow(followSpeed)
 }
 
 /** Deletes the jobs, incidents, reports and audit trail of a cluster whose installation is closed. */
@@ -94,6 +123,9 @@ export async function deleteInstallation(host: Host, clusterId: string): Promise
   }
   await rm(folderOf(host, clusterId), { recursive: true, force: true })
 }
+
+/** As seldom as the watcher can ask without losing its connection, which is closed after three idle seconds. */
+const pollMs = 2500
 
 const defaults = loadConfig({ role: 'lab', env: {} })
 
@@ -106,7 +138,7 @@ function configOf({ host, record, sim, language }: Options, ca: string): Config 
   const endpoints = sim.endpoints.slice(0, 1)
   return {
     ...defaults,
-    clusters: [{ name: practiceCluster, endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000 }],
+    clusters: [{ name: practiceCluster, endpoints, tokens, tls: { ca }, root: { password }, pollMs }],
     hosts: sim.cluster.nodes.map(({ name }, i) => ({ name, endpoint: sim.endpoints[i]!, password, tls: { ca } })),
     channels: [{ cluster: practiceCluster, post: [conversationOf(identity)], language }],
     people: [{ name, ids: [identity] }],

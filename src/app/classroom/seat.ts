@@ -1,18 +1,20 @@
+import { SerialQueue } from '../../classroom/serial-queue.ts'
 import type { StudentFiles, StudentRecord } from '../../classroom/student-files.ts'
 import type { Host } from './installation.ts'
 import type { StudentLab } from './student-lab.ts'
 
 const stopAfterIdleMs = 30 * 60_000
 
+/** Labs start one after the other, so that answers get through while a whole class changes its lesson. */
+const labStarts = new SerialQueue()
+
 /** A student's place in the class. It starts their lab when it is needed, and does one thing at a time, whatever the number of tabs. */
 export class Seat {
   readonly record: StudentRecord
-  /** The calls that wait or run. */
-  waitingCount = 0
+  readonly queue = new SerialQueue()
   readonly #host: Host
   readonly #files: StudentFiles
   #lab: StudentLab | undefined
-  #lastCall: Promise<unknown> = Promise.resolve()
   #usedAtMs = 0
   #isClosed = false
 
@@ -25,31 +27,31 @@ export class Seat {
   /** Runs `work` after all that was asked for before. */
   use<T>(work: (lab: StudentLab) => Promise<T> | T): Promise<T> {
     this.#usedAtMs = Date.now()
-    return this.#inTurn(async () => {
+    return this.queue.run(async () => {
       if (this.#isClosed) throw new Error('the student has been removed, or the class has ended')
-      // The simulator is loaded with the first student.
-      const { StudentLab } = await import('./student-lab.ts')
-      this.#lab ??= await StudentLab.start(this.#host, this.#files, this.record)
-      return work(this.#lab)
+      const result = await work(await this.#currentLab())
+      // After a reset, the new cluster is prepared while the student reads the answer.
+      await this.#currentLab()
+      return result
     })
   }
 
   /** The lab, without waiting for commands: for the page, forms and completion. */
   async open(): Promise<StudentLab> {
     this.#usedAtMs = Date.now()
-    return this.#lab ?? this.use((lab) => lab)
+    return this.#lab && !this.#lab.isReplaced ? this.#lab : this.use((lab) => lab)
   }
 
   /** Saves a running cluster, and stops one that nobody has used for a while. */
   maintain(nowMs: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.queue.run(async () => {
       if (nowMs - this.#usedAtMs > stopAfterIdleMs) await this.#stop()
       else await this.#lab?.saveIfIdle()
     })
   }
 
   close(): Promise<void> {
-    return this.#inTurn(() => {
+    return this.queue.run(() => {
       this.#isClosed = true
       return this.#stop()
     })
@@ -63,18 +65,18 @@ export class Seat {
     await deleteInstallation(this.#host, this.record.clusterId)
   }
 
+  async #currentLab(): Promise<StudentLab> {
+    if (this.#lab?.isReplaced) await this.#stop()
+    // The simulator is loaded with the first student.
+    const { StudentLab } = await import('./student-lab.ts')
+    this.#lab ??= await labStarts.run(() => StudentLab.start(this.#host, this.#files, this.record))
+    return this.#lab
+  }
+
   async #stop(): Promise<void> {
     const lab = this.#lab
     this.#lab = undefined
-    await lab?.stop()
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    this.waitingCount += 1
-    const result = this.#lastCall.then(work).finally(() => {
-      this.waitingCount -= 1
-    })
-    this.#lastCall = result.catch(() => {})
-    return result
+    if (lab?.isReplaced) await lab.discard()
+    else await lab?.stop()
   }
 }

@@ -1,5 +1,5 @@
 import { notice } from '../../classroom/notices.ts'
-import { practiceCluster, type StartingState, type Student } from '../../classroom/student.ts'
+import { practiceCluster, type Student } from '../../classroom/student.ts'
 import { languageOf, newClusterId, type StudentFiles, type StudentRecord } from '../../classroom/student-files.ts'
 import { StudentOutbox } from '../../classroom/student-outbox.ts'
 import type { DispatchServices } from '../../core/events.ts'
@@ -20,8 +20,8 @@ export class StudentLab {
   readonly #outbox: StudentOutbox
   #sim!: RunningSim
   #installation!: Installation
-  /** The command that resets a cluster still runs in the old installation, which is therefore closed after it. */
-  readonly #replaced: { installation: Installation; clusterId: string }[] = []
+  /** The cluster that runs. After a reset the record names another one. */
+  #clusterId!: string
 
   private constructor(host: Host, files: StudentFiles, record: StudentRecord) {
     this.#host = host
@@ -33,6 +33,7 @@ export class StudentLab {
   static async start(host: Host, files: StudentFiles, record: StudentRecord): Promise<StudentLab> {
     const lab = new StudentLab(host, files, record)
     lab.#sim = await lab.#loadCluster()
+    lab.#clusterId = record.clusterId
     try {
       await lab.#startInstallation()
     } catch (error) {
@@ -50,6 +51,10 @@ export class StudentLab {
     return this.#sim
   }
 
+  get isReplaced(): boolean {
+    return this.#clusterId !== this.#record.clusterId
+  }
+
   get #language(): Language {
     return languageOf(this.#record)
   }
@@ -62,7 +67,7 @@ export class StudentLab {
     cluster: {
       proxmox: () => this.services.clusters.get(practiceCluster),
       nodes: () => this.#sim.cluster.nodes.map(({ name, power, network }) => ({ name, power, network })),
-      reset: (state) => this.#reset(state),
+      reset: (startingState) => this.#update({ startingState, clusterId: newClusterId() }),
       change: (change) => changeHardware(this.#sim.cluster, change),
       speed: () => this.#sim.cluster.clock.speed,
       setSpeed: (speed) => this.#sim.cluster.clock.setSpeed(speed),
@@ -78,8 +83,7 @@ export class StudentLab {
   async handle(chatLanguage: Language, work: (services: DispatchServices) => Promise<void>): Promise<void> {
     if (chatLanguage !== this.#record.chatLanguage) await this.#update({ chatLanguage })
     await work(this.services)
-    await this.#deleteReplaced()
-    if (this.#installation.language === this.#language) return
+    if (this.isReplaced || this.#installation.language === this.#language) return
     // A worker reads the language of incidents when it starts. Its jobs go on afterwards.
     await this.#installation.stopWorker()
     await this.#installation.close()
@@ -87,7 +91,7 @@ export class StudentLab {
   }
 
   async saveIfIdle(): Promise<void> {
-    if (isIdle(this.#sim.cluster)) await this.#files.saveCluster(this.#record.clusterId, saveCluster(this.#sim))
+    if (isIdle(this.#sim.cluster)) await this.#files.saveCluster(this.#clusterId, saveCluster(this.#sim))
   }
 
   /** Running tasks are brought to their end first. Their jobs find the results at the next start. */
@@ -97,10 +101,26 @@ export class StudentLab {
       await settle(this.#sim.cluster)
       await this.saveIfIdle()
     } finally {
-      await this.#installation.close()
-      await this.#outbox.close()
-      await this.#sim.close()
+      await this.#close()
     }
+  }
+
+  /** Stops a cluster that has been replaced, and deletes all that is stored about it. */
+  async discard(): Promise<void> {
+    try {
+      await this.#installation.stopWorker()
+      await this.#installation.endCards(notice('cluster-replaced', this.#language).title)
+    } finally {
+      await this.#close()
+    }
+    await deleteInstallation(this.#host, this.#clusterId)
+    await this.#files.deleteCluster(this.#clusterId)
+  }
+
+  async #close(): Promise<void> {
+    await this.#installation.close()
+    await this.#outbox.close()
+    await this.#sim.close()
   }
 
   async #update(change: Partial<StudentRecord>): Promise<void> {
@@ -136,25 +156,5 @@ export class StudentLab {
       outbox: this.#outbox,
       services: { student: this.student, preferences: this.#preferences },
     })
-  }
-
-  async #reset(startingState: StartingState): Promise<void> {
-    const old = { sim: this.#sim, installation: this.#installation, clusterId: this.#record.clusterId }
-    this.#sim = await startSimulation(startingState)
-    await old.installation.stopWorker()
-    await old.installation.endCards(notice('cluster-replaced', this.#language).title)
-    await old.sim.close()
-    await this.#update({ startingState, clusterId: newClusterId() })
-    await this.saveIfIdle()
-    await this.#startInstallation()
-    this.#replaced.push(old)
-  }
-
-  async #deleteReplaced(): Promise<void> {
-    for (const { installation, clusterId } of this.#replaced.splice(0)) {
-      await installation.close()
-      await deleteInstallation(this.#host, clusterId)
-      await this.#files.deleteCluster(clusterId)
-    }
   }
 }

@@ -49,7 +49,8 @@ export function webChat(ports: WebPorts): Hono<Signed> {
   streamRoute(app, ports)
   labRoutes(app, ports)
   if (classroom) classroomRoutes(app, classroom)
-  for (const [path, { body, type }] of pageAssets({ signIn, course: courseKindOf(ports) })) {
+  const hasLab = ports.labControl !== undefined || classroom !== undefined
+  for (const [path, { body, type }] of pageAssets({ signIn, hasLab, course: courseKindOf(ports) })) {
     const headers = { 'content-type': type, 'content-security-policy': contentSecurityPolicy }
     app.get(path, (c) => c.body(new Uint8Array(body), 200, headers))
   }

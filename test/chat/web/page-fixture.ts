@@ -125,7 +125,7 @@ export class PageFixture {
   }
 
   private mountPage(app: Hono, options: { signIn?: 'none' | 'link' }): void {
-    for (const [path, { body, type }] of pageAssets(options)) {
+    for (const [path, { body, type }] of pageAssets({ ...options, hasLab: true })) {
       const headers = { 'content-type': type, 'content-security-policy': contentSecurityPolicy }
       app.get(path, () => new Response(new Uint8Array(body), { headers }))
     }

@@ -13,6 +13,8 @@ interface Asset {
 /** `class`: the server is `quorum class`, which has nothing but the course. */
 export type CourseKind = 'off' | 'on' | 'class'
 
+const labScripts = ['cluster.js', 'node-card.js', 'use-guest-moves.js']
+
 const here = dirname(fileURLToPath(import.meta.url))
 const root = packageRoot(here)
 const sources = join(root, 'src/chat/web/page')
@@ -43,9 +45,12 @@ export const contentSecurityPolicy = [
 export function pageAssets({
   signIn = 'none',
   course = 'off',
+  hasLab = false,
 }: {
   signIn?: 'none' | 'link'
   course?: CourseKind
+  /** Whether there is a simulated cluster, the lab's or a student's. */
+  hasLab?: boolean
 } = {}): Map<string, Asset> {
   const html = index.replace('<html lang="en">', `<html lang="en" data-sign-in="${signIn}" data-course="${course}">`)
   const assets = new Map<string, Asset>([
@@ -53,16 +58,18 @@ export function pageAssets({
     ['/page.css', file(join(sources, 'page.css'), 'text/css; charset=utf-8')],
     ['/page/icon.svg', file(join(sources, 'icon.svg'), 'image/svg+xml')],
   ])
-  for (const name of scripts(course)) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
+  const used = scripts()
+    .filter((name) => course !== 'off' || !name.startsWith('course-'))
+    .filter((name) => hasLab || !labScripts.includes(name))
+  for (const name of used) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
   for (const [name, path] of vendored()) assets.set(`/vendor/${name}`, script(path))
   return assets
 }
 
 /** Listed from the sources, so that files in dist/ whose source was deleted are not served. */
-function scripts(course: CourseKind): string[] {
+function scripts(): string[] {
   return readdirSync(sources)
     .filter((name) => name.endsWith('.ts') && name !== 'assets.ts')
-    .filter((name) => course !== 'off' || !name.startsWith('course-'))
     .map((name) => name.replace(/\.ts$/, '.js'))
 }
 

@@ -76,7 +76,7 @@ function parseUpid(upid: string): { node: string; type: string; id: string } {
 }
 
 const speeds = [1, 10, 50]
-const scenarios = ['cluster', 'empty', 'azuay', 'odd']
+const scenarios = ['cluster', 'empty', 'azuay', 'odd', 'ceph']
 
 function Controls({ lab, changeLab }: PictureProps): VNode {
   const { words } = usePage()

@@ -2,7 +2,6 @@ import type { VNode } from 'preact'
 import { render } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { complete, errorOf, postAction, postMessage, type Speaker } from './api.ts'
-import { Cluster } from './cluster.ts'
 import { Composer } from './composer.ts'
 import type { Room } from './course-parts.ts'
 import { ErrorPart } from './error-part.ts'
@@ -122,7 +121,7 @@ function App(): VNode {
         <${Composer} key=${channel} draft=${draft} history=${history} onSend=${send}
           ask=${(text: string, signal: AbortSignal) => complete(speaker, channel, text, signal)} />
       </main>
-      ${hasLab && html`<${Cluster} view=${view} />`}
+      ${hasLab && view.Cluster && html`<${view.Cluster} view=${view} />`}
       <${Announcement} chat=${chat} words=${words} />
     </div>
   <//>`

@@ -1,3 +1,4 @@
+import type { FunctionComponent } from 'preact'
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
 import { errorOf, Fault, getAs, postAs, type Speaker } from './api.ts'
 import type { ApiError, Lab } from './wire.ts'
@@ -10,6 +11,8 @@ export interface LabView {
   /** `absent`: this server has no lab. `lost`: the lab does not answer, and `lab` is its last known state. */
   link: 'unknown' | 'live' | 'lost' | 'absent'
   fault: ApiError | undefined
+  /** Draws the lab. Its scripts are loaded once there is one. */
+  Cluster?: FunctionComponent<{ view: LabView }>
   /** Changes the lab, and reads it again at once. `path`: below the lab's address. */
   changeLab(path: string, body: object): void
 }
@@ -59,9 +62,11 @@ export function useLab(speaker: Speaker, address: string): LabView {
 
 async function seeLab(speaker: Speaker, address: string): Promise<Partial<LabView> & Pick<LabView, 'link'>> {
   try {
-    return { lab: await getAs<Lab>(speaker, address), link: 'live' }
+    const lab = await getAs<Lab>(speaker, address)
+    const { Cluster } = await import('./cluster.ts')
+    return { lab, link: 'live', Cluster }
   } catch (thrown) {
-    if (errorOf(thrown).code === 'not-started') return unknown
+    if (thrown instanceof Fault && thrown.error.code === 'not-started') return unknown
     return thrown instanceof Fault && thrown.status === 404 ? { lab: undefined, link: 'absent' } : { link: 'lost' }
   }
 }
