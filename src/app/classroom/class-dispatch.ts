@@ -50,6 +50,8 @@ export class ClassDispatch {
     if (card?.student === undefined) return this.#teachers.click(clicked)
     if (card.student !== identity) return refuse(clicked, services, 'not-your-cluster')
     if (!(await this.#registry.mayStudy(identity))) return refuse(clicked, services, 'not-a-student', { identity })
+    const line = card.message.actions?.find(({ id }) => id === clicked.action)?.line ?? ''
+    if (groupOf(line, services) === 'doctor') return refuse(clicked, services, 'no-doctor')
     const seat = this.#registry.seatOf(identity)
     if (!seat) return refuse(clicked, services, 'not-started')
     await this.#runInLab(seat, clicked, (dispatch) => dispatch.click({ ...clicked, target: card.target }))

@@ -66,12 +66,10 @@ export async function startInstallation(options: Options): Promise<Installation>
   const config = configOf(options, caPath)
   const environment = { ...host.environment, dataDir, labControl: sim.control }
   const runtime = createStudentRuntime(options, config, environment)
-  const worker = await runWorker(runtime, {
-    config,
-    environment,
-    root: true,
-    lab: true,
-    secrets: practiceSecrets(outbox),
+  const parts = { config, environment, writers: openWriters(runtime), secrets: practiceSecrets(outbox) }
+  const worker = await runWorker(runtime, { ...parts, root: true, lab: true }).catch(async (error) => {
+    await runtime.close()
+    throw error
   })
   paceDrills(worker.drills, sim)
   // The chats find the card that answers an event by the host's hash. The worker plans with this same object.

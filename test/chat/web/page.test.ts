@@ -278,6 +278,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
       ...samples.refusal,
       error: { code: 'x', says: 'No.', hint, commands: ['vm show web1'] },
     })
+    await card(page, other).waitFor()
     expect(await card(page, other).locator('.hint button').allTextContents()).toEqual(['vm show web1'])
     expect(await card(page, other).locator('.hint').textContent()).toBe(hint)
     await card(page, id).getByText('What Proxmox said').click()
