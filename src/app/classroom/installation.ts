@@ -89,8 +89,6 @@ function createStudentRuntime(
   environment: Environment,
 ): Runtime {
   const { catalogue, queueRedis, requestRedis } = host.runtime
-  // Every queue of every student listens to the shared connection.
-  queueRedis.setMaxListeners(0)
   // Subscriptions end with their connection, so this one is not shared. The host logs when Redis is away.
   const subscriber = connect(environment.redis!, 'queue', () => {}).setMaxListeners(0)
   // Students break their clusters on purpose, so warnings would only fill the log of the real installation.
