@@ -12,6 +12,7 @@ import type { Jobs } from '../src/core/services.ts'
 import { formatDuration } from '../src/core/time.ts'
 import { describeQuorum } from '../src/ha/outlook.ts'
 import { qdeviceOf, quorumOf } from '../src/ha/quorum.ts'
+import { readHealthLine } from '../src/health/cards.ts'
 import { describeNodeState, hasStatistics } from '../src/hosts/describe-node.ts'
 import { titleOf } from '../src/incidents/incident-card.ts'
 import { type Reader, readerOf } from '../src/incidents/incident-lines.ts'
@@ -120,6 +121,7 @@ export default defineCommand({
       tasksLine(tasks, texts),
       jobsLine(jobs, texts),
       incidentsLine(incidents, readerOf(services.words, services.access, asker), texts),
+      await readHealthLine(services.health, cluster, asker),
     ]
     const real = guests.filter(({ template }) => !template)
     // For up to a minute Proxmox lists the guests of a failed node as running.

@@ -7,8 +7,9 @@ import type { Brief } from './health-store.ts'
 export function parseBriefTime(text: string): string | undefined {
   const [, days = '*', hour, minute] = /^(?:([a-z.,]+) )?(\d\d?):(\d\d)$/.exec(normalizeCalendarEvent(text)) ?? []
   const ofCalendarEvent = hour && `${Number(minute)} ${Number(hour)} * * ${days.replaceAll('..', '-')}`
-  const cronPattern = cronOf(text) ?? ofCalendarEvent ?? ''
-  return /^\d+ \d+ /.test(cronPattern) && nextBriefMs({ cronPattern, tz: 'UTC' }) ? cronPattern : undefined
+  const isValid = (cronPattern = ''): boolean =>
+    /^\d+ \d+ /.test(cronPattern) && nextBriefMs({ cronPattern, tz: 'UTC' }) !== undefined
+  return [ofCalendarEvent, cronOf(text)].find(isValid)
 }
 
 /** BullMQ goes by the real clock, also in the lab. */

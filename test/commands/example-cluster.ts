@@ -39,6 +39,13 @@ export async function prepareExamples(cluster: SimCluster, proxmox: ProxmoxWrite
   await addDailyWork(proxmox)
   await addHaResources(cluster, proxmox)
   addPeople(cluster)
+  cluster.nodes[1]!.proxyCertificate = {
+    notAfter: Math.floor(cluster.clock.now()) + 10 * 86_400,
+    acmeDomain: 'pve2.lab.test',
+  }
+  const { config } = cluster.nodes[0]!
+  config.replication ??= new Map()
+  config.replication.set('120-0', { guest: 120, target: 'pve1' })
   await proxmox.createInterface('pve2', { iface: 'vmbr9', type: 'bridge' })
 }
 

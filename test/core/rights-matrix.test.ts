@@ -16,6 +16,7 @@ import type { Card } from '../../src/core/outbox.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { Access, type Grant, holds, type Identity, type Role, roles } from '../../src/core/roles.ts'
 import { drillClicks } from '../../src/drills/schedule-cards.ts'
+import type { HealthStore } from '../../src/health/health-store.ts'
 import { incidentClicks } from '../../src/incidents/incident-clicks.ts'
 import type { Oncall } from '../../src/incidents/oncall.ts'
 import { MemoryLog } from '../fixtures/memory-log.ts'
@@ -66,6 +67,9 @@ function house() {
     cardClicks: [drillClicks, incidentClicks],
     clusterNames: ['main'],
     oncall: new Proxy({ now: Date.now } as Oncall, { get: (own, name) => own[name as keyof Oncall] ?? touch }),
+    health: new Proxy({ now: Date.now } as HealthStore, {
+      get: (own, name) => own[name as keyof HealthStore] ?? touch,
+    }),
     installs: { url: undefined, list: () => [], open: async () => {}, close: async () => {} } as never,
     catalogue,
     access: new Access(grants, people, { groupsOf: async () => [] }),
@@ -95,6 +99,7 @@ function house() {
     outbox: { put: async (card) => Boolean(cards.set(card.key, card)), find: async (key) => cards.get(key) },
     volumes: () => ({
       storageContents: async () => acted('volumes', []),
+      permissions: async () => ({}),
       backupConfig: async () => acted('volumes', ''),
     }),
     pendingOrders: {

@@ -17,15 +17,17 @@ export const backups: Check = {
   kinds: Object.values(backupKinds),
   async checkCluster(context) {
     const { proxmox, services, cluster, resources, onlineNodes, nowSeconds } = context
-    const [list, failures, jobs, permissions] = await Promise.all([
+    const [list, failures, jobs, permissions, readPermissions] = await Promise.all([
       readAllBackups(context, resources),
       readBackupFailures(context),
       proxmox.backupJobs(),
       services.volumes(cluster).permissions(),
+      proxmox.permissions(),
     ])
     const newestByVmid = new Map<number, Backup>()
     for (const backup of list.backups) if (!newestByVmid.has(backup.vmid)) newestByVmid.set(backup.vmid, backup)
     const failureByVmid = new Map(failures.ofGuests.map((failure) => [failure.vmid, failure]))
+    const seesAllStorages = hasPrivilege(readPermissions, '/storage/{storage}', 'Datastore.Audit')
     const backupStorages = resources.storages.filter(({ content }) => content.includes('backup'))
 
     const checkGuest = (guest: Guest): Result[] => {
@@ -39,6 +41,7 @@ export const backups: Check = {
       if (!found) return []
       const storages = backupStorages.filter((storage) => storage.node === node)
       const unseen = findUnseenBackups(guest, storages, list.unread, permissions)
+      if (!seesAllStorages) unseen.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
       // The failure of a task is certain. That a backup is missing is not, while some are out of sight.
       if (unseen.length > 0 && found.kind !== backupKinds.failed.id) return unseen
       if (lock || storages.length === 0 || !onlineNodes.includes(node)) return [found]

@@ -23,11 +23,11 @@ const disabled: Kind = {
   severity: 'notice',
   en: {
     says: 'Replication of {guest} to {target} is disabled.',
-    advice: 'To enable it, run `pvesr enable {id}` on {node}.',
+    button: 'Enable',
   },
   es: {
     says: 'La replicación de {guest} a {target} está desactivada.',
-    advice: 'Para activarla, ejecuta `pvesr enable {id}` en {node}.',
+    button: 'Activar',
   },
 }
 
@@ -37,13 +37,13 @@ export const replication: Check = {
   kinds: [failed, late, disabled],
   async checkNode({ proxmox, resources, nowSeconds }, node) {
     return (await proxmox.replicationRuns(node)).flatMap((run) => {
-      const { id, vmid, target, error, lastSyncSeconds: atSeconds } = run
+      const { vmid, target, error, lastSyncSeconds: atSeconds } = run
       const guest = resources.guests.find((one) => one.vmid === vmid)
       if (!guest) return []
       const subject = `${vmid}/${target}`
-      const values = { guest: guestTitle(guest), name: guest.name, id, node, target, error: quote(error), atSeconds }
+      const values = { guest: guestTitle(guest), name: guest.name, target, error: quote(error), atSeconds }
       const fix = `vm replicate ${vmid} ${target}`
-      if (run.isDisabled) return finding(disabled, subject, values)
+      if (run.isDisabled) return { ...finding(disabled, subject, values), fix: `${fix} enable:true` }
       if (run.hasFailed) return { ...finding(failed, subject, values), fix }
       return isLate(run, nowSeconds) ? { ...finding(late, subject, values), fix } : []
     })

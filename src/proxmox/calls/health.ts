@@ -26,6 +26,8 @@ export const healthWrites = ({ api }: Client) => ({
   /** Without `force`, Proxmox renews only in the last 30 days. */
   renewCertificate: (node: string, o?: CallOptions) =>
     startTask(api(o).nodes.$(node).certificates.acme.certificate.$put({ force: true })),
+  enableReplication: (id: string, o?: CallOptions) =>
+    send(api(o).cluster.replication.$(id).$put({ delete: 'disable' })),
   /** This starts no task: the scheduler of the node runs the job within a minute. */
   scheduleReplication: (node: string, id: string, o?: CallOptions) =>
     send(api(o).nodes.$(node).replication.$(id).schedule_now.$post()),

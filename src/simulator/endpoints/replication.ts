@@ -1,12 +1,14 @@
 /** The configuration and the state of replication jobs. Not recorded. */
 
 import { fail } from '../fault.ts'
+import type { ReplicationJob } from '../model/replication.ts'
 import { isPve9 } from '../model.ts'
 import type { Context, Json, Routes } from '../router.ts'
 
 export const routes: Routes = {
   'GET /cluster/replication': listJobs,
   'GET /nodes/{node}/replication': listStates,
+  'PUT /cluster/replication/{id}': updateJob,
   'POST /nodes/{node}/replication/{id}/schedule_now': runNow,
   'DELETE /cluster/replication/{id}': (ctx) => {
     if (!ctx.config.replication?.has(ctx.str('id'))) throw fail(`no such job '${ctx.str('id')}'`)
@@ -52,11 +54,24 @@ function listStates({ now, config, node }: Context): Json {
     })
 }
 
-/** Proxmox runs the job within a minute. Here it has run when the call returns. */
-function runNow(ctx: Context): Json {
+function findJobToChange(ctx: Context): ReplicationJob {
   const job = ctx.config.replication?.get(ctx.str('id'))
   if (!job) throw fail(`no such replication job '${ctx.str('id')}'`)
   if (isPve9(ctx.sim)) ctx.check(`/vms/${job.guest}`, 'VM.Replicate')
+  return job
+}
+
+/** Of the settings of a job, only `disable` is simulated. */
+function updateJob(ctx: Context): Json {
+  const job = findJobToChange(ctx)
+  if (ctx.params.disable !== undefined) job.isDisabled = ctx.flag('disable')
+  if (ctx.list('delete').includes('disable')) job.isDisabled = false
+  return null
+}
+
+/** Proxmox runs the job within a minute. Here it has run when the call returns. */
+function runNow(ctx: Context): Json {
+  const job = findJobToChange(ctx)
   job.requestedAt = Math.floor(ctx.now)
   delete job.stalledAt
   if (job.keepsFailing) return null

@@ -1,0 +1,76 @@
+import { z } from 'zod'
+import { arg } from '../src/core/args.ts'
+import { type Answer, act, answer, defineCommand } from '../src/core/command.ts'
+import { Refused } from '../src/core/errors.ts'
+import { moment } from '../src/core/time.ts'
+import { nextBriefMs, parseBriefTime } from '../src/health/brief-time.ts'
+import type { Brief } from '../src/health/health-store.ts'
+
+/** Shows, sets or ends the daily health report of this channel. */
+export default defineCommand({
+  aliases: { es: ['resumen'] },
+  role: 'operator',
+  risk: 'changes',
+  args: z.object({ at: arg.text({ longest: 128 }).optional() }),
+  positionals: ['at'],
+  text: {
+    en: {
+      summary: 'Post the health report in this channel every day',
+      args: { at: 'In your time zone: 08:00, mon..fri 08:00, or off' },
+      words: {
+        title: 'Brief for {cluster} in this channel: {when} ({tz})',
+        next: 'The next one comes on {time}. To stop it: `/pve brief off`',
+        none: 'This channel gets no brief for {cluster}',
+        start: 'To get one every day: `/pve brief 08:00`',
+      },
+      refusals: {
+        'bad-brief-time': {
+          says: '"{at}" is not one time of day, such as 08:00 or mon..fri 08:00.',
+          hint: 'brief 08:00',
+        },
+      },
+    },
+    es: {
+      summary: 'Publicar cada día el informe de salud en este canal',
+      args: { at: 'En tu zona horaria: 08:00, de lunes a viernes 08:00, o bien off' },
+      words: {
+        title: 'Resumen de {cluster} en este canal: {when} ({tz})',
+        next: 'El próximo llega el {time}. Para desactivarlo: `/pve brief off`',
+        none: 'Este canal no recibe un resumen de {cluster}',
+        start: 'Para recibir uno cada día: `/pve brief 08:00`',
+      },
+      refusals: {
+        'bad-brief-time': {
+          says: '«{at}» no es una hora del día, como 08:00 o de lunes a viernes 08:00.',
+          hint: 'brief 08:00',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'brief 08:00', answers: true },
+    { say: 'brief mon..fri 07:30', answers: true },
+    { say: 'brief off', answers: true },
+    { say: 'brief 25:00', refuses: 'bad-brief-time' },
+  ],
+  async plan({ args: { at }, services: { health }, cluster, channel, asker, say }) {
+    const describe = (brief: Brief): Answer => ({
+      title: say('title', { ...brief }),
+      text: say('next', { time: moment(nextBriefMs(brief)!, asker) }),
+    })
+    const none = { title: say('none', { cluster }), text: say('start') }
+    const current = (await health.briefs()).find((brief) => brief.cluster === cluster && brief.target === channel)
+    if (at === undefined) return answer(current ? describe(current) : none)
+
+    const plan = { shows: [], explain: { shell: [], clicks: [] } }
+    if (/^(?:off|stop|no|desactivar)$/i.test(at)) {
+      if (!current) return answer(none)
+      return act({ ...plan, title: none.title, act: () => health.deleteBrief(current).then(() => none) })
+    }
+    const cronPattern = parseBriefTime(at)
+    if (cronPattern === undefined) throw new Refused('bad-brief-time', { arg: 'at', at })
+    const brief = { cluster, target: channel, when: at, cronPattern, language: asker.language, tz: asker.tz }
+    const card = describe(brief)
+    return act({ ...plan, title: card.title, act: () => health.saveBrief(brief).then(() => card) })
+  },
+})

@@ -1,0 +1,37 @@
+import { z } from 'zod'
+import { arg } from '../src/core/args.ts'
+import { answer, defineCommand } from '../src/core/command.ts'
+import { reads } from '../src/core/needs.ts'
+import { checkCard, healthCard, summarize } from '../src/health/cards.ts'
+import { checkIds, checks } from '../src/health/checks.ts'
+import { checkNow } from '../src/health/run-checks.ts'
+
+/** What needs attention, worst first, each line with its fix. The checks are in src/health/checks/. */
+export default defineCommand({
+  aliases: { es: ['salud'] },
+  role: 'viewer',
+  risk: 'reads',
+  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  args: z.object({ check: arg.choice(checkIds).optional() }),
+  positionals: ['check'],
+  text: {
+    en: {
+      summary: 'What needs attention and how to fix it: backups, storage, disks, HA, updates',
+      args: { check: 'Show only this check' },
+    },
+    es: {
+      summary: 'Qué necesita atención y cómo corregirlo: respaldos, espacio, discos, HA, actualizaciones',
+      args: { check: 'Mostrar solo esta comprobación' },
+    },
+  },
+  examples: [
+    { say: 'health', answers: true },
+    { say: 'health backups', answers: true },
+  ],
+  async plan(context) {
+    const { args, services, cluster, asker } = context
+    const summary = await summarize(services.health, cluster, await checkNow(context))
+    const check = checks.find(({ id }) => id === args.check)
+    return answer(check ? checkCard(summary, check, asker) : healthCard(summary, asker))
+  },
+})

@@ -1,0 +1,111 @@
+import { z } from 'zod'
+import { arg } from '../src/core/args.ts'
+import { act, defineCommand } from '../src/core/command.ts'
+import { Refused } from '../src/core/errors.ts'
+import { reads } from '../src/core/needs.ts'
+import { moment } from '../src/core/time.ts'
+import { listSubjects } from '../src/health/cards.ts'
+import { type Finding, ownerOf } from '../src/health/check.ts'
+import { checkIds } from '../src/health/checks.ts'
+import { listFindings } from '../src/health/report.ts'
+import { checkNow } from '../src/health/run-checks.ts'
+
+const isAbout = (finding: Finding, names: readonly string[]): boolean =>
+  [finding.subject, ownerOf(finding), finding.values.name ?? ''].some((name) =>
+    names.includes(String(name).toLowerCase()),
+  )
+
+/** Hides findings of the last check for a time. Later findings, and one that becomes critical, are not hidden. */
+export default defineCommand({
+  aliases: { es: ['posponer'] },
+  role: 'operator',
+  risk: 'changes',
+  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  args: z.object({
+    check: arg.choice(checkIds),
+    about: arg.text().optional(),
+    for: arg.lifetime().prefault('7d'),
+    end: arg.boolean().optional(),
+  }),
+  positionals: ['check', 'about'],
+  text: {
+    en: {
+      summary: 'Hide findings of the health report for a time',
+      args: {
+        check: 'The check that made the findings',
+        about: 'Guests, nodes or storages, with commas. Default: all',
+        for: 'Such as 12h or 30d',
+        end: 'Show them again now',
+      },
+      words: {
+        title: 'Snoozed until {time}: {check} ({subjects})',
+        ended: 'No longer snoozed: {check} ({subjects})',
+        undo: 'To show the findings of this check again: `/pve snooze {id} end:true`',
+      },
+      refusals: { 'no-such-finding': { says: 'The last check had no such finding.', hint: 'health {check}' } },
+    },
+    es: {
+      summary: 'Ocultar por un tiempo hallazgos del informe de salud',
+      args: {
+        check: 'La comprobación de los hallazgos',
+        about: 'Guests, nodos o almacenamientos, con comas. Por defecto: todos',
+        for: 'Por ejemplo 12h o 30d',
+        end: 'Mostrarlos de nuevo ahora',
+      },
+      words: {
+        title: 'Pospuesto hasta el {time}: {check} ({subjects})',
+        ended: 'Ya no está pospuesto: {check} ({subjects})',
+        undo: 'Para mostrar de nuevo los hallazgos de esta comprobación: `/pve snooze {id} end:true`',
+      },
+      refusals: { 'no-such-finding': { says: 'La última comprobación no tuvo ese hallazgo.', hint: 'health {check}' } },
+    },
+  },
+  examples: [
+    { say: 'snooze backups web1 for:30d', answers: true },
+    { say: 'snooze backups end:true', answers: true },
+    { say: 'snooze disks pve1', refuses: 'no-such-finding' },
+  ],
+  async plan(context) {
+    const { args, services, cluster, asker, say } = context
+    const { health } = services
+    const report = (await health.report(cluster)) ?? (await checkNow(context))
+    const names = args.about?.toLowerCase().match(/[^\s,]+/g)
+    const findings = listFindings(report).filter(
+      ({ check, finding }) => check.id === args.check && (!names || isAbout(finding, names)),
+    )
+    const [first] = findings
+    if (!first) throw new Refused('no-such-finding', { check: args.check })
+    const ids = new Set(findings.map(({ id }) => id))
+    const values = {
+      check: first.check.title[asker.language],
+      subjects: listSubjects(findings.map(({ finding }) => finding.subject)),
+    }
+    const plan = { shows: [], explain: { shell: [], clicks: [] } }
+    if (args.end) {
+      const title = say('ended', values)
+      return act({
+        ...plan,
+        title,
+        async act() {
+          await health.changeSnoozes(cluster, (current) =>
+            Object.fromEntries(Object.entries(current).filter(([id]) => !ids.has(id))),
+          )
+          return { title }
+        },
+      })
+    }
+    const untilMs = health.now() + args.for * 1000
+    const title = say('title', { ...values, time: moment(untilMs, asker) })
+    return act({
+      ...plan,
+      title,
+      async act() {
+        await health.changeSnoozes(cluster, (current) => ({
+          ...current,
+          ...Object.fromEntries([...ids].map((id) => [id, untilMs])),
+        }))
+        return { title, text: say('undo', { id: args.check }) }
+      },
+    })
+  },
+})

@@ -1,0 +1,89 @@
+import { z } from 'zod'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { shellLine } from '../../src/core/shell.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
+import { idOf } from '../../src/guests/guest-job.ts'
+import guestReplicate from '../../workers/guest-replicate.ts'
+
+/** Runs a replication job of a guest now. */
+export default defineCommand({
+  ...changesGuest,
+  aliases: { es: ['replicar'] },
+  args: z.object({ guest: arg.guest(), to: arg.node().optional(), enable: arg.boolean().prefault('false') }),
+  positionals: ['guest', 'to'],
+  text: {
+    en: {
+      summary: 'Run a replication job now',
+      args: {
+        guest: 'Name or VMID',
+        to: 'The target of the job. Default: the node with the oldest replica',
+        enable: 'Enable the job if it is disabled',
+      },
+      words: {
+        title: 'Replicate {guest} to {target}',
+        running: 'Replicating {guest} to {target}',
+        click: 'Under "Replication" select the job, then "Schedule now"',
+      },
+      refusals: {
+        'no-replication': {
+          says: 'Guest {vmid} has no such replication job.',
+          hint: 'Add one in the web interface, under "Replication" of the guest.',
+        },
+        'replication-disabled': {
+          says: 'The replication to {target} is disabled.',
+          hint: 'vm replicate {vmid} {target} enable:true',
+        },
+      },
+    },
+    es: {
+      summary: 'Ejecutar ahora un trabajo de replicación',
+      args: {
+        guest: 'Nombre o VMID',
+        to: 'El destino del trabajo. Por defecto: el nodo con la réplica más antigua',
+        enable: 'Activar el trabajo si está desactivado',
+      },
+      words: {
+        title: 'Replicar {guest} a {target}',
+        running: 'Replicando {guest} a {target}',
+        click: 'En «Replicación» selecciona el trabajo y luego «Programar ahora»',
+      },
+      refusals: {
+        'no-replication': {
+          says: 'El guest {vmid} no tiene ese trabajo de replicación.',
+          hint: 'Agrega uno en la interfaz web, en «Replicación» del guest.',
+        },
+        'replication-disabled': {
+          says: 'La replicación a {target} está desactivada.',
+          hint: 'vm replicate {vmid} {target} enable:true',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'vm replicate app1', plans: 'guest-replicate' },
+    { say: 'vm replicate web1 pve2', refuses: 'no-replication' },
+  ],
+  async plan(context) {
+    const { args, proxmox, signal } = context
+    const facts = await readUnlockedGuest(context, args.guest)
+    const { vmid, node } = facts.guest
+    const [oldest] = (await proxmox.replicationRuns(node, { signal }))
+      .filter((run) => run.vmid === vmid)
+      .filter(({ target }) => (args.to ?? target).toLowerCase() === target.toLowerCase())
+      .sort((a, b) => a.lastSyncSeconds - b.lastSyncSeconds)
+    if (!oldest) throw new Refused('no-replication', { vmid })
+    if (oldest.isDisabled && !args.enable) throw new Refused('replication-disabled', { vmid, target: oldest.target })
+    const enableLine = args.enable ? shellLine`pvesr enable ${oldest.id} && ` : ''
+    return runOnGuest(
+      context,
+      facts,
+      guestReplicate.job({ ...idOf(facts.guest), replication: oldest.id, mayEnable: args.enable }),
+      {
+        values: { target: oldest.target },
+        shell: enableLine + shellLine`pvesr schedule-now ${oldest.id}`,
+      },
+    )
+  },
+})
