@@ -57,11 +57,11 @@ export default defineWorker({
   },
   async run(context) {
     const { payload, proxmox, job, step, change, until } = context
-    const { replication: id, vmid } = payload
+    const { replication: id } = payload
     const { node } = await locateGuest(context)
     const readRun = async (): Promise<ReplicationRun> => {
       const run = (await proxmox.replicationRuns(node)).find((one) => one.id === id)
-      if (!run) throw new Refused('no-replication', { vmid })
+      if (!run) throw new Refused('not-there-after', { what: id })
       return run
     }
     if (payload.mayEnable) {

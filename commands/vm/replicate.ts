@@ -75,14 +75,14 @@ export default defineCommand({
       .sort((a, b) => a.lastSyncSeconds - b.lastSyncSeconds)
     if (!oldest) throw new Refused('no-replication', { vmid })
     if (oldest.isDisabled && !args.enable) throw new Refused('replication-disabled', { vmid, target: oldest.target })
-    const enableLine = args.enable ? shellLine`pvesr enable ${oldest.id} && ` : ''
+    const shellPrefix = args.enable ? shellLine`pvesr enable ${oldest.id} && ` : ''
     return runOnGuest(
       context,
       facts,
       guestReplicate.job({ ...idOf(facts.guest), replication: oldest.id, mayEnable: args.enable }),
       {
         values: { target: oldest.target },
-        shell: enableLine + shellLine`pvesr schedule-now ${oldest.id}`,
+        shell: shellPrefix + shellLine`pvesr schedule-now ${oldest.id}`,
       },
     )
   },
