@@ -23,7 +23,7 @@ export function clusterState({ nodes, shared }: SimCluster): string[] {
   return linesOf(state).map(withoutRandom).sort()
 }
 
-function configured({ corosync, storages, guests, access, options, ha, backupJobs }: ClusterConfig) {
+function configured({ corosync, storages, guests, access, options, ha, backupJobs, ceph }: ClusterConfig) {
   const { users, groups, acl, realms, roles } = access
   const members = corosync?.nodes.map(({ name, votes }) => ({ name, votes }))
   const config = [...guests.values()].map(({ vmid, node, keys, lock, template, pending, snapshots }) => ({
@@ -41,6 +41,12 @@ function configured({ corosync, storages, guests, access, options, ha, backupJob
     ...{ storages, options, backupJobs, users, groups, acl, realms, roles: [...roles.keys()] },
     resources: ha.resources,
     rules: ha.rules,
+    ceph: ceph && {
+      monitors: ceph.monitors.map(({ name }) => name),
+      managers: ceph.managers.map(({ name }) => name),
+      osds: ceph.osds.map(({ id, placement }) => ({ id, placement })),
+      pools: ceph.pools.map(({ name, size }) => ({ name, size })),
+    },
   }
 }
 

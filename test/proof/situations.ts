@@ -1,4 +1,5 @@
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
+import { insertDisk } from '../../src/simulator/ceph/controls.ts'
 import { publishUpdates } from '../../src/simulator/model/packages.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import { prepareExamples } from '../commands/example-cluster.ts'
@@ -16,6 +17,7 @@ interface Situation {
 
 export const situations = {
   'in order': { scenario: 'cluster', hasExamples: true, before: [] },
+  'with Ceph': { scenario: 'ceph', hasExamples: false, before: [] },
   'a node is off': { scenario: 'cluster', hasExamples: false, before: ['node shutdown pve3'] },
   'a node is drained': {
     scenario: 'cluster',
@@ -37,6 +39,7 @@ export async function openSituation(name: SituationName, settings: object = {}):
       // The same order must choose the same node each time.
       node.hardware.memory *= 4 - i
     }
+    if (scenario === 'ceph') insertDisk(sim.cluster, sim.cluster.nodes[1]!, '/dev/sdd')
     if (!hasExamples) return
     publishUpdates(sim.cluster, sim.cluster.nodes[2]!)
     for (const server of ['dc1.lab.test', '10.0.0.5']) {

@@ -88,6 +88,9 @@ export function destroyOsd(context: Context): Promise<void> {
   const { node, osdId } = payload
   const isGone = async (): Promise<boolean> => (await readOsd(proxmox, payload)) === undefined
   async function check(): Promise<void> {
+    // During an election of the monitors nothing can be read, which says nothing about the copies.
+    if (!(await waitFor(context, startsWithinMs, () => readStatus(proxmox, node))))
+      throw new Refused('ceph-not-answering')
     if ((await isRemovable(context)) || (await isGone())) return
     throw new Refused('ceph-last-copy', valuesOf(payload))
   }
@@ -115,6 +118,8 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
   const isKnown = (disk: ChosenDisk): boolean =>
     knownDisks.some((known) => isSameDisk(known, disk) || (hasUniqueSerial(disk) && known.serial === disk.serial))
   const found = await waitFor(context, weekMs, async () => {
+    const status = await readStatus(context.proxmox, node)
+    if (status) await showRedundancy(context, status)
     const disks = await readDisks(context.proxmox, node)
     return disks.find((disk) => disk.state === 'empty' && disk.sizeBytes >= minSizeBytes && !isKnown(disk))
   })

@@ -1,6 +1,6 @@
 /** Proxmox lets only root@pam wipe disks and create or destroy OSDs. Without a root worker, a person pastes the line. */
 import { Refused } from '../../core/errors.ts'
-import { askToPaste } from '../../hosts/paste.ts'
+import { fill } from '../../core/language.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
 import { type StepContext, startsWithinMs, waitFor } from './wait.ts'
 
@@ -54,8 +54,15 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
 
 async function runByPaste<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
   if (!(await task.hasBegun())) await task.check()
+  const { says, words } = context
   // Each line gets a message of its own, because an edited one notifies nobody.
-  const says: typeof context.says = (name, message) => context.says(`${name}-${task.step}-${task.round}`, message)
-  const wait = (): Promise<boolean> => waitFor(context, pasteWithinMs, task.hasBegun)
-  await askToPaste({ says, words: context.words }, task.node, [task.shellLine], wait)
+  const name = `paste-${task.step}-${task.round}`
+  const title = fill(words.hosts.paste.title, { node: task.node })
+  await says(name, { title, state: 'waiting', text: words.cephSetup.pasteHow, log: [task.shellLine] })
+  try {
+    await waitFor(context, pasteWithinMs, task.hasBegun)
+  } finally {
+    // The line is safe only while the job checks the cluster.
+    await says(name, { title: words.hosts.paste.ended, state: 'info' })
+  }
 }

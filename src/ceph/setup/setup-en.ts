@@ -25,7 +25,7 @@ export const cephSetupEn = {
     small: 'unsuited: under 5 GiB',
     shared: 'unsuited: several nodes see it',
   },
-  space: '{usable} with 3 copies ({raw} raw). Stay below {limit}.',
+  space: '{usable} with 3 copies ({raw} raw), of which Ceph reserves 5 %. Stay below {limit}.',
   recovers: 'No data is lost. Ceph restores the third copy by itself if it stores less than {size}.',
   staysDegraded:
     'No data is lost, but only 2 copies remain until it is back or replaced. A second failure stops the disks of guests.',
@@ -67,6 +67,7 @@ export const cephSetupEn = {
   },
   byPaste:
     "No worker has root's password, so the job shows lines to paste in its thread and continues by itself after each.",
+  pasteHow: 'Use SSH or the console. Quorum waits 24 hours for the result.',
   takesDisks: 'Ceph overwrites these empty disks:\n{disks}',
   takesNamedDisks:
     'Ceph overwrites the disks {disks}. They are checked after the hosts have joined; the job stops if one has data.',

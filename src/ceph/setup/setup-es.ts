@@ -24,7 +24,7 @@ export const cephSetupEs: SetupTexts = {
     small: 'no apto: menos de 5 GiB',
     shared: 'no apto: lo ven varios nodos',
   },
-  space: '{usable} con 3 copias ({raw} en bruto). No pases de {limit}.',
+  space: '{usable} con 3 copias ({raw} en bruto), de los que Ceph reserva el 5 %. No pases de {limit}.',
   recovers: 'No se pierden datos. Ceph repone la tercera copia por sí solo si guarda menos de {size}.',
   staysDegraded:
     'No se pierden datos, pero quedan solo 2 copias hasta que vuelva o se reemplace. Una segunda falla detiene los discos de los guests.',
@@ -66,6 +66,7 @@ export const cephSetupEs: SetupTexts = {
   },
   byPaste:
     'Ningún worker tiene la contraseña de root, así que el trabajo muestra en su hilo líneas para pegar y continúa solo después de cada una.',
+  pasteHow: 'Usa SSH o la consola. Quorum espera el resultado 24 horas.',
   takesDisks: 'Ceph sobrescribe estos discos vacíos:\n{disks}',
   takesNamedDisks:
     'Ceph sobrescribe los discos {disks}. Se revisan después de unir los equipos; el trabajo se detiene si alguno tiene datos.',

@@ -6,6 +6,7 @@ import type { CallOptions, NetworkAddress, Proxmox, StorageConfig } from '../../
 import type { CephDaemon, CephMonitor, CephOsd, CephPool } from '../../proxmox/replies/ceph.ts'
 import type { CephState } from '../../proxmox/replies/ceph-status.ts'
 import { type Disk, markSharedDisks, readDisks } from './disks.ts'
+import { readStatus } from './wait.ts'
 
 export interface SurveyedNode {
   name: string
@@ -95,11 +96,14 @@ async function readExistingCeph(proxmox: Proxmox, nodes: SurveyedNode[], options
   if (!node) return nothing
   const { public_network: publicNetwork = '' } = await proxmox.cephConfig(node.name, options)
   if (node.cephState === 'no-monitor') return { ...nothing, isInitialized: true, publicNetwork }
-  const [monitors, managers, osds, pools] = await Promise.all([
+  const [status, monitors, managers] = await Promise.all([
+    readStatus(proxmox, node.name),
     proxmox.cephMonitors(node.name, options),
     proxmox.cephManagers(node.name, options),
-    proxmox.cephOsds(node.name, options),
-    proxmox.cephPools(node.name, options),
   ])
+  // The list of OSDs needs a manager, which an interrupted setup may not have yet.
+  if (status?.osdCount === 0 && status.poolCount === 0)
+    return { ...nothing, isInitialized: true, publicNetwork, monitors, managers }
+  const [osds, pools] = await Promise.all([proxmox.cephOsds(node.name, options), proxmox.cephPools(node.name, options)])
   return { isInitialized: true, publicNetwork, monitors, managers, osds, pools }
 }
