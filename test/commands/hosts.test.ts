@@ -227,7 +227,10 @@ test('node shutdown shows its effect on quorum, and node wake powers the node on
   expect(host('pve3').power).toBe('off')
   const shutdown = stage.enqueued.at(-1)!
 
+  const { means } = stage.drills
+  stage.drills.means = () => ({ power: false, network: false, storage: false, restore: 'wake' })
   await expect(done(stage, 'node wake pve3', 'operator')).rejects.toMatchObject({ code: 'no-wake-address' })
+  stage.drills.means = means
   host('pve3').wakeonlan = 'BC:24:11:00:00:03'
   const woken = await done(stage, 'node wake pve3', 'operator')
   expect(woken.outcome?.values).toEqual({ node: 'pve3', votes: 3, expected: 3 })

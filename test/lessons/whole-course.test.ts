@@ -111,6 +111,7 @@ describe('other right ways, through the chat', () => {
     [6, ['node shutdown pve2', 'vm start db1']],
     [9, ['vm create web7 template:debian-12-template', 'ct create wiki ubuntu-24.04']],
     [10, ['vm cdrom web1 eject', 'ha add web1', 'ha prefer grupoHA pve1:9 pve3:5 pve2:1 guests:web1']],
+    [13, ['ceph setup disks:sdb', 'vm disk move web1 scsi0 ceph', 'learn cut pve3 disk', 'ceph osd replace 2']],
     [12, ['node wake pve3', 'node wake pve2', 'vm start db1']],
   ])('lesson %i: %j', async (number, lines) => {
     await type(`learn start ${number}`, 'learn reset', 'learn speed 20', ...lines)

@@ -12,8 +12,8 @@ const findings = {
     es: 'Ceph no ha perdido ningún disco. Saca uno y déjalo fuera: `/pve aprender cortar pve2 disco`',
   },
   noSpare: {
-    en: '{node} has no other OSD for the third copy. Start over with `/pve learn reset`, and give Ceph all six disks.',
-    es: '{node} no tiene otro OSD para la tercera copia. Empieza de nuevo con `/pve aprender reiniciar` y dale a Ceph los seis discos.',
+    en: '{node} has no other OSD for the third copy. Use its empty disk: `/pve ceph osd replace {id}`',
+    es: '{node} no tiene otro OSD para la tercera copia. Usa su disco vacío: `/pve ceph osd reemplazar {id}`',
   },
   degraded: {
     en: 'Some data still lacks its third copy. Ceph waits ten simulated minutes before it rebuilds it: `/pve ceph status`',
@@ -120,9 +120,10 @@ export const ownStorage: Lesson = {
 async function checkRecovered({ proxmox, signal }: LessonFacts): Promise<Finding[]> {
   const [ceph, osds] = await Promise.all([proxmox.cephState('pve1', { signal }), proxmox.cephOsds('pve1', { signal })])
   const lost = osds.find(({ isUp }) => !isUp)
-  if (!lost) return [findings.noDiskLost]
-  if (!osds.some(({ node, isUp }) => node === lost.node && isUp))
-    return [fillFinding(findings.noSpare, { node: lost.node })]
+  const isReplaced = (await proxmox.clusterTasks({ signal })).some(({ type }) => type === 'cephdestroyosd')
+  if (!lost && !isReplaced) return [findings.noDiskLost]
+  if (lost && !osds.some(({ node, isUp }) => node === lost.node && isUp))
+    return [fillFinding(findings.noSpare, { node: lost.node, id: lost.id })]
   const isClean = ceph.state === 'running' && ceph.status.pgStates.every(({ states }) => states.includes('clean'))
   return isClean ? [] : [findings.degraded]
 }
