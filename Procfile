@@ -1,3 +1,4 @@
 web: node dist/src/cli.js bot --require-key
+bot: node dist/src/cli.js bot
 worker: node dist/src/cli.js worker --require-key
 release: node dist/src/cli.js register
