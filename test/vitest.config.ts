@@ -33,6 +33,7 @@ const long = [
   'test/ceph/noout.test.ts',
   'test/commands/dead-ends.test.ts',
   'test/guests/main-job.test.ts',
+  'test/health/stories.test.ts',
   'test/jobs/crash.test.ts',
   'test/lessons/{whole-course,lab-language}.test.ts',
   'test/updates/surprises.test.ts',

@@ -30,6 +30,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'blueprint-again': () => import('./blueprint-again.ts'),
   'seven-days': () => import('./seven-days.ts'),
   'ceph-watch': () => import('./ceph-watch.ts'),
+  health: () => import('./health.ts'),
   'watch-diff': () => import('./watch-diff.ts'),
   'watch-latency': () => import('./watch-latency.ts'),
   'watch-size': () => import('./watch-size.ts'),

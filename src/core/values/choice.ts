@@ -8,4 +8,19 @@ export function parseChoice<Option extends string>(options: readonly Option[], t
   return exact ?? options.find((option) => meaningOf(option) === meaningOf(typed))
 }
 
-const meaningOf = (text: string): number | boolean | string => parseDurationMs(text) ?? parseBoolean(text) ?? text
+const optionsBySpanishWord: ReadonlyMap<string, string> = new Map([
+  ['respaldos', 'backups'],
+  ['almacenamiento', 'storage'],
+  ['discos', 'disks'],
+  ['discos-sin-usar', 'unused-disks'],
+  ['replicación', 'replication'],
+  ['replicacion', 'replication'],
+  ['bloqueos', 'locks'],
+  ['certificados', 'certificates'],
+  ['repositorios', 'repositories'],
+  ['versiones', 'versions'],
+  ['reinicios', 'reboots'],
+])
+
+const meaningOf = (text: string): number | boolean | string =>
+  parseDurationMs(text) ?? parseBoolean(text) ?? optionsBySpanishWord.get(text) ?? text
