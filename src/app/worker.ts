@@ -29,6 +29,7 @@ import { startWatchers } from './watch.ts'
 import { openAccess } from './worker/access.ts'
 import { startScheduleManager } from './worker/drill-schedules.ts'
 import { startExpiryChecks } from './worker/expiries.ts'
+import { startBriefs, startHealthChecks } from './worker/health.ts'
 import { startIncidentUpdaters } from './worker/incidents.ts'
 import { createHostMeasurer } from './worker/measure-hosts.ts'
 import { openPlanning } from './worker/planning.ts'
@@ -64,8 +65,10 @@ export async function startWorker(
   const stopLearning = keepNodesKnown(writers)
   const stopAudit = keepAudit(runtime)
   const stopMonitor = watchForLostRecords(runtime)
+  const stopHealthChecks = startHealthChecks(runtime, worker.services, options.lab === true)
   return {
     async close() {
+      stopHealthChecks()
       stopAudit()
       stopMonitor()
       stopLearning()
@@ -126,6 +129,7 @@ export async function runWorker(
   const drills = openDrills(runtime, schedules, { ...options.environment, lab: options.lab === true })
   const planning = openPlanning(runtime, { ...options, jobs: jobService, schedules, ends: auditedEnds, writers })
   const expiries = startExpiryChecks(runtime, planning.services)
+  const briefs = startBriefs(runtime, planning.services)
   const worker = new JobRunner({
     redis: runtime.queueRedis,
     subscriber: runtime.subscriber,
@@ -191,6 +195,7 @@ export async function runWorker(
       auditedEnds.close()
       reports.stop()
       await Promise.all(keepers.map((keeper) => keeper.stop()))
+      await briefs.close()
       await watchers.close()
       await drillTimes.close()
       await worker.close()

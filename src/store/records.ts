@@ -164,7 +164,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'health-brief': record({ cluster: text, target: text, when: text, cronPattern: text, language, tz: text }),
 
   // What processes tell each other. It expires within minutes.
-  rights: { schema: object },
+  rights: { schema: z.union([object, z.literal(true)]) },
   membership: { schema: remoteAnswer },
   'host-looks': { schema: remoteAnswer },
   'volume-lists': { schema: z.union([remoteAnswer, z.object({ cluster: text })]) },

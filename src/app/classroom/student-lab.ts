@@ -10,7 +10,7 @@ import { type LabState, labState } from '../../simulator/lab-state.ts'
 import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 import { deleteInstallation, type Host, type Installation, startInstallation } from './installation.ts'
-import { changeHardware, startSimulation } from './simulation.ts'
+import { type changeHardware, startSimulation, switchesOf } from './simulation.ts'
 
 /** A student's simulated cluster and the installation that manages it, while they run. `Seat` makes one call at a time. */
 export class StudentLab {
@@ -66,8 +66,8 @@ export class StudentLab {
     saveProgress: (progress) => this.#update({ progress }),
     cluster: {
       proxmox: () => this.services.clusters.get(practiceCluster),
-      nodes: () => this.#sim.cluster.nodes.map(({ name, power, network }) => ({ name, power, network })),
       reset: (startingState) => this.#update({ startingState, clusterId: newClusterId() }),
+      nodes: () => this.#sim.cluster.nodes.map(switchesOf),
       change: (change) => changeHardware(this.#sim.cluster, change),
       speed: () => this.#sim.cluster.clock.speed,
       setSpeed: (speed) => this.#sim.cluster.clock.setSpeed(speed),
@@ -76,7 +76,7 @@ export class StudentLab {
 
   readonly #preferences: Preferences = {
     language: async () => this.#language,
-    setLanguage: (_identity, chosenLanguage) => this.#update({ chosenLanguage }),
+    setLanguage: (_identity, chosenLanguage) => this.#update(chosenLanguage ),
   }
 
   /** Handles a line or a click of the student. */
