@@ -10,7 +10,7 @@ import { type LabState, labState } from '../../simulator/lab-state.ts'
 import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 import { deleteInstallation, type Host, type Installation, startInstallation } from './installation.ts'
-import { type changeHardware, startSimulation, switchesOf } from './simulation.ts'
+import { changeHardware, startSimulation, switchesOf } from './simulation.ts'
 
 /** A student's simulated cluster and the installation that manages it, while they run. `Seat` makes one call at a time. */
 export class StudentLab {
@@ -76,7 +76,7 @@ export class StudentLab {
 
   readonly #preferences: Preferences = {
     language: async () => this.#language,
-    setLanguage: (_identity, chosenLanguage) => this.#update(chosenLanguage ),
+    setLanguage: (_identity, chosenLanguage) => this.#update({ chosenLanguage }),
   }
 
   /** Handles a line or a click of the student. */
