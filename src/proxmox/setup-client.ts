@@ -57,6 +57,7 @@ export async function withSetupClient<T>(
   })
   const client: Client = {
     api: () => proxmoxApi(engine.with()) as unknown as Api,
+    openSocket: (endpoint, pathWithQuery) => engine.openSocket(endpoint, pathWithQuery),
     read: async (schema, call) => parseReply(schema, await call),
   }
   try {

@@ -45,7 +45,7 @@ async function requireHaHealthy(proxmox: Proxmox): Promise<void> {
 
 export async function readActiveStorages(proxmox: Proxmox, node: string): Promise<string[]> {
   const { storages } = await proxmox.resources()
-  return storages.filter((one) => one.node === node && one.status === 'available').map(({ name }) => name)
+  return storages.filter((one) => one.node === node && one.status === 'available').map(({ storage }) => storage)
 }
 
 /** @throws Refused unless the node has the storages that it had before the update */
