@@ -32,6 +32,7 @@ function largeCluster(): ScenarioSetup {
         )
       formCluster(sim.nodes, 'large')
       makeHealthy(sim)
+      for (const { local } of sim.nodes) for (const backing of local.values()) backing.baseUsed = backing.total / 2
       for (let vmid = 10_000; vmid < 10_000 + guestCount; vmid++) {
         const keys = { name: `app${vmid}`, memory: '512', scsi0: `Storage:vm-${vmid}-disk-0,size=1G` }
         if (vmid % 50 === 1) Object.assign(keys, { unused0: `Storage:vm-${vmid}-disk-1` })

@@ -107,6 +107,13 @@ describe('findings', () => {
     expect(fieldOf(status, 'Health')).toContain('6 findings (1 critical)')
   })
 
+  test('a disk that another guest has attached is not unused', async () => {
+    const { sim, health } = await open()
+    addSoundVm(sim, 100, { keys: { unused0: 'Storage:vm-100-disk-1' } })
+    addSoundVm(sim, 101, { keys: { scsi1: 'Storage:vm-100-disk-1' } })
+    expect(linesOf(await health())).toEqual([])
+  })
+
   test('the backup of an earlier guest with the same VMID does not count', async () => {
     const { stage, sim, health } = await open()
     addSoundVm(sim, 100)

@@ -21,12 +21,17 @@ export const unusedDisks: Check = {
   id: 'unused-disks',
   title: { en: 'Unused disks', es: 'Discos sin usar' },
   kinds: [unused],
-  checkGuests: (_, guests) =>
-    guests.flatMap(({ guest, config }) => {
+  checkGuests(_, guests) {
+    // People hand a disk to another guest by detaching it here and attaching it there.
+    const attached = new Set(guests.flatMap(({ config }) => parseConfig(config).disks.map(({ volid }) => volid)))
+    return guests.flatMap(({ guest, config }) => {
       const { unusedDisks, isProtected } = parseConfig(config)
-      return unusedDisks.map(({ key, volid }) => {
-        const found = finding(unused, `${guest.vmid}/${key}`, { guest: guestTitle(guest), name: guest.name, volid })
-        return isProtected ? found : { ...found, fix: `vm disk delete ${guest.vmid} ${key}` }
-      })
-    }),
+      return unusedDisks
+        .filter(({ volid }) => !attached.has(volid))
+        .map(({ key, volid }) => {
+          const found = finding(unused, `${guest.vmid}/${key}`, { guest: guestTitle(guest), name: guest.name, volid })
+          return isProtected ? found : { ...found, fix: `vm disk delete ${guest.vmid} ${key}` }
+        })
+    })
+  },
 }
