@@ -50,6 +50,7 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
   }
   const client: Client = {
     api: (o) => proxmoxApi({ doRequest: (_, url, __, params) => request(url, params, o) }) as unknown as Api,
+    openSocket: () => Promise.reject(new Error('this client has no sockets')),
     read: (parser, call, select) => call.then((reply) => parseReply(parser, reply, select?.(reply))),
   }
   const cluster = clusterReads(client)
