@@ -55,6 +55,11 @@ const outsideOfChat: Record<string, string[]> = {
   'no API replaces a disk of a ZFS pool': ['src/health/checks/zfs.ts'],
   'Quorum creates no replication jobs': ['no-replication'],
   'the login to a new guest': ['describeStartedGuest'],
+  'no API repairs packages, shows a pinned kernel, or runs apt for a token': [
+    'src/updates/install-texts.ts',
+    'update-old-kernel',
+    'upgradeLine',
+  ],
   'no API for the maintenance mode': ['maintenanceIs'],
   'no API sets up or removes a QDevice': ['commands/quorum.ts two', 'commands/quorum.ts even', 'leave-qdevice'],
   'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],

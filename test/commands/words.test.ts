@@ -54,10 +54,17 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
   })
 })
 
+const updateFiles = [
+  ...readdirSync(`${root}src/updates`).map((file) => `src/updates/${file.replace(/\.ts$/, '')}`),
+  'src/ceph/loss',
+]
+
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
   'commands/ha/groups': ['commands/ha/group/list'],
   'commands/ct/create': ['src/guests/new-guest'],
+  'commands/node/update': updateFiles,
+  'workers/node-update': [...updateFiles, 'commands/node/update'],
   'commands/task/log': ['src/proxmox/task-history'],
   'commands/vm/clone': ['src/guests/clone-plan'],
   'commands/vm/create': [
