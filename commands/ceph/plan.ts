@@ -100,7 +100,7 @@ export default defineCommand({
       text: [...sentences, ...findRisks(survey, disks, network, texts)].join('\n'),
       fields: [
         describeSpace(osds, texts),
-        ...describeLosses(osds, texts),
+        ...describeLosses(survey, osds, texts),
         describeNetwork(survey, network, texts),
         describeMemory(survey, osds, texts),
       ],

@@ -105,7 +105,7 @@ export default defineCommand({
       shows: [
         { name: say('disks'), value: listDisks(disks) },
         describeSpace(osds, texts),
-        ...describeLosses(osds, texts),
+        ...describeLosses(survey, osds, texts),
         { name: texts.fields.network, value: network },
         { name: say('monitors'), value: layout.monitorNodes.join(', ') },
         {

@@ -100,6 +100,7 @@ describe('on a cluster', () => {
 
   test('a blueprint is refused before any join if it has two nodes or keys of another storage type', async () => {
     await open(1, { scenario: 'azuay' })
+    expect((await say('ceph plan')).title).toBe('Recommended: create the cluster first')
     const folder = mkdtempSync(`${tmpdir()}/blueprints-`)
     onTestFinished(() => rmSync(folder, { recursive: true }))
     stage.blueprints = folder
@@ -127,6 +128,7 @@ describe('on a cluster', () => {
     await sim.clock.sleep(30)
     expect(await codeOf('ceph osd replace 2')).toBe('ceph-last-copy')
     expect(await textOf('ceph osd replace 0')).toContain('not detected')
+    expect(await textOf('ceph plan')).not.toContain('No data is lost')
     pullDisk(sim, node(1), '/dev/sdb')
     await sim.clock.sleep(30)
     for (const id of [0, 1, 2]) expect(await codeOf(`ceph osd replace ${id}`)).toBe('ceph-last-copy')

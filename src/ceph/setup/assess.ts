@@ -43,7 +43,11 @@ export function describeSpace(osds: SizedOsd[], texts: SetupTexts): Field {
   return { name: texts.fields.space, value: fill(texts.space, sizes) }
 }
 
-export function describeLosses(osds: SizedOsd[], texts: SetupTexts): Field[] {
+/** It promises nothing for an existing Ceph that has fewer than three copies of some data. */
+export function describeLosses(survey: Survey, osds: SizedOsd[], texts: SetupTexts): Field[] {
+  if (survey.osds.some(({ isUp }) => !isUp) || survey.pools.some(({ size }) => size < copyCount)) {
+    return [{ name: texts.fields.nodeLoss, value: texts.mayLackCopies }]
+  }
   const describe = (bytes: number): string =>
     bytes > 0 ? fill(texts.recovers, { size: formatSize(bytes) }) : texts.staysDegraded
   return [
@@ -106,6 +110,7 @@ export function recommend(survey: Survey, shortages: string[]): Recommendation {
     .filter((one) => one.shared && !one.disabled && one.content.includes('images') && !isOwnCephStorage(one))
     .map(({ storage }) => storage)
   if (survey.osds.length > 0) return { choice: 'existing', arrays }
+  if (survey.corosyncAddresses.length === 0) return { choice: 'cluster', arrays }
   if (shortages.length === 0) return { choice: 'ceph', arrays }
   return { choice: arrays.length > 0 ? 'array' : 'zfs', arrays }
 }

@@ -27,6 +27,7 @@ export const cephSetupEn = {
   },
   space: '{usable} with 3 copies ({raw} raw), of which Ceph reserves 5 %. Stay below {limit}.',
   recovers: 'No data is lost. Ceph restores the third copy by itself if it stores less than {size}.',
+  mayLackCopies: 'Data may be at risk: an OSD is down, or a pool has fewer than 3 copies. See `ceph status`.',
   staysDegraded:
     'No data is lost, but only 2 copies remain until it is back or replaced. A second failure stops the disks of guests.',
   memory: '{node}: needs {needed}, has {spare} to spare',
@@ -59,6 +60,10 @@ export const cephSetupEn = {
     zfs: {
       title: 'Recommended: ZFS with replication',
       why: 'Replication needs only 2 nodes, each with a ZFS pool, and 1 Gbit/s. When a node fails, its guests lose what they wrote since the last replication.',
+    },
+    cluster: {
+      title: 'Recommended: create the cluster first',
+      why: 'This host is in no cluster. The disks of other hosts can be checked after they have joined: `help cluster`',
     },
     existing: {
       title: 'Ceph has OSDs already; disks that can be added: {count}',

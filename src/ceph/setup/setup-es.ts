@@ -26,6 +26,7 @@ export const cephSetupEs: SetupTexts = {
   },
   space: '{usable} con 3 copias ({raw} en bruto), de los que Ceph reserva el 5 %. No pases de {limit}.',
   recovers: 'No se pierden datos. Ceph repone la tercera copia por sí solo si guarda menos de {size}.',
+  mayLackCopies: 'Puede haber datos en riesgo: hay un OSD caído, o un pool con menos de 3 copias. Mira `ceph status`.',
   staysDegraded:
     'No se pierden datos, pero quedan solo 2 copias hasta que vuelva o se reemplace. Una segunda falla detiene los discos de los guests.',
   memory: '{node}: necesita {needed}, dispone de {spare}',
@@ -58,6 +59,10 @@ export const cephSetupEs: SetupTexts = {
     zfs: {
       title: 'Recomendación: ZFS con replicación',
       why: 'La replicación solo necesita 2 nodos, cada uno con un pool ZFS, y 1 Gbit/s. Si falla un nodo, sus guests pierden lo escrito desde la última replicación.',
+    },
+    cluster: {
+      title: 'Recomendación: crear primero el clúster',
+      why: 'Este equipo no está en un clúster. Los discos de otros equipos se pueden revisar después de unirlos: `help cluster`',
     },
     existing: {
       title: 'Ceph ya tiene OSD; discos que se pueden agregar: {count}',
