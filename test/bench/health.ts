@@ -1,6 +1,6 @@
-import { execFile } from 'node:child_process'
+import { spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
-import { promisify } from 'node:util'
 import { formCluster, makeHost } from '../../src/simulator/hosts.ts'
 import { type ScenarioSetup, setupOf } from '../../src/simulator/scenarios.ts'
 import { Chat, Crew } from '../crew.ts'
@@ -69,12 +69,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
   const bot = stage.spawn([cli, 'bot'], await crew.environment('health', { clusters }))
   const chat = new Chat(JSON.parse(await lineWith(bot, '"web chat"')).url)
 
-  const peakMb = { bot: 0, worker: 0 }
-  const sampler = setInterval(async () => {
-    const [botMb, workerMb] = await Promise.all([residentMb(bot.pid!), residentMb(worker.pid)])
-    Object.assign(peakMb, { bot: Math.max(peakMb.bot, botMb), worker: Math.max(peakMb.worker, workerMb) })
-  }, 200)
-  stage.defer(async () => clearInterval(sampler))
+  const [botMemory, workerMemory] = [watchMemory(stage, bot.pid!), watchMemory(stage, worker.pid)]
   const runs = []
   for (let run = 0; run < runCount; run++) {
     const [beganMs, before] = [performance.now(), requestCount]
@@ -88,7 +83,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
       title: message.title,
     })
   }
-  clearInterval(sampler)
+  const peakMb = { bot: botMemory.peakMb, worker: workerMemory.peakMb }
   await Promise.all([worker.stop(), ended(bot)])
 
   await crew.worker('background', { clusters, health: { every: '10s' } })
@@ -129,7 +124,13 @@ export async function measure(stage: Stage): Promise<Figure[]> {
   ]
 }
 
-async function residentMb(pid: number): Promise<number> {
-  const { stdout } = await promisify(execFile)('ps', ['-o', 'rss=', '-p', String(pid)]).catch(() => ({ stdout: '0' }))
-  return round((Number(stdout) * 1024) / 1e6)
+/** A shell takes the samples, because each process that this one starts holds up the simulated cluster. */
+function watchMemory(stage: Stage, pid: number): { peakMb: number } {
+  const memory = { peakMb: 0 }
+  const sampler = spawn('sh', ['-c', `while ps -o rss= -p ${pid}; do sleep 0.25; done`])
+  stage.defer(() => ended(sampler))
+  createInterface({ input: sampler.stdout }).on('line', (kib) => {
+    memory.peakMb = Math.max(memory.peakMb, round((Number(kib) * 1024) / 1e6))
+  })
+  return memory
 }
