@@ -77,7 +77,8 @@ async function study({ send, answers }: Awaited<ReturnType<typeof openPage>>): P
   for (const [index, line] of lines.entries()) {
     await delay(lineEveryMs)
     const sentAt = performance.now()
-    await send(line)
+    const reply = await send(line)
+    if (!reply.ok) throw new Error(`${line} was not taken: ${await reply.text()}`)
     const { arrivedAt } = await until(() => [...answers.values()][index], `the answer to ${line}`)
     waitsMs.push(arrivedAt - sentAt)
   }

@@ -37,7 +37,6 @@ export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
       <${Bar} label=${passed} percent=${(100 * passedCount) / lessonCount} />
     </header>
     <h2>${lesson.title}</h2>
-    <${RichText} text=${lesson.explanation} />
     <div class="lesson-task">
       <h3>${words.task}${lesson.isPassed && html`<span class="passed"><${Icon} name="ok" />${words.passed}</span>`}</h3>
       <${RichText} text=${lesson.task} />
@@ -45,5 +44,6 @@ export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
     <div class="actions">${lesson.buttons.map(
       ({ label, line }) => html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`,
     )}</div>
+    <${RichText} text=${lesson.explanation} />
     <footer><button type="button" class="button small" onClick=${() => send('learn reset')}>${words.reset}</button>${pin}</footer>`
 }

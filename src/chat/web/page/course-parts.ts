@@ -40,7 +40,7 @@ export function Links({ member, onClose }: { member: Member; onClose: () => void
   const rooms = roomsOf(member, language)
   useEffect(() => {
     if (!rooms[0] || rooms.some(({ channel }) => channel === open)) return
-    if (courseKind === 'class') location.replace(hrefOf(rooms[0].channel))
+    if (courseKind === 'class') location.replace(hrefOf(rooms[0].channel, 'panel'))
     else if (open.startsWith('learn.')) location.replace(hrefOf(member.channel))
   }, [open, member])
   if (rooms.length === 0) return null

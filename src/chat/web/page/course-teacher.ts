@@ -4,7 +4,6 @@ import { errorOf, getAs, type Speaker } from './api.ts'
 import { courseWords } from './course-words.ts'
 import { ErrorPart } from './error-part.ts'
 import { html } from './html.ts'
-import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { TablePart } from './table-part.ts'
 import type { ApiError, Roster } from './wire.ts'
@@ -30,7 +29,7 @@ export function TeacherPanel({ speaker, send }: { speaker: Speaker; send(line: s
     ${nodes.map((node) => html`<div class="actions">${button(words.cut(node), `class cut ${node}`)}${button(words.restore(node), `class restore ${node}`)}</div>`)}
     ${
       personalPins.length > 0 &&
-      html`<details><summary><${Icon} name="chevron" />${words.personalPins}</summary>
+      html`<details><summary>${words.personalPins}</summary>
         <${TablePart} table=${{ columns: [table.columns[0], 'PIN'], rows: personalPins }} /></details>`
     }`
 }
