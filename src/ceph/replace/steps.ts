@@ -21,7 +21,7 @@ const valuesOf = ({ osdId, node }: Replacement): { osd: string; node: string } =
 
 export const destroyOsdLine = (osdId: number): string => `pveceph osd destroy ${osdId} --cleanup 1`
 
-export const readOsd = async (proxmox: Proxmox, { node, osdId }: Replacement): Promise<CephOsd | undefined> =>
+const readOsd = async (proxmox: Proxmox, { node, osdId }: Replacement): Promise<CephOsd | undefined> =>
   (await proxmox.cephOsds(node)).find((osd) => osd.id === osdId && osd.node === node)
 
 const showRedundancy = ({ shows, job }: Context, status: CephStatus): Promise<void> =>

@@ -14,7 +14,7 @@ export const ChosenDisk = z.object({
 })
 export type ChosenDisk = z.output<typeof ChosenDisk>
 
-export type DiskState = 'empty' | 'has-data' | 'osd' | 'in-use' | 'failing' | 'usb' | 'small' | 'shared'
+type DiskState = 'empty' | 'has-data' | 'osd' | 'in-use' | 'failing' | 'usb' | 'small' | 'shared'
 
 export interface Disk extends ChosenDisk {
   state: DiskState
@@ -79,7 +79,7 @@ export function markSharedDisks(disks: Disk[]): Disk[] {
 
 /** `sdb` for `/dev/sdb`. */
 export const deviceName = ({ devpath }: ChosenDisk): string => devpath.replace('/dev/', '')
-export const diskName = (disk: ChosenDisk): string => `${disk.node}:${deviceName(disk)}`
+const diskName = (disk: ChosenDisk): string => `${disk.node}:${deviceName(disk)}`
 export const describeDisk = ({ devpath, sizeBytes, serial }: ChosenDisk): string =>
   `${devpath} (${formatSize(sizeBytes)}, S/N ${serial === 'unknown' ? '?' : serial})`
 
