@@ -21,6 +21,7 @@ export const eventKinds = [
   'guest.unmanaged',
   'master.changed',
   'master.dead',
+  'master.back',
   'lrm.dead',
   'lrm.back',
   'maintenance.on',

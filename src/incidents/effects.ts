@@ -41,6 +41,7 @@ export const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.unmanaged': { severity: 'info', subject: 'guest {guest}', ends: ['guest {guest}'] },
   'master.changed': { severity: 'info', subject: 'master', ends: ['master'] },
   'master.dead': { severity: 'critical', subject: 'master', begins: 'master' },
+  'master.back': { severity: 'info', subject: 'master', ends: ['master'] },
   'lrm.dead': { severity: 'warning', subject: 'node {node}', begins: 'lrm {node}' },
   'lrm.back': { severity: 'info', subject: 'node {node}', ends: ['lrm {node}'] },
   'maintenance.on': { severity: 'info', subject: 'node {node}' },

@@ -96,6 +96,7 @@ const wordsOnly: ReadonlySet<string> = new Set([
   'guest.running',
   'guest.unmanaged',
   'lrm.back',
+  'master.back',
   'task.done',
   'backup.done',
   'replication.done',

@@ -25,6 +25,7 @@ export const incidents = {
     'guest.unmanaged': '{guest} is no longer managed by HA',
     'master.changed': 'The HA manager now runs on {to}',
     'master.dead': 'The HA manager on {node} does not respond',
+    'master.back': 'The HA manager on {node} responds again',
     'lrm.dead': 'The HA service of {node} does not respond',
     'lrm.back': 'The HA service of {node} responds again',
     'maintenance.on': 'Node {node} is in maintenance mode',

@@ -28,6 +28,7 @@ export const incidents: Same<typeof en> = {
     'guest.unmanaged': 'HA ya no administra {guest}',
     'master.changed': 'El gestor de HA ahora funciona en {to}',
     'master.dead': 'El gestor de HA en {node} no responde',
+    'master.back': 'El gestor de HA en {node} responde otra vez',
     'lrm.dead': 'El servicio de HA de {node} no responde',
     'lrm.back': 'El servicio de HA de {node} responde otra vez',
     'maintenance.on': 'El nodo {node} está en modo de mantenimiento',

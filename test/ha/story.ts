@@ -42,6 +42,10 @@ export function compare({ expected }: Scenario, told: readonly Told[], early = f
 /** Nodes come and go by corosync too, of which the log has no headline: told in turn, and true when it was told. */
 function isTrue(one: Told, all: readonly Told[]): boolean {
   const { kind, guest, node = '' } = one.event
+  if (kind === 'master.back') {
+    const earlier = all.slice(0, all.indexOf(one)).findLast(({ event }) => event.kind.startsWith('master.'))
+    return earlier?.event.kind === 'master.dead' && one.nodes[node] === 'online'
+  }
   if (kind === 'guest.running') {
     const own = all.slice(0, all.indexOf(one)).filter(({ event }) => event.guest === guest)
     return (

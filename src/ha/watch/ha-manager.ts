@@ -32,7 +32,7 @@ export function compareManager(
   // The same node can become master again, which ends the problem just as a successor does.
   const isRevived = before.ha.isDeadReported && !ha.isDeadReported && ha.master === before.ha.master
   if (isRevived && isMasterWorking(snapshot)) {
-    collector.report('master.changed', '', { node: ha.master, from: ha.master, to: ha.master }, collector.managerTime)
+    collector.report('master.back', '', { node: ha.master }, collector.managerTime)
   }
   return { ha: JSON.stringify(ha) === JSON.stringify(before.ha) ? before.ha : ha, isCurrent }
 }
