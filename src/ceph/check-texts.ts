@@ -4,7 +4,7 @@ import type { Language, Same } from '../core/language.ts'
 const en = {
   AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED: {
     cause: 'The monitors still accept the insecure login of old clients.',
-    next: 'When all clients are updated, run on a node: `ceph config set mon auth_allow_insecure_global_id_reclaim false`',
+    next: 'When all clients are updated, run on a node: `/usr/bin/ceph config set mon auth_allow_insecure_global_id_reclaim false`',
   },
   FS_DEGRADED: {
     cause: 'CephFS is degraded: a metadata server (MDS) has failed or is taking over.',
@@ -72,7 +72,7 @@ const en = {
   },
   POOL_APP_NOT_ENABLED: {
     cause: 'A pool does not say what it is used for: {names}. No data is at risk.',
-    next: 'If it holds disks of guests, run on a node: `ceph osd pool application enable POOL rbd`',
+    next: 'If it holds disks of guests, run on a node: `/usr/bin/ceph osd pool application enable POOL rbd`',
   },
   POOL_FULL: {
     cause: 'Pool full: {names}. Guests that write to it hang.',
@@ -104,14 +104,14 @@ const en = {
   },
   other: {
     cause: 'Ceph reports: {summary}',
-    next: 'For the details, run on a node: `ceph health detail`',
+    next: 'For the details, run on a node: `/usr/bin/ceph health detail`',
   },
 }
 
 const es: Same<typeof en> = {
   AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED: {
     cause: 'Los monitores aún aceptan el inicio de sesión inseguro de clientes antiguos.',
-    next: 'Con todos los clientes actualizados, ejecuta en un nodo: `ceph config set mon auth_allow_insecure_global_id_reclaim false`',
+    next: 'Con todos los clientes actualizados, ejecuta en un nodo: `/usr/bin/ceph config set mon auth_allow_insecure_global_id_reclaim false`',
   },
   FS_DEGRADED: {
     cause: 'CephFS está degradado: un servidor de metadatos (MDS) falló o está tomando el relevo.',
@@ -181,7 +181,7 @@ const es: Same<typeof en> = {
   },
   POOL_APP_NOT_ENABLED: {
     cause: 'Un pool no indica para qué se usa: {names}. No hay datos en riesgo.',
-    next: 'Si guarda discos de guests, ejecuta en un nodo: `ceph osd pool application enable POOL rbd`',
+    next: 'Si guarda discos de guests, ejecuta en un nodo: `/usr/bin/ceph osd pool application enable POOL rbd`',
   },
   POOL_FULL: {
     cause: 'Pool lleno: {names}. Los guests que escriben en él se bloquean.',
@@ -213,7 +213,7 @@ const es: Same<typeof en> = {
   },
   other: {
     cause: 'Ceph informa: {summary}',
-    next: 'Para ver los detalles, ejecuta en un nodo: `ceph health detail`',
+    next: 'Para ver los detalles, ejecuta en un nodo: `/usr/bin/ceph health detail`',
   },
 }
 

@@ -19,14 +19,14 @@ export const nooutTexts = {
     redundancy: 'Wait for Ceph and remove noout',
     job: 'The flag noout was set meanwhile, and is removed.',
     person: 'The flag noout was set before, so it stays.',
-    left: 'The Ceph flag noout may still be set. To remove it, run on a node: `ceph osd unset noout`',
+    left: 'The Ceph flag noout may still be set. To remove it, run on a node: `pvesh set /cluster/ceph/flags/noout --value 0`',
   },
   es: {
     noout: 'Activar el indicador noout de Ceph',
     redundancy: 'Esperar a Ceph y quitar noout',
     job: 'El indicador noout estuvo activo mientras tanto y ya se quitó.',
     person: 'El indicador noout ya estaba activo, así que se queda.',
-    left: 'El indicador noout de Ceph puede seguir activo. Para quitarlo, ejecuta en un nodo: `ceph osd unset noout`',
+    left: 'El indicador noout de Ceph puede seguir activo. Para quitarlo, ejecuta en un nodo: `pvesh set /cluster/ceph/flags/noout --value 0`',
   },
 }
 

@@ -25,7 +25,7 @@ const en = {
     next: 'Power on their node, start them in Proxmox (node → Ceph → OSD), or replace their disks.',
   },
   osdsUp: '{up} of {count} OSDs up',
-  unnamed: 'see `ceph health detail` on a node',
+  unnamed: 'see `/usr/bin/ceph health detail` on a node',
 }
 
 const es: Same<typeof en> = {
@@ -54,7 +54,7 @@ const es: Same<typeof en> = {
     next: 'Enciende su nodo, inícialos en Proxmox (nodo → Ceph → OSD) o reemplaza sus discos.',
   },
   osdsUp: '{up} de {count} OSD activos',
-  unnamed: 'mira `ceph health detail` en un nodo',
+  unnamed: 'mira `/usr/bin/ceph health detail` en un nodo',
 }
 
 export const statusTexts: Record<Language, typeof en> = { en, es }

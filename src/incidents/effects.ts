@@ -70,12 +70,12 @@ export const effects: Readonly<Record<EventKind, Effect>> = {
   'ceph.osd-up': { severity: 'info', subject: 'ceph', ends: ['ceph.osd-down {item}'] },
   'ceph.mon-down': { severity: 'warning', subject: 'ceph', begins: 'ceph.mon-down {item}' },
   'ceph.mon-up': { severity: 'info', subject: 'ceph', ends: ['ceph.mon-down {item}'] },
-  'ceph.full': { severity: 'critical', subject: 'ceph space', begins: 'ceph.full' },
-  'ceph.full-cleared': { severity: 'info', subject: 'ceph space', ends: ['ceph.full'] },
-  'ceph.full-soon': { severity: 'warning', subject: 'ceph space', begins: 'ceph.full-soon' },
-  'ceph.space-ok': { severity: 'info', subject: 'ceph space', ends: ['ceph.full-soon'] },
-  'ceph.unhealthy': { severity: 'warning', subject: 'ceph {item}', begins: 'ceph.unhealthy {item}' },
-  'ceph.check-cleared': { severity: 'info', subject: 'ceph {item}', ends: ['ceph.unhealthy {item}'] },
+  'ceph.full': { severity: 'critical', subject: 'ceph-space', begins: 'ceph.full' },
+  'ceph.full-cleared': { severity: 'info', subject: 'ceph-space', ends: ['ceph.full'] },
+  'ceph.full-soon': { severity: 'warning', subject: 'ceph-space', begins: 'ceph.full-soon' },
+  'ceph.space-ok': { severity: 'info', subject: 'ceph-space', ends: ['ceph.full-soon'] },
+  'ceph.unhealthy': { severity: 'warning', subject: 'ceph-check {item}', begins: 'ceph.unhealthy {item}' },
+  'ceph.check-cleared': { severity: 'info', subject: 'ceph-check {item}', ends: ['ceph.unhealthy {item}'] },
 }
 
 /** `quorum.margin` with a margin above 0: the cluster can lose a node again. */

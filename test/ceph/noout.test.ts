@@ -65,7 +65,7 @@ test('a cancelled reboot removes noout', async () => {
 
 test('the card names a flag that could not be removed', async () => {
   world.intercept = (_, carryOut) => (world.effects.length === 0 ? carryOut() : Promise.reject(fail('refused')))
-  expect(JSON.stringify(await run('node reboot pve2'))).toContain('ceph osd unset noout')
+  expect(JSON.stringify(await run('node reboot pve2'))).toContain('flags/noout --value 0')
 })
 
 test('a drill holds noout until redundancy is whole', async () => {
