@@ -64,8 +64,8 @@ export const guestTerms: readonly Term[] = [
   },
   {
     command: 'help vm show',
-    en: { name: 'Console', means: 'The screen and keyboard of a guest, in the web interface of Proxmox.' },
-    es: { name: 'Consola', means: 'La pantalla y el teclado de un guest, en la interfaz web de Proxmox.' },
+    en: { name: 'Console', means: 'The screen and keyboard of a guest, which Proxmox shows in the browser.' },
+    es: { name: 'Consola', means: 'La pantalla y el teclado de un guest, que Proxmox muestra en el navegador.' },
   },
   {
     command: 'help vm clone',
