@@ -64,6 +64,7 @@ export class Endpoints {
       preference.avoid?.some((node) => this.#isOf(origin, node)) ? 1 : 0,
       (this.#failedUntil.get(origin) ?? 0) > this.#now() ? 1 : 0,
       preference.prefer !== undefined && this.#isOf(origin, preference.prefer) ? 0 : 1,
+      this.#isOutsideQuorum(origin) ? 1 : 0,
       origin === this.#answeredLast ? 0 : 1,
     ]
     const ranked = this.origins.map((origin) => ({ origin, rank: rank(origin) }))
@@ -79,6 +80,16 @@ export class Endpoints {
   failed(origin: string): void {
     if (this.#answeredLast === origin) this.#answeredLast = undefined
     this.#failedUntil.set(origin, this.#now() + this.#pauseMs)
+  }
+
+  /** Makes all clients of this cluster leave these nodes, also those that never ask for the quorum themselves. */
+  noteOutsideQuorum(names: readonly string[]): void {
+    this.#nodes.outsideQuorum = { names, untilMs: this.#now() + this.#pauseMs }
+  }
+
+  #isOutsideQuorum(origin: string): boolean {
+    const { names, untilMs } = this.#nodes.outsideQuorum
+    return this.#now() < untilMs && names.some((node) => this.#isOf(origin, node))
   }
 
   /** Remembers which node answered at an endpoint, and finds other configured endpoints by the addresses of the members. */

@@ -17,6 +17,8 @@ export function nodeReads(
     const call = api(o).cluster.status.$get()
     const status = await read(ClusterStatusReply, call)
     endpoints.identify((await call).endpoint, status.members)
+    const offline = status.members.filter(({ online }) => !online).map(({ name }) => name)
+    if (status.cluster?.quorate) endpoints.noteOutsideQuorum(offline)
     return status
   }
 

@@ -50,6 +50,8 @@ export class KnownNodesFile {
 
 /** The names, addresses and certificates of the nodes of one cluster, shared by all its clients in a process. */
 export class KnownNodes {
+  /** The nodes that a node with quorum has last called offline. One that still answers cannot reach the others. */
+  outsideQuorum: { names: readonly string[]; untilMs: number } = { names: [], untilMs: 0 }
   readonly #file: KnownNodesFile | undefined
   /** Origin → name of the node that answers there. */
   readonly #names = new Map<string, string>()

@@ -36,7 +36,7 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
   async function findNodeWithoutQuorum(): Promise<string[]> {
     const first = await proxmox.clusterStatus()
     if (first.cluster?.quorate !== false) return []
-    const here = first.members.filter(({ local }) => local).map(({ name }) => name)
+    const here = first.members.filter(({ local, online }) => local || online).map(({ name }) => name)
     const second = await proxmox.clusterStatus({ avoid: here })
     return second.cluster?.quorate ? here : []
   }

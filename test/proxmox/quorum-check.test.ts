@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createProxmox } from '../../src/proxmox/client.ts'
+import { KnownNodes } from '../../src/proxmox/known-nodes.ts'
 import { withQuorumCheck } from '../../src/proxmox/quorum-check.ts'
 import { cutNetwork, healNetwork } from '../../src/simulator/power.ts'
 import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
@@ -11,11 +12,12 @@ beforeAll(async () => {
 afterAll(() => sim.close())
 
 const node = (name: string) => sim.cluster.nodes.find((one) => one.name === name)!
-function reader() {
+function reader(nodes = new KnownNodes()) {
   const client = createProxmox({
     cluster: 'lab',
     endpoints: sim.endpoints,
     auth: { token: sim.readToken },
+    nodes,
     tls: { ca: sim.ca },
   })
   let at = 0
@@ -46,4 +48,16 @@ test('a node that is cut off is not asked for the cluster; where none has quorum
   expect((await proxmox.clusterStatus()).cluster?.quorate).toBe(false)
   for (const name of ['pve1', 'pve2']) healNetwork(sim.cluster, node(name))
   await client.close()
+})
+
+test('a job reaches a healthy node although the node that its client used last is cut off', async () => {
+  await sim.cluster.clock.advance(60)
+  const nodes = new KnownNodes()
+  const [planner, job] = [reader(nodes), reader(nodes)]
+  await job.client.hostStatus('pve3')
+  cutNetwork(sim.cluster, node('pve1'))
+  await sim.cluster.clock.advance(10)
+  await planner.proxmox.resources()
+  expect((await job.client.hostStatus('pve3')).uptime).toBeGreaterThan(0)
+  await Promise.all([planner.client.close(), job.client.close()])
 })
