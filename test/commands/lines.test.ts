@@ -33,7 +33,7 @@ test('a line that does not exist is found, wherever it stands', () => {
 
 const shellTools = [
   String.raw`pve(?:sh|sm|um|cm|sr|am|node|ceph)|proxmox-[\w-]+|ha-manager|vzdump|qm|qmrestore|pct|\{tool\}|(?<!/pve )ceph(?! (?:status|plan|setup|osd replace))`,
-  'systemctl|journalctl|chronyc|ifreload|apt|zpool|zfs|pvs|vgs|lvs|ssh|scp|ping|nc|ip|ls|mv|rm|nano|echo|curl',
+  '/usr/bin/ceph|systemctl|journalctl|chronyc|ifreload|apt|zpool|zfs|pvs|vgs|lvs|ssh|scp|ping|nc|ip|ls|mv|rm|nano|echo|curl',
 ].join('|')
 const leavesChat = new RegExp(
   `(?:^|[\\s\`"(])(?:${shellTools})(?: +[-a-z{/'#]|\\(1\\))|web interface|interfaz web|(?:Datacenter|System|Updates) →`,
@@ -45,6 +45,11 @@ const explains =
 /** Next steps that cannot be a command, by the reason: `NAME` of a text, `PATH NAME`, or `PATH` for all its texts. */
 const outsideOfChat: Record<string, string[]> = {
   'no API lowers the expected votes or takes a guest from a dead node': ['workers/cluster-expect.ts', 'moveConfigLine'],
+  'Quorum has no command for the flags, settings and health details of Ceph': [
+    'src/ceph/noout.ts left',
+    'src/ceph/check-texts.ts next',
+    'src/ceph/status-texts.ts unnamed',
+  ],
   'Quorum does not manage CephFS': ['src/ceph/refusals-en.ts pve-ceph-fs-', 'src/ceph/refusals-es.ts pve-ceph-fs-'],
   "Proxmox's own messages are no next steps": ['src/proxmox/known-ceph-errors.ts'],
   'no API unlocks a container': ['container-lock', 'src/health/checks/locks.ts'],
@@ -93,6 +98,17 @@ const outsideOfChat: Record<string, string[]> = {
     'node-without-api',
     'workers/cluster-join.ts taskFailed',
   ],
+  'no token installs Ceph, wipes a disk, or creates or destroys an OSD': [
+    'installLine',
+    'wipeLine',
+    'createOsdLine',
+    'destroyOsdLine',
+  ],
+  'these name a step of a Ceph job, and are no next steps': [
+    'src/ceph/setup/services.ts',
+    'src/ceph/replace/steps.ts action',
+  ],
+  'the token has no Sys.Syslog to read the journal of a monitor': ['ceph-monitor-outside'],
   'the token does not reach a backup server': ['no-datastore', 'storage-fingerprint'],
   'a certificate cannot be checked over the connection that is in doubt': [
     'certificate',

@@ -73,12 +73,23 @@ const rooms: Record<string, string[]> = {
     'src/guests/new-guest',
     'src/guests/provision',
   ],
+  'commands/ceph/osd/replace': ['src/ceph/replace/safety'],
+  'workers/ceph-setup': ['src/updates/install-packages'],
+  'commands/class/cut': ['src/classroom/teaching', 'src/classroom/switch-command'],
+  'commands/class/restore': ['src/classroom/teaching', 'src/classroom/switch-command'],
+  'commands/class/export': ['src/classroom/teaching'],
+  'commands/class/progress': ['src/classroom/teaching'],
+  'commands/class/remove': ['src/classroom/teaching'],
   'commands/vm/set': ['src/guests/settings'],
+  'workers/node-power': ['src/ceph/loss'],
+  'commands/node/reboot': ['src/ceph/loss'],
+  'commands/node/shutdown': ['src/ceph/loss'],
   'workers/cluster-join': ['src/hosts/joined-node', 'src/hosts/start-join'],
   'workers/vm-clone': ['src/guests/clone-guest'],
   'workers/drill': readdirSync(`${root}src/drills`)
     .filter((file) => file.endsWith('.ts'))
-    .map((file) => `src/drills/${file.replace(/\.ts$/, '')}`),
+    .map((file) => `src/drills/${file.replace(/\.ts$/, '')}`)
+    .concat('src/ceph/loss'),
 }
 
 describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({ name, text }) => {
@@ -140,6 +151,8 @@ describe.each(commands)('$path', ({ path, command }) => {
   })
 
   test('needs a role for what is more than reading, and a cluster for what can endanger one', () => {
+    // Teachers hold no role of the installation, and reach only simulated clusters.
+    if (command.text.en.refusals?.['not-a-teacher']) return expect(command.cluster).toBe(false)
     expect(command.cluster === false && ['endangers', 'destroys'].includes(command.risk)).toBe(false)
     if (command.risk !== 'reads') expect(command.role).not.toBe('anyone')
   })

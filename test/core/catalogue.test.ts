@@ -110,7 +110,7 @@ describe('find', () => {
   })
 
   test('nothing is suggested that risks more than the closest command', () => {
-    expect(find('vm re web1')).toMatchObject({ near: ['vm resume'] })
+    expect(find('vm re web1')).toMatchObject({ near: ['vm replicate', 'vm resume'] })
     expect(find('vm sto web1')).toMatchObject({ near: ['vm stop'] })
   })
 
