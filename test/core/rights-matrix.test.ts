@@ -365,6 +365,7 @@ describe('the web chat', () => {
       sessions: {
         look: async () => 'gone',
         redeem: async () => 'gone',
+        open: () => Promise.reject(new Error('nobody joins by PIN here')),
         who: async (cookie) => (cookie === 'good' ? session : undefined),
         end: async () => {},
       },

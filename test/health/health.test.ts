@@ -319,7 +319,7 @@ test.each([
   ['7:30 pm', '30 19 * * *'],
   ['daily 08:00', '0 8 * * *'],
   ['de lunes a viernes a las 8am', '0 8 * * mon-fri'],
-  ['cada lunes 08:00', expect.stringMatching(/^0 8 \* \* (?:1|mon)$/)],
+  ['cada lunes 08:00', '0 8 * * mon'],
   ['25:00', undefined],
   ['* * * * *', undefined],
   ['someday 08:00', undefined],

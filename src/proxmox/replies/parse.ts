@@ -19,10 +19,14 @@ export function parseReply<T>(schema: z.ZodType<T>, reply: Reply, data: unknown 
  */
 function removeNulls(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) {
+    for (const item of value) removeNulls(item)
+    return value
+  }
   const fields = value as Record<string, unknown>
-  for (const [key, inner] of Object.entries(fields)) {
-    if (inner === null && !Array.isArray(value)) delete fields[key]
-    else removeNulls(inner)
+  for (const key in fields) {
+    if (fields[key] === null) delete fields[key]
+    else removeNulls(fields[key])
   }
   return value
 }
@@ -98,7 +102,9 @@ export function listsOf<T extends object>(schemas: { [K in keyof T]: z.ZodType<T
 
 /** Leaves out the keys that are undefined. */
 export function present<T extends object>(row: T): Present<T> {
-  return Object.fromEntries(Object.entries(row).filter(([, value]) => value !== undefined)) as Present<T>
+  const defined: Record<string, unknown> = {}
+  for (const key in row) if (row[key] !== undefined) defined[key] = row[key]
+  return defined as Present<T>
 }
 
 type Present<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
