@@ -6,6 +6,7 @@ import { findBlueprint, shortName } from './describe.ts'
 import { downloadSteps } from './downloads.ts'
 import { guestSteps } from './guests.ts'
 import { haSteps } from './ha.ts'
+import { respellNodes } from './node-names.ts'
 import { type Section, sectionOf, sections } from './step.ts'
 import { storageSteps } from './storages.ts'
 
@@ -19,9 +20,11 @@ type Context = PlanContext<{ file: string; until?: Section | undefined }, Comman
 export async function planBlueprint({ args, proxmox, cluster, services, asker, signal }: Omit<Context, 'say'>) {
   const words = services.words[asker.language]
   const file = shortName(args.file)
-  const blueprint = await findBlueprint(services.blueprints, file, words)
-  const current = await readClusterFacts(proxmox, blueprint, signal)
+  const written = await findBlueprint(services.blueprints, file, words)
+  const { members } = await proxmox.clusterStatus({ signal })
   const hosts = services.hosts.map(({ name }) => name)
+  const blueprint = respellNodes(written, [...members.map(({ name }) => name), ...hosts])
+  const current = await readClusterFacts(proxmox, blueprint, signal)
   const hasRootWorker = (): Promise<boolean> => services.hasRootWorker(cluster)
   const all = [
     ...clusterSteps(blueprint, current, hosts),
