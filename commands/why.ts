@@ -9,7 +9,13 @@ import { formatDuration } from '../src/core/time.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { findManaged, type HaSite, numberOf, readHa, sidOf } from '../src/guests/ha-state.ts'
 import { describeOutlook, outlookFields } from '../src/ha/outlook.ts'
-import { isTiedIn, outlookCluster, outlookGuest, outlookGuestsOfNode, outlookNode } from '../src/ha/outlook-facts.ts'
+import {
+  outlookCluster,
+  outlookGuest,
+  outlookGuestsOfNode,
+  outlookNode,
+  startChancesIn,
+} from '../src/ha/outlook-facts.ts'
 import { whyOf } from '../src/ha/why.ts'
 import { type ReasonCode, readWhyFacts, type WhyFacts } from '../src/ha/why-facts.ts'
 import type { Incident } from '../src/incidents/incidents.ts'
@@ -170,10 +176,10 @@ function explainGuest(
   const also = others.map((one) => ({ name: say('also'), value: one.text }))
   if (!guest) return { title, state: 'failed', text, fields: also }
   const node = outlookNode(site, guest.node)
-  const isTied = isTiedIn(incidents, facts.sid)
+  const startChances = startChancesIn(incidents, facts.sid)
   const outlookOf = (state: typeof node, running?: boolean) =>
     describeOutlook(
-      { node: state, guests: [{ ...outlookGuest(site, guest, running), isTied }], ...outlookCluster(site) },
+      { node: state, guests: [{ ...outlookGuest(site, guest, running), ...startChances }], ...outlookCluster(site) },
       reader,
     )
   const status = facts.guest?.status

@@ -5,7 +5,13 @@ import type { SiteLook } from '../guests/prediction.ts'
 import type { ShutdownPolicy } from '../proxmox/port.ts'
 import { type Affinities, affinitiesOf } from './affinity.ts'
 import { type Qdevice, qdeviceOf } from './quorum.ts'
-import { findOfflineOnlyDevices, findStartBlockers, replicasOf, type StartBlocker } from './start-blockers.ts'
+import {
+  blockersAfterCopy,
+  findOfflineOnlyDevices,
+  findStartBlockers,
+  replicasOf,
+  type StartBlocker,
+} from './start-blockers.ts'
 import type { Replica } from './start-facts.ts'
 
 /** A guest and what limits the nodes it can run on. */
@@ -23,6 +29,8 @@ export interface ModelGuest {
   listens?: boolean
   /** What prevents a start on other nodes: on those in `nodes`, or on all if that is empty. */
   startBlockers: readonly StartBlocker[]
+  /** The start blockers that remain when its local disks are copied. Default: all. */
+  migrationBlockers?: readonly StartBlocker[]
   /** The copies of its local disks on other nodes. */
   replicas?: readonly Replica[]
   /** The keys of the devices that prevent a live migration. */
@@ -99,12 +107,14 @@ export function modelGuest(guest: HaSite['guests'][number], site: SiteLook): Mod
     return { ...common, onBoot: false, startBlockers: [{ code: 'ha-start-unknown', values }] }
   }
   const nodes = site.ha.nodes.map(({ name }) => name)
+  const startBlockers = findStartBlockers(guest, config, site, nodes)
   return {
     ...common,
     onBoot: parseConfig(config).startsOnBoot,
     drives: storagesInUse(config),
     listens: hasAgent({ guest, config }),
-    startBlockers: findStartBlockers(guest, config, site, nodes),
+    startBlockers,
+    migrationBlockers: blockersAfterCopy(startBlockers, site),
     replicas: replicasOf(guest.vmid, config, site),
     offlineOnlyDevices: findOfflineOnlyDevices(config, site),
   }

@@ -20,6 +20,8 @@ export const impactEn = {
     'after-failed-start': 'HA tries {first} first, where it cannot start, then {to}.',
     migrates: '{node} migrates it before it shuts down.',
     relocates: 'Containers do not migrate live: it is stopped, then started on {to}.',
+    'copies-disk':
+      'HA first copies its {key} on {storage} to {to}. Snapshots or a lack of space can prevent that, and then {node} does not shut down. To move it beforehand: node drain {node} local:true',
     'restarts-if-quick': 'If {node} is back within 60 s, it starts there. Otherwise HA recovers it on {to}.',
     frozen: 'HA does not recover it (policy {policy}). It starts when {node} is back.',
     'not-ha': 'Not managed by HA. To change that: ha add {guest}',

@@ -20,6 +20,8 @@ export const impactEs: Same<typeof impactEn> = {
     'after-failed-start': 'HA prueba primero {first}, donde no se puede iniciar, y luego {to}.',
     migrates: '{node} la migra antes de apagarse.',
     relocates: 'Los contenedores no migran en caliente: se detiene y luego se inicia en {to}.',
+    'copies-disk':
+      'HA primero copia a {to} su {key}, que está en {storage}. Los snapshots o la falta de espacio pueden impedirlo, y entonces {node} no se apaga. Para migrar antes: node drain {node} local:true',
     'restarts-if-quick': 'Si {node} vuelve en menos de 60 s, se inicia ahí. Si no, HA la recupera en {to}.',
     frozen: 'HA no la recupera (política {policy}). Se inicia cuando vuelva {node}.',
     'not-ha': 'No tiene HA. Para cambiarlo: ha add {guest}',

@@ -27,6 +27,8 @@ export const outlookEn = {
   },
   forecasts: {
     restarts: 'HA restarts {guests} on {target} {when}.',
+    mayRestart:
+      'HA tries to restart {guests} on {target} {when}. Quorum could not verify that another node has the necessary disks and devices.',
     overdue: 'HA should have restarted {guests} on another node by now.',
     starts: 'HA starts {guests} on {node} within a minute.',
     startsAfterFailure: 'HA starts {guests} within 3 minutes.',

@@ -29,6 +29,8 @@ export const outlookEs: Same<typeof outlookEn> = {
   },
   forecasts: {
     restarts: 'HA reinicia {guests} en {target} {when}.',
+    mayRestart:
+      'HA intenta reiniciar {guests} en {target} {when}. Quorum no pudo verificar que otro nodo tenga los discos y dispositivos necesarios.',
     overdue: 'HA ya debería haber reiniciado {guests} en otro nodo.',
     starts: 'HA inicia {guests} en {node} en menos de un minuto.',
     startsAfterFailure: 'HA inicia {guests} en menos de 3 minutos.',

@@ -80,10 +80,18 @@ export function outlookGuestsOfNode(site: HaSite, node: OutlookNode, incidents: 
     .map(({ isListed, ...guest }) => ({
       ...guest,
       name: names.get(guest.guest) ?? guest.name,
-      isTied: isTiedIn(incidents, guest.guest),
+      ...startChancesIn(incidents, guest.guest),
     }))
 }
 
 /** Only an incident knows this of a guest on a failed node, whose configuration cannot be read. */
-export const isTiedIn = (incidents: readonly Incident[], sid: string): boolean =>
-  incidents.some(({ affected }) => affected.some(({ guest, isTied }) => guest === sid && isTied))
+export function startChancesIn(
+  incidents: readonly Incident[],
+  sid: string,
+): Pick<OutlookGuest, 'isTied' | 'isStartUnverified'> {
+  const records = incidents.flatMap(({ affected }) => affected).filter(({ guest }) => guest === sid)
+  return {
+    isTied: records.some(({ isTied }) => isTied),
+    isStartUnverified: records.some(({ isStartUnverified }) => isStartUnverified),
+  }
+}

@@ -31,6 +31,8 @@ export interface OutlookGuest {
   target?: string
   /** No other node can start it: a disk, a CD image or a device exists only on this node. */
   isTied?: boolean | undefined
+  /** Whether another node can start it could not be checked before its node failed. */
+  isStartUnverified?: boolean | undefined
 }
 
 export interface OutlookFacts {
@@ -164,7 +166,8 @@ function forecastOf(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: Outl
   if (isOnline) return node.isBack ? 'startsAfterFailure' : 'starts'
   if (haState === 'recovery') return 'noTarget'
   if (guest.isTied) return 'tied'
-  return secondsToRecovery(node).to > 0 ? 'restarts' : 'overdue'
+  if (secondsToRecovery(node).to === 0) return 'overdue'
+  return guest.isStartUnverified ? 'mayRestart' : 'restarts'
 }
 
 /** What is left of the recovery; a node that is being fenced has been offline for a minute at least. */

@@ -77,21 +77,22 @@ function predictPlacement(
   failure: Failure,
   action: ShutdownAction,
 ): Result {
-  const { sid, startBlockers } = guest
+  const { sid, startBlockers, migrationBlockers = startBlockers } = guest
+  const blockers = action === 'migrate' ? migrationBlockers : startBlockers
   const tried: string[] = []
   const choose = () => chooseNode({ ...failure, sid, affinities: model.affinities, tried })
   const first = choose()
   if (first === undefined) return predictWithoutTarget(model, sid, failure)
   const mostTries = action === 'recover' ? 1 + managed.maxRelocate : 1
   let to: string | undefined = first
-  while (to !== undefined && findBlocker(startBlockers, to)) {
-    const { code, values } = findBlocker(startBlockers, to)!
+  while (to !== undefined && findBlocker(blockers, to)) {
+    const { code, values } = findBlocker(blockers, to)!
     if (code === 'ha-start-unknown') return { outcome: 'unknown', code: 'start-unknown', values: { ...values, to } }
     tried.push(to)
     to = tried.length < mostTries ? choose() : undefined
   }
   if (to === undefined) {
-    const { code, values } = findBlocker(startBlockers, first)!
+    const { code, values } = findBlocker(blockers, first)!
     const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
     return {
       outcome: 'down',
@@ -110,6 +111,8 @@ function predictPlacement(
     const [key] = guest.offlineOnlyDevices ?? []
     if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key, to }, to }
     const how = sid.startsWith('ct:') ? 'relocates' : 'migrates'
+    const localDisk = findBlocker(startBlockers, to)
+    if (localDisk) return { outcome: how, code: 'copies-disk', values: { ...localDisk.values, to }, ...target }
     return { outcome: how, code: how, values: { to }, ...target }
   }
   const replica = guest.replicas?.find(({ node }) => node === to)
@@ -161,7 +164,9 @@ const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
 
 /** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
 export const isBlockedByHardware = ({ code }: Pick<Prediction, 'code'>): boolean =>
-  code === 'mapped-live' || (code !== 'in-error' && Object.values(codeOfBlocker).includes(code))
+  code === 'mapped-live' ||
+  code === 'copies-disk' ||
+  (code !== 'in-error' && Object.values(codeOfBlocker).includes(code))
 
 /** The node to which HA moves the guest back (failback) when the failed node has returned. */
 function findHome({ affinities }: ClusterModel, sid: string, at: string, failure: Failure): string | undefined {

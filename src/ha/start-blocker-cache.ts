@@ -33,6 +33,15 @@ export class StartBlockerCache {
     return certain.length > 0 && entry.otherNodes.every((other) => findBlocker(certain, other))
   }
 
+  /** Whether nothing shows that the guest can start on another node than this one, for instance because it was never read. */
+  isStartUnverified(sid: string, node: string): boolean {
+    const entry = this.#entries.get(sid)
+    if (!entry) return true
+    // A guest that has moved since it was read may have taken its local disks along.
+    if (entry.node !== node) return entry.blockers.length > 0
+    return entry.otherNodes.every((other) => findBlocker(entry.blockers, other))
+  }
+
   /** Reads the guests that are new or have moved, then those that were read longest ago. */
   async refresh(nowMs: number, signal: AbortSignal): Promise<void> {
     const { guests, nodes } = await this.#proxmox.resources({ signal })

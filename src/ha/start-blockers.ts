@@ -67,6 +67,16 @@ export function findStartBlockers(
   return blockers
 }
 
+/** What is left of the blockers when HA migrates the guest: it copies a local disk to any node that has its storage. */
+export function blockersAfterCopy(blockers: readonly StartBlocker[], facts: StartFacts): StartBlocker[] {
+  return blockers.flatMap((blocker): StartBlocker[] => {
+    const { code, values } = blocker
+    if (code !== 'ha-local-disk' && code !== 'ha-no-replica') return [blocker]
+    const lacking = values.nodes.split(', ').filter((node) => !hasStorage(node, values.storage, facts))
+    return lacking.length === 0 ? [] : [{ code: 'ha-storage', values: { ...values, nodes: lacking.join(', ') } }]
+  })
+}
+
 function judgeDrive(drive: Drive, vmid: number, node: string, facts: StartFacts): BlockerCode | undefined {
   switch (drive.kind) {
     case 'unused':

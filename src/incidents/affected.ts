@@ -19,6 +19,8 @@ export interface ObservedGuest {
   isUnreachable?: boolean
   /** HA cannot start it on another node. */
   isTied?: boolean | undefined
+  /** Whether another node can start it could not be checked before its node failed. */
+  isStartUnverified?: boolean | undefined
   /** It was running before the events that are being applied. */
   ranBefore?: boolean
   /** Milliseconds, Proxmox's clock: when somebody stopped it, if a recent task says so. */
@@ -44,12 +46,12 @@ export function addGuests(
 ): Incident {
   const affected = new Map(incident.affected.map((one) => [one.guest, one]))
   for (const seen of guests) {
-    const { guest, name, node, haState, isTied } = seen
+    const { guest, name, node, haState, isTied, isStartUnverified } = seen
     const known = affected.get(guest)
     const hasRun = seen.running || seen.ranBefore || known?.state === 'running'
     if (!hasRun || isStoppedByHa(seen)) continue
     const before: Affected = known && !known.isDeleted ? known : { guest, name, state: 'running', from: node }
-    affected.set(guest, update({ ...before, node, haState, isTied }, seen))
+    affected.set(guest, update({ ...before, node, haState, isTied, isStartUnverified }, seen))
   }
   return { ...incident, affected: [...affected.values()] }
 }

@@ -125,7 +125,10 @@ export class IncidentUpdater {
     const reading = await this.#observer.readFor(events, await this.#recent())
     // Reading takes a moment, in which people may have changed an incident.
     const before = await this.#recent()
-    for (const seen of reading.guests ?? []) seen.isTied = startBlockers?.isTied(seen.guest, seen.node)
+    for (const seen of reading.guests ?? []) {
+      seen.isTied = startBlockers?.isTied(seen.guest, seen.node)
+      seen.isStartUnverified = startBlockers?.isStartUnverified(seen.guest, seen.node)
+    }
     const context = { ...reading, severities, windows: await windows(), makeId, now: this.#options.incidentNow() }
     const after = this.#applyToIntact(before, events, context)
     // After a lost position, events are read again whose incidents ended long ago: these are not new.

@@ -60,6 +60,8 @@ export interface Affected {
   downSince?: string | undefined
   /** When its node failed, it was known that HA cannot start it on another one. */
   isTied?: boolean | undefined
+  /** Whether another node can start it could not be checked before its node failed. */
+  isStartUnverified?: boolean | undefined
   /** It no longer exists. A guest that has its VMID now is another one. */
   isDeleted?: true | undefined
   /** Its node answers and shows it as stopped. */

@@ -1,9 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
+import { describeOutlook } from '../../src/ha/outlook.ts'
 import { StartBlockerCache } from '../../src/ha/start-blocker-cache.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import { connect } from '../../src/store/redis.ts'
 import { openOddStage } from '../commands/odd-stage.ts'
+import { words } from '../commands/stage.ts'
 import { Crew, until } from '../crew.ts'
 import { fieldOf } from '../guests/installation.ts'
 
@@ -21,6 +23,33 @@ test('which guests can start nowhere else is still known after their node has fa
   await cache.refresh(Date.now() + 1_200_000, signal)
   const guests = ['vm:300', 'vm:302', 'ct:303', 'vm:304', 'ct:305', 'vm:308', 'vm:316']
   expect(guests.filter((sid) => cache.isTied(sid, 'pve1'))).toEqual(['vm:308', 'vm:316'])
+})
+
+test('a restart is only promised once the configuration of the guest has been read', async ({ signal }) => {
+  const stage = await openOddStage()
+  onTestFinished(() => stage.close())
+  const cache = new StartBlockerCache(stage.proxmox)
+  const forecast = () => {
+    const guests = [
+      { guest: 'vm:300', haState: 'started', isStartUnverified: cache.isStartUnverified('vm:300', 'pve1') },
+    ]
+    return describeOutlook(
+      { node: { name: 'pve1', state: 'offline' }, guests, hasQuorum: true },
+      { words: words.en, language: 'en' },
+    ).next
+  }
+  expect(forecast()).toMatch(/^HA tries to restart vm:300.*could not verify/)
+  await cache.refresh(Date.now(), signal)
+  expect(forecast()).toMatch(/^HA restarts vm:300/)
+})
+
+test('a local disk keeps a guest down after a power loss, but a migration copies it', async () => {
+  const stage = await openOddStage()
+  onTestFinished(() => stage.close())
+  const rowOf = async (line: string) =>
+    (await stage.say(line)).table?.rows.find(([guest]) => guest?.includes('vm:302'))?.join()
+  expect(await rowOf('impact pve1 kind:power')).toContain('stays down')
+  expect(await rowOf('impact pve1 kind:migrate')).toMatch(/migrates live.*copies its scsi.*node drain pve1 local:true/)
 })
 
 test('the card of a failed node promises a restart only for the guest that can start elsewhere', async () => {
