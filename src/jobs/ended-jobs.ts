@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs'
 import { appendFile, mkdir, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { eventLivesMs } from '../messaging/inbox.ts'
@@ -76,6 +77,8 @@ export class EndedJobs {
 const dayOf = (ms: number) => new Date(ms).toISOString().slice(0, 10)
 
 async function textFrom(path: string, position: number): Promise<string> {
+  // Every request of the web chat asks, and mostly nothing was added. This costs far less than opening the file.
+  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) <= position) return ''
   const file = await open(path, 'r').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined
     throw error

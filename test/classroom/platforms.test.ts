@@ -73,9 +73,11 @@ test('Discord: a lesson in direct messages, while the channel stays real', async
   await discord.slash('learn start', {}, inChannel)
   await discord.until(() => discord.calls('create_dm').some(({ outcome }) => outcome === 'ok'))
   const lesson = await card(/Why converge/)
+  await discord.slash('learn speed', { speed: 50 }, direct)
+  // Its answer shows that the cluster of the lesson is ready.
+  await card(/✅.*50/)
   expect((await discord.autocomplete('vm start', { guest: 'db' }, 'guest', direct)).choices).toHaveLength(1)
   expect((await discord.autocomplete('vm start', { guest: 'db' }, 'guest', inChannel)).choices).toEqual([])
-  await discord.slash('learn speed', { speed: 50 }, direct)
   await discord.slash('vm start', { guest: 'db1' }, direct)
   await discord.slash('vm migrate', { guest: 'web1', node: 'pve2' }, direct)
   await Promise.all([card(/✅.*VM.*db1/), card(/✅.*VM.*web1/)])
