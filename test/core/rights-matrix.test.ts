@@ -70,6 +70,7 @@ function house() {
     health: new Proxy({ now: Date.now } as HealthStore, {
       get: (own, name) => own[name as keyof HealthStore] ?? touch,
     }),
+    student: undefined as never,
     installs: { url: undefined, list: () => [], open: async () => {}, close: async () => {} } as never,
     catalogue,
     access: new Access(grants, people, { groupsOf: async () => [] }),
@@ -120,7 +121,7 @@ function house() {
   }
   // Whatever else the house has: to have got there is to have passed.
   const rest = new Proxy(touch, { get: () => touch })
-  const ports = new Proxy(known, { get: (own, name) => own[name as keyof DispatchServices] ?? rest })
+  const ports = new Proxy(known, { get: (own, name) => (name in own ? own[name as keyof DispatchServices] : rest) })
   const dispatch = new Dispatch(ports as DispatchServices)
   let events = 0
   async function say(identity: Identity, text: string, more: Partial<TypedLine> = {}) {
