@@ -1,9 +1,8 @@
 import { fill, type Language } from '../core/language.ts'
 import type { Field, State } from '../core/message.ts'
-import type { CallOptions } from '../proxmox/port.ts'
 import type { CephCheck } from '../proxmox/replies/ceph-status.ts'
 import { checkTexts } from './check-texts.ts'
-import { type CephReader, type CephReading, readCeph } from './read.ts'
+import type { CephReading } from './read.ts'
 import { redundancyOf } from './redundancy.ts'
 import { statusTexts } from './status-texts.ts'
 
@@ -18,12 +17,6 @@ export interface CephProblem {
 /** Ceph only warns of these, although guests hang. */
 const criticalCodes = ['PG_AVAILABILITY', 'POOL_FULL']
 const mostNames = 8
-
-export const readCephProblems = async (
-  proxmox: CephReader,
-  language: Language,
-  options: CallOptions = {},
-): Promise<CephProblem[]> => listProblems(await readCeph(proxmox, options), language)
 
 /** What is wrong with Ceph in words, the critical problems first. Checks that a person has muted are left out. */
 export function listProblems(reading: CephReading, language: Language): CephProblem[] {
