@@ -55,11 +55,14 @@ export function findGroup(groups: readonly Group[], given: string): Group | unde
   return groups.find(({ name }) => name === given) ?? groups.find(({ name }) => name === `ha-group-${given}`)
 }
 
-/** @throws Refused `ha-no-group` */
+/** Capitals matter only between groups that differ in nothing else. @throws Refused `ha-no-group` */
 export function requireGroup(groups: readonly Group[], given: string): Group {
   const group = findGroup(groups, given)
-  if (!group) throw new Refused('ha-no-group', { group: given })
-  return group
+  if (group) return group
+  const spellings = [given.toLowerCase(), `ha-group-${given.toLowerCase()}`]
+  const [match, ...others] = groups.filter(({ name }) => spellings.includes(name.toLowerCase()))
+  if (!match || others.length > 0) throw new Refused('ha-no-group', { group: given })
+  return match
 }
 
 /**
