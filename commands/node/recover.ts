@@ -5,7 +5,7 @@ import { findAnyNode } from '../../src/core/find.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { readHa } from '../../src/guests/ha-state.ts'
-import { findStrandedGuests } from '../../src/hosts/dead-nodes.ts'
+import { findAnswering, findStrandedGuests } from '../../src/hosts/dead-nodes.ts'
 
 /** Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself. */
 export default defineCommand({
@@ -22,6 +22,9 @@ export default defineCommand({
       words: {
         title: 'If node {node} stays down',
         online: 'Node {node} is not offline: nothing to recover',
+        network: 'Repair the network first',
+        networkText:
+          '{node} still answers Quorum: it is cut off from the cluster, not dead. Check its cable, the switch and the corosync service. Go on only if that fails.',
         off: 'Make sure that it is off',
         offText:
           'Unplug the power of {nodes}. A node that is only cut off still writes to the disks of its guests, and a second copy of a guest destroys its data.',
@@ -45,6 +48,9 @@ export default defineCommand({
       words: {
         title: 'Si el nodo {node} no vuelve',
         online: 'El nodo {node} no está fuera de línea: nada que recuperar',
+        network: 'Primero repara la red',
+        networkText:
+          '{node} todavía responde a Quorum: está encendido, pero separado del clúster. Revisa su cable, el switch y el servicio corosync. Sigue solo si eso no funciona.',
         off: 'Asegúrate de que está apagado',
         offText:
           'Desconecta la energía de {nodes}. Un nodo que solo perdió la red sigue escribiendo en los discos de sus guests, y una segunda copia de un guest destruye sus datos.',
@@ -74,17 +80,22 @@ export default defineCommand({
     const offline = status.members.filter((member) => !member.online).map(({ name }) => name)
     const strandedCount = findStrandedGuests(site, node).length
     const managedCount = site.guests.filter((guest) => guest.node === node).length - strandedCount
-    const steps = [{ name: say('off'), value: say('offText', { nodes: isQuorate ? node : offline.sort().join(', ') }) }]
+    const missing = isQuorate ? [node] : offline.sort()
+    const answering = await findAnswering(proxmox, missing, signal)
+    const steps = [{ name: say('off'), value: say('offText', { nodes: missing.join(', ') }) }]
+    if (answering) steps.unshift({ name: say('network'), value: say('networkText', { node: answering }) })
     if (!isQuorate) steps.push({ name: say('quorum'), value: say('quorumText') })
     if (managedCount > 0) steps.push({ name: say('ha'), value: say('haText', { node, count: managedCount }) })
     if (strandedCount > 0) steps.push({ name: say('guests'), value: say('guestsText', { node, count: strandedCount }) })
     steps.push({ name: say('remove'), value: say('removeText', { node }) })
     const rescue = strandedCount > 0 ? [commandButton(`node rescue ${node}`, say('guests'))] : []
+    const nextSteps = isQuorate ? rescue : [commandButton('cluster expect', say('quorum'))]
     return answer({
       title: say('title', { node }),
       state: 'warning',
       fields: steps.map(({ name, value }, i) => ({ name: `${i + 1}. ${name}`, value })),
-      actions: isQuorate ? rescue : [commandButton('cluster expect', say('quorum'))],
+      // Both commands refuse while a missing node answers.
+      actions: answering ? [] : nextSteps,
     })
   },
 })

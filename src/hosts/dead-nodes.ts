@@ -8,6 +8,16 @@ export const pasteTimes = { everyMs: 2000, withinMs: 15 * 60_000 }
 
 const answerTimeoutMs = 2000
 
+/** The first of these nodes that answers Quorum directly. */
+export async function findAnswering(
+  proxmox: Proxmox,
+  nodes: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const answering = await proxmox.reachableNodes({ signal, timeoutMs: answerTimeoutMs })
+  return nodes.find((name) => answering.includes(name))
+}
+
 /**
  * A node that its cluster calls offline may only be cut off from the others, and still run its guests.
  * @throws Refused `node-still-answers` if one of the nodes answers Quorum directly
@@ -17,8 +27,7 @@ export async function refuseIfAnswering(
   nodes: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const answering = await proxmox.reachableNodes({ signal, timeoutMs: answerTimeoutMs })
-  const node = nodes.find((name) => answering.includes(name))
+  const node = await findAnswering(proxmox, nodes, signal)
   if (node !== undefined) throw new Refused('node-still-answers', { node })
 }
 

@@ -163,7 +163,7 @@ export const hostsEn = {
     'local-disk': '{key} is on local storage. To copy it too: node drain {node} local:true',
     cdrom: 'its CD-ROM {key} is not available on other nodes. First: vm cdrom {guest} eject',
     storage: '{key} is on a storage that other nodes do not have',
-    'host-file': '{key} is a file on this node',
+    'host-file': '{key} is a folder, file or disk of this node',
     passthrough: '{key} is a device of this node',
     snapshots: '{key} is on local storage and has snapshots, which cannot be copied. See: vm snapshots {guest}',
     cpu: 'its CPU type is host, and the other nodes lack features of this CPU',

@@ -146,7 +146,7 @@ export const hostsEs: typeof hostsEn = {
     'local-disk': '{key} está en almacenamiento local. Para copiarlo también: node drain {node} local:true',
     cdrom: 'su CD-ROM {key} no está disponible en otros nodos. Primero: vm cdrom {guest} eject',
     storage: '{key} está en un almacenamiento que otros nodos no tienen',
-    'host-file': '{key} es un archivo de este nodo',
+    'host-file': '{key} es una carpeta, un archivo o un disco de este nodo',
     passthrough: '{key} es un dispositivo de este nodo',
     snapshots:
       '{key} está en almacenamiento local y tiene snapshots, que no se pueden copiar. Mira: vm snapshots {guest}',

@@ -182,6 +182,9 @@ describe('hardware that stays dead', () => {
     ] as const) {
       Object.assign(node(name), { member: false, isolated: true })
       expect((await stage.say(line, 'admin')).error?.code).toBe('node-still-answers')
+      const { fields, actions = [] } = await stage.say('node recover pve3')
+      expect(fields?.[0]?.name).toBe('1. Repair the network first')
+      expect(actions).toEqual([])
     }
   })
 
