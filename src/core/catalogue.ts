@@ -119,6 +119,11 @@ export class Catalogue {
       if (found) {
         const { entry, language } = found
         const rest = translateArguments(tokens.slice(count), entry.command)
+        const last = rest.at(-1)
+        // The question mark of `why web1?` is no part of the name.
+        if (entry.command.risk === 'reads' && last && !last.endsQuoted && /^[\w.-]+\?$/.test(last.text)) {
+          rest[rest.length - 1] = { ...last, text: last.text.slice(0, -1) }
+        }
         return { entry, rest, ...(language === undefined ? {} : { language }) }
       }
     }
@@ -150,6 +155,8 @@ const shortcuts: ReadonlyMap<string, string> = new Map([
   ['acknowledge', 'incident ack'],
   ['reconocer', 'incidente ack'],
   ['incidents', 'incident list'],
+  ['drain', 'node drain'],
+  ['undrain', 'node undrain'],
   ['tasks', 'task list'],
   ['tareas', 'tarea list'],
   ['incidentes', 'incidente list'],

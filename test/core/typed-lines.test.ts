@@ -35,6 +35,8 @@ const forms = {
     'vm start web1 explain:0',
   ],
   'vm start web1 --explain': ['vm start web1 --explain.', 'vm start web1, explain: sí'],
+  'why web1': ['why web1?'],
+  'node undrain pve1': ['undrain pve1'],
   'vm start 100': ['vm start #100'],
   'vm create app memory:4G': [
     'vm create app memory: 4G',
