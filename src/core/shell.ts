@@ -22,7 +22,7 @@ export function fillHint(template: string, values: Values): string {
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   const quoted = Object.fromEntries(given.map(([key, value]) => [key, quoteForShell(String(value))]))
   return template
-    .split(/(`| {2,}# )/)
+    .split(/(`|(?<! ) {2,}# )/)
     .map((part) => fill(part, isShellLine(part) ? quoted : values))
     .join('')
 }

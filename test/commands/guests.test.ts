@@ -427,7 +427,15 @@ describe('what is shown', () => {
     expect((await stage.say('vm show web1', 'nobody')).error?.code).toBe('not-allowed')
     expect((await stage.say('whoami', 'nobody')).title).toBe('You are web:nobody')
     const help = await stage.say('help', 'nobody')
-    expect(help.table?.rows.map(([command]) => command)).toEqual(['glossary', 'hello', 'help', 'language', 'whoami'])
+    expect(help.table?.rows.map(([command]) => command)).toEqual([
+      'class',
+      'glossary',
+      'hello',
+      'help',
+      'language',
+      'learn',
+      'whoami',
+    ])
     expect(field(help, 'Requires the role operator')).toContain('vm create')
   })
 })

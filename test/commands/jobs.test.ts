@@ -84,7 +84,7 @@ test('the log is shown as it was written, and what is not there is said', async 
 test('cancel asks for the stop; --explain and a viewer do not', async () => {
   expect((await stage.say('job cancel abc123', 'viewer')).error?.code).toBe('not-allowed')
   const plan = await stage.say('job cancel abc123 --explain')
-  expect(plan.fields?.at(-2)?.value).toBe(`pvesh delete /nodes/pve1/tasks/${upid}`)
+  expect(plan.fields?.at(-2)?.value).toBe(`pvesh delete /nodes/pve1/tasks/'${upid}'`)
   expect(stage.jobs.asked).toEqual([])
   expect((await stage.say('job cancel abc123')).state).toBe('ok')
   expect(stage.jobs.asked).toEqual(['cancel j-abc123 by web:operator'])

@@ -134,12 +134,14 @@ describe('a private Redis', () => {
   })
 
   test('says what to install when there is no server', async () => {
-    await expect(start({ binary: join(dir, 'absent') })).rejects.toThrow('install one, or set REDIS_URL')
+    await expect(start({ binary: join(dir, 'absent') })).rejects.toThrow(
+      'install one (apt install redis-server, brew install redis), or set REDIS_URL',
+    )
   })
 })
 
 describe('the process that started it', () => {
-  const built = new URL('../../dist/src/jobs/private-redis.js', import.meta.url).href
+  const built = new URL('../../dist/src/store/private-redis.js', import.meta.url).href
 
   /** A process of its own, which needs the built file: Node 20 runs no TypeScript. */
   async function parent(then: string): Promise<{ child: ChildProcess; pid: number }> {
