@@ -94,7 +94,7 @@ export async function readUsers(
   const users = configs.flatMap(({ guest, config }) =>
     parseConfig(config)
       .drives.filter((drive) => drive.kind !== 'unused' && 'storage' in drive && drive.storage === section.storage)
-      .map(({ key, kind }) => userOf(guest, key, kind === 'cdrom')),
+      .map(({ key, kind }) => userOf(withConfiguredName(guest, config), key, kind === 'cdrom')),
   )
   return { users, unread: unread.filter(({ node }) => isAllowedOn(section, node)) }
 }
@@ -115,6 +115,11 @@ export function listByNode(guests: readonly Guest[]): string {
 function refuseUnread(unread: readonly Guest[], what: string): void {
   const [first] = unread
   if (first) throw new Refused('guests-unread', { what, guests: listByNode(unread), node: first.node })
+}
+
+/** The guest list lags behind the configuration, so it calls a new guest "VM 100". */
+function withConfiguredName(guest: Guest, config: Readonly<Record<string, unknown>>): Guest {
+  return { ...guest, name: String(config.name ?? config.hostname ?? guest.name) }
 }
 
 const userOf = ({ vmid, name, node }: Guest, drive: string, isCdrom: boolean): StorageUser => ({
@@ -183,7 +188,7 @@ export async function refuseUsedVolume(
   const users = configs.flatMap(({ guest, config }) =>
     parseConfig(config)
       .drives.filter((drive) => volids.includes(sourceOf(drive)))
-      .map(({ key, kind }) => userOf(guest, key, kind === 'cdrom')),
+      .map(({ key, kind }) => userOf(withConfiguredName(guest, config), key, kind === 'cdrom')),
   )
   const owner = guests.find((guest) => guest.vmid === vmid) ?? users.find(({ kind }) => kind === 'disk')
   if (owner) {

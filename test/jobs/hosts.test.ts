@@ -166,7 +166,7 @@ test('node drain and undrain: each machine moved once, failback set aside and gi
   expect([100, 101, 102].map((vmid) => host('pve1').config.guests.get(vmid)?.node)).not.toContain('pve1')
   expect(ha.resources.get('vm:100')!.keys).toMatchObject({ failback: 0 })
   const home = await crew.carriedOut('node undrain pve1')
-  expect(home).toMatchObject({ calls: ['updateHaResource'], card: { state: 'ok' } })
+  expect(home).toMatchObject({ calls: ['updateHaResource', 'migrateGuest', 'migrateGuest'], card: { state: 'ok' } })
   expect(ha.resources.get('vm:100')!.keys).toMatchObject({ failback: 1, comment: 'shop' })
   expect(crew.faults).toEqual([])
 })

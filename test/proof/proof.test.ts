@@ -4,10 +4,12 @@ import { loadCatalogue } from '../../src/app/runtime.ts'
 import { examplesOf, workerNames } from './examples.ts'
 import { scenarios } from './scenarios.ts'
 
-describe.each(scenarios)('$name: $what', ({ cases, run }) => {
-  test('holds', async ({ skip }) => {
-    const names = await cases({ short: true })
-    skip(names.length === 0, 'only in npm run proof')
+const listed = await Promise.all(
+  scenarios.map(async (scenario) => ({ ...scenario, names: await scenario.cases({ short: true }) })),
+)
+
+describe.each(listed.filter(({ names }) => names.length > 0))('$name: $what', ({ names, run }) => {
+  test('holds', async () => {
     for (const name of names) {
       const { points, failures } = await run(name)
       expect(failures).toEqual([])

@@ -37,6 +37,10 @@ beforeAll(async () => {
   // A container cannot be made here; one that is there stands still like any other.
   const keys: ConfigKeys = { hostname: 'proxy', rootfs: 'Storage:vm-104-disk-0,size=1G', memory: 512 }
   config.guests.set(104, { vmid: 104, type: 'lxc', node: 'pve1', keys, template: false, pending: {}, snapshots: [] })
+  const { volumes } = [...lab.sim.cluster.shared.values()].find((store) =>
+    store.volumes.some(({ vmid }) => vmid === 102),
+  )!
+  volumes.push({ ...volumes.find(({ vmid }) => vmid === 102)!, name: 'vm-104-disk-0', vmid: 104, content: 'rootdir' })
   for (const sid of ['vm:100', 'ct:104']) {
     config.ha.resources.set(sid, { sid, type: sid.slice(0, 2) as 'vm', keys: { state: 'started' } })
   }
