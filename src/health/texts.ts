@@ -36,7 +36,7 @@ const en = {
     error: 'Proxmox answered "{detail}".',
     'no-smart': 'no SMART data, as with virtual disks and many RAID controllers.',
     implausible: 'implausible SMART value ({detail}). Check it on the node with smartctl.',
-    'unread-storage': 'storage {detail} cannot be read.',
+    'unread-storage': 'the storage {detail} cannot be read.',
     'unread-history': 'no forecast, because the statistics cannot be read.',
     'unread-placement': 'the replication job or the resource mapping (Mapping.Audit) cannot be read.',
     'reused-vmid': 'the notes of the backup do not name the guest, so it may be of an earlier guest with that VMID.',

@@ -6,7 +6,14 @@ import { catalogue, type Stage } from './stage.ts'
 const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+1G', NODES: 'pve1,pve2,pve3' }
 
 /** Their next step is a card from which a person has to choose: a list of snapshots, of failed checks, or a diagnosis. */
-const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots', 'checks-failed', 'node-offline']
+const refusalsWithChoice = [
+  'has-snapshots',
+  'migrate-snapshots',
+  'checks-failed',
+  'node-offline',
+  'ceph-node-offline',
+  'update-node-offline',
+]
 
 /** A plan says how to undo it. Its job has not run here, so that line finds nothing to undo. */
 const nothingToUndo = ['already-running', 'is-armed', 'host-is-on', 'not-drained']

@@ -65,6 +65,5 @@ test('the card names the node on which HA has started the VM', async () => {
   expect(outcome).toEqual({
     values: { guest: 'VM 100 (web1)', now: 'did-start {"node":"pve2"}' },
     fields: [{ name: 'Node', value: 'pve2' }],
-    warnings: [],
   })
 })

@@ -73,6 +73,11 @@ test('the card of a failed node promises a restart only for the guest that can s
   cutPower(cluster, cluster.nodes[0]!)
   await cluster.clock.advance(15)
   cluster.clock.setSpeed(1)
-  const { message } = await chat.card(({ title }) => title.startsWith('Node pve1'), 'the incident', 'general', 40_000)
+  const { message } = await chat.card(
+    ({ title, thread }) => !thread && title.startsWith('Node pve1'),
+    'the incident',
+    'general',
+    40_000,
+  )
   expect(fieldOf(message, 'What happens next')).toMatch(/HA restarts replicated on.*HA cannot start mapped-usb on/)
 })

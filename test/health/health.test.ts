@@ -208,7 +208,7 @@ describe('what cannot be read', () => {
     const { sim, health, kinds } = await open()
     addSoundVm(sim, 100)
     nasOf(sim).unreachable = true
-    expect(linesOf(await health())).toContain('Backups (100): storage NASAccess cannot be read.')
+    expect(linesOf(await health())).toContain('Backups (100): the storage NASAccess cannot be read.')
     expect(await kinds()).toEqual([])
   })
 

@@ -37,15 +37,24 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
   const press = (card: ListedMessage, label: string) => student().click(card, buttonOf(card, label)!.id)
   let shown: ListedMessage
 
+  async function waitSimulatedSeconds(seconds: number) {
+    const { clock } = (await student().sim()).cluster
+    const endsAt = clock.now() + seconds
+    await until(() => clock.now() > endsAt, 'the student to wait')
+  }
+
   async function type(line: string) {
     ;(await student().sim()).cluster.clock.setSpeed(30)
     let card = await student().say(line)
+    // Right after a drill, the card can ask for two minutes in which the node gets its HA lock back.
+    if (card.message.error?.says.includes('wait_for_agent_lock')) {
+      await waitSimulatedSeconds(120)
+      card = await student().say(line)
+    }
     if (card.message.state === 'waiting') card = await student().click(card, 'confirm')
     expect(card.message.error, line).toBeUndefined()
     // A person takes some seconds to read the answer.
-    const { clock } = (await student().sim()).cluster
-    const readAt = clock.now() + 15
-    await until(() => clock.now() > readAt, 'the student to read')
+    await waitSimulatedSeconds(15)
   }
 
   async function doTask(lesson: ListedMessage) {

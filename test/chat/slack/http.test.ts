@@ -19,6 +19,9 @@ beforeAll(async () => {
   url = `${bot.http}/slack/events`
   slack.deliverTo(url)
   close = [() => bot.close(), () => worker.close(), () => slack.close(), () => crew.close()]
+  // Vitest compiles a command on its first use, which on a busy machine outlasts the time in which a modal can open.
+  await slack.mention({ user: 'luis', channel: 'other', text: 'vm create' })
+  await cardWith(slack, 'other', 'still needs')
 })
 afterAll(async () => {
   for (const one of close) await one()
