@@ -19,7 +19,7 @@ beforeAll(async () => {
   url = `${bot.http}/slack/events`
   slack.deliverTo(url)
   close = [() => bot.close(), () => worker.close(), () => slack.close(), () => crew.close()]
-  // Vitest compiles a command on its first use, which on a busy machine outlasts the time in which a modal can open.
+  // The first command loads modules and connects, which on a busy machine can outlast the time in which a modal opens.
   await slack.mention({ user: 'luis', channel: 'other', text: 'vm create' })
   await cardWith(slack, 'other', 'still needs')
 })
