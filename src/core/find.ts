@@ -22,9 +22,17 @@ export async function readResources(proxmox: ProxmoxPort, signal?: AbortSignal):
   return result
 }
 
+const hasNoStatistics = ({ status, maxMemory }: Guest): boolean => status === 'unknown' && maxMemory === 0
+
+const statisticsIntervalSeconds = 10
+
+/** Statistics that were taken during the creation of a guest carry Proxmox's default name until the next ones. */
+const mayBeJustCreated = ({ name, uptime }: Guest): boolean =>
+  uptime <= statisticsIntervalSeconds && /^(?:VM |CT ?)\d+$/.test(name)
+
 async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promise<Resources> {
   const online = new Set(resources.nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
-  const isNew = ({ status, maxMemory, node }: Guest) => status === 'unknown' && maxMemory === 0 && online.has(node)
+  const isNew = (guest: Guest): boolean => online.has(guest.node) && (hasNoStatistics(guest) || mayBeJustCreated(guest))
   const byVmid = await readFromNodes(proxmox, resources.guests.filter(isNew))
   const guests = resources.guests.map((guest) => {
     const current = isNew(guest) && byVmid.get(guest.vmid)
