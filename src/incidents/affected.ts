@@ -50,7 +50,8 @@ export function addGuests(
     const known = affected.get(guest)
     const hasRun = seen.running || seen.ranBefore || known?.state === 'running'
     if (!hasRun || isStoppedByHa(seen)) continue
-    const before: Affected = known && !known.isDeleted ? known : { guest, name, state: 'running', from: node }
+    const added: Affected = { guest, name, state: 'running', from: node, createdAtMs: seen.replacedAt }
+    const before = known && !known.isDeleted ? known : added
     affected.set(guest, update({ ...before, node, haState, isTied, isStartUnverified }, seen))
   }
   return { ...incident, affected: [...affected.values()] }
@@ -95,7 +96,7 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
   if (!before && (incident.isNotice || incident.affected.length >= mostAffected)) return incident
   if (before?.isDeleted) return incident
   const seen = guests.find((one) => one.guest === guest)
-  const known: Affected = before ?? { guest, state: stateOf(seen), downSince: event.at }
+  const known: Affected = before ?? { guest, state: stateOf(seen), downSince: event.at, createdAtMs: seen?.replacedAt }
   const after = statesAfter[kind]
   const now: Affected = {
     ...applyState(known, event, seen, incident),

@@ -42,7 +42,8 @@ function mapGuests(incident: Incident, change: (guest: Affected) => Affected): I
 function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, at: string): Affected {
   if (known.isDeleted || (known.state !== 'down' && !followsGuests(incident))) return known
   const sinceMs = Date.parse(known.downSince ?? incident.openedAt)
-  if ((seen.replacedAt ?? 0) > sinceMs) return markDeleted(known)
+  // If Quorum's clock is behind that of the cluster, the guest's own creation can seem later than the failure.
+  if ((seen.replacedAt ?? 0) > Math.max(sinceMs, known.createdAtMs ?? 0)) return markDeleted(known)
   const guest = { ...known, node: seen.node, haState: seen.haState }
   if (isSettled(seen)) return followRunning(guest, seen, incident, at)
   const isStoppedByPerson = seen.haState === undefined && (seen.stopRequestedAt ?? 0) > sinceMs

@@ -62,6 +62,8 @@ export interface Affected {
   isTied?: boolean | undefined
   /** Whether another node can start it could not be checked before its node failed. */
   isStartUnverified?: boolean | undefined
+  /** Proxmox's clock: the end of the task that created it, if that was still listed when it joined the incident. */
+  createdAtMs?: number | undefined
   /** It no longer exists. A guest that has its VMID now is another one. */
   isDeleted?: true | undefined
   /** Its node answers and shows it as stopped. */

@@ -37,6 +37,8 @@ interface Options {
   pollSeconds?: number
   /** Only the cluster network fails, so Quorum still reaches a node that is cut off. */
   reachesCutNodes?: boolean
+  /** How far Quorum's clock is behind that of the cluster. */
+  clockLagSeconds?: number
 }
 
 const faults = { cutPower, powerOn, cutNetwork, healNetwork }
@@ -55,6 +57,7 @@ export class OutageLab {
   readonly #incidents = new Map<string, Incident>()
   readonly #proxmox: Proxmox
   readonly #pollMs: number
+  readonly #clockLagMs: number
   #cursor = 0
   #watched: Comparison | undefined
   #worker: { poller: ClusterPoller; updater: IncidentUpdater }
@@ -74,14 +77,15 @@ export class OutageLab {
     return lab
   }
 
-  private constructor({ nodeCount, pollSeconds = 2, reachesCutNodes = false }: Options) {
+  private constructor({ nodeCount, pollSeconds = 2, reachesCutNodes = false, clockLagSeconds = 0 }: Options) {
+    this.#clockLagMs = clockLagSeconds * 1000
     this.sim = createCluster(nodeCount)
     this.#pollMs = pollSeconds * 1000
     this.#proxmox = directClient(this.sim, (node) => isRunning(node) && (reachesCutNodes || node.network === 'up'))
     this.#worker = this.#createWorker()
   }
 
-  now = () => Math.round(this.sim.clock.now() * 1000)
+  now = () => Math.round(this.sim.clock.now() * 1000) - this.#clockLagMs
 
   /** Forgets everything that a worker does not store. */
   restartWorker() {
@@ -92,7 +96,7 @@ export class OutageLab {
     for (let leftMs = seconds * 1000; leftMs > 0; leftMs -= this.#pollMs) {
       await this.sim.clock.advance(this.#pollMs / 1000)
       const state = this.#watched?.state
-      const time = { at: this.now(), watchedMs: this.now() - beganMs, gapMs: this.#pollMs }
+      const time = { at: this.now(), watchedMs: this.now() + this.#clockLagMs - beganMs, gapMs: this.#pollMs }
       this.#watched = compareSnapshot('main', state, await this.#worker.poller.poll(state, time))
       this.events.push(...this.#watched.events)
       await this.#worker.updater.processEvents()

@@ -57,6 +57,16 @@ describe('a loss of quorum', () => {
     expect(lab.card()).toMatchObject({ state: 'ok', text: 'db is running.' })
   })
 
+  test("does not take a new VM for deleted when Quorum's clock is behind", async () => {
+    const lab = await startLab({ guests: [mail], clockLagSeconds: 300 })
+    lab.apply('cutPower', 'pve2', 'pve3')
+    await lab.pass(60)
+    lab.apply('powerOn', 'pve2', 'pve3')
+    await lab.pass(300)
+    expect(lab.card().text).toMatch(/^mail is not running\./)
+    expect(buttons(lab.card())).toEqual(['Start mail'])
+  })
+
   test('blames the cluster network if all nodes respond', async () => {
     const lab = await startLab({ reachesCutNodes: true })
     lab.apply('cutNetwork', 'pve2', 'pve3')
