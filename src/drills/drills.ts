@@ -41,6 +41,8 @@ export interface WatcherSnapshot {
   online: readonly string[]
   /** Nodes that are shutting down or rebooting, according to their HA service. */
   leaving: readonly string[]
+  /** Nodes whose HA service has guests to run and waits for its lock, which the master keeps for a while after fencing. */
+  awaitingLock?: readonly string[]
   /** Guests managed by HA: their node and HA state. */
   services: Readonly<Record<string, { node: string; state: string }>>
   tasks?: readonly ClusterTask[]

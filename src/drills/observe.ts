@@ -14,6 +14,7 @@ export interface Snapshot {
   online: readonly string[]
   /** Nodes that are shutting down or rebooting, according to their HA service. */
   leaving?: readonly string[]
+  awaitingLock?: WatcherSnapshot['awaitingLock']
   /** Guests managed by HA, with their HA state. */
   services: Readonly<Record<string, { node: string; state: string }>>
   /** Guests that their own node reports as running, with their uptime in seconds. */
@@ -214,6 +215,7 @@ export async function readSnapshot(proxmox: ProxmoxPort, failingNode: string): P
     quorate: (status.cluster?.quorate ?? true) && (quorum?.quorate ?? true),
     online: status.members.filter((member) => member.online).map(({ name }) => name),
     leaving: leavingNodes(manager),
+    awaitingLock: nodesAwaitingLock(manager),
     services: servicesOf(entries),
   }
 }
@@ -229,6 +231,7 @@ export function snapshotOfWatcher(look: ClusterSnapshot): WatcherSnapshot | unde
     quorate,
     online: online.map(({ name }) => name),
     leaving: leavingNodes(manager),
+    awaitingLock: nodesAwaitingLock(manager),
     services: servicesOf(ha),
     ...(tasks === undefined ? {} : { tasks }),
   }
@@ -238,6 +241,13 @@ const leavingNodes = (manager: ClusterSnapshot['manager']): string[] =>
   Object.entries(manager?.lrms ?? {}).flatMap(([node, { mode = '' }]) =>
     /^(?:shutdown|restart|maintenance)$/.test(mode) ? [node] : [],
   )
+
+function nodesAwaitingLock(manager: ClusterSnapshot['manager']): string[] {
+  if (!manager) return []
+  const started = Object.values(manager.services).filter(({ state }) => state === 'started')
+  const nodes = new Set(started.flatMap(({ node }) => node ?? []))
+  return [...nodes].filter((node) => manager.lrms[node]?.state === 'wait_for_agent_lock')
+}
 
 const servicesOf = (entries: readonly { type: string; sid?: string; node?: string; state?: string }[]) =>
   Object.fromEntries(

@@ -59,7 +59,10 @@ async function waitUntilAsBefore(
       await drill.failedStarts.announceTasks(snapshot)
       // Waiting helps neither a guest that nothing will start again, nor a node that has not come back.
       const staysDown = (sid: string): boolean => failedSids.includes(sid) || snapshot.services[sid]?.state === 'error'
-      return missing.every(staysDown) || restored.node === 'still-down' ? true : undefined
+      if (restored.node === 'still-down') return true
+      // Until the node has its lock again, HA does not manage the guests that failed back, and another drill is refused.
+      const isHaReady = !snapshot.awaitingLock?.includes(drill.context.payload.node)
+      return missing.every(staysDown) && isHaReady ? true : undefined
     },
     { everyMs: snapshotEveryMs, withinMs: timeoutMs },
   )

@@ -46,11 +46,6 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
   async function type(line: string) {
     ;(await student().sim()).cluster.clock.setSpeed(30)
     let card = await student().say(line)
-    // Right after a drill, the card can ask for two minutes in which the node gets its HA lock back.
-    if (card.message.error?.says.includes('wait_for_agent_lock')) {
-      await waitSimulatedSeconds(120)
-      card = await student().say(line)
-    }
     if (card.message.state === 'waiting') card = await student().click(card, 'confirm')
     expect(card.message.error, line).toBeUndefined()
     // A person takes some seconds to read the answer.
