@@ -1,4 +1,4 @@
-import { sidOf } from '../../guests/ha-state.ts'
+import { cachedSidOf } from './cached-sid.ts'
 import { emptyTable, type Table, TableDraft } from './copy-on-write.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
@@ -18,7 +18,7 @@ export function updateInventory(
   const guests = new TableDraft<KnownGuest>(inventory)
   let listedCount = 0
   for (const row of resources.guests) {
-    const sid = sidOf(row)
+    const sid = cachedSidOf(row)
     const known = guests.get(sid)
     if (!known && row.status === 'unknown') continue
     listedCount += 1
@@ -26,17 +26,26 @@ export function updateInventory(
     if (known && isOutdated) continue
     const { name = sid, node, haState } = row
     const guest: KnownGuest = { name, node, haState, isRunning: row.status !== 'stopped' }
+    if (known && isUnchanged(known, guest)) continue
     const stoppedSince = known?.stoppedSince ?? watchedMs
     const hasJustStopped = known?.isRunning && !guest.isRunning && watchedMs - stoppedSince < stoppedAfterMs
     guests.set(sid, hasJustStopped ? { ...guest, isRunning: true, stoppedSince } : guest)
   }
   // With equal numbers none was deleted, which saves a pass over all of them.
   if (guests.size > listedCount) {
-    const listed = new Set(resources.guests.map(sidOf))
+    const listed = new Set(resources.guests.map(cachedSidOf))
     guests.keepOnly((sid) => listed.has(sid))
   }
   return guests.value
 }
+
+/** True for nearly all guests, and much faster than the general comparison of the table. */
+const isUnchanged = (known: KnownGuest, guest: KnownGuest): boolean =>
+  known.name === guest.name &&
+  known.node === guest.node &&
+  known.haState === guest.haState &&
+  known.isRunning === guest.isRunning &&
+  known.stoppedSince === undefined
 
 /** All guests that the watcher has seen, by `vm:100`. */
 export const knownGuestsOf = ({ inventory = emptyTable }: Partial<WatchState>): Map<string, KnownGuest> =>

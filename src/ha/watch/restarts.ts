@@ -1,3 +1,4 @@
+import { cachedSidOf } from './cached-sid.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
@@ -19,8 +20,6 @@ const stopTasks = /^(qm|vz)(shutdown|stop)$/
 const restartTasks =
   /^(qmigrate|vzmigrate)$|^(qm|vz)(reboot|reset|stop|shutdown|suspend|resume|rollback|restore|create|clone|template)|^hast|^vzdump$|^hamigrate$/
 
-const sidOf = ({ kind, vmid }: { kind: 'qemu' | 'lxc'; vmid: number }) => `${kind === 'qemu' ? 'vm' : 'ct'}:${vmid}`
-
 /**
  * Reports guests that crashed and that HA started again on the same node. The HA manager's status does not show this; it
  * follows from the uptime: the start time is later than before, two snapshots agree on it, and no task explains it.
@@ -37,7 +36,7 @@ export function compareStartTimes(
   recordTasks(guests, snapshot.tasks)
   const requestedAt = snapshot.resources?.watchedMs ?? snapshot.watchedMs
   for (const row of snapshot.resources?.guests ?? []) {
-    const sid = sidOf(row)
+    const sid = cachedSidOf(row)
     const service = services.get(sid)
     if (!service) continue
     const guest = guests.get(sid)
