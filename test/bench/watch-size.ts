@@ -91,8 +91,10 @@ export async function measure(stage: Stage): Promise<Figure[]> {
     const clusters = [{ name: 'main', endpoints: cluster.urls, token, tls: { ca }, poll: '2s' }]
     const worker = await crew.worker(`size${size.guests}`, { clusters })
     await delay(watchedMs / 4)
+    await waitBetweenPolls(cluster)
     cluster.asked.length = 0
     await delay(watchedMs)
+    await waitBetweenPolls(cluster)
     const looks = cluster.asked.filter((path) => path === '/cluster/ha/status/manager_status').length
     const fast = cluster.asked.filter((path) => /^\/cluster\/(status|ha\/status\/\w+)$/.test(path)).length
     measured[`fast requests a look, ${size.guests} guests`] = round(fast / looks)
@@ -127,6 +129,15 @@ export async function measure(stage: Stage): Promise<Figure[]> {
       holds: rss < target.rssMB,
     },
   ]
+}
+
+/** A count that begins or ends within a poll would add some of its requests to the other polls. */
+async function waitBetweenPolls({ asked }: ReplayCluster): Promise<void> {
+  let requestCount: number
+  do {
+    requestCount = asked.length
+    await delay(300)
+  } while (asked.length !== requestCount)
 }
 
 /** One round of somebody who asks for the state of each guest, ten at a time. */
