@@ -41,6 +41,10 @@ export default defineCommand({
           'You also have shared storage ({arrays}). It needs less of the nodes, but if it fails, all guests on it stop.',
         hasData: 'Some of the named disks have data. A setup uses them only with wipe:yes and an approval.',
         setup: 'Set up Ceph',
+        incomplete: 'No recommendation while {node} is offline',
+        unknownDisks: 'The table has the disks of the nodes that are online. Those of {nodes} are unknown.',
+        diagnose: 'Diagnose {node}',
+        planOnline: 'Plan with the online nodes',
       },
     },
     es: {
@@ -57,6 +61,10 @@ export default defineCommand({
         hasData:
           'Algunos de los discos nombrados tienen datos. La instalación solo los usa con wipe:yes y una aprobación.',
         setup: 'Instalar Ceph',
+        incomplete: 'Sin recomendación mientras {node} esté fuera de línea',
+        unknownDisks: 'La tabla muestra los discos de los nodos en línea. Se desconocen los de {nodes}.',
+        diagnose: 'Diagnosticar {node}',
+        planOnline: 'Planear con los nodos en línea',
       },
     },
   },
@@ -68,6 +76,26 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, asker, services, say, signal }) {
     const texts = services.words[asker.language].cephSetup
     const request = readLayoutArgs(args)
+    const columns = [say('node'), say('disk'), say('type'), say('state')]
+    const { members } = await proxmox.clusterStatus({ signal })
+    const offlineNodes = members.filter(({ online }) => !online).map(({ name }) => name)
+    if (request.nodes.length === 0 && offlineNodes.length > 0) {
+      const node = offlineNodes[0]!
+      const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+      const { disks } = await readSurvey(proxmox, cluster, onlineNodes, signal)
+      const rows = disks.map((disk) => [disk.node, describeDisk(disk), disk.type, texts.diskStates[disk.state]])
+      return answer({
+        title: say('incomplete', { node }),
+        state: 'warning',
+        text: say('unknownDisks', { nodes: offlineNodes.join(', ') }),
+        table: { columns, rows },
+        actions: [
+          commandButton(`why ${node}`, say('diagnose', { node })),
+          commandButton(`ceph plan nodes:${onlineNodes.sort().join(',')}`, say('planOnline')),
+        ],
+      })
+    }
+
     const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
     // Nothing is changed here, so named disks count even if they have data.
     const disks = chooseDisks(survey, { ...request, mayWipe: request.disks.length > 0 })
@@ -87,7 +115,7 @@ export default defineCommand({
         isPossible && disks.includes(disk) ? say('chosen', { state }) : state,
       ]
     })
-    const table = { columns: [say('node'), say('disk'), say('type'), say('state')], rows }
+    const table = { columns, rows }
     if (!isPossible) return answer({ title, text: sentences.join('\n'), table })
 
     const network = chooseNetwork(survey, request)

@@ -1,4 +1,5 @@
 /** What `ceph plan`, `ceph setup` and `ceph osd replace` say before anything is changed. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
@@ -6,6 +7,7 @@ import { cardSpeedOf, usableBytes } from '../../src/ceph/setup/sizing.ts'
 import type { SurveyedNode } from '../../src/ceph/setup/survey.ts'
 import { fillPool, insertDisk, pullDisk } from '../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../src/simulator/ceph/scenario.ts'
+import { cutPower } from '../../src/simulator/power.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
 import { Stage } from '../commands/stage.ts'
 
@@ -52,6 +54,18 @@ describe('on a cluster', () => {
     expect(await textOf('ceph plan')).toMatch(/shared storage that you have.*Too little memory.* on pve2/)
     for (const name of [...node(0).config.storages.keys()]) node(0).config.storages.delete(name)
     expect(await textOf('ceph plan nodes:pve1,pve3', 'es')).toMatch(/ZFS con replicación.*al menos 3 nodos, no 2/)
+  })
+
+  test('with a node off the plan lists the disks of the others and recommends nothing', async () => {
+    const cluster = await open(1)
+    cutPower(cluster, node(2))
+    await cluster.clock.advance(60)
+    const card = await say('ceph plan')
+    expect(card.title).toBe('No recommendation while pve3 is offline')
+    expect(card.table?.rows.map(([name]) => name)).toEqual(['pve1', 'pve1', 'pve2', 'pve2'])
+    expect(card.actions).toMatchObject([{ line: 'why pve3' }, { line: 'ceph plan nodes:pve1,pve2' }])
+    expect((await say('ceph plan', 'es')).text).toContain('Se desconocen los de pve3.')
+    expect(await codeOf('ceph setup')).toBe('ceph-node-offline')
   })
 
   test('a disk with partitions is used only if it is named and another person approves', async () => {

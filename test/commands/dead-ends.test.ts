@@ -36,11 +36,13 @@ const examplesAbout = ({ vmid }: { vmid: number }) => [
 ]
 
 async function expectNoDeadEnd(lines: string[]) {
-  const walk = new SuggestionWalk(stage)
-  for (const line of lines) await walk.follow(line)
-  expect([...walk.faults]).toEqual([])
-  expect(stage.reported).toEqual([])
-  expect(walk.cards.size).toBeGreaterThan(new Set(lines).size)
+  for (const language of ['en', 'es']) {
+    const walk = new SuggestionWalk(stage, language)
+    for (const line of lines) await walk.follow(line)
+    expect([...walk.faults], language).toEqual([])
+    expect(stage.reported).toEqual([])
+    expect(walk.cards.size).toBeGreaterThan(new Set(lines).size)
+  }
 }
 
 const timeout = 300_000

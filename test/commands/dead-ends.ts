@@ -6,14 +6,7 @@ import { catalogue, type Stage } from './stage.ts'
 const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+1G', NODES: 'pve1,pve2,pve3' }
 
 /** Their next step is a card from which a person has to choose: a list of snapshots, of failed checks, or a diagnosis. */
-const refusalsWithChoice = [
-  'has-snapshots',
-  'migrate-snapshots',
-  'checks-failed',
-  'node-offline',
-  'ceph-node-offline',
-  'update-node-offline',
-]
+const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots', 'checks-failed', 'node-offline']
 
 /** A plan says how to undo it. Its job has not run here, so that line finds nothing to undo. */
 const nothingToUndo = ['already-running', 'is-armed', 'host-is-on', 'not-drained']
@@ -26,8 +19,10 @@ export class SuggestionWalk {
   readonly faults = new Set<string>()
   readonly #visited = new Set<string>()
   readonly #stage: Stage
+  readonly #language: string
 
-  constructor(stage: Stage) {
+  constructor(stage: Stage, language: string) {
+    this.#language = language
     this.#stage = stage
   }
 
@@ -40,7 +35,9 @@ export class SuggestionWalk {
     if (unfilled) this.faults.add(`${line} shows ${unfilled[0]}`)
     // These cards list the names and the syntax of commands, which are no advice.
     if (/^(?:help|doctor show:all)/.test(line)) return
-    for (const next of suggestionsOf(card)) {
+    // The table of the doctor names the commands that it has checked. Its advice is in the fields.
+    const advice = line === 'doctor' ? { ...card, table: { columns: [], rows: [] } } : card
+    for (const next of suggestionsOf(advice)) {
       const { error } = await this.#type(next)
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
       // A corrected line can have a second fault, which was in the typed line too.
@@ -63,7 +60,7 @@ export class SuggestionWalk {
 
   async #type(line: string): Promise<Message> {
     if (!this.cards.has(line)) {
-      this.cards.set(line, await this.#stage.say(line, 'admin'))
+      this.cards.set(line, await this.#stage.say(line, 'admin', this.#language))
       this.#stage.forgetLanguages()
       this.#stage.outbox.cards.clear()
     }
