@@ -1,12 +1,11 @@
 import type { AuditEntry } from '../core/audit.ts'
-import { Cancelled, LostJob, Refused } from '../core/errors.ts'
+import { Cancelled, type LostJob, Refused } from '../core/errors.ts'
 import type { ExpectedChange } from '../core/expected.ts'
 import { dateButtons, requireSameGuests } from '../core/guest-identity.ts'
 import { fill, type Values } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import { isForAccess, isForRoot } from '../core/needs.ts'
 import { guestsOfJob } from '../core/order-guests.ts'
-import { requestEach } from '../core/parallel.ts'
 import type { PlannedJob } from '../core/replan.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Secret } from '../core/secret.ts'
@@ -22,18 +21,15 @@ import {
   type TaskEnd,
   type WorkerWords,
 } from '../core/worker.ts'
-import { readTaskError } from '../proxmox/task-error.ts'
-import { readTaskWarnings } from '../proxmox/task-warnings.ts'
 import { until } from '../store/pause.ts'
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
+import { RunTasks } from './run-tasks.ts'
 import { firstJobOf, type JobRecord, type View } from './runs.ts'
 
-/** How long a stopped task may take to end. */
-const stopWithinMs = 60_000
 const cleanUpWithinMs = 120_000
 /** For this long after the job was planned again, its guests are taken to be the same. */
 const planFreshMs = 30_000
@@ -49,8 +45,7 @@ export class Run {
   readonly #effects: Effects
   readonly #words: WorkerWords
   readonly #abort = new AbortController()
-  /** The warnings of the tasks that have ended, by UPID. After a crash the tasks are followed again. */
-  readonly #taskWarnings = new Map<string, { step: string; warnings: string[] }>()
+  readonly #tasks: RunTasks
   readonly #openedAtMs = performance.now()
   #stopCode: string | undefined
 
@@ -61,6 +56,7 @@ export class Run {
     this.#words = worker.text[record.language] as WorkerWords
     this.card = new RunCard(record, this.#words, ports)
     this.#effects = new Effects({ ...options, signal: this.signal })
+    this.#tasks = new RunTasks({ ...options, card: this.card, effects: this.#effects, signal: this.signal })
   }
 
   /** An earlier run of this job has stored a result, or may have sent something to Proxmox. */
@@ -140,19 +136,12 @@ export class Run {
   /** Runs the worker's own code. @param attempt counts from 1 */
   async work(attempt: number): Promise<Outcome> {
     const outcome = await this.#options.worker.run(this.#context(attempt, this.#request))
-    return { ...outcome, warnings: [...new Set([...(outcome.warnings ?? []), ...this.#takeTaskWarnings('')])] }
-  }
-
-  /** Returns the warnings of the steps with this prefix once, so that those of a part are not repeated for the whole job. */
-  #takeTaskWarnings(stepPrefix: string): string[] {
-    const taken = [...this.#taskWarnings].filter(([, { step }]) => step.startsWith(stepPrefix))
-    for (const [upid] of taken) this.#taskWarnings.delete(upid)
-    return taken.flatMap(([, { warnings }]) => warnings)
+    return { ...outcome, warnings: [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])] }
   }
 
   /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
   takeUnreportedWarnings(): string[] {
-    return this.#takeTaskWarnings('')
+    return this.#tasks.takeWarnings('')
   }
 
   /** The `seenAtSeconds` of the job's card. */
@@ -177,33 +166,9 @@ export class Run {
     await this.#options.ports.expectations.end(this.record.cluster, this.record.id, how)
   }
 
-  /**
-   * Stops the Proxmox tasks of this job, whichever process started them, and waits for their end.
-   * @returns a text for the card for each task that could not be stopped
-   */
+  /** @returns a text for the card for each Proxmox task that could not be stopped */
   async stopTasks(): Promise<string[]> {
-    const tasks = await this.#options.ports.runs.tasks(this.record.id)
-    const { worker } = this.#options
-    const parts = worker.parts?.(this.record.payload) ?? []
-    const problems = await requestEach(tasks, async ({ step, upid }) => {
-      // The steps of part 2 begin with `2/`.
-      const { unstoppable } = parts[Number.parseInt(step, 10) - 1]?.worker ?? worker
-      try {
-        if (!unstoppable) await this.#stopTask(upid)
-        return []
-      } catch (error) {
-        if (error instanceof LostJob) throw error
-        return [this.#unknown(error)]
-      }
-    })
-    return problems.flat()
-  }
-
-  async #stopTask(upid: string): Promise<void> {
-    const { board, proxmox } = this.#options
-    if ((await proxmox().task(upid)).exit !== undefined) return
-    await this.#effects.stop(upid)
-    await board.follow(upid, AbortSignal.timeout(stopWithinMs), () => {})
+    return (await this.#tasks.stopAll()).map((error) => this.#unknown(error))
   }
 
   /** Lets the worker remove what is temporary. */
@@ -262,7 +227,7 @@ export class Run {
       request,
       card: this.card,
       ports,
-      takeTaskWarnings: (part: number) => this.#takeTaskWarnings(`${part}/`),
+      takeTaskWarnings: (part: number) => this.#tasks.takeWarnings(`${part}/`),
       contextFor: (job: JobRequest) => this.#context(attempt, job),
     }
     return {
@@ -334,23 +299,9 @@ export class Run {
     return secret
   }
 
-  /** @throws Refused with the meaning of the task's last line if it failed */
   async #follow(step: string, upid: string): Promise<TaskEnd> {
     this.#beginStep(step)
-    const end = await this.#options.board.follow(upid, this.signal, ({ exit, percent, logTail }) =>
-      this.card.showTask(step, exit === undefined ? Math.min(percent ?? 0, 99) : 100, logTail),
-    )
-    const { exit, logTail, starttime, endtime } = end
-    if (exit === undefined) throw new Refused('task-vanished', { upid })
-    if (exit !== 'OK' && !exit.startsWith('WARNINGS')) {
-      const [, , , , , type = '', vmid] = upid.split(':')
-      const raw = await readTaskError(this.#options.proxmox(), upid, exit)
-      const cause = this.#options.ports.explainLine(raw)
-      const values = { type, job: this.record.id, vmid, cluster: this.record.cluster, ...cause?.values }
-      throw new Refused(cause?.code ?? 'task-failed', values, { raw })
-    }
-    this.#taskWarnings.set(upid, { step, warnings: await readTaskWarnings(this.#options.proxmox(), { ...end, exit }) })
-    return { upid, exit, log: logTail, starttime, ...(endtime === undefined ? {} : { endtime }) }
+    return this.#tasks.follow(step, upid)
   }
 
   async #expectChanges(changes: readonly ExpectedChange[], forMs: number): Promise<void> {
