@@ -89,7 +89,7 @@ export interface LessonResult {
   hintCount: number
 }
 
-/** The open lesson, as the page shows it beside the chat. In texts, `/pve …` between backticks can be clicked. */
+/** The open lesson, as the page shows it next to the chat. In texts, `/pve …` between backticks can be clicked. */
 export interface LessonView {
   /** From 1. */
   number: number

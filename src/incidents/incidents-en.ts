@@ -129,7 +129,7 @@ export const incidents = {
   /** What to do when the nodes answer and Quorum still cannot read them. */
   refusals: {
     'token-refused':
-      'In Proxmox, check Datacenter → Permissions → API Tokens. If the token is gone, give Quorum a new one and restart it. Then: `doctor`',
+      'In Proxmox, check Datacenter → Permissions → API Tokens. If the token was deleted, give Quorum a new one and restart it. Then: `doctor`',
     'token-forbidden': 'Give the token its role again. `doctor` shows how.',
     'certificate-refused':
       'If the certificate was renewed, put its fingerprint or its CA into the configuration of Quorum. `doctor` shows the certificate.',

@@ -43,7 +43,7 @@ export function lookAtCertificate(endpoint: string, trust: TlsTrust, timeoutMs: 
 
 const matchesNothing = '00'.repeat(32)
 
-/** The certificate that a node shows, whoever has signed it, so that a person can compare it. Sends nothing. */
+/** The certificate that a node shows, regardless of its issuer, so that a person can compare it. Sends nothing. */
 export async function readCertificate(endpoint: string, timeoutMs: number): Promise<Certificate | { why: string }> {
   // A refused pin names the fingerprint, so there is no need for a connector that accepts every certificate.
   let look = await lookAtCertificate(endpoint, { fingerprints: [matchesNothing] }, timeoutMs)

@@ -36,7 +36,7 @@ export function saveCluster({ seed, ca, cluster }: RunningSim): Buffer {
   return serialize({ seed, ca, nowSeconds: clock.now(), data } satisfies SavedCluster)
 }
 
-/** The HA daemons start anew. After this time they have a master and have written their status. */
+/** The HA daemons start again. After this time they have a master and have written their status. */
 const haStartSeconds = 30
 
 /** Starts a saved cluster on free ports. @throws Error if the bytes are no saved cluster */

@@ -1,6 +1,6 @@
 import type { Task } from '../../proxmox/port.ts'
 
-/** Tasks that stop a guest for a while without telling HA, which then tries to start it and finds it locked. */
+/** Tasks that stop a guest for a while without notifying HA, which then tries to start it and finds it locked. */
 const interruptingTasks = /^(qm|vz)(rollback|restore|reboot)$|^vzdump$/
 const lockError = /is locked|can't lock file/
 /** Task times are whole seconds, and the lock is released a moment after the task. */

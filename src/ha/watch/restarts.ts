@@ -1,5 +1,5 @@
-import { cachedSidOf } from './cached-sid.ts'
 import type { Task } from '../../proxmox/port.ts'
+import { cachedSidOf } from './cached-sid.ts'
 import { TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ComparedServices } from './services.ts'

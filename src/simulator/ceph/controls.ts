@@ -42,7 +42,7 @@ function attach({ name, hardware }: SimNode, disk: DiskDevice): void {
   hardware.disks.push(disk)
 }
 
-/** Adds or removes data beside the volumes. Ceph warns from about 0.9, and at 1 the pool is full. */
+/** Adds or removes data that belongs to no volume. Ceph warns from about 0.9, and at 1 the pool is full. */
 export function fillPool(sim: SimCluster, poolName: string, usedRatio: number): void {
   for (const node of sim.nodes) {
     const backing = node.config.ceph?.pools.find(({ name }) => name === poolName)?.backing
