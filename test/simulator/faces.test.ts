@@ -12,6 +12,8 @@ describe.each(['8.4', '7.2'] as const)('Proxmox VE %s', (version) => {
   let lab: Caller
   beforeAll(async () => {
     lab = new Caller(await startSim({ pve: version, port: 0, seed: 3, speed: 1000 }))
+    // A running HA manager would try to start the template that these tests add, and put it into the state error.
+    lab.sim.cluster.clock.setSpeed(0)
   })
   afterAll(() => lab.close())
 
