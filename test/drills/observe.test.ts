@@ -24,7 +24,7 @@ function observe(seen: WatcherSnapshot | undefined, polling = realCluster, nodeT
     guestState: answer('state', { status: 'running', uptime: 5 }),
     clusterStatus: answer('look', { members: [{ name: 'pve2', online: true }] }),
     haStatus: answer('look', []),
-    managerStatus: answer('look', { lrms: {} }),
+    managerStatus: answer('look', { lrms: {}, services: {} }),
   }
   const drills = { polling, watcherSnapshot: async () => seen }
   const guests = Array.from({ length: 30 }, (_, i) => ({ sid: `vm:${i + 1}`, vmid: i + 1, kind: 'qemu' as const }))
