@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/backups/backups.ts'
+import { findLoneMinute, looksLikeCalendarEvent } from '../../src/backups/calendar-event.ts'
 import { readAllBackups } from '../../src/backups/ownership.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
@@ -13,9 +14,6 @@ import { normalizeCalendarEvent } from '../../src/core/values/times.ts'
 import { guestsNamed, someNode } from '../../src/guests/ha-state.ts'
 import { filterText, listNames } from '../../src/guests/selection.ts'
 import backupSchedule from '../../workers/backup-schedule.ts'
-
-/** The words of a calendar event. Proxmox checks the rest. */
-const calendarWords = /\b(?:mon|tue|wed|thu|fri|sat|sun|hourly|daily|weekly|monthly|quarterly|yearly|utc)\b/gi
 
 /** Lists the backup jobs of Proxmox, or creates one. One that deletes old backups needs an approval. */
 export default defineCommand({
@@ -51,6 +49,7 @@ export default defineCommand({
         list: 'Backup jobs: {count}',
         add: 'To add one: `/pve backup schedule all 02:30`',
         schedule: 'Schedule',
+        everyHour: '{at}: minute {minute} of EVERY hour. For the time of day, write {minute}:00.',
         all: 'all',
         except: 'except {vmids}',
         disabled: 'disabled',
@@ -83,6 +82,7 @@ export default defineCommand({
         list: 'Trabajos de respaldo: {count}',
         add: 'Para agregar uno: `/pve backup schedule all 02:30`',
         schedule: 'Horario',
+        everyHour: '{at}: el minuto {minute} de CADA hora. Para la hora del día, escribe {minute}:00.',
         all: 'todos',
         except: 'excepto {vmids}',
         disabled: 'desactivado',
@@ -136,7 +136,7 @@ export default defineCommand({
         ...(rows.length > 0 && { table: { columns, rows } }),
       })
     }
-    if (!/^[\d\s*:,./-]*$/.test(at.replace(calendarWords, ''))) throw new Refused('bad-schedule', { arg: 'at', at })
+    if (!looksLikeCalendarEvent(at)) throw new Refused('bad-schedule', { arg: 'at', at })
     if (pool !== undefined && args.guests !== undefined)
       throw new Refused('guest-and-filter', { guest: args.guests, filter: filterText({ pool }) })
     const node = someNode(resources)
@@ -162,13 +162,14 @@ export default defineCommand({
         warnings.push(say('prunesEarlier', { vmids: affected.map(({ vmid }) => vmid).join(', ') }))
       return warnings
     }
+    const minute = findLoneMinute(at)
     return run(backupSchedule.job(params), {
       title: say('title', { storage, at }),
       node,
       isCumulative: true,
       shows: [
         { name: words.labels.guests, value: all ? say('all') : filterText({ pool }) || listNames(guests, words) },
-        { name: say('schedule'), value: at },
+        { name: say('schedule'), value: minute === undefined ? at : say('everyHour', { at, minute }) },
         { name: words.labels.storage, value: storage },
         { name: say('retention'), value: keep === undefined ? say('keepsAll') : say('last', { keep }) },
       ],

@@ -82,6 +82,16 @@ describe('plans', () => {
     )
   })
 
+  test.for(['sat 24:00', '02:75'])('the schedule %s is refused before anybody approves it', async (at) => {
+    expect((await stage.say(`backup schedule all ${at} keep:2`)).error?.code).toBe('bad-schedule')
+  })
+
+  test('a schedule says that a number alone is a minute', async () => {
+    const scheduleOf = async (at: string) => fieldOf(await stage.say(`backup schedule all ${at} --explain`), 'Schedule')
+    expect(await scheduleOf('sat 22')).toBe('sat 22: minute 22 of EVERY hour. For the time of day, write 22:00.')
+    expect(await scheduleOf('sat 22:00')).toBe('sat 22:00')
+  })
+
   test('the storage says whose a volume is, not its name', async () => {
     const { volumes } = stage.sim.cluster.nodes[0]!.local.get('local-lvm')!
     volumes.push({ name: 'pm-5e0c91ab_106', content: 'images', format: 'raw', size: 1024, vmid: 106, ctime: 0 })
