@@ -2,6 +2,8 @@ import type { z } from 'zod'
 import { type ArgKind, describeArg } from './args.ts'
 import { cleanName, withoutInvisible, withoutPunctuation } from './pasted.ts'
 import type { Token } from './tokenize.ts'
+import { parseDurationMs } from './values/duration.ts'
+import { parseSize } from './values/size.ts'
 
 /** An argument has the same name in every command, so its name says whether its text is free or a list. */
 const freeTextNames = ['comment', 'description', 'key', 'notes', 'text', 'why']
@@ -37,8 +39,18 @@ export function readValue(
       const value = cleanValue(argument, join(words.slice(0, extraCount + 1), ' '))
       if (argument.schema.safeParse(value).success) return { value, extraCount }
     }
+    // A wrong number keeps its unit, so that the refusal is about `2,048 MB` and not about an extra word `MB`.
+    const isWrong = !argument.schema.safeParse(cleanValue(argument, first)).success
+    if (isWrong && isUnit(following[0]?.text ?? '')) {
+      return { value: cleanValue(argument, join(words.slice(0, 2), ' ')), extraCount: 1 }
+    }
   }
   return { value: cleanValue(argument, first), extraCount: 0 }
+}
+
+function isUnit(word: string): boolean {
+  const quantity = `1 ${withoutPunctuation(word)}`
+  return word !== '' && (parseSize(quantity, 'G') ?? parseDurationMs(quantity)) !== undefined
 }
 
 /** Nodes with priorities need no comma: `pve1:3 pve2:2`. In `web1, db1, 02:30` the time is the next argument. */
