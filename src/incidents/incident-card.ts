@@ -158,7 +158,7 @@ const mostDowntimes = 12
 /** Downtimes, and how soon somebody acknowledged the incident. */
 function resolvedText(incident: Incident, reader: Reader): string {
   const { downtimes, ackedAfter, moreGuests } = reader.words.incidents
-  const { affected, ack } = incident
+  const { affected, timeline } = incident
   const times = affected
     .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
     .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
@@ -166,11 +166,13 @@ function resolvedText(incident: Incident, reader: Reader): string {
   const rest = times.splice(mostDowntimes).length
   if (rest > 0) times.push(fill(moreGuests, { count: rest }))
   const { mtta } = timesOf(incident)
+  // The time is that of the first acknowledgement, so its person is named and not one who took over later.
+  const who = timeline.find(({ act }) => act?.kind === 'ack')?.act?.by
   const sentences = [
     describeOutcome(incident, reader),
     describeDegradedTime(incident, reader),
     times.length > 0 && fill(downtimes, { guests: times.join(', ') }),
-    mtta !== undefined && ack && fill(ackedAfter, { time: formatDuration(mtta), who: reader.nameOf(ack.by) }),
+    mtta !== undefined && who && fill(ackedAfter, { time: formatDuration(mtta), who: reader.nameOf(who) }),
   ]
   return sentences.filter(Boolean).join(' ')
 }

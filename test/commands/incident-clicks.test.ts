@@ -73,6 +73,8 @@ test('a colleague takes over an acknowledged incident, by command or by button',
   await press('i-take1', 'run.incident.take')
   const { table } = await stage.say('incident show i-take1')
   expect(table!.rows.at(-1)![1]).toMatch(/^Taken over from web:admin by web:operator/)
+  await stage.incidents.act('i-take1', { kind: 'resolve', by: 'web:operator' })
+  expect((await stage.say('incident show i-take1')).text).toMatch(/Acknowledged after .* by ana\./)
 })
 
 test.each([
