@@ -1,6 +1,7 @@
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { insertDisk } from '../../src/simulator/ceph/controls.ts'
 import { publishUpdates } from '../../src/simulator/model/packages.ts'
+import { cutPower } from '../../src/simulator/power.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import { prepareExamples } from '../commands/example-cluster.ts'
 import type { Crew } from '../crew.ts'
@@ -13,12 +14,21 @@ interface Situation {
   hasExamples: boolean
   /** What was done before. */
   before: readonly string[]
+  /** Nodes that have lost their power for good. */
+  deadNodes?: readonly string[]
 }
 
 export const situations = {
   'in order': { scenario: 'cluster', hasExamples: true, before: [] },
   'with Ceph': { scenario: 'ceph', hasExamples: false, before: [] },
   'a node is off': { scenario: 'cluster', hasExamples: false, before: ['node shutdown pve3'] },
+  'a node is dead': {
+    scenario: 'cluster',
+    hasExamples: false,
+    before: ['vm create stranded node:pve1 storage:Storage'],
+    deadNodes: ['pve1'],
+  },
+  'two nodes are dead': { scenario: 'cluster', hasExamples: false, before: [], deadNodes: ['pve2', 'pve3'] },
   'a node is drained': {
     scenario: 'cluster',
     hasExamples: true,
@@ -32,7 +42,7 @@ export const situations = {
 export type SituationName = keyof typeof situations
 
 export async function openSituation(name: SituationName, settings: object = {}): Promise<World> {
-  const { scenario, hasExamples, before }: Situation = situations[name]
+  const { scenario, hasExamples, before, deadNodes = [] }: Situation = situations[name]
   const prepare = async ({ sim }: Crew) => {
     for (const [i, node] of sim.cluster.nodes.entries()) {
       node.wakeonlan = `02:00:00:00:00:0${i}`
@@ -49,16 +59,36 @@ export async function openSituation(name: SituationName, settings: object = {}):
     const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
     await prepareExamples(sim.cluster, proxmox)
     await proxmox.close()
+    // A regular run at the quarter of an hour would do the work of `vm replicate` in some tries and not in others.
+    for (const job of sim.cluster.nodes[0]!.config.replication!.values()) job.stalledAt = sim.cluster.clock.now() - 60
   }
   const world = await World.open({ scenario }, prepare, settings)
-  if (before.length === 0) return world
+  if (before.length > 0) await runLines(world, before)
+  if (deadNodes.length > 0) await loseNodes(world, deadNodes)
+  return world
+}
+
+async function runLines(world: World, lines: readonly string[]): Promise<void> {
   await world.startWorker()
-  for (const line of before) {
+  for (const line of lines) {
     const { message } = await world.endOf((await world.order(line)).id)
     if (message.state !== 'ok' && message.state !== 'warning') throw new Error(`${line}: ${JSON.stringify(message)}`)
     await world.settle()
   }
   await world.stopWorker()
   world.effects.length = 0
-  return world
+}
+
+/** Cuts their power. A person then runs the lines that the jobs for dead hardware show. */
+async function loseNodes(world: World, names: readonly string[]): Promise<void> {
+  const { cluster } = world.crew.sim
+  for (const node of cluster.nodes) if (names.includes(node.name)) cutPower(cluster, node)
+  await world.settle()
+  const survivor = cluster.nodes.find(({ name }) => !names.includes(name))!
+  world.paste = (line) => {
+    const [, voteCount] = /^pvecm expected (\d+)$/.exec(line) ?? []
+    if (voteCount) survivor.expectedVotes = Number(voteCount)
+    const [, vmid, target] = /^mv \S+\/(\d+)\.conf \/etc\/pve\/nodes\/(\w+)\//.exec(line) ?? []
+    if (target) survivor.config.guests.get(Number(vmid))!.node = target
+  }
 }

@@ -42,6 +42,8 @@ export class World {
   around: <T>(what: string, proceed: () => Promise<T>) => Promise<T> = (_, proceed) => proceed()
   /** Stands between the clients and the cluster, for changes only. */
   intercept: (call: InterceptedCall, carryOut: () => Promise<Reply>) => Promise<Reply> = (_, carryOut) => carryOut()
+  /** What a person does with each shell line that a waiting job shows. It is called again for as long as the line is shown. */
+  paste: (line: string) => void = () => {}
   bot!: Chat & { close(): Promise<void> }
   /** Variables for the next worker process, such as the `QUORUM_DATA` of another host. */
   workerEnv: Record<string, string> = {}
@@ -192,8 +194,10 @@ export class World {
 
   /** The name of the worker that runs the job of a card; undefined for a card without a job. */
   async workerOf({ message: { job } }: Listed): Promise<string | undefined> {
+    if (job === undefined) return undefined
     const runs = new Runs(this.redis, prefix, this.crew.seal)
-    return job === undefined ? undefined : (await runs.record(job))?.worker
+    // The card is shown before the job is stored.
+    return (await until(() => runs.record(job), `the record of ${job}`)).worker
   }
 
   messages = (): Promise<Listed[]> => this.bot.messages(channel)
@@ -202,7 +206,9 @@ export class World {
 
   endOf(id: string): Promise<Listed> {
     const look = async () => {
-      const card = await this.card(id)
+      const messages = await this.messages()
+      for (const { message } of messages) if (message.state === 'waiting') message.log?.forEach(this.paste)
+      const card = messages.find((message) => message.id === id)!
       // A job that finds another plan than people have confirmed asks them again.
       return !(await this.#decide(card)) && isFinal(card.message) && card
     }
