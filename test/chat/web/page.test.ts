@@ -506,6 +506,25 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await posted('/api/messages').toEqual([{ channel: 'general', text: 'status' }])
   })
 
+  test('the chat follows new messages until the person scrolls up, also when one arrives while it scrolls', async () => {
+    for (let i = 0; i < 30; i++) fixture.say({ title: `message ${i}`, state: 'info' })
+    const page = await open()
+    const list = page.locator('.messages')
+    const pxToEnd = () => list.evaluate((box) => Math.round(box.scrollHeight - box.clientHeight - box.scrollTop))
+    await expect.poll(() => page.locator('.card').count()).toBe(30)
+    await expect.poll(pxToEnd).toBe(0)
+    // A browser reports a scroll one frame later, and the list can have grown by then.
+    await list.evaluate((box) => {
+      box.querySelector<HTMLElement>('.thread')!.style.paddingBottom = '300px'
+      box.dispatchEvent(new Event('scroll'))
+    })
+    await expect.poll(pxToEnd).toBe(0)
+    await list.evaluate((box) => box.scrollTo(0, 0))
+    await page.getByRole('button', { name: 'Newest messages' }).waitFor()
+    await card(page, fixture.say({ title: 'later', state: 'info' })).waitFor()
+    expect(await list.evaluate((box) => box.scrollTop)).toBe(0)
+  })
+
   test('a phone: nothing but tables scrolls sideways, times are in its own zone; chat and cluster are two tabs', async () => {
     const cards = [samples.odd, samples.table, samples.form, samples.running, samples.spanish, samples.stale]
     for (const sample of cards) fixture.say(sample)

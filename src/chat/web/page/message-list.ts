@@ -74,17 +74,23 @@ function useFollowing(isThread: boolean) {
   const content = useRef<HTMLOListElement>(null)
   const [pinned, setPinned] = useState(true)
   const following = useRef(true)
+  const lastTopPx = useRef(0)
   const toEnd = () => {
     const element = box.current
+    if (!element) return
     // Does not scroll back up if the person has read on in a tall message.
-    if (element) element.scrollTop = Math.max(element.scrollTop, endOf(element, isThread))
+    element.scrollTop = Math.max(element.scrollTop, endOf(element, isThread))
+    lastTopPx.current = element.scrollTop
   }
 
   useEffect(() => {
     const element = box.current
     const scrolled = () => {
       if (!element || element.clientHeight === 0) return // hidden on a phone: no position to judge by
-      following.current = element.scrollTop > endOf(element, isThread) - nearPx
+      // The event of our own scrolling can come after the next message, so only a move upwards ends the following.
+      if (element.scrollTop > endOf(element, isThread) - nearPx) following.current = true
+      else if (element.scrollTop < lastTopPx.current) following.current = false
+      lastTopPx.current = element.scrollTop
       setPinned(following.current)
     }
     element?.addEventListener('scroll', scrolled, { passive: true })
