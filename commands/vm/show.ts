@@ -46,6 +46,7 @@ export default defineCommand({
         network: 'Network {key}',
         nic: '{model} on {bridge}, {mac}',
         tag: ', VLAN {tag}',
+        linkDown: ', disconnected',
         disk: 'Disk {key}',
         drive: 'CD-ROM {key}',
         allCores: 'all cores of the node ({cores})',
@@ -83,6 +84,7 @@ export default defineCommand({
         network: 'Red {key}',
         nic: '{model} en {bridge}, {mac}',
         tag: ', VLAN {tag}',
+        linkDown: ', desconectada',
         disk: 'Disco {key}',
         drive: 'CD-ROM {key}',
         allCores: 'todos los núcleos del nodo ({cores})',
@@ -235,9 +237,11 @@ function describeCores({ config, guest, nodes }: GuestFacts, say: Say): string {
   return sockets === 1 ? say('cores', { cores }) : say('sockets', { sockets, cores })
 }
 
-function nicField({ key, model, mac = '', bridge = '-', vlan, options }: Nic, say: Say): Field {
-  const nic = say('nic', { model: options.name ?? model, mac, bridge })
-  return { name: say('network', { key }), value: vlan === undefined ? nic : nic + say('tag', { tag: vlan }) }
+function nicField({ key, model, mac = '', bridge = '-', vlan, isConnected, options }: Nic, say: Say): Field {
+  let value = say('nic', { model: options.name ?? model, mac, bridge })
+  if (vlan !== undefined) value += say('tag', { tag: vlan })
+  if (!isConnected) value += say('linkDown')
+  return { name: say('network', { key }), value }
 }
 
 function driveField(drive: Drive, vmid: number, say: Say): Field {
