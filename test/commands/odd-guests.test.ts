@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import { openOddStage } from './odd-stage.ts'
 import type { Stage } from './stage.ts'
@@ -81,6 +82,22 @@ test.each([
   ['vm disk delete no-size unused0', 'disk-used-elsewhere'],
   ['ct disk attach local-folder path:/media', 'path-in-use'],
 ])('%s is refused with %s', async (line, code) => expect((await stage.say(line)).error?.code).toBe(code))
+
+test.each([
+  ['vm', { scsi0: 'local-lvm:vm-390-disk-0,size=8G', scsi1: '/dev/mapper/lun1,size=8G' }],
+  ['ct', { rootfs: 'local-lvm:vm-390-disk-0,size=8G', mp0: '/srv/media,mp=/media' }],
+])('a %s with a disk or folder of its node has no snapshots', async (kind, keys) => {
+  addGuest(stage.sim.cluster, { vmid: 390, name: 'tied', node: 'pve1', state: 'stopped', keys })
+  onTestFinished(() => void stage.sim.cluster.nodes[0]!.config.guests.delete(390))
+  expect((await stage.say(`${kind} snapshot 390 before`)).error?.code).toBe('snapshots-unsupported')
+})
+
+test('a network card without a link is shown as disconnected', async () => {
+  const { keys } = stage.sim.cluster.nodes[0]!.config.guests.get(311)!
+  keys.net0 = 'virtio=BC:24:11:00:00:09,bridge=vmbr0,link_down=yes'
+  onTestFinished(() => void delete keys.net0)
+  expect(JSON.stringify(await stage.say('vm show 311'))).toContain('BC:24:11:00:00:09, disconnected')
+})
 
 test('deleting a VM lists its own volumes apart from the data that stays', async () => {
   const { fields = [] } = await stage.say('vm delete physical-disk')

@@ -1,7 +1,7 @@
 /** POST `template`, and `feature`: whether a guest can be cloned, copied or have snapshots. */
 
 import { badParams, fail } from '../fault.ts'
-import { disksOf, driveValue, isCloudinit } from '../model/drives.ts'
+import { disksOf, drivesOf, driveValue, isCdrom, isCloudinit, isPath, mountsOf } from '../model/drives.ts'
 import type { ConfigKeys, GuestConfig, GuestType } from '../model/guests.ts'
 import { clusterNodes, type NodeContext } from '../model.ts'
 import { bit, type Context, type Routes } from '../router.ts'
@@ -55,8 +55,12 @@ const convert = (ctx: Context, type: GuestType, disk?: string) =>
     }),
   )
 
-/** Whether all disks of the guest have the feature. A cloud-init drive counts as a CD-ROM. */
+const usesPath = (keys: ConfigKeys): boolean =>
+  [...drivesOf(keys), ...mountsOf(keys)].some(({ drive }) => isPath(drive) && !isCdrom(drive))
+
+/** Whether all disks of the guest have the feature. A cloud-init drive counts as a CD-ROM, and a path of the node has no snapshots. */
 export const areSupported = (place: NodeContext, keys: ConfigKeys, feature: Feature, snapname?: string) =>
+  !(feature === 'snapshot' && usesPath(keys)) &&
   disksOf(keys).every(({ drive }) => {
     if (isCloudinit(drive)) return true
     const { entry, volume } = requireVolume(place, drive.file)
