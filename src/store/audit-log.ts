@@ -170,8 +170,7 @@ export class AuditLog {
   /** Deletes the entries up to `id`, that one included. `floor` is its signed head. */
   async trim(id: string, floor: string): Promise<void> {
     const { stream, floor: key } = this.#keys
-    const [ms, n] = id.split('-')
-    await this.#o.redis.eval(trimScript, 2, stream, key, id, `${ms}-${Number(n) + 1}`, floor)
+    await this.#o.redis.eval(trimScript, 2, stream, key, id, floor)
   }
 
   /** True for the first process that asks for this name within that time. */
@@ -191,12 +190,17 @@ return 1`
 
 /**
  * Does nothing if another process has already deleted the entry, perhaps with newer ones.
- * KEYS stream floor; ARGV newestToDelete oldestToKeep signedHead.
+ * It trims by length, because on Redis 6.2.6 trimming by MINID can delete newer entries too.
+ * KEYS stream floor; ARGV newestToDelete signedHead.
  */
 const trimScript = `
 if #redis.call('XRANGE', KEYS[1], ARGV[1], ARGV[1]) == 0 then return 0 end
-redis.call('SET', KEYS[2], ARGV[3])
-return redis.call('XTRIM', KEYS[1], 'MINID', ARGV[2])`
+redis.call('SET', KEYS[2], ARGV[2])
+repeat
+  local count = #redis.call('XRANGE', KEYS[1], '-', ARGV[1], 'COUNT', 1000)
+  redis.call('XTRIM', KEYS[1], 'MAXLEN', redis.call('XLEN', KEYS[1]) - count)
+until count == 0
+return 1`
 
 const validHead = (head: string): Head => (/^\d{1,15}\.([\w-]{43}|start)$/.test(head) ? head : beginning)
 

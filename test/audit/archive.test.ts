@@ -246,3 +246,10 @@ test('Redis keeps only as many entries as allowed', async () => {
   expect(await redis.xlen(stream)).toBe(9)
   expect(await main.trail.verify()).toMatchObject({ entries: 12, faults: [] })
 })
+
+test('thousands of entries move at once, and exactly the recent ones stay', async () => {
+  const { redis, stream, main } = await installation({ entries: 2050 })
+  await move(main)
+  expect(await redis.xlen(stream)).toBe(4)
+  expect(await main.trail.verify()).toMatchObject({ entries: 2050, faults: [] })
+})

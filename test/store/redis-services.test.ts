@@ -25,6 +25,8 @@ const callOf = (commands: string, ...options: string[]) =>
 const newerThan62 = [
   callOf('set', 'NX', 'GET'),
   callOf('p?expire(?:at)?', 'NX|XX|GT|LT'),
+  // Redis 6.2.6 has this option, but deletes too much with it.
+  callOf('xtrim|xadd', 'MINID'),
   callOf(
     'p?expiretime|b?[lz]mpop|[sz]intercard|fcall|\\w+_ro|spublish|ssubscribe|waitaof|hp?expire|hp?ttl|hgetdel|h[gs]etex',
   ),
@@ -34,6 +36,7 @@ const needsNewerRedis = (line: string) => newerThan62.some((pattern) => pattern.
 test('the source uses none of the commands and options that Redis 6.2 is known to lack', () => {
   expect(needsNewerRedis(`await this.redis.set(key, id, 'EX', forSeconds, 'NX', 'GET')`)).toBe(true)
   expect(needsNewerRedis(`redis.call('PEXPIRE', KEYS[1], ARGV[1], 'GT')`)).toBe(true)
+  expect(needsNewerRedis(`redis.call('XTRIM', KEYS[1], 'MINID', ARGV[2])`)).toBe(true)
   const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'))
   expect(files.flatMap((file) => readFileSync(join('src', file), 'utf8').split('\n').filter(needsNewerRedis))).toEqual(
     [],
