@@ -27,6 +27,7 @@ import { startOncall } from './oncall.ts'
 import { openJobService, openRuntime, openSecrets, type Runtime, words } from './runtime.ts'
 import { startWatchers } from './watch.ts'
 import { openAccess } from './worker/access.ts'
+import { waitForClosing } from './worker/closing.ts'
 import { startScheduleManager } from './worker/drill-schedules.ts'
 import { startExpiryChecks } from './worker/expiries.ts'
 import { startBriefs, startHealthChecks } from './worker/health.ts'
@@ -66,26 +67,25 @@ export async function startWorker(
   const stopAudit = keepAudit(runtime)
   const stopMonitor = watchForLostRecords(runtime)
   const stopHealthChecks = startHealthChecks(runtime, worker.services, options.lab === true)
-  return {
-    async close() {
-      stopHealthChecks()
-      stopAudit()
-      stopMonitor()
-      stopLearning()
-      await oncall.close()
-      await worker.close()
-      await volumeLists.close()
-      await facts.close()
-      await runtime.close()
-    },
+  const closeAll = async (): Promise<void> => {
+    stopHealthChecks()
+    stopAudit()
+    stopMonitor()
+    stopLearning()
+    await oncall.close()
+    await worker.close()
+    await volumeLists.close()
+    await facts.close()
+    await runtime.close()
   }
+  return { close: () => waitForClosing(closeAll(), worker.hasRunningJobs) }
 }
 
 /** Runs jobs and watches the clusters, but calls nobody. The caller closes the runtime. `services` are those with which it plans. */
 export async function runWorker(
   runtime: Runtime,
   options: WorkerOptions & { writers: ReturnType<typeof openWriters>; secrets: Secrets },
-): Promise<{ services: DispatchServices; drills: DrillServices; close(): Promise<void> }> {
+): Promise<{ services: DispatchServices; drills: DrillServices; hasRunningJobs(): boolean; close(): Promise<void> }> {
   const { config, writers } = options
   const jobService = openJobService(runtime, writers)
   const boards = new Map(
@@ -190,6 +190,7 @@ export async function runWorker(
   return {
     services: planning.services,
     drills,
+    hasRunningJobs: () => worker.hasRunningJobs(),
     async close() {
       expiries.stop()
       auditedEnds.close()

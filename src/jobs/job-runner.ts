@@ -90,6 +90,10 @@ export class JobRunner {
     clearInterval(this.#extendTimer)
   }
 
+  hasRunningJobs(): boolean {
+    return this.#runs.size > 0
+  }
+
   /** BullMQ calls this with each job. `token` proves that this process owns the job. */
   async #process(job: Job, token: string): Promise<void> {
     const run = await this.#open(job, token)
