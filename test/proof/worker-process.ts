@@ -5,6 +5,7 @@ import { openDrillSchedules, openDrills } from '../../src/app/drills.ts'
 import { explainer } from '../../src/app/explain-error.ts'
 import { openJobService, openRuntime, openSecrets, words } from '../../src/app/runtime.ts'
 import { openAccess } from '../../src/app/worker/access.ts'
+import { waitForClosing } from '../../src/app/worker/closing.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
 import { openRoot } from '../../src/app/worker/root.ts'
 import type { Config, Environment } from '../../src/config.ts'
@@ -107,6 +108,8 @@ export async function startWorkerProcess(options: {
     endedJobs: runtime.ended,
     auditedEnds,
   })
+  // BullMQ leaves a connection behind if it is closed while it connects, which a real kill cannot do.
+  await runner.bull.waitUntilReady()
   const stopReading = () => {
     auditedEnds.close()
     for (const poller of pollers) void poller.stop().catch(() => {})
@@ -122,7 +125,7 @@ export async function startWorkerProcess(options: {
       void access.close()
     },
     async stop() {
-      await runner.close()
+      await waitForClosing(runner.close(), () => runner.hasRunningJobs())
       stopReading()
       await Promise.all([planning.close(), desk.close(), access.close()])
       await runtime.close()
