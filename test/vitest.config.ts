@@ -28,6 +28,7 @@ const ownProcess = [
 
 /** Kill processes again and again, or wait for minutes: `npm run test:long` runs these, `npm test` all others. */
 const long = [
+  'test/**/*.long.test.ts',
   'test/ceph/{jobs,blueprint-story}.test.ts',
   'test/app/installed.test.ts',
   'test/ceph/noout.test.ts',
