@@ -51,6 +51,15 @@ export const HostStatusReply: z.ZodType<HostStatus> = z
     }),
   )
 
+/** Proxmox reports 100 minus the percentage used, and NVMe counts up to 255 percent on a disk past its rated life. */
+const LOWEST_WEAROUT = -155
+
+/** `wearout` is the remaining life in percent, or a text such as `N/A`. */
+function parseLifeLeftPercent(wearout: unknown): number | undefined {
+  const isPlausible = typeof wearout === 'number' && wearout >= LOWEST_WEAROUT && wearout <= 100
+  return isPlausible ? Math.max(0, wearout) : undefined
+}
+
 /** A disk or a partition. */
 export const DisksReply = z.array(
   z
@@ -71,13 +80,12 @@ export const DisksReply = z.array(
       osdid: Num.default(-1),
       'osdid-list': z.array(Num).optional(),
     })
-    // `wearout` is the remaining life in percent, or a text such as `N/A`.
     .transform(({ wearout, mounted, osdid, 'osdid-list': osdIds = [osdid], ...disk }) =>
       present({
         ...disk,
         isMounted: mounted,
         osdIds: osdIds.filter((id) => id >= 0),
-        lifeLeft: typeof wearout === 'number' && wearout >= 0 && wearout <= 100 ? wearout : undefined,
+        lifeLeft: parseLifeLeftPercent(wearout),
       }),
     ),
 )
