@@ -50,7 +50,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   const deliverer = createDeliverer(() => carrier, transcript, options.ackWithinMs ?? 3000)
   const parts = { workspace, transcript, triggers, responseUrls, deliver: deliverer.deliver, now }
   const front = { ...parts, faults, socketMode, record, usergroups, scopes, strictScopes, appToken, publicUrl }
-  const webApi = createWebApi(front)
+  const webApi = createWebApi({ ...front, tokenExpiresInSeconds: options.tokenExpiresInSeconds })
 
   async function respondTo(id: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { status, body } = await responseUrls.handle(id, readArgs(await text(request), 'json'))

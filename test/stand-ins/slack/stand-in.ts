@@ -23,6 +23,8 @@ export interface SlackStandInOptions {
   strictScopes?: boolean
   /** Slack gives an app 3 s; tests of an app that does not answer may take less. */
   ackWithinMs?: number
+  /** The app has token rotation: `auth.test` gives this as `expires_in`. */
+  tokenExpiresInSeconds?: number
 }
 
 /**

@@ -21,6 +21,7 @@ export interface WebApiParts {
   scopes: string[]
   strictScopes: boolean
   appToken: string
+  tokenExpiresInSeconds: number | undefined
   publicUrl: () => string
   now: () => number
 }
@@ -96,6 +97,7 @@ export function createWebApi(parts: WebApiParts) {
     if (refused) return refused
     const whole = withBlockIds(args)
     const answer = completed(method, args, await forward(method, whole), [...workspace.users.values()])
+    if (method === 'auth.test') answer.expires_in = parts.tokenExpiresInSeconds
     if (answer.ok === true) parts.record(method, whole, answer)
     return answer
   }
