@@ -41,6 +41,8 @@ export interface Node {
   maxMemory: number
   /** Seconds. */
   uptime: number
+  /** As the HA manager sees the node: `online`, `maintenance`, `unknown`, `fence` or `gone`. Absent while HA was never used. */
+  haState?: string
 }
 
 /** One storage as one node sees it. */
@@ -93,14 +95,11 @@ const NodeRow: z.ZodType<Node> = z
     mem: Num.default(0),
     maxmem: Num.default(0),
     uptime: Num.default(0),
+    hastate: z.string().optional(),
   })
-  .transform(({ node, maxcpu, mem, maxmem, ...row }) => ({
-    ...row,
-    name: node,
-    cpus: maxcpu,
-    memory: mem,
-    maxMemory: maxmem,
-  }))
+  .transform(({ node, maxcpu, mem, maxmem, hastate, ...row }) =>
+    present({ ...row, name: node, cpus: maxcpu, memory: mem, maxMemory: maxmem, haState: hastate }),
+  )
 
 const StorageRow: z.ZodType<StorageOnNode> = z
   .object({

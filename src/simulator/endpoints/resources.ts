@@ -29,7 +29,8 @@ function resources(ctx: Context): Json {
 
 const nodeResource = (ctx: Context, node: SimNode) => ({
   ...showNode(ctx, node),
-  ...(node.reporting && { 'cgroup-mode': 2, hastate: ctx.config.ha.manager.node_status[node.name] }),
+  'cgroup-mode': node.reporting ? 2 : undefined,
+  hastate: ctx.config.ha.manager.node_status[node.name],
 })
 
 /** Without Sys.Audit there are no figures; before pvestatd has run there is no status either. */
