@@ -107,7 +107,10 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
   stopAsked(): Promise<StopAsked | undefined>
   /** Takes a name in this cluster for this job alone (`vmid:105`), for some hours; false if another job has it. */
   claim(name: string): Promise<boolean>
-  /** Looks every `everyMs` until `look` gives a value, the job is stopped, or `withinMs` have passed (undefined). */
+  /**
+   * Looks every `everyMs` until `look` gives a value, the job is stopped, or `withinMs` have passed (undefined). A failed read of
+   * Proxmox means "not yet"; only the error of the last look is thrown.
+   */
   until<T>(look: () => Promise<T | undefined>, times: { everyMs: number; withinMs: number }): Promise<T | undefined>
   /** Waits for a task's end, showing its percent and log. Throws `Refused('task-failed')` with Proxmox's line. */
   follow(name: keyof E['steps'] & string, upid: string): Promise<TaskEnd>

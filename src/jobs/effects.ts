@@ -3,10 +3,10 @@ import { LostJob, Unavailable } from '../core/errors.ts'
 import type { ProxmoxWriterPort } from '../core/ports.ts'
 import type { ChangeEffect, TaskEffect } from '../core/worker.ts'
 import { withSendCheck } from '../proxmox/send-check.ts'
-import { until } from '../store/pause.ts'
 import { takeover } from '../store/queues.ts'
 import type { RunOptions } from './run-options.ts'
 import type { Intent } from './runs.ts'
+import { waitFor } from './wait-for.ts'
 
 const checkEveryMs = 500
 /**
@@ -114,7 +114,9 @@ export class Effects {
   async #showsUp(look: ChangeEffect, atLeastMs = 0): Promise<boolean> {
     const withinMs = Math.max(atLeastMs, look.showsWithinMs ?? showsWithinMs)
     const { ports, signal } = this.#options
-    return (await until(() => hasShown(look), { everyMs: checkEveryMs, withinMs }, { signal, now: ports.now })) === true
+    return (
+      (await waitFor(() => hasShown(look), { everyMs: checkEveryMs, withinMs }, { signal, now: ports.now })) === true
+    )
   }
 
   /** Redis may have lost an intent: looks for the result for as long as a request from before the loss may take to show. */
@@ -122,7 +124,7 @@ export class Effects {
     const { ports, signal, stored } = this.#options
     if (stored.lossAt === undefined) return undefined
     const withinMs = Math.max(requestLivesMs, takesMs) - Math.max(0, ports.now() - stored.lossAt)
-    return until(find, { everyMs: checkEveryMs, withinMs }, { signal, now: ports.now })
+    return waitFor(find, { everyMs: checkEveryMs, withinMs }, { signal, now: ports.now })
   }
 
   #storeIntent = (field: string, intent: Intent): Promise<number> =>
@@ -138,7 +140,7 @@ export class Effects {
   async #awaitTask(look: TaskEffect, intent: Intent): Promise<string | undefined> {
     const { ports, signal } = this.#options
     const times = { everyMs: checkEveryMs, withinMs: leftOf(intent, ports.now()) }
-    return until(() => this.#findTask(look), times, { signal, now: ports.now })
+    return waitFor(() => this.#findTask(look), times, { signal, now: ports.now })
   }
 
   /**
@@ -152,7 +154,7 @@ export class Effects {
       return this.#findTask(look).catch(() => undefined)
     }
     const times = { everyMs: checkEveryMs, withinMs: requestLivesMs }
-    return until(find, times, { signal: new AbortController().signal, now: ports.now })
+    return waitFor(find, times, { signal: new AbortController().signal, now: ports.now })
   }
 
   /**

@@ -21,7 +21,6 @@ import {
   type TaskEnd,
   type WorkerWords,
 } from '../core/worker.ts'
-import { until } from '../store/pause.ts'
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
 import { RunCard } from './run-card.ts'
@@ -29,6 +28,7 @@ import type { RunOptions } from './run-options.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
 import { RunTasks } from './run-tasks.ts'
 import { firstJobOf, type JobRecord, type View } from './runs.ts'
+import { waitFor } from './wait-for.ts'
 
 const cleanUpWithinMs = 120_000
 /** For this long after the job was planned again, its guests are taken to be the same. */
@@ -249,7 +249,7 @@ export class Run {
       stopAsked: () => this.#stopAsked(),
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
-      until: (look, times) => until(look, times, { signal, now: ports.now }),
+      until: (look, times) => waitFor(look, times, { signal, now: ports.now }),
       follow: (name, upid) => this.#follow(name, upid),
       part: (place, job) => runPart(parent, place, job),
       parallelParts: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
