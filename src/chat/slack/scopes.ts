@@ -6,14 +6,17 @@ import { botScopes } from './manifest.ts'
 interface Scopes {
   held: string[]
   wanted: readonly string[]
+  /** Only the token of an app with token rotation expires. */
+  expiresInSeconds?: number | undefined
 }
 
 /** The scopes that the bot token has, and those that the bot uses. */
 export async function lookAtScopes(client: webApi.WebClient): Promise<Scopes> {
+  const answer = await client.auth.test()
   // The header x-oauth-scopes, which every answer carries.
-  const held = (await client.auth.test()).response_metadata?.scopes
+  const held = answer.response_metadata?.scopes
   if (!held) throw new Error('Slack did not say which scopes the token has')
-  return { held, wanted: botScopes }
+  return { held, wanted: botScopes, expiresInSeconds: answer.expires_in }
 }
 
 /**
@@ -28,13 +31,14 @@ export async function lookAtTokens(tokens: {
   const { botToken, appToken, apiUrl } = tokens
   const options = { ...clientOptions(apiUrl, 5000), logLevel: webApi.LogLevel.ERROR }
   const named = (name: string) => (error: Error) => Promise.reject(new Error(`${name}: ${error.message}`))
-  const { held, wanted } = await lookAtScopes(new webApi.WebClient(botToken.reveal(), options)).catch(named('botToken'))
-  if (!appToken) return { held, wanted }
+  const scopes = await lookAtScopes(new webApi.WebClient(botToken.reveal(), options)).catch(named('botToken'))
+  if (!appToken) return scopes
+  const { held, wanted } = scopes
   const connect = 'connections:write'
   const app = new webApi.WebClient(appToken.reveal(), options)
   const canConnect = await app.apps.connections.open({}).then(
     () => true,
     (error) => (error.data?.error === 'missing_scope' ? false : named('appToken')(error)),
   )
-  return { held: canConnect ? [...held, connect] : held, wanted: [...wanted, connect] }
+  return { ...scopes, held: canConnect ? [...held, connect] : held, wanted: [...wanted, connect] }
 }
