@@ -150,6 +150,10 @@ export const en = {
     left: 'Left on the cluster',
     nothingLeft: 'nothing',
     leftUnknown: 'unknown: {reason}',
+    partlyDone: 'Proxmox had accepted a change before the job ended',
+    unconfirmedTitle: '{title}: sent, result unknown',
+    unconfirmed:
+      'Proxmox accepted the change, but its result could not be read ({reason}). Check it before you repeat the command.',
     logTitle: 'Log of {title}',
     endedBefore: 'This job had already ended, but Redis had lost the record. It was not run again.',
     logEmpty: 'The log is still empty.',

@@ -148,6 +148,10 @@ export const es: Same<typeof en> = {
     left: 'Quedó en el clúster',
     nothingLeft: 'nada',
     leftUnknown: 'desconocido: {reason}',
+    partlyDone: 'Proxmox ya había aceptado un cambio cuando terminó el trabajo',
+    unconfirmedTitle: '{title}: enviado, resultado desconocido',
+    unconfirmed:
+      'Proxmox aceptó el cambio, pero no se pudo leer su resultado ({reason}). Compruébalo antes de repetir el comando.',
     logTitle: 'Registro de {title}',
     endedBefore: 'Este trabajo ya había terminado, pero Redis había perdido el registro. No se ejecutó de nuevo.',
     logEmpty: 'El registro todavía está vacío.',
