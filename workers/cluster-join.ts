@@ -101,6 +101,8 @@ export default defineWorker({
       const membership = await step('vote', () => waitForVote(context, names, task))
       const found = await step('complete', () => waitUntilComplete(context, first.look ? completeWithinMs : 0))
       const node = found.answers ? found : await createCertificate(context, names, { task, failure: found.failure })
+      // Without this, the new node could not stand in for the others until the next minute.
+      await proxmox.learnNodes().catch(() => {})
       await shows([{ name: say('fingerprint', { node: host }), value: node.fingerprint ?? '' }])
       const warnings = [
         ...(membership.nodes === 2 && !payload.more ? [say('two')] : []),
@@ -108,7 +110,9 @@ export default defineWorker({
         ...(found.answers && found.failure ? [say('taskFailed', { host, failure: found.failure })] : []),
         ...(first.look || !found.answers ? [] : [say('wasThere')]),
         ...(node.shown ? [] : [say('unproven', { host })]),
-        ...(context.root.isPinned(context.job.cluster) ? [say('pin', { host, by: membership.by })] : []),
+        ...(context.root.isPinned({ host, cluster: context.job.cluster })
+          ? [say('pin', { host, by: membership.by })]
+          : []),
       ]
       return { values: { host, cluster: membership.cluster, by: membership.by }, warnings }
     } finally {

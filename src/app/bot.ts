@@ -5,6 +5,7 @@ import type { Membership } from '../core/roles.ts'
 import { RightsBoard } from '../doctor/rights-board.ts'
 import { HostMeasurer } from '../hosts/host-looks.ts'
 import { answerMembership } from '../hosts/membership-facts.ts'
+import { openRootChecks } from '../hosts/root-access.ts'
 import { probeCarrier } from '../incidents/heartbeat.ts'
 import { type Carrier, startDelivery } from '../messaging/delivery.ts'
 import { Inbox, startInbox } from '../messaging/inbox.ts'
@@ -84,6 +85,7 @@ export async function startBot(options: {
   const jobs = openJobService(runtime, readers)
   const preferences = new RedisPreferences(queueRedis, prefix, access)
   const hostLooks = new HostMeasurer({ ...runtime, redis: requestRedis, now: Date.now })
+  const rootChecks = openRootChecks({ ...runtime, redis: requestRedis, now: Date.now })
   const volumeLists = openVolumeLists({ ...runtime, redis: requestRedis, now: Date.now })
   const rights = new RightsBoard(requestRedis, prefix, seal)
   const schedules = openDrillSchedules(runtime)
@@ -102,6 +104,7 @@ export async function startBot(options: {
   })
   closers.push(
     () => hostLooks.close(),
+    () => rootChecks.close(),
     () => volumeLists.close(),
     () => jobs.close(),
     () => doctor.close(),
@@ -125,6 +128,7 @@ export async function startBot(options: {
     doctor,
     rights,
     hostLooks,
+    checkRootAccess: rootChecks.checkRootAccess,
     volumes: volumeLists.volumes,
     ends,
     lab,

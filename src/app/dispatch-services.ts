@@ -36,6 +36,7 @@ export function dispatchServices(parts: {
   doctor: DispatchServices['doctor']
   rights: RightsBoard
   hostLooks: HostMeasurer
+  checkRootAccess: DispatchServices['checkRootAccess']
   volumes: DispatchServices['volumes']
   /** What has ended on all hosts. */
   ends: Pick<AuditedJobEnds, 'of'>
@@ -73,6 +74,7 @@ export function dispatchServices(parts: {
     incidents: parts.incidents,
     ownTokens: ownTokens(config, parts.rights),
     hasRootWorker: async (cluster) => (await parts.rights.read(cluster, 'root')) !== undefined,
+    checkRootAccess: parts.checkRootAccess,
     volumes: parts.volumes,
     measureHosts: parts.hostLooks.ask,
     oncall: openOncall(runtime),

@@ -8,6 +8,7 @@ import { RightsBoard } from '../doctor/rights-board.ts'
 import type { DrillServices } from '../drills/drills.ts'
 import { answerHostMeasurements } from '../hosts/host-looks.ts'
 import { MembershipFacts } from '../hosts/membership-facts.ts'
+import { answerRootChecks } from '../hosts/root-access.ts'
 import { JobRunner } from '../jobs/job-runner.ts'
 import { RedisTaskBoard } from '../jobs/task-board.ts'
 import { OutcomeUnknown, PveError } from '../proxmox/errors.ts'
@@ -27,6 +28,7 @@ import { startOncall } from './oncall.ts'
 import { openJobService, openRuntime, openSecrets, type Runtime, words } from './runtime.ts'
 import { startWatchers } from './watch.ts'
 import { openAccess } from './worker/access.ts'
+import { createRootChecker } from './worker/check-root.ts'
 import { waitForClosing } from './worker/closing.ts'
 import { startScheduleManager } from './worker/drill-schedules.ts'
 import { startExpiryChecks } from './worker/expiries.ts'
@@ -113,7 +115,7 @@ export async function runWorker(
   for (const poller of pollers) poller.start()
   const explain = explainer(config)
   const access = openAccess(runtime)
-  const root = options.root ? openRoot(config, runtime.nodes) : undefined
+  const root = options.root ? openRoot(config, runtime.nodes, writers) : undefined
   const looks =
     root &&
     answerHostMeasurements({
@@ -122,6 +124,13 @@ export async function runWorker(
       now: Date.now,
       look: createHostMeasurer(root, writers),
     })
+  const rootChecks =
+    root &&
+    answerRootChecks(
+      { ...runtime, redis: runtime.queueRedis, now: Date.now },
+      createRootChecker(root, writers),
+      (error) => runtime.log.warn({ error: error.message }, 'root checks'),
+    )
   const auditedEnds = readEnds(runtime, options.environment.dataDir)
   // No job may start before the ended ones are known, or it could run twice.
   await auditedEnds.catchUp()
@@ -205,6 +214,7 @@ export async function runWorker(
       await jobService.close()
       await access.close()
       await looks?.close()
+      await rootChecks?.close()
     },
   }
 }

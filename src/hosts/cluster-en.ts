@@ -12,6 +12,22 @@ export const clusterErrorsEn = {
     says: 'root@pam of {place} has a second factor, which the Proxmox API does not support for a join. Nothing was changed.',
     hint: 'pvecm add {member} --use_ssh   # on {host}, in a shell',
   },
+  'root-untrusted': {
+    says: 'The root worker does not trust the certificate of {node}: neither quorum.yaml nor the cluster names it. Nothing was changed.',
+    hint: 'pvenode cert info   # on {node}; compare it with `endpoint:` and `tls:` in quorum.yaml',
+  },
+  'root-login-second-factor': {
+    says: 'root@pam has a second factor, so the root worker cannot log in on {node}. Nothing was changed.',
+    hint: 'Remove `root:` of {cluster} from quorum.yaml and restart the worker: within 20 minutes, jobs give you lines to paste instead.',
+  },
+  'root-other-host': {
+    says: 'The address of {node} under `hosts:` does not lead to node {node} of {cluster}. Nothing was changed.',
+    hint: 'Correct `endpoint:` of {node} under `hosts:` in quorum.yaml.',
+  },
+  'root-unreachable': {
+    says: 'The root worker cannot reach {node}. Nothing was changed.',
+    hint: 'node status {node}',
+  },
   'join-other-host': {
     says: 'The host at the address of {host} is called {now}.',
     hint: 'Correct `endpoint:` of {host} under `hosts:` in quorum.yaml.',

@@ -14,6 +14,22 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: 'root@pam de {place} tiene un segundo factor, que la API de Proxmox no admite al unir un equipo. No se cambió nada.',
     hint: 'pvecm add {member} --use_ssh   # en {host}, en una consola',
   },
+  'root-untrusted': {
+    says: 'El worker con root no confía en el certificado de {node}: no lo indica ni quorum.yaml ni el clúster. No se cambió nada.',
+    hint: 'pvenode cert info   # en {node}; compáralo con `endpoint:` y `tls:` en quorum.yaml',
+  },
+  'root-login-second-factor': {
+    says: 'root@pam tiene un segundo factor, así que el worker con root no puede iniciar sesión en {node}. No se cambió nada.',
+    hint: 'Quita `root:` de {cluster} en quorum.yaml y reinicia el worker: en 20 minutos como máximo, los trabajos te darán líneas para pegar.',
+  },
+  'root-other-host': {
+    says: 'La dirección de {node} bajo `hosts:` no lleva al nodo {node} de {cluster}. No se cambió nada.',
+    hint: 'Corrige `endpoint:` de {node} bajo `hosts:` en quorum.yaml.',
+  },
+  'root-unreachable': {
+    says: 'El worker con root no alcanza a {node}. No se cambió nada.',
+    hint: 'node status {node}',
+  },
   'join-other-host': {
     says: 'El equipo en la dirección de {host} se llama {now}.',
     hint: 'Corrige `endpoint:` de {host} bajo `hosts:` en quorum.yaml.',

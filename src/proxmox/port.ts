@@ -134,8 +134,8 @@ export interface AccessTokens {
 
 /** root@pam on the hosts and clusters of the configuration, and on no others. */
 export interface RootAccess {
-  /** Whether the certificates of the cluster's nodes are pinned: that of a new node must be added to the configuration. */
-  isPinned(cluster: string): boolean
+  /** Whether the host is one of the cluster's pinned endpoints: its new certificate must then be added to the configuration. */
+  isPinned(place: RootPlace): boolean
   /** Whether the configuration has root's password there. */
   knows(place: RootPlace): boolean
   /** `password`: given by a person; else the configured one. Throws `Refused('unknown-host')`. */

@@ -10,6 +10,11 @@ export interface TlsTrust {
   ca?: string | undefined
   /** SHA-256 fingerprints, `AB:CD:…`, of which a node must show one. With `ca`, both must hold. */
   fingerprints?: readonly string[] | undefined
+  /**
+   * Asked when these settings refuse a certificate: the fingerprints that a trusted member of a cluster reports for the host.
+   * A join replaces the certificate that the configuration names.
+   */
+  readMemberFingerprints?: (() => Promise<string[]>) | undefined
 }
 
 /** No connection was made, so nothing was sent. `cause` says why. */
@@ -53,6 +58,31 @@ export function trustingConnector(
     if (connecting instanceof Socket) connecting.unref()
   }
 }
+
+/** Like `trustingConnector`, but after a refused certificate it connects again with `readMemberFingerprints`. */
+export function memberConnector(trust: TlsTrust, connectTimeoutMs: number): buildConnector.connector {
+  const { readMemberFingerprints } = trust
+  let connector = trustingConnector(trust, connectTimeoutMs)
+  if (!readMemberFingerprints) return connector
+
+  return (options, callback) => {
+    connector(options, async (...first) => {
+      const cause = first[0]?.cause
+      const isRefused = cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted
+      const fingerprints = isRefused ? await readMemberFingerprints().catch(() => []) : []
+      const pins = fingerprints.filter(isFingerprint)
+      if (pins.length === 0) return callback(...first)
+
+      const asMember = trustingConnector({ fingerprints: pins }, connectTimeoutMs)
+      asMember(options, (...second) => {
+        if (second[0] === null) connector = asMember
+        callback(...second)
+      })
+    })
+  }
+}
+
+const isFingerprint = (text: string): boolean => /^(?:[\dA-F]{2}:){31}[\dA-F]{2}$/i.test(text)
 
 const secureContexts = new Map<TlsTrust['ca'], SecureContext>()
 

@@ -12,7 +12,7 @@ import {
 } from './errors.ts'
 import { type Answer, ExchangeFailed, exchange } from './exchange.ts'
 import { currentSendCheck } from './send-check.ts'
-import { NotConnected, type TlsTrust, trustingConnector } from './tls.ts'
+import { memberConnector, NotConnected, type TlsTrust, trustingConnector } from './tls.ts'
 
 export interface Outgoing extends Call {
   /** With its query. */
@@ -115,7 +115,7 @@ export function createTransport(o: {
 
 /** Checks configured endpoints as the configuration says. For others, a trusted node has named the certificate. */
 function connectorFor(o: { endpoints: Endpoints; tls: TlsTrust; connectTimeoutMs: number }): buildConnector.connector {
-  const configured = trustingConnector(o.tls, o.connectTimeoutMs)
+  const configured = memberConnector(o.tls, o.connectTimeoutMs)
   const learned = new Map<string, buildConnector.connector>()
   return (options, callback) => {
     const endpoint = `https://${options.host}`

@@ -17,6 +17,7 @@ import { createDoctor, type WatchedCluster } from '../../src/doctor/doctor.ts'
 import { lookAtRights } from '../../src/doctor/rights.ts'
 import { drillClicks } from '../../src/drills/schedule-cards.ts'
 import type { Installs } from '../../src/hosts/install.ts'
+import type { RootProblem } from '../../src/hosts/root-access.ts'
 import { incidentClicks } from '../../src/incidents/incident-clicks.ts'
 import { lookAtCertificate } from '../../src/proxmox/certificate.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
@@ -169,6 +170,8 @@ export class Stage {
   /** What a worker with root's password tells of hosts in no cluster. */
   lone: HostMeasurements | undefined
   hasRootWorker = false
+  /** What that worker finds when it logs in on the nodes. */
+  rootProblems: RootProblem[] = []
   readonly drills = new MemoryDrills()
   readonly incidents = new MemoryIncidents((a, b) => a === b)
   readonly services: DispatchServices
@@ -237,6 +240,10 @@ export class Stage {
       }),
       volumes: () => this.proxmox,
       hasRootWorker: async () => this.hasRootWorker,
+      checkRootAccess: async (_cluster, nodes) => ({
+        kind: 'checked',
+        problems: this.rootProblems.filter(({ node }) => nodes.includes(node)),
+      }),
       measureHosts: async () => this.lone,
       oncall: this.oncall,
       drills: this.drills,

@@ -2,6 +2,7 @@ import type { Config, Environment } from '../../config.ts'
 import type { DispatchServices } from '../../core/events.ts'
 import { RightsBoard } from '../../doctor/rights-board.ts'
 import { HostMeasurer } from '../../hosts/host-looks.ts'
+import { openRootChecks } from '../../hosts/root-access.ts'
 import type { AuditedJobEnds } from '../../jobs/audited-job-ends.ts'
 import type { JobService } from '../../jobs/job-service.ts'
 import { RedisPreferences } from '../../messaging/preferences.ts'
@@ -30,6 +31,7 @@ export function openPlanning(
   const { config, environment, jobs, schedules, ends, lab = false } = parts
   const { queueRedis, prefix, seal, access, catalogue, nodes } = runtime
   const hostLooks = new HostMeasurer({ ...runtime, redis: queueRedis, now: Date.now })
+  const rootChecks = openRootChecks({ ...runtime, redis: queueRedis, now: Date.now })
   const rights = new RightsBoard(queueRedis, prefix, seal)
   const chat = { slack: 'off', discord: 'off' } as const
   const doctor = openDoctor({ config, nodes, environment, catalogue, redis: queueRedis, board: rights, chat })
@@ -44,9 +46,13 @@ export function openPlanning(
     doctor,
     rights,
     hostLooks,
+    checkRootAccess: rootChecks.checkRootAccess,
     volumes: (cluster) => parts.writers.get(cluster),
     ends,
     lab,
   })
-  return { services, close: async () => void (await Promise.all([hostLooks.close(), doctor.close()])) }
+  return {
+    services,
+    close: async () => void (await Promise.all([hostLooks.close(), rootChecks.close(), doctor.close()])),
+  }
 }

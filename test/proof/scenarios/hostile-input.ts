@@ -111,6 +111,7 @@ function withChecks(
   return {
     ...services,
     // Without a worker the real one says the same after 2.5 s.
+    checkRootAccess: async () => ({ kind: 'no-worker-answered' }),
     measureHosts: async () => undefined,
     // Otherwise the first `language es` would keep the locales of later inputs from being read.
     preferences: { language: async () => undefined, setLanguage: async () => {} },
