@@ -73,6 +73,21 @@ export interface DiskPool {
   vdevs?: { name: string; state: string; disks: string[] }[]
   /** Of ZFS: datasets below it. */
   datasets?: string[]
+  /** Of ZFS: the paragraph `status` of `zpool status`. */
+  status?: string
+  /** Of ZFS: how many errors it could not repair. */
+  dataErrorCount?: number
+  checksumErrorsByDisk?: Record<string, number>
+  cache?: ZfsDevice[]
+  spares?: ZfsDevice[]
+  /** Of a thin pool: from 0 to 1. */
+  metadataUsedShare?: number
+}
+
+export interface ZfsDevice {
+  name: string
+  /** `ONLINE`, `FAULTED`, …; of a spare `AVAIL` or `INUSE`. */
+  state: string
 }
 
 /** The key of a shared storage in `SimCluster.shared`. Undefined for a local one. */
