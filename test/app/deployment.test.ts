@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { loadConfig } from '../../src/config.ts'
+import { loadConfig, type ProcessRole } from '../../src/config.ts'
 import { example, secrets } from '../config/files.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -26,6 +26,24 @@ function expectToStart(words: string[]): void {
     env: {},
   })
   expect(stderr, words.join(' ')).toContain('REDIS_URL is not set')
+}
+
+/** The process starts without the withheld secrets of the example, and needs each of the others. */
+function expectOnlyNeededSecrets(role: ProcessRole, withheldNames: string[]): void {
+  const passed = Object.entries(secrets).filter(([name]) => !withheldNames.includes(name))
+  const loadWith = (entries: typeof passed) => () => loadConfig({ path: example, role, env: Object.fromEntries(entries) })
+  expect(loadWith(passed)).not.toThrow()
+  for (const [name] of passed) expect(loadWith(passed.filter(([other]) => other !== name))).toThrow(name)
+}
+
+function blankedByCompose(service: string): string[] {
+  const { environment } = parse(read('compose.yaml'), { merge: true }).services[service]
+  return Object.keys(environment).filter((name) => environment[name] === '')
+}
+
+function unsetBySystemd(unit: string): string[] {
+  const lines = read(`examples/systemd/${unit}.service`).matchAll(/^UnsetEnvironment=(.+)$/gm)
+  return [...lines].flatMap(([, names]) => names!.split(' '))
 }
 
 describe('compose.yaml', () => {
@@ -52,13 +70,7 @@ describe('compose.yaml', () => {
 
   test.each(['bot', 'worker'] as const)(
     'gives the %s the secrets of the example that it needs, and no others',
-    (role) => {
-      const passed = Object.entries(secrets).filter(([name]) => ours[role]!.environment![name] !== '')
-      const loadWith = (entries: typeof passed) => () =>
-        loadConfig({ path: example, role, env: Object.fromEntries(entries) })
-      expect(loadWith(passed)).not.toThrow()
-      for (const [name] of passed) expect(loadWith(passed.filter(([other]) => other !== name))).toThrow(name)
-    },
+    (role) => expectOnlyNeededSecrets(role, blankedByCompose(role)),
   )
 
   test('keeps the data of Redis', () => {
@@ -78,6 +90,21 @@ test('the systemd units start commands that exist', () => {
     )!
     expectToStart(command!.split(' '))
   }
+})
+
+test.each([
+  ['quorum-bot', 'bot'],
+  ['quorum-worker', 'worker'],
+  ['quorum-root', 'root-worker'],
+] as const)('the unit %s gets the secrets of the example that it needs, and no others', (unit, role) => {
+  expectOnlyNeededSecrets(role, unsetBySystemd(unit))
+})
+
+test('systemd withholds the same secrets as compose.yaml, also those that the example only mentions', () => {
+  expect(unsetBySystemd('quorum-bot').sort()).toEqual(blankedByCompose('bot').sort())
+  expect(unsetBySystemd('quorum-worker').sort()).toEqual(blankedByCompose('worker').sort())
+  const botSecrets = blankedByCompose('worker').filter((name) => !name.endsWith('_ROOT_PASSWORD'))
+  expect(unsetBySystemd('quorum-root').sort()).toEqual(botSecrets.sort())
 })
 
 test.each(['web', 'worker'])('the process %s of the Procfile does not start with a key of its own', (type) => {
