@@ -15,13 +15,22 @@ export type StoredKey = z.output<typeof storedKey>
 
 const fillCommands = { string: 'SET', hash: 'HSET', list: 'RPUSH', set: 'SADD', zset: 'ZADD', stream: 'XADD' } as const
 
-/** One script reads everything, so that jobs, queues and the audit trail are of the same moment. ARGV pattern. */
+const auditEntriesPerPage = 1000
+
+/**
+ * One script reads the keys, so that jobs, queues and the audit trail are of the same moment. Of the audit stream it returns
+ * the length and only the entries that the pages did not have. It skips the entries of other installations' audit streams.
+ * ARGV pattern auditKey firstUnreadId.
+ */
 const readScript = `
 local function rowsOf(key, kind)
   local rows = {}
   if kind == 'string' then return {{redis.call('GET', key)}} end
   if kind == 'stream' then
-    for i, entry in ipairs(redis.call('XRANGE', key, '-', '+')) do rows[i] = {entry[1], unpack(entry[2])} end
+    local from = '-'
+    if key == ARGV[2] then from = ARGV[3]
+    elseif key:sub(-6) == ':audit' and redis.call('EXISTS', key .. ':head') == 1 then return rows end
+    for i, entry in ipairs(redis.call('XRANGE', key, from, '+')) do rows[i] = {entry[1], unpack(entry[2])} end
   elseif kind == 'hash' then
     local flat = redis.call('HGETALL', key)
     for i = 1, #flat, 2 do rows[#rows + 1] = {flat[i], flat[i + 1]} end
@@ -37,9 +46,11 @@ end
 local keys = {}
 for i, key in ipairs(redis.call('KEYS', ARGV[1])) do
   local kind = redis.call('TYPE', key).ok
-  keys[i] = {key, kind, redis.call('PTTL', key), rowsOf(key, kind)}
+  keys[i] = {key, kind, redis.call('PTTL', key), rowsOf(key, kind), kind == 'stream' and redis.call('XLEN', key) or 0}
 end
 return keys`
+
+type ScriptReply = [key: Buffer, type: Buffer, ttlMs: number, rows: Buffer[][], streamLength: number][]
 
 /** Leaves out other installations whose prefix begins with this one, such as `quorum:test`. Each has an audit trail. */
 function ownKeys(keys: readonly string[], prefix: string): Set<string> {
@@ -48,22 +59,55 @@ function ownKeys(keys: readonly string[], prefix: string): Set<string> {
   return new Set(keys.filter((key) => !others.some((start) => key.startsWith(start))))
 }
 
+/**
+ * All keys as of one moment. Redis needs several times the size of a script's result in memory and serves nobody meanwhile,
+ * so the audit stream, which is most of the data, is read in pages beforehand.
+ */
 export async function readSnapshot(redis: Redis, prefix: string): Promise<StoredKey[]> {
+  const auditKey = `${prefix}:audit`
+  const pagedRows = await readStreamInPages(redis, auditKey)
+
   const nowMs = Date.now()
-  const reply = (await redis.callBuffer('EVAL', readScript, 0, `${prefix}:*`)) as [Buffer, Buffer, number, Buffer[][]][]
-  const own = ownKeys(
-    reply.map(([key]) => key.toString()),
-    prefix,
-  )
-  return reply
-    .filter(([key]) => own.has(key.toString()))
-    .map(([key, type, ttlMs, rows]) => ({
-      key: key.toString(),
-      type: storedKey.shape.type.parse(type.toString()),
-      expiresAtMs: ttlMs < 0 ? undefined : nowMs + ttlMs,
-      rows: rows.map((row) => row.map((bytes) => bytes.toString('latin1'))),
-    }))
+  const args = [`${prefix}:*`, auditKey, startAfter(pagedRows)]
+  const reply = (await redis.callBuffer('EVAL', readScript, 0, ...args)) as ScriptReply
+  const names = reply.map(([key]) => key.toString())
+  const own = ownKeys(names, prefix)
+
+  const keys: StoredKey[] = []
+  for (const [name, type, ttlMs, scriptRows, streamLength] of reply) {
+    const key = name.toString()
+    if (!own.has(key)) continue
+
+    let rows = scriptRows.map(toRow)
+    if (key === auditKey && type.toString() === 'stream') {
+      // Entries are only added at the end and deleted at the start, so the newest ones are the stream that the script saw.
+      const allRows = pagedRows.concat(rows)
+      rows = allRows.slice(allRows.length - streamLength)
+    }
+    const expiresAtMs = ttlMs < 0 ? undefined : nowMs + ttlMs
+    keys.push({ key, type: storedKey.shape.type.parse(type.toString()), expiresAtMs, rows })
+  }
+  return keys
 }
+
+async function readStreamInPages(redis: Redis, key: string): Promise<StoredKey['rows']> {
+  const rows: StoredKey['rows'] = []
+  if ((await redis.type(key)) !== 'stream') return rows
+
+  for (;;) {
+    const page = await redis.xrangeBuffer(key, startAfter(rows), '+', 'COUNT', auditEntriesPerPage)
+    for (const [id, fields] of page) rows.push(toRow([id, ...fields]))
+    if (page.length < auditEntriesPerPage) return rows
+  }
+}
+
+/** The start for XRANGE that follows these rows of a stream. */
+function startAfter(rows: StoredKey['rows']): string {
+  const lastId = rows.at(-1)?.[0]
+  return lastId === undefined ? '-' : `(${lastId}`
+}
+
+const toRow = (values: Buffer[]): string[] => values.map((bytes) => bytes.toString('latin1'))
 
 /** Replaces all keys of the installation in one transaction. What has expired since the snapshot is left out. */
 export async function writeSnapshot(redis: Redis, prefix: string, keys: readonly StoredKey[]): Promise<void> {

@@ -136,3 +136,43 @@ test('every type, byte and expiry survives, and other installations are left alo
   expect(await redis.ttl('s:text')).toBeGreaterThan(500)
   expect(await redis.mget('s:newer', 's:other:audit:head')).toEqual([null, '2'])
 })
+
+async function addAuditEntries(prefix: string, count: number): Promise<void> {
+  const transaction = redis.multi()
+  for (let i = 0; i < count; i++) transaction.xadd(`${prefix}:audit`, '*', 'entry', `entry ${i}`)
+  await transaction.incrby(`${prefix}:audit:head`, count).exec()
+}
+
+test('Redis is not paused for a long audit trail, whether it is ours or that of another installation', async () => {
+  await addAuditEntries('long', 2500)
+  await addAuditEntries('long:other', 2500)
+  const script = vi.spyOn(redis, 'callBuffer')
+  const snapshot = await readSnapshot(redis, 'long')
+  expect(snapshot.find(({ key }) => key === 'long:audit')?.rows).toHaveLength(2500)
+  expect(String(await script.mock.results[0]!.value)).not.toContain('entry')
+})
+
+test.each([300, 1800])(
+  'an audit trail that grows and loses %i old entries between two pages is restored as of one moment',
+  async (trimmedCount) => {
+    const prefix = `busy${trimmedCount}`
+    await addAuditEntries(prefix, 2500)
+    const readPage = redis.xrangeBuffer.bind(redis)
+    let pageCount = 0
+    vi.spyOn(redis, 'xrangeBuffer').mockImplementation(async (...args) => {
+      const page = await readPage(...args)
+      if (pageCount++ === 0) await redis.xtrim(`${prefix}:audit`, 'MAXLEN', 2500 - trimmedCount)
+      await addAuditEntries(prefix, 7)
+      return page
+    })
+    const readTrail = () => Promise.all([redis.xrange(`${prefix}:audit`, '-', '+'), redis.get(`${prefix}:audit:head`)])
+
+    const snapshot = await readSnapshot(redis, prefix)
+    const trailAtBackup = await readTrail()
+    await addAuditEntries(prefix, 1)
+    await writeSnapshot(redis, prefix, snapshot)
+
+    expect(pageCount).toBeGreaterThan(1)
+    expect(await readTrail()).toEqual(trailAtBackup)
+  },
+)
