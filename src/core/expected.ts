@@ -14,6 +14,13 @@ export interface ExpectedChange {
   remains?: true
 }
 
+/** For how long a job expects its events. */
+export interface ExpectationLimit {
+  forMs: number
+  /** How long they stay expected if the job fails or is cancelled, since its command cannot be taken back. Default: not at all. */
+  afterFailureMs?: number
+}
+
 /** What one running job is about to cause. Times are milliseconds on our own clock. */
 export interface Expectation {
   job: string
@@ -26,6 +33,8 @@ export interface Expectation {
   until: number
   /** An expected problem that is not over by then becomes an incident. */
   overBy: number
-  /** The job ended well. */
+  /** See `ExpectationLimit`. */
+  afterFailureMs?: number | undefined
+  /** The job ended well, or has sent a command that is carried out without it. */
   succeeded?: true
 }
