@@ -3,6 +3,7 @@
  * the endpoint's handler. Order and texts: test/recordings/err.jsonl.gz, limited.jsonl.gz, failover.jsonl.gz.
  */
 import { badParams, forbidden, PveFault } from './fault.ts'
+import { inHashOrder } from './hash-order.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import type { SimCluster, SimNode } from './model.ts'
 import { clusterNodes, nodeByName, reaches, viewOf } from './model.ts'
@@ -74,7 +75,8 @@ export async function dispatch(
   if (!verified.ok) throw badParams(verified.errors)
   const nobody = { userid: '' }
   const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? nobody })
-  return toReply(await handler(sent.upload ? { ...context, upload: sent.upload } : context))
+  const reply = toReply(await handler(sent.upload ? { ...context, upload: sent.upload } : context))
+  return call.method === 'GET' ? inHashOrder(found.template, reply, sim.hashOrder ?? sim.random) : reply
 }
 
 function checkToken(facts: EndpointFacts, { path, credentials }: Call) {

@@ -182,6 +182,8 @@ export interface SimCluster {
   scenario: string
   clock: Clock
   random: Random
+  /** Shuffles the answers. Without it `random` does, and then each read changes the MAC addresses of later guests. */
+  hashOrder?: Random
   nodes: SimNode[]
   /** Disk arrays and NAS servers, by `backingKey`. They exist whether or not a storage.cfg names them. */
   shared: Map<string, Backing>

@@ -12,7 +12,7 @@ interface SavedCluster {
   seed: number
   ca: string
   nowSeconds: number
-  data: Omit<SimCluster, 'clock' | 'random' | 'listeners' | 'ha' | 'intercept'>
+  data: Omit<SimCluster, 'clock' | 'random' | 'hashOrder' | 'listeners' | 'ha' | 'intercept'>
 }
 
 /** Tasks, boots and corosync's timeouts wait on timers, which cannot be saved. A cluster without any of them is idle. */
@@ -32,7 +32,7 @@ export async function settle(cluster: SimCluster): Promise<void> {
 
 /** V8's format keeps maps, and objects that several nodes share. The cluster must be idle. */
 export function saveCluster({ seed, ca, cluster }: RunningSim): Buffer {
-  const { clock, random, listeners, ha, intercept, ...data } = cluster
+  const { clock, random, hashOrder, listeners, ha, intercept, ...data } = cluster
   return serialize({ seed, ca, nowSeconds: clock.now(), data } satisfies SavedCluster)
 }
 

@@ -32,7 +32,7 @@ export interface SimOptions {
   port?: number
   /** Loopback addresses of the nodes, each with `port`. Absent: all nodes listen on 127.0.0.1. */
   ips?: readonly string[]
-  /** Determines passwords, secrets and addresses. @default random */
+  /** Determines passwords, secrets, addresses and the order of unsorted lists. @default random */
   seed?: number
   /** One for each node. Clusters that get the same array also share the certificates of their nodes. @default new ones */
   authorities?: NodeCertificate[]
@@ -84,6 +84,7 @@ export async function startSim(o: SimOptions = {}): Promise<RunningSim> {
     scenario: '',
     clock,
     random,
+    hashOrder: createRandom(seed + 2),
     nodes: [],
     shared: new Map(),
     directories: new Map(),

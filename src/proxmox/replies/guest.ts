@@ -100,8 +100,11 @@ export const SnapshotsReply: z.ZodType<GuestSnapshot[]> = z
   )
   .transform((rows) => {
     const current = rows.find(({ name }) => name === 'current')
+    const parentByName = new Map(rows.map(({ name, parent }) => [name, parent]))
+    const depthOf = (name: string): number => countAncestors(name, parentByName)
     return rows
       .filter((row) => row !== current)
+      .sort((a, b) => a.snaptime - b.snaptime || depthOf(a.name) - depthOf(b.name))
       .map(({ name, description, snaptime, vmstate }) => ({
         name,
         description: description.trim(),
@@ -109,8 +112,16 @@ export const SnapshotsReply: z.ZodType<GuestSnapshot[]> = z
         hasMemory: vmstate,
         isCurrent: name === current?.parent,
       }))
-      .sort((a, b) => a.takenAt - b.takenAt)
   })
+
+/** Of two snapshots from the same second, the one with fewer ancestors is the older. */
+function countAncestors(name: string, parentByName: ReadonlyMap<string, string | undefined>): number {
+  const ancestors = new Set<string>()
+  for (let one = parentByName.get(name); one !== undefined && !ancestors.has(one); one = parentByName.get(one)) {
+    ancestors.add(one)
+  }
+  return ancestors.size
+}
 
 export const FeatureReply: z.ZodType<boolean> = z.object({ hasFeature: Flag }).transform(({ hasFeature }) => hasFeature)
 

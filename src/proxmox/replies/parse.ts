@@ -1,13 +1,14 @@
 import { z } from 'zod'
 import type { Reply } from '../answer.ts'
 import { BadReply } from '../errors.ts'
+import { inStableOrder } from '../stable-order.ts'
 
 /**
- * Parses the data of an answer. Unknown keys are ignored, and null means the same as a missing key.
+ * Parses the data of an answer in a stable order. Unknown keys are ignored, and null means the same as a missing key.
  * @throws BadReply with the path of the wrong field, and nothing of its content
  */
 export function parseReply<T>(schema: z.ZodType<T>, reply: Reply, data: unknown = reply.data): T {
-  const parsed = schema.safeParse(removeNulls(data))
+  const parsed = schema.safeParse(removeNulls(inStableOrder(reply, data)))
   if (parsed.success) return parsed.data
   const issue = deepest(parsed.error.issues[0] as z.core.$ZodIssue)
   throw new BadReply(reply, issue.message, ['data', ...issue.path].join('.'))

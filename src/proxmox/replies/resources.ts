@@ -1,8 +1,9 @@
 import { z } from 'zod'
+import { compareNames } from '../stable-order.ts'
 import { GuestStatus } from './guest.ts'
 import { Flag, ListText, listsOf, Num, present, rowsOf, Text } from './parse.ts'
 
-/** `GET /cluster/resources`. Guests are sorted by VMID, nodes by name. */
+/** `GET /cluster/resources`. Guests are sorted by VMID, nodes and storages by name. */
 export interface Resources {
   guests: Guest[]
   nodes: Node[]
@@ -125,7 +126,7 @@ export const ResourcesReply: z.ZodType<Resources> = listsOf({
 }).transform(({ guests, nodes, storages }) => ({
   guests: guests.sort((a, b) => a.vmid - b.vmid),
   nodes: nodes.sort((a, b) => a.name.localeCompare(b.name)),
-  storages,
+  storages: storages.sort((a, b) => compareNames(a.storage, b.storage) || a.node.localeCompare(b.node)),
 }))
 
 /** `GET /nodes/{node}/status`, in the terms of `Node`. */
