@@ -23,14 +23,17 @@ function field(name: string, shuffle: Shuffle): Shuffle {
   return inRow
 }
 
-/** The rows of one type change places with each other, and all other rows stay where they are. */
-const rowsOfType =
-  (type: string): Shuffle =>
+/** The matching rows change places with each other, and all other rows stay where they are. */
+const rowsWhere =
+  (matches: (row: Row) => boolean): Shuffle =>
   (data, random) => {
     const all = data as Row[]
-    const shuffled = random.shuffle(all.filter((row) => row.type === type))
-    return all.map((row) => (row.type === type ? shuffled.pop()! : row))
+    const shuffled = random.shuffle(all.filter(matches))
+    return all.map((row) => (matches(row) ? shuffled.pop()! : row))
   }
+
+const rowsOfType = (type: string): Shuffle => rowsWhere((row) => row.type === type)
+const snapshots = rowsWhere((row) => row.name !== 'current')
 
 /** The rows of each node stay together and in their order. */
 const blocksOfNodes: Shuffle = (data, random) => {
@@ -71,7 +74,7 @@ const UNSORTED: Record<string, Shuffle[]> = {
   '/nodes/{node}/ceph/mon': [rows],
   '/nodes/{node}/lxc': [rows],
   '/nodes/{node}/lxc/{vmid}/pending': [rows],
-  '/nodes/{node}/lxc/{vmid}/snapshot': [rows],
+  '/nodes/{node}/lxc/{vmid}/snapshot': [snapshots],
   '/nodes/{node}/network': [rows],
   '/nodes/{node}/qemu': [rows],
   '/nodes/{node}/qemu/{vmid}/cloudinit': [rows],
@@ -82,7 +85,7 @@ const UNSORTED: Record<string, Shuffle[]> = {
     field('local_resources', rows),
   ],
   '/nodes/{node}/qemu/{vmid}/pending': [rows],
-  '/nodes/{node}/qemu/{vmid}/snapshot': [rows],
+  '/nodes/{node}/qemu/{vmid}/snapshot': [snapshots],
   '/nodes/{node}/scan/lvm': [rows],
   '/nodes/{node}/scan/lvmthin': [rows],
   '/nodes/{node}/storage': [rows, content],

@@ -56,7 +56,7 @@ describe.each(['8.4', '7.2'] as const)('Proxmox VE %s', (version) => {
     const again = await lab.call('POST', '/cluster/ha/groups', group)
     expect(again.reason).toBe("create ha group failed: ha group ID 'first' already defined")
     const [listed] = (await get('/cluster/ha/groups')) as Record<string, unknown>[]
-    expect(listed).toMatchObject({ ...group, type: 'group' })
+    expect(listed).toMatchObject({ ...group, type: 'group', nodes: expect.toBeOneOf(['pve1:2,pve2', 'pve2,pve1:2']) })
 
     const resource = { sid: '9000', group: 'first' }
     expect(await lab.call('POST', '/cluster/ha/resources', resource)).toMatchObject({ status: 200, data: null })

@@ -390,10 +390,11 @@ describe('disks and snapshots', () => {
     await lab.run('POST', vm(100, '/snapshot'), { snapname: 'first' })
     await lab.call('PUT', vm(100, '/config'), { name: 'two' })
     await lab.run('POST', vm(100, '/snapshot'), { snapname: 'second', description: 'second' })
-    expect((await lab.call('GET', vm(100, '/snapshot'))).data).toMatchObject([
+    const snapshots = (await lab.call('GET', vm(100, '/snapshot'))).data as { name: string }[]
+    expect(snapshots.toSorted((a, b) => a.name.localeCompare(b.name))).toMatchObject([
+      { name: 'current', parent: 'second' },
       { name: 'first', description: '' },
       { name: 'second', parent: 'first', description: 'second' },
-      { name: 'current', parent: 'second' },
     ])
     expect(ended(await lab.run('POST', vm(100, '/snapshot'), { snapname: 'second' }))).toBe(
       "snapshot name 'second' already used",
