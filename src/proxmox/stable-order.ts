@@ -63,6 +63,7 @@ const sortsByPath: Record<string, Sort[]> = {
   '/nodes': [rowsBy('node')],
   '/nodes/*/aplinfo': [rowsBy('template')],
   '/nodes/*/apt/update': [rowsBy('Package')],
+  '/nodes/*/disks/lvmthin': [rowsBy('vg', 'lv')],
   '/nodes/*/lxc': [rowsBy('vmid')],
   '/nodes/*/lxc/*/pending': [rowsBy('key')],
   '/nodes/*/lxc/*/snapshot': [rowsBy('name')],

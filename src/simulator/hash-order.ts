@@ -72,6 +72,7 @@ const UNSORTED: Record<string, Shuffle[]> = {
   '/nodes/{node}/apt/update': [rows],
   '/nodes/{node}/ceph/mgr': [rows],
   '/nodes/{node}/ceph/mon': [rows],
+  '/nodes/{node}/disks/lvmthin': [rows],
   '/nodes/{node}/lxc': [rows],
   '/nodes/{node}/lxc/{vmid}/pending': [rows],
   '/nodes/{node}/lxc/{vmid}/snapshot': [snapshots],

@@ -144,8 +144,8 @@ export interface SimNode {
   dns: Record<string, string>
   /** MAC address for wake-on-LAN, from node.cfg. */
   wakeonlan?: string
-  /** Which of Proxmox's repositories are configured, and whether they are enabled. Absent: as installed. */
-  repositories?: Partial<Record<'enterprise' | 'no-subscription' | 'test', boolean>>
+  /** Whether Proxmox's repositories are enabled, by handle: `enterprise`, `ceph-squid-no-subscription`. Absent: as installed. */
+  repositories?: Partial<Record<string, boolean>>
   /** Absent before `pveceph install`. */
   cephPackages?: CephPackages
   /** Nobody reaches a monitor of Ceph on this node. */

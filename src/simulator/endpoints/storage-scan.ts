@@ -1,9 +1,10 @@
-/** `/nodes/{node}/scan`, `disks/lvm` and `disks/zfs`: what can become a storage. */
+/** `/nodes/{node}/scan` and `disks/lvm`: what can become a storage. */
 import { fail } from '../fault.ts'
 import { type Backing, backingOf } from '../model/storages.ts'
 import { type ClusterConfig, type SimCluster, type SimNode, viewOf } from '../model.ts'
 import type { Context, Json, Routes } from '../router.ts'
 import { MIB } from '../sizes.ts'
+import { routes as diskPools } from './disk-pools.ts'
 
 const EXTENT = 4 * MIB
 
@@ -105,49 +106,8 @@ async function scanPbs(ctx: Context): Promise<Json> {
   return stores.map(([store]) => ({ store }))
 }
 
-const zfsPools = ({ node: { pools = [] } }: Context) => pools.filter(({ kind }) => kind === 'zfspool')
-
-const zfsList = (ctx: Context): Json =>
-  zfsPools(ctx).map(({ name, total }) => ({
-    name,
-    size: total,
-    alloc: 0,
-    free: total,
-    frag: 0,
-    dedup: 1,
-    health: health(ctx, name),
-  }))
-
-const health = (ctx: Context, pool: string) =>
-  zfsPools(ctx)
-    .find(({ name }) => name === pool)
-    ?.vdevs?.every(({ state }) => state === 'ONLINE') === false
-    ? 'DEGRADED'
-    : 'ONLINE'
-
-/** As `zpool status` shows it: the pool, then its disks or groups of disks. */
-function zfsDetail(ctx: Context): Json {
-  const name = ctx.str('name')
-  const pool = zfsPools(ctx).find((one) => one.name === name)
-  if (!pool) throw fail(`cannot open '${name}': no such pool`)
-  const leaf = (disk: string, state: string) => ({ name: disk, state, read: 0, write: 0, cksum: 0, msg: '', leaf: 1 })
-  const state = health(ctx, name)
-  const children = (pool.vdevs ?? []).flatMap((vdev): Json[] => {
-    const disks = vdev.disks.map((disk) => leaf(disk, vdev.state))
-    if (vdev.name === '') return disks
-    return [{ name: vdev.name, state: vdev.state, read: 0, write: 0, cksum: 0, msg: '', leaf: 0, children: disks }]
-  })
-  return {
-    name,
-    state,
-    scan: 'none requested',
-    errors: 'No known data errors',
-    children: [{ name, state, read: 0, write: 0, cksum: 0, msg: '', leaf: 0, children }],
-    leaf: 0,
-  }
-}
-
 export const routes: Routes = {
+  ...diskPools,
   'GET /nodes/{node}/scan/nfs': scanNfs,
   'GET /nodes/{node}/scan/iscsi': scanIscsi,
   'GET /nodes/{node}/scan/lvm': scanLvm,
@@ -155,7 +115,5 @@ export const routes: Routes = {
   'GET /nodes/{node}/scan/lvmthin': scanThin,
   'GET /nodes/{node}/scan/cifs': scanCifs,
   'GET /nodes/{node}/scan/pbs': scanPbs,
-  'GET /nodes/{node}/disks/zfs': zfsList,
-  'GET /nodes/{node}/disks/zfs/{name}': zfsDetail,
   'GET /nodes/{node}/disks/lvm': lvm,
 }
