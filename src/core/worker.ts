@@ -114,6 +114,8 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
   until<T>(look: () => Promise<T | undefined>, times: { everyMs: number; withinMs: number }): Promise<T | undefined>
   /** Waits for a task's end, showing its percent and log. Throws `Refused('task-failed')` with Proxmox's line. */
   follow(name: keyof E['steps'] & string, upid: string): Promise<TaskEnd>
+  /** Stores the log of a task on a host that the cluster cannot reach, for `job log`. Saving it again replaces it. */
+  saveTaskLog(upid: string, lines: readonly string[]): Promise<void>
   /**
    * Does another kind of job as one part of this one, number `n` of `of` (from 1): its steps are stored under its own
    * names, so that a crash anywhere goes on from there. The locks that it needs are this job's to take.

@@ -141,10 +141,20 @@ export class JobService implements Jobs {
   async log(id: string, most: number): Promise<string[]> {
     const record = await this.#o.runs.record(id)
     if (!record) return []
-    const logs = await Promise.all(
-      (await this.#o.runs.upids(id)).map((upid) => this.#o.taskLog(record.cluster, upid, most)),
-    )
+    const upids = await this.#o.runs.upids(id)
+    const logs = await Promise.all(upids.map((upid) => this.#readTaskLog(record, upid, most)))
     return logs.flat().slice(-most).map(redact)
+  }
+
+  /** The cluster cannot read the task of a host that is not its member, so the job has saved that log. */
+  async #readTaskLog({ id, cluster }: JobRecord, upid: string, maxLines: number): Promise<string[]> {
+    try {
+      return await this.#o.taskLog(cluster, upid, maxLines)
+    } catch (error) {
+      const saved = await this.#o.runs.read<string[]>(id, `log:${upid}`)
+      if (saved === undefined) throw error
+      return saved
+    }
   }
 
   async cancel(id: string, by: Identity): Promise<'left-queue' | 'stopping' | 'ended'> {

@@ -6,6 +6,7 @@ import { fill, type Values } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import { isForAccess, isForRoot } from '../core/needs.ts'
 import { guestsOfJob } from '../core/order-guests.ts'
+import { redact } from '../core/redact.ts'
 import type { PlannedJob } from '../core/replan.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Secret } from '../core/secret.ts'
@@ -31,6 +32,7 @@ import { firstJobOf, type JobRecord, type View } from './runs.ts'
 import { waitFor } from './wait-for.ts'
 
 const cleanUpWithinMs = 120_000
+const maxSavedLogLines = 1000
 /** For this long after the job was planned again, its guests are taken to be the same. */
 const planFreshMs = 30_000
 
@@ -251,6 +253,7 @@ export class Run {
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
       until: (look, times) => waitFor(look, times, { signal, now: ports.now }),
       follow: (name, upid) => this.#follow(name, upid),
+      saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
       part: (place, job) => runPart(parent, place, job),
       parallelParts: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       shows: async (fields) => this.card.addFields(fields),
@@ -302,6 +305,11 @@ export class Run {
   async #follow(step: string, upid: string): Promise<TaskEnd> {
     this.#beginStep(step)
     return this.#tasks.follow(step, upid)
+  }
+
+  async #saveTaskLog(upid: string, lines: readonly string[]): Promise<void> {
+    const { ports, token } = this.#options
+    await ports.runs.write(this.record.id, token, `log:${upid}`, lines.slice(-maxSavedLogLines).map(redact))
   }
 
   async #expectChanges(changes: readonly ExpectedChange[], forMs: number): Promise<void> {

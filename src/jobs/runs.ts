@@ -78,7 +78,7 @@ if redis.call('HGET', KEYS[1], 'ended') == '1' then return 1 end
 redis.call('HSET', KEYS[1], 'view', ARGV[1], 'ended', ARGV[2])
 return 1`
 
-type RunField = 'plan' | `step:${string}` | `intent:${string}` | `upid:${string}`
+type RunField = 'plan' | `step:${string}` | `intent:${string}` | `upid:${string}` | `log:${string}`
 
 /** Once one of these is stored, a job goes on as it was planned. */
 const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
