@@ -57,6 +57,8 @@ export interface Backing {
   condition?: PoolCondition
   /** A storage server that no node can reach. */
   unreachable?: boolean
+  /** Volumes can be allocated, but the variables of a new EFI disk cannot be written. */
+  failsEfiDisks?: boolean
   /** Nodes that cannot reach it. */
   lostBy?: Set<string>
   /** Login of a CIFS or backup server. Absent: none is needed. */
