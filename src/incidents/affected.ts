@@ -105,6 +105,9 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
     from: known.from ?? event.from ?? event.node,
     node: (kind === 'guest.move-failed' ? event.from : event.to) ?? event.node ?? known.node,
   }
+  // The guests of a resolved incident are not read again, so one that it took for down would stay so for good.
+  const isNewlyNotRunning = now.state !== 'running' && before?.state !== 'down'
+  if (incident.state === 'resolved' && isNewlyNotRunning) return incident
   return { ...incident, affected: [...incident.affected.filter((one) => one !== before), now] }
 }
 
@@ -120,6 +123,8 @@ function applyState(
   const state = statesAfter[event.kind]?.state
   if (state === undefined) return guest
   if (state === 'off') return { ...markDown(guest, event.at), state }
+  // HA also freezes guests that keep running, while its service on their node restarts.
+  if (event.kind === 'guest.frozen' && seen?.running === true) return guest
   if (state === 'down') return markDown(guest, event.at)
   // HA also moves guests that are stopped, and a guest can fail again before its start is reported.
   const isOutdated = guest.state === 'down' && event.at < (guest.downSince ?? '')

@@ -63,8 +63,8 @@ function applyEvent(
   const found = findIncidentFor(all, event)
   const before = found?.incident ?? newIncident(event, all, context)
   let incident = append({ ...before, lastAt: later(before.lastAt, event.at) }, { at: event.at, event }, sharesLine)
-  incident = updateGuest(incident, event, guests)
   if (found?.rule.reopens) incident = reopen(incident, now)
+  incident = updateGuest(incident, event, guests)
   if (incident.state !== 'resolved' && event.severity !== 'info') {
     const problem = newProblem(incident, event)
     if (problem) incident = addProblem(incident, problem, event, guests ?? [])

@@ -26,12 +26,14 @@ export function followGuests(incident: Incident, { guests, isQuorate }: Partial<
   })
 }
 
-/** No node answers, so the state of every guest is unknown. */
+/** No node answers, so the state of every guest is unknown, and a reset that was predicted may have happened. */
 export function forgetGuestStates(incident: Incident, at: string): Incident {
   if (!followsGuests(incident)) return incident
-  return mapGuests(incident, (guest) =>
+  const next = mapGuests(incident, (guest) =>
     guest.state === 'off' ? guest : markDown(guest, stopTime(guest, incident, at)),
   )
+  if (!next.outage || next.outage.resetting.length === 0) return next
+  return { ...next, outage: { ...next.outage, resetting: [] } }
 }
 
 function mapGuests(incident: Incident, change: (guest: Affected) => Affected): Incident {
@@ -45,7 +47,8 @@ function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, a
   // If Quorum's clock is behind that of the cluster, the guest's own creation can seem later than the failure.
   if ((seen.replacedAt ?? 0) > Math.max(sinceMs, known.createdAtMs ?? 0)) return markDeleted(known)
   const guest = { ...known, node: seen.node, haState: seen.haState }
-  if (isSettled(seen)) return followRunning(guest, seen, incident, at)
+  const runsWhileFrozen = seen.running === true && seen.haState === 'freeze'
+  if (isSettled(seen) || runsWhileFrozen) return followRunning(guest, seen, incident, at)
   const isStoppedByPerson = seen.haState === undefined && (seen.stopRequestedAt ?? 0) > sinceMs
   if (guest.state === 'off' || isStoppedByHa(seen) || isStoppedByPerson) return markOff(guest)
   const down = markDown(guest, stopTime(guest, incident, at))

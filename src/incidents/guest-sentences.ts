@@ -34,16 +34,28 @@ export const joinSentences = (sentences: readonly (string | false | undefined)[]
 
 /** Which guests of an incident are stopped, which cannot be reached, and which run. */
 export function describeGuests(incident: Incident, reader: Reader): string {
-  const { unreachable, notRunning } = reader.words.incidents
+  const { notRunning } = reader.words.incidents
   const down = guestsStillDown(incident)
   const stopped = down.filter(isKnownStopped)
   const unknown = down.filter((guest) => !isKnownStopped(guest))
-  const [since = incident.openedAt] = unknown.map(({ downSince }) => downSince).sort()
   return joinSentences([
     aboutGuests(notRunning, stopped, reader),
-    aboutGuests(unreachable, unknown, reader, { since: when(since, reader) }),
+    ...describeUnreachable(unknown, incident, reader),
     ...describeRunning(incident, reader),
   ])
+}
+
+const isoMinuteLength = '2026-01-01T00:00'.length
+
+/** One sentence for each minute in which guests went down, the earliest first. */
+function describeUnreachable(guests: readonly Affected[], { openedAt }: Incident, reader: Reader): string[] {
+  const minuteOf = ({ downSince = openedAt }: Affected): string => downSince.slice(0, isoMinuteLength)
+  const minutes = [...new Set(guests.map(minuteOf))].sort()
+  return minutes.map((minute) => {
+    const together = guests.filter((guest) => minuteOf(guest) === minute)
+    const [since] = together.map(({ downSince = openedAt }) => downSince).sort()
+    return aboutGuests(reader.words.incidents.unreachable, together, reader, { since: when(since!, reader) })
+  })
 }
 
 export const isKnownStopped = ({ isSeenStopped, stopped }: Affected): boolean => Boolean(isSeenStopped ?? stopped)

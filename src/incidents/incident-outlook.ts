@@ -6,7 +6,7 @@ import { failedBackupsOf } from './failed-backups.ts'
 import { aboutGuests, describeGuests, isKnownStopped, joinSentences, listNames, nameOf } from './guest-sentences.ts'
 import { plural, type Reader, valuesOf } from './incident-lines.ts'
 import { type Affected, type Incident, mainEvent } from './incidents.ts'
-import { hasProblem, isOutage, newestEvent, selfFencingTime } from './outage.ts'
+import { findResetNodes, hasProblem, isOutage, newestEvent } from './outage.ts'
 
 /** What an incident means for people, in this order. Empty parts are left out. */
 export interface IncidentOutlook {
@@ -100,7 +100,12 @@ function unseenOutlook(incident: Incident, reader: Reader): IncidentOutlook {
   const refusal = (refusals as Record<string, string>)[newestEvent(incident, 'cluster.unseen')?.cause ?? '']
   if (refusal !== undefined) return { broken: '', next, action: refusal, commands: [] }
   const nodes = (incident.outage?.nodes ?? []).map(({ name }) => name)
-  const broken = joinSentences([aboutNodes(outage.missing, nodes, reader), describeGuests(incident, reader)])
+  const reset = hasProblem(incident, 'quorum') ? findResetNodes(incident) : []
+  const broken = joinSentences([
+    aboutNodes(outage.missing, nodes, reader),
+    aboutNodes(outage.reset, reset, reader),
+    describeGuests(incident, reader),
+  ])
   return { broken, next, action, commands: [] }
 }
 
@@ -108,8 +113,6 @@ function lostQuorumOutlook(incident: Incident, missing: readonly string[], reade
   const { advice, outage } = reader.words.incidents
   const { resetting = [], isSplit = false } = incident.outage ?? {}
   const endangered = incident.affected.filter(({ state, node = '' }) => state === 'running' && resetting.includes(node))
-  const stoppedOn = new Set(incident.affected.filter(isKnownStopped).map(({ node = '' }) => node))
-  const reset = [...stoppedOn].filter((node) => selfFencingTime(incident, node) && !resetting.includes(node))
   const lines = missing.map((node) => `node wake ${node}`)
   if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
   const action = joinSentences([isSplit && outage.repairNetwork, aboutNodes(outage.check, missing, reader)])
@@ -117,7 +120,7 @@ function lostQuorumOutlook(incident: Incident, missing: readonly string[], reade
     broken: joinSentences([
       aboutNodes(outage.missing, missing, reader),
       isSplit && outage.split,
-      aboutNodes(outage.reset, reset, reader),
+      aboutNodes(outage.reset, findResetNodes(incident), reader),
       describeGuests(incident, reader),
     ]),
     next: joinSentences([

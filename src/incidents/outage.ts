@@ -1,5 +1,5 @@
 /** An outage is an incident about the whole cluster: it has lost quorum, or none of its nodes answers. */
-import { type Incident, type IncidentEvent, isActive } from './incidents.ts'
+import { type Affected, type Incident, type IncidentEvent, isActive } from './incidents.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
@@ -33,6 +33,17 @@ export function selfFencingTime(incident: Incident, node: string): string | unde
   const lost = newestEvent(incident, 'quorum.lost')
   if (!lost?.fencing?.includes(node)) return undefined
   return new Date(Date.parse(lost.since ?? lost.at) + watchdogMs).toISOString()
+}
+
+/** The nodes whose guests went down at the time of their predicted reset, or have since been seen stopped. */
+export function findResetNodes(incident: Incident): string[] {
+  const showsReset = ({ node = '', state, downSince, isSeenStopped, stopped }: Affected): boolean => {
+    const resetAt = selfFencingTime(incident, node)
+    if (resetAt === undefined || incident.outage?.resetting.includes(node)) return false
+    if (isSeenStopped ?? stopped) return true
+    return state === 'down' && downSince !== undefined && Math.abs(msBetween(resetAt, downSince)) <= watchdogToleranceMs
+  }
+  return [...new Set(incident.affected.filter(showsReset).map(({ node }) => node!))]
 }
 
 /** Notes which nodes answer, and which of them are about to reset themselves. The same object if nothing changed. */

@@ -46,6 +46,24 @@ describe('a loss of quorum', () => {
     expect(lab.card().text).toMatch(/^web and db are running\. Downtime: db 14 min/)
   })
 
+  test.each([2, 14])('says of each guest since when it is down, polled every %i s', async (pollSeconds) => {
+    const lab = await startLab({ guests: [...guests, mail], pollSeconds })
+    lab.apply('cutPower', 'pve2', 'pve3')
+    const cardsWithWebDown: Message[] = []
+    lab.afterPoll = () => {
+      if (/web[^.]* down or unreachable/.test(lab.incidents[0] ? lab.card().text! : ''))
+        cardsWithWebDown.push(lab.card())
+    }
+    await lab.pass(200)
+
+    expect(cardsWithWebDown).not.toEqual([])
+    for (const card of cardsWithWebDown) {
+      expect(card.text).toMatch(/mail is down or unreachable since 1 Jan, 00:01 UTC\. web and db are .* 00:02 UTC\./)
+      expect(card.text).toContain('pve1 has probably reset itself')
+      expect(field(card, 'What happens next')).not.toContain('resets itself')
+    }
+  })
+
   test('resets no node and causes no downtime without HA', async () => {
     const lab = await startLab({ guests: guests.slice(1) })
     lab.apply('cutPower', 'pve2', 'pve3')
@@ -126,6 +144,47 @@ describe('a lost node', () => {
     await lab.pass(10)
     expect(lab.runningOn(103)).toBeDefined()
     expect(lab.card()).toMatchObject({ state: 'ok', text: 'mail was deleted.' })
+  })
+})
+
+describe('while the HA service of a node restarts', () => {
+  /** HA freezes the guests of that node, which keep running. */
+  async function restartHaService(lab: OutageLab) {
+    const node = lab.runningOn(100)!
+    const stopping = lab.sim.ha!.control(node, 'pve-ha-lrm', 'stop')
+    await lab.pass(40)
+    await stopping
+    await lab.sim.ha!.control(node, 'pve-ha-lrm', 'start')
+    await lab.pass(40)
+    expect(lab.incidents[0]!.timeline.map(({ event }) => event?.kind)).toContain('guest.frozen')
+  }
+
+  async function recoverWeb() {
+    const lab = await startLab({ guests: guests.slice(0, 1) })
+    lab.apply('cutPower', 'pve1')
+    await lab.pass(240)
+    return lab
+  }
+
+  test('a resolved incident keeps its outcome', async () => {
+    const lab = await recoverWeb()
+    lab.apply('powerOn', 'pve1')
+    await lab.pass(240)
+    const resolved = lab.card()
+    expect(resolved).toMatchObject({ state: 'ok', text: expect.stringMatching(/^web is running\. Downtime/) })
+
+    await restartHaService(lab)
+    expect(lab.card()).toEqual(resolved)
+  })
+
+  test('an open incident does not call a running guest down', async () => {
+    const lab = await recoverWeb()
+    const { text } = lab.card()
+    const texts = new Set<string | undefined>()
+    lab.afterPoll = () => texts.add(lab.card().text)
+    await restartHaService(lab)
+    expect([...texts]).toEqual([text])
+    expect(text).toMatch(/^web runs on/)
   })
 })
 
