@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import type { ExpectedChange } from './expected.ts'
+import type { ExpectationLimit, ExpectedChange } from './expected.ts'
 import type { Bilingual, Language, Same, Values } from './language.ts'
 import type { Action, Field, Message, MessageError, Progress } from './message.ts'
 import type { Need } from './needs.ts'
@@ -97,7 +97,7 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
    * at once, and so is an expected problem that is not over after `forMs`, or when the job ends. Said again, it takes the
    * place of what was said before.
    */
-  expectChanges(changes: readonly ExpectedChange[], limit: { forMs: number }): Promise<void>
+  expectChanges(changes: readonly ExpectedChange[], limit: ExpectationLimit): Promise<void>
   /** Ends that early. Not `succeeded`: what is still wrong becomes an incident at once. */
   endExpectation(how: { succeeded: boolean }): Promise<void>
   /**
@@ -182,6 +182,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   restores?: true
   /** Names of what only one job may touch at a time: `guest:100`, `cluster`. */
   locks(payload: z.output<S>): string[]
+  /** The workers whose jobs may run although this job holds their locks, given the steps that it has stored so far. */
+  sharesLocksWith?(results: Results): readonly string[]
   text: Bilingual<E>
   run(context: RunContext<z.output<S>, E>): Promise<Outcome>
   /** Asked when Redis may have lost the job's steps: true if the cluster proves that it has made its change. It then keeps its plan. */

@@ -40,6 +40,14 @@ export class Expectations {
     const one = (await this.list(cluster)).find((each) => each.job === job)
     const now = this.#o.now()
     if (!one || one.until <= now) return
+
+    if (!succeeded && one.afterFailureMs !== undefined) {
+      // Proxmox carries out the job's command all the same, so a node that was shut down stays off on purpose.
+      const until = Math.min(one.until, now + one.afterFailureMs)
+      await this.#save({ ...one, until, overBy: until, succeeded: true })
+      return
+    }
+
     const ended = { ...one, until: now, overBy: succeeded ? now + settlesWithinMs : now }
     await this.#save(succeeded ? { ...ended, succeeded } : ended)
   }

@@ -7,7 +7,7 @@ import type { Replanned } from '../core/replan.ts'
 import type { Identity } from '../core/roles.ts'
 import { postpone, repeatAfterReconnect, startQueueWorker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
-import { acquireLocks } from './acquire-locks.ts'
+import { acquireLocks, keepLock } from './acquire-locks.ts'
 import type { AuditedJobEnds } from './audited-job-ends.ts'
 import { checkStart } from './check-start.ts'
 import { AlreadyEnded } from './effects.ts'
@@ -277,10 +277,10 @@ export class JobRunner {
   }
 
   #extendLocks(): void {
-    const { jobs, locks } = this.#options
+    const { jobs, ports } = this.#options
     for (const run of this.#runs.values()) {
       for (const lock of jobs.lockNames(run.record)) {
-        locks.extend(lock, run.record.id).then(
+        keepLock(lock, run.record, { ...this.#options, runs: ports.runs }).then(
           // The process was frozen, or Redis was away: another job may have the lock by now.
           async (isExtended) => {
             if (!isExtended && !(await run.mustRestore())) run.abort(new LostJob(`lock ${lock} has expired`))

@@ -1,6 +1,6 @@
 import type { AuditEntry } from '../core/audit.ts'
 import { Cancelled, type LostJob, Refused } from '../core/errors.ts'
-import type { ExpectedChange } from '../core/expected.ts'
+import type { ExpectationLimit, ExpectedChange } from '../core/expected.ts'
 import { dateButtons, requireSameGuests } from '../core/guest-identity.ts'
 import { fill, type Values } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
@@ -246,7 +246,7 @@ export class Run {
       change: (name, look, round) =>
         this.#step(name, () => this.#effects.change(inRound(name, round), this.#withGuestCheck(look)), round),
       secret: (name, ask) => this.#secret(name, ask),
-      expectChanges: (changes, { forMs }) => this.#expectChanges(changes, forMs),
+      expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
       stopAsked: () => this.#stopAsked(),
       // A retry runs under another id and may use what the failed run has claimed.
@@ -312,10 +312,10 @@ export class Run {
     await ports.runs.write(this.record.id, token, `log:${upid}`, lines.slice(-maxSavedLogLines).map(redact))
   }
 
-  async #expectChanges(changes: readonly ExpectedChange[], forMs: number): Promise<void> {
+  async #expectChanges(changes: readonly ExpectedChange[], { forMs, afterFailureMs }: ExpectationLimit): Promise<void> {
     const { id: job, cluster, card, target, thread = card, language } = this.record
     const shown = { card, target, thread, language }
-    await this.#options.ports.expectations.begin({ job, cluster, changes, shown }, forMs)
+    await this.#options.ports.expectations.begin({ job, cluster, changes, shown, afterFailureMs }, forMs)
   }
 
   async #stopAsked(): Promise<StopAsked | undefined> {
