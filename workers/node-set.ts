@@ -8,6 +8,8 @@ export default defineWorker({
     node: z.string(),
     wakeonlan: z.string().optional(),
     repository: z.string().optional(),
+    /** The handles that take the place of Ceph's enterprise repositories. */
+    cephRepositories: z.array(z.string()).optional(),
     /** Enterprise repositories, by their file and their position in it. */
     disable: z.array(z.object({ path: z.string(), index: z.number() })),
   }),
@@ -35,7 +37,7 @@ export default defineWorker({
       done: 'Ajustes del nodo {node} cambiados',
     },
   },
-  async run({ payload: { node, wakeonlan, repository, disable }, proxmox, change }) {
+  async run({ payload: { node, wakeonlan, repository, cephRepositories = [], disable }, proxmox, change }) {
     if (wakeonlan) {
       await change('wake', {
         call: `PUT /nodes/${node}/config`,
@@ -43,12 +45,11 @@ export default defineWorker({
         send: () => proxmox.setWakeAddress(node, wakeonlan),
       })
     }
-    if (repository) {
-      await change('enable', {
-        call: `PUT /nodes/${node}/apt/repositories`,
-        isDone: async () => (await proxmox.repositories(node)).some(({ handle, on }) => handle === repository && on),
-        send: () => proxmox.addRepository(node, repository),
-      })
+    const handles = repository ? [repository, ...cephRepositories] : []
+    for (const [i, handle] of handles.entries()) {
+      const isDone = async () => (await proxmox.repositories(node)).some((one) => one.handle === handle && one.on)
+      const send = () => proxmox.addRepository(node, handle)
+      await change('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
     }
     for (const [i, { path, index }] of disable.entries()) {
       const isDone = async () =>

@@ -4,7 +4,9 @@ import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import { findCephRelease } from '../../src/updates/repositories.ts'
 import nodeSet from '../../workers/node-set.ts'
 
 const macAddress = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
@@ -27,12 +29,13 @@ export default defineCommand({
       args: {
         node: 'The node',
         wakeonlan: 'MAC address for Wake-on-LAN',
-        repository: 'Enable this repository and disable the enterprise repositories',
+        repository: 'Use this repository instead of the enterprise repositories, also for Ceph',
       },
       words: {
         title: 'Change the settings of node {node}',
         repository: 'Repository',
         disables: 'This disables {uri}.',
+        noCeph: 'Ceph {release} gets no more updates on {node}: Proxmox offers no other repository for it there.',
         click: 'Select node {node}, then System → Options for Wake-on-LAN, or Updates → Repositories',
       },
       refusals: {
@@ -45,12 +48,13 @@ export default defineCommand({
       args: {
         node: 'El nodo',
         wakeonlan: 'Dirección MAC para Wake-on-LAN',
-        repository: 'Activar este repositorio y desactivar los repositorios enterprise',
+        repository: 'Usar este repositorio en vez de los repositorios enterprise, también para Ceph',
       },
       words: {
         title: 'Cambiar los ajustes del nodo {node}',
         repository: 'Repositorio',
         disables: 'Esto desactiva {uri}.',
+        noCeph: 'Ceph {release} ya no recibirá actualizaciones en {node}: Proxmox no le ofrece otro repositorio ahí.',
         click: 'Selecciona el nodo {node}, luego System → Options para Wake-on-LAN, o Updates → Repositories',
       },
       refusals: {
@@ -72,19 +76,26 @@ export default defineCommand({
     const node = findNode((await proxmox.resources({ signal })).nodes, args.node, cluster).name
     const was = await proxmox.wakeAddress(node, { signal })
     const disable = repository ? await proxmox.enterpriseRepositories(node, { signal }) : []
+    disable.sort((a, b) => a.path.localeCompare(b.path) || a.index - b.index)
+    const ceph = await findCephReplacements(proxmox, node, disable, signal)
+    const handles = repository ? [repository, ...ceph.handles] : []
+
     const apt = `/nodes/${node}/apt/repositories`
-    return run(nodeSet.job({ node, wakeonlan, repository, disable }), {
+    return run(nodeSet.job({ node, wakeonlan, repository, cephRepositories: ceph.handles, disable }), {
       title: say('title', { node }),
       node,
       shows: [
         ...(wakeonlan ? [{ name: 'Wake-on-LAN', value: `${was ?? '–'} → ${wakeonlan}` }] : []),
-        ...(repository ? [{ name: say('repository'), value: repository }] : []),
+        ...(repository ? [{ name: say('repository'), value: handles.join(', ') }] : []),
       ],
-      warnings: disable.map(({ uri }) => say('disables', { uri })),
+      warnings: [
+        ...disable.map(({ uri }) => say('disables', { uri })),
+        ...ceph.releasesWithout.map((release) => say('noCeph', { node, release })),
+      ],
       explain: {
         shell: [
           ...(wakeonlan ? [shellLine`pvesh set /nodes/${node}/config --wakeonlan ${wakeonlan}`] : []),
-          ...(repository ? [`pvesh set ${apt} --handle ${repository}`] : []),
+          ...handles.map((handle) => `pvesh set ${apt} --handle ${handle}`),
           ...disable.map(
             ({ path, index }) => shellLine`pvesh create ${apt} --path ${path} --index ${index} --enabled 0`,
           ),
@@ -95,3 +106,23 @@ export default defineCommand({
     })
   },
 })
+
+/** The no-subscription repository of each release of Ceph that loses its enterprise repository, if Proxmox offers one. */
+async function findCephReplacements(
+  proxmox: ProxmoxPort,
+  node: string,
+  disabled: readonly { uri: string }[],
+  signal: AbortSignal,
+): Promise<{ handles: string[]; releasesWithout: string[] }> {
+  const releases = new Set(disabled.flatMap(({ uri }) => findCephRelease(uri) ?? []))
+  const offered = releases.size > 0 ? await proxmox.repositories(node, { signal }) : []
+
+  const handles: string[] = []
+  const releasesWithout: string[] = []
+  for (const release of releases) {
+    const handle = `ceph-${release}-no-subscription`
+    if (offered.some((one) => one.handle === handle)) handles.push(handle)
+    else releasesWithout.push(release)
+  }
+  return { handles, releasesWithout }
+}

@@ -9,8 +9,10 @@ import { numberOf } from '../../src/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/ha/cluster-model.ts'
 import { type Drain, planDrain } from '../../src/ha/drain.ts'
 import { kindOfMove, moveLine } from '../../src/hosts/move-guests.ts'
+import { requireRootAccess } from '../../src/hosts/root-access.ts'
 import { requireHealthy } from '../../src/updates/cluster-checks.ts'
 import { listStays, readRunningFacts } from '../../src/updates/node-guests.ts'
+import { repositoryRefusals, requireRepositories } from '../../src/updates/repositories.ts'
 import { listBriefly, listGuests } from '../../src/updates/update-job.ts'
 import { updateTexts } from '../../src/updates/update-texts.ts'
 import nodeUpdate from '../../workers/node-update.ts'
@@ -59,7 +61,7 @@ export default defineCommand({
         click:
           'Right-click {node}, "Bulk Migrate". Under "Updates" click "Refresh" and "Upgrade". For a new kernel, "Reboot". Migrate the guests back',
       },
-      refusals: updateTexts.en.refusals,
+      refusals: { ...updateTexts.en.refusals, ...repositoryRefusals },
     },
     es: {
       summary: 'Instalar actualizaciones nodo por nodo; lo pide un admin y lo aprueba otra persona',
@@ -89,7 +91,7 @@ export default defineCommand({
         click:
           'Clic derecho en {node}, «Bulk Migrate». En «Updates» haz clic en «Refresh» y «Upgrade». Con un kernel nuevo, «Reboot». Migra los guests de vuelta',
       },
-      refusals: updateTexts.es.refusals,
+      refusals: { ...updateTexts.es.refusals, ...repositoryRefusals },
     },
   },
   examples: [
@@ -113,6 +115,9 @@ export default defineCommand({
       ...names.filter((name) => !drained.includes(name)),
     ]
     await requireHealthy(proxmox, nodes, asker.language)
+    const warnings = await requireRepositories(proxmox, nodes, asker.language, { signal })
+    const usesRoot = args.root && (await services.hasRootWorker(cluster))
+    if (usesRoot) await requireRootAccess(services, cluster, nodes, signal)
 
     const facts = await readRunningFacts(proxmox, nodes, signal)
     const avoid = drained.filter((node) => !nodes.includes(node))
@@ -123,13 +128,11 @@ export default defineCommand({
     const restarting = moves.filter((move) => kindOfMove(move) === 'restarts')
     const copied = moves.filter(({ localDisks }) => localDisks)
     const ownServices = await services.doctor.ownServicesAt(chosen.flatMap(({ ip }) => ip ?? []))
-    const warnings: string[] = []
     if (restarting.length > 0) warnings.push(say('restarts', { guests: listGuests(restarting) }))
     if (copied.length > 0) warnings.push(say('copies', { guests: listGuests(copied) }))
     if (stays.length > 0 && args.reboot) warnings.push(say('shutDown', { guests: listGuests(stays) }))
     if (ownServices.length > 0) warnings.push(say('ownNode'))
 
-    const usesRoot = args.root && (await services.hasRootWorker(cluster))
     const job = nodeUpdate.job({
       nodes,
       isSingleNode: members.length === 1,

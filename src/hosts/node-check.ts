@@ -1,4 +1,5 @@
 import type { Qdevice } from '../ha/quorum.ts'
+import { type AptSources, findStandardUri, judgeRepositories } from '../updates/repositories.ts'
 import { networkOf } from './ipv4.ts'
 
 /**
@@ -40,6 +41,8 @@ export interface NodeFacts {
   interfaces?: readonly { iface: string; type: string; active: boolean; cidr?: string }[]
   cards?: readonly { iommuGroup?: number }[]
   repositories?: readonly { handle: string; on?: boolean }[]
+  /** A worker of an earlier release measures a host without them. */
+  aptSources?: AptSources
   subscription?: string
   /** Its address in the cluster. */
   address?: string
@@ -139,17 +142,7 @@ const checks = {
     const majors = new Set([...versions].map((one) => one.split('.')[0]))
     return result(majors.size > 1 ? 'fail' : 'warn', 'version', values, 'same-version')
   },
-  updates({ repositories, subscription }) {
-    if (!repositories || subscription === undefined) return notReadable
-    const on = repositories.filter((one) => one.on).map(({ handle }) => handle)
-    const values = { repositories: on.join(', ') }
-    const paid = subscription === 'active'
-    if (on.includes('test')) return result('warn', 'test-repository', values, 'no-test')
-    if (on.includes('enterprise') && !paid) return result('fail', 'enterprise-unpaid', values, 'no-subscription')
-    if (on.includes('enterprise')) return result('pass', 'enterprise', values)
-    if (on.includes('no-subscription')) return result('pass', 'unpaid', values)
-    return result('fail', 'no-repository', {}, 'no-subscription')
-  },
+  updates: checkRepositories,
 } satisfies Record<string, Check>
 
 export type Topic = keyof typeof checks
@@ -188,6 +181,28 @@ function checkMemory({ status, served, promised }: NodeFacts) {
   // A node with 1 GB reports less, since the kernel reserves some.
   if (status.memory < 0.9 * GIB) return result('fail', 'memory', values, 'memory')
   return left < 0.9 * wanted ? result('warn', 'memory', values, 'memory-left') : result('pass', 'memory', values)
+}
+
+function checkRepositories({ repositories, aptSources, subscription }: NodeFacts): Result {
+  if (!repositories || subscription === undefined) return notReadable
+  const handles = repositories.filter(({ on }) => on).map(({ handle }) => handle)
+  const sources = aptSources ?? { errors: [], enabledUris: handles.map(findStandardUri) }
+  const verdict = judgeRepositories(sources, subscription)
+
+  if (verdict.state === 'missing') return result('fail', 'no-repository', {}, 'no-subscription')
+  if (verdict.state === 'malformed') {
+    const paths = verdict.errors.map(({ path }) => path).join(', ')
+    return result('fail', 'malformed-repository', { paths }, 'correct-repository')
+  }
+  if (verdict.state === 'unsubscribed') {
+    const names = handles.filter((handle) => handle.endsWith('enterprise')).join(', ') || verdict.uris.join(', ')
+    return result('fail', 'enterprise-unpaid', { repositories: names }, 'no-subscription')
+  }
+
+  // A mirror has no handle.
+  const values = { repositories: handles.join(', ') || sources.enabledUris.join(', ') }
+  if (handles.some((handle) => handle.endsWith('test'))) return result('warn', 'test-repository', values, 'no-test')
+  return result('pass', subscription === 'active' ? 'enterprise' : 'unpaid', values)
 }
 
 /** Disks with a boot partition. */

@@ -45,15 +45,16 @@ export async function readNodes(
 }
 
 async function readNode(proxmox: ProxmoxPort, node: string, withDiskHealth: boolean, signal: AbortSignal) {
-  const [status, disks, network, cards, repositories, subscription] = await Promise.all([
+  const [status, disks, network, cards, repositories, aptSources, subscription] = await Promise.all([
     orUndefined(proxmox.hostStatus(node, { signal })),
     orUndefined(proxmox.hostDisks(node, withDiskHealth, { signal })),
     orUndefined(proxmox.hostNetwork(node, { signal })),
     orUndefined(proxmox.hostCards(node, { signal })),
     orUndefined(proxmox.repositories(node, { signal })),
+    orUndefined(proxmox.aptSources(node, { signal })),
     orUndefined(proxmox.subscription(node, { signal })),
   ])
-  return present({ status, disks, interfaces: network?.interfaces, cards, repositories, subscription })
+  return present({ status, disks, interfaces: network?.interfaces, cards, repositories, aptSources, subscription })
 }
 
 interface Place {

@@ -1,3 +1,4 @@
+import { readRepositoryVerdict } from '../../updates/repositories.ts'
 import { type Check, finding, type Kind, quote } from '../check.ts'
 
 const malformed: Kind = {
@@ -28,21 +29,20 @@ const missing: Kind = {
   es: { says: '{node} no tiene activado ningún repositorio de Proxmox VE.', button: 'Usar no-subscription' },
 }
 
-/** Mirrors count too. Ceph has repositories of its own on the same servers. */
-const isOfProxmoxVe = (uri: string): boolean => /pve|proxmox/i.test(uri) && !/ceph|pbs/i.test(uri)
-
 export const repositories: Check = {
   id: 'repositories',
   title: { en: 'Repositories', es: 'Repositorios' },
   kinds: [malformed, unsubscribed, missing],
   async checkNode({ proxmox }, node) {
-    const { errors, enabledUris } = await proxmox.aptSources(node)
-    if (errors.length > 0)
-      return errors.map(({ path, error }) => finding(malformed, `${node}${path}`, { node, path, error: quote(error) }))
-    const fix = `node set ${node} repository:no-subscription`
-    if (!enabledUris.some(isOfProxmoxVe)) return [{ ...finding(missing, node, { node }), fix }]
-    const usesEnterprise = enabledUris.some((uri) => uri.startsWith('https://enterprise.proxmox.com/'))
-    if (!usesEnterprise || (await proxmox.subscription(node)) === 'active') return []
-    return [{ ...finding(unsubscribed, node, { node }), fix }]
+    const verdict = await readRepositoryVerdict(proxmox, node)
+    if (verdict.state === 'working') return []
+    if (verdict.state === 'malformed') {
+      return verdict.errors.map(({ path, error }) =>
+        finding(malformed, `${node}${path}`, { node, path, error: quote(error) }),
+      )
+    }
+
+    const kind = verdict.state === 'missing' ? missing : unsubscribed
+    return [{ ...finding(kind, node, { node }), fix: `node set ${node} repository:no-subscription` }]
   },
 }

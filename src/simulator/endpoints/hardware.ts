@@ -1,19 +1,13 @@
-/** A node's PCI devices, certificates, packages, and the CPU models and machine types of its QEMU. */
+/** A node's PCI devices, certificates, and the CPU models and machine types of its QEMU. */
 import { X509Certificate } from 'node:crypto'
-import { fail } from '../fault.ts'
 import type { NodeCertificate } from '../model.ts'
-import { sha1Hex } from '../random.ts'
-import { bit, type Context, type Routes } from '../router.ts'
+import type { Context, Routes } from '../router.ts'
+import { routes as apt } from './apt.ts'
 
 export const routes: Routes = {
+  ...apt,
   'GET /nodes/{node}/hardware/pci': pciDevices,
   'GET /nodes/{node}/certificates/info': certificates,
-  'GET /nodes/{node}/apt/repositories': repositories,
-  'PUT /nodes/{node}/apt/repositories': (ctx) => setRepository(ctx, ctx.str('handle'), true),
-  'POST /nodes/{node}/apt/repositories': changeRepository,
-  'GET /nodes/{node}/apt/update': updates,
-  'POST /nodes/{node}/apt/update': refresh,
-  'GET /nodes/{node}/apt/versions': packages,
   'GET /nodes/{node}/capabilities/qemu/cpu': cpuModels,
   'GET /nodes/{node}/capabilities/qemu/machines': machines,
 }
@@ -30,63 +24,6 @@ function pciDevices({ node }: Context) {
     ...{ id, class: kind, device, device_name: name, vendor: '0x8086', vendor_name: 'Intel Corporation' },
     iommugroup: (node.hardware.iommu ?? true) ? 20 + i : -1,
   }))
-}
-
-const repositoriesOf = ({ node }: Context) => node.repositories ?? { enterprise: true }
-
-const sourcesFile = (handle: string) => `/etc/apt/sources.list.d/pve-${handle}.sources`
-
-function setRepository(ctx: Context, handle: string, isEnabled: boolean): null {
-  ctx.node.repositories = { ...repositoriesOf(ctx), [handle]: isEnabled }
-  return null
-}
-
-function changeRepository(ctx: Context): null {
-  const handle = Object.keys(repositoriesOf(ctx)).find((one) => sourcesFile(one) === ctx.str('path'))
-  if (handle === undefined) throw fail(`invalid path - ${ctx.str('path')}`)
-  return setRepository(ctx, handle, ctx.flag('enabled'))
-}
-
-function repositories(ctx: Context) {
-  const configured = repositoriesOf(ctx)
-  const standard = (['enterprise', 'no-subscription', 'test'] as const).map((handle) => ({
-    handle,
-    name: { enterprise: 'Enterprise', 'no-subscription': 'No-Subscription', test: 'Test' }[handle],
-    description: `The ${handle} repository of Proxmox VE ${ctx.sim.pve.version}.`,
-    status: configured[handle] === undefined ? undefined : bit(configured[handle]),
-  }))
-  const files = Object.entries(configured).map(([handle, isEnabled]) => {
-    const server = handle === 'enterprise' ? 'https://enterprise.proxmox.com' : 'http://download.proxmox.com'
-    return { path: sourcesFile(handle), repositories: [{ URIs: [`${server}/debian/pve`], Enabled: bit(isEnabled) }] }
-  })
-  return { digest: sha1Hex(JSON.stringify(configured)), errors: [], files, infos: [], 'standard-repos': standard }
-}
-
-const packageEntry = (name: string, title: string) => ({
-  ...{ Package: name, Title: title, Description: title },
-  ...{ Priority: 'optional', Arch: name === 'ifupdown2' ? 'all' : 'amd64' },
-})
-
-/** Empty until somebody has refreshed the package lists. */
-function updates({ node }: Context) {
-  return (node.updates ?? []).map(({ name, version, old, origin }) => ({
-    ...packageEntry(name, name),
-    ...{ Version: version, OldVersion: old, Origin: origin, Section: 'admin' },
-  }))
-}
-
-function refresh(ctx: Context) {
-  return ctx.task('aptupdate', '', async (task) => {
-    task.log('starting apt-get update')
-    await task.sleep(3)
-    const configured = repositoriesOf(ctx)
-    if (configured.enterprise && !configured['no-subscription'] && !configured.test) {
-      task.log('Err:1 https://enterprise.proxmox.com/debian/pve trixie InRelease')
-      task.log('  401  Unauthorized [IP: 203.0.113.10 443]')
-      throw fail("command 'apt-get update' failed: exit code 100")
-    }
-    task.log('Reading package lists...')
-  })
 }
 
 function certificates({ config, node }: Context): ReturnType<typeof showCertificate>[] {
@@ -109,32 +46,6 @@ function showCertificate(filename: string, { pem, fingerprint, sans, notBefore, 
     'public-key-type': 'id-ecPublicKey',
     'public-key-bits': 256,
   }
-}
-
-/** Package, version, section, title. Proxmox's own packages have the version of the release. */
-const PACKAGES = [
-  ['proxmox-ve', '', 'admin', 'Proxmox Virtual Environment'],
-  ['pve-manager', '', 'admin', 'Proxmox Virtual Environment Management Tools'],
-  ['corosync', '3.1.9-2+deb13u1', 'admin', 'cluster engine daemon and utilities'],
-  ['ifupdown2', '3.0.0-1.3', 'admin', 'Network Interface Management tool similar to ifupdown'],
-  ['lvm2', '2.03.31-2', 'admin', 'Linux Logical Volume Manager'],
-  ['lxcfs', '6.0.4-1+deb13u1', 'admin', 'FUSE based filesystem for LXC'],
-  ['smartmontools', '7.4-3', 'utils', 'control and monitor storage systems using S.M.A.R.T.'],
-  ['swtpm', '0.7.1-1.5', 'misc', 'Libtpms-based TPM emulator'],
-] as const
-
-function packages({ sim, node }: Context) {
-  const updated = new Map(node.updatedPackages?.map((one) => [one.name, one]))
-  const kernels = [...updated.keys()].filter((name) => name.includes('-kernel-'))
-  const rows = [...PACKAGES, ...kernels.map((name) => [name, '', 'admin', 'Proxmox Kernel Image'] as const)]
-  return rows.map(([name, version, section, title]) => {
-    const installed = updated.get(name) ?? { version: version || sim.pve.full, state: 'Installed' }
-    return {
-      ...packageEntry(name, title),
-      ...{ Version: installed.version, OldVersion: installed.version, Section: section },
-      ...{ CurrentState: installed.state, Origin: version === '' ? 'Proxmox' : 'Debian' },
-    }
-  })
 }
 
 const CPU_MODELS: Record<string, string> = {
