@@ -1,5 +1,5 @@
 /** Whether a node can get updates from its repositories. `node check`, `health`, `node set` and the plans all ask here. */
-import { Refused, refuseAll } from '../core/errors.ts'
+import { Refused } from '../core/errors.ts'
 import { fill, type Language } from '../core/language.ts'
 import { requestEach } from '../core/parallel.ts'
 import type { CallOptions, Proxmox } from '../proxmox/port.ts'
@@ -95,17 +95,19 @@ export async function requireRepositories(
   options?: CallOptions,
 ): Promise<string[]> {
   const warnings: string[] = []
-  const faults: Refused[] = []
+  const faults: { node: string; reason: string; next: string }[] = []
 
   for (const { node, verdict } of await readVerdicts(proxmox, nodes, options)) {
     if (verdict.state === 'working') continue
     const { reason, next } = describeProblem(node, verdict, language)
     if (verdict.state === 'missing') warnings.push(`${reason} \`${next}\``)
-    else faults.push(new Refused('update-repositories', { node, reason, next }))
+    else faults.push({ node, reason, next })
   }
 
-  refuseAll(faults)
-  return warnings
+  const [first, ...others] = faults
+  if (!first) return warnings
+  const reasons = [first.reason, ...others.map(({ reason, next }) => `${reason} \`${next}\``)]
+  throw new Refused('update-repositories', { ...first, reason: reasons.join('\n') })
 }
 
 /**

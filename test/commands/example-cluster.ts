@@ -40,7 +40,8 @@ export async function prepareExamples(cluster: SimCluster, proxmox: ProxmoxWrite
   await addHaResources(cluster, proxmox)
   addPeople(cluster)
   // All nodes can be updated, and `node set pve3` still has a repository to enable.
-  for (const node of cluster.nodes) node.repositories = node.name === 'pve3' ? { test: true } : { 'no-subscription': true }
+  for (const node of cluster.nodes)
+    node.repositories = node.name === 'pve3' ? { test: true } : { 'no-subscription': true }
   cluster.nodes[1]!.proxyCertificate = {
     notAfter: Math.floor(cluster.clock.now()) + 10 * 86_400,
     acmeDomain: 'pve2.lab.test',

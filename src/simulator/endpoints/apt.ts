@@ -109,13 +109,14 @@ const PACKAGES = [
 function packages({ sim, node }: Context) {
   const updated = new Map(node.updatedPackages?.map((one) => [one.name, one]))
   const kernels = [...updated.keys()].filter((name) => name.includes('-kernel-'))
-  const rows = [...PACKAGES, ...kernels.map((name) => [name, '', 'admin', 'Proxmox Kernel Image'] as const)]
+  const ceph = node.cephPackages ? [['ceph', `${node.cephPackages.version}-pve1`, 'admin', 'distributed storage and file system'] as const] : []
+  const rows = [...PACKAGES, ...ceph, ...kernels.map((name) => [name, '', 'admin', 'Proxmox Kernel Image'] as const)]
   return rows.map(([name, version, section, title]) => {
     const installed = updated.get(name) ?? { version: version || sim.pve.full, state: 'Installed' }
     return {
       ...packageEntry(name, title),
       ...{ Version: installed.version, OldVersion: installed.version, Section: section },
-      ...{ CurrentState: installed.state, Origin: version === '' ? 'Proxmox' : 'Debian' },
+      ...{ CurrentState: installed.state, Origin: version === '' || name === 'ceph' ? 'Proxmox' : 'Debian' },
     }
   })
 }

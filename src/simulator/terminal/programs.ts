@@ -23,14 +23,17 @@ export async function runUpgrade(tty: Console): Promise<void> {
 }
 
 const CEPH_RELEASES: Record<string, string> = {
+  pacific: '16.2 Pacific',
   quincy: '17.2 Quincy',
   reef: '18.2 Reef',
   squid: '19.2 Squid',
   tentacle: '20.2 Tentacle',
 }
 
+const DEFAULT_CEPH_RELEASES = { '7.2': 'pacific', '8.4': 'quincy', '9.2': 'tentacle' }
+
 export async function runCephInstall(tty: Console, options: readonly string[]): Promise<void> {
-  const release = options.find((option) => option in CEPH_RELEASES) ?? 'squid'
+  const release = options.find((option) => option in CEPH_RELEASES) ?? DEFAULT_CEPH_RELEASES[tty.sim.pve.version]
   tty.print('update available package list\nstart installation\nThe following NEW packages will be installed:\n')
   tty.print('  ceph ceph-base ceph-common ceph-fuse ceph-mds ceph-volume gdisk nvme-cli\n')
   if (!(await confirm(tty, '0 upgraded, 8 newly installed, 0 to remove'))) {
