@@ -8,6 +8,7 @@ import { findStorage, storagesFor } from '../guests/choose-storage.ts'
 import { configOfFile } from '../guests/config/file.ts'
 import type { WithWords } from '../guests/guest-command.ts'
 import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../proxmox/port.ts'
+import type { StorageConfig } from '../proxmox/replies/storage.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
 
 /** An archive of vzdump, or a snapshot on a Proxmox Backup Server. */
@@ -29,6 +30,8 @@ export interface BackupList {
   backups: Backup[]
   /** The storages that could not be read. They may have more. */
   unread: string[]
+  /** The storages for backups that are disabled, as a backup server may be while it is off. They are among `unread`. */
+  disabled: StorageConfig[]
 }
 
 /** What a worker's token needs to see backups and to make them. */
@@ -42,11 +45,19 @@ const unfinishedBytes = 1
 
 /** The finished backups of a cluster, with one request for each storage that holds backups. */
 export async function readBackups(
-  { services, cluster, signal }: Pick<WithWords<never>, 'services' | 'cluster' | 'signal'>,
+  { proxmox, services, cluster, signal }: Pick<WithWords<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>,
   { storages, nodes }: Resources,
 ): Promise<BackupList> {
   const forBackups = seenNow(storages, nodes).filter(({ content }) => content.includes('backup'))
-  const { volumes, unread } = await readVolumes(services.volumes(cluster), forBackups, { content: 'backup', signal })
+  const [{ volumes, unread }, configured] = await Promise.all([
+    readVolumes(services.volumes(cluster), forBackups, { content: 'backup', signal }),
+    proxmox.storageConfig({ signal }),
+  ])
+
+  // The cluster's resources leave a disabled storage out, so only the configuration tells of it.
+  const disabled = configured.filter((one) => one.disabled && one.content.includes('backup'))
+  for (const name of disabled.map(({ storage }) => storage).sort()) unread.set(name, undefined)
+
   const backups = volumes.flatMap(({ storage, volume }): Backup[] => {
     const { volid, vmid, ctime: madeAt = 0, size: bytes, notes = '', verification } = volume
     if (vmid === undefined || bytes === unfinishedBytes) return []
@@ -54,7 +65,7 @@ export async function readBackups(
     const isDamaged = verification?.state === 'failed'
     return [{ volid, vmid, kind, madeAt, bytes, notes: redact(notes.slice(0, 255)), isDamaged, storage }]
   })
-  return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()] }
+  return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()], disabled }
 }
 
 /** The VMID that a person means. A deleted guest has no name any more, but may have backups. @throws Refused as `findGuest` */

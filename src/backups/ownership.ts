@@ -68,20 +68,22 @@ export const isOnOnlineNode = ({ nodes }: Resources, { node }: Guest): boolean =
 
 /** The backups of the guest that has this VMID. If none has it, all backups of the VMID. */
 export async function readGuestBackups(context: Context, resources: Resources, vmid: number): Promise<GuestBackups> {
-  const { backups: all, unread } = await readBackups(context, resources)
+  const { backups: all, unread, disabled } = await readBackups(context, resources)
   const ofVmid = all.filter((backup) => backup.vmid === vmid)
   const guest = resources.guests.find((one) => one.vmid === vmid)
-  if (!guest || ofVmid.length === 0) return { backups: ofVmid, ofEarlierGuests: [], unread, hasHistory: false }
+  if (!guest || ofVmid.length === 0)
+    return { backups: ofVmid, ofEarlierGuests: [], unread, disabled, hasHistory: false }
   const events = (await readVmidEvents(context.proxmox, resources, [vmid])).get(vmid)!
   const hasHistory = isConclusive(guest, events)
   const needsConfig = !hasHistory && isOnOnlineNode(resources, guest)
   const backups = needsConfig ? await ownByConfig(context, guest, ofVmid) : ownByHistory(guest, ofVmid, events)
-  return { backups, ofEarlierGuests: ofVmid.filter((backup) => !backups.includes(backup)), unread, hasHistory }
+  const ofEarlierGuests = ofVmid.filter((backup) => !backups.includes(backup))
+  return { backups, ofEarlierGuests, unread, disabled, hasHistory }
 }
 
 /** The same for all guests. Configurations are read only where the newest backup gives reason to doubt. */
 export async function readAllBackups(context: Context, resources: Resources): Promise<AllBackups> {
-  const { backups, unread } = await readBackups(context, resources)
+  const { backups, unread, disabled } = await readBackups(context, resources)
   const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
   for (const backup of backups) backupsByVmid.get(backup.vmid)?.push(backup)
   const guests = resources.guests.filter(({ vmid }) => backupsByVmid.get(vmid)!.length > 0)
@@ -110,6 +112,7 @@ export async function readAllBackups(context: Context, resources: Resources): Pr
     backups: backups.filter((one) => !isOfEarlierGuest(one)),
     ofEarlierGuests: backups.filter(isOfEarlierGuest),
     unread,
+    disabled,
     unchecked,
   }
 }

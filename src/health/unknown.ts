@@ -12,6 +12,7 @@ export interface Unknown {
     | 'no-smart'
     | 'implausible'
     | 'unread-storage'
+    | 'disabled-storage'
     | 'unread-history'
     | 'unread-placement'
     | 'reused-vmid'
