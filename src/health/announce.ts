@@ -18,15 +18,18 @@ const forgetAfterMs = 1.5 * daySeconds * 1000
 /**
  * Posts the findings that are new or whose snooze has ended. The cards are stored before the note of them, and their keys follow
  * from that note, so a crash neither loses nor repeats one.
+ * @param roundBeganAtMs a finding that was read before may have been fixed since, so it waits until it is read again
  */
 export async function announceFindings(
   services: Pick<DispatchServices, 'health' | 'outbox' | 'hash'>,
   cluster: string,
   report: Report,
   channels: readonly Channel[],
+  roundBeganAtMs: number,
 ): Promise<void> {
   const { health, outbox, hash } = services
-  const summary = await summarize(health, cluster, report)
+  const whole = await summarize(health, cluster, report)
+  const summary = { ...whole, active: whole.active.filter(({ readAtMs }) => readAtMs >= roundBeganAtMs) }
   const announced = await health.announced(cluster)
   for (const channel of channels) {
     const { target, language } = channel
@@ -44,9 +47,10 @@ export async function announceFindings(
     }
   }
   const nowMs = health.now()
+  const postedEarlier = whole.active.filter(({ id }) => id in announced.lastSeenAtMsById)
   const lastSeenAtMsById = Object.fromEntries([
     ...Object.entries(announced.lastSeenAtMsById).filter(([, seenAtMs]) => nowMs - seenAtMs < forgetAfterMs),
-    ...[...summary.active, ...summary.snoozed].map(({ id }) => [id, nowMs]),
+    ...[...summary.active, ...summary.snoozed, ...postedEarlier].map(({ id }) => [id, nowMs]),
   ])
   // A snooze is over when its finding was posted again, or is forgotten: its VMID may come to mean another guest.
   const activeIds = new Set(summary.active.map(({ id }) => id))
