@@ -1,18 +1,9 @@
+import { longestPauseDays } from '../backups/schedule-days.ts'
 import type { Guest, Proxmox } from '../proxmox/port.ts'
 
 type BackupJob = Awaited<ReturnType<Proxmox['backupJobs']>>[number]
 
 const daysWithoutJob = 7
-
-/** The longest pause between two runs of a calendar event, in days. The first pattern that matches counts. */
-const pauses: readonly [schedule: RegExp, days: number][] = [
-  [/quarterly/i, 92],
-  [/yearly|annually|\d-\d/i, 366],
-  // A weekday within a range of days, such as the first Saturday, can be five weeks apart.
-  [/monthly|\*-\d/i, 35],
-  [/mon\.\.(?:fri|sat|sun)/i, 3],
-  [/weekly|mon|tue|wed|thu|fri|sat|sun/i, 7],
-]
 
 function covers(job: BackupJob, { vmid, node, pool }: Guest): boolean {
   if (!job.enabled || (job.node ?? node) !== node) return false
@@ -20,10 +11,12 @@ function covers(job: BackupJob, { vmid, node, pool }: Guest): boolean {
   return job.pool === undefined ? job.vmid.includes(String(vmid)) : job.pool === pool
 }
 
-/** The age from which the newest backup of a guest is too old: a day more than the longest pause of its most frequent job. */
-export function maxBackupAgeDays(guest: Guest, jobs: readonly BackupJob[]): number {
-  const pausesInDays = jobs
-    .filter((job) => covers(job, guest))
-    .map(({ schedule }) => pauses.find(([pattern]) => pattern.test(schedule))?.[1] ?? 1)
-  return pausesInDays.length === 0 ? daysWithoutJob : Math.min(...pausesInDays) + 1
+/**
+ * The age from which the newest backup of a guest is too old: a day more than the longest pause between the runs of its
+ * jobs. A job that does not repeat counts as none.
+ */
+export function maxBackupAgeDays(guest: Guest, jobs: readonly BackupJob[], nowSeconds = Date.now() / 1000): number {
+  const schedules = jobs.filter((job) => covers(job, guest)).map(({ schedule }) => schedule)
+  const pauseDays = longestPauseDays(schedules, new Date(nowSeconds * 1000).getUTCFullYear())
+  return pauseDays === undefined ? daysWithoutJob : pauseDays + 1
 }

@@ -1,5 +1,6 @@
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 import { publishUpdates } from '../../src/simulator/model/packages.ts'
+import type { DiskPool } from '../../src/simulator/model/storages.ts'
 import type { SimCluster } from '../../src/simulator/model.ts'
 import { addBackup, addBareVm, addSoundVm, answerWith, configOf, day, nasOf, nowOf } from './healthy-cluster.ts'
 
@@ -26,6 +27,16 @@ function fillIn(sim: SimCluster, days: number) {
     used: (total / 2) * (1 - ago / 7),
   }))
   answerWith(sim, /NASAccess\/rrddata/, history)
+}
+
+/** A ZFS mirror on pve3 whose disks are all online. */
+export function addOnlinePool(sim: SimCluster, details: Partial<DiskPool>) {
+  const vdevs = [{ name: 'mirror-0', state: 'ONLINE', disks: ['/dev/sdc', '/dev/sdd'] }]
+  sim.nodes[2]!.pools = [{ kind: 'zfspool', name: 'tank', total: 1e12, vdevs, ...details }]
+}
+
+function fillThinMetadata(sim: SimCluster, metadataUsedShare: number) {
+  sim.nodes[0]!.pools = [{ kind: 'lvmthin', name: 'pve/data', total: 3e11, metadataUsedShare }]
 }
 
 const acme = (sim: SimCluster, days: number) => ({
@@ -107,6 +118,43 @@ export const faults: Fault[] = [
     plant(sim) {
       const vdevs = [{ name: 'mirror-0', state: 'DEGRADED', disks: ['/dev/sdc', '/dev/sdd'] }]
       sim.nodes[2]!.pools = [{ kind: 'zfspool', name: 'tank', total: 1e12, vdevs }]
+    },
+  },
+  {
+    kind: 'zfs-data-errors',
+    says: /tank on pve3 has damaged data/,
+    plant: (sim) => addOnlinePool(sim, { dataErrorCount: 2 }),
+  },
+  {
+    kind: 'zfs-disk-faults',
+    says: /tank on pve3 .*: sdd \(CKSUM\), sdf \(FAULTED\), sde \(INUSE\)\./,
+    plant: (sim) =>
+      addOnlinePool(sim, {
+        checksumErrorsByDisk: { '/dev/sdd': 33 },
+        cache: [{ name: '/dev/sdf', state: 'FAULTED' }],
+        spares: [{ name: '/dev/sde', state: 'INUSE' }],
+      }),
+  },
+  {
+    kind: 'zfs-status',
+    says: /tank on pve3 reports: "One or more devices has experienced an unrecoverable error"\./,
+    plant: (sim) =>
+      addOnlinePool(sim, {
+        status:
+          'One or more devices has experienced an unrecoverable error.  An attempt was made to correct the error.',
+      }),
+  },
+  {
+    kind: 'thin-metadata-nearly-full',
+    says: /metadata of thin pool pve\/data on pve1 is 88 % full/,
+    plant: (sim) => fillThinMetadata(sim, 0.88),
+  },
+  { kind: 'thin-metadata-full', says: /is 99 % full/, plant: (sim) => fillThinMetadata(sim, 0.99) },
+  {
+    kind: 'disk-warning',
+    says: /TEMPERATURE EXCEEDED .* for \/dev\/sda on pve2/,
+    plant(sim) {
+      sim.nodes[1]!.hardware.disks[0]!.health = 'WARNING - SPECIFIED TEMPERATURE EXCEEDED [asc=b, ascq=1]'
     },
   },
   {

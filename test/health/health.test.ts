@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import type { JobView } from '../../src/core/worker.ts'
 import { checkInBackground } from '../../src/health/background.ts'
 import { maxBackupAgeDays } from '../../src/health/backup-age.ts'
 import { parseBriefTime } from '../../src/health/brief-time.ts'
@@ -9,20 +10,23 @@ import { kindsById } from '../../src/health/checks.ts'
 import { untilAborted } from '../../src/health/gate.ts'
 import { listFindings } from '../../src/health/report.ts'
 import { runChecks } from '../../src/health/run-checks.ts'
+import { classifySmartHealth } from '../../src/hosts/smart.ts'
 import { fillPool } from '../../src/simulator/ceph/controls.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
 import { done, fieldOf } from '../commands/ha-stage.ts'
 import { Stage } from '../commands/stage.ts'
-import { faults } from './faults.ts'
+import { addOnlinePool, faults } from './faults.ts'
 import {
   addBackup,
   addBareVm,
   addSoundVm,
   answerWith,
   configOf,
+  day,
   linesOf,
   makeHealthy,
   nasOf,
+  nowOf,
 } from './healthy-cluster.ts'
 
 async function open(options: SimOptions = {}) {
@@ -142,10 +146,72 @@ describe('findings', () => {
     ['02:30', 2],
     ['mon..fri 21:00', 4],
     ['sat 22:00', 8],
-    ['monthly', 36],
+    ['mon,tue,wed,thu,fri,sat,sun 21:00', 2],
+    ['Mon..Wed,Thursday..Sunday 8..17,22:0/15 UTC', 2],
+    ['mon,wed,fri', 4],
+    ['fri..mon 1:00', 5],
+    ['sun..fri 1:00', 3],
+    ['*/30', 2],
+    ['*-*-* 02:00:00', 2],
+    ['2020..2099-*-* 02:00', 2],
+    ['*-*/2', 3],
+    ['*-1,15 03:00', 18],
+    ['*-1..21/10', 12],
+    ['*-31', 62],
+    ['1/2-1', 63],
+    ['02-29', 1462],
     ['sat *-1..7 15:00', 36],
+    ['hourly', 2],
+    ['daily UTC', 2],
+    ['weekly', 8],
+    ['monthly', 32],
+    ['quarterly', 93],
+    ['semi-annually', 185],
+    ['annually', 367],
+    ['2015-10-21', 7],
+    ['whenever', 7],
   ])('with the schedule %s a backup is old after %i days', (schedule, days) => {
     expect(maxBackupAgeDays({ vmid: 100 } as never, [{ schedule, enabled: true, vmid: ['100'] } as never])).toBe(days)
+  })
+
+  test('two jobs that take turns count as one daily job', () => {
+    const jobs = ['mon..fri 21:00', 'sat,sun 03:00'].map((schedule) => ({ schedule, enabled: true, vmid: ['100'] }))
+    expect(maxBackupAgeDays({ vmid: 100 } as never, jobs as never)).toBe(2)
+  })
+
+  test.each([
+    ['OK', 'passed'],
+    ['UNKNOWN!', 'no-smart'],
+    ['SMART Disabled', 'no-smart'],
+    ['FAILED!', 'failing'],
+    ['HARDWARE IMPENDING FAILURE DATA ERROR RATE TOO HIGH [asc=5d, ascq=12]', 'failing'],
+    ['SPARE AREA EXHAUSTION PREDICTION THRESHOLD EXCEEDED [asc=5d, ascq=3]', 'failing'],
+    ['Warning: ascq=0x5 [asc=b, ascq=5]', 'warning'],
+  ])('the SMART verdict "%s" means %s', (text, meaning) => {
+    expect(classifySmartHealth(text)).toBe(meaning)
+  })
+
+  test('a disk past its rated life is worn', async () => {
+    const { sim, health } = await open()
+    sim.nodes[0]!.hardware.disks[0]!.wearout = -12
+    sim.nodes[1]!.hardware.disks[0]!.wearout = -155
+    const worn = expect.stringContaining('is worn: 0 % of its life is left')
+    expect(linesOf(await health('health disks'))).toEqual([worn, worn])
+  })
+
+  test('a ZFS pool with features that are not enabled and an idle spare has no fault', async () => {
+    const { sim, health } = await open()
+    const status = 'Some supported and requested features are not enabled on the pool. The pool can still be used.'
+    addOnlinePool(sim, { status, spares: [{ name: '/dev/sde', state: 'AVAIL' }] })
+    expect(await health('health zfs')).toMatchObject({ state: 'ok', fields: [] })
+  })
+
+  test('the certificate that Proxmox renews by itself is reported only once that has failed', async () => {
+    const { sim, health } = await open()
+    const notafter = nowOf(sim) + 13 * day
+    answerWith(sim, /pve1\/certificates\/info/, [{ filename: 'pve-ssl.pem', notafter }])
+    answerWith(sim, /pve2\/certificates\/info/, [{ filename: 'pve-ssl.pem', notafter: notafter - 4 * day }])
+    expect(linesOf(await health())).toEqual([expect.stringContaining('pve-ssl.pem of pve2 expires')])
   })
 
   test('a replication that fails again says why', async () => {
@@ -166,7 +232,7 @@ describe('what cannot be read', () => {
   test('nonsense SMART values are unknown and hide no failing disk', async () => {
     const { sim, health, kinds, report } = await open()
     const odd = [
-      { wearout: -155 },
+      { wearout: -156 },
       { wearout: 4294967295 },
       { wearout: '' },
       { wearout: {} },
@@ -181,7 +247,7 @@ describe('what cannot be read', () => {
       /pve1\/disks\/list/,
       disks.map((disk, i) => ({ devpath: `/dev/nvme${i}n1`, health: 'PASSED', ...disk })),
     )
-    expect(linesOf(await health())[1]).toContain('implausible SMART value (wearout -155)')
+    expect(linesOf(await health())[1]).toContain('implausible SMART value (wearout -156)')
     expect(await kinds()).toEqual(['disk-failing'])
     expect((await report()).ofChecks['disks pve1']!.unknowns).toHaveLength(odd.length)
   })
@@ -210,6 +276,26 @@ describe('what cannot be read', () => {
     nasOf(sim).unreachable = true
     expect(linesOf(await health())).toContain('Backups (100): the storage NASAccess cannot be read.')
     expect(await kinds()).toEqual([])
+  })
+
+  test('backups on a disabled storage are unknown to every command that reads them', async () => {
+    const { stage, sim, health, kinds } = await open()
+    addSoundVm(sim, 100)
+    configOf(sim).storages.get('NASAccess')!.disable = true
+    expect(linesOf(await health())).toEqual([
+      'Backups (100): the storage NASAccess cannot be read, because it is disabled.',
+    ])
+    expect(await kinds()).toEqual([])
+    expect(fieldOf(await stage.say('vm show 100'), 'Last backup')).toBe('unknown')
+    for (const line of ['backup list', 'backup list 100', 'backup restore 100'])
+      expect(JSON.stringify(await stage.say(line)), line).toMatch(/NASAccess cannot be read|cannot be read.*NASAccess/)
+  })
+
+  test('a disabled storage of other nodes does not hide that a backup is missing', async () => {
+    const { sim, health } = await open()
+    addBareVm(sim, 100)
+    Object.assign(configOf(sim).storages.get('NASAccess')!, { disable: true, nodes: ['pve2'] })
+    expect(linesOf(await health())).toEqual([expect.stringContaining('has no backup')])
   })
 
   test('an offline node keeps its findings, with their date and without a button', async () => {
@@ -299,6 +385,41 @@ describe('in the background', () => {
     expect(await round()).toEqual([])
     stage.oncall.windows = async () => []
     expect(await round()).toHaveLength(1)
+  })
+
+  test('a finding of a node that cannot be read is posted only when it has been read again', async () => {
+    const { stage, sim, round, health } = await open()
+    await round()
+    for (const node of sim.nodes.slice(1)) node.repositories = { enterprise: true }
+    await health()
+    await done(stage, 'node set pve2 repository:no-subscription', 'admin')
+
+    answerWith(sim, /apt\/repositories/, 'no usable answer')
+    expect(await round()).toEqual([])
+    delete sim.intercept
+    const posts = await round()
+    expect(posts.flatMap(({ message }) => linesOf(message))).toEqual([expect.stringContaining('pve3 uses')])
+  })
+
+  test('a round does not post what a job has fixed since the round read it', async () => {
+    const { stage, sim, round } = await open()
+    sim.nodes[0]!.repositories = { enterprise: true }
+    let hasReadSources = false
+    sim.intercept = (call, carryOut) => {
+      if (call.path.endsWith('/pve1/apt/repositories')) hasReadSources = true
+      return carryOut()
+    }
+    const fixRepository = async () => {
+      await done(stage, 'node set pve1 repository:no-subscription', 'admin')
+      stage.jobs.views = [{ id: 'j-1', cluster: 'main', worker: 'node-set', endedAt: Date.now() } as JobView]
+    }
+    let fixing: Promise<void> | undefined
+    const posts = await round(async () => {
+      if (hasReadSources) fixing ??= fixRepository()
+      await fixing
+    })
+    expect(fixing).toBeDefined()
+    expect(posts).toEqual([])
   })
 
   test('a slow round does not bring back what was fixed and checked meanwhile', async () => {

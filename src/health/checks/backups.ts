@@ -35,12 +35,15 @@ export const backups: Check = {
       const facts = {
         newest: newestByVmid.get(vmid),
         failure: failureByVmid.get(vmid),
-        maxAgeDays: maxBackupAgeDays(guest, jobs),
+        maxAgeDays: maxBackupAgeDays(guest, jobs, nowSeconds),
       }
       const found = judge(guest, facts, nowSeconds)
       if (!found) return []
       const storages = backupStorages.filter((storage) => storage.node === node)
       const unseen = findUnseenBackups(guest, storages, list.unread, permissions)
+      for (const { storage, nodes = [node] } of list.disabled) {
+        if (nodes.includes(node)) unseen.push(unknown('disabled-storage', vmid, storage))
+      }
       if (!seesAllStorages) unseen.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
       // The failure of a task is certain. That a backup is missing is not, while some are out of sight.
       if (unseen.length > 0 && found.kind !== backupKinds.failed.id) return unseen

@@ -2,6 +2,12 @@ import { type Check, daySeconds, type Finding, finding, type Kind } from '../che
 
 /** Proxmox renews an ACME certificate 30 days before its end, so by now that has failed for more than a week. */
 const warnBeforeSeconds = 21 * daySeconds
+/** Proxmox's daily update job renews pve-ssl.pem 14 days before its end, so by now that has failed several times. */
+const warnBeforeSecondsForNodeCertificate = 10 * daySeconds
+
+function isEndingSoon(filename: string, secondsLeft: number): boolean {
+  return secondsLeft < (filename === 'pve-ssl.pem' ? warnBeforeSecondsForNodeCertificate : warnBeforeSeconds)
+}
 
 const en = { button: 'Renew', advice: 'Replace it on the node with `{tool}`.' }
 const es = { button: 'Renovar', advice: 'Reemplázalo en el nodo con `{tool}`.' }
@@ -45,8 +51,8 @@ export const certificates: Check = {
         return { ...finding(kind, subject, values), fix: `node renew-certificate ${node}` }
       return finding(kind, subject, { ...values, tool: 'pvenode cert set' })
     }
-    const ending = (await proxmox.certificateDates(node)).filter(
-      ({ expiresAtSeconds }) => expiresAtSeconds - nowSeconds < warnBeforeSeconds,
+    const ending = (await proxmox.certificateDates(node)).filter(({ filename, expiresAtSeconds }) =>
+      isEndingSoon(filename, expiresAtSeconds - nowSeconds),
     )
     return Promise.all(ending.map(({ filename, expiresAtSeconds }) => describe(filename, expiresAtSeconds)))
   },

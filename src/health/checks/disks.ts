@@ -1,8 +1,11 @@
+import { classifySmartHealth } from '../../hosts/smart.ts'
 import type { DiskHealth } from '../../proxmox/replies/health.ts'
 import { type Check, finding, type Kind, quote, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
 const wornAtPercentLeft = 10
+/** Proxmox reports 100 minus the percentage that the disk has used, which NVMe and SAS disks count up to 255. */
+const lowestWearout = -155
 
 const failing: Kind = {
   id: 'disk-failing',
@@ -12,6 +15,12 @@ const failing: Kind = {
     says: 'SMART indica {health} para {disk} en {node}.',
     advice: 'Reemplaza el disco (número de serie {serial}).',
   },
+}
+const warned: Kind = {
+  id: 'disk-warning',
+  severity: 'warning',
+  en: { says: failing.en.says, advice: 'On the node, `smartctl -a {disk}` has the details.' },
+  es: { says: failing.es.says, advice: 'En el nodo, `smartctl -a {disk}` muestra los detalles.' },
 }
 const worn: Kind = {
   id: 'disk-worn',
@@ -29,7 +38,7 @@ const worn: Kind = {
 export const disks: Check = {
   id: 'disks',
   title: { en: 'Disks', es: 'Discos' },
-  kinds: [failing, worn],
+  kinds: [failing, warned, worn],
   isSlow: true,
   checkNode: async ({ proxmox }, node) => (await proxmox.diskHealth(node)).flatMap((disk) => judge(node, disk)),
 }
@@ -37,17 +46,19 @@ export const disks: Check = {
 function judge(node: string, { devpath, serial, health, wearout }: DiskHealth): Result[] {
   const subject = `${node}/${devpath.replace('/dev/', '')}`
   const values = { node, disk: devpath, serial: quote(serial), health: quote(health) }
-  // SATA and NVMe disks say `FAILED!`, SAS disks name the failure that they predict.
-  if (/fail/i.test(health)) return [finding(failing, subject, values)]
+  const verdict = classifySmartHealth(health)
+  if (verdict === 'failing') return [finding(failing, subject, values)]
 
   const results: Result[] = []
-  if (/^(?:unknown|smart disabled|)$/i.test(health)) results.push(unknown('no-smart', subject))
-  else if (!/^(?:passed|ok)$/i.test(health)) results.push(unknown('implausible', subject, `health ${quote(health)}`))
+  if (verdict === 'warning') results.push(finding(warned, subject, values))
+  if (verdict === 'no-smart') results.push(unknown('no-smart', subject))
+  if (verdict === 'implausible') results.push(unknown('implausible', subject, `health ${quote(health)}`))
   if (wearout === 'N/A') return results
 
-  const percentLeft = Number(wearout)
-  const isPercentage = /^\d+(?:\.\d+)?$/.test(wearout) && percentLeft <= 100
-  if (!isPercentage) results.push(unknown('implausible', subject, `wearout ${quote(wearout)}`))
-  else if (percentLeft <= wornAtPercentLeft) results.push(finding(worn, subject, { ...values, percentLeft }))
+  const reported = Number(wearout)
+  const isPlausible = /^-?\d+(?:\.\d+)?$/.test(wearout) && reported >= lowestWearout && reported <= 100
+  const percentLeft = Math.max(0, Math.floor(reported))
+  if (!isPlausible) results.push(unknown('implausible', subject, `wearout ${quote(wearout)}`))
+  else if (reported <= wornAtPercentLeft) results.push(finding(worn, subject, { ...values, percentLeft }))
   return results
 }

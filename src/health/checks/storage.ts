@@ -2,7 +2,7 @@ import type { StorageOnNode } from '../../proxmox/port.ts'
 import { readForecast } from '../../storage/forecast.ts'
 import { storageLabel } from '../../storage/volumes.ts'
 import { type Check, type CheckContext, finding, type Kind, type Result } from '../check.ts'
-import { unknown } from '../unknown.ts'
+import { unknown, unknownAfter } from '../unknown.ts'
 
 const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, days: 30 } }
 
@@ -22,11 +22,24 @@ const nearlyFull: Kind = {
 }
 const fullSoon: Kind = { ...filling, id: 'storage-full-soon', severity: 'critical' }
 const full: Kind = { ...nearlyFull, id: 'storage-full', severity: 'critical' }
+const metadataNearlyFull: Kind = {
+  id: 'thin-metadata-nearly-full',
+  severity: 'warning',
+  en: {
+    says: 'The metadata of thin pool {pool} on {node} is {percent} % full. At 100 % the pool fails, even with free space.',
+    advice: 'Enlarge it on the node: `lvextend --poolmetadatasize +1G {pool}`',
+  },
+  es: {
+    says: 'Los metadatos del thin pool {pool} en {node} están al {percent} %. Al 100 % el pool falla, aunque tenga espacio libre.',
+    advice: 'Amplíalos en el nodo: `lvextend --poolmetadatasize +1G {pool}`',
+  },
+}
+const metadataFull: Kind = { ...metadataNearlyFull, id: 'thin-metadata-full', severity: 'critical' }
 
 export const storage: Check = {
   id: 'storage',
   title: { en: 'Storage', es: 'Almacenamiento' },
-  kinds: [full, fullSoon, filling, nearlyFull],
+  kinds: [full, metadataFull, fullSoon, filling, nearlyFull, metadataNearlyFull],
   checkCluster(context) {
     const byName = new Map<string, StorageOnNode>()
     for (const one of context.resources.storages) {
@@ -35,11 +48,27 @@ export const storage: Check = {
     }
     return checkAll(context, [...byName.values()])
   },
-  checkNode: (context, node) =>
-    checkAll(
-      context,
-      context.resources.storages.filter((one) => !one.shared && one.node === node),
-    ),
+  async checkNode(context, node) {
+    const local = context.resources.storages.filter((one) => !one.shared && one.node === node)
+    const results = await Promise.all([checkAll(context, local), checkThinPools(context, node)])
+    return results.flat()
+  },
+}
+
+/** The usage that Proxmox shows for a thin storage is that of its data alone. */
+async function checkThinPools({ proxmox }: CheckContext, node: string): Promise<Result[]> {
+  try {
+    const pools = await proxmox.thinPools(node)
+    return pools.flatMap(({ name: pool, metadataBytes, metadataUsedBytes }) => {
+      const percent = metadataBytes === 0 ? 0 : Math.round((metadataUsedBytes / metadataBytes) * 100)
+      if (percent < limits.warning.percent) return []
+
+      const kind = percent >= limits.critical.percent ? metadataFull : metadataNearlyFull
+      return [finding(kind, `${node}/${pool}`, { node, pool, percent })]
+    })
+  } catch (error) {
+    return [unknownAfter(error, node)]
+  }
 }
 
 async function checkAll(context: CheckContext, storages: readonly StorageOnNode[]): Promise<Result[]> {

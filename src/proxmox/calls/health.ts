@@ -5,7 +5,9 @@ import {
   CertificatesReply,
   DiskHealthReply,
   ReplicationRunsReply,
+  ThinPoolsReply,
   UsesAcmeReply,
+  ZfsDetailsReply,
   ZfsPoolsReply,
 } from '../replies/health.ts'
 
@@ -13,6 +15,9 @@ export const healthReads = ({ api, read }: Client) => ({
   /** Proxmox asks each disk, which takes seconds. */
   diskHealth: (node: string, o?: CallOptions) => read(DiskHealthReply, api(o).nodes.$(node).disks.list.$get()),
   zfsPools: (node: string, o?: CallOptions) => read(ZfsPoolsReply, api(o).nodes.$(node).disks.zfs.$get()),
+  zfsDetails: (node: string, pool: string, o?: CallOptions) =>
+    read(ZfsDetailsReply, api(o).nodes.$(node).disks.zfs.$(pool).$get()),
+  thinPools: (node: string, o?: CallOptions) => read(ThinPoolsReply, api(o).nodes.$(node).disks.lvmthin.$get()),
   certificateDates: (node: string, o?: CallOptions) =>
     read(CertificatesReply, api(o).nodes.$(node).certificates.info.$get()),
   usesAcme: (node: string, o?: CallOptions) => read(UsesAcmeReply, api(o).nodes.$(node).config.$get()),

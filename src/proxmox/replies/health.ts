@@ -12,12 +12,46 @@ export const DiskHealthReply = z.array(
     serial: SmartValue.default('unknown'),
     /** `PASSED` or `OK`, `UNKNOWN`, or what smartctl says is wrong. */
     health: SmartValue.default('UNKNOWN'),
-    /** The remaining life in percent, or `N/A`. */
+    /** The remaining life in percent, which is negative for a disk past its rated life, or `N/A`. */
     wearout: SmartValue.default('N/A'),
   }),
 )
 
 export const ZfsPoolsReply = z.array(z.object({ name: Text, health: Text.default('UNKNOWN') }))
+
+/** A row of `zpool status`: the pool, a group of disks, a disk, or a heading such as `spares`, which has no state. */
+const ZfsRow = z.object({
+  name: Text,
+  state: Text.optional(),
+  read: Num.default(0),
+  write: Num.default(0),
+  cksum: Num.default(0),
+  get children() {
+    return z.array(ZfsRow).optional()
+  },
+})
+
+export type ZfsRow = z.output<typeof ZfsRow>
+
+const flattenRows = (rows: readonly ZfsRow[] = []): ZfsRow[] =>
+  rows.flatMap((row) => [row, ...flattenRows(row.children)])
+
+export type ZfsDetails = z.output<typeof ZfsDetailsReply>
+
+/** `status` and `errors` are the paragraphs of `zpool status` with these names. */
+export const ZfsDetailsReply = z
+  .object({ status: Text.default(''), errors: Text.default(''), children: z.array(ZfsRow).optional() })
+  .transform(({ status, errors, children }) => ({ status, errors, rows: flattenRows(children) }))
+
+export const ThinPoolsReply = z.array(
+  z
+    .object({ vg: Text.optional(), lv: Text, metadata_size: Num.default(0), metadata_used: Num.default(0) })
+    .transform(({ vg, lv, metadata_size, metadata_used }) => ({
+      name: vg === undefined ? lv : `${vg}/${lv}`,
+      metadataBytes: metadata_size,
+      metadataUsedBytes: metadata_used,
+    })),
+)
 
 export const CertificatesReply = z.array(
   z

@@ -1,0 +1,120 @@
+/**
+ * The days on which a schedule runs. Proxmox's calendar events are `[WEEKDAYS] [[YEARS-]MONTHS-DAYS] [TIME] [UTC]`, or a
+ * keyword. The time is ignored, because every time occurs on each of these days.
+ */
+
+/** An empty list means every value. */
+interface RunDays {
+  /** 0 is Sunday. */
+  weekdays: number[]
+  years: Range[]
+  months: Range[]
+  days: Range[]
+}
+
+interface Range {
+  first: number
+  last: number
+  step: number
+}
+
+const keywords = new Map([
+  ['minutely', '*-*'],
+  ['hourly', '*-*'],
+  ['daily', '*-*'],
+  ['weekly', 'mon'],
+  ['monthly', '*-1'],
+  ['quarterly', '1,4,7,10-1'],
+  ['semiannually', '1,7-1'],
+  ['semi-annually', '1,7-1'],
+  ['yearly', '1-1'],
+  ['annually', '1-1'],
+])
+const weekdayNames = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat']
+const dayMs = 86_400_000
+/** Weekdays and leap years repeat after 28 years. One more shows the pause across the end of that cycle. */
+const examinedYearCount = 29
+
+/** Thousands of guests share a few schedules, and each result takes a pass over 10,000 days. */
+const pauseCache = new Map<string, number | undefined>()
+const mostCachedPauses = 1000
+
+/**
+ * The most days from one run to the next, if all of these schedules run, from `firstYear` on: 1 for `02:30`, 3 for
+ * `mon..fri`. Undefined if they run on fewer than two days. A text that is no calendar event never runs.
+ */
+export function longestPauseDays(schedules: readonly string[], firstYear: number): number | undefined {
+  const key = JSON.stringify([schedules, firstYear])
+  if (!pauseCache.has(key)) {
+    if (pauseCache.size >= mostCachedPauses) pauseCache.clear()
+    const parsed = schedules.flatMap((schedule) => parseRunDays(schedule) ?? [])
+    pauseCache.set(key, measureLongestPause(parsed, firstYear))
+  }
+  return pauseCache.get(key)
+}
+
+function measureLongestPause(schedules: readonly RunDays[], firstYear: number): number | undefined {
+  const endMs = Date.UTC(firstYear + examinedYearCount, 0, 1)
+  let lastRunMs: number | undefined
+  let longestDays: number | undefined
+
+  for (let atMs = Date.UTC(firstYear, 0, 1); atMs < endMs; atMs += dayMs) {
+    const date = new Date(atMs)
+    if (!schedules.some((schedule) => runsOn(schedule, date))) continue
+    if (lastRunMs !== undefined) longestDays = Math.max(longestDays ?? 0, (atMs - lastRunMs) / dayMs)
+    lastRunMs = atMs
+  }
+  return longestDays
+}
+
+/** Unlike in cron, both the weekday and the date must match. */
+function runsOn({ weekdays, years, months, days }: RunDays, date: Date): boolean {
+  return (
+    (weekdays.length === 0 || weekdays.includes(date.getUTCDay())) &&
+    isInRanges(years, date.getUTCFullYear()) &&
+    isInRanges(months, date.getUTCMonth() + 1) &&
+    isInRanges(days, date.getUTCDate())
+  )
+}
+
+function isInRanges(ranges: readonly Range[], value: number): boolean {
+  if (ranges.length === 0) return true
+  return ranges.some(({ first, last, step }) => first <= value && value <= last && (value - first) % step === 0)
+}
+
+function parseRunDays(schedule: string): RunDays | undefined {
+  const text = schedule
+    .toLowerCase()
+    .replace(/utc\s*$/, '')
+    .trim()
+  const parts = /^([a-z][a-z.,]*)?\s*(\S+-\S+)?\s*[\d*:,./]*$/.exec(keywords.get(text) ?? text)
+  if (text === '' || !parts) return undefined
+
+  const [, weekdayList, date = '*-*'] = parts
+  const weekdays = weekdayList?.split(',').flatMap(parseWeekdayRange) ?? []
+  if (weekdayList !== undefined && weekdays.length === 0) return undefined
+
+  const [days = '*', months = '*', years = '*'] = date.split('-').reverse()
+  return { weekdays, years: parseRanges(years, 0), months: parseRanges(months, 1), days: parseRanges(days, 1) }
+}
+
+/** `mon`, `monday`, or a range, which may pass the end of the week: `fri..mon`. */
+function parseWeekdayRange(text: string): number[] {
+  const [first = -1, last = first] = text.split('..').map((name) => weekdayNames.indexOf(name.slice(0, 3)))
+  if (first < 0 || last < 0) return []
+
+  const count = ((last - first + 7) % 7) + 1
+  return Array.from({ length: count }, (_, offset) => (first + offset) % 7)
+}
+
+/** A list of `5`, `1..7`, `1/10` and `1..15/2`. A star with a repetition starts at `lowest`. */
+function parseRanges(list: string, lowest: number): Range[] {
+  if (list === '*') return []
+  return list.split(',').map((item) => {
+    const [bounds = '', repetition = '0'] = item.split('/')
+    const [first = lowest, last] = bounds === '*' ? [] : bounds.split('..').map(Number)
+    const step = Number(repetition)
+    if (step === 0) return { first, last: last ?? first, step: 1 }
+    return { first, last: last ?? Number.POSITIVE_INFINITY, step }
+  })
+}
