@@ -1,14 +1,14 @@
 import { z } from 'zod'
-import { readCephLoss } from '../src/ceph/loss.ts'
 import { arg } from '../src/core/args.ts'
 import { closestMatches } from '../src/core/closest-matches.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
+import { disarmedState } from '../src/guests/ha-state.ts'
 import { readSite } from '../src/guests/prediction.ts'
-import { modelCluster } from '../src/ha/cluster-model.ts'
-import { drillKinds, impactOf } from '../src/ha/impact.ts'
+import { drillKinds } from '../src/ha/impact.ts'
 import { nodeImpactCard, storageImpactCard } from '../src/ha/impact-card.ts'
+import { readNodeStop } from '../src/ha/node-stop.ts'
 import type { StorageConfig } from '../src/proxmox/port.ts'
 import { findStorage } from '../src/storage/find-storage.ts'
 
@@ -91,17 +91,16 @@ export default defineCommand({
     }
     const { name, status } = node
     if (status === 'offline') throw new Refused('already-offline', { node: name })
-    const look = await readSite(proxmox, (guest) => guest.node === name, signal)
     if (args.kind === 'storage') {
       const lost = storageLost(args.storage, storages, name, cluster)
+      const look = await readSite(proxmox, (guest) => guest.node === name, signal)
       return answer(storageImpactCard(lost, name, look, reader.words))
     }
-    const model = modelCluster(look)
+    const { site: look, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
     const ip = look.status.members.find((member) => member.name === name)?.ip
     const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
-    const cephLoss = await readCephLoss(proxmox, { node: name }, { signal })
-    const facts = { look, ownParts, cephLoss, isHaDisarmed: model.disarmed }
-    return answer(nodeImpactCard(impactOf(model, { node: name, kind: args.kind }), facts, reader))
+    const facts = { look, ownParts, isHaDisarmed: disarmedState(look.ha) !== undefined }
+    return answer(nodeImpactCard(stop, facts, reader))
   },
 })
 

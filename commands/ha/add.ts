@@ -13,6 +13,7 @@ import { applyChanges, type HaChange, type ResourceSettings } from '../../src/ha
 import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
 import { draftsAfter, listGroups, readGroupArgument } from '../../src/ha/groups.ts'
 import { survivesOneFailure } from '../../src/ha/quorum.ts'
+import { receivingNodes } from '../../src/ha/receiving-nodes.ts'
 import { joinNodeAffinity } from '../../src/ha/rule-members.ts'
 import { findStartBlockers, replicasOf } from '../../src/ha/start-blockers.ts'
 import { readStartFacts } from '../../src/ha/start-facts.ts'
@@ -148,8 +149,7 @@ export default defineCommand({
     }))
     refuseFirst(blockers.filter(({ code }) => code === 'ha-template' || !args.anyway))
     const risks = await risksBelow(proxmox, { facts, sections, targets }, signal)
-    const online = site.nodes.filter(({ status }) => status === 'online').map((one) => one.name)
-    const preferred = preferredNodes(affinities, sid, online)
+    const preferred = preferredNodes(affinities, sid, receivingNodes(site))
     const isDisarmed = disarmedState(site) !== undefined
     const plan = planChanges(site, changes, words, {
       clicks: [

@@ -7,7 +7,9 @@ import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/guests/ha-state.ts'
 import { readMigrationFacts } from '../../src/guests/migration.ts'
+import type { SiteLook } from '../../src/guests/prediction.ts'
 import { planDrain } from '../../src/ha/drain.ts'
+import { intakeOf } from '../../src/ha/receiving-nodes.ts'
 import { failbackLine, findFailbacksToDisable } from '../../src/hosts/failback.ts'
 import { describeMove, describeStay, moveLine } from '../../src/hosts/move-guests.ts'
 import nodeDrain from '../../workers/node-drain.ts'
@@ -31,6 +33,8 @@ export default defineCommand({
         failbacksAre: '{ids}. To enable it again: node undrain {node}',
         groups:
           'Before Proxmox VE 9, failback is a setting of the HA group, so it is disabled for all guests of {ids}.',
+        rebalances:
+          'HA rebalances guests (crs), so it may put some on {node} again. Only the maintenance mode prevents that.',
         afterwards: 'Afterwards',
         afterwardsIs:
           'Quorum chooses other nodes for new guests. To end that and migrate the guests back: node undrain {node}',
@@ -56,6 +60,8 @@ export default defineCommand({
         failbacksAre: '{ids}. Para activarlo otra vez: node undrain {node}',
         groups:
           'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que se desactiva para todos los guests de {ids}.',
+        rebalances:
+          'HA reequilibra los guests (crs), así que puede volver a poner algunos en {node}. Solo el modo de mantenimiento lo impide.',
         afterwards: 'Después',
         afterwardsIs:
           'Quorum elige otros nodos para los guests nuevos. Para terminar y traer de vuelta los guests: node undrain {node}',
@@ -100,9 +106,11 @@ export default defineCommand({
       const list = staying.map(({ name, value }) => `${name} ${value}`).join('; ')
       throw new Refused('nothing-moves', { node, stays: list, next })
     }
-    const isGrouped = ha.groups !== undefined
     const failbacks = findFailbacksToDisable(ha, moves)
     const ids = failbacks.map(({ id }) => id).join(', ')
+    const warnings: string[] = []
+    if (ha.groups !== undefined && failbacks.length > 0) warnings.push(say('groups', { ids }))
+    if (mayGetGuestsBack(facts.site, node)) warnings.push(say('rebalances', { node }))
     return run(nodeDrain.job({ node, failbacks, moves: moves.map(({ bounces, ...move }) => move) }), {
       title: say('title', { node, moves: moves.length, stays: staying.length }),
       node,
@@ -113,7 +121,7 @@ export default defineCommand({
         { name: say('afterwards'), value: say('afterwardsIs', { node }) },
         { name: say('maintenance'), value: say('maintenanceIs', { node }) },
       ],
-      warnings: isGrouped && failbacks.length > 0 ? [say('groups', { ids })] : [],
+      warnings,
       explain: {
         shell: [
           ...failbacks.map((place) => failbackLine(place, false)),
@@ -126,3 +134,10 @@ export default defineCommand({
     })
   },
 })
+
+/** Proxmox knows nothing of a drain, and an empty node is the best choice of its scheduler. */
+function mayGetGuestsBack({ ha, options = {} }: SiteLook, node: string): boolean {
+  const { scheduler = 'basic', rebalancesOnStart = false, rebalancesByLoad = false } = options
+  const isRebalancing = rebalancesOnStart || (rebalancesByLoad && scheduler !== 'basic')
+  return isRebalancing && ha.managed.length > 0 && intakeOf(ha, node) === 'open'
+}

@@ -2,8 +2,9 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
-import { chooseNode, readDrainedNodes } from '../../src/guests/choose-node.ts'
+import { chooseNode } from '../../src/guests/choose-node.ts'
 import { nodesForClone, planClone } from '../../src/guests/clone-plan.ts'
+import { type ClosedNodes, readClosedNodes } from '../../src/guests/closed-nodes.ts'
 import { type GuestFacts, readGuest, refuseRunning } from '../../src/guests/guest.ts'
 import type { WithWords } from '../../src/guests/guest-command.ts'
 import vmClone from '../../workers/vm-clone.ts'
@@ -104,9 +105,11 @@ export default defineCommand({
     const { args, proxmox, cluster, say, signal } = context
     const source = await readGuest(proxmox, args.source, cluster, signal)
     const { guest } = source
-    if (guest.kind === 'lxc') refuseRunning(source)
-    const node = args.node ?? (await chooseDefaultNode(context, source))
-    const { order, plan, shellLine } = await planClone(context, source, { ...args, node })
+    // Proxmox copies neither a container nor the state of a TPM while the guest runs.
+    if (guest.kind === 'lxc' || source.config.tpmstate0 !== undefined) refuseRunning(source)
+    const closed = await readClosedNodes(context, source.nodes)
+    const node = args.node ?? (await chooseDefaultNode(context, source, closed))
+    const { order, plan, shellLine } = await planClone(context, source, { ...args, node }, closed)
     if (source.state.status === 'running') plan.warnings.push(say('live', { name: guest.name }))
     const values = {
       what: say(guest.kind === 'qemu' ? 'vm' : 'container'),
@@ -131,20 +134,20 @@ export default defineCommand({
   },
 })
 
-/** The node of the source, unless it is drained and another one can take the clone. */
+/** The node of the source, unless it is drained or in maintenance mode and another one can take the clone. */
 async function chooseDefaultNode(
-  { args, proxmox, cluster, services }: WithWords<never, { storage?: string | undefined }>,
+  { args, proxmox, cluster }: WithWords<never, { storage?: string | undefined }>,
   source: GuestFacts,
+  closed: ClosedNodes,
 ): Promise<string> {
   const { node, cpus, maxMemory } = source.guest
-  const drained = await readDrainedNodes(services, cluster)
-  if (!drained.includes(node)) return node
+  if (!closed.has(node)) return node
   const possible = { ...source, nodes: nodesForClone(source, args.storage) }
   const chosen = await chooseNode(
     proxmox,
     possible,
     { cores: cpus, memoryBytes: maxMemory },
-    { given: undefined, cluster, drained },
+    { given: undefined, cluster, closed },
   )
   return chosen.node.name
 }

@@ -7,6 +7,7 @@ import { fill } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { chooseStorage } from '../../src/guests/choose-storage.ts'
+import { type ClosedNodes, findClosedNodes, openFirst, warnOfClosedNode } from '../../src/guests/closed-nodes.ts'
 import { type GuestFacts, guestTitle } from '../../src/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
 import { idOf } from '../../src/guests/guest-job.ts'
@@ -209,7 +210,8 @@ export default defineCommand({
     const migrationFacts = await readMigrationFacts(proxmox, (one) => one.vmid === vmid, signal)
     refuseWithoutQuorum(migrationFacts.site.ha, cluster)
     const drained = (await services.drains.list(cluster)).map((drain) => drain.node)
-    const target = findNode(nodes, args.node ?? chooseTarget(migrationFacts, facts, drained), cluster)
+    const closed = findClosedNodes(migrationFacts.site.ha, drained)
+    const target = findNode(nodes, args.node ?? chooseTarget(migrationFacts, facts, closed), cluster)
     const node = target.name
     if (node === guest.node) return answer({ title: say('there', { guest: guestTitle(guest), node }), state: 'ok' })
 
@@ -239,7 +241,7 @@ export default defineCommand({
     const isTight = running && target.maxMemory > 0 && free < guest.maxMemory
     const warnings: string[] = []
     if (isTight) warnings.push(say('tight', { node, free: formatSize(free), memory: formatSize(guest.maxMemory) }))
-    if (drained.includes(node)) warnings.push(fill(services.words[asker.language].hosts.drained, { node }))
+    warnings.push(...warnOfClosedNode(node, closed, services.words[asker.language]))
     return runOnGuest(context, facts, guestMigrate.job({ ...idOf(guest), ...migration }), {
       values: { node },
       shows: [
@@ -255,13 +257,12 @@ export default defineCommand({
 })
 
 /** The node that `node drain` would choose. If none can take the guest, any other one, so that the plan can say why. */
-function chooseTarget(
-  migrationFacts: MigrationFacts,
-  { guest, sid, nodes }: GuestFacts,
-  drained: readonly string[],
-): string {
-  const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid, avoid: drained }).moves
-  const target = move?.target ?? nodes.find(({ name, status }) => name !== guest.node && status === 'online')?.name
+function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts, closed: ClosedNodes): string {
+  const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid, avoid: [...closed.keys()] }).moves
+  const others = nodes.filter(({ name, status }) => name !== guest.node && status === 'online')
+  const target = move?.target ?? openFirst(others, closed)[0]?.name
   if (target === undefined) throw new Refused('no-other-node')
+  if (closed.get(target) === 'maintenance') throw new Refused('ha-in-maintenance', { node: target })
+  if (closed.get(target) === 'not-ready') throw new Refused('ha-node-not-ready', { node: target })
   return target
 }

@@ -6,6 +6,7 @@ import { findNode, readResources, seenNow } from '../core/find.ts'
 import { fill } from '../core/language.ts'
 import { type Field, optionalField } from '../core/message.ts'
 import type { Words } from '../core/ports.ts'
+import { openFirst, readClosedNodes, refuseClosedChoice, warnOfClosedNode } from '../guests/closed-nodes.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 import { guestTitle, nameKey } from '../guests/guest.ts'
 import type { WithWords } from '../guests/guest-command.ts'
@@ -23,7 +24,7 @@ export const restoreArgs = {
   node: arg.node().optional(),
   storage: arg.storage().optional(),
 }
-type Context = WithWords<never, z.output<z.ZodObject<typeof restoreArgs>>>
+type Context = WithWords<never, z.output<z.ZodObject<typeof restoreArgs>> & { overwrite?: boolean }>
 
 interface ChosenBackup {
   backup: Backup
@@ -77,7 +78,7 @@ async function chooseBackup(context: Context, resources: Resources): Promise<Cho
 
 /**
  * Finds the backup that a person means, and a node and storages for its disks: by default those of the original.
- * @throws Refused `backup-elsewhere`, and as `findNewestBackup`, `findNamedBackup` and `placeDisks`
+ * @throws Refused `backup-elsewhere`, `only-closed-node`, and as `findNewestBackup`, `findNamedBackup` and `placeDisks`
  */
 export async function planRestore(context: Context): Promise<RestorePlan> {
   const { args, proxmox, cluster, services, asker, signal } = context
@@ -88,12 +89,21 @@ export async function planRestore(context: Context): Promise<RestorePlan> {
   const { vmid, kind, storage: source } = backup
   const storages = seenNow(resources.storages, resources.nodes).filter(({ status }) => status === 'available')
   const nodes = storages.filter((one) => isSameStorage(source, one)).map((one) => one.node)
-  const wantedNode = args.node ?? nodes.find((one) => one === original?.node) ?? source.node
-  const node = findNode(resources.nodes, wantedNode, cluster).name
+  const closed = await readClosedNodes(context, resources.nodes)
+  const usualNode = nodes.find((one) => one === original?.node) ?? source.node
+  // A guest that is overwritten stays on its node.
+  const isChosenHere = args.node === undefined && !args.overwrite
+  const [best] = openFirst(
+    [usualNode, ...nodes.toSorted()].map((name) => ({ name })),
+    closed,
+  )
+  const node = findNode(resources.nodes, isChosenHere ? best!.name : (args.node ?? usualNode), cluster).name
+  if (isChosenHere) refuseClosedChoice(node, closed)
   if (!nodes.includes(node)) throw new Refused('backup-elsewhere', { storage: storageLabel(source), node, vmid })
   const name = original?.name ?? archived[nameKey(kind)] ?? ''
   return {
     ...chosen,
+    warnings: [...chosen.warnings, ...warnOfClosedNode(node, closed, words)],
     resources,
     node,
     placement: placeDisks({ kind, node, storages, given: args.storage, archived, current }),

@@ -1,5 +1,6 @@
 import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
+import { findClosedNodes, warnOfClosedNode } from '../guests/closed-nodes.ts'
 import { guestTitle } from '../guests/guest.ts'
 import { sidOf } from '../guests/ha-state.ts'
 import { affinitiesOf, allowedNodes } from '../ha/affinity.ts'
@@ -15,7 +16,15 @@ export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, wo
   ...linkWarnings(blueprint, words),
   ...diskWarnings(blueprint, current, words),
   ...startWarnings(blueprint, current, words),
+  ...nodeWarnings(blueprint, current, words),
 ]
+
+/** A blueprint names the node of each guest, so one that HA has closed is used all the same. */
+function nodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, words: Words): string[] {
+  const closed = findClosedNodes(ha, [])
+  const missing = guests.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
+  return [...new Set(missing.map(({ node }) => node))].flatMap((node) => warnOfClosedNode(node, closed, words))
+}
 
 function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Words): string[] {
   if (!cluster) return []

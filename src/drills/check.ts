@@ -1,8 +1,9 @@
-import { type CephLoss, isSafeLoss } from '../ceph/loss.ts'
+import type { CephLoss } from '../ceph/loss.ts'
 import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
 import type { ClusterModel } from '../ha/cluster-model.ts'
-import { type Impact, impactOf, type LossKind, type Prediction } from '../ha/impact.ts'
+import type { Impact, LossKind, Prediction } from '../ha/impact.ts'
+import { isUnsettled, judgeStop, type NodeStop } from '../ha/node-stop.ts'
 import { isBlockedByHardware } from '../ha/predict-guest.ts'
 import type { StorageCut } from '../storage/storage-cut.ts'
 import { hasPowerDevice } from './devices.ts'
@@ -62,6 +63,7 @@ export interface StorageFaultFacts extends CommonFacts {
   means: Pick<DrillMeans, 'storage'>
 }
 
+const quorumObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'quorum-unknown']
 const movingOutcomes: readonly string[] = ['moves', 'migrates', 'relocates']
 
 /** The checks before a node is shut down, rebooted, or loses its power or network. */
@@ -71,13 +73,13 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
   const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
   const isMoving = predictions.some(({ outcome }) => movingOutcomes.includes(outcome))
   const stuck = predictions.filter(isBlockedByHardware)
-  const unknown = predictions.filter(({ outcome }) => outcome === 'unknown')
+  const unknown = predictions.filter(({ code }) => code === 'start-unknown')
   const replicated = predictions.filter(({ replica }) => replica)
   const withoutAcpi = site.guests.filter((guest) => guest.node === node && guest.running && guest.listens === false)
   // Without quorum or with HA disarmed nothing can move: those checks already say so.
   const isMoveImpossible = !after.quorate || site.disarmed
   return [
-    ...commonChecks(facts, after),
+    ...commonChecks(facts, judgeStop(site, facts.cephLoss, { node, kind })),
     ...(kind === 'migrate' ? [check('policy', 'fail', site.policy === 'migrate' ? [] : [site.policy])] : []),
     ...(isMoving || !(expectsNothing || isMoveImpossible) ? [check('moves-nothing', 'fail', !isMoving)] : []),
     checkAccepted('not-ha', withoutHa, facts.accepted),
@@ -108,13 +110,12 @@ function checkRestore({ means, hasWakeAddress }: NodeFaultFacts): Check {
 export function checkStorageFault(facts: StorageFaultFacts): Check[] {
   const { site, impact, cut, means } = facts
   const { node, predictions } = impact
-  const { after } = impactOf(site, { node, kind: 'network' })
   const hanging = predictions.filter(({ outcome }) => outcome === 'stalls')
   const withoutHa = hanging.filter(({ sid }) => !site.managed.some((one) => one.sid === sid))
   const checkStorage = (code: CheckCode, bad: 'warn' | 'fail', isBad: boolean) =>
     check(code, bad, isBad ? [cut.storage] : [])
   return [
-    ...commonChecks(facts, after),
+    ...commonChecks(facts, judgeStop(site, facts.cephLoss, { node, kind: 'network' })),
     checkStorage('shared', 'fail', !cut.shared),
     checkStorage('reached', 'fail', cut.shared && !cut.reachedBy.includes(node)),
     checkStorage('used', 'fail', cut.shared && hanging.length === 0),
@@ -131,30 +132,36 @@ export function checkStorageFault(facts: StorageFaultFacts): Check[] {
   ]
 }
 
-function commonChecks(facts: CommonFacts, after: Impact['after']): Check[] {
+function commonChecks(facts: CommonFacts, stop: NodeStop): Check[] {
   const { site, lrm, hasServices } = facts
   // A node in maintenance cannot be told from one that is shutting down.
   const isLrmNeeded = hasServices || lrm === 'maintenance'
-  const inError = site.managed.filter(({ state }) => state === 'error').map(({ sid }) => sid)
+  // A disarmed HA freezes all guests, and has a check of its own.
+  const unsettled = site.managed.filter((one) => isUnsettled(one) && !(site.disarmed && one.state === 'freeze'))
+  const keepsQuorum = !stop.objections.some((one) => quorumObjections.includes(one))
   return [
-    check('quorum', 'fail', !after.quorate),
+    check('quorum', 'fail', !keepsQuorum),
     // Without quorum a further failure changes nothing.
-    ...(after.quorate ? [check('margin', 'warn', !after.margin)] : []),
-    ...cephChecks(facts.cephLoss),
+    ...(keepsQuorum ? [check('margin', 'warn', !stop.impact.after.margin)] : []),
+    ...cephChecks(stop),
     check('armed', 'fail', site.disarmed),
     check('lrm', 'fail', isLrmNeeded && lrm !== 'active' ? [lrm ?? '?'] : []),
-    check('in-error', 'fail', inError),
+    check(
+      'in-error',
+      'fail',
+      unsettled.map(({ sid }) => sid),
+    ),
     check('busy', 'fail', facts.tasks),
     check('jobs', 'fail', facts.jobs),
     check('incidents', 'warn', facts.incidents),
   ]
 }
 
-function cephChecks(loss: CephLoss): Check[] {
+function cephChecks({ cephLoss: loss, objections }: NodeStop): Check[] {
   if (loss.verdict === 'no-ceph') return []
   if (loss.verdict === 'unknown') return [check('ceph-read', 'fail', true)]
-  if (loss.isDegraded || loss.verdict === 'degraded') return [check('ceph-degraded', 'fail', true)]
-  return [check('ceph-degraded', 'fail', false), check('ceph-copies', 'fail', !isSafeLoss(loss))]
+  if (objections.includes('ceph-degraded') || loss.verdict === 'degraded') return [check('ceph-degraded', 'fail', true)]
+  return [check('ceph-degraded', 'fail', false), check('ceph-copies', 'fail', objections.includes('ceph-unsafe'))]
 }
 
 /** Quorum must survive the fault, and see the cluster meanwhile. */

@@ -115,7 +115,7 @@ export function judgeGuest(
   if (staysInPlace(prediction)) return judgeInPlace(prediction, measured)
   if (!isMoving(prediction)) return measured.to === undefined ? 'as-predicted' : 'elsewhere'
   if (measured.to === undefined) return 'not-back'
-  if (measured.to !== prediction.to) return 'elsewhere'
+  if (!(prediction.possibleTargets ?? [prediction.to]).includes(measured.to)) return 'elsewhere'
   if (measured.downSeconds === undefined) return 'unknown'
   return measured.downSeconds <= withinSeconds ? 'as-predicted' : 'late'
 }

@@ -57,7 +57,12 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
 
 /** The part of a plan that an approval covers. If it changes before the drill starts, people are asked again. */
 export const approvedPart = ({ impact, checks }: DrillPlan) => ({
-  predictions: impact.predictions.map(({ sid, outcome, to, code }) => ({ sid, outcome, to, code })),
+  predictions: impact.predictions.map(({ sid, outcome, to, possibleTargets, code }) => ({
+    sid,
+    outcome,
+    to: to ?? possibleTargets,
+    code,
+  })),
   checks: checks.filter(({ result }) => result !== 'pass').map(({ code, result }) => ({ code, result })),
 })
 

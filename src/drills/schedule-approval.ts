@@ -9,7 +9,7 @@ import type { ApprovedEffects, SkipCode, SkipReason } from './schedule.ts'
 export const effectsOf = ({ impact, checks }: DrillPlan): ApprovedEffects => ({
   predictions: impact.predictions
     .filter(({ outcome }) => outcome !== 'off' && outcome !== 'stays')
-    .map(({ sid, name, outcome, to }) => ({ sid, name, outcome, to })),
+    .map(({ sid, name, outcome, to, possibleTargets }) => ({ sid, name, outcome, to, possibleTargets })),
   warnings: checks.filter(({ result }) => result === 'warn').map(({ code }) => code),
 })
 

@@ -4,6 +4,7 @@ import { fill } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import { requireRole } from '../core/rights.ts'
 import { formatDuration, moment } from '../core/time.ts'
+import { describeTarget } from '../guests/prediction.ts'
 import type { Reader } from '../incidents/incident-lines.ts'
 import { nameFaultTarget } from './order.ts'
 import { type DrillSchedule, nextOpenRun, type RunOutcome, type SkipReason } from './schedule.ts'
@@ -118,9 +119,9 @@ const describeReasons = (reasons: readonly SkipReason[], { words }: Pick<Reader,
 
 function approvedFields({ order, approved, requester, approvedBy, withinMs }: DrillSchedule, reader: Reader): Field[] {
   const { drill, impact } = reader.words.ha
-  const effects = approved.predictions.map(({ name, sid, outcome, to = '' }) => {
+  const effects = approved.predictions.map(({ name, sid, outcome, ...target }) => {
     const text = impact.outcomes[outcome as keyof typeof impact.outcomes]
-    return `${name} (${sid}): ${fill(text, { node: order.node, to })}`
+    return `${name} (${sid}): ${fill(text, { node: order.node, to: describeTarget(target, reader.words) })}`
   })
   const approvers = approvedBy.map(reader.nameOf).join(', ')
   return [

@@ -9,7 +9,15 @@ import { drillOrder } from './order.ts'
 /** What people approved. A run that would do more is skipped. */
 const approvedEffects = z.object({
   /** The guests that are affected, and how. */
-  predictions: z.array(z.object({ sid: z.string(), name: z.string(), outcome: z.string(), to: z.string().optional() })),
+  predictions: z.array(
+    z.object({
+      sid: z.string(),
+      name: z.string(),
+      outcome: z.string(),
+      to: z.string().optional(),
+      possibleTargets: z.array(z.string()).optional(),
+    }),
+  ),
   /** Codes of the checks that warned. */
   warnings: z.array(z.string()),
 })

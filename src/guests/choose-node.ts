@@ -1,10 +1,8 @@
 import { Refused } from '../core/errors.ts'
 import { findNode } from '../core/find.ts'
-import { fill } from '../core/language.ts'
-import type { Words } from '../core/ports.ts'
-import type { Services } from '../core/services.ts'
 import type { Node, Proxmox, Resources, StorageOnNode } from '../proxmox/port.ts'
 import { findIso, type Iso, isIsoNamed, isosOn, nodesWithIso } from '../storage/iso.ts'
+import { type ClosedNodes, openFirst, refuseClosedChoice } from './closed-nodes.ts'
 
 /** What a new VM needs from its node. */
 interface Requirements {
@@ -18,39 +16,29 @@ interface Requirements {
 
 /**
  * Chooses the node for a new VM: the one that a person gave, else the one with the most free memory that is large enough and
- * can reach the storage and the ISO image. A drained node is chosen only if no other one fits.
+ * can reach the storage and the ISO image. A drained node is chosen only if no other one fits, one in maintenance mode never.
  * Returns the image as it is named on that node.
- * @throws Refused `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, and as `findNode` and `findIso`
+ * @throws Refused `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, `only-closed-node`, and as `findNode` and `findIso`
  */
 export async function chooseNode(
   proxmox: Proxmox,
   resources: Resources,
   required: Requirements,
-  { given, cluster, drained }: { given: string | undefined; cluster: string; drained: readonly string[] },
+  { given, cluster, closed }: { given: string | undefined; cluster: string; closed: ClosedNodes },
 ): Promise<{ node: Node; iso?: Iso }> {
   const online = resources.nodes.filter(({ status }) => status === 'online')
   const candidates =
     given === undefined
-      ? drainedLast(
-          reachingStorage(largeEnough(online, required, cluster), resources.storages, required.storage),
-          drained,
-        )
+      ? openFirst(reachingStorage(largeEnough(online, required, cluster), resources.storages, required.storage), closed)
       : [refuseTooSmall(findNode(resources.nodes, given, cluster), online, required)]
   const [best] = candidates
   if (!best) throw new Refused('no-online-node', { cluster })
-  if (required.iso === undefined) return { node: best }
-  return findWithIso(proxmox, resources, candidates, required.iso)
+
+  const chosen =
+    required.iso === undefined ? { node: best } : await findWithIso(proxmox, resources, candidates, required.iso)
+  if (given === undefined) refuseClosedChoice(chosen.node.name, closed)
+  return chosen
 }
-
-const drainedLast = (nodes: readonly Node[], drained: readonly string[]): Node[] =>
-  nodes.toSorted((a, b) => Number(drained.includes(a.name)) - Number(drained.includes(b.name)))
-
-/** The names of the nodes that `node drain` has emptied. */
-export const readDrainedNodes = async ({ drains }: Services, cluster: string): Promise<string[]> =>
-  (await drains.list(cluster)).map(({ node }) => node)
-
-export const warnOfDrainedNode = (node: string, drained: readonly string[], words: Words): string[] =>
-  drained.includes(node) ? [fill(words.hosts.drained, { node })] : []
 
 /** Sizes are 0 while Proxmox does not know them, shortly after the start of the node. */
 export const isLargeEnough = ({ cpus, maxMemory }: Node, { cores, memoryBytes }: Requirements) =>

@@ -7,9 +7,9 @@ import { optionalField } from '../core/message.ts'
 import { shellOptions } from '../core/shell.ts'
 import type { StorageOnNode } from '../proxmox/port.ts'
 import { refusesLinks, snapshotSupport } from '../storage/storage-features.ts'
-import { readDrainedNodes, warnOfDrainedNode } from './choose-node.ts'
 import { findStorage, refuseUnfitStorage } from './choose-storage.ts'
 import { type CloneOrder, cloneOptions } from './clone-guest.ts'
+import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import type { Disk } from './config/drives.ts'
 import { parseConfig } from './config/parse.ts'
 import { nextVmid, refuseTakenVmid } from './create-guest.ts'
@@ -41,6 +41,7 @@ export async function planClone(
   { proxmox, cluster, services, asker, signal }: WithWords<never>,
   source: GuestFacts,
   wanted: WantedClone,
+  closed: ClosedNodes,
 ): Promise<PlannedClone> {
   const words = services.words[asker.language]
   const { guest } = source
@@ -52,7 +53,7 @@ export async function planClone(
   if (node !== guest.node) refuseOtherNode(source, { ...wanted, node })
   const targets = findTargetStorages(source, node, wanted.storage)
   if (full) for (const { storage, disks } of targets) refuseUnfitStorage(storage, sizeOf(disks), guest.kind)
-  const [drained] = await Promise.all([readDrainedNodes(services, cluster), refuseTakenVmid(proxmox, vmid, signal)])
+  await refuseTakenVmid(proxmox, vmid, signal)
 
   const storages = targets.map(({ storage }) => storage)
   const order: CloneOrder = { source: guest.vmid, kind: guest.kind, name, node, full, vmid, pool }
@@ -75,7 +76,7 @@ export async function planClone(
     ],
     warnings: [
       ...namesakes,
-      ...warnOfDrainedNode(node, drained, words),
+      ...warnOfClosedNode(node, closed, words),
       ...storages.filter(({ shared }) => !shared).map(({ storage }) => fill(words.guests.notShared, { storage })),
     ],
   }

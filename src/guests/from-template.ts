@@ -6,10 +6,11 @@ import { type Field, optionalField } from '../core/message.ts'
 import type { Words } from '../core/ports.ts'
 import { shellOptions } from '../core/shell.ts'
 import type { JobRequest } from '../core/worker.ts'
-import { chooseNode, readDrainedNodes } from './choose-node.ts'
+import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
 import { CloneOrder } from './clone-guest.ts'
 import { nodesForClone, planClone } from './clone-plan.ts'
+import { type ClosedNodes, readClosedNodes } from './closed-nodes.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
 import { parseOptions, printOptions } from './config/grammar.ts'
 import { parseConfig } from './config/parse.ts'
@@ -65,8 +66,9 @@ export async function planFromTemplate(
   const tags = await formatTags(proxmox, args.tags, signal)
   if (tags) settings.tags = tags
   const storage = args.disk?.storage ?? args.storage
-  const node = await chooseCloneNode(context, template, settings, storage)
-  const clone = await planClone(context, template, { ...args, node, storage })
+  const closed = await readClosedNodes(context, template.nodes)
+  const node = await chooseCloneNode(context, template, settings, storage, closed)
+  const clone = await planClone(context, template, { ...args, node, storage }, closed)
   const config = { ...template.config, ...settings }
   const order: TemplateOrder = {
     ...clone.order,
@@ -128,18 +130,18 @@ function sizesOf({ config }: GuestFacts, settings: Settings): { cores: number; m
 }
 
 async function chooseCloneNode(
-  { args, proxmox, cluster, services }: Context,
+  { args, proxmox, cluster }: Context,
   template: GuestFacts,
   settings: Settings,
   storage: string | undefined,
+  closed: ClosedNodes,
 ): Promise<string> {
   // For a node that a person has named, `planClone` says why it cannot take the clone.
   const nodes = args.node === undefined ? nodesForClone(template, storage) : template.nodes
-  const drained = await readDrainedNodes(services, cluster)
   const { node } = await chooseNode(proxmox, { ...template, nodes }, sizesOf(template, settings), {
     given: args.node,
     cluster,
-    drained,
+    closed,
   })
   return node.name
 }

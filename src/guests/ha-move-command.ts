@@ -8,6 +8,7 @@ import { reads } from '../core/needs.ts'
 import type { ProxmoxPort, Words } from '../core/ports.ts'
 import type { JobRequest } from '../core/worker.ts'
 import { affinitiesOf, effectsOfMove, type MoveEffects, nodeAffinityOf, preferredNodes } from '../ha/affinity.ts'
+import { intakeOf, receivingNodes } from '../ha/receiving-nodes.ts'
 import { disarmedState, findManaged, type HaSite, numberOf, readHa, refuseWithoutQuorum, sidOf } from './ha-state.ts'
 import { findObstacles, readMigrationFacts } from './migration.ts'
 
@@ -62,8 +63,7 @@ export function haMoveCommand(
       const effects = effectsOfMove(affinities, sid, node, targetsOf(site))
       refuseByRules(effects, { name, guest: vmid, node })
       const { along } = effects
-      const online = site.nodes.filter(({ status }) => status === 'online').map((one) => one.name)
-      const preferred = preferredNodes(affinities, sid, online)
+      const preferred = preferredNodes(affinities, sid, receivingNodes(site))
       const rule = nodeAffinityOf(affinities, sid)?.name
       const group = site.groups?.find((one) => one.group === rule)
       const failsBack = rule !== undefined && resource.failback && !group?.nofailback && !preferred.includes(node)
@@ -108,7 +108,9 @@ function refuseDropped(
   if (entry.crmState === 'error') throw new Refused('ha-error-first', values)
   if (resource.state === 'ignored') throw new Refused('ha-is-ignored', values)
   if (entry.node === node) throw new Refused('ha-already-there', values)
-  if (site.manager?.nodes[node] === 'maintenance') throw new Refused('ha-in-maintenance', values)
+  const intake = intakeOf(site, node)
+  if (intake === 'maintenance') throw new Refused('ha-in-maintenance', values)
+  if (intake !== 'open') throw new Refused('ha-node-not-ready', values)
   const isBusy = ['migrate', 'relocate', 'fence', 'recovery', 'freeze'].includes(entry.crmState ?? '')
   if (isBusy) throw new Refused('ha-is-busy', { ...values, state: entry.state ?? '' })
   return entry.node

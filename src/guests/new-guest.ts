@@ -5,8 +5,9 @@ import { readResources } from '../core/find.ts'
 import { fill } from '../core/language.ts'
 import { optionalField } from '../core/message.ts'
 import type { GuestRef } from '../proxmox/port.ts'
-import { chooseNode, readDrainedNodes, warnOfDrainedNode } from './choose-node.ts'
+import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
+import { readClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import { parseSshKeys } from './cloud-init.ts'
 import { printOptions } from './config/grammar.ts'
 import { refuseTakenVmid } from './create-guest.ts'
@@ -49,10 +50,11 @@ export async function planNewGuest(
   const sshKeys = args.key && parseSshKeys(args.key)
   const memoryMiB = Math.floor(memory / MiB)
   if (memoryMiB < 16) throw new Refused('too-little-memory')
-  const [resources, drained] = await Promise.all([readResources(proxmox, signal), readDrainedNodes(services, cluster)])
+  const resources = await readResources(proxmox, signal)
+  const closed = await readClosedNodes({ proxmox, services, cluster, signal }, resources.nodes)
   const { storages, guests } = resources
   const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso: wantedIso }
-  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, drained })
+  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed })
   const node = chosen.node.name
   const { storage, shared, type: storageType } = chooseStorage(storages, node, { kind, storage: args.storage, disk })
   const [bridges] = await Promise.all([proxmox.bridges(node, { signal }), refuseTakenVmid(proxmox, args.vmid, signal)])
@@ -62,7 +64,7 @@ export async function planNewGuest(
   const tags = await formatTags(proxmox, args.tags, signal)
   const vlan = args.vlan || undefined
   const namesakes = warnOfNamesakes(guests, name, words)
-  const warnings = [...namesakes, ...warnOfDrainedNode(node, drained, words)]
+  const warnings = [...namesakes, ...warnOfClosedNode(node, closed, words)]
   if (!shared) warnings.push(fill(words.guests.notShared, { storage }))
   if (bridges.length === 0) warnings.push(fill(words.newGuest.bridgesUnknown, { node, bridge }))
   const plan = {

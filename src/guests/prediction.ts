@@ -52,6 +52,7 @@ export async function readSite(
 interface Prediction {
   from: string
   to?: string
+  possibleTargets?: readonly string[]
   home?: string
   outcome: keyof Words['ha']['impact']['outcomes']
   code: keyof Words['ha']['impact']['predictions']
@@ -60,10 +61,17 @@ interface Prediction {
   replica?: keyof Words['ha']['impact']['replicas']
 }
 
+/** `pve2`, or `pve2 or pve3` if the target is open. Empty: there is none. */
+export const describeTarget = (
+  { to, possibleTargets = [] }: { to?: string | undefined; possibleTargets?: readonly string[] | undefined },
+  words: Words,
+): string => to ?? possibleTargets.join(` ${words.ha.impact.or} `)
+
 /** What happens to the guest, and why. */
 export function describePrediction(prediction: Prediction, words: Words): [then: string, why: string] {
   const { outcomes, predictions, tight, homeAgain, replicas } = words.ha.impact
-  const values = { ...prediction.values, node: prediction.from, to: prediction.to ?? '', home: prediction.home ?? '' }
+  const to = describeTarget(prediction, words) || (prediction.values.to ?? '')
+  const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
   const then = [
     fill(outcomes[prediction.outcome], values),
     ...(prediction.home === undefined ? [] : [fill(homeAgain, values)]),

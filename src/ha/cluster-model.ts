@@ -4,7 +4,8 @@ import { disarmedState, type HaSite, sidOf } from '../guests/ha-state.ts'
 import type { SiteLook } from '../guests/prediction.ts'
 import type { ShutdownPolicy } from '../proxmox/port.ts'
 import { type Affinities, affinitiesOf } from './affinity.ts'
-import { type Qdevice, qdeviceOf } from './quorum.ts'
+import { type Qdevice, qdeviceOf, type Voters } from './quorum.ts'
+import { type Intake, intakeOf } from './receiving-nodes.ts'
 import {
   blockersAfterCopy,
   findOfflineOnlyDevices,
@@ -39,9 +40,20 @@ export interface ModelGuest {
   drives?: readonly { key: string; storage: string; cdrom: boolean }[]
 }
 
+export interface ModelNode {
+  name: string
+  /** It votes. */
+  online: boolean
+  /** Whether it may receive guests. Default: `open` while it is online. */
+  intake?: Intake
+  /** Bytes. */
+  memory: number
+  maxMemory: number
+}
+
 /** A cluster as far as the prediction of a failure depends on it. */
 export interface ClusterModel {
-  nodes: readonly { name: string; online: boolean; memory: number; maxMemory: number }[]
+  nodes: readonly ModelNode[]
   quorate: boolean
   votes: readonly { name: string; votes: number }[]
   /** Absent: the cluster has none. */
@@ -51,6 +63,8 @@ export interface ClusterModel {
   /** HA is disarmed or being disarmed. */
   disarmed: boolean
   policy: ShutdownPolicy
+  /** `basic`, `static`, `dynamic`, or `unknown` if it cannot be read. Default: `basic`. */
+  scheduler?: string
   affinities: Affinities
   guests: readonly ModelGuest[]
   /** Guests under HA. */
@@ -66,6 +80,12 @@ export interface ClusterModel {
   }[]
 }
 
+export const votersOf = (model: ClusterModel): Voters => ({ ...model, members: model.nodes })
+
+/** The nodes that may receive guests. */
+export const openNodesOf = ({ nodes }: ClusterModel): ModelNode[] =>
+  nodes.filter(({ online, intake = 'open' }) => online && intake === 'open')
+
 /** Converts what was read of a cluster. Unreadable parts get Proxmox's defaults. */
 export function modelCluster(site: SiteLook): ClusterModel {
   const { ha, status, votes, qdevice, options } = site
@@ -75,6 +95,7 @@ export function modelCluster(site: SiteLook): ClusterModel {
     nodes: ha.nodes.map(({ name, status: state, memory, maxMemory }) => ({
       name,
       online: state !== 'offline',
+      intake: intakeOf(ha, name),
       memory,
       maxMemory,
     })),
@@ -83,6 +104,7 @@ export function modelCluster(site: SiteLook): ClusterModel {
     ...(device ? { qdevice: device } : {}),
     disarmed: disarmedState(ha) !== undefined,
     policy: options?.shutdownPolicy ?? 'conditional',
+    scheduler: options ? (options.scheduler ?? 'basic') : 'unknown',
     affinities: affinitiesOf({
       ...ha,
       rules: ha.rules?.filter(({ errors }) => Object.keys(errors).length === 0),

@@ -6,6 +6,7 @@ import { type Affinities, affinitiesOf } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { conflictsOf, conflictsWith } from './conflicts.ts'
 import { describeChanges, shellCommand } from './describe-changes.ts'
+import { receivingNodes } from './receiving-nodes.ts'
 import { findFailbackTarget } from './selection.ts'
 
 /** @throws Refused with the first conflict that this rule would have after the changes */
@@ -61,7 +62,7 @@ function stopsGuest({ guests }: HaSite, { what, id, was, to }: HaChange): boolea
 
 /** Running containers that HA moves because of changed rules. Unlike VMs, they are stopped for that. */
 function findRestarts(site: HaSite, changes: readonly HaChange[]): string[] {
-  const online = site.nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
+  const online = receivingNodes(site)
   const places = Object.fromEntries(site.guests.map((guest) => [sidOf(guest), { node: guest.node, idle: false }]))
   const [before, after] = [affinitiesOf(site), applyChanges(site, changes)]
   const isMoved = (affinities: Affinities, sid: string, at: string) =>

@@ -5,7 +5,7 @@ import type { DrainedNode } from '../hosts/drains.ts'
 import type { MoveFromNode } from '../hosts/move-guests.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
-import type { ClusterModel, ModelGuest } from './cluster-model.ts'
+import { type ClusterModel, type ModelGuest, openNodesOf } from './cluster-model.ts'
 import type { Stay } from './drain.ts'
 
 /** The HA ids of the guests that a drain has moved, without those whose VMID is another guest by now. */
@@ -33,8 +33,9 @@ export function planReturn(
   { node, sids, failbackSids }: ReturnOrder,
 ): { moves: MoveFromNode[]; stays: Stay[] } {
   const { model } = facts
-  const online = model.nodes.filter((one) => one.online).map(({ name }) => name)
+  const online = openNodesOf(model).map(({ name }) => name)
   const home = model.nodes.find(({ name }) => name === node)
+  const closed = home?.intake === 'maintenance' || home?.intake === 'not-ready' ? home.intake : undefined
   // A node that has just booted has not reported its memory yet.
   let freeBytes = home?.maxMemory ? home.maxMemory - home.memory : Number.POSITIVE_INFINITY
   const moves: MoveFromNode[] = []
@@ -45,7 +46,7 @@ export function planReturn(
     const hasFailback = managed?.wanted === 'started' && (managed.failback || failbackSids.includes(sid))
     const allowed = (hasFailback ? preferredNodes : allowedNodes)(model.affinities, sid, online)
     const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
-    const why = whyNotMovable(model, guest) ?? obstacle?.why
+    const why = closed ?? whyNotMovable(model, guest) ?? obstacle?.why
     if (why) stays.push({ sid, name, why, key: obstacle?.key ?? '' })
     else if (managed && !allowed.includes(node)) stays.push({ sid, name, why: 'prefers-other', key: '' })
     else if (hasFailback && !allowed.includes(guest.node)) freeBytes -= guest.memory
@@ -63,5 +64,6 @@ function whyNotMovable(model: ClusterModel, guest: ModelGuest): Stay['why'] | un
   if (!model.nodes.some(({ name, online }) => name === guest.node && online)) return 'node-offline'
   const managed = model.managed.find(({ sid, wanted }) => sid === guest.sid && wanted !== 'ignored')
   if (managed?.state === 'error') return 'error'
-  return managed && model.disarmed ? 'disarmed' : undefined
+  if (managed && model.disarmed) return 'disarmed'
+  return managed?.state === 'freeze' ? 'frozen' : undefined
 }

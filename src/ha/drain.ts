@@ -2,7 +2,7 @@ import type { Words } from '../core/ports.ts'
 import { numberOf } from '../guests/ha-state.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../guests/migration.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
-import type { ClusterModel, ModelGuest } from './cluster-model.ts'
+import { type ClusterModel, type ModelGuest, openNodesOf } from './cluster-model.ts'
 import { impactOf, type Prediction } from './impact.ts'
 import { chooseNode } from './selection.ts'
 
@@ -44,9 +44,13 @@ export function planDrain(
   { copies, only, avoid = [] }: { copies: boolean; only?: string; avoid?: readonly string[] },
 ): Drain {
   const { model } = facts
-  const { predictions } = impactOf(model, { node, kind: 'migrate' })
-  const others = model.nodes.filter(({ name, online }) => online && name !== node && !avoid.includes(name))
-  const onlineNames = model.nodes.filter(({ online }) => online).map(({ name }) => name)
+  // Each migration names its target, so the scheduler of the cluster has no say. `basic` spreads the guests evenly.
+  const { predictions } = impactOf({ ...model, scheduler: 'basic' }, { node, kind: 'migrate' })
+  const others = openNodesOf(model).filter(({ name }) => name !== node && !avoid.includes(name))
+  const openNames = openNodesOf(model).map(({ name }) => name)
+  const inMaintenance = model.nodes
+    .filter(({ name, intake }) => name !== node && intake === 'maintenance')
+    .map(({ name }) => name)
   const freeMemory = new Map(others.map(({ name, memory, maxMemory }) => [name, maxMemory - memory]))
   const drain: Drain = { moves: [], stays: [] }
   for (const guest of model.guests.filter((one) => one.node === node && (only ?? one.sid) === one.sid)) {
@@ -59,9 +63,15 @@ export function planDrain(
     if (found.target !== undefined) {
       if (running) freeMemory.set(found.target, freeMemory.get(found.target)! - guest.memory)
       const localDisks = localDisksOf(facts.site, numberOf(sid)).length > 0
-      const isPreferred = preferredNodes(model.affinities, sid, onlineNames).includes(found.target)
+      const isPreferred = preferredNodes(model.affinities, sid, openNames).includes(found.target)
       const bounces = managed !== undefined && (prediction?.home === node || (managed.failback && !isPreferred))
       drain.moves.push({ sid, name, target: found.target, ha: managed !== undefined, running, localDisks, bounces })
+      continue
+    }
+    const allowedInMaintenance = managed ? allowedNodes(model.affinities, sid, inMaintenance) : inMaintenance
+    const isMovable = found.why === undefined || found.why === 'rule'
+    if (isMovable && allowedInMaintenance.some((one) => obstaclesTo(one).length === 0)) {
+      drain.stays.push({ sid, name, why: 'others-in-maintenance', key: '' })
       continue
     }
     // A local disk is the reason only if copying it would help.
@@ -83,6 +93,7 @@ function chooseByHa(
   const { sid, state, node } = managed
   if (state === 'error') return { why: 'error' }
   if (disarmed) return { why: 'disarmed' }
+  if (state === 'freeze') return { why: 'frozen' }
   if (node === undefined) return { why: 'not-taken' }
   const places = Object.fromEntries(
     all.flatMap((one) => (one.node === undefined ? [] : [[one.sid, { node: one.node, idle: false }]])),

@@ -218,6 +218,11 @@ export const haErrorsEn = {
   'ha-is-ignored': { says: 'HA ignores {name}.', hint: 'ha set {guest} state:started' },
   'ha-already-there': { says: '{name} is already on {node}.', hint: 'vm show {guest}' },
   'ha-in-maintenance': { says: '{node} is in maintenance and accepts no guests.', hint: 'ha status' },
+  'ha-node-not-ready': { says: 'HA does not count {node} as online yet, and would drop the order.', hint: 'ha status' },
+  'only-closed-node': {
+    says: 'Only {node} could take this guest, and it is in maintenance mode or not ready for HA.',
+    hint: 'To use it all the same, name it: node:{node}',
+  },
   'ha-is-busy': { says: 'HA is busy with {name} (state: {state}).', hint: 'why {guest}' },
   'ha-not-allowed': { says: 'Rule {rule} is strict and does not allow {sid} on {node}.', hint: 'ha rules' },
   'ha-is-blocked': {

@@ -185,6 +185,11 @@ const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: str
   'ha-is-ignored': 'HA ignora {name}.',
   'ha-already-there': '{name} ya está en {node}.',
   'ha-in-maintenance': '{node} está en mantenimiento y no acepta guests.',
+  'ha-node-not-ready': 'Para HA, {node} todavía no está en línea, así que descartaría la orden.',
+  'only-closed-node': {
+    says: 'Solo {node} podría recibir este guest, y está en modo de mantenimiento o no está listo para HA.',
+    hint: 'Para usarlo de todos modos, nómbralo: node:{node}',
+  },
   'ha-is-busy': 'HA está ocupada con {name} (estado: {state}).',
   'ha-not-allowed': 'La regla {rule} es estricta y no permite {sid} en {node}.',
   'ha-is-blocked': {

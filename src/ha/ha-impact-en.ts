@@ -15,6 +15,14 @@ export const impactEn = {
   } satisfies Record<Outcome, string>,
   predictions: {
     recovered: 'HA recovers it on {to}, the node with the fewest HA guests.',
+    'recovered-only': 'HA recovers it on {to}, the only node that can take it.',
+    'recovered-by-load': 'The target is open: the scheduler of HA (crs) chooses by load at that moment.',
+    'is-frozen': 'It is in the HA state "freeze": no other node takes it over. See: why {guest}',
+    'in-maintenance':
+      'No node may receive it: {closed} is in maintenance mode. To end that, on any node: ha-manager crm-command node-maintenance disable {closed}',
+    'quorum-unknown': 'The expected votes were lowered by hand, so whether HA still has quorum then is unknown.',
+    'may-not-start':
+      'The scheduler of HA (crs) chooses by load, and may try only {failed}, where its {key} keeps it from starting.',
     'recovered-preferred': 'HA recovers it on {to}, the next node of rule {rule} (priority {priority}).',
     'recovered-with': 'HA recovers it on {to}, because rule {rule} keeps it together with others there.',
     'after-failed-start': 'HA tries {first} first, where it cannot start, then {to}.',
@@ -33,7 +41,7 @@ export const impactEn = {
     'not-taken': 'The HA manager has not picked it up yet. See: why {guest}',
     strict: 'Rule {rule} allows none of the other nodes.',
     apart: 'Rule {rule} keeps it apart from guests on all other nodes.',
-    'no-node': 'No other node is online.',
+    'no-node': 'No other node is online and ready for HA.',
     'local-disk': 'Its {key} is on {storage}, which only {node} has. HA tries {to}, where it cannot start.',
     storage: 'Its {key} is on {storage}, which {nodes} cannot reach. HA tries {to}, where it cannot start.',
     cdrom:
@@ -69,6 +77,7 @@ export const impactEn = {
   },
   tight: '{to} may not have enough memory for it',
   homeAgain: 'fails back to {home} when that is online',
+  or: 'or',
   titles: {
     power: 'If node {node} loses power',
     network: 'If node {node} loses its network',
@@ -81,6 +90,8 @@ export const impactEn = {
     nobody: 'No guest is running on it.',
     prediction: 'This is a prediction. To test it: drill plan {node} kind:{kind}',
     quorum: 'Quorum then',
+    loweredLost: 'No quorum: the expected votes were lowered by hand, and those that remain ({present}) are too few',
+    loweredUnknown: 'Unknown: the expected votes were lowered by hand, and {present} remain. On a node: pvecm status',
     manager: 'HA manager',
     managerHere: 'runs on {node}: another node takes over first',
     downtime: 'Expected downtime',

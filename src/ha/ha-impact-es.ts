@@ -15,6 +15,14 @@ export const impactEs: Same<typeof impactEn> = {
   },
   predictions: {
     recovered: 'HA la recupera en {to}, el nodo con menos guests en HA.',
+    'recovered-only': 'HA la recupera en {to}, el único nodo que puede recibirla.',
+    'recovered-by-load': 'El destino está abierto: el planificador de HA (crs) elige según la carga de ese momento.',
+    'is-frozen': 'Está en el estado «freeze» de HA: ningún otro nodo la recupera. Mira: why {guest}',
+    'in-maintenance':
+      'Ningún nodo puede recibirla: {closed} está en modo de mantenimiento. Para terminarlo, en cualquier nodo: ha-manager crm-command node-maintenance disable {closed}',
+    'quorum-unknown': 'Los votos esperados se bajaron a mano, así que no se sabe si HA tendrá quórum después.',
+    'may-not-start':
+      'El planificador de HA (crs) elige según la carga, y quizás solo intente en {failed}, donde su {key} le impide iniciar.',
     'recovered-preferred': 'HA la recupera en {to}, el siguiente nodo de la regla {rule} (prioridad {priority}).',
     'recovered-with': 'HA la recupera en {to}, porque la regla {rule} la mantiene junto con otras que están ahí.',
     'after-failed-start': 'HA prueba primero {first}, donde no se puede iniciar, y luego {to}.',
@@ -34,7 +42,7 @@ export const impactEs: Same<typeof impactEn> = {
     'not-taken': 'El gestor de HA todavía no la tomó. Mira: why {guest}',
     strict: 'La regla {rule} no permite ninguno de los otros nodos.',
     apart: 'La regla {rule} la mantiene separada de guests que están en todos los demás nodos.',
-    'no-node': 'Ningún otro nodo está en línea.',
+    'no-node': 'Ningún otro nodo está en línea y listo para HA.',
     'local-disk': 'Su {key} está en {storage}, que solo {node} tiene. HA prueba {to}, donde no se puede iniciar.',
     storage: 'Su {key} está en {storage}, al que {nodes} no llega. HA prueba {to}, donde no se puede iniciar.',
     cdrom:
@@ -70,6 +78,7 @@ export const impactEs: Same<typeof impactEn> = {
   },
   tight: '{to} quizás no tenga memoria suficiente',
   homeAgain: 'vuelve a {home} cuando esté en línea (failback)',
+  or: 'o',
   titles: {
     power: 'Si el nodo {node} se queda sin energía',
     network: 'Si el nodo {node} se queda sin red',
@@ -82,6 +91,8 @@ export const impactEs: Same<typeof impactEn> = {
     nobody: 'Ningún guest está en ejecución en él.',
     prediction: 'Es lo previsto. Para comprobarlo: drill plan {node} kind:{kind}',
     quorum: 'Quórum después',
+    loweredLost: 'Sin quórum: los votos esperados se bajaron a mano, y los que quedan ({present}) no alcanzan',
+    loweredUnknown: 'Desconocido: los votos esperados se bajaron a mano, y quedan {present}. En un nodo: pvecm status',
     manager: 'Gestor de HA',
     managerHere: 'está en {node}: antes toma su lugar otro nodo',
     downtime: 'Caída prevista',

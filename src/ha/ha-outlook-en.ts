@@ -31,12 +31,14 @@ export const outlookEn = {
       'HA tries to restart {guests} on {target} {when}. Quorum could not verify that another node has the necessary disks and devices.',
     overdue: 'HA should have restarted {guests} on another node by now.',
     starts: 'HA starts {guests} on {node} within a minute.',
+    startsOnRequest: 'HA starts {guests} within a minute.',
     startsAfterFailure: 'HA starts {guests} within 3 minutes.',
     needsNode: '{guests} is not managed by HA, so no other node takes it over.',
     needsStart: '{guests} is not managed by HA, so nothing starts it.',
     error: '{guests} is in the HA state "error": HA does nothing for it, not even if its node fails.',
     disarmed: 'HA is disarmed and does not restart {guests}.',
     noTarget: 'HA finds no node that may run {guests}. It keeps trying.',
+    maintenance: 'HA cannot restart {guests}: the nodes that could take over are in maintenance mode.',
     tied: 'HA cannot start {guests} on another node: a disk, CD image or device exists only on {node}.',
     frozen: '{guests} starts when {node} is back from its reboot. No other node takes it over.',
     unfreezes: 'HA starts {guests} on {node} when its HA services have restarted, within 2 minutes.',
@@ -54,6 +56,8 @@ export const outlookEn = {
     error: 'Correct the cause, then disable {guests} in HA and enable it again.',
     disarmed: 'Arm HA.',
     noTarget: 'If {node} stays offline, change the HA rules of {guests}.',
+    maintenance:
+      'If {node} stays offline, end the maintenance mode of another node: ha-manager crm-command node-maintenance disable NODE',
     frozen: 'If {node} is not back in 10 minutes, power it on.',
   },
 }

@@ -33,12 +33,14 @@ export const outlookEs: Same<typeof outlookEn> = {
       'HA intenta reiniciar {guests} en {target} {when}. Quorum no pudo verificar que otro nodo tenga los discos y dispositivos necesarios.',
     overdue: 'HA ya debería haber reiniciado {guests} en otro nodo.',
     starts: 'HA inicia {guests} en {node} en menos de un minuto.',
+    startsOnRequest: 'HA inicia {guests} en menos de un minuto.',
     startsAfterFailure: 'HA inicia {guests} en menos de 3 minutos.',
     needsNode: '{guests} no tiene HA, así que ningún otro nodo toma su lugar.',
     needsStart: '{guests} no tiene HA, así que nada lo inicia.',
     error: '{guests} está en el estado «error» de HA: HA no hace nada, ni siquiera si falla su nodo.',
     disarmed: 'HA está desarmada y no reinicia {guests}.',
     noTarget: 'HA no encuentra un nodo que pueda ejecutar {guests}. Sigue intentando.',
+    maintenance: 'HA no puede reiniciar {guests}: los nodos que podrían servir están en modo de mantenimiento.',
     tied: 'HA no puede iniciar {guests} en otro nodo: un disco, una imagen de CD o un dispositivo solo existe en {node}.',
     frozen: '{guests} se iniciará cuando {node} vuelva de su reinicio. Ningún otro nodo toma su lugar.',
     unfreezes: 'HA inicia {guests} en {node} cuando se reinicien los servicios de HA del nodo, en menos de 2 minutos.',
@@ -55,6 +57,8 @@ export const outlookEs: Same<typeof outlookEn> = {
     error: 'Corrige la causa; luego desactiva {guests} en HA y vuelve a activar.',
     disarmed: 'Arma HA.',
     noTarget: 'Si {node} no vuelve, cambia las reglas de HA de {guests}.',
+    maintenance:
+      'Si {node} no vuelve, termina el modo de mantenimiento de otro nodo: ha-manager crm-command node-maintenance disable NODE',
     frozen: 'Si {node} no vuelve en 10 minutos, enciéndelo.',
   },
 }

@@ -1,4 +1,4 @@
-import { type CephLoss, isSafeLoss, lossFields } from '../ceph/loss.ts'
+import { isSafeLoss, lossFields } from '../ceph/loss.ts'
 import { impactCaveats } from '../ceph/loss-texts.ts'
 import { formatSize } from '../core/args.ts'
 import type { Answer } from '../core/command.ts'
@@ -10,7 +10,9 @@ import { describePrediction, type SiteLook } from '../guests/prediction.ts'
 import { goneWith } from '../storage/storage-cut.ts'
 import { modelCluster } from './cluster-model.ts'
 import { type Impact, outlookOf, type Prediction } from './impact.ts'
+import type { NodeStop } from './node-stop.ts'
 import { describeOutlook, describeQuorum } from './outlook.ts'
+import { hasLoweredVotes } from './quorum-outcome.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 
 interface NodeFacts {
@@ -18,23 +20,26 @@ interface NodeFacts {
   /** What of Quorum runs on the node. */
   ownParts: readonly ('bot' | 'redis')[]
   isHaDisarmed: boolean
-  cephLoss: CephLoss
 }
+
+const seriousObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'ceph-unsafe']
 
 /** What would happen if a node failed or was shut down. */
 export function nodeImpactCard(
-  impact: Impact,
-  { look, ownParts, isHaDisarmed, cephLoss }: NodeFacts,
+  stop: NodeStop,
+  { look, ownParts, isHaDisarmed }: NodeFacts,
   reader: { words: Words; language: Language },
 ): Answer {
   const { words } = reader
   const { card, titles } = words.ha.impact
+  const { impact, cephLoss, objections } = stop
   const { node, kind, after, memory, down, isMaster } = impact
   const predictions = impact.predictions.filter(({ outcome }) => outcome !== 'off')
   const has = (outcome: Prediction['outcome']) => predictions.some((one) => one.outcome === outcome)
-  const isBad = !after.quorate || ownParts.length > 0 || has('down') || !isSafeLoss(cephLoss)
+  const isBad = objections.some((one) => seriousObjections.includes(one)) || ownParts.length > 0 || has('down')
   const isOdd =
     after.margin === 0 ||
+    objections.includes('quorum-unknown') ||
     has('waits') ||
     cephLoss.verdict === 'stays-degraded' ||
     has('unknown') ||
@@ -50,7 +55,7 @@ export function nodeImpactCard(
     },
     reader,
   )
-  const summary = isSudden ? [broken, next].filter(Boolean).join(' ') : ''
+  const summary = isSudden && !objections.includes('quorum-unknown') ? [broken, next].filter(Boolean).join(' ') : ''
   const hasDowntime = !isSudden && has('moves')
   const downtime = { from: formatDuration(down.from), to: formatDuration(down.to) }
   const unread = [...(look.votes ? [] : ['corosync.conf']), ...(look.options ? [] : ['datacenter.cfg'])]
@@ -61,7 +66,7 @@ export function nodeImpactCard(
     state: isBad ? 'failed' : isOdd ? 'warning' : 'ok',
     text: isSafeLoss(cephLoss) ? text : impactCaveats[reader.language],
     fields: [
-      { name: card.quorum, value: describeQuorum(after, words) },
+      { name: card.quorum, value: describeQuorumAfter(stop, words) },
       ...lossFields(cephLoss, reader.language),
       ...(isMaster && after.quorate ? [{ name: card.manager, value: fill(card.managerHere, { node }) }] : []),
       ...(hasDowntime ? [{ name: card.downtime, value: fill(card.downtimeIs, downtime) }] : []),
@@ -74,6 +79,12 @@ export function nodeImpactCard(
       ...describePrediction(prediction, words),
     ]),
   }
+}
+
+function describeQuorumAfter({ impact: { before, after }, objections }: NodeStop, words: Words): string {
+  if (!hasLoweredVotes(before)) return describeQuorum(after, words)
+  const { loweredLost, loweredUnknown } = words.ha.impact.card
+  return fill(objections.includes('quorum-unknown') ? loweredUnknown : loweredLost, { present: after.present })
 }
 
 function memoryField({ node, before, after, max }: Impact['memory'][number], words: Words): Field {

@@ -1,8 +1,9 @@
-import type { ClusterModel } from './cluster-model.ts'
+import { type ClusterModel, openNodesOf, votersOf } from './cluster-model.ts'
 import type { impactEn } from './ha-impact-en.ts'
 import { type OutlookGuest, type RecoveryTime, recoveryTime } from './outlook.ts'
 import { type Failure, predictGuest } from './predict-guest.ts'
 import { type Quorum, quorumOf, quorumWithout } from './quorum.ts'
+import { predictQuorum } from './quorum-outcome.ts'
 
 /** How a node fails or is shut down. After a network cut the node resets itself and is fenced, as after a power loss. */
 export const lossKinds = ['shutdown', 'migrate', 'reboot', 'power', 'network'] as const
@@ -30,6 +31,8 @@ export interface Prediction {
   outcome: Outcome
   /** The node on which it runs afterwards. */
   to?: string
+  /** Instead of `to` if the scheduler of HA decides by load: it is one of these. */
+  possibleTargets?: string[]
   /** The node to which HA moves it back later (failback). */
   home?: string
   code: PredictionCode
@@ -64,11 +67,11 @@ export interface Impact {
  */
 export function impactOf(model: ClusterModel, loss: { node: string; kind: LossKind }): Impact {
   const { node, kind } = loss
-  const voters = { ...model, members: model.nodes }
+  const voters = votersOf(model)
   const after = quorumWithout(node, voters)
   const manager = model.nodes.find(({ name, online }) => name === model.master && online)?.name
   const isMaster = manager === node
-  const predictions = predictGuests(model, loss, after)
+  const predictions = predictGuests(model, loss)
   return {
     node,
     kind,
@@ -83,16 +86,19 @@ export function impactOf(model: ClusterModel, loss: { node: string; kind: LossKi
 }
 
 /** In the order in which the HA manager handles guests, because each one adds load to its new node. */
-function predictGuests(model: ClusterModel, loss: { node: string; kind: LossKind }, after: Quorum): Prediction[] {
+function predictGuests(model: ClusterModel, loss: { node: string; kind: LossKind }): Prediction[] {
   const places: Failure['places'] = {}
   for (const { sid, node, state, wanted } of model.managed) {
     const isIdle = state === 'stopped' || state === 'request_start' || (state === undefined && wanted !== 'started')
     if (node !== undefined) places[sid] = { node, idle: isIdle }
   }
-  const online = model.nodes.filter((one) => one.online && one.name !== loss.node).map(({ name }) => name)
+  const online = openNodesOf(model)
+    .map(({ name }) => name)
+    .filter((name) => name !== loss.node)
+  const quorum = predictQuorum(loss.node, votersOf(model))
   const guests = model.guests.filter(({ node }) => node === loss.node).toSorted((a, b) => (a.sid < b.sid ? -1 : 1))
   return guests.map((guest) => {
-    const prediction = predictGuest(model, guest, { ...loss, places, online, isQuorate: after.quorate })
+    const prediction = predictGuest(model, guest, { ...loss, places, online, quorum })
     const { sid, to } = prediction
     if (to !== undefined) places[sid] = { node: to, idle: places[sid]?.idle ?? false }
     return prediction
@@ -121,12 +127,17 @@ function predictDowntime(kind: LossKind, isMaster: boolean): RecoveryTime {
 }
 
 /** A prediction as input for `describeOutlook`. Empty: the guest is stopped, HA has not picked it up yet, or nothing can be promised. */
-export function outlookOf({ sid, name, to, outcome, code }: Prediction): OutlookGuest[] {
+export function outlookOf(prediction: Prediction): OutlookGuest[] {
+  const { sid, name, to, possibleTargets, outcome, code } = prediction
   const guest = { guest: sid, name }
   if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken') return []
   if (code === 'not-ha' || code === 'not-ha-boots' || code === 'ignored') return [guest]
   if (code === 'in-error') return [{ ...guest, haState: 'error' }]
+  if (code === 'is-frozen') return [{ ...guest, haState: 'freeze' }]
+  if (code === 'in-maintenance') return [{ ...guest, haState: 'started', waitsForMaintenance: true }]
   if (code === 'strict' || code === 'apart' || code === 'no-node') return [{ ...guest, haState: 'recovery' }]
-  const isTied = outcome === 'down' && to !== undefined
-  return [{ ...guest, haState: 'started', ...(isTied ? { isTied } : to === undefined ? {} : { target: to }) }]
+
+  const started: OutlookGuest = { ...guest, haState: 'started' }
+  if (outcome === 'down' && (to ?? possibleTargets) !== undefined) return [{ ...started, isTied: true }]
+  return [to === undefined ? started : { ...started, target: to }]
 }

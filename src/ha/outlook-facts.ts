@@ -1,7 +1,9 @@
 import { type HaSite, sidOf } from '../guests/ha-state.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isOutage } from '../incidents/outage.ts'
+import { affinitiesOf, allowedNodes } from './affinity.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from './outlook.ts'
+import { type Intake, intakeOf } from './receiving-nodes.ts'
 
 type Guest = HaSite['guests'][number]
 
@@ -40,7 +42,18 @@ export function outlookGuest(
 ): OutlookGuest {
   const sid = sidOf(guest)
   const haState = haStateOf(site, sid)
-  return { guest: sid, ...(guest.name ? { name: guest.name } : {}), running, ...(haState ? { haState } : {}) }
+  const outlook: OutlookGuest = { guest: sid, running }
+  if (guest.name) outlook.name = guest.name
+  if (haState) outlook.haState = haState
+  if (haState && waitsForMaintenance(site, guest)) outlook.waitsForMaintenance = true
+  return outlook
+}
+
+/** Whether the rules of the guest allow other nodes that are online, but none that may receive it. */
+function waitsForMaintenance(site: HaSite, guest: Guest): boolean {
+  const others = site.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
+  const intakes: Intake[] = allowedNodes(affinitiesOf(site), sidOf(guest), others).map((name) => intakeOf(site, name))
+  return intakes.includes('maintenance') && !intakes.includes('open')
 }
 
 const isRunning = ({ status }: Guest): boolean | undefined => (status === 'unknown' ? undefined : status !== 'stopped')
@@ -53,7 +66,7 @@ function haStateOf({ managed, entries }: HaSite, sid: string): string | undefine
   const state = entry?.crmState ?? entry?.state ?? 'started'
   if (state === 'error') return state
   if (wanted === 'stopped' || wanted === 'disabled') return 'stopped'
-  return state === 'stopped' ? 'started' : state
+  return state === 'stopped' ? 'request_start' : state
 }
 
 /** Whether HA is disarmed, and whether the cluster has quorum. */

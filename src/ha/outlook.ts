@@ -31,6 +31,8 @@ export interface OutlookGuest {
   target?: string
   /** No other node can start it: a disk, a CD image or a device exists only on this node. */
   isTied?: boolean | undefined
+  /** The only nodes that could take it over are in maintenance mode. */
+  waitsForMaintenance?: boolean | undefined
   /** Whether another node can start it could not be checked before its node failed. */
   isStartUnverified?: boolean | undefined
 }
@@ -163,7 +165,10 @@ function forecastOf(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: Outl
   if (!hasQuorum) return undefined
   if (isHaDisarmed) return 'disarmed'
   if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
+  // With `ha-rebalance-on-start`, HA chooses the node of a requested start anew.
+  if (isOnline && haState.startsWith('request_start')) return 'startsOnRequest'
   if (isOnline) return node.isBack ? 'startsAfterFailure' : 'starts'
+  if (guest.waitsForMaintenance) return 'maintenance'
   if (haState === 'recovery') return 'noTarget'
   if (guest.isTied) return 'tied'
   if (secondsToRecovery(node).to === 0) return 'overdue'
@@ -192,6 +197,7 @@ const commandsFor: Partial<Record<Forecast, string[]>> = {
   needsStart: ['{type} start {vmid}'],
   needsNode: ['node wake {node}'],
   noTarget: ['node wake {node}'],
+  maintenance: ['node wake {node}'],
   tied: ['node wake {node}'],
   frozen: ['node wake {node}'],
   error: ['ha set {vmid} state:disabled', 'ha set {vmid} state:started'],

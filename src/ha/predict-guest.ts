@@ -1,9 +1,9 @@
 import { numberOf } from '../guests/ha-state.ts'
-import type { ShutdownPolicy } from '../proxmox/port.ts'
 import { nodeAffinityOf, resourceAffinitiesOf } from './affinity.ts'
 import type { ClusterModel, ModelGuest } from './cluster-model.ts'
 import type { LossKind, Prediction, PredictionCode } from './impact.ts'
-import { chooseNode, findFailbackTarget, type Placement } from './selection.ts'
+import type { QuorumOutcome } from './quorum-outcome.ts'
+import { chooseNode, findFailbackTarget, findPossibleNodes, type Placement } from './selection.ts'
 import { findBlocker, type StartBlocker } from './start-blockers.ts'
 
 /** A node that fails, and the cluster without it. */
@@ -12,9 +12,9 @@ export interface Failure {
   kind: LossKind
   /** Where guests under HA are, including those that were already moved away from the node. */
   places: Record<string, Placement>
-  /** The other nodes that are online. */
+  /** The other nodes that may receive guests. */
   online: readonly string[]
-  isQuorate: boolean
+  quorum: QuorumOutcome
 }
 
 type Managed = ClusterModel['managed'][number]
@@ -25,7 +25,9 @@ type Result = Pick<Prediction, 'outcome' | 'code'> & Partial<Prediction>
 export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Failure): Prediction {
   const { sid, name, node } = guest
   const result = predict(model, guest, failure)
-  return { sid, name, from: node, ...result, values: { node, guest: numberOf(sid), ...result.values } }
+  const values: Prediction['values'] = { node, guest: numberOf(sid), ...result.values }
+  if (result.to !== undefined) values.to = result.to
+  return { sid, name, from: node, ...result, values }
 }
 
 /** The first condition that applies decides. */
@@ -38,38 +40,87 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: Failure): Resu
   if (managed.state === 'error') return { outcome: 'down', code: 'in-error' }
   const isWanted = managed.wanted === 'started' || managed.wanted === 'enabled'
   if (!isWanted && !guest.running) return predictStopped(model, managed, failure)
-  if (model.disarmed || managed.state === 'freeze') return { outcome: 'down', code: 'disarmed' }
+  if (model.disarmed) return { outcome: 'down', code: 'disarmed' }
+  if (managed.state === 'freeze') return { outcome: 'waits', code: 'is-frozen' }
   if (managed.node === undefined) return { outcome: 'down', code: 'not-taken' }
-  const action = shutdownAction(failure.kind, model.policy)
+  const action = shutdownAction(model, failure)
   if (action === 'freeze') return { outcome: 'waits', code: 'frozen', values: { policy: model.policy } }
-  if (!failure.isQuorate) return { outcome: 'down', code: 'no-quorum' }
+  if (failure.quorum === 'lost') return { outcome: 'down', code: 'no-quorum' }
+  if (failure.quorum === 'unknown') return { outcome: 'unknown', code: 'quorum-unknown' }
   return predictPlacement(model, guest, managed, failure, action)
 }
 
 /** What HA does with the guests of the node: recover them elsewhere, freeze them until it is back, or migrate them first. */
 type ShutdownAction = 'recover' | 'freeze' | 'migrate'
 
-/** For a planned shutdown the cluster's shutdown policy decides. */
-function shutdownAction(kind: LossKind, policy: ShutdownPolicy): ShutdownAction {
+const isInMaintenance = ({ nodes }: ClusterModel, node: string): boolean =>
+  nodes.some(({ name, intake }) => name === node && intake === 'maintenance')
+
+/** For a planned shutdown the cluster's shutdown policy decides, unless the node is in maintenance mode. */
+function shutdownAction(model: ClusterModel, { node, kind }: Pick<Failure, 'node' | 'kind'>): ShutdownAction {
+  const { policy } = model
   if (kind === 'power' || kind === 'network') return 'recover'
-  if (kind === 'migrate' || policy === 'migrate') return 'migrate'
+  if (kind === 'migrate' || policy === 'migrate' || isInMaintenance(model, node)) return 'migrate'
   if (policy === 'freeze') return 'freeze'
   return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'
 }
 
-/** HA moves a stopped guest as well, so that it can be started; a disabled one stays. */
-function predictStopped(model: ClusterModel, { sid, wanted, node }: Managed, failure: Failure): Result {
+/** Whether the node shuts down only after HA has migrated all of its guests. */
+export const migratesFirst = (model: ClusterModel, loss: Pick<Failure, 'node' | 'kind'>): boolean =>
+  shutdownAction(model, loss) === 'migrate'
+
+/** HA moves a stopped guest as well, so that it can be started; a disabled or frozen one stays. */
+function predictStopped(model: ClusterModel, { sid, wanted, node, state }: Managed, failure: Failure): Result {
   const isMoved =
     wanted === 'stopped' &&
     node !== undefined &&
-    failure.isQuorate &&
+    state !== 'freeze' &&
+    failure.quorum === 'kept' &&
     !model.disarmed &&
-    shutdownAction(failure.kind, model.policy) === 'recover'
-  const to = isMoved ? chooseNode({ ...failure, sid, affinities: model.affinities }) : undefined
-  return { outcome: 'off', code: 'is-off', ...(to === undefined ? {} : { to }) }
+    shutdownAction(model, failure) === 'recover'
+  const targets = isMoved ? findPossibleNodes({ ...failure, sid, affinities: model.affinities }, model.scheduler) : []
+  return { outcome: 'off', code: 'is-off', ...targetOf(targets) }
 }
 
-/** Follows the HA manager: it chooses a node and, if the start fails there, tries others. */
+/** A single possible node is certain. */
+function targetOf(nodes: string[]): Pick<Prediction, 'to' | 'possibleTargets'> {
+  const [to] = nodes
+  if (to === undefined) return {}
+  return nodes.length === 1 ? { to } : { possibleTargets: nodes.toSorted() }
+}
+
+/** The nodes on which HA may try to start a guest. */
+interface Attempts {
+  /** The first try is on one of these. */
+  first: string[]
+  /** It starts on one of these, unless HA gives up before. */
+  targets: string[]
+  /** The start fails on these, in the worst case on one after the other. */
+  failed: string[]
+  mayGiveUp: boolean
+}
+
+/** Follows the HA manager: it chooses a node and, if the start fails there, tries others. Of an open choice the worst counts. */
+function followAttempts(
+  choose: (tried: readonly string[]) => string[],
+  blockers: readonly StartBlocker[],
+  mostTries: number,
+): Attempts {
+  const first = choose([])
+  const targets = new Set<string>()
+  const failed: string[] = []
+  while (failed.length < mostTries) {
+    const possible = choose(failed)
+    if (possible.length === 0) break
+    for (const node of possible) if (!findBlocker(blockers, node)) targets.add(node)
+
+    const blocked = possible.find((node) => !targets.has(node))
+    if (blocked === undefined) return { first, targets: [...targets], failed, mayGiveUp: false }
+    failed.push(blocked)
+  }
+  return { first, targets: [...targets], failed, mayGiveUp: true }
+}
+
 function predictPlacement(
   model: ClusterModel,
   guest: ModelGuest,
@@ -79,52 +130,58 @@ function predictPlacement(
 ): Result {
   const { sid, startBlockers, migrationBlockers = startBlockers } = guest
   const blockers = action === 'migrate' ? migrationBlockers : startBlockers
-  const tried: string[] = []
-  const choose = () => chooseNode({ ...failure, sid, affinities: model.affinities, tried })
-  const first = choose()
-  if (first === undefined) return predictWithoutTarget(model, sid, failure)
-  const mostTries = action === 'recover' ? 1 + managed.maxRelocate : 1
-  let to: string | undefined = first
-  while (to !== undefined && findBlocker(blockers, to)) {
-    const { code, values } = findBlocker(blockers, to)!
-    if (code === 'ha-start-unknown') return { outcome: 'unknown', code: 'start-unknown', values: { ...values, to } }
-    tried.push(to)
-    to = tried.length < mostTries ? choose() : undefined
+  const choose = (tried: readonly string[]): string[] =>
+    findPossibleNodes({ ...failure, sid, affinities: model.affinities, tried }, model.scheduler)
+  const attempts = followAttempts(choose, blockers, action === 'recover' ? 1 + managed.maxRelocate : 1)
+  const { first, targets, failed } = attempts
+  if (first.length === 0) return predictWithoutTarget(model, sid, failure)
+
+  for (const node of failed) {
+    const { code, values } = findBlocker(blockers, node)!
+    if (code !== 'ha-start-unknown') continue
+    const to = first.length > 1 ? first.join(', ') : node
+    return { outcome: 'unknown', code: 'start-unknown', values: { ...values, to } }
   }
-  if (to === undefined) {
-    const { code, values } = findBlocker(blockers, first)!
-    const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
-    return {
-      outcome: 'down',
-      code: isLeftOutOfReplica ? 'no-replica' : codeOfBlocker[code],
-      values: { ...values, to: first },
-      to: first,
-    }
-  }
-  const home = managed.failback ? findHome(model, sid, to, failure) : undefined
-  const target: Partial<Prediction> = {
-    to,
-    ...(home === undefined ? {} : { home }),
-    ...(isTight(model, guest, to) ? { tight: true as const } : {}),
-  }
-  if (action === 'migrate') {
-    const [key] = guest.offlineOnlyDevices ?? []
-    if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key, to }, to }
-    const how = sid.startsWith('ct:') ? 'relocates' : 'migrates'
-    const localDisk = findBlocker(startBlockers, to)
-    if (localDisk) return { outcome: how, code: 'copies-disk', values: { ...localDisk.values, to }, ...target }
-    return { outcome: how, code: how, values: { to }, ...target }
-  }
-  const replica = guest.replicas?.find(({ node }) => node === to)
-  if (replica) target.replica = replica.isStale ? 'stale' : 'synced'
-  if (tried.length > 0) return { outcome: 'moves', code: 'after-failed-start', values: { to, first }, ...target }
-  if (failure.kind === 'reboot') return { outcome: 'moves', code: 'restarts-if-quick', values: { to }, ...target }
-  return { outcome: 'moves', ...reasonForTarget(model, sid, to, failure), ...target }
+  if (attempts.mayGiveUp) return predictFailedStart(guest, findBlocker(blockers, failed[0]!)!, attempts)
+
+  const target: Partial<Prediction> = targetOf(targets)
+  const home = managed.failback ? findHome(model, sid, targets[0]!, failure) : undefined
+  if (home !== undefined) target.home = home
+  // A scheduler that weighs memory avoids a full node.
+  if (targets.every((node) => isTight(model, guest, node))) target.tight = true
+  if (action === 'migrate') return predictMigration(guest, targets, target)
+
+  const replicas = (guest.replicas ?? []).filter(({ node }) => targets.includes(node))
+  if (replicas.length > 0) target.replica = replicas.some(({ isStale }) => isStale) ? 'stale' : 'synced'
+  const failsFirst = first.every((node) => !targets.includes(node))
+  if (failsFirst)
+    return { outcome: 'moves', code: 'after-failed-start', values: { first: first.join(', ') }, ...target }
+  if (failure.kind === 'reboot') return { outcome: 'moves', code: 'restarts-if-quick', ...target }
+  if (targets.length > 1) return { outcome: 'moves', code: 'recovered-by-load', ...target }
+  return { outcome: 'moves', ...reasonForTarget(model, sid, targets[0]!, failure), ...target }
 }
 
-/** A rule with other guests, a node affinity, or else the number of guests on the node. */
+function predictFailedStart(guest: ModelGuest, { code, values }: StartBlocker, attempts: Attempts): Result {
+  const { first, targets, failed } = attempts
+  if (targets.length > 0)
+    return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: failed.join(', ') } }
+  const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
+  return { outcome: 'down', code: isLeftOutOfReplica ? 'no-replica' : codeOfBlocker[code], values, ...targetOf(first) }
+}
+
+function predictMigration(guest: ModelGuest, targets: string[], target: Partial<Prediction>): Result {
+  const [key] = guest.offlineOnlyDevices ?? []
+  if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key }, ...targetOf(targets) }
+
+  const how = guest.sid.startsWith('ct:') ? 'relocates' : 'migrates'
+  const [localDisk] = targets.flatMap((node) => findBlocker(guest.startBlockers, node) ?? [])
+  if (localDisk) return { outcome: how, code: 'copies-disk', values: localDisk.values, ...target }
+  return { outcome: how, code: how, ...target }
+}
+
+/** A rule with other guests, a node affinity, or else the choice of the scheduler. */
 function reasonForTarget(
-  { affinities }: ClusterModel,
+  { affinities, scheduler = 'basic' }: ClusterModel,
   sid: string,
   to: string,
   { places }: Failure,
@@ -135,11 +192,19 @@ function reasonForTarget(
   if (together) return { code: 'recovered-with', values: { to, rule: together.name } }
   const affinity = nodeAffinityOf(affinities, sid)
   const ranked = affinity?.nodes.find(({ node }) => node === to)
-  if (!affinity || !ranked) return { code: 'recovered', values: { to } }
+  if (!affinity || !ranked) return { code: scheduler === 'basic' ? 'recovered' : 'recovered-only', values: { to } }
   return { code: 'recovered-preferred', values: { to, rule: affinity.name, priority: ranked.priority } }
 }
 
-function predictWithoutTarget({ affinities }: ClusterModel, sid: string, { online }: Failure): Result {
+function predictWithoutTarget(model: ClusterModel, sid: string, failure: Failure): Result {
+  const { affinities } = model
+  const { online } = failure
+  const inMaintenance = model.nodes
+    .map(({ name }) => name)
+    .filter((name) => name !== failure.node && isInMaintenance(model, name))
+  const closed = chooseNode({ ...failure, sid, affinities, online: inMaintenance })
+  if (closed !== undefined) return { outcome: 'waits', code: 'in-maintenance', values: { closed } }
+
   const affinity = nodeAffinityOf(affinities, sid)
   if (affinity?.strict && !affinity.nodes.some(({ node }) => online.includes(node))) {
     return { outcome: 'waits', code: 'strict', values: { rule: affinity.name } }
@@ -165,11 +230,15 @@ const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
 /** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
 export const isBlockedByHardware = ({ code }: Pick<Prediction, 'code'>): boolean =>
   code === 'mapped-live' ||
+  code === 'may-not-start' ||
   code === 'copies-disk' ||
   (code !== 'in-error' && Object.values(codeOfBlocker).includes(code))
 
 /** The node to which HA moves the guest back (failback) when the failed node has returned. */
-function findHome({ affinities }: ClusterModel, sid: string, at: string, failure: Failure): string | undefined {
+function findHome(model: ClusterModel, sid: string, at: string, failure: Failure): string | undefined {
+  // The maintenance mode outlasts a reboot.
+  if (isInMaintenance(model, failure.node)) return undefined
+  const { affinities } = model
   const places = { ...failure.places, [sid]: { node: at, idle: false } }
   return findFailbackTarget({ sid, affinities, places, online: [...failure.online, failure.node], at })
 }

@@ -27,6 +27,16 @@ interface Choice {
  */
 export const chooseNode = (choice: Choice): string | undefined => leastLoadedNode(choice, findBestNodes(choice))
 
+/**
+ * Every node that the HA manager may choose. Other schedulers than `basic` weigh CPU and memory at the moment of the failure,
+ * so all nodes that the rules prefer equally are possible.
+ */
+export function findPossibleNodes(choice: Choice, scheduler = 'basic'): string[] {
+  if (scheduler !== 'basic') return findBestNodes(choice)
+  const node = chooseNode(choice)
+  return node === undefined ? [] : [node]
+}
+
 /** The node to which HA moves a guest back when `online` has changed. Undefined: it stays where it is (`at`). */
 export function findFailbackTarget(choice: Choice & { at: string }): string | undefined {
   const best = findBestNodes(choice)

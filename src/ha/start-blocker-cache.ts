@@ -1,6 +1,7 @@
 import { requestEach } from '../core/parallel.ts'
 import { sidOf } from '../guests/ha-state.ts'
-import type { Guest, GuestConfig, Proxmox } from '../proxmox/port.ts'
+import type { Guest, GuestConfig, Node, Proxmox } from '../proxmox/port.ts'
+import { type Intake, intakeOf } from './receiving-nodes.ts'
 import { findBlocker, findStartBlockers, type StartBlocker } from './start-blockers.ts'
 import { readStartFacts } from './start-facts.ts'
 
@@ -20,6 +21,7 @@ interface Entry {
 export class StartBlockerCache {
   readonly #proxmox: Proxmox
   readonly #entries = new Map<string, Entry>()
+  #nodes: readonly Node[] = []
 
   constructor(proxmox: Proxmox) {
     this.#proxmox = proxmox
@@ -30,7 +32,13 @@ export class StartBlockerCache {
     const entry = this.#entries.get(sid)
     if (entry?.node !== node) return false
     const certain = entry.blockers.filter(({ code }) => code !== 'ha-start-unknown')
-    return certain.length > 0 && entry.otherNodes.every((other) => findBlocker(certain, other))
+    return certain.length > 0 && this.#targetsOf(entry).every((other) => findBlocker(certain, other))
+  }
+
+  /** Whether other nodes were last seen online, but only in maintenance mode. */
+  waitsForMaintenance(node: string): boolean {
+    const intakes = this.#nodes.filter(({ name }) => name !== node).map(({ name }) => this.#intakeOf(name))
+    return intakes.includes('maintenance') && !intakes.includes('open')
   }
 
   /** Whether nothing shows that the guest can start on another node than this one, for instance because it was never read. */
@@ -39,12 +47,13 @@ export class StartBlockerCache {
     if (!entry) return true
     // A guest that has moved since it was read may have taken its local disks along.
     if (entry.node !== node) return entry.blockers.length > 0
-    return entry.otherNodes.every((other) => findBlocker(entry.blockers, other))
+    return this.#targetsOf(entry).every((other) => findBlocker(entry.blockers, other))
   }
 
   /** Reads the guests that are new or have moved, then those that were read longest ago. */
   async refresh(nowMs: number, signal: AbortSignal): Promise<void> {
     const { guests, nodes } = await this.#proxmox.resources({ signal })
+    this.#nodes = nodes
     const managed = guests.filter(({ haState }) => haState !== undefined)
     const sids = new Set(managed.map(sidOf))
     for (const sid of this.#entries.keys()) if (!sids.has(sid)) this.#entries.delete(sid)
@@ -67,6 +76,15 @@ export class StartBlockerCache {
       const blockers = findStartBlockers(guest, config, facts, otherNodes)
       this.#entries.set(sidOf(guest), { node: guest.node, otherNodes, blockers, readAtMs: nowMs })
     }
+  }
+
+  #intakeOf(node: string): Intake {
+    return intakeOf({ nodes: this.#nodes }, node)
+  }
+
+  /** A node that is offline still counts: it may be back before HA chooses. */
+  #targetsOf({ otherNodes }: Entry): string[] {
+    return otherNodes.filter((node) => this.#intakeOf(node) !== 'maintenance')
   }
 
   #readAtMs(guest: Guest): number {

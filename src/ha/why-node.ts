@@ -1,4 +1,5 @@
 import { allowedNodes, companions, nodeAffinityOf, preferredNodes, resourceAffinitiesOf } from './affinity.ts'
+import { receivingNodes } from './receiving-nodes.ts'
 import { entryOf, type Reason, reason, type WhyFacts } from './why-facts.ts'
 
 /** For a running guest: which rule or event brought it to its node. Empty: unknown. */
@@ -60,9 +61,7 @@ export const leavingMaintenance = ({ manager }: WhyFacts, node: string): Reason[
 
 /** Nodes on which HA may start guests. */
 const availableNodes = ({ nodes, manager }: WhyFacts): string[] =>
-  nodes
-    .filter(({ name, online }) => (manager?.nodes[name] ?? (online ? 'online' : '')) === 'online')
-    .map(({ name }) => name)
+  receivingNodes({ nodes: nodes.map(({ name, online }) => ({ name, status: online ? 'online' : 'offline' })), manager })
 
 /** The guests that must not be on the same node as this one, and their nodes. */
 const separatedGuests = ({ affinities, sid, entries }: WhyFacts): { sid: string; node: string; rule: string }[] =>

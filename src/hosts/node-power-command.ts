@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { lossFields, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
+import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
 import { lossRefusals } from '../ceph/loss-texts.ts'
 import { arg } from '../core/args.ts'
 import { type Aliases, type Command, defineCommand, run } from '../core/command.ts'
@@ -8,11 +8,16 @@ import { fill, type Language } from '../core/language.ts'
 import { reads } from '../core/needs.ts'
 import type { JobRequest } from '../core/worker.ts'
 import { hasPowerDevice } from '../drills/devices.ts'
-import { describePrediction, readSite } from '../guests/prediction.ts'
+import { describePrediction } from '../guests/prediction.ts'
 import { modelCluster } from '../ha/cluster-model.ts'
-import { impactOf } from '../ha/impact.ts'
+import { hasNoTarget, readNodeStop } from '../ha/node-stop.ts'
+import { migratesFirst } from '../ha/predict-guest.ts'
+import { hasLoweredVotes } from '../ha/quorum-outcome.ts'
 
 type Action = 'shutdown' | 'reboot'
+
+const listGuests = (guests: readonly { name: string; sid: string }[]): string =>
+  guests.map(({ name, sid }) => `${name} (${sid})`).join(', ')
 
 /**
  * Defines `node shutdown` or `node reboot`. The plan shows the effect on quorum and on each guest, and what cannot be undone
@@ -46,14 +51,14 @@ export function nodePowerCommand(
       const otherNodes = nodes
         .filter(({ name, status }) => name !== node && status === 'online')
         .map(({ name }) => name)
-      const [look, wakeAddress, cephLoss] = await Promise.all([
-        readSite(proxmox, (guest) => guest.node === node, signal),
+      const loss = { node, kind: action }
+      const [{ site: look, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
+        readNodeStop(proxmox, loss, signal),
         proxmox.wakeAddress(node, { signal }).catch(() => undefined),
-        readCephLoss(proxmox, { node }, { signal }),
       ])
-      // On a single node, all guests stop together with Ceph.
-      if (nodes.length > 1) requireSafeLoss(cephLoss, asker.language)
-      const { before, after, predictions } = impactOf(modelCluster(look), { node, kind: action })
+      if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, asker.language)
+
+      const { before, after, predictions } = impact
       const address = look.status.members.find(({ name }) => name === node)?.ip
       const ownServices = address === undefined ? [] : await services.doctor.ownServicesAt([address])
       const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.means(node))
@@ -66,7 +71,7 @@ export function nodePowerCommand(
       const stopped = predictions.filter(({ sid }) => !managed.has(sid) && isRunning(sid))
       const votes = { before: before.present, after: after.present, needed: after.needed, expected: after.expected }
       const quorum = [
-        { name: power.votes, value: fill(power.votesAre, votes) },
+        { name: power.votes, value: fill(hasLoweredVotes(before) ? power.votesLowered : power.votesAre, votes) },
         { name: power.policy, value: `${policy}: ${words.ha.policies[policy][action]}` },
       ]
       const outcomes = predictions.flatMap((prediction) => {
@@ -74,12 +79,16 @@ export function nodePowerCommand(
         const name = `${prediction.name} (${prediction.sid})`
         return managed.has(prediction.sid) ? [{ name, value: `${then} (${why})` }] : []
       })
-      const guests = stopped.map(({ name, sid }) => `${name} (${sid})`).join(', ')
+      const stranded = { node, guests: listGuests(predictions.filter(hasNoTarget)) }
+      const strandedText = migratesFirst(modelCluster(look), loss) ? power.hangs : power.noTarget
+      const losesQuorum = objections.includes('quorum-lost') || objections.includes('only-node')
       const warnings: [boolean, string][] = [
         [!isInCluster, power.lone],
-        [isInCluster && !after.quorate, power.quorumLost],
+        [isInCluster && losesQuorum, power.quorumLost],
+        [objections.includes('quorum-unknown'), power.quorumUnknown],
+        [objections.includes('ha-no-target'), fill(strandedText, stranded)],
         [isInCluster && after.quorate && after.margin === 0, power.lastMargin],
-        [stopped.length > 0, fill(power.outside, { guests })],
+        [stopped.length > 0, fill(power.outside, { guests: listGuests(stopped) })],
         [ownServices.length > 0, fill(power.lives, { what: ownServices.join(', ') })],
         [action === 'shutdown' && isInCluster && !canPowerOn, fill(power.noWake, { node })],
       ]

@@ -75,6 +75,7 @@ export const hostsEn = {
     'enterprise-unpaid': '{repositories} without a subscription: updates fail',
     unpaid: 'no subscription, {repositories}',
     'no-repository': 'no Proxmox repository',
+    'malformed-repository': 'cannot read {paths}',
   },
   todo: {
     'root-worker': 'Start a worker that has its root password: quorum worker --root',
@@ -105,6 +106,7 @@ export const hostsEn = {
     'same-version': 'Update all nodes to the same version: node update-check',
     'no-subscription': 'Without a subscription: node set {node} repository:no-subscription',
     'no-test': 'Do not use the test repository in production.',
+    'correct-repository': 'Correct the file on the node. For the error: health repositories',
   },
   /** Replaces `todo` for a host that has not joined, since commands cannot change it. */
   todoBeforeJoin: {
@@ -118,6 +120,10 @@ export const hostsEn = {
     policy: 'Shutdown policy',
     quorumLost: 'Quorum will be LOST: the cluster becomes read-only and HA recovers nothing.',
     lastMargin: 'One more failure then loses quorum.',
+    votesLowered: '{before} → {after}; the expected votes were lowered by hand',
+    quorumUnknown: 'Quorum may be LOST: the API does not show how many votes are expected. On a node: pvecm status',
+    noTarget: 'No node may receive these HA guests, so they stay down until {node} is back: {guests}',
+    hangs: 'No node may receive these HA guests, so {node} does not finish shutting down: {guests}',
     outside: 'Not managed by HA, will stop: {guests}',
     lives: 'Quorum itself runs on this node ({what}). It stops too and cannot power anything on again.',
     noWake:
@@ -131,6 +137,11 @@ export const hostsEn = {
   },
   drained: 'Node {node} is drained. To use it again: node undrain {node}',
   drainedState: '{state}, drained',
+  closed: {
+    maintenance:
+      'Node {node} is in maintenance mode. To end that, on any node: ha-manager crm-command node-maintenance disable {node}',
+    'not-ready': 'HA does not count node {node} as online yet. See: ha status',
+  },
   deviceErrors: {
     unreachable: 'it cannot be reached',
     answered: 'it answered {detail}',
@@ -171,6 +182,10 @@ export const hostsEn = {
     error: 'it is in the HA state error',
     disarmed: 'HA is disarmed',
     'not-taken': 'HA does not manage it yet',
+    frozen: 'it is in the HA state freeze',
+    maintenance: '{node} is in maintenance mode',
+    'not-ready': 'HA does not count {node} as online yet',
+    'others-in-maintenance': 'the nodes that could take it are in maintenance mode',
     mapping: '{key} uses a mapping that other nodes lack',
     'mapped-live': 'with the mapped device {key} it migrates only while stopped: vm shutdown {guest}',
     unknown: 'the details of {key} cannot be read',

@@ -59,6 +59,7 @@ export const hostsEs: typeof hostsEn = {
     'enterprise-unpaid': '{repositories} sin suscripción: las actualizaciones fallan',
     unpaid: 'sin suscripción, {repositories}',
     'no-repository': 'ningún repositorio de Proxmox',
+    'malformed-repository': 'no puede leer {paths}',
   },
   todo: {
     'root-worker': 'Inicia un worker que tenga su contraseña de root: quorum worker --root',
@@ -89,6 +90,7 @@ export const hostsEs: typeof hostsEn = {
     'same-version': 'Actualiza todos los nodos a la misma versión: node update-check',
     'no-subscription': 'Sin suscripción: node set {node} repository:no-subscription',
     'no-test': 'No uses el repositorio de pruebas en producción.',
+    'correct-repository': 'Corrige el archivo en el nodo. Para ver el error: health repositories',
   },
   todoBeforeJoin: {
     chrony: 'En el host: systemctl restart chrony',
@@ -101,6 +103,10 @@ export const hostsEs: typeof hostsEn = {
     policy: 'Política de apagado',
     quorumLost: 'Se PERDERÁ el quórum: el clúster queda en solo lectura y HA no recupera nada.',
     lastMargin: 'Después, con otra falla se pierde el quórum.',
+    votesLowered: '{before} → {after}; los votos esperados se bajaron a mano',
+    quorumUnknown: 'Se puede PERDER el quórum: la API no muestra cuántos votos se esperan. En un nodo: pvecm status',
+    noTarget: 'Ningún nodo puede recibir estos guests de HA, así que quedan caídos hasta que {node} vuelva: {guests}',
+    hangs: 'Ningún nodo puede recibir estos guests de HA, así que {node} no termina de apagarse: {guests}',
     outside: 'Sin HA, se detendrán: {guests}',
     lives: 'El propio Quorum funciona en este nodo ({what}). También se detiene y no podrá encender nada.',
     noWake:
@@ -114,6 +120,11 @@ export const hostsEs: typeof hostsEn = {
   },
   drained: 'El nodo {node} está vaciado. Para volver a usarlo: node undrain {node}',
   drainedState: '{state}, vaciado',
+  closed: {
+    maintenance:
+      'El nodo {node} está en modo de mantenimiento. Para terminarlo, en cualquier nodo: ha-manager crm-command node-maintenance disable {node}',
+    'not-ready': 'Para HA, el nodo {node} todavía no está en línea. Mira: ha status',
+  },
   deviceErrors: {
     unreachable: 'no se puede conectar con él',
     answered: 'respondió {detail}',
@@ -155,6 +166,10 @@ export const hostsEs: typeof hostsEn = {
     error: 'está en el estado de HA error',
     disarmed: 'HA está desactivada',
     'not-taken': 'HA todavía no lo administra',
+    frozen: 'está en el estado freeze de HA',
+    maintenance: '{node} está en modo de mantenimiento',
+    'not-ready': 'para HA, {node} todavía no está en línea',
+    'others-in-maintenance': 'los nodos que podrían recibirlo están en modo de mantenimiento',
     mapping: '{key} usa un mapeo que otros nodos no tienen',
     'mapped-live': 'con el dispositivo mapeado {key} solo migra detenida: vm shutdown {guest}',
     unknown: 'no se pueden leer los detalles de {key}',

@@ -4,18 +4,34 @@ import { Refused } from '../core/errors.ts'
 import type { Language } from '../core/language.ts'
 import { requestEach } from '../core/parallel.ts'
 import { numberOf } from '../guests/ha-state.ts'
-import { quorumWithout, type Voters } from '../ha/quorum.ts'
+import { findObjections, findQuorumObjections, isUnsettled } from '../ha/node-stop.ts'
+import type { Voters } from '../ha/quorum.ts'
 import { readVoters } from '../ha/voters.ts'
-import type { Proxmox } from '../proxmox/port.ts'
+import { silentAfterSeconds } from '../ha/why-facts.ts'
+import type { ManagerStatus, Proxmox } from '../proxmox/port.ts'
 import type { UpdateContext } from './update-job.ts'
 
 /** @throws Refused unless quorum, HA and Ceph can do without each one of `nodes` */
 export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[], language: Language): Promise<void> {
   const voters = await readVoters(proxmox, {})
   requireSpareVotes(voters, nodes)
-  await requireHaHealthy(proxmox)
-  // A single node has no redundancy to keep.
-  if (voters.members.length > 1) await requestEach(nodes, (node) => requireCephRedundancy(proxmox, node, language))
+
+  const manager = await proxmox.managerStatus()
+  const services = Object.entries(manager.services).map(([sid, { state }]) => ({ sid, state }))
+  await requestEach(nodes, async (node) => {
+    const cephLoss = await readCephLoss(proxmox, { node })
+    // The drain finds the guests that no node may receive.
+    const objections = findObjections(node, { voters, cephLoss, services, predictions: [] })
+    if (objections.includes('ha-unsettled')) {
+      const { sid, state } = services.filter(isUnsettled).sort((a, b) => numberOf(a.sid) - numberOf(b.sid))[0]!
+      throw new Refused('update-ha-guest', { guest: numberOf(sid), state })
+    }
+    if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, language)
+    if (objections.includes('ceph-degraded')) throw new Refused('update-ceph-degraded')
+  })
+
+  const silent = voters.members.find(({ name }) => !isKnownToHa(name, manager))
+  if (silent && services.length > 0) throw new Refused('update-ha-service', { node: silent.name })
 }
 
 /** @throws Refused unless all nodes are online, and the cluster keeps quorum without each one of `nodes` */
@@ -23,24 +39,17 @@ export function requireSpareVotes(voters: Voters, nodes: readonly string[]): voi
   if (!voters.quorate) throw new Refused('update-no-quorum')
   const offline = voters.members.find(({ online }) => !online)
   if (offline) throw new Refused('update-node-offline', { node: offline.name })
-  const essential = nodes.find((node) => !quorumWithout(node, voters).quorate)
-  if (essential && voters.members.length > 1) throw new Refused('update-loses-quorum', { node: essential })
+  const essential = nodes.find((node) => findQuorumObjections(node, voters).length > 0)
+  if (essential) throw new Refused('update-loses-quorum', { node: essential })
 }
 
-async function requireCephRedundancy(proxmox: Proxmox, node: string, language: Language): Promise<void> {
-  const loss = await readCephLoss(proxmox, { node })
-  requireSafeLoss(loss, language)
-  if (loss.isDegraded) throw new Refused('update-ceph-degraded')
-}
-
-/** @throws Refused while HA recovers a guest or has given up on one, or if its service on a node does not report */
-async function requireHaHealthy(proxmox: Proxmox): Promise<void> {
-  const entries = await proxmox.haStatus()
-  const services = entries.filter(({ type }) => type === 'service')
-  const troubled = services.find(({ state = '' }) => ['error', 'fence', 'recovery'].includes(state))
-  if (troubled?.sid) throw new Refused('update-ha-guest', { guest: numberOf(troubled.sid), state: troubled.state })
-  const stale = entries.find(({ type, status }) => type === 'lrm' && status.includes('old timestamp'))
-  if (stale && services.length > 0) throw new Refused('update-ha-service', { node: stale.node })
+/** After a reboot, the HA service of a node and then the manager need a round each until the node can get its guests back. */
+function isKnownToHa(node: string, { nodes, lrms, timestamp = 0 }: ManagerStatus): boolean {
+  const state = nodes[node]
+  const lrm = lrms[node]
+  if (state === undefined || lrm?.timestamp === undefined) return true
+  if (timestamp - lrm.timestamp > silentAfterSeconds) return false
+  return state === 'online' || (state === 'maintenance' && lrm.mode === 'maintenance')
 }
 
 export async function readActiveStorages(proxmox: Proxmox, node: string): Promise<string[]> {

@@ -221,7 +221,11 @@ describe('vm create', () => {
     const resources = { ...others, nodes: nodes.map((node) => ({ ...node, cpus: 0, memory: 0, maxMemory: 0 })) }
     const required = { cores: 1, memoryBytes: 1024 }
     for (const given of [undefined, 'pve2']) {
-      const { node } = await chooseNode(stage.proxmox, resources, required, { given, cluster: 'main', drained: [] })
+      const { node } = await chooseNode(stage.proxmox, resources, required, {
+        given,
+        cluster: 'main',
+        closed: new Map(),
+      })
       expect(node.name).toBe(given ?? 'pve1')
     }
   })

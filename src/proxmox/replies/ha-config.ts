@@ -91,17 +91,36 @@ const ShutdownPolicy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
 export interface ClusterOptions {
   /** Absent: Proxmox's default, `conditional`. */
   shutdownPolicy?: ShutdownPolicy
+  /** How HA chooses among equally preferred nodes: `static` or `dynamic`. Absent: Proxmox's default, `basic`. */
+  scheduler?: string
+  /** HA chooses a node anew whenever it starts a stopped guest. */
+  rebalancesOnStart?: boolean
+  /** HA migrates running guests by itself to even out the load. It needs another scheduler than `basic`. */
+  rebalancesByLoad?: boolean
 }
 
-/** `ha` is an object in most versions, and the text of the file in others. */
-const HaOptions = z.preprocess(
-  (ha) => (typeof ha === 'string' ? { shutdown_policy: /(?:^|,)shutdown_policy=(\w+)/.exec(ha)?.[1] } : ha),
-  z.object({ shutdown_policy: ShutdownPolicy.optional() }),
+/** A setting with several keys is an object in most versions, and the text of the file in others. */
+const parseProperties = (setting: unknown): unknown =>
+  typeof setting === 'string' ? Object.fromEntries(setting.split(',').map((pair) => pair.split('='))) : setting
+
+const HaOptions = z.preprocess(parseProperties, z.object({ shutdown_policy: ShutdownPolicy.optional() }))
+
+/** Since 7.3. */
+const SchedulerOptions = z.preprocess(
+  parseProperties,
+  z.object({ ha: z.string().optional(), 'ha-rebalance-on-start': Flag, 'ha-auto-rebalance': Flag }),
 )
 
 export const ClusterOptionsReply: z.ZodType<ClusterOptions> = z
-  .object({ ha: HaOptions.optional() })
-  .transform(({ ha }) => present({ shutdownPolicy: ha?.shutdown_policy }))
+  .object({ ha: HaOptions.optional(), crs: SchedulerOptions.optional() })
+  .transform(({ ha, crs }) =>
+    present({
+      shutdownPolicy: ha?.shutdown_policy,
+      scheduler: crs?.ha,
+      rebalancesOnStart: crs?.['ha-rebalance-on-start'],
+      rebalancesByLoad: crs?.['ha-auto-rebalance'],
+    }),
+  )
 
 /** The HA manager's answer to a migration request; empty before 9.0. */
 export interface HaMove {
