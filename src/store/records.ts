@@ -69,6 +69,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   // An intent that counted as absent would have its request sent again, so every signed one is read.
   'run intent': record({ value: object }),
   'run upid': record({ value: text }),
+  'run log': record({ value: z.array(text) }),
   'run cancel': record({ value: text }),
   task: record({ upid: text, logTail: z.array(text) }),
   expected: record({ job: text, changes: listOf({ kinds: z.array(text) }), shown: object }),
