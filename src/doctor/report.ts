@@ -12,6 +12,10 @@ export const nameOf = ({ cluster, what }: Check): string => (cluster ? `${cluste
 
 /** The worst results with their next steps, as many as fit on one screen, and then the counts. */
 export function summaryLines(checks: readonly Check[], language: Language, columnCount: number): string[] {
+  return [...problemLines(checks, language, columnCount), '', ...countLines(checks, language)]
+}
+
+export function problemLines(checks: readonly Check[], language: Language, columnCount: number): string[] {
   const say = speaker(language)
   const rowsOf = (lines: string[]): number => lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
   const problems = problemsFirst([
@@ -29,9 +33,14 @@ export function summaryLines(checks: readonly Check[], language: Language, colum
     }
     lines.push(...entry)
   }
+  return lines
+}
+
+export function countLines(checks: readonly Check[], language: Language): string[] {
+  const say = speaker(language)
   const count = (verdict: Verdict): number => checks.filter((check) => check.verdict === verdict).length
   const counts = { fail: count('fail'), warn: count('warn'), unknown: count('unknown'), pass: count('pass') }
-  return [...lines, '', say('counts', counts), say('showAll')]
+  return [say('counts', counts), say('showAll')]
 }
 
 /** One missing privilege fails dozens of commands, so each cluster gets one result for all of them. */

@@ -1,3 +1,4 @@
+import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -421,6 +422,25 @@ describe('in a terminal', () => {
     expect(worstOf(await examine({ env: { READ: undefined, ACT: undefined } }))).toBe('fail')
     expect(worstOf(await examine({ env: { READ: `${secret}…`, ACT: `${secret}…` } }))).toBe('fail')
   })
+})
+
+test('a pipe gets the problems, then a line for every check as scripts read it, then the counts', async () => {
+  const env = await environment({ act: await tokenWith('PVEAuditor', 1) })
+  const { exitCode, stdout } = await new Promise<{ exitCode: unknown; stdout: string }>((resolve) => {
+    execFile(process.execPath, ['dist/src/cli.js', 'doctor', '--language', 'en'], { env }, (error, stdout) =>
+      resolve({ exitCode: error?.code, stdout }),
+    )
+  })
+  const [problems, table, counts] = stdout.split('\n\n')
+
+  expect(exitCode).toBe(1)
+  expect(problems).toMatch(/^✗ main \/ .*ops@pve!act.*\n {4}pveum role add Quorum/)
+  expect(table).toMatch(/^✓ pass {2,}Configuration {2,}\S/)
+  expect(table).toMatch(/^✓ pass {2,}Redis {2,}\S/m)
+  expect(table).toMatch(/^✗ FAIL {2,}main \/ vm clone {2,}.*VM\.Clone.*\n {6}pveum /m)
+  expect(counts).toMatch(/^Problems: .*\nEvery check: quorum doctor --all\n$/)
+  const checkCount = counts!.match(/\d+/g)!.reduce((sum, count) => sum + Number(count), 0)
+  expect(table!.match(/^[✓!✗?] /gm)).toHaveLength(checkCount)
 })
 
 test('an alert channel counts only in a chat that is connected', async () => {

@@ -6,7 +6,7 @@ import type { Language } from '../../core/language.ts'
 import type { ChatLooks } from '../../doctor/chat-checks.ts'
 import { createDoctor } from '../../doctor/doctor.ts'
 import { type Check, type Doctor, problemsFirst, worstOf } from '../../doctor/port.ts'
-import { marks, nameOf, summaryLines } from '../../doctor/report.ts'
+import { countLines, marks, nameOf, problemLines, summaryLines } from '../../doctor/report.ts'
 import { RightsBoard } from '../../doctor/rights-board.ts'
 import { checkKeyFit } from '../../store/key-fit.ts'
 import { connect, type Redis } from '../../store/redis.ts'
@@ -20,21 +20,33 @@ import { languageOption } from './terminal-language.ts'
 const examineWithinMs = 30_000
 const columnsOfPipe = 120
 
+interface Options {
+  language: Language
+  all: boolean
+}
+
 /** Exits with 1 if a check fails. */
 export function configure(command: Command): void {
   command.addOption(languageOption()).option('--all', 'print every check, also those that pass', false)
-  command.action(async ({ language, all }: { language: Language; all: boolean }) => {
+  command.action(async ({ language, all }: Options) => {
     const { examine, close } = await openToolDoctor()
     try {
       const checks = await examine({ language, signal: AbortSignal.timeout(examineWithinMs) })
-      const columnCount = process.stdout.columns || columnsOfPipe
-      const lines = all ? tableLines(problemsFirst(checks), language) : summaryLines(checks, language, columnCount)
-      console.log(lines.join('\n'))
+      console.log(reportLines(checks, { language, all }).join('\n'))
       process.exitCode = worstOf(checks) === 'fail' ? 1 : 0
     } finally {
       await close()
     }
   })
+}
+
+function reportLines(checks: readonly Check[], { language, all }: Options): string[] {
+  if (all) return tableLines(problemsFirst(checks), language)
+  if (process.stdout.isTTY) return summaryLines(checks, language, process.stdout.columns || columnsOfPipe)
+
+  // Scripts look for the line of a check, so a pipe also gets the whole table, in the order of the checks.
+  const problems = problemLines(checks, language, columnsOfPipe)
+  return [...problems, '', ...tableLines(checks, language), '', ...countLines(checks, language)]
 }
 
 /** The checks of `quorum doctor`. They run with any part of the configuration that can be read, and report the rest. */
