@@ -82,6 +82,9 @@ const en = {
   slackSee: '# Compare the tokens with api.slack.com/apps. See docs/slack.md for the error.',
   discordSee: '# Compare the token with discord.com/developers/applications. See docs/discord.md for the error.',
   slackFix: '# Add them under "OAuth & Permissions" at api.slack.com/apps and reinstall the app: quorum register slack',
+  slackToken: 'Slack: bot token',
+  slackRotation: 'expires in {duration}: the app has token rotation, and Quorum does not renew tokens',
+  slackRotationFix: '# Token rotation cannot be turned off. Create a new app without it: quorum register slack',
   discordFix: '# Invite the bot again with these permissions: quorum register discord',
 
   endpointPass: '{node}Proxmox VE {version}; {certificate}',
@@ -227,6 +230,9 @@ export const words = {
       '# Compara el token con discord.com/developers/applications. El error se explica en docs/discord.es.md.',
     slackFix:
       '# Agrégalos en «OAuth & Permissions» de api.slack.com/apps y vuelve a instalar la app: quorum register slack',
+    slackToken: 'Slack: token del bot',
+    slackRotation: 'vence en {duration}: la app tiene rotación de tokens, y Quorum no los renueva',
+    slackRotationFix: '# La rotación de tokens no se puede desactivar. Crea una app nueva sin ella: quorum register slack',
     discordFix: '# Invita al bot otra vez con estos permisos: quorum register discord',
 
     endpointPass: '{node}Proxmox VE {version}; {certificate}',

@@ -167,6 +167,8 @@ describe('nothing is left half done', () => {
       [{ password: 'wrong' }, /^--password.*refuses the login/],
       [{ tokenId: 'root@pam!none', tokenSecret: 'wrong' }, /^--token-secret.*refuses the token/],
       [{ slackBotToken: slack.appToken }, /^--slack-bot-token.*begins with xoxb-/],
+      [{ slackBotToken: `xoxe.${slack.botToken}` }, /^--slack-bot-token.*token rotation.*12 hours.*new app/],
+      [{ slackBotToken: 'xoxe-1-refresh' }, /^--slack-bot-token.*token rotation/],
       [{ slackAppToken: 'xapp-wrong' }, /^--slack-app-token.*invalid_auth/],
       [{ admin: 'anna' }, /^--admin.*Did you mean ana/],
       [{ channel: 'closed' }, /^--channel.*\/invite @Quorum/],

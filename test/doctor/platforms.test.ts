@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { lookAtPermissions } from '../../src/chat/discord/permissions.ts'
 import { openClients } from '../../src/chat/slack/clients.ts'
 import { botScopes } from '../../src/chat/slack/manifest.ts'
-import { lookAtScopes } from '../../src/chat/slack/scopes.ts'
+import { lookAtScopes, lookAtTokens } from '../../src/chat/slack/scopes.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { type ChatLook, chatChecks } from '../../src/doctor/chat-checks.ts'
 import { speaker } from '../../src/doctor/say.ts'
@@ -66,4 +66,28 @@ test('a bot that is in none of its servers, and a revoked Slack token: both fail
   expect(found.map(({ verdict }) => verdict)).toEqual(['fail', 'fail'])
   expect(found[0]!.found).toContain('token_revoked')
   expect(found[1]!.found).toContain('none of the servers')
+})
+
+async function slackWithRotation() {
+  const slack = await startSlack({ users: [], channels: [], scopes: [...botScopes], tokenExpiresInSeconds: 43_200 })
+  onTestFinished(() => slack.close())
+  const tokens = { botToken: new Secret(slack.botToken), appToken: new Secret(slack.appToken), apiUrl: slack.apiUrl }
+  return { slack, look: () => lookAtTokens(tokens) }
+}
+
+test.each([
+  ['en', 'expires in 12 h: the app has token rotation, and Quorum does not renew tokens'],
+  ['es', 'vence en 12 h: la app tiene rotación de tokens, y Quorum no los renueva'],
+] as const)('a Slack token that will expire is a warning (%s)', async (language, found) => {
+  const { look } = await slackWithRotation()
+  const [scopes, token] = await checked(look, 'off', language)
+  expect(scopes!.verdict).toBe('pass')
+  expect(token).toMatchObject({ verdict: 'warn', found, next: [expect.stringContaining('quorum register slack')] })
+})
+
+test('a Slack token that has expired fails, and token rotation is named', async () => {
+  const { slack, look } = await slackWithRotation()
+  slack.error('auth.test', 'token_expired')
+  const [scopes] = await checked(look, 'off')
+  expect(scopes).toMatchObject({ verdict: 'fail', next: [expect.stringContaining('Token rotation')] })
 })

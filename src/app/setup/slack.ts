@@ -15,6 +15,9 @@ import {
 import { readToken, refuseWith, type SetupContext } from './context.ts'
 import type { Say } from './texts.ts'
 
+/** An app with token rotation has a bot token that expires (`xoxe.xoxb-`) and a refresh token (`xoxe-`). */
+const rotatingTokenPrefix = /^xoxe(?:\.xoxb)?-/
+
 export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
   const { flags, dialog, say, installation } = context
   const workspace = await askForBotToken(context)
@@ -52,12 +55,12 @@ function askForBotToken({ flags, dialog, say, installation }: SetupContext): Pro
   }
   const question = { message: say('slackBotToken'), flag: '--slack-bot-token (SLACK_BOT_TOKEN)', answer }
   return dialog.askSecret(question, async (pasted) => {
+    if (rotatingTokenPrefix.test(readToken(pasted, say))) throw new UserError(say('slackTokenRotation'))
+
     const workspace = { botToken: readSlackToken(pasted, 'xoxb-', say), apiUrl }
-    requireAllGranted(
-      await lookAtTokens(workspace).catch(refuseWith(say, 'chatTokenFailed')),
-      'slackScopesMissing',
-      say,
-    )
+    const scopes = await lookAtTokens(workspace).catch(refuseWith(say, 'chatTokenFailed'))
+    if (scopes.expiresInSeconds !== undefined) throw new UserError(say('slackTokenRotation'))
+    requireAllGranted(scopes, 'slackScopesMissing', say)
     return workspace
   })
 }

@@ -68,6 +68,8 @@ const en = {
   slackAppToken:
     'App-level token (xapp-…): Basic Information → App-Level Tokens → Generate, with the scope connections:write',
   slackTokenPrefix: 'This is another token. Copy the one that begins with {prefix}',
+  slackTokenRotation:
+    'This app has token rotation: its tokens expire after 12 hours, and Quorum does not renew them. Rotation cannot be turned off, so create a new app without it: quorum register slack',
   slackScopesMissing: 'The app lacks the scopes {missing}. Add them under OAuth & Permissions, and reinstall the app.',
   slackAppScopeMissing: 'The token lacks the scope {missing}. Generate another one with it.',
   slackConnected: 'Slack tokens tested',
@@ -183,6 +185,8 @@ const es: Same<typeof en> = {
   slackAppToken:
     'Token de la app (xapp-…): Basic Information → App-Level Tokens → Generate, con el scope connections:write',
   slackTokenPrefix: 'Este es otro token. Copia el que empieza con {prefix}',
+  slackTokenRotation:
+    'Esta app tiene rotación de tokens: vencen a las 12 horas, y Quorum no los renueva. La rotación no se puede desactivar, así que crea una app nueva sin ella: quorum register slack',
   slackScopesMissing:
     'A la app le faltan los scopes {missing}. Agrégalos en OAuth & Permissions y vuelve a instalar la app.',
   slackAppScopeMissing: 'Al token le falta el scope {missing}. Genera otro que lo tenga.',
