@@ -232,7 +232,8 @@ export const words = {
       '# Agrégalos en «OAuth & Permissions» de api.slack.com/apps y vuelve a instalar la app: quorum register slack',
     slackToken: 'Slack: token del bot',
     slackRotation: 'vence en {duration}: la app tiene rotación de tokens, y Quorum no los renueva',
-    slackRotationFix: '# La rotación de tokens no se puede desactivar. Crea una app nueva sin ella: quorum register slack',
+    slackRotationFix:
+      '# La rotación de tokens no se puede desactivar. Crea una app nueva sin ella: quorum register slack',
     discordFix: '# Invita al bot otra vez con estos permisos: quorum register discord',
 
     endpointPass: '{node}Proxmox VE {version}; {certificate}',
