@@ -3,6 +3,7 @@ import { describeRedundancy } from '../src/ceph/redundancy.ts'
 import { Replacement } from '../src/ceph/replace/replacement.ts'
 import { readOsdFacts } from '../src/ceph/replace/safety.ts'
 import {
+  addOsd,
   destroyOsd,
   markOut,
   restoreOsd,
@@ -12,7 +13,7 @@ import {
   waitUntilWhole,
 } from '../src/ceph/replace/steps.ts'
 import { type ChosenDisk, describeDisk } from '../src/ceph/setup/disks.ts'
-import { createOsd, createOsdNeed } from '../src/ceph/setup/osds.ts'
+import { createOsdNeed } from '../src/ceph/setup/osds.ts'
 import { formatSize } from '../src/core/args.ts'
 import { defineWorker } from '../src/core/worker.ts'
 
@@ -37,12 +38,14 @@ export default defineWorker({
         destroy: 'Destroy the OSD',
         insert: 'Wait for the new disk',
         osd: 'Create the new OSD',
+        place: 'Put the new OSD into the CRUSH bucket of the old one',
         recover: 'Wait until all copies are in place',
       },
       done: 'osd.{osdId} on {node} replaced: all data has all its copies',
       words: {
         swap: 'Swap the disk of osd.{osdId} in {node} now',
         swapHow: 'Insert an empty disk of at least {size}, without partitions. The job continues by itself.',
+        swapClass: 'It must suit the device class {deviceClass}.',
         found: 'New disk found in {node}: {disk}',
         oldDisk: 'Old disk',
         newDisk: 'New disk',
@@ -61,12 +64,14 @@ export default defineWorker({
         destroy: 'Destruir el OSD',
         insert: 'Esperar el disco nuevo',
         osd: 'Crear el OSD nuevo',
+        place: 'Poner el OSD nuevo en el bucket CRUSH del anterior',
         recover: 'Esperar a que todas las copias estén en su lugar',
       },
       done: 'osd.{osdId} de {node} reemplazado: todos los datos tienen todas sus copias',
       words: {
         swap: 'Cambia ahora el disco de osd.{osdId} en {node}',
         swapHow: 'Inserta un disco vacío de al menos {size}, sin particiones. El trabajo continúa solo.',
+        swapClass: 'Debe corresponder a la clase de dispositivo {deviceClass}.',
         found: 'Disco nuevo encontrado en {node}: {disk}',
         oldDisk: 'Disco anterior',
         newDisk: 'Disco nuevo',
@@ -98,11 +103,12 @@ export default defineWorker({
     async function addNewDisk(stepName: 'addFirst' | 'osd'): Promise<void> {
       const disk = newDisk === 'to-be-inserted' ? await step('insert', askForDisk) : newDisk
       await shows([{ name: say('newDisk'), value: describeDisk(disk) }])
-      await createOsd(context, stepName, disk, 1)
+      await addOsd(context, stepName, disk)
     }
 
     async function askForDisk(): Promise<ChosenDisk> {
-      const text = say('swapHow', { size: formatSize(payload.minSizeBytes) })
+      let text = say('swapHow', { size: formatSize(payload.minSizeBytes) })
+      if (payload.deviceClass) text += ` ${say('swapClass', { deviceClass: payload.deviceClass.name })}`
       await says('swap', { title: say('swap', { osdId, node }), state: 'info', text, fields: takeOut })
       const disk = await waitForNewDisk(context)
       await says('swap', { title: say('found', { node, disk: describeDisk(disk) }), state: 'ok' })

@@ -1,13 +1,16 @@
 import { z } from 'zod'
+import { listCountedChecks } from '../src/ceph/problems.ts'
 import { setupCommand } from '../src/ceph/setup/arguments.ts'
 import { ChosenDisk, describeDisk, isSameDisk } from '../src/ceph/setup/disks.ts'
 import { planLayout, SetupRequest } from '../src/ceph/setup/layout.ts'
 import { createOsd, createOsdNeed, wipeDisk } from '../src/ceph/setup/osds.ts'
 import { chooseInstallOptions, installCeph } from '../src/ceph/setup/packages.ts'
+import { chooseRelease } from '../src/ceph/setup/release.ts'
 import { addStorage, createManager, createMonitor, createPool, initCeph } from '../src/ceph/setup/services.ts'
 import { readSurvey } from '../src/ceph/setup/survey.ts'
 import { readStatus, startsWithinMs, waitFor } from '../src/ceph/setup/wait.ts'
 import { Refused } from '../src/core/errors.ts'
+import { requestEach } from '../src/core/parallel.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { checkEveryNode } from '../src/storage/storage-reach.ts'
 import { terminalNeed } from '../src/updates/install-packages.ts'
@@ -22,6 +25,8 @@ export default defineWorker({
     request: SetupRequest,
     /** A blueprint cannot see the disks of hosts that have not joined yet, so it confirms any that are empty. */
     confirmedDisks: z.union([z.array(ChosenDisk), z.literal('any-empty')]),
+    /** Without it the job chooses the release, as it must for hosts that have not joined yet. */
+    confirmedRelease: z.string().optional(),
     hasRoot: z.boolean(),
   }),
   needs: [
@@ -51,6 +56,7 @@ export default defineWorker({
       words: {
         reports: 'Ceph reports: {checks}. See `ceph status`.',
         installed: 'Ceph is installed on {nodes}. Repeating the command continues with what is missing.',
+        unknown: 'It is unknown whether Ceph is installed on {nodes}: no answer.',
         created: 'Monitors: {monitorCount}. OSDs: {osdCount}.',
       },
       refusals: installRefusals.en,
@@ -71,6 +77,7 @@ export default defineWorker({
       words: {
         reports: 'Ceph informa: {checks}. Mira `ceph status`.',
         installed: 'Ceph está instalado en {nodes}. Si repites el comando, continúa con lo que falta.',
+        unknown: 'No se sabe si Ceph está instalado en {nodes}: no hay respuesta.',
         created: 'Monitores: {monitorCount}. OSD: {osdCount}.',
       },
       refusals: installRefusals.es,
@@ -78,12 +85,15 @@ export default defineWorker({
   },
   async run(context) {
     const { payload, proxmox, job, step, say, signal } = context
-    const { request, confirmedDisks } = payload
+    const { request, confirmedDisks, confirmedRelease } = payload
     const { layout, installOptions } = await step('check', async () => {
-      const layout = planLayout(await readSurvey(proxmox, job.cluster, request.nodes, signal), request)
+      const survey = await readSurvey(proxmox, job.cluster, request.nodes, signal)
+      const layout = planLayout(survey, request)
       const other = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
       if (other) throw new Refused('ceph-disk-changed', { node: other.node, disk: describeDisk(other) })
-      return { layout, installOptions: await chooseInstallOptions(proxmox, layout.installNodes) }
+
+      const release = await chooseRelease(proxmox, survey, confirmedRelease ?? request.release)
+      return { layout, installOptions: await chooseInstallOptions(proxmox, layout.installNodes, release) }
     })
     const { storage, disks } = layout
 
@@ -102,18 +112,30 @@ export default defineWorker({
       const { fields, warnings } = await checkEveryNode(storage, context)
       const status = await waitFor(context, startsWithinMs, () => readStatus(proxmox, layout.firstNode))
       if (!status) throw new Refused('ceph-not-answering')
-      const checks = status.checks.filter(({ isMuted }) => !isMuted).map(({ message }) => message)
+      const checks = listCountedChecks(status).map(({ message }) => message)
       if (checks.length > 0) warnings.push(say('reports', { checks: checks.join('; ') }))
       return { values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount }, fields, warnings }
     })
   },
   async leftovers({ proxmox, results, say }) {
-    const nodes = Object.keys(await proxmox.cephVersions()).sort()
-    if (!('check' in results) || nodes.length === 0) return []
-    const installed = say('installed', { nodes: nodes.join(', ') })
-    const status = await readStatus(proxmox, nodes[0]!)
-    if (!status) return [installed]
-    return [installed, say('created', { monitorCount: status.monitors.length, osdCount: status.osdCount })]
+    if (!('check' in results)) return []
+
+    // The cluster lists the versions of Ceph only once it is initialized, so each node is asked.
+    const { members } = await proxmox.clusterStatus()
+    const names = members.map(({ name }) => name).sort()
+    const nodes = await requestEach(names, async (name) => ({
+      name,
+      ceph: await proxmox.cephState(name).catch(() => ({ state: 'unknown' as const })),
+    }))
+
+    const lines: string[] = []
+    const installed = nodes.filter(({ ceph }) => ceph.state !== 'unknown' && ceph.state !== 'not-installed')
+    if (installed.length > 0) lines.push(say('installed', { nodes: installed.map(({ name }) => name).join(', ') }))
+    const unread = nodes.filter(({ ceph }) => ceph.state === 'unknown')
+    if (unread.length > 0) lines.push(say('unknown', { nodes: unread.map(({ name }) => name).join(', ') }))
+    const status = nodes.map(({ ceph }) => ceph).find((ceph) => ceph.state === 'running')?.status
+    if (status) lines.push(say('created', { monitorCount: status.monitors.length, osdCount: status.osdCount }))
+    return lines
   },
 })
 

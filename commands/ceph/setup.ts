@@ -8,8 +8,9 @@ import {
   listDisks,
   osdsAfter,
 } from '../../src/ceph/setup/assess.ts'
-import { isComplete, planLayout } from '../../src/ceph/setup/layout.ts'
+import { isComplete, listRootNodes, planLayout } from '../../src/ceph/setup/layout.ts'
 import { chooseInstallOptions, installLine } from '../../src/ceph/setup/packages.ts'
+import { chooseRelease } from '../../src/ceph/setup/release.ts'
 import { setupLines } from '../../src/ceph/setup/services.ts'
 import { cephSetupEn } from '../../src/ceph/setup/setup-en.ts'
 import { cephSetupEs } from '../../src/ceph/setup/setup-es.ts'
@@ -17,6 +18,8 @@ import { readSurvey } from '../../src/ceph/setup/survey.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
+import { requireRootAccess } from '../../src/hosts/root-access.ts'
+import { listCephRepositoryWarnings } from '../../src/updates/repositories.ts'
 import cephSetup from '../../workers/ceph-setup.ts'
 
 /** Sets up Ceph, completes an interrupted setup, or adds new disks and nodes. */
@@ -26,7 +29,12 @@ export default defineCommand({
   risk: 'endangers',
   needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
   workers: [cephSetup],
-  args: z.object({ name: arg.word().optional(), ...layoutArgs, wipe: arg.boolean().prefault('no') }),
+  args: z.object({
+    name: arg.word().optional(),
+    ...layoutArgs,
+    wipe: arg.boolean().prefault('no'),
+    release: arg.word().optional(),
+  }),
   positionals: ['name'],
   text: {
     en: {
@@ -35,6 +43,7 @@ export default defineCommand({
         name: 'Name of the pool and its storage. Default: the existing one, or ceph',
         ...cephSetupEn.args,
         wipe: 'yes: the data on the named disks may be lost',
+        release: 'Release of Ceph: squid or tentacle. Default: the installed one, or the one that Proxmox recommends',
       },
       words: {
         title: 'Set up Ceph storage {storage}',
@@ -57,6 +66,7 @@ export default defineCommand({
         name: 'Nombre del pool y de su almacenamiento. Por defecto: el que existe, o ceph',
         ...cephSetupEs.args,
         wipe: 'yes: se pueden perder los datos de los discos nombrados',
+        release: 'Versión de Ceph: squid o tentacle. Por defecto: la instalada, o la que recomienda Proxmox',
       },
       words: {
         title: 'Instalar el almacenamiento Ceph {storage}',
@@ -77,27 +87,32 @@ export default defineCommand({
   examples: [
     { say: 'ceph setup', plans: 'ceph-setup' },
     { say: 'ceph setup vms nodes:pve1,pve2', refuses: 'ceph-few-nodes' },
+    { say: 'ceph setup release:jewel', refuses: 'ceph-no-release' },
     { say: 'ceph setup disks:sda', refuses: 'ceph-disk-in-use' },
   ],
   async plan({ args, proxmox, cluster, asker, services, say, signal }) {
     const texts = services.words[asker.language].cephSetup
-    const request = { ...readLayoutArgs(args), storage: args.name, mayWipe: args.wipe }
+    const request = { ...readLayoutArgs(args), storage: args.name, release: args.release, mayWipe: args.wipe }
     const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
     const layout = planLayout(survey, request)
     const { storage, network, disks, installNodes } = layout
     if (isComplete(layout)) return answer({ title: say('complete', { storage }) })
 
-    const [hasRoot, installOptions] = await Promise.all([
+    const [hasRoot, release] = await Promise.all([
       services.hasRootWorker(cluster),
-      chooseInstallOptions(proxmox, installNodes, { signal }),
+      chooseRelease(proxmox, survey, request.release, { signal }),
     ])
+    if (hasRoot) await requireRootAccess(services, cluster, listRootNodes(layout), signal)
+    const installOptions = await chooseInstallOptions(proxmox, installNodes, release, { signal })
+
     const osds = osdsAfter(survey, disks)
     const wiped = disks.filter(({ hasData }) => hasData)
     const warnings = [...findShortages(survey, osds, texts), ...findRisks(survey, disks, network, texts)]
     if (disks.length > 0) warnings.unshift(say('overwrites'))
     if (wiped.length > 0) warnings.unshift(say('wipes', { disks: listDisks(wiped) }))
+    warnings.push(...(await listCephRepositoryWarnings(proxmox, installNodes, asker.language, { signal })))
     if (!hasRoot) warnings.push(texts.byPaste)
-    return run(cephSetup.job({ request, confirmedDisks: disks, hasRoot }), {
+    return run(cephSetup.job({ request, confirmedDisks: disks, confirmedRelease: release, hasRoot }), {
       title: say('title', { storage }),
       running: say('running', { storage }),
       node: layout.firstNode,

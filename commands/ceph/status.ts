@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { joinNames, listProblems, stateOfProblems } from '../../src/ceph/problems.ts'
 import { readCeph } from '../../src/ceph/read.ts'
-import { describeRedundancy } from '../../src/ceph/redundancy.ts'
+import { describeRedundancy, redundancyOf } from '../../src/ceph/redundancy.ts'
 import { findSlowOsds, readDetails } from '../../src/ceph/status-details.ts'
 import { statusTexts } from '../../src/ceph/status-texts.ts'
 import { formatSize } from '../../src/core/args.ts'
@@ -9,6 +9,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { commandButton, optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { CephOsd } from '../../src/proxmox/replies/ceph.ts'
 import { describeForecast } from '../../src/storage/forecast.ts'
 
 /** Ceph on one card. The number of requests does not depend on the number of OSDs. */
@@ -39,6 +40,7 @@ export default defineCommand({
         raw: 'Disk space, counting all copies',
         usage: '{used} of {total} used ({percent} %)',
         storage: 'Storage {storage}',
+        sizeUnknown: 'Size and usage unknown: Ceph overstates them while copies are missing.',
       },
     },
     es: {
@@ -61,6 +63,7 @@ export default defineCommand({
         raw: 'Espacio en disco, con todas las copias',
         usage: '{used} de {total} en uso ({percent} %)',
         storage: 'Almacenamiento {storage}',
+        sizeUnknown: 'Tamaño y uso desconocidos: Ceph los sobrestima mientras faltan copias.',
       },
     },
   },
@@ -93,13 +96,14 @@ export default defineCommand({
       const percent = Math.round((usedBytes / totalBytes) * 100)
       return say('usage', { used: formatSize(usedBytes), total: formatSize(totalBytes), percent })
     }
-    const nameOsd = ({ id, node }: { id: number; node: string }): string => `osd.${id} (${node})`
+    const nameOsd = ({ id, node = unknown }: CephOsd): string => `osd.${id} (${node})`
     const down = osds.filter(({ isUp }) => !isUp)
     const downLines = [joinNames(down.map(nameOsd))]
-    const replaceable = down.find(({ node }) => onlineNodes.includes(node))
+    const replaceable = down.find(({ node }) => onlineNodes.some((name) => name === node))
     // While data is unavailable, a disk that is down may hold its last copy.
     if (replaceable && state !== 'failed') downLines.push(say('replace', { id: replaceable.id }))
     const slow = joinNames(findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`))
+    const lacksCopies = ['degraded', 'unavailable'].includes(redundancyOf(status))
     const counts = [
       fill(texts.osdsUp, { up: status.upOsdCount, count: status.osdCount }),
       say('monitors', {
@@ -119,7 +123,9 @@ export default defineCommand({
         { name: say('services'), value: counts.join(' · ') },
         ...storages.map(({ storage, usedBytes, totalBytes, forecast }) => ({
           name: say('storage', { storage }),
-          value: `${describeUsage(usedBytes, totalBytes)}; ${describeForecast(forecast, asker)}`,
+          value: lacksCopies
+            ? say('sizeUnknown')
+            : `${describeUsage(usedBytes, totalBytes)}; ${describeForecast(forecast, asker)}`,
         })),
         { name: say('raw'), value: describeUsage(status.rawUsedBytes, status.rawTotalBytes) },
       ],

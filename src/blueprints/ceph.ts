@@ -2,14 +2,19 @@
 import { setupCommand } from '../ceph/setup/arguments.ts'
 import { findRisks, findShortages, listDisks, osdsAfter } from '../ceph/setup/assess.ts'
 import type { ChosenDisk } from '../ceph/setup/disks.ts'
-import { copyCount, isOwnCephStorage, planLayout, type SetupRequest } from '../ceph/setup/layout.ts'
+import { copyCount, isOwnCephStorage, listRootNodes, planLayout, type SetupRequest } from '../ceph/setup/layout.ts'
+import { chooseRelease, requireOffered } from '../ceph/setup/release.ts'
 import { poolLine } from '../ceph/setup/services.ts'
 import type { SetupTexts } from '../ceph/setup/setup-en.ts'
 import { readSurvey } from '../ceph/setup/survey.ts'
+import type { Services } from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
 import { findAnyNode } from '../core/find.ts'
-import { fill } from '../core/language.ts'
+import { fill, type Language } from '../core/language.ts'
+import { requestEach } from '../core/parallel.ts'
+import { requireRootAccess } from '../hosts/root-access.ts'
 import type { Proxmox } from '../proxmox/port.ts'
+import { listCephRepositoryWarnings } from '../updates/repositories.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 import { compared, type Step, type StepTitle, todo } from './step.ts'
@@ -19,13 +24,17 @@ interface Context {
   current: ClusterFacts
   proxmox: Proxmox
   cluster: string
+  language: Language
   texts: SetupTexts
-  hasRootWorker(): Promise<boolean>
+  services: Services
   signal: AbortSignal
 }
 
 interface CheckedSetup {
   confirmedDisks: ChosenDisk[] | 'any-empty'
+  confirmedRelease?: string
+  /** The members of the cluster on which root will act. */
+  rootNodes: string[]
   warnings: string[]
 }
 
@@ -35,24 +44,27 @@ export const cephSteps = (context: Context): Promise<Step[]> =>
   )
 
 async function cephStep(
-  { id, network, nodes = [], disks = [] }: Blueprint['storage'][number],
+  { id, network, release, nodes = [], disks = [] }: Blueprint['storage'][number],
   context: Context,
 ): Promise<Step> {
   const title: StepTitle = { kind: 'storage', values: { id, type: 'ceph' } }
   const existing = context.current.storages.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
   if (existing) return compared(title, [['type', isOwnCephStorage(existing) ? 'ceph' : existing.type, 'ceph']])
-  const request = { storage: id, network, nodes, disks, mayWipe: false }
+  const request = { storage: id, network, release, nodes, disks, mayWipe: false }
   const isJoining = plannedNodes(context).length > context.current.status.members.length
   try {
-    const { confirmedDisks, warnings } = isJoining
-      ? checkBeforeJoins(request, context)
+    const { rootNodes, warnings, ...confirmed } = isJoining
+      ? await checkBeforeJoins(request, context)
       : await checkOnCluster(request, context)
     // A job that joins hosts runs on a root worker in any case.
-    const hasRoot = isJoining || (await context.hasRootWorker())
-    if (!hasRoot) warnings.push(context.texts.byPaste)
+    const { services, cluster, signal } = context
+    const hasRoot = isJoining || (await services.hasRootWorker(cluster))
+    if (hasRoot) await requireRootAccess(services, cluster, rootNodes, signal)
+    else warnings.push(context.texts.byPaste)
+
     return todo(title, {
       worker: 'ceph-setup',
-      payload: { request, confirmedDisks, hasRoot },
+      payload: { request, ...confirmed, hasRoot },
       command: setupCommand(request),
       shell: poolLine(id),
       warnings,
@@ -69,26 +81,37 @@ function plannedNodes({ blueprint: { cluster }, current }: Context): { name: str
 }
 
 /** The tokens cannot read the disks of a host before it has joined, so the job checks them. */
-function checkBeforeJoins({ nodes, disks }: SetupRequest, context: Context): CheckedSetup {
+async function checkBeforeJoins({ nodes, disks, release }: SetupRequest, context: Context): Promise<CheckedSetup> {
+  const { proxmox, current, language, signal } = context
   const planned = plannedNodes(context)
   const named = new Set(nodes.map((name) => findAnyNode(planned, name, context.cluster)))
   const count = named.size || planned.length
   if (count < copyCount) throw new Refused('ceph-few-nodes', { count })
+
+  const isUsed = (name: string): boolean => named.size === 0 || [...named].some((node) => node.name === name)
+  const members = current.status.members.filter(({ name, online }) => online && isUsed(name)).map(({ name }) => name)
+  if (release !== undefined) await requestEach(members, (node) => requireOffered(proxmox, node, release, { signal }))
+
   const { takesNamedDisks, takesAllDisks } = context.texts
   const warning = disks.length > 0 ? fill(takesNamedDisks, { disks: disks.join(', ') }) : takesAllDisks
-  return { confirmedDisks: 'any-empty', warnings: [warning] }
+  const repositoryWarnings = await listCephRepositoryWarnings(proxmox, members, language, { signal })
+  return { confirmedDisks: 'any-empty', rootNodes: members, warnings: [warning, ...repositoryWarnings] }
 }
 
 async function checkOnCluster(
   request: SetupRequest,
-  { proxmox, cluster, texts, signal }: Context,
+  { proxmox, cluster, language, texts, signal }: Context,
 ): Promise<CheckedSetup> {
   const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
-  const { disks, network } = planLayout(survey, request)
+  const layout = planLayout(survey, request)
+  const { disks, network } = layout
+  const confirmedRelease = await chooseRelease(proxmox, survey, request.release, { signal })
+
   const warnings = [
     ...findShortages(survey, osdsAfter(survey, disks), texts),
     ...findRisks(survey, disks, network, texts),
+    ...(await listCephRepositoryWarnings(proxmox, layout.installNodes, language, { signal })),
   ]
   if (disks.length > 0) warnings.unshift(fill(texts.takesDisks, { disks: listDisks(disks) }))
-  return { confirmedDisks: disks, warnings }
+  return { confirmedDisks: disks, confirmedRelease, rootNodes: listRootNodes(layout), warnings }
 }

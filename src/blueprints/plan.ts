@@ -25,10 +25,18 @@ export async function planBlueprint({ args, proxmox, cluster, services, asker, s
   const hosts = services.hosts.map(({ name }) => name)
   const blueprint = respellNodes(written, [...members.map(({ name }) => name), ...hosts])
   const current = await readClusterFacts(proxmox, blueprint, signal)
-  const hasRootWorker = (): Promise<boolean> => services.hasRootWorker(cluster)
   const all = [
     ...clusterSteps(blueprint, current, hosts),
-    ...(await cephSteps({ blueprint, current, proxmox, cluster, hasRootWorker, signal, texts: words.cephSetup })),
+    ...(await cephSteps({
+      blueprint,
+      current,
+      proxmox,
+      cluster,
+      services,
+      signal,
+      language: asker.language,
+      texts: words.cephSetup,
+    })),
     ...storageSteps(blueprint, current),
     ...downloadSteps(blueprint, current),
     ...guestSteps(blueprint, current),

@@ -149,7 +149,7 @@ const cluster = map({
   link1: leaf('cidr').optional(),
 })
 
-const cephKeys = ['disks', 'network'] as const
+const cephKeys = ['disks', 'network', 'release'] as const
 
 const storage = map({
   id: leaf('storage'),
@@ -162,6 +162,7 @@ const storage = map({
   wipe: leaf('boolean').optional(),
   disks: wordList('word').optional(),
   network: leaf('cidr').optional(),
+  release: leaf('word').optional(),
 }).superRefine((value, context) => {
   function refuseKeys(keys: string[], near: string): void {
     for (const key of keys)

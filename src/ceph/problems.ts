@@ -1,6 +1,6 @@
 import { fill, type Language } from '../core/language.ts'
 import type { Field, State } from '../core/message.ts'
-import type { CephCheck } from '../proxmox/replies/ceph-status.ts'
+import type { CephCheck, CephStatus } from '../proxmox/replies/ceph-status.ts'
 import { checkTexts } from './check-texts.ts'
 import type { CephReading } from './read.ts'
 import { redundancyOf } from './redundancy.ts'
@@ -16,16 +16,23 @@ export interface CephProblem {
 
 /** Ceph only warns of these, although guests hang. */
 const criticalCodes = ['PG_AVAILABILITY', 'POOL_FULL']
+/** These decide whether a node or an OSD may stop, so a mute hides them neither from cards nor from incidents. */
+const unmutableCodes = ['MON_DOWN', 'MGR_DOWN', 'OSD_DOWN', 'OSD_FULL', 'PG_AVAILABILITY', 'PG_DEGRADED']
 const mostNames = 8
 
-/** What is wrong with Ceph in words, the critical problems first. Checks that a person has muted are left out. */
+/** The health checks that count for cards and incidents: those that nobody has muted, and those too serious for a mute. */
+export const listCountedChecks = ({ checks }: CephStatus): CephCheck[] =>
+  checks.filter(({ code, isMuted }) => !isMuted || unmutableCodes.includes(code))
+
+/** What is wrong with Ceph in words, the critical problems first. */
 export function listProblems(reading: CephReading, language: Language): CephProblem[] {
   const texts = statusTexts[language]
   if (reading.state === 'silent') return [{ code: 'NO_QUORUM', severity: 'critical', ...texts.silent }]
   if (reading.state === 'unreadable') return [{ code: 'UNKNOWN', severity: 'warning', ...texts.unreadable }]
   if (reading.state !== 'running') return []
-  const { checks, upOsdCount, osdCount } = reading.status
-  const problems = checks.filter(({ isMuted }) => !isMuted).map((check) => describeCheck(check, language))
+  const { upOsdCount, osdCount } = reading.status
+  const checks = listCountedChecks(reading.status)
+  const problems = checks.map((check) => describeCheck(check, language))
   const addUnlessListed = (problem: CephProblem): void => {
     if (!problems.some(({ code }) => code === problem.code)) problems.push(problem)
   }
@@ -49,7 +56,9 @@ function describeCheck(check: CephCheck, language: Language): CephProblem {
   const { cause, next } = texts[code as keyof typeof texts] ?? texts.other
   const names = joinNames(namesIn(check)) || statusTexts[language].unnamed
   const isCritical = check.severity === 'HEALTH_ERR' || criticalCodes.includes(code) || isPaused(check)
-  return { code, severity: isCritical ? 'critical' : 'warning', cause: fill(cause, { names, summary: message }), next }
+  const sentences = [fill(cause, { names, summary: message })]
+  if (check.isMuted) sentences.push(statusTexts[language].mutedButShown)
+  return { code, severity: isCritical ? 'critical' : 'warning', cause: sentences.join(' '), next }
 }
 
 /** The flag `pause` stops all reads and writes. */

@@ -24,6 +24,7 @@ const en = {
     cause: 'Only {up} of {count} OSDs are up. Ceph no longer counts on the others.',
     next: 'Power on their node, start them in Proxmox (node → Ceph → OSD), or replace their disks.',
   },
+  mutedButShown: 'This is muted in Ceph, but counts because it decides whether a node may stop.',
   osdsUp: '{up} of {count} OSDs up',
   unnamed: 'see `/usr/bin/ceph health detail` on a node',
 }
@@ -53,6 +54,7 @@ const es: Same<typeof en> = {
     cause: 'Solo funcionan {up} de {count} OSD. Ceph ya no cuenta con los demás.',
     next: 'Enciende su nodo, inícialos en Proxmox (nodo → Ceph → OSD) o reemplaza sus discos.',
   },
+  mutedButShown: 'Está silenciado en Ceph, pero cuenta porque decide si un nodo puede detenerse.',
   osdsUp: '{up} de {count} OSD activos',
   unnamed: 'mira `/usr/bin/ceph health detail` en un nodo',
 }

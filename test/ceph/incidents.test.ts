@@ -75,6 +75,23 @@ test('OSDs that are lost in two nodes are critical within two minutes', async ()
   expect(card()).toMatchObject({ state: 'failed', event: { kind: 'ceph.unavailable' } })
 })
 
+test.each(['POOL_FULL', 'POOL_NEARFULL', 'MDS_ALL_DOWN', 'SLOW_OPS'])('a muted %s opens no incident', async (code) => {
+  const ceph = node(1).config.ceph!
+  ceph.extraChecks.push({ code, severity: 'HEALTH_WARN', message: code, details: [] })
+  ceph.mutedChecks = [code]
+  await lab.pass(360)
+  expect(kinds()).toEqual([])
+})
+
+test('muting a check resolves its incident', async () => {
+  const ceph = node(1).config.ceph!
+  ceph.extraChecks.push({ code: 'POOL_FULL', severity: 'HEALTH_WARN', message: '1 pool(s) full', details: [] })
+  await lab.pass(30)
+  ceph.mutedChecks = ['POOL_FULL']
+  await lab.pass(30)
+  expect(card()).toMatchObject({ state: 'ok', title: 'Resolved: Ceph no longer reports that it is full' })
+})
+
 test('a pool that fills up is announced with its day, and is critical when it is full', async () => {
   const { backing } = node(1).config.ceph!.pools.find(({ name }) => name === 'vms')!
   fillPool(lab.sim, 'vms', 0.7)

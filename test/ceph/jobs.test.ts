@@ -3,8 +3,10 @@ import { afterEach, expect, test } from 'vitest'
 import { Secret } from '../../src/core/secret.ts'
 import { createProxmoxRoot } from '../../src/proxmox/client.ts'
 import { insertDisk, pullDisk, setMonitorBlocked } from '../../src/simulator/ceph/controls.ts'
+import { removeOsd } from '../../src/simulator/ceph/create.ts'
 import { installCeph } from '../../src/simulator/ceph/install.ts'
 import { addCeph, addCephGuests } from '../../src/simulator/ceph/scenario.ts'
+import { cutPower } from '../../src/simulator/power.ts'
 import { until } from '../crew.ts'
 import { World } from '../proof/world.ts'
 
@@ -94,8 +96,8 @@ test('without a root worker the setup shows each line to paste and continues by 
     )
   const end = run('ceph setup')
   for (const one of sim.nodes) {
-    await asked(one.name, 'pveceph install --version squid --repository no-subscription')
-    installCeph(one)
+    await asked(one.name, 'pveceph install --version tentacle --repository no-subscription')
+    installCeph(one, 'tentacle')
   }
   for (const { name } of sim.nodes) {
     await asked(name, 'pveceph osd create /dev/sdb')
@@ -134,6 +136,39 @@ test('with three OSDs and a spare disk, the new OSD is filled before the old one
   expect((await run('ceph osd replace 0')).state).toBe('ok')
   expect(calls()).toEqual(['POST pve1/osd', ...removal])
 }, 120_000)
+
+test('an OSD in a custom bucket is destroyed by a pasted line, and the new one gets its class and bucket', async () => {
+  const { sim, ceph } = await openCeph(1)
+  for (const osd of ceph.osds) {
+    osd.deviceClass = 'fast'
+    osd.buckets = [
+      { type: 'root', name: 'default' },
+      { type: 'host', name: `${osd.node}-fast` },
+    ]
+  }
+  for (const pool of ceph.pools)
+    pool.rule = { name: 'fast', root: 'default', deviceClass: 'fast', failureDomain: 'host' }
+  const old = ceph.osds[0]!
+  insertDisk(sim, node(0), '/dev/sdc')
+
+  const end = run('ceph osd replace 0')
+  await shown('ceph osd crush set osd.3 0.87329 host=pve1-fast')
+  expect(ceph.osds[3]).toMatchObject({ node: 'pve1', deviceClass: 'fast' })
+  ceph.osds[3]!.buckets = old.buckets!
+  await shown('ceph osd purge 0 ')
+  removeOsd(ceph, old)
+
+  expect((await end).state).toBe('ok')
+  expect(calls()).toEqual(['POST pve1/osd', 'POST pve1/osd/0/out', 'POST pve1/stop'])
+}, 120_000)
+
+test('a setup that fails before Ceph is initialized names the nodes on which it is installed', async () => {
+  const sim = await open(1)
+  atStep('install', () => cutPower(sim, node(1)))
+  const end = await run('ceph setup')
+  expect(end.state).toBe('failed')
+  expect(JSON.stringify(end)).toMatch(/Ceph is installed on pve1\..*unknown whether Ceph is installed on pve2/)
+})
 
 test('when a second disk fails just before the OSD is destroyed, the OSD is put back into service', async () => {
   const { sim } = await openCeph(1)

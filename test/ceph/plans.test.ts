@@ -6,6 +6,7 @@ import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
 import { cardSpeedOf, usableBytes } from '../../src/ceph/setup/sizing.ts'
 import type { SurveyedNode } from '../../src/ceph/setup/survey.ts'
 import { fillPool, insertDisk, pullDisk } from '../../src/simulator/ceph/controls.ts'
+import { installCeph } from '../../src/simulator/ceph/install.ts'
 import { addCeph } from '../../src/simulator/ceph/scenario.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
@@ -101,6 +102,45 @@ describe('on a cluster', () => {
       '1pool': 'ceph-bad-name',
     }
     for (const [given, code] of Object.entries(refusals)) expect(await codeOf(`ceph setup ${given}`), given).toBe(code)
+  })
+
+  test('a disk past its rated life is not chosen', async () => {
+    await open(2)
+    node(2).hardware.disks[2]!.wearout = -12
+    expect(await codeOf('ceph setup disks:sdc')).toBe('ceph-disk-unsuited')
+    expect(await textOf('ceph setup')).not.toContain('pve3: /dev/sdc')
+  })
+
+  test.each([
+    ['9.2', '', 'tentacle'],
+    ['9.2', 'release:Squid', 'squid'],
+    ['8.4', '', 'squid'],
+    ['8.4', 'release:18', 'reef'],
+    ['7.2', '', 'pacific'],
+  ] as const)('on Proxmox %s, `ceph setup %s` installs %s', async (version, given, release) => {
+    await open(1, { pve: version })
+    expect(await textOf(`ceph setup ${given}`)).toContain(`pveceph install --version ${release}`)
+  })
+
+  test('a release that Proxmox does not offer is refused with those that it does', async () => {
+    await open(1)
+    expect((await say('ceph setup release:reef')).error?.says).toContain('It offers: squid, tentacle.')
+  })
+
+  test('an interrupted setup continues with the release that is installed', async () => {
+    await open(1)
+    installCeph(node(0), 'squid')
+    expect(await textOf('ceph setup')).toContain('pve2, pve3: pveceph install --version squid')
+    expect(await codeOf('ceph setup release:tentacle')).toBe('ceph-other-release')
+  })
+
+  test('a node that the root worker does not trust is refused in the plan of a setup and of a replacement', async () => {
+    const sim = await open(1)
+    stage.hasRootWorker = true
+    stage.rootProblems = [{ node: 'pve2', code: 'root-untrusted' }]
+    expect(await codeOf('ceph setup')).toBe('root-untrusted')
+    addCeph(sim)
+    expect(await codeOf('ceph osd replace 1')).toBe('root-untrusted')
   })
 
   test('on a running Ceph a setup only adds new disks, and never changes the network', async () => {

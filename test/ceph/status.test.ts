@@ -50,6 +50,23 @@ test('after a disk has failed, no other node is stopped and no drill runs until 
   expect(fieldOf(card, 'OSD caídos')).toContain('`ceph osd replace 2`')
 })
 
+test('while an OSD is down, the size that Ceph overstates is not shown', async () => {
+  pullDisk(stage.sim.cluster, node(2), '/dev/sdb')
+  await advance(60)
+  expect(fieldOf(await say('ceph status'), 'Storage vms')).toMatch(/^Size and usage unknown/)
+})
+
+test('a muted check is shown only if it decides whether a node may stop', async () => {
+  const ceph = node(1).config.ceph!
+  ceph.extraChecks.push({ code: 'POOL_FULL', severity: 'HEALTH_WARN', message: '1 pool(s) full', details: [] })
+  ceph.mutedChecks = ['POOL_FULL', 'MON_DOWN']
+  expect((await say('ceph status')).state).toBe('ok')
+
+  setMonitorBlocked(stage.sim.cluster, node(3), true)
+  await advance(20)
+  expect(fieldOf(await say('ceph status'), 'MON_DOWN')).toContain('muted in Ceph, but counts')
+})
+
 test('a node with missing copies is not removed from the cluster', async () => {
   cutPower(stage.sim.cluster, node(3))
   await advance(300)

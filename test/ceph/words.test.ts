@@ -7,6 +7,7 @@ import { listProblems } from '../../src/ceph/problems.ts'
 import { describeRedundancy, redundancyOf } from '../../src/ceph/redundancy.ts'
 import { languages } from '../../src/core/language.ts'
 import { CephOsdsReply, CephPoolsReply } from '../../src/proxmox/replies/ceph.ts'
+import { CrushMapReply } from '../../src/proxmox/replies/ceph-crush.ts'
 import { CephStatusReply } from '../../src/proxmox/replies/ceph-status.ts'
 
 const calls = gunzipSync(readFileSync('test/recordings/ceph.jsonl.gz'))
@@ -55,9 +56,11 @@ test('a recovery has a time left only while data is being copied', () => {
 })
 
 describe('stopping pve1', () => {
-  const osds = CephOsdsReply.parse(answerTo('golden.14-osd'))
+  const osds = CephOsdsReply.parse(answerTo('golden.14-osd')).map((osd) => ({ ...osd, node: osd.bucket.name }))
   const pools = (size: number, minSize: number) =>
-    CephPoolsReply.parse([{ pool_name: 'vms', size, min_size: minSize, pg_num: 32 }])
+    CephPoolsReply.parse([
+      { pool_name: 'vms', size, min_size: minSize, pg_num: 32, crush_rule_name: 'replicated_rule' },
+    ])
   const monitors = healthy.monitors.map((monitor) => ({ ...monitor, node: monitor.name, state: 'running' }))
   const withOsd = (node: string, isUp: boolean) => [...osds, { ...osds[0]!, id: 3, node, isUp }]
   const withPgs = (states: string) => ({ ...healthy, pgStates: [{ states: states.split('+'), count: 32 }] })
@@ -82,6 +85,37 @@ describe('stopping pve1', () => {
     ['no manager', { status: { ...healthy, hasActiveManager: false } }, 'unknown'],
   ])('with %s', (_, facts, verdict) => {
     const usual = { status: healthy, osds, pools: pools(3, 2), monitors, offlineNodes: [] }
-    expect(predictLoss({ ...usual, ...facts }, { node: 'pve1' }).verdict).toBe(verdict)
+    const all = { ...usual, ...facts }
+    expect(predictLoss({ ...all, crush: crushWith(all.osds) }, { node: 'pve1' }).verdict).toBe(verdict)
   })
+
+  test.each([
+    ['step choose firstn 2 type rack\nstep chooseleaf firstn 2 type host', 'unknown-rule'],
+    [
+      'step chooseleaf firstn 1 type host\nstep emit\nstep take default\nstep chooseleaf firstn -1 type host',
+      'unknown-rule',
+    ],
+    ['step chooseleaf firstn 2 type host', 'unknown-rule'],
+    ['step choosemsr 3 type host', 'unknown-rule'],
+    ['step choose firstn 0 type osd', 'stays-degraded'],
+  ])('with one OSD in each node and a rule with %j', (steps, verdict) => {
+    const crush = CrushMapReply.parse(answerTo('ready.node-crush').replace('step chooseleaf firstn 0 type host', steps))
+    const facts = { status: healthy, osds, pools: pools(3, 2), crush, monitors, offlineNodes: [] }
+    expect(predictLoss(facts, { node: 'pve1' }).verdict).toBe(verdict)
+  })
+
+  test('an erasure-coded pool whose k is not reported does not count as safe', () => {
+    const erasure = pools(3, 2).map((pool) => ({ ...pool, type: 'erasure' }))
+    const facts = { status: healthy, osds, pools: erasure, crush: crushWith(osds), monitors, offlineNodes: [] }
+    expect(predictLoss(facts, { node: 'pve1' }).verdict).toBe('unknown-coding')
+  })
+
+  /** The recorded rules, with a host for each node. */
+  function crushWith(all: typeof osds) {
+    const names = [...new Set(all.map(({ node }) => node))]
+    const itemsOf = (name: string) => all.filter(({ node }) => node === name).map(({ id }) => `osd.${id}`)
+    const hosts = names.map((name) => ({ type: 'host', name, items: itemsOf(name) }))
+    const { rules } = CrushMapReply.parse(answerTo('ready.node-crush'))
+    return { rules, buckets: [...hosts, { type: 'root', name: 'default', items: names }] }
+  }
 })

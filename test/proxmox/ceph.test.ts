@@ -28,9 +28,14 @@ beforeAll(async () => {
 })
 afterAll(() => Promise.all([pve.close(), node.close()]))
 
+/** The list of OSDs comes with a second request, for their nodes. */
 function given(name: string) {
-  const { status, reason, body } = named(name)
-  node.answer((_, response) => void response.writeHead(status, reason).end(JSON.stringify(body)))
+  node.answer((request, response) => {
+    const { status, reason, body } = named(
+      request.url?.endsWith('/cluster/ceph/metadata') ? 'node-lost.metadata' : name,
+    )
+    response.writeHead(status, reason).end(JSON.stringify(body))
+  })
   return pve
 }
 

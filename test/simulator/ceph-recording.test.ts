@@ -6,8 +6,10 @@ import {
   CephMonitorsReply,
   CephOsdsReply,
   CephPoolsReply,
+  CephReleasesReply,
   CephSafetyReply,
 } from '../../src/proxmox/replies/ceph.ts'
+import { CrushMapReply } from '../../src/proxmox/replies/ceph-crush.ts'
 import { CephStatusReply } from '../../src/proxmox/replies/ceph-status.ts'
 import { installCeph } from '../../src/simulator/ceph/install.ts'
 import { emptyDisk } from '../../src/simulator/hosts.ts'
@@ -82,8 +84,7 @@ const before: Record<string, () => unknown> = {
   '0706': removeCeph,
 }
 
-const notSimulated =
-  /\/ceph$|\/ceph\/(?:releases|rules|crush|log|cfg$|cfg\/(?:db|value)|mds|fs|restart-bulk)|\/(?:scrub|lv-info)$/
+const notSimulated = /\/ceph$|\/ceph\/(?:rules|log|cfg$|cfg\/(?:db|value)|mds|fs|restart-bulk)|\/(?:scrub|lv-info)$/
 const skippedNames =
   /^(?:one-osd\.osd-index|fs\.|mds\.|safety\.mds|restart-bulk|health\.|pool\.(?:index|status|create-ec|delete\.ec))/
 
@@ -121,8 +122,13 @@ const meanings: Record<string, (data: unknown) => unknown> = {
   },
   osd: (data) =>
     CephOsdsReply.parse(data)
-      .map(({ node, isUp, isIn, totalBytes }) => `${node} ${isUp} ${isIn} ${totalBytes}`)
+      .map(({ bucket, isUp, isIn, totalBytes }) => `${bucket.name} ${isUp} ${isIn} ${totalBytes}`)
       .sort(),
+  crush(data) {
+    const { buckets, rules } = CrushMapReply.parse(data)
+    return [buckets.map(({ type, name, items }) => `${type} ${name} ${items.length}`).sort(), rules]
+  },
+  releases: (data) => CephReleasesReply.parse(data),
   mon: (data) => CephMonitorsReply.parse(data),
   pool: (data) =>
     CephPoolsReply.parse(data)
@@ -155,5 +161,5 @@ test('the simulated Ceph answers as the real one did, from before the installati
   const known = Object.values(differing).flat()
   expect([...differences].filter(([seq]) => !known.includes(seq)).map(([, text]) => text)).toEqual([])
   expect(known.filter((seq) => !differences.has(seq))).toEqual([])
-  expect(recordings).toHaveLength(427)
+  expect(recordings).toHaveLength(431)
 }, 60_000)

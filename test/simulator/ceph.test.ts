@@ -1,6 +1,7 @@
 /** The simulated Ceph through the real client, on a clock that only the test moves. */
 import { afterEach, expect, test } from 'vitest'
 import { createProxmoxRoot } from '../../src/proxmox/client.ts'
+import { isLocated } from '../../src/proxmox/replies/ceph.ts'
 import { isBlockedByStorage } from '../../src/simulator/model/storages.ts'
 import { restoreCluster, saveCluster } from '../../src/simulator/saved-cluster.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../src/simulator/sim.ts'
@@ -120,7 +121,7 @@ test('two disks lost in different nodes block the guests until one is back', asy
 test('Proxmox destroys the last copy when it is told to, and the data is gone', async () => {
   const { pve, finish, status, canDestroy, disk } = await start()
   for (const name of ['pve1', 'pve2', 'pve3']) await disk('pull', name)
-  for (const { id, node } of (await pve.cephOsds('pve1')).filter(({ isUp }) => !isUp)) {
+  for (const { id, node } of (await pve.cephOsds('pve1')).filter(isLocated).filter(({ isUp }) => !isUp)) {
     await pve.markOsdOut(node, id)
     expect(await canDestroy(id)).toBe(false)
     expect(await finish(pve.destroyOsd(node, id))).toBe('OK')

@@ -1,11 +1,12 @@
 import { z } from 'zod'
 import { planReplacement, type Replacement } from '../../../src/ceph/replace/replacement.ts'
-import { destroyOsdLine } from '../../../src/ceph/replace/steps.ts'
+import { destroyOsdLine, placeOsdLine } from '../../../src/ceph/replace/steps.ts'
 import { describeDisk } from '../../../src/ceph/setup/disks.ts'
 import { createOsdLine } from '../../../src/ceph/setup/osds.ts'
 import { arg, formatSize } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { reads } from '../../../src/core/needs.ts'
+import { requireRootAccess } from '../../../src/hosts/root-access.ts'
 import cephOsdReplace from '../../../workers/ceph-osd-replace.ts'
 
 export default defineCommand({
@@ -33,11 +34,14 @@ export default defineCommand({
         'move-first':
           'Ceph first copies the data to the other OSDs, which can take hours. The OSD is destroyed only after that.',
         'add-first':
-          'The other OSDs cannot take the data, so Ceph first copies it to the new disk, which can take hours. The OSD is destroyed only after that.',
+          'To keep the data safe, Ceph first copies it to the new disk, which can take hours. The OSD is destroyed only after that.',
         'fewer-copies':
           'No other OSD can take the data, so one copy is missing until the new disk is filled. Another failure in that time stops the disks of guests. If {node} has a free slot, insert the new disk first and repeat this command.',
         overwrites:
           'The old disk is wiped and the new one overwritten. The new OSD has no encryption and no separate DB or WAL disk.',
+        keepsClass: 'A CRUSH rule chooses by device class, so the new OSD gets the class {deviceClass}.',
+        customBucket:
+          'osd.{osdId} is in the CRUSH bucket {bucket}, where Proxmox can neither destroy nor create an OSD. The job shows the lines to paste for that in its thread.',
         clickRemove: '{node} → Ceph → OSD → osd.{osdId}: "Out", wait for the recovery, "Stop", then More → "Destroy"',
         clickCreate: '{node} → Ceph → OSD → "Create: OSD"',
       },
@@ -58,11 +62,15 @@ export default defineCommand({
         'move-first':
           'Ceph primero copia los datos a los demás OSD, lo que puede tardar horas. El OSD se destruye solo después.',
         'add-first':
-          'Los demás OSD no pueden recibir los datos, así que Ceph primero los copia al disco nuevo, lo que puede tardar horas. El OSD se destruye solo después.',
+          'Para proteger los datos, Ceph primero los copia al disco nuevo, lo que puede tardar horas. El OSD se destruye solo después.',
         'fewer-copies':
           'Ningún otro OSD puede recibir los datos, así que falta una copia hasta que se llene el disco nuevo. Otra falla en ese tiempo detiene los discos de los guests. Si {node} tiene una bahía libre, inserta primero el disco nuevo y repite este comando.',
         overwrites:
           'El disco anterior se borra y el nuevo se sobrescribe. El OSD nuevo no tiene cifrado ni un disco aparte para DB o WAL.',
+        keepsClass:
+          'Una regla CRUSH elige por clase de dispositivo, así que el OSD nuevo recibe la clase {deviceClass}.',
+        customBucket:
+          'osd.{osdId} está en el bucket CRUSH {bucket}, donde Proxmox no puede destruir ni crear un OSD. El trabajo muestra en su hilo las líneas que debes pegar para eso.',
         clickRemove:
           '{node} → Ceph → OSD → osd.{osdId}: «Out», espera la recuperación, «Stop» y luego More → «Destroy»',
         clickCreate: '{node} → Ceph → OSD → «Create: OSD»',
@@ -75,11 +83,15 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, asker, services, say, signal }) {
     const [replacement, hasRoot] = await Promise.all([
-      planReplacement(proxmox, args, { signal }),
+      planReplacement(proxmox, args, asker.language, { signal }),
       services.hasRootWorker(cluster),
     ])
-    const { osdId, node, method, oldDisk, newDisk, minSizeBytes } = replacement
+    const { osdId, node, method, oldDisk, newDisk, minSizeBytes, deviceClass, customBucket } = replacement
+    if (hasRoot) await requireRootAccess(services, cluster, [node], signal)
+
     const warnings = [say(method, { node }), say('overwrites')]
+    if (deviceClass) warnings.push(say('keepsClass', { deviceClass: deviceClass.name }))
+    if (customBucket) warnings.push(say('customBucket', { osdId, bucket: customBucket.name }))
     if (!hasRoot) warnings.push(services.words[asker.language].cephSetup.byPaste)
     const clicks = [say('clickRemove', { node, osdId }), say('clickCreate', { node })]
     return run(cephOsdReplace.job({ ...replacement, hasRoot }), {
@@ -102,14 +114,18 @@ export default defineCommand({
   },
 })
 
-function shellLines({ osdId, node, method, newDisk }: Replacement): string[] {
+function shellLines(replacement: Replacement): string[] {
+  const { osdId, node, method, newDisk, minSizeBytes, deviceClass, customBucket } = replacement
   const question = method === 'fewer-copies' ? 'ok-to-stop' : 'safe-to-destroy'
   const remove = [
     `ceph osd out ${osdId}`,
     `until ceph osd ${question} ${osdId}; do sleep 60; done`,
     `pveceph stop --service osd.${osdId}   # ${node}`,
-    `${destroyOsdLine(osdId)}   # ${node}`,
+    `${destroyOsdLine(replacement)}   # ${node}`,
   ]
-  const create = `${newDisk === 'to-be-inserted' ? 'pveceph osd create /dev/DISK' : createOsdLine(newDisk)}   # ${node}`
-  return method === 'add-first' ? [create, ...remove] : [...remove, create]
+
+  const disk = newDisk === 'to-be-inserted' ? { devpath: '/dev/DISK', sizeBytes: minSizeBytes } : newDisk
+  const create = [`${createOsdLine(disk, deviceClass?.name)}   # ${node}`]
+  if (customBucket) create.push(placeOsdLine('osd.NEW', disk.sizeBytes, customBucket))
+  return method === 'add-first' ? [...create, ...remove] : [...remove, ...create]
 }

@@ -48,6 +48,8 @@ export function describeLosses(survey: Survey, osds: SizedOsd[], texts: SetupTex
   if (survey.osds.some(({ isUp }) => !isUp) || survey.pools.some(({ size }) => size < copyCount)) {
     return [{ name: texts.fields.nodeLoss, value: texts.mayLackCopies }]
   }
+  if (!survey.hasPlainLayout) return [{ name: texts.fields.nodeLoss, value: texts.dependsOnPools }]
+
   const describe = (bytes: number): string =>
     bytes > 0 ? fill(texts.recovers, { size: formatSize(bytes) }) : texts.staysDegraded
   return [
@@ -92,6 +94,7 @@ export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: S
 export function findRisks(survey: Survey, disks: ChosenDisk[], network: string, { risks }: SetupTexts): string[] {
   const found: string[] = []
   const osds = osdsAfter(survey, disks)
+  if (!survey.hasPlainLayout) found.push(risks.customLayout)
   if (carriesCorosync(survey, network)) found.push(fill(risks.corosync, { network }))
   if (survey.disks.some((disk) => disk.type === 'hdd' && disks.some((one) => isSameDisk(one, disk))))
     found.push(risks.hdd)

@@ -14,6 +14,7 @@ export const minCopyCount = 2
 export const SetupRequest = z.object({
   storage: z.string().optional(),
   network: z.string().optional(),
+  release: z.string().optional(),
   nodes: z.array(z.string()),
   disks: z.array(z.string()),
   mayWipe: z.boolean(),
@@ -77,6 +78,10 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
 
 export const isComplete = ({ installNodes, monitorNodes, managerNodes, disks, storageStep }: Layout): boolean =>
   storageStep === 'none' && [installNodes, monitorNodes, managerNodes, disks].every(({ length }) => length === 0)
+
+/** The nodes that get packages or OSDs, which only root can add. */
+export const listRootNodes = ({ installNodes, disks }: Layout): string[] =>
+  [...new Set([...installNodes, ...disks.map(({ node }) => node)])].sort()
 
 /** A storage with `monhost` belongs to an external Ceph cluster. */
 export const isOwnCephStorage = ({ type, options }: StorageConfig): boolean => type === 'rbd' && !options.monhost
@@ -142,7 +147,8 @@ function chooseStorageStep({ storages, pools }: Survey, name: string): Layout['s
   if (!pool) return 'create-pool'
   // A second storage on a pool would list the same disks twice, and deleting a guest could then delete both.
   const hasStorage = storages.some((one) => isOwnCephStorage(one) && one.options.pool === name)
-  const isSuited = pool.size >= copyCount && pool.minSize >= minCopyCount && pool.applications.includes('rbd')
+  const hasCopies = pool.type === 'replicated' && pool.size >= copyCount && pool.minSize >= minCopyCount
+  const isSuited = hasCopies && pool.applications.includes('rbd')
   if (hasStorage || !isSuited) throw new Refused('ceph-name-taken', { name })
   return 'add-storage'
 }

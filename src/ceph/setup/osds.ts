@@ -10,7 +10,11 @@ export const createOsdNeed: Need = { rootOnly: 'POST /nodes/{node}/ceph/osd' }
 /** The line names its node, so it wipes the right disk in any node's shell. */
 export const wipeLine = ({ node, devpath }: ChosenDisk): string =>
   shellLine`pvesh set /nodes/${node}/disks/wipedisk --disk ${devpath}`
-export const createOsdLine = ({ devpath }: ChosenDisk): string => shellLine`pveceph osd create ${devpath}`
+
+export function createOsdLine({ devpath }: Pick<ChosenDisk, 'devpath'>, deviceClass?: string): string {
+  if (deviceClass === undefined) return shellLine`pveceph osd create ${devpath}`
+  return shellLine`pveceph osd create ${devpath} --crush-device-class ${deviceClass}`
+}
 
 export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, round: number): Promise<void> {
   const isEmpty = async (): Promise<boolean> => (await rereadDisk(context.proxmox, disk)).state === 'empty'
@@ -31,28 +35,41 @@ export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, round: 
   })
 }
 
-/** Returns when the new OSD is up and in. */
+interface OsdOptions {
+  /** Without it Ceph chooses by the type of the disk. */
+  deviceClass?: string | undefined
+  /** `service`: until the OSD is up and in. `disk`: until its disk is in use, for an OSD that may start outside of the CRUSH tree. */
+  awaited: 'service' | 'disk'
+}
+
 export function createOsd<Step extends string>(
   context: StepContext<NoInfer<Step>>,
   step: Step,
   disk: ChosenDisk,
   round: number,
+  { deviceClass, awaited }: OsdOptions = { awaited: 'service' },
 ): Promise<void> {
   const { proxmox } = context
   const { node, devpath } = disk
+  const params: Record<string, string> = { dev: devpath }
+  if (deviceClass !== undefined) params['crush-device-class'] = deviceClass
+
+  const isOsd = async (): Promise<boolean> => (await rereadDisk(proxmox, disk)).state === 'osd'
+  async function isInService(): Promise<boolean> {
+    const [{ osdIds }, osds] = await Promise.all([rereadDisk(proxmox, disk), proxmox.cephOsds(node)])
+    return osds.some(({ id, isUp, isIn }) => osdIds.includes(id) && isUp && isIn)
+  }
+
   return runRootTask(context, {
     step,
     round,
     node,
     type: 'cephcreateosd',
     id: deviceName(disk),
-    shellLine: createOsdLine(disk),
+    shellLine: createOsdLine(disk, deviceClass),
     check: async () => requireEmpty(await rereadDisk(proxmox, disk)),
-    send: (root) => root.createOsd(node, { dev: devpath }),
-    hasBegun: async () => (await rereadDisk(proxmox, disk)).state === 'osd',
-    async isDone(): Promise<boolean> {
-      const [{ osdIds }, osds] = await Promise.all([rereadDisk(proxmox, disk), proxmox.cephOsds(node)])
-      return osds.some(({ id, isUp, isIn }) => osdIds.includes(id) && isUp && isIn)
-    },
+    send: (root) => root.createOsd(node, params),
+    hasBegun: isOsd,
+    isDone: awaited === 'service' ? isInService : isOsd,
   })
 }

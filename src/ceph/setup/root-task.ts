@@ -4,33 +4,45 @@ import { fill } from '../../core/language.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
 import { type StepContext, startsWithinMs, waitFor } from './wait.ts'
 
-export interface RootTask<Step extends string> {
+export interface PastedTask<Step extends string> {
   step: Step
   round: number
   node: string
-  /** The type and the id of the task, as in its UPID. */
-  type: string
-  id: string
   shellLine: string
   /** Throws if the change is no longer safe. */
   check(): Promise<unknown>
-  send(root: RootClient): Promise<string>
   /** Reads the result from the cluster. */
   isDone(): Promise<boolean>
   /** Whether the cluster shows that the line was pasted, even if the result is not complete. A refusal withdraws the line. */
   hasBegun(): Promise<boolean>
 }
 
+export interface RootTask<Step extends string> extends PastedTask<Step> {
+  /** The type and the id of the task, as in its UPID. */
+  type: string
+  id: string
+  send(root: RootClient): Promise<string>
+}
+
 const pasteWithinMs = 24 * 3600_000
 
 /** @throws Refused `ceph-no-result` if the cluster does not show the result in time */
-export async function runRootTask<Step extends string>(
+export function runRootTask<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
+  if (!context.payload.hasRoot) return runPastedTask(context, task)
+  return runAsStep(context, task, () => runAsRoot(context, task))
+}
+
+/** Also for what the API of Proxmox cannot do at all. */
+export const runPastedTask = <Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> =>
+  runAsStep(context, task, () => runByPaste(context, task))
+
+async function runAsStep<Step extends string>(
   context: StepContext<Step>,
-  task: RootTask<Step>,
+  task: PastedTask<Step>,
+  run: () => Promise<void>,
 ): Promise<void> {
-  const run = context.payload.hasRoot ? runAsRoot : runByPaste
   async function runAndVerify(): Promise<void> {
-    await run(context, task)
+    await run()
     if (await waitFor(context, startsWithinMs, task.isDone)) return
     throw new Refused('ceph-no-result', { node: task.node, action: task.shellLine })
   }
@@ -52,8 +64,14 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
   }
 }
 
-async function runByPaste<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
-  if (!(await task.hasBegun())) await task.check()
+async function runByPaste<Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> {
+  // The line is shown only after a check has passed, so a read that fails is repeated.
+  const isChecked = await waitFor(context, startsWithinMs, async () => {
+    if (!(await task.hasBegun())) await task.check()
+    return true
+  })
+  if (!isChecked) throw new Refused('ceph-not-answering')
+
   const { says, words } = context
   // Each line gets a message of its own, because an edited one notifies nobody.
   const name = `paste-${task.step}-${task.round}`

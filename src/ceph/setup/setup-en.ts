@@ -28,6 +28,7 @@ export const cephSetupEn = {
   space: '{usable} with 3 copies ({raw} raw), of which Ceph reserves 5 %. Stay below {limit}.',
   recovers: 'No data is lost. Ceph restores the third copy by itself if it stores less than {size}.',
   mayLackCopies: 'Data may be at risk: an OSD is down, or a pool has fewer than 3 copies. See `ceph status`.',
+  dependsOnPools: 'That depends on the pools and their CRUSH rules. The command impact says it for each node.',
   staysDegraded:
     'No data is lost, but only 2 copies remain until it is back or replaced. A second failure stops the disks of guests.',
   memory: '{node}: needs {needed}, has {spare} to spare',
@@ -45,6 +46,8 @@ export const cephSetupEn = {
   risks: {
     corosync:
       'Corosync also uses {network}: recovery traffic can cost the cluster its quorum. A separate network is safer.',
+    customLayout:
+      'This Ceph has erasure coding or CRUSH rules of its own. The usable space assumes 3 copies on all disks, and a new OSD goes into the bucket of its node, which not every pool may use.',
     hdd: 'Hard disks (HDD) slow down the whole pool. Use SSDs for the disks of guests.',
     uneven: 'The nodes differ in capacity, so a part of the larger ones stays unused.',
   },
@@ -126,6 +129,18 @@ export const cephSetupErrorsEn = {
     says: 'Node {node} has several addresses in {network}; a monitor needs exactly one.',
     hint: 'node show {node}',
   },
+  'ceph-no-release': {
+    says: 'Node {node} cannot install the Ceph release "{release}". It offers: {releases}.',
+    hint: 'help ceph setup',
+  },
+  'ceph-other-release': {
+    says: 'The cluster has Ceph {release} already, and all nodes need the same release. Leave out the argument release.',
+    hint: 'help ceph setup',
+  },
+  'ceph-release-behind': {
+    says: 'The cluster has Ceph {release}, which node {node} cannot install. It offers: {releases}.',
+    hint: 'Bring all nodes to the same version of Proxmox VE, or upgrade Ceph first. Their versions: `node list`',
+  },
   'ceph-bad-name': {
     says: '"{name}" is not a storage name: begin with a letter, and use at least 2 letters or digits.',
     hint: 'help ceph setup',
@@ -155,6 +170,19 @@ export const cephSetupErrorsEn = {
   },
   'ceph-few-copies': {
     says: 'Pool {pool} (size {size}, min_size {minSize}) cannot safely do without {osd}, and no other OSD can take its data. Add an empty disk to {node} first.',
+    hint: 'ceph plan',
+  },
+  'ceph-few-chunks': {
+    says: 'The erasure-coded pool {pool} (size {size}, min_size {minSize}) could stop or lose its redundancy without {osd}, and no other OSD can take its chunks. Add an empty disk to {node} first.',
+    hint: 'ceph plan',
+  },
+  'ceph-layout-unknown': { says: '{reason}', hint: 'ceph status' },
+  'ceph-osd-unlocated': {
+    says: 'It is unknown to which node of the cluster {osd} belongs. Either it has never started, or the node that Quorum connects to has no Ceph and cannot tell.',
+    hint: 'Remove it in Proxmox (node → Ceph → OSD), then add the new disk: `ceph setup`',
+  },
+  'ceph-disk-other-class': {
+    says: 'Disk {disk} is of the type {type}, and the pools of {osd} need the device class {deviceClass}.',
     hint: 'ceph plan',
   },
   'ceph-no-room': {

@@ -27,6 +27,7 @@ export const cephSetupEs: SetupTexts = {
   space: '{usable} con 3 copias ({raw} en bruto), de los que Ceph reserva el 5 %. No pases de {limit}.',
   recovers: 'No se pierden datos. Ceph repone la tercera copia por sí solo si guarda menos de {size}.',
   mayLackCopies: 'Puede haber datos en riesgo: hay un OSD caído, o un pool con menos de 3 copias. Mira `ceph status`.',
+  dependsOnPools: 'Depende de los pools y sus reglas CRUSH. El comando impact lo indica para cada nodo.',
   staysDegraded:
     'No se pierden datos, pero quedan solo 2 copias hasta que vuelva o se reemplace. Una segunda falla detiene los discos de los guests.',
   memory: '{node}: necesita {needed}, dispone de {spare}',
@@ -44,6 +45,8 @@ export const cephSetupEs: SetupTexts = {
   risks: {
     corosync:
       'Corosync también usa {network}: el tráfico de una recuperación puede dejar al clúster sin quórum. Una red aparte es más segura.',
+    customLayout:
+      'Este Ceph usa erasure coding o reglas CRUSH propias. El espacio útil supone 3 copias en todos los discos, y un OSD nuevo va al bucket de su nodo, que quizá no todos los pools usen.',
     hdd: 'Los discos mecánicos (HDD) hacen lento todo el pool. Usa SSD para los discos de los guests.',
     uneven: 'Los nodos tienen capacidades distintas, así que una parte de los más grandes queda sin usar.',
   },
@@ -103,6 +106,13 @@ export const cephSetupErrorsEs = translateErrors(cephSetupErrorsEn, {
   'ceph-no-address': 'El nodo {node} no tiene una dirección IPv4 en {network}.',
   'ceph-several-addresses':
     'El nodo {node} tiene varias direcciones en {network}; un monitor necesita exactamente una.',
+  'ceph-no-release': 'El nodo {node} no puede instalar la versión «{release}» de Ceph. Ofrece: {releases}.',
+  'ceph-other-release':
+    'El clúster ya tiene Ceph {release}, y todos los nodos necesitan la misma versión. Omite el argumento release.',
+  'ceph-release-behind': {
+    says: 'El clúster tiene Ceph {release}, que el nodo {node} no puede instalar. Ofrece: {releases}.',
+    hint: 'Lleva todos los nodos a la misma versión de Proxmox VE, o actualiza primero Ceph. Sus versiones: `node list`',
+  },
   'ceph-bad-name':
     '«{name}» no es un nombre de almacenamiento: empieza con una letra y usa al menos 2 letras o cifras.',
   'ceph-name-taken': 'Ya hay otro almacenamiento o pool de Ceph llamado {name}. Elige otro nombre.',
@@ -122,6 +132,15 @@ export const cephSetupErrorsEs = translateErrors(cephSetupErrorsEn, {
     '{osd} puede tener la última copia de algunos datos, o una que Ceph necesita para funcionar, así que no se quita. Recupera los OSD caídos o agrega discos vacíos, y espera la recuperación.',
   'ceph-few-copies':
     'El pool {pool} (size {size}, min_size {minSize}) no puede prescindir de {osd} sin riesgo, y ningún otro OSD puede recibir sus datos. Primero agrega un disco vacío a {node}.',
+  'ceph-few-chunks':
+    'El pool {pool} (erasure coding, size {size}, min_size {minSize}) podría detenerse o perder su redundancia sin {osd}, y ningún otro OSD puede recibir sus fragmentos. Primero agrega un disco vacío a {node}.',
+  'ceph-layout-unknown': '{reason}',
+  'ceph-osd-unlocated': {
+    says: 'No se sabe a qué nodo del clúster pertenece {osd}. O nunca se inició, o el nodo al que se conecta Quorum no tiene Ceph y no puede saberlo.',
+    hint: 'Quítalo en Proxmox (nodo → Ceph → OSD) y luego agrega el disco nuevo: `ceph setup`',
+  },
+  'ceph-disk-other-class':
+    'El disco {disk} es de tipo {type}, y los pools de {osd} necesitan la clase de dispositivo {deviceClass}.',
   'ceph-no-room':
     'Ceph está demasiado lleno para prescindir de {osd}, así que no se quita. Primero agrega un disco vacío a {node}, o elimina datos.',
   'ceph-disk-too-small': 'El disco {disk} es más pequeño que {osd} ({size}).',

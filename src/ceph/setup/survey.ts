@@ -3,8 +3,15 @@ import { Refused } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { CallOptions, NetworkAddress, Proxmox, StorageConfig } from '../../proxmox/port.ts'
-import type { CephDaemon, CephMonitor, CephOsd, CephPool } from '../../proxmox/replies/ceph.ts'
+import {
+  type CephDaemon,
+  type CephMonitor,
+  type CephPool,
+  isLocated,
+  type LocatedOsd,
+} from '../../proxmox/replies/ceph.ts'
 import type { CephState } from '../../proxmox/replies/ceph-status.ts'
+import { isPlainLayout, readLayout } from '../placement.ts'
 import { type Disk, markSharedDisks, readDisks } from './disks.ts'
 import { readStatus } from './wait.ts'
 
@@ -24,8 +31,10 @@ interface ExistingCeph {
   publicNetwork: string
   monitors: CephMonitor[]
   managers: CephDaemon[]
-  osds: CephOsd[]
-  pools: CephPool[]
+  osds: LocatedOsd[]
+  pools: readonly CephPool[]
+  /** The figures of a plan hold only for such a layout. */
+  hasPlainLayout: boolean
 }
 
 export interface Survey extends ExistingCeph {
@@ -79,8 +88,9 @@ export async function readSurvey(
       guestMemoryBytes: running.reduce((sum, { maxMemory }) => sum + maxMemory, 0),
     }
   })
+  const memberNames = status.members.map(({ name }) => name)
   return {
-    ...(await readExistingCeph(proxmox, nodes, { signal })),
+    ...(await readExistingCeph(proxmox, nodes, memberNames, { signal })),
     nodes,
     storages,
     disks: markSharedDisks(nodes.flatMap(({ disks }) => disks)),
@@ -88,9 +98,22 @@ export async function readSurvey(
   }
 }
 
-async function readExistingCeph(proxmox: Proxmox, nodes: SurveyedNode[], options: CallOptions): Promise<ExistingCeph> {
+async function readExistingCeph(
+  proxmox: Proxmox,
+  nodes: SurveyedNode[],
+  memberNames: string[],
+  options: CallOptions,
+): Promise<ExistingCeph> {
   if (nodes.some(({ cephState }) => cephState === 'no-quorum')) throw new Refused('ceph-not-answering')
-  const nothing = { isInitialized: false, publicNetwork: '', monitors: [], managers: [], osds: [], pools: [] }
+  const nothing = {
+    isInitialized: false,
+    publicNetwork: '',
+    monitors: [],
+    managers: [],
+    osds: [],
+    pools: [],
+    hasPlainLayout: true,
+  }
   const node =
     nodes.find(({ cephState }) => cephState === 'running') ?? nodes.find(({ cephState }) => cephState === 'no-monitor')
   if (!node) return nothing
@@ -104,6 +127,9 @@ async function readExistingCeph(proxmox: Proxmox, nodes: SurveyedNode[], options
   // The list of OSDs needs a manager, which an interrupted setup may not have yet.
   if (status?.osdCount === 0 && status.poolCount === 0)
     return { ...nothing, isInitialized: true, publicNetwork, monitors, managers }
-  const [osds, pools] = await Promise.all([proxmox.cephOsds(node.name, options), proxmox.cephPools(node.name, options)])
-  return { isInitialized: true, publicNetwork, monitors, managers, osds, pools }
+
+  const layout = await readLayout(proxmox, node.name, memberNames, options)
+  const osds = layout.osds.filter(isLocated)
+  const hasPlainLayout = isPlainLayout(layout)
+  return { isInitialized: true, publicNetwork, monitors, managers, osds, pools: layout.pools, hasPlainLayout }
 }

@@ -1,5 +1,5 @@
 import type { CephCheck, CephStatus } from '../../proxmox/replies/ceph-status.ts'
-import { isPaused } from '../problems.ts'
+import { isPaused, listCountedChecks } from '../problems.ts'
 import { redundancyOf } from '../redundancy.ts'
 import type { CephSnapshot } from './poller.ts'
 
@@ -46,8 +46,8 @@ const nearlyFullCodes = ['OSD_NEARFULL', 'OSD_BACKFILLFULL', 'POOL_NEARFULL']
 const seriousCodes = ['MGR_DOWN', 'SLOW_OPS', 'MON_DISK_LOW', 'MON_CLOCK_SKEW', 'FS_WITH_FAILED_MDS', 'OSDMAP_FLAGS']
 
 const findingIf = (isFound: boolean, graceMs: number): Finding[] => (isFound ? [{ item: '', graceMs }] : [])
-const hasCheck = ({ checks }: CephStatus, codes: readonly string[]): boolean =>
-  checks.some(({ code }) => codes.includes(code))
+const hasCheck = (status: CephStatus, codes: readonly string[]): boolean =>
+  listCountedChecks(status).some(({ code }) => codes.includes(code))
 const stopsAccess = (check: CephCheck): boolean => check.code === 'MDS_ALL_DOWN' || isPaused(check)
 
 /** The problems of one kind. @param isOffline the incident of an offline node covers its OSDs and its monitor */
@@ -62,7 +62,7 @@ export function findProblems(
   const redundancy = redundancyOf(status)
   switch (kind) {
     case 'ceph.unavailable': {
-      const isStopped = redundancy === 'unavailable' || status.checks.some(stopsAccess)
+      const isStopped = redundancy === 'unavailable' || listCountedChecks(status).some(stopsAccess)
       return redundancy === 'unknown' && !isStopped ? 'unknown' : findingIf(isStopped, urgentGraceMs)
     }
     case 'ceph.full':
@@ -71,13 +71,10 @@ export function findProblems(
       return redundancy === 'unknown' ? 'unknown' : findingIf(redundancy !== 'whole', graceMs)
     case 'ceph.osd-down':
       if (downOsds === 'unknown') return 'unknown'
-      return downOsds.map(({ id, node }) => ({
-        item: `osd.${id}`,
-        graceMs,
-        node,
-        values: { id },
-        isMinor: isOffline(node),
-      }))
+      return downOsds.map(({ id, node }): Finding => {
+        const finding = { item: `osd.${id}`, graceMs, values: { id } }
+        return node === undefined ? finding : { ...finding, node, isMinor: isOffline(node) }
+      })
     case 'ceph.mon-down':
       return status.monitors
         .filter(({ isInQuorum }) => !isInQuorum)
@@ -85,12 +82,13 @@ export function findProblems(
     case 'ceph.full-soon':
       return findLackOfSpace(status, storages)
     case 'ceph.unhealthy':
-      return status.checks.filter(needsPerson).map(({ code, message, isMuted }) => ({
-        item: code,
-        graceMs: code === 'OSDMAP_FLAGS' ? flagGraceMs : graceMs,
-        values: { summary: message },
-        isMinor: isMuted,
-      }))
+      return listCountedChecks(status)
+        .filter(needsPerson)
+        .map(({ code, message }) => ({
+          item: code,
+          graceMs: code === 'OSDMAP_FLAGS' ? flagGraceMs : graceMs,
+          values: { summary: message },
+        }))
   }
 }
 
@@ -100,8 +98,10 @@ function needsPerson(check: CephCheck): boolean {
 }
 
 function findLackOfSpace(status: CephStatus, storages: CephSnapshot['storages']): Findings {
-  if (hasCheck(status, fullCodes)) return [{ item: '', graceMs, isMinor: true }]
+  // A forecast would only repeat what is reported as full, or what somebody has muted.
+  if (status.checks.some(({ code }) => fullCodes.includes(code))) return [{ item: '', graceMs, isMinor: true }]
   if (hasCheck(status, nearlyFullCodes)) return [{ item: '', graceMs }]
+  if (status.checks.some(({ code }) => nearlyFullCodes.includes(code))) return []
   if (storages === 'unknown') return 'unknown'
   const forecasts = storages.map(({ forecast }) => forecast)
   const [soonest] = forecasts.filter((forecast) => forecast.kind === 'fills').sort((a, b) => a.daysLeft - b.daysLeft)

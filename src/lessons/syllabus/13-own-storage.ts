@@ -123,7 +123,7 @@ async function checkRecovered({ proxmox, signal }: LessonFacts): Promise<Finding
   const isReplaced = (await proxmox.clusterTasks({ signal })).some(({ type }) => type === 'cephdestroyosd')
   if (!lost && !isReplaced) return [findings.noDiskLost]
   if (lost && !osds.some(({ node, isUp }) => node === lost.node && isUp))
-    return [fillFinding(findings.noSpare, { node: lost.node, id: lost.id })]
+    return [fillFinding(findings.noSpare, { node: lost.node ?? '?', id: lost.id })]
   const isClean = ceph.state === 'running' && ceph.status.pgStates.every(({ states }) => states.includes('clean'))
   return isClean ? [] : [findings.degraded]
 }

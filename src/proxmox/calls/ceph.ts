@@ -1,3 +1,4 @@
+import { requestEach } from '../../core/parallel.ts'
 import type { Reply } from '../answer.ts'
 import { type Api, type Client, send, startTask } from '../api.ts'
 import { PveError } from '../errors.ts'
@@ -7,13 +8,18 @@ import {
   CephFlagsReply,
   CephManagersReply,
   CephMonitorsReply,
+  type CephOsd,
   CephOsdDevicesReply,
+  CephOsdNodesReply,
   CephOsdsReply,
   CephPoolsReply,
+  CephReleasesReply,
   CephSafetyReply,
   CephVersionsReply,
 } from '../replies/ceph.ts'
+import { CrushMapReply } from '../replies/ceph-crush.ts'
 import { type CephState, type CephStatus, CephStatusReply } from '../replies/ceph-status.ts'
+import { DisksReply } from '../replies/host.ts'
 
 type SafetyQuestion = { service: 'osd' | 'mon'; id: string | number; action: 'stop' | 'destroy' }
 
@@ -22,7 +28,7 @@ export const cephReads = ({ api, read }: Client) => ({
   cephState: (node: string, o?: CallOptions) => stateOf(read(CephStatusReply, api(o).nodes.$(node).ceph.status.$get())),
   /** The same from whichever node answers: `not-installed` says nothing about the others. */
   clusterCephState: (o?: CallOptions) => stateOf(read(CephStatusReply, api(o).cluster.ceph.status.$get())),
-  /** The version by node, also without Ceph or its quorum. A node that was just installed may be missing. */
+  /** The version by node, also without Ceph or its quorum. A node is listed only once Ceph is initialized. */
   cephVersions: (o?: CallOptions) => read(CephVersionsReply, api(o).cluster.ceph.metadata.$get({ scope: 'versions' })),
   /** The section `global` of ceph.conf: `public_network`, `osd_pool_default_size`, … It needs no quorum. */
   cephConfig: (node: string, o?: CallOptions) => read(CephConfigReply, getConfig(api(o), node)),
@@ -30,8 +36,18 @@ export const cephReads = ({ api, read }: Client) => ({
   cephMonitors: (node: string, o?: CallOptions) => read(CephMonitorsReply, api(o).nodes.$(node).ceph.mon.$get()),
   cephManagers: (node: string, o?: CallOptions) => read(CephManagersReply, api(o).nodes.$(node).ceph.mgr.$get()),
   /** All OSDs of the cluster. Without an active manager it fails with `got timeout`. */
-  cephOsds: (node: string, o?: CallOptions) => read(CephOsdsReply, api(o).nodes.$(node).ceph.osd.$get()),
-  /** The disks that an OSD had at its last start. */
+  async cephOsds(node: string, o?: CallOptions): Promise<CephOsd[]> {
+    const [osds, nodes] = await Promise.all([
+      read(CephOsdsReply, api(o).nodes.$(node).ceph.osd.$get()),
+      readOsdNodes({ api, read }, o),
+    ])
+    return osds.map((osd) => ({ ...osd, node: nodes.get(osd.id) }))
+  },
+  cephCrushMap: (node: string, o?: CallOptions) => read(CrushMapReply, api(o).nodes.$(node).ceph.crush.$get()),
+  /** It needs no Ceph on the node. Before Proxmox VE 9.2, and in its first builds, it fails with 501. */
+  cephReleases: (node: string, o?: CallOptions) =>
+    read(CephReleasesReply, (api(o).nodes.$(node).ceph as AllCephPaths).releases.$get()),
+  /** The disks that an OSD had at its last start. Only its own node answers. */
   cephOsdDevices: (node: string, osdId: number, o?: CallOptions) =>
     read(CephOsdDevicesReply, api(o).nodes.$(node).ceph.osd.$(osdId).metadata.$get()),
   cephPools: (node: string, o?: CallOptions) =>
@@ -78,6 +94,33 @@ export const cephRootWrites = ({ api }: Client) => ({
     startTask(api(o).nodes.$(node).disks.wipedisk.$put({ disk: devpath })),
 })
 
+type Reader = Pick<Client, 'api' | 'read'>
+
+/** Proxmox passes the call for the metadata on to no other node, so it fails on an endpoint that only runs guests. */
+async function readOsdNodes({ api, read }: Reader, o?: CallOptions): Promise<Map<number, string>> {
+  try {
+    return await read(CephOsdNodesReply, api(o).cluster.ceph.metadata.$get())
+  } catch (error) {
+    const lacksCeph = error instanceof PveError && error.text.includes('binary not installed')
+    if (!lacksCeph) throw error
+    return findOsdNodesByDisks({ api, read }, o)
+  }
+}
+
+/** It leaves out the OSDs of dead disks and offline nodes, and an id that is on disks of two nodes. */
+async function findOsdNodesByDisks({ api, read }: Reader, o?: CallOptions): Promise<Map<number, string>> {
+  const versions = await read(CephVersionsReply, api(o).cluster.ceph.metadata.$get({ scope: 'versions' }))
+  const lists = await requestEach(Object.keys(versions), async (node) => {
+    const call = api(o).nodes.$(node).disks.list.$get({ 'include-partitions': true, skipsmart: true })
+    const disks = await read(DisksReply, call).catch(() => [])
+    return disks.flatMap(({ osdIds }) => osdIds.map((id) => ({ id, node })))
+  })
+
+  const found = lists.flat()
+  const unambiguous = found.filter(({ id, node }) => found.every((other) => other.id !== id || other.node === node))
+  return new Map(unambiguous.map(({ id, node }) => [id, node]))
+}
+
 const stateMessages = [
   [/binary not installed/, 'not-installed'],
   [/pveceph configuration not (?:initialized|enabled)/, 'not-initialized'],
@@ -99,8 +142,12 @@ async function stateOf(status: Promise<CephStatus>): Promise<CephState> {
 
 type CephPaths = ReturnType<Api['nodes']['$']>['ceph']
 
-/** With the paths of Proxmox VE 7.2, which later versions have renamed. */
-type AllCephPaths = CephPaths & { pools: CephPaths['pool']; config: CephPaths['cfg']['raw'] }
+/** With the paths of Proxmox VE 7.2, which later versions have renamed, and those that are new in 9.2. */
+type AllCephPaths = CephPaths & {
+  pools: CephPaths['pool']
+  config: CephPaths['cfg']['raw']
+  releases: CephPaths['status']
+}
 
 function callPools(api: Api, node: string, call: (pools: CephPaths['pool']) => Promise<Reply>): Promise<Reply> {
   const ceph = api.nodes.$(node).ceph as AllCephPaths

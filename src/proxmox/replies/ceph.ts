@@ -3,7 +3,10 @@ import { Flag, ListText, Num, Text } from './parse.ts'
 
 export interface CephOsd {
   id: number
-  node: string
+  /** The machine that it last ran on, which need not be the name of its bucket. Undefined if Ceph does not say. */
+  node: string | undefined
+  /** The CRUSH bucket directly above it. */
+  bucket: { type: string; name: string }
   isUp: boolean
   /** Whether Ceph places data on it. */
   isIn: boolean
@@ -18,12 +21,15 @@ export interface CephOsd {
   latencyMs: number
 }
 
+export type LocatedOsd = CephOsd & { node: string }
+
+export const isLocated = (osd: CephOsd): osd is LocatedOsd => osd.node !== undefined
+
 /** An OSD, or a bucket that contains others: a root, a rack, a host. */
 const CrushItem = z.object({
   id: Num.default(-1),
   type: z.string().default('root'),
   name: Text.default(''),
-  host: Text.optional(),
   status: z.string().default('unknown'),
   in: Flag,
   device_class: Text.default(''),
@@ -37,12 +43,12 @@ const CrushItem = z.object({
   },
 })
 
-function osdsBelow(bucket: z.infer<typeof CrushItem>): CephOsd[] {
+function osdsBelow(bucket: z.infer<typeof CrushItem>): Omit<CephOsd, 'node'>[] {
   return (bucket.children ?? []).flatMap((item) => {
     if (item.type !== 'osd') return osdsBelow(item)
     return {
       id: item.id,
-      node: item.host ?? bucket.name,
+      bucket: { type: bucket.type, name: bucket.name },
       isUp: item.status === 'up',
       isIn: item.in,
       deviceClass: item.device_class,
@@ -56,11 +62,23 @@ function osdsBelow(bucket: z.infer<typeof CrushItem>): CephOsd[] {
   })
 }
 
-export const CephOsdsReply: z.ZodType<CephOsd[]> = z.object({ root: CrushItem }).transform(({ root }) => {
+export const CephOsdsReply: z.ZodType<Omit<CephOsd, 'node'>[]> = z.object({ root: CrushItem }).transform(({ root }) => {
   // A host can be below several roots.
   const byId = new Map(osdsBelow(root).map((osd) => [osd.id, osd]))
   return [...byId.values()].sort((a, b) => a.id - b.id)
 })
+
+/** The node by the id of the OSD. Ceph has no `hostname` for an OSD that has never started. */
+export const CephOsdNodesReply: z.ZodType<Map<number, string>> = z
+  .object({ osd: z.array(z.object({ id: Num, hostname: Text.optional() })) })
+  .transform(({ osd }) => {
+    const nodes = new Map<number, string>()
+    for (const { id, hostname } of osd) {
+      // The name of a node is its host name without the domain.
+      if (hostname) nodes.set(id, hostname.split('.')[0]!)
+    }
+    return nodes
+  })
 
 export interface CephOsdDevice {
   /** `block` holds the data; `db` and `wal` may be on faster disks. */
@@ -111,6 +129,8 @@ export interface CephPool {
   type: string
   size: number
   minSize: number
+  /** The k of an erasure-coded pool: any k of its `size` chunks hold all data. Undefined if the autoscaler does not report it. */
+  dataChunkCount: number | undefined
   pgCount: number
   autoscaleMode: string
   crushRule: string
@@ -122,6 +142,13 @@ export interface CephPool {
   usedRatio: number
 }
 
+/** The autoscaler's `rate` is the raw space per byte of data: (k + m) / k. */
+function countDataChunks(size: number, rate: number | undefined): number | undefined {
+  if (!rate) return undefined
+  const count = Math.round(size / rate)
+  return Math.abs(size / rate - count) < 0.05 ? count : undefined
+}
+
 export const CephPoolsReply: z.ZodType<CephPool[]> = z.array(
   z
     .object({
@@ -131,6 +158,7 @@ export const CephPoolsReply: z.ZodType<CephPool[]> = z.array(
       min_size: Num,
       pg_num: Num,
       pg_autoscale_mode: z.string().default('unknown'),
+      autoscale_status: z.object({ rate: Num.optional() }).nullish(),
       crush_rule_name: Text.default(''),
       application_metadata: z.record(z.string(), z.unknown()).default({}),
       bytes_used: Num.default(0),
@@ -141,6 +169,7 @@ export const CephPoolsReply: z.ZodType<CephPool[]> = z.array(
       type: row.type,
       size: row.size,
       minSize: row.min_size,
+      dataChunkCount: row.type === 'erasure' ? countDataChunks(row.size, row.autoscale_status?.rate) : undefined,
       pgCount: row.pg_num,
       autoscaleMode: row.pg_autoscale_mode,
       crushRule: row.crush_rule_name,
@@ -161,6 +190,22 @@ export const CephSafetyReply: z.ZodType<{ isSafe: boolean; reason: string }> = z
 export const CephVersionsReply: z.ZodType<Record<string, string>> = z
   .object({ node: z.record(z.string(), z.object({ version: z.object({ str: Text }) })).default({}) })
   .transform(({ node }) => Object.fromEntries(Object.entries(node).map(([name, { version }]) => [name, version.str])))
+
+export interface CephRelease {
+  /** `squid` */
+  name: string
+  /** Whether Proxmox has supported packages of it for the node. */
+  isInstallable: boolean
+  isDefault: boolean
+}
+
+export const CephReleasesReply: z.ZodType<CephRelease[]> = z.array(
+  z.object({ release: z.string(), available: Flag, unsupported: Flag, 'is-default': Flag }).transform((row) => ({
+    name: row.release,
+    isInstallable: row.available && !row.unsupported,
+    isDefault: row['is-default'],
+  })),
+)
 
 /** Ceph treats spaces, hyphens and underscores in a key alike. */
 export const CephConfigReply: z.ZodType<Record<string, string>> = z.string().transform((text) => {

@@ -4,6 +4,7 @@ import type { DiskDevice } from '../model/hardware.ts'
 import type { StorageEntry } from '../model/storages.ts'
 import type { NodeContext, SimCluster } from '../model.ts'
 import { MIB } from '../sizes.ts'
+import { allGroups } from './placement.ts'
 
 export const newCeph = (sim: SimCluster): Ceph => ({
   fsid: sim.random.uuid(),
@@ -56,6 +57,15 @@ export function addOsd(place: NodeContext, ceph: Ceph, disk: DiskDevice): Osd {
     addPool(place.sim, ceph, '.mgr', 1).application = 'mgr'
   }
   return osd
+}
+
+export function removeOsd(ceph: Ceph, osd: Osd): void {
+  const isOther = (other: Osd): boolean => other !== osd
+  ceph.osds = ceph.osds.filter(isOther)
+  for (const { group } of allGroups(ceph)) {
+    group.holders = group.holders.filter(isOther)
+    group.outdated = group.outdated.filter(isOther)
+  }
 }
 
 export function addPool(sim: SimCluster, ceph: Ceph, name: string, groupCount: number): CephPool {

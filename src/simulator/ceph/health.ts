@@ -1,5 +1,6 @@
 /** Ceph's health checks, in its own words. */
 import type { Ceph, HealthCheck } from '../model/ceph.ts'
+import { bucketsOf } from './crush.ts'
 import { isIn, listedManagers } from './daemons.ts'
 import { actingOsds, allGroups, misplacedCopyCount, missingCopyCount, sum } from './placement.ts'
 import { stateOfGroup } from './recovery.ts'
@@ -73,7 +74,7 @@ function osdChecks({ osds }: Ceph): HealthCheck[] {
     ...warnOf(
       'OSD_DOWN',
       `${down.length} osds down`,
-      down.map(({ id, node }) => `osd.${id} (root=default,host=${node}) is down`),
+      down.map((osd) => `osd.${osd.id} (${bucketsOf(osd).map(({ type, name }) => `${type}=${name}`)}) is down`),
     ),
     ...warnOf(
       'OSD_HOST_DOWN',

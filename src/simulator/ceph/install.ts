@@ -1,12 +1,23 @@
 import type { SimNode } from '../model.ts'
 
 const VERSIONS: Record<string, string> = {
+  octopus: '15.2.17',
   pacific: '16.2.15',
   quincy: '17.2.8',
   reef: '18.2.7',
   squid: '19.2.3',
   tentacle: '20.2.0',
 }
+
+/** The answer of Proxmox VE 9.2 on amd64. */
+export const listReleases = (): Record<string, string | number>[] =>
+  Object.entries(VERSIONS).map(([release, version]) => ({
+    release,
+    version: version.replace(/\.\d+$/, ''),
+    available: Number(release === 'squid' || release === 'tentacle'),
+    'is-default': Number(release === 'tentacle'),
+    unsupported: 0,
+  }))
 
 /** The effect of a successful `pveceph install`. @throws RangeError for an unknown release */
 export function installCeph(node: SimNode, release = 'squid'): void {

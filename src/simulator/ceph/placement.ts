@@ -1,6 +1,7 @@
-/** Where the copies of each placement group belong, one per node, and the state that follows from where they are. */
+/** Where the copies of each placement group belong, one per failure domain, and the state that follows from where they are. */
 import type { Ceph, CephPool, Osd, PlacementGroup } from '../model/ceph.ts'
 import { sha1Hex } from '../random.ts'
+import { bucketsOf, failureDomainOf, ruleOf } from './crush.ts'
 import { isIn } from './daemons.ts'
 
 export const sum = (values: number[]): number => values.reduce((total, value) => total + value, 0)
@@ -28,26 +29,27 @@ export function nextReceiver(group: PlacementGroup): Osd | undefined {
 
 export function placeGroups(ceph: Ceph): void {
   const key = JSON.stringify([
-    ceph.osds.map(({ id, isUp, placement }) => [id, isUp, placement]),
-    ceph.pools.map(({ id, size, minSize, groups }) => [id, size, minSize, groups.length]),
+    ceph.osds.map((osd) => [osd.id, osd.isUp, osd.placement, osd.deviceClass, bucketsOf(osd)]),
+    ceph.pools.map(({ id, size, minSize, groups, rule }) => [id, size, minSize, groups.length, rule]),
   ])
   if (key === ceph.placementKey) return
   ceph.placementKey = key
-  const nodes = [...new Set(ceph.osds.map(({ node }) => node))].sort()
-  const osdsByNode = nodes.map((node) => ceph.osds.filter((osd) => osd.node === node && isIn(osd)))
   for (const pool of ceph.pools) {
+    const domainOf = (osd: Osd): string | undefined => failureDomainOf(ruleOf(pool), osd)
+    const domains = [...new Set(ceph.osds.flatMap((osd) => domainOf(osd) ?? []))].sort()
+    const osdsByDomain = domains.map((domain) => ceph.osds.filter((osd) => domainOf(osd) === domain && isIn(osd)))
     for (const [index, group] of pool.groups.entries()) {
-      group.targets = chooseTargets(osdsByNode, pool, index)
+      group.targets = chooseTargets(osdsByDomain, pool, index)
       peer(pool, group)
     }
   }
 }
 
 /** The groups are dealt out evenly within a node, as after Ceph's balancer has run, and in another order on each node. */
-function chooseTargets(osdsByNode: Osd[][], pool: CephPool, groupIndex: number): Osd[] {
+function chooseTargets(osdsByDomain: Osd[][], pool: CephPool, groupIndex: number): Osd[] {
   const groupCount = pool.groups.length
-  const rank = ({ node }: Osd): string => sha1Hex(`${pool.id} ${groupIndex} ${node}`)
-  return osdsByNode
+  const rank = (osd: Osd): string => sha1Hex(`${pool.id} ${groupIndex} ${failureDomainOf(ruleOf(pool), osd)}`)
+  return osdsByDomain
     .flatMap((osds, nodeIndex) => osdAt(osds, ((groupIndex * (2 * nodeIndex + 1)) % groupCount) / groupCount) ?? [])
     .sort((a, b) => rank(a).localeCompare(rank(b)))
     .slice(0, pool.size)

@@ -3,7 +3,7 @@ import type { Ceph, CephPool } from '../model/ceph.ts'
 import { type PoolCondition, usedOn } from '../model/storages.ts'
 import type { SimCluster } from '../model.ts'
 import { updateManagers, updateMonitors, updateOsds } from './daemons.ts'
-import { isActive, placeGroups } from './placement.ts'
+import { isActive, missingCopyCount, placeGroups, sum } from './placement.ts'
 import { recover } from './recovery.ts'
 import { availableBytesOf } from './usage.ts'
 
@@ -38,9 +38,15 @@ export function updateCeph(sim: SimCluster, ceph: Ceph): void {
     recover(ceph, ceph.isRecovering ? elapsedSeconds : 0)
   }
   for (const pool of ceph.pools) {
-    pool.backing.total = usedOn(pool.backing) + availableBytesOf(ceph, pool)
+    pool.backing.total = usedOn(pool.backing) + Math.ceil(availableBytesOf(ceph, pool) / shareOfCopies(pool))
     pool.backing.condition = conditionOf(ceph, pool)
   }
+}
+
+/** Ceph divides the free raw space by the copies that exist, so a degraded pool seems larger than it is. */
+function shareOfCopies(pool: CephPool): number {
+  const copyCount = pool.size * pool.groups.length
+  return Math.max(1, copyCount - sum(pool.groups.map((group) => missingCopyCount(pool, group)))) / copyCount
 }
 
 function conditionOf(ceph: Ceph, pool: CephPool): PoolCondition {

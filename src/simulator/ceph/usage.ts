@@ -11,7 +11,12 @@ export const OBJECT_BYTES = 4 * MIB
 
 export type Fullness = 'ok' | 'nearfull' | 'backfillfull' | 'full'
 
-export const bytesPerGroup = (pool: CephPool): number => usedOn(pool.backing) / pool.groups.length
+/** The raw space per byte of data. */
+export const rawRateOf = ({ size, dataChunkCount = 1 }: CephPool): number => size / dataChunkCount
+
+/** What one copy or chunk of a placement group takes. */
+export const bytesPerGroup = ({ backing, groups, dataChunkCount = 1 }: CephPool): number =>
+  usedOn(backing) / groups.length / dataChunkCount
 
 export const objectsPerGroup = (pool: CephPool): number => Math.max(1, Math.ceil(bytesPerGroup(pool) / OBJECT_BYTES))
 
@@ -37,7 +42,7 @@ export const hasRoomForGroup = (ceph: Ceph, pool: CephPool, osd: Osd): boolean =
 /** What the pool can take until the first of its OSDs is full. */
 export function availableBytesOf(ceph: Ceph, pool: CephPool): number {
   const limits = ceph.osds.flatMap((osd) => {
-    const share = groupCountOn(pool, osd) / pool.groups.length
+    const share = groupCountOn(pool, osd) / pool.groups.length / (pool.dataChunkCount ?? 1)
     return share > 0 ? [Math.ceil(freeBytesOf(ceph, osd) / share)] : []
   })
   return limits.length > 0 ? Math.min(...limits) : 0

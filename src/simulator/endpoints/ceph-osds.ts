@@ -1,8 +1,9 @@
 /** `/nodes/{node}/ceph/osd`. An OSD has one whole disk: separate devices for its database and log are not simulated. */
-import { addOsd } from '../ceph/create.ts'
+import { addOsd, removeOsd } from '../ceph/create.ts'
+import { type BucketTree, bucketsOf, listRoots } from '../ceph/crush.ts'
 import { diskOf, isIn } from '../ceph/daemons.ts'
 import { flagNames } from '../ceph/health.ts'
-import { allGroups, sum } from '../ceph/placement.ts'
+import { sum } from '../ceph/placement.ts'
 import { updateCeph } from '../ceph/run.ts'
 import { groupCountOn, usedBytesOf } from '../ceph/usage.ts'
 import { badParams, fail, PveFault } from '../fault.ts'
@@ -26,23 +27,29 @@ const findOsd = (ctx: Context, { osds }: Ceph): Osd | undefined => osds.find(({ 
 
 async function tree(ctx: Context): Promise<Json> {
   const ceph = await connectToManager(ctx)
-  const bucket = { leaf: 0, reweight: -1, pgs: 0 }
-  const hosts = [...new Set(ceph.osds.map(({ node }) => node))].map((name, index) => {
-    const children = ceph.osds.filter(({ node }) => node === name).map((osd) => showOsd(ctx, ceph, osd))
-    return { ...bucket, id: String(-3 - 2 * index), type: 'host', name, children }
-  })
+  function showBucket({ id, type, name, buckets, osds }: BucketTree): Json {
+    const children = buckets.map(showBucket)
+    for (const osd of osds) {
+      const row = showOsd(ctx, ceph, osd)
+      // Proxmox gives the name of the bucket, whatever the machine is called.
+      if (type === 'host') row.host = name
+      children.push(row)
+    }
+    const bucket = { id: String(id), type, name, leaf: 0, reweight: -1, pgs: 0 }
+    return children.length > 0 ? { ...bucket, children } : bucket
+  }
+
   return {
     flags: [...flagNames(ceph), 'sortbitwise,recovery_deletes,purged_snapdirs,pglog_hardlimit'].join(),
-    root: { leaf: 0, children: [{ ...bucket, id: '-1', type: 'root', name: 'default', children: hosts }] },
+    root: { leaf: 0, children: listRoots(ceph).map(showBucket) },
   }
 }
 
-const showOsd = ({ sim }: Context, ceph: Ceph, osd: Osd): Json => ({
+const showOsd = ({ sim }: Context, ceph: Ceph, osd: Osd): Record<string, Json> => ({
   id: String(osd.id),
   name: `osd.${osd.id}`,
   type: 'osd',
   leaf: 1,
-  host: osd.node,
   status: osd.isUp ? 'up' : 'down',
   in: bit(isIn(osd)),
   reweight: bit(isIn(osd)),
@@ -72,6 +79,7 @@ function statistics(ceph: Ceph, osd: Osd): Record<string, number> {
 async function metadata(ctx: Context): Promise<Json> {
   const osd = findOsd(ctx, await connect(ctx))
   if (!osd) throw fail(`error with 'osd metadata': mon_cmd failed - osd.${ctx.str('osdid')} does not exist`)
+  if (osd.node !== ctx.node.name) throw fail(`OSD '${osd.id}' does not exists on host '${ctx.node.name}'`)
   return {
     osd: {
       id: osd.id,
@@ -142,7 +150,9 @@ async function destroy(ctx: Context): Promise<string> {
   const ceph = await connect(ctx)
   const osd = findOsd(ctx, ceph)
   const name = `osd.${ctx.str('osdid')}`
-  if (osd?.node !== ctx.node.name) {
+  // Proxmox goes by the CRUSH tree here, not by the machine.
+  const parent = osd && bucketsOf(osd).at(-1)
+  if (!osd || parent?.type !== 'host' || parent.name !== ctx.node.name) {
     throw fail(
       `OSD ${name} does not belong to node ${ctx.node.name}! at /usr/share/perl5/PVE/API2/Ceph/OSD.pm line 1008.`,
     )
@@ -153,20 +163,11 @@ async function destroy(ctx: Context): Promise<string> {
     task.log(`destroy OSD ${name}`)
     await task.sleep(3)
     task.log(`Remove ${name} from the CRUSH map`)
-    forget(ceph, osd)
+    removeOsd(ceph, osd)
     updateCeph(ctx.sim, ceph)
     if (!ctx.flag('cleanup')) return
     const disk = diskOf(ctx.sim, osd)
     if (disk && !disk.failsWipe) eraseDisk(disk)
     else task.log(`command '/usr/sbin/ceph-volume lvm zap --osd-id ${osd.id} --destroy' failed: exit code 1`)
   })
-}
-
-function forget(ceph: Ceph, osd: Osd): void {
-  const isOther = (other: Osd): boolean => other !== osd
-  ceph.osds = ceph.osds.filter(isOther)
-  for (const { group } of allGroups(ceph)) {
-    group.holders = group.holders.filter(isOther)
-    group.outdated = group.outdated.filter(isOther)
-  }
 }

@@ -1,8 +1,10 @@
-/** `/nodes/{node}/ceph/pool`: replicated pools. */
+/** `/nodes/{node}/ceph/pool`. Erasure-coded pools are listed, but cannot be created here. */
 import { addPool, setGroupCount, storageFor } from '../ceph/create.ts'
+import { DEFAULT_RULE, listRules, ruleOf } from '../ceph/crush.ts'
 import { isIn } from '../ceph/daemons.ts'
 import { sum } from '../ceph/placement.ts'
 import { updateCeph } from '../ceph/run.ts'
+import { rawRateOf } from '../ceph/usage.ts'
 import { fail, PveFault } from '../fault.ts'
 import type { Ceph, CephPool } from '../model/ceph.ts'
 import { usedOn } from '../model/storages.ts'
@@ -11,28 +13,33 @@ import type { Worker } from '../tasks.ts'
 import { configuredCeph, connect } from './ceph-access.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/ceph/pool': async (ctx) => (await connect(ctx)).pools.map(show),
+  'GET /nodes/{node}/ceph/pool': list,
   'POST /nodes/{node}/ceph/pool': create,
   'PUT /nodes/{node}/ceph/pool/{name}': change,
   'DELETE /nodes/{node}/ceph/pool/{name}': destroy,
 }
 
-const CRUSH_RULE = 'replicated_rule'
 const MAX_GROUPS_PER_OSD = 250
 const DEFAULTS = { size: 3, min_size: 2, pg_num: 128, application: 'rbd', pg_autoscale_mode: 'warn' }
 
-const show = (pool: CephPool): Json => ({
+async function list(ctx: Context): Promise<Json> {
+  const ceph = await connect(ctx)
+  return ceph.pools.map((pool) => show(ceph, pool))
+}
+
+const show = (ceph: Ceph, pool: CephPool): Json => ({
   pool: pool.id,
   pool_name: pool.name,
-  type: 'replicated',
+  type: pool.dataChunkCount === undefined ? 'replicated' : 'erasure',
   size: pool.size,
   min_size: pool.minSize,
   pg_num: pool.groups.length,
   pg_autoscale_mode: pool.autoscaleMode,
-  crush_rule: 0,
-  crush_rule_name: CRUSH_RULE,
+  autoscale_status: { pool_name: pool.name, rate: rawRateOf(pool) },
+  crush_rule: listRules(ceph).findIndex(({ name }) => name === ruleOf(pool).name),
+  crush_rule_name: ruleOf(pool).name,
   application_metadata: { [pool.application]: {} },
-  bytes_used: usedOn(pool.backing) * pool.size,
+  bytes_used: usedOn(pool.backing) * rawRateOf(pool),
   // Despite its name it goes from 0 to 1.
   percent_used: usedOn(pool.backing) / Math.max(1, pool.backing.total),
 })
@@ -100,12 +107,13 @@ function applySettings(task: Worker, pool: CephPool, settings: Params): void {
 function isAccepted(pool: CephPool, key: string, value: string): boolean {
   if (key === 'size') return Number(value) > 1 || pool.size === 1
   if (key === 'min_size') return Number(value) <= pool.size
-  return key !== 'crush_rule' || value === CRUSH_RULE
+  return key !== 'crush_rule' || value === DEFAULT_RULE.name
 }
 
 function applySetting(pool: CephPool, key: string, value: string): void {
   if (key === 'size') pool.size = Number(value)
   if (key === 'min_size') pool.minSize = Number(value)
+  if (key === 'crush_rule') pool.rule = DEFAULT_RULE
   if (key === 'application') pool.application = value
   if (key === 'pg_autoscale_mode') pool.autoscaleMode = value
   if (key === 'pg_num') setGroupCount(pool, Number(value))

@@ -1,6 +1,8 @@
-/** The status of Ceph, and the versions and hosts of its daemons. */
+/** The status of Ceph, its CRUSH map and releases, and the versions and hosts of its daemons. */
+import { showCrushMap } from '../ceph/crush.ts'
 import { isIn, listedManagers } from '../ceph/daemons.ts'
 import { countCopies, healthChecks } from '../ceph/health.ts'
+import { listReleases } from '../ceph/install.ts'
 import { allGroups, isActive, misplacedCopyCount, sum } from '../ceph/placement.ts'
 import { stateOfGroup } from '../ceph/recovery.ts'
 import { OBJECT_BYTES, objectsPerGroup, usedBytesOf } from '../ceph/usage.ts'
@@ -15,6 +17,8 @@ export const routes: Routes = {
   'GET /cluster/ceph/status': status,
   'GET /nodes/{node}/ceph/status': status,
   'GET /cluster/ceph/metadata': metadata,
+  'GET /nodes/{node}/ceph/crush': async (ctx) => showCrushMap(await connect(ctx)),
+  'GET /nodes/{node}/ceph/releases': listReleases,
 }
 
 const MAX_DETAILS = 50
@@ -49,12 +53,15 @@ async function status(ctx: Context): Promise<Json> {
 
 function health(ceph: Ceph): Json {
   const checks = healthChecks(ceph)
-  const worst = checks.find(({ severity }) => severity === 'HEALTH_ERR') ?? checks[0]
+  const isMuted = (code: string): boolean => ceph.mutedChecks?.includes(code) ?? false
+  const audible = checks.filter(({ code }) => !isMuted(code))
+  const worst = audible.find(({ severity }) => severity === 'HEALTH_ERR') ?? audible[0]
   const entries = checks.map(({ code, severity, message, details }) => {
     const detail = details.slice(0, MAX_DETAILS).map((line) => ({ message: line }))
-    return [code, { severity, muted: false, summary: { message, count: details.length }, detail }]
+    return [code, { severity, muted: isMuted(code), summary: { message, count: details.length }, detail }]
   })
-  return { status: worst?.severity ?? 'HEALTH_OK', checks: Object.fromEntries(entries), mutes: [] }
+  const mutes = checks.filter(({ code }) => isMuted(code)).map(({ code, message }) => ({ code, summary: message }))
+  return { status: worst?.severity ?? 'HEALTH_OK', checks: Object.fromEntries(entries), mutes }
 }
 
 function groupFigures(ceph: Ceph): Record<string, Json> {
@@ -105,7 +112,8 @@ function recoveryFigures(ceph: Ceph): Record<string, number> {
 async function metadata(ctx: Context): Promise<Json> {
   const node: Record<string, Json> = {}
   for (const { name, cephPackages } of clusterNodes(ctx.sim, ctx.node)) {
-    if (!cephPackages) continue
+    // A node reports its version only while /etc/pve/ceph.conf exists.
+    if (!cephPackages || !ctx.node.config.ceph) continue
     const { version } = cephPackages
     node[name] = { version: { str: version, parts: version.split('.') }, buildcommit: sha1Hex(version) }
   }
@@ -122,6 +130,6 @@ async function metadata(ctx: Context): Promise<Json> {
     mon: byId(monitors),
     mgr: byId(managers),
     mds: {},
-    osd: osds.map((osd) => ({ id: osd.id, ...describe(osd) })),
+    osd: osds.map((osd) => ({ id: osd.id, ...describe(osd), hostname: osd.reportedHostname ?? osd.node })),
   }
 }

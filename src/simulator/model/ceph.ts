@@ -22,6 +22,19 @@ export interface Monitor extends CephDaemon {
   membership: 'joining' | 'member' | 'split'
 }
 
+export interface Bucket {
+  type: string
+  name: string
+}
+
+/** A CRUSH rule that puts each copy or chunk into another bucket of the type `failureDomain`, or on another `osd`. */
+export interface CrushRule {
+  name: string
+  root: string
+  failureDomain: string
+  deviceClass?: string
+}
+
 export interface Osd extends CephDaemon {
   id: number
   devpath: string
@@ -32,6 +45,10 @@ export interface Osd extends CephDaemon {
   /** `auto-out`: the monitors gave up waiting for it, and take it in again when it returns. */
   placement: 'in' | 'out' | 'auto-out'
   latencyMs: number
+  /** The CRUSH buckets above it, the root first. Default: the root `default` and a host named like its node. */
+  buckets?: Bucket[]
+  /** The host name at its last start, if that is not the name of its node. */
+  reportedHostname?: string
 }
 
 export interface PlacementGroup {
@@ -53,6 +70,10 @@ export interface CephPool {
   name: string
   size: number
   minSize: number
+  /** Default: `replicated_rule`. */
+  rule?: CrushRule
+  /** The k of an erasure-coded pool, whose `size` is k + m. A replicated pool has none. */
+  dataChunkCount?: number
   autoscaleMode: string
   application: string
   createdAt: number
@@ -86,6 +107,8 @@ export interface Ceph {
   flags: Set<string>
   /** Checks whose cause is not simulated, such as `SLOW_OPS`. */
   extraChecks: HealthCheck[]
+  /** The codes of the checks after `ceph health mute`. */
+  mutedChecks?: string[]
   /** How fast the disks and the network can recover. */
   recoveryBytesPerSecond: number
   isRecovering: boolean
