@@ -21,7 +21,9 @@ export default defineWorker({
       done: 'The cluster has quorum again: {online} online',
       words: {
         temporary:
-          'This lasts until corosync restarts or another node joins. Power on repaired nodes one at a time, with their network connected.',
+          'This lasts until corosync restarts or reloads its configuration. Until most nodes are back, do not add or remove a node or edit corosync.conf: quorum would be lost again, and a node with HA guests would reset itself.',
+        returning:
+          'A node that returns takes over the lowered number. Power on repaired nodes one at a time, with their network connected.',
         next: 'Next steps for {node}',
       },
       refusals: {
@@ -34,7 +36,9 @@ export default defineWorker({
       done: 'El clúster tiene quórum otra vez: {online} en línea',
       words: {
         temporary:
-          'Esto dura hasta que corosync se reinicie o se una otro nodo. Enciende los nodos reparados de uno en uno, con su red conectada.',
+          'Esto dura hasta que corosync se reinicie o recargue su configuración. Hasta que vuelva la mayoría de los nodos, no agregues ni quites nodos ni edites corosync.conf: se perdería otra vez el quórum, y un nodo con guests en HA se reiniciaría solo.',
+        returning:
+          'Un nodo que vuelve adopta el número reducido. Enciende los nodos reparados de uno en uno, con su red conectada.',
         next: 'Siguientes pasos para {node}',
       },
       refusals: {
@@ -61,7 +65,7 @@ export default defineWorker({
       const online = status.members.filter((member) => member.online).map(({ name }) => name)
       return {
         values: { online: online.sort().join(', ') },
-        warnings: [say('temporary')],
+        warnings: [say('temporary'), say('returning')],
         actions: offline
           .slice(0, maxButtonCount)
           .map((name) => commandButton(`node recover ${name}`, say('next', { node: name }))),

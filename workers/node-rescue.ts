@@ -5,12 +5,15 @@ import { reads } from '../src/core/needs.ts'
 import { requestEach } from '../src/core/parallel.ts'
 import { defineWorker, type Outcome } from '../src/core/worker.ts'
 import { guestTitle } from '../src/guests/guest.ts'
+import { sidOf } from '../src/guests/ha-state.ts'
 import { findStartBlockers } from '../src/ha/start-blockers.ts'
 import { readStartFacts } from '../src/ha/start-facts.ts'
 import { moveConfigLine, pasteTimes, refuseIfPowered } from '../src/hosts/dead-nodes.ts'
 import { askToPaste } from '../src/hosts/paste.ts'
 
 const maxButtonCount = 4
+/** The HA manager has a round every 10 s, unless HA is disarmed. */
+const haRoundsWithinMs = 30_000
 
 /**
  * Gives a person the lines that move guests off a dead node, for which Proxmox has no API, and checks which of them can start
@@ -34,6 +37,7 @@ export default defineWorker({
       done: 'Guests moved from {node} to {target}: {movedCount} of {count}',
       words: {
         ready: 'To start it: {line}',
+        readyForHa: 'To start it and have HA manage it again: {line}',
         template: 'template',
         start: 'Start {name}',
         blocked:
@@ -54,6 +58,7 @@ export default defineWorker({
       done: 'Guests que pasaron de {node} a {target}: {movedCount} de {count}',
       words: {
         ready: 'Para iniciar: {line}',
+        readyForHa: 'Para iniciar y que HA vuelva a encargarse: {line}',
         template: 'plantilla',
         start: 'Iniciar {name}',
         blocked:
@@ -72,7 +77,16 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, drills, step, until, say, signal } = context
     const { node, target, guests } = payload
-    await step('check', () => refuseIfPowered(drills, [node]))
+    // A guest that HA is told to ignore stays in its manager's state until the next round, and would stay frozen there.
+    const hasHaLetGo = async (): Promise<true | undefined> => {
+      const { services } = await proxmox.managerStatus({ avoid: [node] })
+      return guests.every((guest) => !(sidOf(guest) in services)) || undefined
+    }
+    await step('check', async () => {
+      await until(hasHaLetGo, { everyMs: 1000, withinMs: haRoundsWithinMs })
+      await refuseIfPowered(drills, [node])
+    })
+
     let moved: typeof guests = []
     const haveAllMoved = async (): Promise<true | undefined> => {
       const now = await proxmox.resources({ avoid: [node] }).catch(() => undefined)
@@ -99,6 +113,7 @@ export default defineWorker({
         read.map(({ config }) => config),
         signal,
       )
+      const ignored = (await proxmox.haResources()).filter(({ state }) => state === 'ignored').map(({ sid }) => sid)
       const card: Required<Pick<Outcome, 'fields' | 'warnings' | 'actions'>> = { fields: [], warnings: [], actions: [] }
       for (const { guest, config } of read) {
         const name = config.name ?? config.hostname ?? String(guest.vmid)
@@ -113,8 +128,10 @@ export default defineWorker({
         } else if (blockers.length > 0) {
           card.fields.push({ name: title, value: say('template') })
         } else {
-          const line = `${guest.kind === 'qemu' ? 'vm' : 'ct'} start ${guest.vmid}`
-          card.fields.push({ name: title, value: say('ready', { line }) })
+          const isIgnoredByHa = ignored.includes(sidOf(guest))
+          const startLine = `${guest.kind === 'qemu' ? 'vm' : 'ct'} start ${guest.vmid}`
+          const line = isIgnoredByHa ? `ha set ${guest.vmid} state:started` : startLine
+          card.fields.push({ name: title, value: say(isIgnoredByHa ? 'readyForHa' : 'ready', { line }) })
           if (card.actions.length < maxButtonCount) card.actions.push(commandButton(line, say('start', { name })))
         }
       }

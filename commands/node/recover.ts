@@ -6,6 +6,7 @@ import { commandButton } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { readHa } from '../../src/guests/ha-state.ts'
 import { findAnswering, findStrandedGuests } from '../../src/hosts/dead-nodes.ts'
+import { describeHeldGuests, findHeldGuests } from '../../src/hosts/held-guests.ts'
 
 /** Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself. */
 export default defineCommand({
@@ -40,6 +41,8 @@ export default defineCommand({
         remove: 'Repair or remove the node',
         removeText:
           'A repaired node rejoins when it boots. If it never returns, once it has no guests: cluster remove {node}',
+        removeLaterText:
+          'A repaired node rejoins when it boots. Remove no node until most nodes are back: that ends the lowered votes, and with them the quorum.',
       },
     },
     es: {
@@ -65,6 +68,8 @@ export default defineCommand({
         remove: 'Reparar o quitar el nodo',
         removeText:
           'Un nodo reparado vuelve al clúster al arrancar. Si no va a volver, cuando ya no tenga guests: cluster remove {node}',
+        removeLaterText:
+          'Un nodo reparado vuelve al clúster al arrancar. No quites ningún nodo hasta que vuelva la mayoría: eso anula los votos reducidos, y con ellos el quórum.',
       },
     },
   },
@@ -72,22 +77,25 @@ export default defineCommand({
     { say: 'node recover pve3', answers: true },
     { say: 'node recover pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, signal }) {
+  async plan({ args, proxmox, cluster, say, asker, signal }) {
     const [site, status] = await Promise.all([readHa(proxmox, signal), proxmox.clusterStatus({ signal })])
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
     if (online) return answer({ title: say('online', { node }) })
     const isQuorate = status.cluster?.quorate ?? true
     const offline = status.members.filter((member) => !member.online).map(({ name }) => name)
     const strandedCount = findStrandedGuests(site, node).length
-    const managedCount = site.guests.filter((guest) => guest.node === node).length - strandedCount
+    const held = findHeldGuests(site, node)
+    const managedCount = site.guests.filter((guest) => guest.node === node).length - strandedCount - held.length
     const missing = isQuorate ? [node] : offline.sort()
     const answering = await findAnswering(proxmox, missing, signal)
     const steps = [{ name: say('off'), value: say('offText', { nodes: missing.join(', ') }) }]
     if (answering) steps.unshift({ name: say('network'), value: say('networkText', { node: answering }) })
     if (!isQuorate) steps.push({ name: say('quorum'), value: say('quorumText') })
     if (managedCount > 0) steps.push({ name: say('ha'), value: say('haText', { node, count: managedCount }) })
+    steps.push(...describeHeldGuests(held, node, asker.language))
     if (strandedCount > 0) steps.push({ name: say('guests'), value: say('guestsText', { node, count: strandedCount }) })
-    steps.push({ name: say('remove'), value: say('removeText', { node }) })
+    const hasMajority = 2 * offline.length < status.members.length
+    steps.push({ name: say('remove'), value: say(hasMajority ? 'removeText' : 'removeLaterText', { node }) })
     const rescue = strandedCount > 0 ? [commandButton(`node rescue ${node}`, say('guests'))] : []
     const nextSteps = isQuorate ? rescue : [commandButton('cluster expect', say('quorum'))]
     return answer({

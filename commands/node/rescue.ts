@@ -8,6 +8,7 @@ import { guestTitle } from '../../src/guests/guest.ts'
 import { guestsNamed, type HaSite, readHa } from '../../src/guests/ha-state.ts'
 import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/hosts/dead-nodes.ts'
 import type { DrainedNode } from '../../src/hosts/drains.ts'
+import { describeHeldGuests, findHeldGuests, refuseHeldGuests } from '../../src/hosts/held-guests.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
 import { readVolumes } from '../../src/storage/volumes.ts'
 import nodeRescue from '../../workers/node-rescue.ts'
@@ -103,9 +104,14 @@ export default defineCommand({
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
     if (online) throw new Refused('rescue-online', { node })
     if (!status.cluster?.quorate) throw new Refused('rescue-no-quorum', { node })
-    const wanted =
-      args.guests === undefined ? findStrandedGuests(site, node) : findNamed(site, node, args.guests, cluster)
+
+    const held = findHeldGuests(site, node)
+    const named = args.guests === undefined ? undefined : guestsNamed(site, args.guests, cluster)
+    const wanted = named ?? findStrandedGuests(site, node)
+    refuseHeldGuests(wanted.length === 0 ? held : held.filter(({ guest }) => wanted.includes(guest)), node)
     if (wanted.length === 0) throw new Refused('rescue-nothing', { node })
+    refuseOtherGuests(site, node, wanted)
+
     const target = findNode(site.nodes, args.target ?? chooseTarget(site.nodes, drains), cluster).name
     const storages = site.storages.filter((one) => one.node === target && one.content.some(isDiskContent))
     const [{ volumes, unread }] = await Promise.all([
@@ -136,6 +142,7 @@ export default defineCommand({
       node: target,
       shows: [
         ...guests.map((guest) => ({ name: guestTitle(guest), value: describe(guest) })),
+        ...describeHeldGuests(held, node, asker.language),
         { name: say('how'), value: say('howText', { target }) },
       ],
       warnings,
@@ -149,12 +156,10 @@ export default defineCommand({
 
 const isDiskContent = (content: string): boolean => content === 'images' || content === 'rootdir'
 
-function findNamed(site: HaSite, node: string, names: string, cluster: string): Guest[] {
+function refuseOtherGuests(site: HaSite, node: string, wanted: readonly Guest[]): void {
   const stranded = findStrandedGuests(site, node)
-  const named = guestsNamed(site, names, cluster)
-  const other = named.find((guest) => !stranded.includes(guest))
+  const other = wanted.find((guest) => !stranded.includes(guest))
   if (other) throw new Refused('rescue-other-guest', { name: guestTitle(other), node, guest: other.vmid })
-  return named
 }
 
 /** Memory counts in whole GiB, since it changes every second and people confirm this choice. */

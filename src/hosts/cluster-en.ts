@@ -136,8 +136,12 @@ export const clusterErrorsEn = {
     hint: 'corosync-cfgtool -s   # on {node}: shows its links',
   },
   'node-still-powered': {
-    says: 'The BMC of {node} reports that it is on, so its guests may still run. Power it off first.',
+    says: 'The BMC of {node} does not report it as off, so its guests may still run. Power it off first.',
     hint: 'node recover {node}',
+  },
+  'rescue-held-by-ha': {
+    says: 'HA will not recover {guests} while {node} is down, and no guest can be moved while HA manages it. `node recover {node}` has the steps for each.',
+    hint: 'ha set {guest} state:{state}',
   },
   'leave-guests': {
     says: '{node} still has guests: {guests}. The cluster would lose them.',

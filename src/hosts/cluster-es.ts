@@ -134,8 +134,12 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     hint: 'corosync-cfgtool -s   # en {node}: muestra sus enlaces',
   },
   'node-still-powered': {
-    says: 'El BMC de {node} informa que está encendido, así que sus guests pueden seguir en ejecución. Apágalo primero.',
+    says: 'El BMC de {node} no indica que esté apagado, así que sus guests pueden seguir en ejecución. Apágalo primero.',
     hint: 'node recover {node}',
+  },
+  'rescue-held-by-ha': {
+    says: 'HA no recuperará {guests} mientras {node} siga caído, y ningún guest se puede mover mientras HA lo gestione. `node recover {node}` tiene los pasos para cada uno.',
+    hint: 'ha set {guest} state:{state}',
   },
   'leave-guests': {
     says: '{node} todavía tiene guests: {guests}. El clúster los perdería.',

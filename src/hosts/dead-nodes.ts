@@ -31,14 +31,15 @@ export async function refuseIfAnswering(
   if (node !== undefined) throw new Refused('node-still-answers', { node })
 }
 
-/** @throws Refused `node-still-powered` if the BMC of one of the nodes reports that it is on */
+/** @throws Refused `node-still-powered` if the BMC of one of the nodes reports any state but off */
 export async function refuseIfPowered(drills: DrillServices, nodes: readonly string[]): Promise<void> {
   for (const node of nodes.filter((name) => drills.means(name).restore === 'redfish')) {
-    if ((await drills.readPower(node)) === 'on') throw new Refused('node-still-powered', { node })
+    const state = await drills.readPower(node)
+    if (state === 'on' || state === 'transitional') throw new Refused('node-still-powered', { node })
   }
 }
 
-/** The guests and templates of a failed node that HA does not move to another. */
+/** The guests and templates of a failed node that HA does not manage, or is told to ignore. */
 export function findStrandedGuests({ guests, managed }: HaSite, node: string): Guest[] {
   const recovered = managed.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
   return guests.filter((guest) => guest.node === node && !recovered.includes(sidOf(guest)))

@@ -1,7 +1,8 @@
 import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
 
-export type PowerState = 'on' | 'off' | 'unknown'
+/** `transitional`: the device reports another state, such as powering on, powering off or paused. The node has power then. */
+export type PowerState = 'on' | 'off' | 'transitional' | 'unknown'
 
 /** Something that switches the power of one node. Its methods throw `PowerDeviceError`. */
 export interface PowerDevice {

@@ -84,9 +84,8 @@ export class RedfishDevice implements PowerDevice {
       const { Parameters } = await this.#read(action['@Redfish.ActionInfo'], actionInfoSchema)
       allowed = Parameters.find(({ Name }) => Name === 'ResetType')?.AllowableValues
     }
-    const state = PowerState?.toLowerCase()
     return {
-      state: state === 'on' || state === 'off' ? state : 'unknown',
+      state: parsePowerState(PowerState),
       resetPath: action.target,
       allowedResetTypes: allowed ?? ['On', 'ForceOff'],
     }
@@ -153,6 +152,12 @@ export class RedfishDevice implements PowerDevice {
       await client.destroy()
     }
   }
+}
+
+function parsePowerState(reported: string | null | undefined): PowerState {
+  if (!reported) return 'unknown'
+  const state = reported.toLowerCase()
+  return state === 'on' || state === 'off' ? state : 'transitional'
 }
 
 const isSuccess = (status: number): boolean => status >= 200 && status < 300

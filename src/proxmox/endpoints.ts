@@ -65,6 +65,7 @@ export class Endpoints {
       (this.#failedUntil.get(origin) ?? 0) > this.#now() ? 1 : 0,
       preference.prefer !== undefined && this.#isOf(origin, preference.prefer) ? 0 : 1,
       this.#isOutsideQuorum(origin) ? 1 : 0,
+      this.#nodes.silentOrigins.has(origin) ? 1 : 0,
       origin === this.#answeredLast ? 0 : 1,
     ]
     const ranked = this.origins.map((origin) => ({ origin, rank: rank(origin) }))
@@ -72,13 +73,25 @@ export class Endpoints {
     return ranked.map(({ origin }) => origin)
   }
 
+  /** The origins of all nodes but these. */
+  except(nodes: readonly string[]): string[] {
+    return this.origins.filter((origin) => !nodes.some((node) => this.#isOf(origin, node)))
+  }
+
+  /** The endpoint works, but does not become the first choice. */
+  reached(origin: string): void {
+    this.#nodes.silentOrigins.delete(origin)
+  }
+
   answered(origin: string): void {
+    this.reached(origin)
     this.#answeredLast = origin
     this.#failedUntil.delete(origin)
   }
 
   failed(origin: string): void {
     if (this.#answeredLast === origin) this.#answeredLast = undefined
+    this.#nodes.silentOrigins.add(origin)
     this.#failedUntil.set(origin, this.#now() + this.#pauseMs)
   }
 

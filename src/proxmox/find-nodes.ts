@@ -2,7 +2,8 @@ import type { Client } from './api.ts'
 import type { Endpoints } from './endpoints.ts'
 import type { RequestOptions } from './engine.ts'
 import type { CallOptions } from './port.ts'
-import { ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
+import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
+import { HaStatusReply } from './replies/ha.ts'
 
 /** Longer than the 3 s by which Proxmox delays the refusal of a token. */
 const statusTimeoutMs = 5_000
@@ -13,13 +14,29 @@ export function nodeReads(
   endpoints: Endpoints,
   joinInfo: (node: undefined, o: CallOptions) => Promise<JoinInfo | undefined>,
 ) {
-  async function clusterStatus(o?: RequestOptions) {
+  async function clusterStatus(o?: RequestOptions): Promise<ClusterStatus> {
     const call = api(o).cluster.status.$get()
     const status = await read(ClusterStatusReply, call)
-    endpoints.identify((await call).endpoint, status.members)
-    const offline = status.members.filter(({ online }) => !online).map(({ name }) => name)
-    if (status.cluster?.quorate) endpoints.noteOutsideQuorum(offline)
+    const { endpoint } = await call
+    const { cluster, members } = status
+    endpoints.identify(endpoint, members)
+
+    const offline = members.filter(({ online }) => !online).map(({ name }) => name)
+    const isMajorityOnline = 2 * offline.length < members.length
+    if (cluster && !(cluster.quorate && isMajorityOnline)) {
+      cluster.quorate = (await readCurrentQuorum({ ...o, only: endpoint })) ?? cluster.quorate
+    }
+    if (cluster?.quorate) endpoints.noteOutsideQuorum(offline)
     return status
+  }
+
+  /**
+   * `/cluster/status` is cached until a node joins or leaves, so it misses the quorum that `pvecm expected` gives, and its
+   * end. The HA status is current, also in a cluster that does not use HA. Undefined if it cannot be read.
+   */
+  async function readCurrentQuorum(o: RequestOptions): Promise<boolean | undefined> {
+    const entries = await read(HaStatusReply, api(o).cluster.ha.status.current.$get()).catch(() => [])
+    return entries.find(({ type }) => type === 'quorum')?.quorate
   }
 
   const askEach = (origins: readonly string[], o?: CallOptions) =>
@@ -33,17 +50,22 @@ export function nodeReads(
   }
 
   async function reachableNodes(o?: CallOptions): Promise<string[]> {
-    await learnNodes(o).catch(() => {}) // The nodes that are known already may be enough.
-    const asked = askEach(endpoints.origins, o)
-    const answers = await Promise.allSettled(asked)
-    const statuses = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
+    // Both at once, so that the time limit for a dead node passes only once. The known nodes may be enough.
+    const known = endpoints.origins
+    const asked = askEach(known, o)
+    const [statuses] = await Promise.all([collectAnswers(asked), learnNodes(o).catch(() => {})])
+    const learned = endpoints.origins.filter((origin) => !known.includes(origin))
+    statuses.push(...(await collectAnswers(askEach(learned, o))))
     if (statuses.length === 0) await asked[0]
+
     const local = statuses.flatMap(({ members }) => members.filter((member) => member.local))
     return [...new Set(local.map(({ name }) => name))].sort()
   }
 
   return {
     clusterStatus: (o?: CallOptions) => clusterStatus(o),
+    /** The status according to each node but these, asked at the same time. Nodes that do not answer are left out. */
+    otherStatuses: (nodes: readonly string[], o?: CallOptions) => collectAnswers(askEach(endpoints.except(nodes), o)),
     /**
      * Reads the addresses and certificates of all nodes, so that the cluster can be reached when the configured endpoints are
      * down. Only a node that is already trusted can name others. Needs `Sys.Audit` on `/`.
@@ -55,4 +77,9 @@ export function nodeReads(
      */
     reachableNodes,
   }
+}
+
+async function collectAnswers(requests: readonly Promise<ClusterStatus>[]): Promise<ClusterStatus[]> {
+  const answers = await Promise.allSettled(requests)
+  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
 }

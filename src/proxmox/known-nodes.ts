@@ -52,6 +52,8 @@ export class KnownNodesFile {
 export class KnownNodes {
   /** The nodes that a node with quorum has last called offline. One that still answers cannot reach the others. */
   outsideQuorum: { names: readonly string[]; untilMs: number } = { names: [], untilMs: 0 }
+  /** Origins whose last request failed, by whichever client. A client that has been idle then does not wait for them. */
+  readonly silentOrigins = new Set<string>()
   readonly #file: KnownNodesFile | undefined
   /** Origin → name of the node that answers there. */
   readonly #names = new Map<string, string>()

@@ -82,6 +82,7 @@ export function createTransport(o: {
         const answer = await attempt(outgoing, endpoint, attemptDeadline)
         // An endpoint that the caller insisted on does not become the first choice for others.
         if (preference?.only === undefined) o.endpoints.answered(endpoint)
+        else o.endpoints.reached(endpoint)
         return answer
       } catch (error) {
         const { sent, cause } = failureOf(error)

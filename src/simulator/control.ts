@@ -9,10 +9,12 @@ import { type Context, Hono } from 'hono'
 import { z } from 'zod'
 import { fillPool, insertDisk, pullDisk, reinsertDisk, setMonitorBlocked } from './ceph/controls.ts'
 import { MAX_SPEED } from './clock.ts'
+import { PveFault } from './fault.ts'
 import { labState } from './lab-state.ts'
 import { publishUpdates, repairPackages } from './model/packages.ts'
 import { type Backing, backingKey } from './model/storages.ts'
 import { nodeByName, type SimCluster } from './model.ts'
+import { pasteLine } from './paste.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from './power.ts'
 import { SCENARIOS } from './scenarios.ts'
 import type { RunningSim } from './sim.ts'
@@ -24,6 +26,7 @@ const UpdatesChange = z.strictObject({
   action: z.enum(['publish', 'repair']),
   fault: z.enum(['fails', 'asks', 'removes']).optional(),
 })
+const PastedLine = z.strictObject({ line: z.string().max(500) })
 const ClockChange = z.strictObject({ speed: z.number().min(0).max(MAX_SPEED) })
 const StorageChange = z.strictObject({ network: z.enum(['cut', 'up']), node: z.string().optional() })
 const DiskChange = z.strictObject({
@@ -57,6 +60,20 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
     if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
     if (change.body.action === 'publish') publishUpdates(cluster, node, change.body.fault)
     else repairPackages(node)
+    return c.json(labState(cluster))
+  })
+  app.post('/nodes/:name/paste', async (c) => {
+    const pasted = await read(c, PastedLine)
+    if ('error' in pasted) return c.json(pasted, 400)
+    const node = nodeByName(cluster, c.req.param('name'))
+    if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+    try {
+      pasteLine(cluster, node, pasted.body.line)
+    } catch (error) {
+      if (!(error instanceof PveFault)) throw error
+      const hint = 'Send one line as the card shows it, to the node that the card names.'
+      return c.json({ error: { code: 'line-failed', says: error.message, hint } }, 409)
+    }
     return c.json(labState(cluster))
   })
   // A TCP port that answers while the guest runs, to measure its downtime.
@@ -147,6 +164,7 @@ async function read<T>(c: Context, schema: z.ZodType<T>): Promise<{ body: T } | 
 
 const EXAMPLES = new Map<z.ZodType, string>([
   [NodeChange, '{"power":"off"}, {"power":"on"}, {"network":"cut"} or {"network":"up"}'],
+  [PastedLine, '{"line":"pvecm expected 1"}'],
   [ClockChange, '{"speed":10}'],
   [StorageChange, '{"network":"cut"} or {"network":"up"}, with "node" for that one node alone'],
   [DiskChange, '{"action":"pull|reinsert|insert","disk":"/dev/sdb"}'],

@@ -4,6 +4,7 @@
  */
 import { fail } from './fault.ts'
 import { type CorosyncNode, emit, isQuorate, nodeByName, reaches, type SimCluster, type SimNode } from './model.ts'
+import { forgetExpectedVotes } from './paste.ts'
 import { makeNodeCertificate } from './pki.ts'
 import type { TaskHandle } from './tasks.ts'
 
@@ -141,6 +142,7 @@ export function addMember(
   while (ids.includes(nodeid)) nodeid += 1
   corosync.nodes.push({ ...entry, nodeid: entry.nodeid ?? nodeid })
   corosync.version += 1
+  forgetExpectedVotes(sim, member)
 }
 
 /** The joining node gets the cluster's /etc/pve and a certificate of the cluster. Its own users, tokens and storages are gone. */
@@ -208,5 +210,6 @@ export function removeMember(sim: SimCluster, by: SimNode, name: string) {
   }
   corosync.nodes = corosync.nodes.filter((entry) => entry.name !== name)
   corosync.version += 1
+  forgetExpectedVotes(sim, by)
   if (removed) emit(sim, { kind: 'membership', node: removed })
 }

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { Secret } from '../../src/core/secret.ts'
+import { refuseIfPowered } from '../../src/hosts/dead-nodes.ts'
 import { openPowerWebhook } from '../../src/hosts/power-webhook.ts'
 import { RedfishDevice } from '../../src/hosts/redfish.ts'
 import { authority, RedfishStandIn } from './redfish-stand-in.ts'
@@ -39,6 +40,22 @@ test.each([{}, { usesActionInfo: true, resetTypes: ['ForceOn', 'ForceOff'] }, { 
     }
   },
 )
+
+test.each([
+  ['On', 'node-still-powered'],
+  ['PoweringOn', 'node-still-powered'],
+  ['PoweringOff', 'node-still-powered'],
+  ['Paused', 'node-still-powered'],
+  ['Off', 'accepted'],
+])('a node whose BMC reports %s, taken for dead: %s', async (state, expected) => {
+  bmc.powerState = state
+  const drills = { means: () => ({ restore: 'redfish' }), readPower: () => device().readState() }
+  const result = await refuseIfPowered(drills as never, ['pve1']).then(
+    () => 'accepted',
+    ({ code }) => code,
+  )
+  expect(result).toBe(expected)
+})
 
 test('a BMC is trusted by its authority', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'quorum-bmc-'))

@@ -26,6 +26,8 @@ export class RedfishStandIn {
   usesActionInfo = false
   redirectsToSlash = false
   isReadOnly = false
+  /** Reported instead of `On` or `Off`. */
+  powerState: string | undefined
   requestCount = 0
   readonly #machine: { isOn: boolean }
   readonly #server: Server
@@ -66,7 +68,7 @@ export class RedfishStandIn {
           ? { '@Redfish.ActionInfo': `${system}/ResetActionInfo` }
           : { 'ResetType@Redfish.AllowableValues': this.resetTypes }
         return {
-          PowerState: this.#machine.isOn ? 'On' : 'Off',
+          PowerState: this.powerState ?? (this.#machine.isOn ? 'On' : 'Off'),
           Actions: { '#ComputerSystem.Reset': { target: reset, ...types } },
         }
       }

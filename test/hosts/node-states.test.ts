@@ -2,7 +2,8 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
 import { readNodeState } from '../../src/hosts/node-state.ts'
 import { removeMember } from '../../src/simulator/join.ts'
-import { cutNetwork, cutPower, powerOn } from '../../src/simulator/power.ts'
+import { pasteLine } from '../../src/simulator/paste.ts'
+import { cutNetwork, cutPower, powerOn, shutDown } from '../../src/simulator/power.ts'
 import { done, fieldOf, openHaStage, runJob, warningsOf } from '../commands/ha-stage.ts'
 import type { Stage } from '../commands/stage.ts'
 
@@ -146,6 +147,8 @@ describe('hardware that stays dead', () => {
     return runJob(stage, stage.enqueued.at(-1)!, undefined, { says })
   }
 
+  const paste = (line: string) => pasteLine(stage.sim.cluster, node('pve2'), line)
+
   test('quorum comes first, then the guests whose disks the last node has', async () => {
     await quickly(async () => {
       await stage.machine(103, 'local')
@@ -158,20 +161,64 @@ describe('hardware that stays dead', () => {
     expect((await stage.say('node rescue pve1', 'admin')).error?.code).toBe('rescue-no-quorum')
     await follow('cluster expect', (line) => {
       expect(line).toBe('pvecm expected 1')
-      node('pve2').expectedVotes = 1
+      paste(line)
     })
     expect(await nextLines()).toEqual(['node rescue pve1'])
-    const outcome = await follow('node rescue pve1', (line) => {
-      const [, vmid, target] =
-        /^mv \/etc\/pve\/nodes\/pve1\/qemu-server\/(\d+)\.conf \/etc\/pve\/nodes\/(\w+)\/qemu-server\/$/.exec(line)!
-      guest(Number(vmid)).node = target!
-    })
+    expect((await stage.say('quorum')).title).toMatch(/^Quorate with 1 of 3 votes/)
+    const outcome = await follow('node rescue pve1', paste)
     expect(guest(103).node).toBe('pve1')
     expect((await stage.say('backup list 103')).error).toBeUndefined()
     expect(outcome.warnings).toEqual([expect.stringMatching(/mixed.*scsi0/)])
     expect(outcome.actions?.map(({ line }) => line)).toEqual(expect.arrayContaining(['vm start 100', 'vm start 102']))
     expect((await done(stage, 'vm start 100')).error).toBeUndefined()
     expect(node('pve2').processes.has(100)).toBe(true)
+  })
+
+  /** Types the steps that `node recover` lists for VM 100, and then the line on the card of the rescue. */
+  async function freeAndRescue(heading: string, firstStep: string) {
+    const { fields = [] } = await stage.say('node recover pve1')
+    expect(fields.map(({ name }) => name).join()).not.toContain('Let HA recover')
+    const steps = fields.find(({ name }) => name.includes(heading))?.value ?? ''
+    expect((await stage.say('node rescue pve1 guests:100', 'admin')).error).toMatchObject({
+      code: 'rescue-held-by-ha',
+      hint: firstStep,
+    })
+
+    for (const [line] of steps.matchAll(/ha set 100 state:\w+/g)) {
+      expect((await done(stage, line)).outcome?.warnings ?? []).toEqual([])
+    }
+    const { actions = [] } = await follow('node rescue pve1 pve2 guests:100', paste)
+    expect(actions.map(({ line }) => line)).toEqual(['ha set 100 state:started'])
+    await done(stage, 'ha set 100 state:started')
+    await advance(60)
+    expect(node('pve2').processes.has(100)).toBe(true)
+  }
+
+  test('a guest that HA froze for a reboot comes back by the listed steps', async () => {
+    await done(stage, 'ha add web')
+    await advance(30)
+    shutDown(stage.sim.cluster, node('pve1'), 'reboot')
+    while (node('pve1').power !== 'booting') await advance(1)
+    await powerOff('pve1')
+    await advance(300)
+    await freeAndRescue('frozen', 'ha set 100 state:ignored')
+  })
+
+  test('a guest in the HA state error comes back by the listed steps', async () => {
+    await done(stage, 'ha add web')
+    await advance(30)
+    await powerOff('pve1')
+    node('pve2').config.ha.manager.service_status!['vm:100']!.state = 'error'
+    await advance(300)
+    await freeAndRescue('error', 'ha set 100 state:disabled')
+  })
+
+  test('a guest that is disabled in HA comes back by the listed steps', async () => {
+    await done(stage, 'ha add web')
+    await done(stage, 'ha set 100 state:disabled')
+    await powerOff('pve1')
+    await advance(300)
+    await freeAndRescue('disabled', 'ha set 100 state:ignored')
   })
 
   test('nothing is offered for a node that has left the cluster but still answers', async () => {

@@ -1,6 +1,7 @@
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { insertDisk } from '../../src/simulator/ceph/controls.ts'
 import { publishUpdates } from '../../src/simulator/model/packages.ts'
+import { pasteLine } from '../../src/simulator/paste.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import { prepareExamples } from '../commands/example-cluster.ts'
@@ -85,10 +86,5 @@ async function loseNodes(world: World, names: readonly string[]): Promise<void> 
   for (const node of cluster.nodes) if (names.includes(node.name)) cutPower(cluster, node)
   await world.settle()
   const survivor = cluster.nodes.find(({ name }) => !names.includes(name))!
-  world.paste = (line) => {
-    const [, voteCount] = /^pvecm expected (\d+)$/.exec(line) ?? []
-    if (voteCount) survivor.expectedVotes = Number(voteCount)
-    const [, vmid, target] = /^mv \S+\/(\d+)\.conf \/etc\/pve\/nodes\/(\w+)\//.exec(line) ?? []
-    if (target) survivor.config.guests.get(Number(vmid))!.node = target
-  }
+  world.paste = (line) => pasteLine(cluster, survivor, line)
 }

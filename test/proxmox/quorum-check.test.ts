@@ -1,9 +1,12 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { createProxmox } from '../../src/proxmox/client.ts'
+import { Endpoints } from '../../src/proxmox/endpoints.ts'
 import { KnownNodes } from '../../src/proxmox/known-nodes.ts'
 import { withQuorumCheck } from '../../src/proxmox/quorum-check.ts'
-import { cutNetwork, healNetwork } from '../../src/simulator/power.ts'
+import { pasteLine } from '../../src/simulator/paste.ts'
+import { cutNetwork, cutPower, healNetwork } from '../../src/simulator/power.ts'
 import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
+import { Player } from '../simulator/replay.ts'
 
 let sim: RunningSim
 beforeAll(async () => {
@@ -60,4 +63,43 @@ test('a job reaches a healthy node although the node that its client used last i
   await planner.proxmox.resources()
   expect((await job.client.hostStatus('pve3')).uptime).toBeGreaterThan(0)
   await Promise.all([planner.client.close(), job.client.close()])
+  healNetwork(sim.cluster, node('pve1'))
+})
+
+test('the quorum that pvecm expected gives is seen, although /cluster/status still denies it', async () => {
+  await sim.cluster.clock.advance(60)
+  const { client } = reader()
+  for (const name of ['pve1', 'pve3']) cutPower(sim.cluster, node(name))
+  await sim.cluster.clock.advance(10)
+  expect((await client.clusterStatus()).cluster?.quorate).toBe(false)
+
+  pasteLine(sim.cluster, node('pve2'), 'pvecm expected 1')
+  const player = new Player(sim)
+  const { body } = await player.call('pve2', { auth: 'ticket', method: 'GET', path: '/cluster/status' })
+  expect((body as { data: object[] }).data).toContainEqual(expect.objectContaining({ type: 'cluster', quorate: 0 }))
+  expect((await client.clusterStatus()).cluster?.quorate).toBe(true)
+  player.close()
+  await client.close()
+})
+
+test('nodes that are known to be dead are not waited for again', async () => {
+  const status = { cluster: { quorate: false }, members: [{ name: 'pve2', local: true, online: true }] }
+  const otherStatuses = vi
+    .fn()
+    .mockResolvedValueOnce([])
+    .mockReturnValue(new Promise(() => {}))
+  let at = 0
+  const proxmox = withQuorumCheck({ clusterStatus: async () => status, otherStatuses } as never, () => at)
+  await proxmox.clusterStatus()
+  at += 20_000
+  expect(await proxmox.clusterStatus()).toBe(status)
+  expect(otherStatuses).toHaveBeenCalledTimes(2)
+})
+
+test('a client that has been idle does not begin with a node that another one found dead', () => {
+  const nodes = new KnownNodes()
+  const [watcher, job] = [0, 1].map(() => new Endpoints(['pve1', 'pve2'], Date.now, { nodes }))
+  job!.answered('https://pve1:8006')
+  watcher!.failed('https://pve1:8006')
+  expect(job!.order()).toEqual(['https://pve2:8006', 'https://pve1:8006'])
 })

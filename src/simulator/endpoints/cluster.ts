@@ -2,6 +2,7 @@
 
 import { badParams, fail } from '../fault.ts'
 import { clusterNodes, isQuorate, seesOnline } from '../model.ts'
+import { countVotes } from '../paste.ts'
 import { authId } from '../permissions.ts'
 import { parseProperties, splitList } from '../properties.ts'
 import { bit, type Context, type Json, type Routes, withCfsLock } from '../router.ts'
@@ -34,8 +35,14 @@ function status(ctx: Context): Json {
   }))
   if (!corosync) return members
   const { name, version, nodes } = corosync
-  const quorate = bit(isQuorate(ctx.sim, ctx.node))
+  const quorate = bit(isQuorate(ctx.sim, ctx.node) && !hasQuorumByLoweredVotes(ctx))
   return [{ id: 'cluster', type: 'cluster', name, version, nodes: nodes.length, quorate }, ...members]
+}
+
+/** The API daemons cache the member list by its version, which `pvecm expected` does not raise: they still say "no quorum". */
+function hasQuorumByLoweredVotes({ sim, node }: Context): boolean {
+  const { present, configured } = countVotes(sim, node)
+  return node.expectedVotes !== undefined && 2 * present <= configured
 }
 
 const DEFAULT_LOG_LINES = 50
