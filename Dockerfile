@@ -7,13 +7,15 @@ WORKDIR /build
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-# What the package ships is listed under "files" in package.json.
+# What the package ships is listed under "files" in package.json. The archive also has the bundled
+# dependencies, in a node_modules that the complete one replaces.
 RUN npm run build \
   && npm pack --ignore-scripts \
   && mkdir /quorum \
   && tar -xzf quorum-*.tgz -C /quorum --strip-components=1 \
   && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
   && find node_modules -name '*.map' -delete -o -name '*.d.[cm]ts' -delete -o -name '*.d.ts' -delete \
+  && rm -rf /quorum/node_modules \
   && mv node_modules /quorum/
 
 FROM ${BASE}

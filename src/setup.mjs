@@ -9,7 +9,7 @@ import { handOver } from './setup/children.mjs'
 import { Fault, nodeFault } from './setup/fault.mjs'
 import { unlinkTemporaryClone } from './setup/global-install.mjs'
 import { installPackages } from './setup/packages.mjs'
-import { ensureProgram } from './setup/programs.mjs'
+import { ensureProgram, tryToInstallProgram } from './setup/programs.mjs'
 import { buildOnChange } from './setup/watch.mjs'
 
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts']
@@ -17,7 +17,7 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
   test: { needs: ['redis', 'chromium'], run: [...vitest, '--project', '!long'] },
-  'test:long': { needs: ['redis'], run: [...vitest, '--project', 'long'] },
+  'test:long': { needs: ['redis'], optional: ['buildah'], run: [...vitest, '--project', 'long'] },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
   proof: { needs: ['redis'], run: ['dist/test/proof/run.js'] },
   build: { needs: [], run: undefined },
@@ -33,6 +33,7 @@ async function main([name, ...args]) {
   if (name.startsWith('test')) delete env.REDIS_URL // The tests always start their own Redis.
   const needs = name === 'lab' && env.REDIS_URL ? [] : command.needs
   for (const program of needs) await ensureProgram(program)
+  for (const program of command.optional ?? []) await tryToInstallProgram(program)
   await installPackages()
   await build()
   if (name === 'bench' || args.includes('--bundle')) await ensureBundle()

@@ -10,6 +10,9 @@ import { Fault } from './fault.mjs'
  */
 const record = join(root, 'dist/.build.json')
 
+/** In a build with buildah or podman, a process may have only 1024 open files. */
+const filesAtOnce = 100
+
 /**
  * Compiles the files that changed since the last build, each by itself, which takes less than a second. Does not check types:
  * `npm run check` does. Returns whether anything changed.
@@ -27,7 +30,11 @@ export async function build() {
   if (changed.length === 0 && stale.length === 0) return false
   console.error('Building …')
   await removeBundle()
-  const errors = (await Promise.all(changed.map(buildFile))).flat()
+  const errors = []
+  for (let i = 0; i < changed.length; i += filesAtOnce) {
+    const errorsOfFiles = await Promise.all(changed.slice(i, i + filesAtOnce).map(buildFile))
+    errors.push(...errorsOfFiles.flat())
+  }
   if (errors.length > 0) throw new Fault(`${errors.join('\n')}\nThe build failed: see the errors above.`)
   await Promise.all(stale.map((path) => rm(join(root, path))))
   await writeFile(record, JSON.stringify({ tools, files }))

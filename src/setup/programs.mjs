@@ -28,6 +28,11 @@ const programs = {
       brew: ['--cask chromium'],
     },
   },
+  buildah: {
+    names: ['buildah'],
+    otherwise: 'buildah, with which a test builds the container image',
+    packages: { 'apt-get': ['buildah'], dnf: ['buildah'], apk: ['buildah'], pacman: ['buildah'] },
+  },
 }
 
 const managers = {
@@ -67,7 +72,7 @@ function asRoot(manager) {
 export async function ensureProgram(name) {
   const { names, otherwise, packages } = programs[name]
   if (findProgram(names)) return
-  const manager = Object.keys(managers).find((candidate) => findProgram([candidate]))
+  const manager = Object.keys(managers).find((candidate) => packages[candidate] && findProgram([candidate]))
   const prefix = manager && asRoot(manager)
   const verb = manager && `${manager === 'brew' ? '' : 'sudo '}${manager} ${managers[manager].install.split(' ')[0]}`
   const hint = manager ? `, for example with "${verb} ${packages[manager][0]}"` : ''
@@ -83,4 +88,18 @@ export async function ensureProgram(name) {
     if (findProgram(names)) return
   }
   throw new Fault(`${missing} ${manager} said:\n${lastLines(said, 5)}`)
+}
+
+/**
+ * The same for a program that the tests can do without.
+ * @param {keyof typeof programs} name
+ * @returns {Promise<void>}
+ */
+export async function tryToInstallProgram(name) {
+  try {
+    await ensureProgram(name)
+  } catch (error) {
+    if (!(error instanceof Fault)) throw error
+    console.error(`Going on without ${name}. ${error.message}`)
+  }
 }

@@ -1,0 +1,103 @@
+/** Builds the Dockerfile with buildah, on a base image made of this machine's programs, so that nothing is pulled. */
+import { execFile } from 'node:child_process'
+import { chmod, cp, mkdir, realpath } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import type { ContainerSetup, Launcher } from './dockerfile.ts'
+
+/** What the lines of the Dockerfile and npm's scripts call, apart from Node and npm. */
+const basePrograms = ['sh', 'env', 'find', 'gzip', 'install', 'ln', 'mkdir', 'mv', 'rm', 'tar']
+const baseImage = 'quorum-test-base'
+const image = 'quorum-test'
+
+async function run(program: string, args: string[], env = process.env): Promise<string> {
+  const { stdout } = await promisify(execFile)(program, args, { env })
+  return stdout.trim()
+}
+
+const findProgram = async (name: string): Promise<string> => realpath(await run('sh', ['-c', `command -v ${name}`]))
+
+async function listLibraries(binaries: string[]): Promise<Set<string>> {
+  const libraries = new Set<string>()
+  for (const binary of binaries) {
+    // Packages also ship addons for other systems, which ldd cannot read.
+    const output = await run('ldd', [binary]).catch(() => '')
+    for (const [path] of output.matchAll(/\/\S+(?= \(0x)/g)) libraries.add(path)
+  }
+  return libraries
+}
+
+export class Buildah {
+  readonly #folder: string
+  readonly #storageOptions: string[]
+  readonly #env: NodeJS.ProcessEnv
+
+  /** Images, containers and temporary files all stay in `folder`. */
+  constructor(folder: string) {
+    this.#folder = folder
+    this.#storageOptions = ['--root', join(folder, 'storage'), '--runroot', join(folder, 'run'), '--storage-driver=vfs']
+    // With chroot, buildah needs no container runtime, and containers use this machine's network.
+    this.#env = { ...process.env, TMPDIR: folder, BUILDAH_ISOLATION: 'chroot' }
+  }
+
+  #run(...args: string[]): Promise<string> {
+    return run('buildah', [...this.#storageOptions, ...args], this.#env)
+  }
+
+  /** @throws if buildah is missing, or may not make and run containers here */
+  async makeBaseImage(checkout: string): Promise<void> {
+    const container = await this.#run('from', 'scratch')
+    await this.#run('copy', container, await this.#collectBaseFiles(checkout), '/')
+
+    const registry = await run('npm', ['config', 'get', 'registry'])
+    const variables = [
+      'PATH=/bin',
+      'npm_config_cache=/npm-cache',
+      'npm_config_prefer_offline=true',
+      `npm_config_registry=${registry}`,
+    ]
+    await this.#run('config', ...variables.map((variable) => `--env=${variable}`), container)
+    await this.#run('run', container, '--', 'ln', '-s', '/npm/bin/npm-cli.js', '/bin/npm')
+    await this.#run('run', '--user=1000:1000', container, '--', 'npm', '--version')
+    await this.#run('commit', '--rm', container, baseImage)
+  }
+
+  async #collectBaseFiles(checkout: string): Promise<string> {
+    const root = join(this.#folder, 'base')
+    const add = (source: string, target: string) =>
+      cp(source, join(root, target), { recursive: true, dereference: true })
+
+    const programs = new Map([['node', process.execPath]])
+    for (const name of basePrograms) programs.set(name, await findProgram(name))
+    for (const [name, path] of programs) await add(path, `bin/${name}`)
+
+    const addons = await run('find', [join(checkout, 'node_modules/'), '-name', '*.node'])
+    for (const library of await listLibraries([...programs.values(), ...addons.split('\n')]))
+      await add(library, library)
+
+    await add(join(root, 'bin/env'), 'usr/bin/env')
+    await add(dirname(dirname(await findProgram('npm'))), 'npm')
+    await mkdir(join(root, 'tmp'))
+    await chmod(join(root, 'tmp'), 0o1777)
+    return root
+  }
+
+  /** Packages come from npm's cache on this machine, which the installation of the checkout has filled. */
+  async build(checkout: string, setup: ContainerSetup): Promise<Launcher> {
+    const cacheVolume = `--volume=${await run('npm', ['config', 'get', 'cache'])}:/npm-cache`
+    await this.#run('build', '--pull-never', `--build-arg=BASE=${baseImage}`, cacheVolume, `--tag=${image}`, checkout)
+
+    const { Entrypoint, Cmd } = JSON.parse(await this.#run('inspect', '--type=image', image)).OCIv1.config
+    const container = await this.#run('from', '--pull-never', image)
+    const options = Object.entries(setup.env).map(([name, value]) => `--env=${name}=${value}`)
+    options.push(`--volume=${setup.configFolder}:/config:ro`)
+    const start = ['buildah', ...this.#storageOptions, 'run', ...options, container, '--', ...Entrypoint]
+    return { commandLine: (words = Cmd) => [...start, ...words], env: this.#env }
+  }
+
+  /** Without root, the files of containers belong to other user ids, and only buildah can delete them. */
+  async removeImages(): Promise<void> {
+    await this.#run('rm', '--all')
+    await this.#run('rmi', '--all', '--force')
+  }
+}
