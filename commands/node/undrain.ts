@@ -33,6 +33,10 @@ export default defineCommand({
         click: 'Under Datacenter → HA edit {id}: select "Failback", and remove the note from the comment',
       },
       refusals: {
+        'undrain-in-maintenance': {
+          says: 'Node {node} is in maintenance mode, so its guests cannot return. First, on any node: ha-manager crm-command node-maintenance disable {node}',
+          hint: 'node undrain {node}',
+        },
         'not-drained': {
           says: 'Node {node} is not drained.',
           hint: 'node list',
@@ -50,6 +54,10 @@ export default defineCommand({
         click: 'En Datacenter → HA edita {id}: marca «Failback» y quita la nota del comentario',
       },
       refusals: {
+        'undrain-in-maintenance': {
+          says: 'El nodo {node} está en modo de mantenimiento, así que sus guests no pueden volver. Primero, en cualquier nodo: ha-manager crm-command node-maintenance disable {node}',
+          hint: 'node undrain {node}',
+        },
         'not-drained': {
           says: 'El nodo {node} no está vaciado.',
           hint: 'node list',
@@ -72,6 +80,9 @@ export default defineCommand({
     if (!drain && failbacks.length === 0) throw new Refused('not-drained', { node })
     const ids = failbacks.map(({ id }) => id)
     const { moves, stays } = planReturn(facts, { node, sids, failbackSids })
+    // The job forgets which guests belong here, so it must not run while none of them can return.
+    if (stays.some(({ why }) => why === 'maintenance')) throw new Refused('undrain-in-maintenance', { node })
+    if (stays.some(({ why }) => why === 'not-ready')) throw new Refused('ha-node-not-ready', { node })
     return run(nodeUndrain.job({ node, failbacks, moves }), {
       title: say('title', { node }),
       node,

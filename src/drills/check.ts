@@ -1,4 +1,4 @@
-import type { CephLoss } from '../ceph/loss.ts'
+import { type CephLoss, isLayoutUnknown } from '../ceph/loss.ts'
 import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
 import type { ClusterModel } from '../ha/cluster-model.ts'
@@ -159,7 +159,7 @@ function commonChecks(facts: CommonFacts, stop: NodeStop): Check[] {
 
 function cephChecks({ cephLoss: loss, objections }: NodeStop): Check[] {
   if (loss.verdict === 'no-ceph') return []
-  if (loss.verdict === 'unknown') return [check('ceph-read', 'fail', true)]
+  if (loss.verdict === 'unknown' || isLayoutUnknown(loss)) return [check('ceph-read', 'fail', true)]
   if (objections.includes('ceph-degraded') || loss.verdict === 'degraded') return [check('ceph-degraded', 'fail', true)]
   return [check('ceph-degraded', 'fail', false), check('ceph-copies', 'fail', objections.includes('ceph-unsafe'))]
 }

@@ -30,7 +30,7 @@ export async function chooseNode(
   const candidates =
     given === undefined
       ? openFirst(reachingStorage(largeEnough(online, required, cluster), resources.storages, required.storage), closed)
-      : [refuseTooSmall(findNode(resources.nodes, given, cluster), online, required)]
+      : [refuseTooSmall(findNode(resources.nodes, given, cluster), online, required, closed)]
   const [best] = candidates
   if (!best) throw new Refused('no-online-node', { cluster })
 
@@ -65,9 +65,10 @@ function largeEnough(online: readonly Node[], required: Requirements, cluster: s
   return fitting.sort((a, b) => free(b) - free(a) || a.name.localeCompare(b.name))
 }
 
-function refuseTooSmall(node: Node, online: readonly Node[], required: Requirements): Node {
+function refuseTooSmall(node: Node, online: readonly Node[], required: Requirements, closed: ClosedNodes): Node {
   if (isLargeEnough(node, required)) return node
-  const other = largest(online.filter((one) => isLargeEnough(one, required)))
+  const fitting = online.filter((one) => isLargeEnough(one, required))
+  const other = largest(fitting.filter(({ name }) => !closed.has(name))) ?? largest(fitting)
   if (other) throw new Refused('node-too-small', { ...sizes(node, required), other: other.name })
   throw new Refused('no-node-large-enough', sizes(largest(online) ?? node, required))
 }

@@ -57,6 +57,7 @@ interface Prediction {
   outcome: keyof Words['ha']['impact']['outcomes']
   code: keyof Words['ha']['impact']['predictions']
   values: Values
+  blocksShutdown?: true
   tight?: true
   replica?: keyof Words['ha']['impact']['replicas']
 }
@@ -69,11 +70,11 @@ export const describeTarget = (
 
 /** What happens to the guest, and why. */
 export function describePrediction(prediction: Prediction, words: Words): [then: string, why: string] {
-  const { outcomes, predictions, tight, homeAgain, replicas } = words.ha.impact
+  const { outcomes, predictions, tight, homeAgain, replicas, blocksShutdown } = words.ha.impact
   const to = describeTarget(prediction, words) || (prediction.values.to ?? '')
   const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
   const then = [
-    fill(outcomes[prediction.outcome], values),
+    fill(prediction.blocksShutdown ? blocksShutdown : outcomes[prediction.outcome], values),
     ...(prediction.home === undefined ? [] : [fill(homeAgain, values)]),
     ...(prediction.tight ? [fill(tight, values)] : []),
   ]

@@ -77,6 +77,7 @@ export const impactEn = {
   },
   tight: '{to} may not have enough memory for it',
   homeAgain: 'fails back to {home} when that is online',
+  blocksShutdown: 'keeps {node} from shutting down',
   or: 'or',
   titles: {
     power: 'If node {node} loses power',

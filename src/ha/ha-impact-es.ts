@@ -78,6 +78,7 @@ export const impactEs: Same<typeof impactEn> = {
   },
   tight: '{to} quizás no tenga memoria suficiente',
   homeAgain: 'vuelve a {home} cuando esté en línea (failback)',
+  blocksShutdown: 'impide que {node} se apague',
   or: 'o',
   titles: {
     power: 'Si el nodo {node} se queda sin energía',

@@ -37,6 +37,8 @@ export interface Prediction {
   home?: string
   code: PredictionCode
   values: Record<string, string | number>
+  /** HA would migrate it first and finds no node, so the shutdown does not finish. */
+  blocksShutdown?: true
   /** The node may not have the memory for it. */
   tight?: true
   /** It starts from a replica, so it loses what was written since the last sync. */

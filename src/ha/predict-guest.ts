@@ -65,10 +65,6 @@ function shutdownAction(model: ClusterModel, { node, kind }: Pick<Failure, 'node
   return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'
 }
 
-/** Whether the node shuts down only after HA has migrated all of its guests. */
-export const migratesFirst = (model: ClusterModel, loss: Pick<Failure, 'node' | 'kind'>): boolean =>
-  shutdownAction(model, loss) === 'migrate'
-
 /** HA moves a stopped guest as well, so that it can be started; a disabled or frozen one stays. */
 function predictStopped(model: ClusterModel, { sid, wanted, node, state }: Managed, failure: Failure): Result {
   const isMoved =
@@ -134,7 +130,10 @@ function predictPlacement(
     findPossibleNodes({ ...failure, sid, affinities: model.affinities, tried }, model.scheduler)
   const attempts = followAttempts(choose, blockers, action === 'recover' ? 1 + managed.maxRelocate : 1)
   const { first, targets, failed } = attempts
-  if (first.length === 0) return predictWithoutTarget(model, sid, failure)
+  if (first.length === 0) {
+    const result = predictWithoutTarget(model, sid, failure)
+    return action === 'migrate' ? { ...result, blocksShutdown: true } : result
+  }
 
   for (const node of failed) {
     const { code, values } = findBlocker(blockers, node)!

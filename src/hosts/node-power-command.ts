@@ -9,9 +9,7 @@ import { reads } from '../core/needs.ts'
 import type { JobRequest } from '../core/worker.ts'
 import { hasPowerDevice } from '../drills/devices.ts'
 import { describePrediction } from '../guests/prediction.ts'
-import { modelCluster } from '../ha/cluster-model.ts'
 import { hasNoTarget, readNodeStop } from '../ha/node-stop.ts'
-import { migratesFirst } from '../ha/predict-guest.ts'
 import { hasLoweredVotes } from '../ha/quorum-outcome.ts'
 
 type Action = 'shutdown' | 'reboot'
@@ -51,9 +49,8 @@ export function nodePowerCommand(
       const otherNodes = nodes
         .filter(({ name, status }) => name !== node && status === 'online')
         .map(({ name }) => name)
-      const loss = { node, kind: action }
       const [{ site: look, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
-        readNodeStop(proxmox, loss, signal),
+        readNodeStop(proxmox, { node, kind: action }, signal),
         proxmox.wakeAddress(node, { signal }).catch(() => undefined),
       ])
       if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, asker.language)
@@ -80,7 +77,7 @@ export function nodePowerCommand(
         return managed.has(prediction.sid) ? [{ name, value: `${then} (${why})` }] : []
       })
       const stranded = { node, guests: listGuests(predictions.filter(hasNoTarget)) }
-      const strandedText = migratesFirst(modelCluster(look), loss) ? power.hangs : power.noTarget
+      const strandedText = predictions.some(({ blocksShutdown }) => blocksShutdown) ? power.hangs : power.noTarget
       const losesQuorum = objections.includes('quorum-lost') || objections.includes('only-node')
       const warnings: [boolean, string][] = [
         [!isInCluster, power.lone],

@@ -4,6 +4,7 @@ import { readNodeStop } from '../../src/ha/node-stop.ts'
 import { predictQuorum } from '../../src/ha/quorum-outcome.ts'
 import { intakeOf } from '../../src/ha/receiving-nodes.ts'
 import { StartBlockerCache } from '../../src/ha/start-blocker-cache.ts'
+import { waitForTask } from '../commands/example-cluster.ts'
 import { fieldOf, warningsOf } from '../commands/ha-stage.ts'
 import { Stage } from '../commands/stage.ts'
 
@@ -31,13 +32,16 @@ beforeAll(async () => {
   await stage.machine(100, 'web', onSharedStorage)
   await stage.machine(102, 'files', { ...onSharedStorage, node: 'pve3' })
   await stage.machine(110, 'plain', onSharedStorage)
+  await stage.machine(120, 'parked', { node: 'pve2', config: { scsi0: 'Storage:1' } })
+  await stage.machine(121, 'local', { node: 'pve2', config: { scsi0: 'local-lvm:1' } })
+  await waitForTask(stage.proxmox, await stage.proxmox.backUp({ node: 'pve2', kind: 'qemu', vmid: 120 }, { storage: 'NASAccess' }))
   stage.sim.cluster.clock.setSpeed(0)
   for (const sid of ['vm:100', 'vm:102']) await stage.proxmox.createHaResource({ sid })
   await advance(60)
 })
 afterAll(() => stage.close())
 
-describe('with the empty node pve2 in maintenance mode', () => {
+describe('with the idle node pve2 in maintenance mode', () => {
   beforeAll(() => setMaintenance('enable', 'pve2'))
   afterAll(() => setMaintenance('disable', 'pve2'))
 
@@ -66,11 +70,20 @@ describe('with the empty node pve2 in maintenance mode', () => {
     async (line) => expect(warningsOf(await explain(line)).join()).toContain('pve2 is in maintenance mode'),
   )
 
-  test('undrain leaves the guests where they are', async () => {
+  test.each(['vm clone parked copy', 'backup restore parked'])('%s leaves the node of the original', async (line) => {
+    expect(fieldOf(await explain(line), 'Node')).toMatch(/^pve[13]$/)
+  })
+
+  test('a clone that only pve2 could take is refused until pve2 is named', async () => {
+    expect((await explain('vm clone local copy')).error?.code).toBe('only-closed-node')
+    expect((await explain('vm clone local copy node:pve2')).error).toBeUndefined()
+  })
+
+  test('undrain is refused, so that the guests can return later', async () => {
     const guests = [{ sid: 'vm:100', name: 'web', seenAtSeconds: await stage.proxmox.nodeTime('pve1') }]
     await stage.drains.save('main', { node: 'pve2', drainedAtMs: 0, guests })
     onTestFinished(() => stage.drains.delete('main', 'pve2'))
-    expect(fieldOf(await explain('node undrain pve2'), 'web (vm:100)')).toBe('stays: pve2 is in maintenance mode')
+    expect((await explain('node undrain pve2')).error?.code).toBe('undrain-in-maintenance')
   })
 
   test('the only node left is a certain target with any scheduler', async () => {
@@ -148,7 +161,9 @@ describe('with all other nodes in maintenance mode', () => {
 
   test('a reboot under the policy migrate warns that it would hang', async () => {
     setOption('ha', 'shutdown_policy=migrate')
-    expect(warningsOf(await explain('node reboot pve1')).join()).toContain('pve1 does not finish shutting down')
+    const card = await explain('node reboot pve1')
+    expect(warningsOf(card).join()).toContain('pve1 does not finish shutting down')
+    expect(fieldOf(card, 'web (vm:100)')).toMatch(/^keeps pve1 from shutting down/)
   })
 
   test.each([
