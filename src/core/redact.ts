@@ -27,11 +27,12 @@ const patterns: readonly [RegExp, string][] = [
   // https://USER:PASSWORD@HOST; the password may contain @ and /.
   [/(:\/\/[^\s/:@]{0,128}):\S{1,256}@/g, `$1:${hidden}@`],
   [/\bhttps:\/\/(hooks\.slack\.com\/\S+|discord(?:app)?\.com\/api\/webhooks\/\S+)/gi, hidden],
-  [/\b(?:xox[a-z]|xapp|gh[pousr]|github_pat|glpat|sk|pk|rk|AKIA|ASIA)[-_]?[A-Za-z0-9_-]{14,}/g, hidden],
+  [/\b(?:xox[a-z]|xapp|gh[pousr]|github_pat|glpat|[spr]k(?=[-_])|AKIA|ASIA)[-_]?[A-Za-z0-9_-]{14,}/g, hidden],
   [/(?<![\w-])eyJ[\w-]{8,}\.[\w-]+\.[\w-]*/g, hidden],
   [/\b[\w-]{23,28}\.[\w-]{6,7}\.[\w-]{27,}/g, hidden],
   [/\$(?:[156]|2[abxy]|y|7|argon2\w*)\$\S+/g, hidden],
-  [/\b[\da-f]{8}-(?:[\da-f]{4}-){3}[\da-f]{12}\b/gi, hidden],
+  // The secret of a Proxmox token is a UUID. One in the path of a device is not.
+  [/\b[\da-f]{8}-(?:[\da-f]{4}-){3}[\da-f]{12}\b(?<!\/dev\/[\w/-]{1,200})/gi, hidden],
   // password:VALUE, "token": "VALUE", root-password = VALUE
   [new RegExp(String.raw`((?:^|[^\p{L}\d])${secretName}["']?\s*[:=]\s*)${value}`, 'giu'), `$1${hidden}`],
   // --password VALUE
@@ -52,6 +53,34 @@ const long = /((?:checksum|sha\d|digest|fingerprint|ssh-\w)\S{0,60}?[:=\s])?([A-
 const isMixed = (text: string): boolean =>
   /^[\da-f]+$/i.test(text) || (/[a-z]/.test(text) && /[A-Z]/.test(text) && /\d/.test(text))
 
+/** A word in one case or capitalized, with short numbers before or after it: `edk2`, `4M`, `QemuServer`, `LVMPlugin`, `x86`. */
+const pathWord = /^\d{0,10}(?:[a-z]{0,20}|[A-Z]{0,8}(?:[A-Z][a-z]{2,20}){0,4})(?:\d{1,4}[A-Za-z]?\d{0,4})?$/
+
+/** The top-level folders of Linux and of Proxmox's API. */
+const knownRoot =
+  /^\/(?:usr|etc|var|mnt|run|tmp|lib|boot|opt|srv|home|root|sys|proc|bin|sbin|media|rpool|nodes|cluster|api2)\//
+
+/**
+ * Base64 has slashes too, so a slash alone makes no path. A path consists of words, or begins in a known folder. In such a
+ * folder, each name is judged by itself.
+ */
+function hideUnlessPath(text: string, following: string): string {
+  const hasExtension = /^\.[a-z]{2,5}\d?\b/.test(following)
+  if (!text.includes('/') && !hasExtension) return hidden
+
+  // The names of devices contain serial numbers, which look random.
+  if (text.startsWith('/dev/')) return text
+
+  const isWords = (part: string): boolean => part.split(/[/_-]/).every((word) => pathWord.test(word))
+  if (isWords(text)) return text
+  if (!knownRoot.test(text)) return hidden
+
+  const names = text.split('/')
+  const firstRandom = names.findIndex((name) => !isWords(name) && isMixed(name))
+  const rest = firstRandom < 0 ? '' : names.slice(firstRandom).join('/')
+  return rest.length < 32 ? text : [...names.slice(0, firstRandom), hidden].join('/')
+}
+
 /**
  * Replaces everything that looks like a secret with `[secret]`. In doubt it replaces too much rather than too little.
  */
@@ -59,7 +88,9 @@ export function redact(text: string): string {
   // macOS types `ñ` as two characters.
   let clean = text.normalize('NFC')
   for (const [pattern, instead] of patterns) clean = clean.replace(pattern, instead)
-  return clean.replace(long, (whole, publicName: string | undefined, word: string) =>
-    publicName === undefined && isMixed(word) && !word.includes('/vzdump-') ? hidden : whole,
-  )
+  return clean.replace(long, (whole, publicName: string | undefined, word: string, offset: number) => {
+    if (publicName !== undefined || !isMixed(word) || word.includes('/vzdump-')) return whole
+    const end = offset + whole.length
+    return hideUnlessPath(word, clean.slice(end, end + 8))
+  })
 }
