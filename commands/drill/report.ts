@@ -44,6 +44,6 @@ export default defineCommand({
     const url = await services.drills.draw(drillPicture(report, words))
     const picture = url === undefined ? {} : { image: { alt: describePicture(report), url } }
     const reader = { words, ...asker }
-    return answer({ ...reportCard(report, reader), files: reportFiles(report, reader), ...picture })
+    return answer({ ...reportCard(report, reader, reports), files: reportFiles(report, reader, reports), ...picture })
   },
 })

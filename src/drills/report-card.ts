@@ -1,8 +1,9 @@
 import { fill } from '../core/language.ts'
 import type { Field, Message, TextFile } from '../core/message.ts'
 import type { Words } from '../core/ports.ts'
-import { formatDuration, moment, plainMoments } from '../core/time.ts'
+import { formatDay, formatDuration, moment, plainMoments } from '../core/time.ts'
 import type { Outcome } from '../core/worker.ts'
+import { describeTarget } from '../guests/prediction.ts'
 import type { DrillKind } from '../ha/impact.ts'
 import type { Reader } from '../incidents/incident-lines.ts'
 import { isMoving } from './downtime.ts'
@@ -12,9 +13,13 @@ import type { DrillGuest, DrillReport } from './report.ts'
 /** Language and time zone of the reader of a report. */
 export type ReportReader = Omit<Reader, 'nameOf'>
 
-/** Seconds that a guest was down after a graceful shutdown, measured by hand in the thesis and on a real cluster. */
-export const thesisSeconds = 10
-export const realSeconds = 64
+/**
+ * Programs that were written against earlier releases read these keys of `compared`. They are downtimes after one graceful
+ * shutdown on other clusters, so no card or picture shows them.
+ */
+const deprecatedComparison = { thesisSeconds: 10, realClusterSeconds: 64 }
+
+const maxComparedDrills = 5
 
 const states = { passed: 'ok', failed: 'failed', stopped: 'warning' } as const
 
@@ -37,14 +42,49 @@ function recoveredGuests({ guests }: DrillReport): (DrillGuest & { downSeconds: 
 export const longestDown = (report: DrillReport): (DrillGuest & { downSeconds: number }) | undefined =>
   recoveredGuests(report)[0]
 
-/** The longest downtime. For a lost storage: what the probes noticed. Empty: no guest was down. */
-export function formatLongestDowntime(report: DrillReport, words: Words): string {
+/** The longest downtime in seconds. For a lost storage: what the probes noticed. */
+function longestDowntime(report: DrillReport): number | 'none' | 'unknown' {
   const longest = longestDown(report)
-  if (longest) return formatDowntime(longest.downSeconds)
+  if (longest) return longest.downSeconds
   const hanging = report.guests.filter(({ predicted }) => predicted.outcome === 'stalls')
-  if (hanging.length === 0) return ''
+  if (hanging.length === 0) return 'none'
   const probed = hanging.flatMap(({ probeSeconds }) => probeSeconds ?? [])
-  return probed.length < hanging.length ? words.say.unknown : formatDowntime(Math.max(...probed))
+  return probed.length < hanging.length ? 'unknown' : Math.max(...probed)
+}
+
+/** Empty: no guest was down. */
+export function formatLongestDowntime(report: DrillReport, words: Words): string {
+  const seconds = longestDowntime(report)
+  if (seconds === 'none') return ''
+  return seconds === 'unknown' ? words.say.unknown : formatDowntime(seconds)
+}
+
+const findEarlierOfKind = (report: DrillReport, history: readonly DrillReport[]): DrillReport[] =>
+  history
+    .filter(({ cluster, kind }) => cluster === report.cluster && kind === report.kind)
+    .filter(({ startedAt }) => startedAt < report.startedAt)
+    .sort((a, b) => b.startedAt - a.startedAt)
+
+/** The newest of these drills that have measured a downtime. One that was stopped may not have seen its end. */
+function listComparable(earlier: readonly DrillReport[]) {
+  const measured = earlier.flatMap((report) => {
+    const { id, node, startedAt, verdict } = report
+    const downSeconds = longestDowntime(report)
+    return typeof downSeconds === 'number' && verdict !== 'stopped' ? [{ id, node, startedAt, downSeconds }] : []
+  })
+  return measured.slice(0, maxComparedDrills)
+}
+
+function comparisonText(report: DrillReport, history: readonly DrillReport[], reader: ReportReader): string {
+  const { labels } = reader.words.ha.drill
+  const earlier = findEarlierOfKind(report, history)
+  if (earlier.length === 0) return labels.noEarlier
+
+  const drills = listComparable(earlier).map(
+    ({ node, startedAt, downSeconds }) =>
+      `${formatDowntime(downSeconds)} (${node}, ${formatDay(startedAt * 1000, reader)})`,
+  )
+  return drills.length === 0 ? labels.noEarlierDowntime : fill(labels.compared, { drills: drills.join('; ') })
 }
 
 /** `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
@@ -88,8 +128,12 @@ export function reportOutcome(report: DrillReport, words: Words): Outcome {
   return { values: { title: reportTitle(report, words) }, fields, warnings }
 }
 
-/** The whole report: a row for each guest with prediction and measurement, and the timeline. */
-export function reportCard(report: DrillReport, { words, language, tz }: ReportReader): Message {
+/**
+ * The whole report: a row for each guest with prediction and measurement, and the timeline.
+ * @param history the stored reports of the cluster
+ */
+export function reportCard(report: DrillReport, reader: ReportReader, history: readonly DrillReport[] = []): Message {
+  const { words, language, tz } = reader
   const { labels, explanations } = words.ha.drill
   return {
     title: reportTitle(report, words),
@@ -102,9 +146,7 @@ export function reportCard(report: DrillReport, { words, language, tz }: ReportR
       ...(report.left ?? []).map((value) => ({ name: labels.left, value })),
       { name: labels.incidents, value: incidentsText(report, words) },
       ...phasesOfLongest(report).map((value) => ({ name: labels.phases, value })),
-      ...(report.storage === undefined
-        ? [{ name: labels.comparison, value: fill(labels.compared, { thesis: thesisSeconds, real: realSeconds }) }]
-        : []),
+      { name: labels.comparison, value: comparisonText(report, history, reader) },
     ],
     table: {
       columns: [labels.guest, labels.predicted, labels.actual, labels.downtime],
@@ -123,7 +165,10 @@ export function reportCard(report: DrillReport, { words, language, tz }: ReportR
 
 function predictionText({ from, predicted }: DrillGuest, words: Words): string {
   const outcomes = { ...words.ha.impact.outcomes, down: words.ha.drill.down }
-  return fill(outcomes[predicted.outcome as keyof typeof outcomes], { node: from, to: predicted.to ?? '' })
+  return fill(outcomes[predicted.outcome as keyof typeof outcomes], {
+    node: from,
+    to: describeTarget(predicted, words),
+  })
 }
 
 /** `pve2 ✅`, or `pve3 ❌ not the predicted node`. */
@@ -168,16 +213,22 @@ function phasesOfLongest(report: DrillReport): string[] {
 }
 
 /** The report as Markdown for a ticket, and as JSON for programs. */
-export const reportFiles = (report: DrillReport, reader: ReportReader): TextFile[] => [
-  { name: `${report.id}.md`, text: reportMarkdown(report, reader) },
-  { name: `${report.id}.json`, text: reportJson(report) },
+export const reportFiles = (report: DrillReport, reader: ReportReader, history: readonly DrillReport[]): TextFile[] => [
+  { name: `${report.id}.md`, text: reportMarkdown(report, reader, history) },
+  { name: `${report.id}.json`, text: reportJson(report, history) },
 ]
 
-export const reportJson = (report: DrillReport): string =>
-  JSON.stringify({ ...report, compared: { thesisSeconds, realClusterSeconds: realSeconds } })
+export function reportJson(report: DrillReport, history: readonly DrillReport[] = []): string {
+  const earlier = listComparable(findEarlierOfKind(report, history))
+  return JSON.stringify({ ...report, compared: { ...deprecatedComparison, earlier } })
+}
 
-export function reportMarkdown(report: DrillReport, reader: ReportReader): string {
-  const card = reportCard(report, reader)
+export function reportMarkdown(
+  report: DrillReport,
+  reader: ReportReader,
+  history: readonly DrillReport[] = [],
+): string {
+  const card = reportCard(report, reader, history)
   const row = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
   const { columns = [], rows = [] } = card.table ?? {}
   const lines = [

@@ -1,17 +1,9 @@
-import { fill } from '../core/language.ts'
 import type { Words } from '../core/ports.ts'
 import { formatDay } from '../core/time.ts'
 import type { DrillKind } from '../ha/impact.ts'
 import { nameFaultTarget } from './order.ts'
 import type { DrillGuest, DrillReport } from './report.ts'
-import {
-  formatDowntime,
-  longestDown,
-  type ReportReader,
-  realSeconds,
-  reportTitle,
-  thesisSeconds,
-} from './report-card.ts'
+import { formatDowntime, longestDown, type ReportReader, reportTitle } from './report-card.ts'
 
 export type Picture = { kind: 'bands'; bands: Bands } | { kind: 'trend'; trend: Trend }
 
@@ -42,8 +34,6 @@ export interface Trend {
   axis: string
   /** A label may have several lines. */
   bars: { label: string; seconds: number; ok: boolean }[]
-  /** Horizontal lines: what others have measured. */
-  lines: { seconds: number; label: string }[]
 }
 
 export const drillPicture = (report: DrillReport, words: Words): Picture => ({
@@ -111,7 +101,7 @@ const maxBars = 8
 
 /** The longest downtime of each of the last drills, oldest first. Undefined: no drill has measured one. */
 export function drillTrend(reports: readonly DrillReport[], { words, language, tz }: ReportReader): Trend | undefined {
-  const { title, axis, thesis, real } = words.ha.drill.trend
+  const { title, axis } = words.ha.drill.trend
   const bars = reports.toReversed().flatMap((report) => {
     const longest = longestDown(report)
     if (!longest) return []
@@ -120,11 +110,7 @@ export function drillTrend(reports: readonly DrillReport[], { words, language, t
     return [{ label, seconds: longest.downSeconds, ok: report.verdict === 'passed' }]
   })
   if (bars.length === 0) return undefined
-  const lines = [
-    { seconds: thesisSeconds, label: thesis },
-    { seconds: realSeconds, label: fill(real, { seconds: realSeconds }) },
-  ]
-  return { title, axis, bars: bars.slice(-maxBars), lines }
+  return { title, axis, bars: bars.slice(-maxBars) }
 }
 
 /** The trend in words. */

@@ -15,7 +15,14 @@ export interface DrillGuest {
   sid: string
   name: string
   from: string
-  predicted: { outcome: string; to?: string | undefined; home?: string | undefined; within?: number }
+  predicted: {
+    outcome: string
+    to?: string | undefined
+    /** In place of `to` where HA chooses by the load of the nodes. */
+    possibleTargets?: readonly string[] | undefined
+    home?: string | undefined
+    within?: number
+  }
   /** Where it ran before its node was back. */
   to?: string
   downAt?: number
@@ -91,7 +98,7 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
     await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: verification.at })
     return built
   })
-  await postReport({ says, words, job, drills }, report)
+  await postReport({ says, words, job, drills }, report, await drills.list(job.cluster))
   return report
 }
 
@@ -99,9 +106,10 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
 export async function postReport(
   { says, words, job, drills }: Pick<Drill['context'], 'says' | 'words' | 'job' | 'drills'>,
   report: DrillReport,
+  history: readonly DrillReport[] = [],
 ): Promise<void> {
   const reader = { words, language: job.language, tz: drills.tz }
-  await says('report', { ...reportCard(report, reader), files: reportFiles(report, reader) })
+  await says('report', { ...reportCard(report, reader, history), files: reportFiles(report, reader, history) })
   if (report.guests.every(({ verdict }) => verdict === 'untouched')) return
   const url = await drills.draw(drillPicture(report, words))
   const title = reportTitle(report, words)
@@ -160,7 +168,7 @@ function buildGuests(
 ): DrillGuest[] {
   const started = impact.predictions.filter(({ sid }) => running[sid] !== undefined)
   return started.map((prediction): DrillGuest => {
-    const { sid, name, from, outcome, to, home } = prediction
+    const { sid, name, from, outcome, to, possibleTargets, home } = prediction
     const { downUncertainty: _, ...measured } = measurements[sid] ?? {}
     // In a drill that was ended early, a guest that had not moved yet is not judged.
     const isOpen = stop !== undefined && measured.to === undefined
@@ -168,7 +176,7 @@ function buildGuests(
     const isStillDown = restored?.node === 'back' && verification.missing.includes(sid) && !verification.ends[sid]
     const finalVerdict = isStillDown ? 'not-back' : verdict
     return {
-      ...{ sid, name, from, predicted: { outcome, within, to, home } },
+      ...{ sid, name, from, predicted: { outcome, within, to, possibleTargets, home } },
       ...measured,
       end: verification.ends[sid]?.node,
       verdict: restored ? finalVerdict : 'untouched',

@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs'
-import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { words } from '../../src/app/runtime.ts'
 import { draw } from '../../src/charts/draw.ts'
@@ -7,7 +5,7 @@ import type { CheckCode } from '../../src/drills/check.ts'
 import { findProvenGroups, overdueCard } from '../../src/drills/overdue.ts'
 import type { DrillPlan } from '../../src/drills/predict.ts'
 import type { DrillGuest, DrillReport } from '../../src/drills/report.ts'
-import { realSeconds, reportCard, reportJson, reportMarkdown } from '../../src/drills/report-card.ts'
+import { reportCard, reportJson, reportMarkdown } from '../../src/drills/report-card.ts'
 import { describeTrend, drillTrend } from '../../src/drills/report-picture.ts'
 import { canWaitFor } from '../../src/drills/schedule.ts'
 import { effectsOf, findNewEffects, findOpenWindows, reasonsAgainst } from '../../src/drills/schedule-approval.ts'
@@ -94,42 +92,52 @@ test.each(['en', 'es'] as const)('the trend is a picture that begins with the ol
   expect(drillTrend([], reader)).toBeUndefined()
 })
 
-test('the report says when incidents were acknowledged, what HA did, and what others have measured', () => {
+test('the report says when incidents were acknowledged, and what HA did', () => {
   const answered = [{ incident: 'i-1', ackSeconds: 42 }, { incident: 'i-2' }]
   const report = drill({ answered, mttaSeconds: 42 })
   const reader = { words: words.en, language: 'en', tz: 'UTC' } as const
   const fields = Object.fromEntries(reportCard(report, reader).fields!.map(({ name, value }) => [name, value]))
   expect(fields['Incidents that were not predicted']).toBe('i-1: acknowledged after 42 s; i-2: not acknowledged')
   expect(fields['HA states']).toBe('m100: +60 s starting @ pve2 → +72 s started @ pve2')
-  expect(fields['For comparison']).toMatch(/^64 s on a real cluster of three nodes, about 10 s in the thesis/)
   const markdown = reportMarkdown(report, reader)
-  for (const text of ['64 s on a real cluster', 'This was a graceful shutdown.', '| m100 (vm:100) |'])
-    expect(markdown).toContain(text)
+  for (const text of ['This was a graceful shutdown.', '| m100 (vm:100) |']) expect(markdown).toContain(text)
   expect(JSON.parse(reportJson(report))).toMatchObject({
     mttaSeconds: 42,
     answered,
-    compared: { thesisSeconds: 10, realClusterSeconds: realSeconds },
   })
   const crash = reportCard(drill({ kind: 'power' }), { words: words.es, language: 'es', tz: 'UTC' })
   expect(crash.text).toContain('cuando vence el bloqueo de su nodo, a los 120 s')
   expect(crash.fields).toContainEqual({ name: 'Incidentes no previstos', value: 'ninguno' })
 })
 
-test('the downtime on a real cluster is the one in its recording', () => {
-  const file = new URL('../recordings/trace-seed-validation.json.gz', import.meta.url)
-  type Look = {
-    t: number
-    ha?: { data: { sid?: string; node: string; state: string }[] }
-    cluster?: { data: object[] }
-  }
-  const looks = JSON.parse(gunzipSync(readFileSync(file)).toString()) as Look[]
-  const offline = looks.find(({ cluster }) =>
-    JSON.stringify(cluster?.data ?? []).match(/"name":"pve1"[^}]*"online":0|"online":0[^}]*"name":"pve1"/),
-  )!
-  const again = looks.find(({ ha }) =>
-    ha?.data?.some(({ sid, node, state }) => sid === 'vm:101' && node === 'pve2' && state === 'started'),
-  )!
-  expect(Math.abs(again.t - offline.t - realSeconds)).toBeLessThan(4)
+const english = { words: words.en, language: 'en', tz: 'UTC' } as const
+const downFor = (downSeconds: number, daysAgo: number, more: Partial<DrillReport> = {}): DrillReport =>
+  drill({ id: `j-${downSeconds}`, startedAt: now - daysAgo * day, guests: [guest('vm:100', { downSeconds })], ...more })
+const comparisonOf = (report: DrillReport, history: DrillReport[]) =>
+  reportCard(report, english, history).fields!.find(({ name }) => name === 'For comparison')?.value
+
+test('a drill is compared with the earlier drills of its kind that ran to their end', () => {
+  const report = downFor(70, 1)
+  const others = [downFor(11, 0), downFor(12, 2, { kind: 'power' }), downFor(13, 3, { verdict: 'stopped' })]
+  const history = [downFor(130, 9, { node: 'pve2' }), downFor(81, 5), report, ...others]
+
+  const comparison = comparisonOf(report, history)
+  expect(comparison).toMatch(/newest first: 81 s \(pve1, [^)]+\); 2 min 10 s \(pve2, [^)]+\)$/)
+  expect(reportMarkdown(report, english, history)).toContain(comparison)
+})
+
+test('the first drill of a kind says that there is nothing to compare with', () => {
+  const report = downFor(170, 1, { kind: 'power' })
+
+  expect(comparisonOf(report, [report, downFor(81, 5)])).toBe('No earlier drill of this kind in this cluster')
+})
+
+test('the JSON has the earlier drills, and the keys that older programs read', () => {
+  expect(JSON.parse(reportJson(downFor(70, 1), [downFor(81, 5)])).compared).toEqual({
+    thesisSeconds: 10,
+    realClusterSeconds: 64,
+    earlier: [{ id: 'j-81', node: 'pve1', startedAt: now - 5 * day, downSeconds: 81 }],
+  })
 })
 
 const prediction = (sid: string, outcome: Outcome): Prediction =>

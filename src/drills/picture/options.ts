@@ -137,14 +137,14 @@ const drawBand = (fill: string) => (_: unknown, api: Drawing) => {
   }
 }
 
-function trendChart({ title, axis, bars, lines }: Trend) {
+function trendChart({ title, axis, bars }: Trend) {
   const left = 80
-  const highest = Math.max(...[...bars, ...lines].map(({ seconds }) => seconds), 1)
-  const labelWidth = (width - left - right) / bars.length - 8
+  const highest = Math.max(...bars.map(({ seconds }) => seconds), 1)
+  const labelWidth = (width - 2 * left) / bars.length - 8
   return {
     height: 560,
     title: titleOf(title),
-    grid: { left, right, top: 90, bottom: 110 },
+    grid: { left, right: left, top: 90, bottom: 110 },
     xAxis: {
       type: 'category',
       data: bars.map(({ label }) => label),
@@ -161,10 +161,6 @@ function trendChart({ title, axis, bars, lines }: Trend) {
           itemStyle: { color: ok ? colours.up : colours.down },
         })),
         label: { show: true, position: 'top', ...font, fontSize: 14, formatter: '{c} s', backgroundColor: '#ffffff' },
-        markLine: dashedLines(
-          { fontSize: 13, position: 'end' },
-          lines.map(({ seconds, label }) => ({ yAxis: seconds, label: { formatter: label } })),
-        ),
       },
     ],
   }
