@@ -19,7 +19,9 @@ const TEXTS = {
   50027: [401, 'Invalid Webhook Token'],
   50033: [400, 'Invalid Recipient(s)'],
   50035: [400, 'Invalid Form Body'],
+  50083: [400, 'Thread is archived'],
   160004: [400, 'A thread has already been created for this message'],
+  160005: [403, 'Thread is locked'],
   160006: [400, 'Maximum number of active threads reached'],
 } as const satisfies Record<number, readonly [status: number, message: string]>
 

@@ -36,6 +36,8 @@ export interface Channel {
   lacks: readonly (keyof typeof PERMISSION_BITS)[]
   /** A private thread to which nobody has added the bot. */
   excludesBot?: boolean
+  /** A locked thread is archived too, and no new message opens it again. */
+  closed?: 'archived' | 'locked' | undefined
 }
 
 export interface GuildOptions {
@@ -160,7 +162,8 @@ function channelJson(channel: Channel, guildId: string, applicationId: string): 
   const inGuild = { ...common, guild_id: guildId, parent_id: parentId ?? null, rate_limit_per_user: 0, nsfw: false }
   if (isTopLevel(channel))
     return { ...inGuild, position: 0, permission_overwrites: [], topic: null, permissions: EVERY_PERMISSION }
-  const thread_metadata = { archived: false, auto_archive_duration: 1440, archive_timestamp: JOINED, locked: false }
+  const state = { archived: channel.closed !== undefined, locked: channel.closed === 'locked' }
+  const thread_metadata = { ...state, auto_archive_duration: 1440, archive_timestamp: JOINED }
   return {
     ...inGuild,
     owner_id: applicationId,

@@ -100,6 +100,7 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
     ephemerals: (user) => transcript.ephemerals(guild.user(user).id),
     deleteMessage: transcript.remove,
     deleteChannel: (channel) => void guild.channels.delete(guild.channel(channel).name),
+    closeThread: (thread, closed) => void Object.assign(guild.channel(thread), { closed }),
     setRoles: (user, roles) => void Object.assign(guild.user(user), { roles }),
     calls: (operation) => transcript.calls.filter((call) => operation === undefined || call.operation === operation),
     until: transcript.until,

@@ -71,6 +71,7 @@ export function createMessagesApi(parts: MessagesApiParts) {
   const create: Handler = ({ params, body, files }) => {
     const channel = channelOf(params, 'send')
     if (channel.type === 15) throw new ApiError(50008)
+    if (channel.closed === 'locked') throw new ApiError(160005)
     if (files.length > 0) channelOf(params, 'files')
     check(body, undefined, files)
     const { nonce, enforce_nonce } = fields(body)
@@ -79,12 +80,15 @@ export function createMessagesApi(parts: MessagesApiParts) {
     if (enforce_nonce === true && earlier && parts.now() - earlier.atMs < NONCE_MS)
       return { ...messageJson(earlier.message, bot), nonce }
     const message = transcript.put(newMessage({ id: parts.newId(), channel: channel.id, body: fields(body), files }))
+    channel.closed = undefined
     if (nonce !== undefined) nonces.set(key, { message, atMs: parts.now() })
     return { ...messageJson(message, bot), ...(nonce === undefined ? {} : { nonce }) }
   }
 
   const update: Handler = ({ params, body, files }) => {
     const message = messageOf(params)
+    // In an archived thread, messages can only be deleted (docs: topics/threads).
+    if (channelOf(params).closed) throw new ApiError(50083)
     if (files.length > 0) channelOf(params, 'files')
     check(body, message, files)
     // Files are appended, unless `attachments` lists those that the message has afterwards.

@@ -2,19 +2,26 @@ import { type Fields, fields, list, string } from './fields.ts'
 import { type MessageProblem, messageProblems } from './message-limits.ts'
 import type { Triggers } from './triggers.ts'
 import { viewProblems } from './view-limits.ts'
-import type { StandInChannel, StandInUser } from './workspace.ts'
+import type { StandInChannel, StandInUser, Workspace } from './workspace.ts'
 
 /** Members of another workspace, in a channel shared with ours. */
 export const STRANGER_TEAM_ID = 'T0STRANGE'
 
 const isTrue = (value: unknown) => value === true || value === 'true' || value === '1' || value === 1
 
-function withPerson(listed: unknown, people: StandInUser[], locale: boolean): Fields {
+function gridFields({ grid }: StandInUser, teamId: string): Fields {
+  if (grid === undefined) return {}
+  const teams = grid === 'member' ? ['T0SIBLING', teamId] : ['T0SIBLING']
+  return { team_id: undefined, teams, enterprise_user: { enterprise_id: 'E0QUORUM0', teams } }
+}
+
+function withPerson(listed: unknown, workspace: Workspace, locale: boolean): Fields {
   const user = fields(listed)
-  const known = people.find(({ name }) => name === user.name)
+  const known = workspace.users.get(string(user.name))
   if (!known) return user
   return {
     ...user,
+    ...gridFields(known, workspace.teamId),
     is_restricted: (known.isRestricted ?? false) || (known.isUltraRestricted ?? false),
     is_ultra_restricted: known.isUltraRestricted ?? false,
     is_bot: known.isBot ?? false,
@@ -43,11 +50,11 @@ function withHistory(args: Fields, answer: Fields): Fields {
 }
 
 /** Emulate's answer with what it leaves out of Slack's. */
-export function completed(method: string, args: Fields, answer: Fields, people: StandInUser[]): Fields {
+export function completed(method: string, args: Fields, answer: Fields, workspace: Workspace): Fields {
   const locale = isTrue(args.include_locale)
-  if (method === 'users.info') return { ...answer, user: withPerson(answer.user, people, locale) }
+  if (method === 'users.info') return { ...answer, user: withPerson(answer.user, workspace, locale) }
   if (method === 'users.list')
-    return { ...answer, members: list(answer.members).map((user) => withPerson(user, people, locale)) }
+    return { ...answer, members: list(answer.members).map((user) => withPerson(user, workspace, locale)) }
   if (method === 'conversations.history' || method === 'conversations.replies') return withHistory(args, answer)
   return answer
 }

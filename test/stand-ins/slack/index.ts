@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
+import { createClosures } from './closures.ts'
 import { type Carrier, createDeliverer } from './delivery.ts'
 import { createFaults } from './faults.ts'
 import { httpCarrier } from './http-delivery.ts'
@@ -44,13 +45,14 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   const record = createRecorder(transcript, views, triggers)
   const act = createAct(workspace, record)
   const faults = createFaults()
+  const closures = createClosures()
   const socketMode = createSocketMode(port, transcript.changed)
   const responseUrls = createResponseUrls({ transcript, act, now, publicUrl })
   let carrier: Carrier = socketMode.carrier
   const deliverer = createDeliverer(() => carrier, transcript, options.ackWithinMs ?? 3000)
   const parts = { workspace, transcript, triggers, responseUrls, deliver: deliverer.deliver, now }
   const front = { ...parts, faults, socketMode, record, usergroups, scopes, strictScopes, appToken, publicUrl }
-  const webApi = createWebApi({ ...front, tokenExpiresInSeconds: options.tokenExpiresInSeconds })
+  const webApi = createWebApi({ ...front, closures, tokenExpiresInSeconds: options.tokenExpiresInSeconds })
 
   async function respondTo(id: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { status, body } = await responseUrls.handle(id, readArgs(await text(request), 'json'))
@@ -101,6 +103,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     ...createPerson(parts),
     ...createModal(parts, views, act),
     ...faults,
+    ...closures,
     sockets: socketMode.sockets,
     refresh: socketMode.refresh,
     dropSockets: socketMode.dropSockets,
@@ -108,6 +111,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
       carrier = url === undefined ? socketMode.carrier : httpCarrier(url, signingSecret)
     },
     messages: (channel) => transcript.messages(workspace.channelId(channel)),
+    deleteMessage: async ({ channel, ts }) => void (await act('chat.delete', { channel, ts })),
     ephemerals: (user) => transcript.ephemerals.filter((shown) => shown.user === workspace.user(user).id),
     async dm(user) {
       const answer = await workspace.call('conversations.open', { users: workspace.user(user).id })

@@ -37,6 +37,10 @@ export interface Person {
   }): Promise<Delivery & { options: Fields[] }>
   /** Writes a message that mentions the bot; `ts` is that message's. */
   mention(at: { user: string; channel: string; text: string; threadTs?: string }): Promise<Delivery & { ts: string }>
+  /** Writes to the bot directly. Slack sends no `app_mention` for it, whatever it says. */
+  directMessage(at: { user: string; text: string }): Promise<Delivery>
+  /** The author changes the whole text of the message that this event was about. */
+  editMessage(delivery: Delivery, text: string): Promise<Delivery>
   /** Any other event of the Events API. */
   event(event: Fields): Promise<Delivery>
   /** Slack sends the same thing again, as it does when an ack got lost. */
@@ -188,6 +192,18 @@ export function createPerson(parts: PersonParts): Person {
       const ts = String(posted.ts)
       const where = { channel: place, ts, event_ts: ts, team: workspace.teamId }
       return { ...(await event({ type: 'app_mention', user: id, ...said, ...where })), ts }
+    },
+    async directMessage({ user, text }) {
+      const { id } = workspace.user(user)
+      const channel = fields((await workspace.call('conversations.open', { users: id })).channel).id
+      return event({ type: 'message', channel_type: 'im', channel, user: id, text, ts: timestamp() })
+    },
+    editMessage({ payload }, text) {
+      const before = fields(payload.event)
+      const message = { ...before, text, edited: { user: before.user, ts: timestamp() } }
+      if (before.type === 'app_mention') return event(message)
+      const change = { subtype: 'message_changed', message, previous_message: before, ts: timestamp() }
+      return event({ type: 'message', channel_type: 'im', channel: before.channel, ...change })
     },
     redeliver: ({ kind, payload }, retry = { num: 1, reason: 'timeout' }) => deliver(kind, payload, retry),
   }

@@ -1,4 +1,5 @@
 import type { StandInUsergroup } from './answers.ts'
+import type { ClosureControls } from './closures.ts'
 import type { FaultControls } from './faults.ts'
 import type { Modal } from './modal.ts'
 import type { Person } from './person.ts'
@@ -32,7 +33,7 @@ export interface SlackStandInOptions {
  * added here. `violations` holds every rule of Slack's that the bot broke, and every time a person would have seen
  * "did not respond"; a good test ends with it empty.
  */
-export interface SlackStandIn extends Person, Modal, FaultControls, SocketModeControls {
+export interface SlackStandIn extends Person, Modal, FaultControls, ClosureControls, SocketModeControls {
   apiUrl: string
   botToken: string
   appToken: string
@@ -48,6 +49,8 @@ export interface SlackStandIn extends Person, Modal, FaultControls, SocketModeCo
   deliverTo(url: string | undefined): void
   /** The top-level messages of a channel (name or id), each with its replies, oldest first. */
   messages(channel: string): SlackMessage[]
+  /** Somebody deletes a message of the bot. */
+  deleteMessage(message: SlackMessage): Promise<void>
   /** What this person alone was shown, oldest first. */
   ephemerals(user: string): EphemeralMessage[]
   /** The channel id of the bot's direct messages with this person. */

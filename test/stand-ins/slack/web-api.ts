@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { argumentFindings, completed, type StandInUsergroup, usergroupAnswer } from './answers.ts'
 import { withBlockIds } from './block-ids.ts'
+import type { Closures } from './closures.ts'
 import type { Fault, Faults } from './faults.ts'
 import { type Fields, fields } from './fields.ts'
 import type { Recorder } from './recorder.ts'
@@ -14,6 +15,7 @@ export interface WebApiParts {
   workspace: Workspace
   transcript: Transcript
   faults: Faults
+  closures: Closures
   triggers: Triggers
   socketMode: SocketMode
   record: Recorder
@@ -93,10 +95,12 @@ export function createWebApi(parts: WebApiParts) {
     if (token !== expected) return { ok: false, error: token === '' ? 'not_authed' : 'invalid_auth' }
     if (method === 'apps.connections.open') return parts.socketMode.open()
     if (method.startsWith('usergroups.')) return usergroups(method, args)
+    const closed = parts.closures.findRefusal(method, args)
+    if (closed !== undefined) return { ok: false, error: closed }
     const refused = refusal(method, args)
     if (refused) return refused
     const whole = withBlockIds(args)
-    const answer = completed(method, args, await forward(method, whole), [...workspace.users.values()])
+    const answer = completed(method, args, await forward(method, whole), workspace)
     if (method === 'auth.test') answer.expires_in = parts.tokenExpiresInSeconds
     if (answer.ok === true) parts.record(method, whole, answer)
     return answer

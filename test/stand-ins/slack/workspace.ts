@@ -12,6 +12,8 @@ export interface StandInUser {
   isBot?: boolean
   isStranger?: boolean
   deleted?: boolean
+  /** On Enterprise Grid: the person has no `team_id`, and is a member of our workspace or only of a sibling. */
+  grid?: 'member' | 'sibling'
 }
 
 export interface StandInChannel {
