@@ -19,6 +19,8 @@ const en = {
     'Discord did not accept the files. Check that Quorum has the permission Attach Files here, then ask again.',
   noFilesInSlack: 'Quorum can share files only in channels that it has joined. Type `/invite @Quorum`, then ask again.',
   notInChannel: 'Only you see this, because Quorum cannot post here. In a channel, add it with `/invite @Quorum`.',
+  movedHere: 'Quorum can no longer post where this began, so it continues here.',
+  editIgnored: 'Quorum does not run edited messages. To run this command, send it as a new message.',
   seeDirectMessages: 'Progress, the result and any files are in your direct messages with Quorum.',
 }
 
@@ -45,6 +47,8 @@ const words: Bilingual<typeof en> = {
       'Quorum solo puede compartir archivos en canales de los que es miembro. Escribe `/invite @Quorum` y pídelos de nuevo.',
     notInChannel:
       'Solo tú ves esto, porque Quorum no puede publicar aquí. En un canal, agrégalo con `/invite @Quorum`.',
+    movedHere: 'Quorum ya no puede publicar donde esto empezó, así que continúa aquí.',
+    editIgnored: 'Quorum no ejecuta mensajes editados. Para ejecutar este comando, envíalo en un mensaje nuevo.',
     seeDirectMessages: 'El progreso, el resultado y los archivos están en tus mensajes directos con Quorum.',
   },
 }

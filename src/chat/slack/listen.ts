@@ -7,9 +7,10 @@ import { listenToButtons } from './buttons.ts'
 import { listenToDialogs, openDialog } from './dialogs.ts'
 import type { SlackHealth } from './health.ts'
 import type { SlackMembership } from './membership.ts'
-import { identityOf, targetOf, threadKey } from './place.ts'
+import { listenToMessages } from './messages.ts'
+import { identityOf, targetOf } from './place.ts'
 import type { ResponseUrls } from './response-urls.ts'
-import { readMention, readTyped } from './text.ts'
+import { readTyped } from './text.ts'
 
 export interface ListenPorts {
   inbox: { said(event: TypedLine): Promise<void>; clicked(event: Click): Promise<void> }
@@ -79,39 +80,5 @@ function listenToCommands(app: App, ports: ListenPorts): void {
     await ack()
     // If this fails, the card has a button that opens the same dialog.
     await openDialog(ports, command.trigger_id, said.target, () => ports.forms.prepare(said))
-  })
-}
-
-interface TypedMessage {
-  user: string
-  channel: string
-  thread_ts?: string | undefined
-}
-
-/** Mentions in channels, and direct messages to the bot. */
-function listenToMessages(app: App, { inbox, membership, log }: ListenPorts): void {
-  const store = async ({ user, channel, thread_ts }: TypedMessage, eventId: string, text: string) => {
-    const said: TypedLine = {
-      event: `slack:${eventId}`,
-      identity: identityOf(user),
-      target: targetOf(channel),
-      ...(thread_ts === undefined ? {} : { thread: threadKey(channel, thread_ts) }),
-      text: text || 'help',
-      locales: await membership.localesOf(user),
-    }
-    await inbox.said(said).catch((error: Error) => {
-      log.error({ error: error.message }, 'a message from Slack could not be stored')
-      throw error
-    })
-  }
-  app.event('app_mention', async ({ event, body }) => {
-    if (event.user === undefined || ('bot_id' in event && event.bot_id)) return
-    const text = readMention(event.text, membership.self?.user)
-    if (text !== undefined) await store({ ...event, user: event.user }, body.event_id, text)
-  })
-  app.event('message', async ({ event, body }) => {
-    if (event.channel_type !== 'im' || event.subtype !== undefined || !event.text) return
-    if (event.bot_id || event.user === membership.self?.user) return
-    await store(event, body.event_id, readTyped(event.text))
   })
 }

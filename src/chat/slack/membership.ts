@@ -82,7 +82,9 @@ export class SlackMembership implements Membership {
         health.watch('users.info', undefined, () => client.users.info({ user, include_locale: true })),
       ])
       if (!about) return undefined
-      const isOutside = about.team_id !== team || about.is_stranger || about.is_restricted || about.is_ultra_restricted
+      // On Enterprise Grid a person can be in several workspaces, and `team_id` names at most one of them.
+      const isInWorkspace = about.team_id === team || about.enterprise_user?.teams?.includes(team) === true
+      const isOutside = !isInWorkspace || about.is_stranger || about.is_restricted || about.is_ultra_restricted
       const isFull = !isOutside && !about.is_bot && !about.deleted && user !== 'USLACKBOT'
       return { isFull, locale: about.locale }
     } catch (error) {

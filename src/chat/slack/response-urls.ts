@@ -11,13 +11,14 @@ const answerWithinMs = 5000
  */
 export class ResponseUrls {
   readonly #now: () => number
-  readonly #urls = new Map<string, { url: string; user: string; at: number; uses: number }>()
+  readonly #urls = new Map<string, { url: string | undefined; user: string; at: number; uses: number }>()
 
   constructor(now: () => number) {
     this.#now = now
   }
 
-  keep(card: string, url: string, user: string): void {
+  /** A message that mentions the bot has no URL; its author is kept all the same. */
+  keep(card: string, url: string | undefined, user: string): void {
     const now = this.#now()
     for (const [other, { at }] of this.#urls) {
       if (now - at < validMs) break
@@ -40,7 +41,7 @@ export class ResponseUrls {
   /** Shows the card to the person who typed the command. False if there is no URL, or it does not work any more. */
   async send(card: string, { text, blocks }: Rendered): Promise<boolean> {
     const known = this.#urls.get(card)
-    if (!known || known.uses >= mostUses || this.#now() - known.at >= validMs) return false
+    if (known?.url === undefined || known.uses >= mostUses || this.#now() - known.at >= validMs) return false
     known.uses += 1
     const response = await fetch(known.url, {
       method: 'POST',

@@ -94,11 +94,32 @@ export function readTyped(text: string): string {
  * ends a sentence. `botUserId`: undefined while Slack has not said it; the first mention then counts.
  */
 export function readMention(text: string, botUserId: string | undefined): string | undefined {
-  const mention = botUserId === undefined ? /<@[A-Z0-9]+>/.exec(text)?.[0] : `<@${botUserId}>`
-  const at = mention === undefined ? -1 : text.indexOf(mention)
-  if (mention === undefined || at < 0) return undefined
-  const before = text.slice(0, at)
+  const mention = splitAtMention(text, botUserId)
+  if (!mention) return undefined
+
+  const { before, command } = mention
   const isInCode = (before.match(/`/g)?.length ?? 0) % 2 === 1
-  const command = readTyped(text.slice(at + mention.length))
   return isInCode || (command === '' && before.trim() !== '') ? undefined : command
+}
+
+/** The command in a direct message, which needs no mention. One at its end or after at most a greeting is left out. */
+export function readDirectMessage(text: string, botUserId: string | undefined): string {
+  const mention = splitAtMention(text, botUserId)
+  if (!mention) return readTyped(text)
+  if (mention.command === '') return readTyped(mention.before)
+
+  const isAddress = /^[\p{L},!¡*_]*$/u.test(mention.before.trim())
+  return isAddress ? mention.command : readTyped(text)
+}
+
+/** What people put between a name and their request: `@Quorum: …`, `*@Quorum*, …`, `@Quorum - …`. */
+const afterAddress = /^[*_]?\s*(?:[:,;.!]+|[-–—](?=\s))?/
+
+function splitAtMention(text: string, botUserId: string | undefined): { before: string; command: string } | undefined {
+  const mentions = [...text.matchAll(/<@([A-Z0-9]+)(?:\|[^<>]*)?>/g)]
+  const mention = mentions.find(([, user]) => botUserId === undefined || user === botUserId)
+  if (!mention) return undefined
+
+  const after = text.slice(mention.index + mention[0].length)
+  return { before: text.slice(0, mention.index), command: readTyped(after.replace(afterAddress, '')) }
 }

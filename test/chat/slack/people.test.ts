@@ -20,6 +20,8 @@ beforeAll(async () => {
       { name: 'stranger', isStranger: true },
       { name: 'robot', isBot: true },
       { name: 'gone', deleted: true },
+      { name: 'colleague', grid: 'member' },
+      { name: 'sibling', grid: 'sibling' },
     ],
     usergroups: [{ id: 'S1', handle: 'ops', users: ['luis', 'guest', 'stranger'] }],
     // Nothing more than the manifest asks for.
@@ -45,6 +47,11 @@ describe('who is who in Slack', () => {
     for (const name of ['guest', 'visitor', 'stranger', 'robot', 'gone']) expect(await groupsOf(name), name).toEqual([])
     expect(await clients().membership.groupsOf('slack:U0NOBODY0')).toEqual([])
     expect(await clients().membership.groupsOf('discord:1')).toEqual([])
+  })
+
+  test('on Enterprise Grid, the members of our workspace have groups and those of its siblings have none', async () => {
+    expect(await groupsOf('colleague')).toEqual(['slack:*'])
+    expect(await groupsOf('sibling')).toEqual([])
   })
 
   test('answers are remembered; what the configuration does not name is not asked; when Slack is silent nobody gains', async () => {

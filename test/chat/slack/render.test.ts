@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { modal, selectOptions } from '../../../src/chat/slack/modal.ts'
 import { render } from '../../../src/chat/slack/render.ts'
-import { cut, cutEscaped, readMention } from '../../../src/chat/slack/text.ts'
+import { cut, cutEscaped, readDirectMessage, readMention } from '../../../src/chat/slack/text.ts'
 import type { Action, FormField, Message, State } from '../../../src/core/message.ts'
 import { blockProblems, textsIn, viewProblems } from '../../stand-ins/slack/index.ts'
 
@@ -195,5 +195,20 @@ describe('a mention', () => {
     expect(ask('`<@U0BOT> vm delete web1`')).toBeUndefined()
     expect(ask('```\n<@U0BOT> vm delete web1\n```')).toBeUndefined()
     expect(ask('<@U0OTHER> vm list')).toBeUndefined()
+  })
+
+  test.each([
+    '<@U0BOT>: vm list',
+    '<@U0BOT>,vm list',
+    '*<@U0BOT>* vm list',
+    '<@U0BOT|quorum> — vm list',
+    'hey <@U0BOT>! vm list',
+  ])('may address the bot with punctuation, also in a direct message: %s', (text) => {
+    expect([ask(text), readDirectMessage(text, 'U0BOT')]).toEqual(['vm list', 'vm list'])
+  })
+
+  test('within the arguments of a direct message stays text', () => {
+    const text = 'incident note i-1 I asked <@U0BOT> vm stop web1'
+    expect(readDirectMessage(text, 'U0BOT')).toBe(text)
   })
 })

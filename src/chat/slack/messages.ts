@@ -1,0 +1,74 @@
+import { createHash } from 'node:crypto'
+import type { App } from '@slack/bolt'
+import type { TypedLine } from '../../core/events.ts'
+import { say } from '../words.ts'
+import type { ListenPorts } from './listen.ts'
+import { identityOf, targetOf, threadKey } from './place.ts'
+import { readDirectMessage, readMention } from './text.ts'
+
+interface PersonMessage {
+  user: string
+  channel: string
+  thread_ts?: string | undefined
+}
+
+/**
+ * Mentions in channels, and direct messages to the bot. An edited message never runs: it may have run before the edit, longer ago
+ * than anything here remembers.
+ */
+export function listenToMessages(app: App, ports: ListenPorts): void {
+  const { membership } = ports
+
+  app.event('app_mention', async ({ event }) => {
+    if (event.user === undefined || ('bot_id' in event && event.bot_id)) return
+    const command = readMention(event.text, membership.self?.user)
+    if (command === undefined) return
+
+    const message = { ...event, user: event.user }
+    if (event.edited) return explainIgnoredEdit(message, ports)
+
+    // A message that changes without an edit, as when a link gets its preview, may come again under a new event id.
+    const textHash = createHash('sha256').update(event.text).digest('base64url')
+    await store(message, `${event.channel}:${event.ts}:${textHash}`, command, ports)
+  })
+
+  app.event('message', async ({ event, body }) => {
+    if (event.channel_type !== 'im') return
+    const message = event.subtype === 'message_changed' ? event.message : event
+    if (message.subtype !== undefined || !message.text) return
+    if (message.bot_id || message.user === membership.self?.user) return
+
+    if (message.edited) return explainIgnoredEdit({ ...message, channel: event.channel }, ports)
+    if (event.subtype === 'message_changed') return
+
+    await store(message, body.event_id, readDirectMessage(message.text, membership.self?.user), ports)
+  })
+}
+
+/** @param id the same whenever Slack delivers this message */
+async function store(message: PersonMessage, id: string, command: string, ports: ListenPorts): Promise<void> {
+  const { inbox, membership, responses, log } = ports
+  const { user, channel, thread_ts } = message
+  const said: TypedLine = {
+    event: `slack:${id}`,
+    identity: identityOf(user),
+    target: targetOf(channel),
+    text: command || 'help',
+    locales: await membership.localesOf(user),
+  }
+  if (thread_ts !== undefined) said.thread = threadKey(channel, thread_ts)
+
+  responses.keep(ports.cardOf.said(said.event), undefined, user)
+  await inbox.said(said).catch((error: Error) => {
+    log.error({ error: error.message }, 'a message from Slack could not be stored')
+    throw error
+  })
+}
+
+/** Somebody who has corrected a typo would otherwise wait for an answer. */
+async function explainIgnoredEdit({ user, channel, thread_ts }: PersonMessage, ports: ListenPorts): Promise<void> {
+  const note = { channel, user, text: say('editIgnored', await ports.membership.localesOf(user)) }
+  await ports.interactive.chat
+    .postEphemeral(thread_ts === undefined ? note : { ...note, thread_ts })
+    .catch((error: Error) => ports.log.warn({ error: error.message }, 'the author of an edited message was not told'))
+}
