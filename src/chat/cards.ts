@@ -12,7 +12,13 @@ export interface Log {
 }
 
 /** A card as the chat platforms get it. */
-export type ShownCard = Omit<Card, 'order'>
+export interface ShownCard extends Omit<Card, 'order'> {
+  /** An earlier message of the card, which could not be edited any more. */
+  replaced?: { posted: string } | undefined
+}
+
+/** The identity of the person who ordered a job. Undefined if the job is not stored any more. */
+export type FindRequester = (job: string) => Promise<string | undefined>
 
 /** The errors of a platform that the delivery of cards knows. After any other one it tries again. */
 export interface DeliveryErrors {
@@ -91,6 +97,19 @@ export const protectFromEmoji = (text: string): string =>
 
 /** Whether a card answers what somebody has just typed or clicked. Copies for approvers have a `~` in their key. */
 export const isAnswer = ({ key }: Pick<ShownCard, 'key'>): boolean => /^[cr]-[^~]*$/.test(key)
+
+/** The id on this platform of the person who waits for the card of a job, if they have ordered it there. */
+export async function findWaitingPerson(
+  card: ShownCard,
+  platform: 'slack' | 'discord',
+  findRequester: FindRequester | undefined,
+): Promise<string | undefined> {
+  const { job } = card.message
+  if (job === undefined || !isAnswer(card)) return undefined
+
+  const identity = await findRequester?.(job)
+  return identity?.startsWith(`${platform}:`) ? identity.slice(platform.length + 1) : undefined
+}
 
 /** Puts a sentence before the text of a message, where it is never cut off. */
 export const withNote = (message: Message, note: string): Message => ({

@@ -2,14 +2,15 @@ import { DelayedError } from 'bullmq'
 import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
-import { type BullOutbox, type CardStore, deliveryQueue, laneOf, type StoredCard } from './outbox.ts'
+import { type BullOutbox, type CardStore, deliveryQueue, laneOf, mustArrive, type StoredCard } from './outbox.ts'
 
 /** What a chat platform does to deliver a card. */
 export interface Carrier {
   readonly platform: string
   /**
    * Posts a new message and returns the platform's id of it. `again`: an earlier try may have succeeded although its
-   * answer was lost, so search for the message by its key before posting.
+   * answer was lost, so search for the message by its key before posting. Only a message that is newer than
+   * `card.replaced` counts.
    */
   post(card: StoredCard, again: boolean, threadRoot: string | undefined): Promise<string>
   /** Returns the platform's id if the message has got a new one. */
@@ -36,7 +37,7 @@ export class Throttled extends Error {
   }
 }
 
-/** Nobody can see this message any more: it was deleted, its channel archived, or the bot removed. */
+/** The message cannot be edited or posted: it was deleted or is too old, its place is closed, or the bot was removed. */
 export class Gone extends Error {
   override readonly name = 'Gone'
 }
@@ -149,6 +150,11 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
         continue
       }
       if (!(error instanceof Gone)) throw error
+      if (card.posted !== undefined && mustArrive(card)) {
+        log.warn({ card: key, reason: error.message }, 'a message cannot be edited, so its card is posted again')
+        await cards.replaceMessage(card, card.posted)
+        continue
+      }
       log.warn(
         { card: key, target: card.target, reason: error.message },
         'message is gone, its card is not shown any more',
@@ -174,7 +180,8 @@ async function deliverCard(card: StoredCard, { cards, carrier, outbox }: Deliver
       throw error
     })
     // The message of an earlier try may show the first state: the card stays in its lane and is edited next.
-    if (mayBeShown && card.version > 1) return cards.sent({ ...card, version: 1 }, posted)
+    const firstVersion = card.replaced?.version ?? 1
+    if (mayBeShown && card.version > firstVersion) return cards.sent({ ...card, version: firstVersion }, posted)
   } else {
     posted = (await carrier.edit(card, card.posted, root)) ?? card.posted
   }

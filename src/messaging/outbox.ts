@@ -17,6 +17,8 @@ export interface StoredCard extends Card {
   posting: boolean
   /** Every try to post it has met a rate limit. */
   wasThrottled?: boolean
+  /** The message that could not be edited any more, and the version of the card at that time. */
+  replaced?: { posted: string; version: number } | undefined
   /** Its files have been shown. */
   attached: boolean
 }
@@ -65,6 +67,9 @@ const filesDelayMs = 250
 
 /** States that are soon replaced by another one. */
 const passing: readonly State[] = ['queued', 'running', 'stale']
+
+/** Whether the card shows a result or a question, and not progress. */
+export const mustArrive = ({ message }: Card): boolean => !passing.includes(message.state)
 
 export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) => `${card.target}|${card.thread ?? card.key}`
 export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
@@ -143,6 +148,7 @@ export class CardStore {
       ...(posted === undefined ? {} : { posted }),
       posting: hash.posting !== undefined,
       ...(hash.posting === 'throttled' && { wasThrottled: true }),
+      replaced: this.#seal.unwrap<StoredCard['replaced']>('replaced', key, hash.replaced),
       attached: hash.attached === '1',
     }
   }
@@ -183,6 +189,15 @@ export class CardStore {
 
   async attached(key: string): Promise<void> {
     await this.#redis.hset(this.#card(key), 'attached', '1')
+  }
+
+  /** Gives up the message of a card, so that the card is posted again with its files. */
+  async replaceMessage({ key, version }: StoredCard, posted: string): Promise<void> {
+    await this.#redis
+      .multi()
+      .hset(this.#card(key), 'replaced', this.#seal.wrap('replaced', key, { posted, version }))
+      .hdel(this.#card(key), 'posted', 'posting', 'attached')
+      .exec()
   }
 
   async sent(card: StoredCard, posted: string): Promise<void> {
@@ -241,7 +256,7 @@ export class BullOutbox implements Outbox {
     const { stored, lane } = await this.#cards.put(card)
     if (lane !== undefined) {
       const job = await this.wake(lane)
-      if (!passing.includes(card.message.state)) await this.hurry(lane, job)
+      if (mustArrive(card)) await this.hurry(lane, job)
     }
     return stored
   }

@@ -164,7 +164,7 @@ describe.concurrent('the outbox', () => {
     expect(sends[1]!.at - throttled).toBeGreaterThanOrEqual(waitMs - 20)
   })
 
-  test('a message that nobody can see any more is left out, and its lane goes on', async () => {
+  test('a card that can be neither edited nor posted again is left out, and its lane goes on', async () => {
     const { put, deliver, sheet, cards } = office()
     deliver()
     await put('root', 'root')
@@ -175,7 +175,7 @@ describe.concurrent('the outbox', () => {
     await put('root', 'root, edited', { order: CardStage.running })
     await put('line', 'line', { thread: 'root' })
     await until(() => sheet.titles().includes('line'), 'the line')
-    expect(sheet.sends.filter(({ key }) => key === 'root')).toHaveLength(2)
+    expect(sheet.sends.filter(({ key }) => key === 'root')).toHaveLength(3)
   })
 
   test('a card that Redis no longer has does not hold up those behind it', async () => {

@@ -117,6 +117,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     hasCourse: config.classroom !== undefined,
     argumentHelp: routeArgumentHelp(help, parts.router),
     card: (key) => cards.get(key),
+    findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     note,
     cardOf: { said: (event) => `c-${seal.name(event)}`, clicked: (event) => `r-${seal.name(event)}` },
     now: Date.now,

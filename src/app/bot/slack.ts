@@ -57,6 +57,7 @@ export async function openSlack(parts: {
     pace,
     errors: deliveryErrors,
     lookOf: cardLookOf(config, lab),
+    findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     refuseUnseenApproval: (card) => refuseUnseenApproval(card, parts.services),
   })
   parts.deliver(reportingUndelivered(carrier, runtime))

@@ -1,9 +1,19 @@
 import { createHash } from 'node:crypto'
-import { MessageFlags, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
+import { ChannelType, MessageFlags, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
-import { type DeliveryErrors, isAnswer, isPassing, type LookOf, type ShownCard } from '../cards.ts'
+import {
+  type DeliveryErrors,
+  type FindRequester,
+  findWaitingPerson,
+  isAnswer,
+  isPassing,
+  type LookOf,
+  type ShownCard,
+  withNote,
+} from '../cards.ts'
+import { say } from '../words.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
-import { Code, codeOf, forDelivery, isCode, isGone } from './errors.ts'
+import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
 import { filesOf, markOf, renderNotice, renderPush, renderShort } from './render.ts'
@@ -18,6 +28,7 @@ interface Options {
   errors: DeliveryErrors
   lookOf: LookOf
   syntax: SlashSyntax
+  findRequester?: FindRequester | undefined
   /** What a card says, for the name of its thread. */
   card(key: string): Promise<{ message: Message } | undefined>
 }
@@ -41,13 +52,15 @@ const noThread = [
   Code.wrongChannelType,
   Code.tooManyThreads,
   Code.unknownMessage,
+  Code.threadArchived,
+  Code.threadLocked,
 ]
 const tokenIsInvalid = [Code.unknownWebhook, Code.invalidToken, Code.unknownInteraction, Code.unknownMessage]
 
 /**
  * Shows cards in Discord with the bot token. A card is one message, which is edited. Its replies are in the thread below it,
  * or answer it where no thread is possible. A refusal is shown to its asker alone while the token of their interaction is
- * valid.
+ * valid. What a thread refuses goes to its channel, and what a channel refuses to the person who ordered the job.
  */
 export class DiscordCarrier {
   readonly platform = 'discord'
@@ -62,7 +75,11 @@ export class DiscordCarrier {
 
   async post(card: ShownCard, again: boolean, rootPosted: string | undefined): Promise<string> {
     try {
-      return await this.#post(card, again, rootPosted).catch((error) => this.#postInstead(card, again, error))
+      const posted = await this.#post(card, again, rootPosted, card.replaced?.posted).catch((error) =>
+        this.#postInstead(card, again, error),
+      )
+      await this.#deleteReplaced(card)
+      return posted
     } catch (error) {
       throw forDelivery(error, this.#o.errors)
     }
@@ -82,8 +99,10 @@ export class DiscordCarrier {
     const interaction = await this.#interactionOf(card)
     const own = person === undefined ? undefined : await this.#respondToOne(card, interaction)
     if (own !== undefined) return own
-    const postAs = (drawings: Drawing<object>[]): Promise<string> =>
-      this.#postInPlace({ card, drawings, nonce: nonceOf(card.key + earlier), again }, rootPosted)
+    const postAs = (drawings: Drawing<object>[]): Promise<string> => {
+      const post = { card, drawings, nonce: nonceOf(card.key + earlier), again }
+      return this.#postInPlace(post, rootPosted).catch((error) => this.#postElsewhere(post, rootPosted, error))
+    }
     const look = this.#o.lookOf(card)
     const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
     if (person === undefined && !isAnswer(card) && !isAttachment) {
@@ -157,6 +176,12 @@ export class DiscordCarrier {
     })
   }
 
+  /** The old message would show its last progress for good. It stays where Discord refuses to delete it. */
+  async #deleteReplaced({ replaced }: ShownCard): Promise<void> {
+    const place = parsePlace(replaced?.posted ?? ephemeral)
+    if (place.channel !== ephemeral) await this.#delete(place).catch(() => {})
+  }
+
   #drawingsOf(card: ShownCard): Drawing[] {
     return drawingsOf(this.#o.syntax.rewrite(card.message), card.key, this.#o.lookOf(card))
   }
@@ -167,6 +192,55 @@ export class DiscordCarrier {
     if (typedIn !== undefined) return this.#postOnce(post, typedIn)
     const root = parsePlace(rootPosted ?? ephemeral)
     return root.channel === ephemeral ? this.#postToTarget(post) : this.#postInThread(post, root)
+  }
+
+  /**
+   * Posts a card whose own place is locked, deleted or closed to the bot: in the channel of its thread, else to the person who
+   * waits for it. What comes from a private place goes to that person first, and the channel gets only its short form.
+   * @throws `refusal` if no other place takes it
+   */
+  async #postElsewhere(post: Post, rootPosted: string | undefined, refusal: unknown): Promise<string> {
+    const { card } = post
+    if (!isPlaceClosed(refusal) || card.origin) throw refusal
+
+    const look = this.#o.lookOf(card)
+    const moved = { ...card, message: withNote(card.message, say('movedHere', [look.language])) }
+    const person = await findWaitingPerson(card, 'discord', this.#o.findRequester)
+    const toPerson =
+      person === undefined
+        ? []
+        : [{ ...post, card: { ...card, target: `discord:${person}` }, drawings: this.#drawingsOf(moved) }]
+
+    const thread = threadIdOf(card.thread) ?? parsePlace(rootPosted ?? ephemeral).channel
+    let alternatives: Post[] = toPerson
+    if (thread !== ephemeral) {
+      const short = {
+        body: renderShort(this.#o.syntax.rewrite(moved.message), card.key, personOf(card) ?? person, look),
+      }
+      const isConfidential = card.onlyTo !== undefined || (await this.#isPrivate(thread))
+      if (isConfidential) alternatives = [...toPerson, { ...post, drawings: [short] }]
+      else alternatives = [{ ...post, drawings: this.#drawingsOf(moved) }, ...toPerson]
+    }
+
+    for (const alternative of alternatives) {
+      try {
+        return await this.#postToTarget(alternative)
+      } catch (error) {
+        if (!isPlaceClosed(error)) throw error
+      }
+    }
+    throw refusal
+  }
+
+  /** Discord does not say what a deleted thread was; it counts as public, like most. */
+  async #isPrivate(channel: string): Promise<boolean> {
+    try {
+      const { type } = (await this.#o.rest.get(Routes.channel(channel))) as { type: ChannelType }
+      return type === ChannelType.PrivateThread || type === ChannelType.DM
+    } catch (error) {
+      if (!isPlaceClosed(error)) throw error
+      return !isCode(error, Code.unknownChannel)
+    }
   }
 
   /** A thread below a message has the id of that message. */
@@ -224,13 +298,14 @@ export class DiscordCarrier {
   }
 
   /** The id of the message with the mark of this card, if an earlier try has posted it. */
-  async #findPosted({ key }: ShownCard, channel: string): Promise<string | undefined> {
+  async #findPosted({ key, replaced }: ShownCard, channel: string): Promise<string | undefined> {
     const query = new URLSearchParams({ limit: String(searched) })
     const messages = (await this.#o.rest.get(Routes.channelMessages(channel), { query })) as {
       id: string
       components?: { id?: number }[]
     }[]
-    return messages.find(({ components }) => components?.[0]?.id === markOf(key))?.id
+    const afterId = BigInt(replaced ? parsePlace(replaced.posted).message : 0)
+    return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markOf(key))?.id
   }
 
   /** The interaction that the card answers, if its token can be used. */

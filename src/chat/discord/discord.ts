@@ -1,7 +1,7 @@
 import { Client, Events, GatewayIntentBits, Options, REST, type RESTOptions, Status } from 'discord.js'
 import type { Catalogue } from '../../core/catalogue.ts'
 import type { Secret } from '../../core/secret.ts'
-import type { DeliveryErrors, Log, LookOf } from '../cards.ts'
+import type { DeliveryErrors, FindRequester, Log, LookOf } from '../cards.ts'
 import { DiscordCarrier } from './carrier.ts'
 import { definitions } from './definitions.ts'
 import { InteractionTokens } from './interaction-tokens.ts'
@@ -22,6 +22,7 @@ interface Access {
 
 export interface DiscordOptions extends Access, Omit<ListenPorts, 'tokens' | 'log'> {
   clusters: readonly string[]
+  findRequester?: FindRequester | undefined
   now(): number
   log: Log
 }
@@ -56,7 +57,7 @@ export const discordMembership = (options: Access & Pick<MembershipOptions, 'now
  * @throws Error if the token is wrong or Discord does not answer
  */
 export async function connectDiscord(options: DiscordOptions): Promise<DiscordConnection> {
-  const { log, card, token } = options
+  const { log, card, token, findRequester } = options
   const tokens = new InteractionTokens(options.now)
   const syntax = new SlashSyntax(options.catalogue)
   const client = new Client({
@@ -81,7 +82,8 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
     token.reveal(),
   )
   return {
-    carrier: (errors, lookOf) => new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf, syntax }),
+    carrier: (errors, lookOf) =>
+      new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf, syntax, findRequester }),
     register: () => registerDiscord(options),
     connected: () => client.isReady() && client.ws.shards.every(({ status }) => status === Status.Ready),
     close: () => client.destroy(),

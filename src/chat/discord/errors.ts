@@ -53,6 +53,10 @@ export const isCode = (error: unknown, ...codes: readonly number[]): boolean => 
 
 export const isGone = (error: unknown): boolean => isCode(error, ...gone)
 
+/** The channel or thread takes no message, whatever it says. */
+export const isPlaceClosed = (error: unknown): boolean =>
+  isGone(error) && !isCode(error, Code.invalidBody, Code.tooLarge)
+
 /** Translates an error for the delivery of cards. */
 export function forDelivery(error: unknown, errors: DeliveryErrors): unknown {
   if (error instanceof RateLimitError) {

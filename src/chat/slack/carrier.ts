@@ -1,7 +1,15 @@
-import { type DeliveryErrors, isPassing, type LookOf, type ShownCard, withNote } from '../cards.ts'
+import {
+  type DeliveryErrors,
+  type FindRequester,
+  findWaitingPerson,
+  isPassing,
+  type LookOf,
+  type ShownCard,
+  withNote,
+} from '../cards.ts'
 import { say } from '../words.ts'
 import type { SlackClients } from './clients.ts'
-import { failureOf } from './failure.ts'
+import { failureOf, isThreadClosed } from './failure.ts'
 import { filesAsText, uploadFiles, uploadsOf } from './files.ts'
 import type { Pace } from './pace.ts'
 import { formatPlace, type Place, parsePlace, targetOf, threadOf } from './place.ts'
@@ -12,6 +20,7 @@ interface Options {
   pace: Pace
   errors: DeliveryErrors
   lookOf: LookOf
+  findRequester?: FindRequester
   /** Refuses the order of a card that only its asker sees, if others must approve it. True: the refusal is its next state. */
   refuseUnseenApproval?(card: string): Promise<boolean>
 }
@@ -27,7 +36,7 @@ interface Found {
 
 /**
  * Shows cards in Slack with the bot token. A card is one message, which is edited; a refusal is shown to its asker alone;
- * files follow in the card's thread.
+ * files follow in the card's thread. What a thread refuses goes to its channel, and what a channel refuses to the asker.
  */
 export class SlackCarrier {
   readonly platform = 'slack'
@@ -44,8 +53,10 @@ export class SlackCarrier {
     // The card of the thread may have been moved to the asker's direct messages.
     const addressed = rootPosted?.startsWith('D') ? { ...card, target: targetOf(parsePlace(rootPosted).channel) } : card
     try {
-      const place = person === undefined ? this.#postToAll(addressed, again, thread) : this.#postToOne(card, person)
-      return formatPlace(await place.catch((error) => this.#postToAsker(card, again, error)))
+      const posting = person === undefined ? this.#postToAll(addressed, again, thread) : this.#postToOne(card, person)
+      const place = await posting.catch((error) => this.#postToAsker(card, again, error))
+      await this.#deleteReplaced(card)
+      return formatPlace(place)
     } catch (error) {
       throw this.#forDelivery(error)
     }
@@ -99,9 +110,15 @@ export class SlackCarrier {
    */
   async #postToAsker(card: ShownCard, again: boolean, refusal: unknown): Promise<Place> {
     const { message, key } = card
-    const asker = personOf(card) ?? this.#o.clients.responses.askerOf(key)
-    if (failureOf(refusal).kind !== 'gone' || asker === undefined) throw refusal
+    if (failureOf(refusal).kind !== 'gone') throw refusal
+    const asker =
+      personOf(card) ??
+      this.#o.clients.responses.askerOf(key) ??
+      (await findWaitingPerson(card, 'slack', this.#o.findRequester))
+    if (asker === undefined) throw refusal
     if (message.state === 'waiting' && (await this.#o.refuseUnseenApproval?.(key))) throw refusal
+    if (card.replaced) return this.#postToAll({ ...this.#asMoved(card), target: targetOf(asker) }, again, undefined)
+
     const needsMessage = message.job !== undefined || uploadsOf(message).length > 0
     if (!needsMessage) {
       const isInterim = message.state === 'running' && message.fields === undefined && message.table === undefined
@@ -118,11 +135,25 @@ export class SlackCarrier {
   }
 
   async #postToAll(card: ShownCard, again: boolean, thread: string | undefined): Promise<Place> {
-    const channel = channelOf(card)
-    const place = { root: thread, isPrivate: false }
     const earlier = again ? await this.#findPosted(card, thread) : undefined
-    if (earlier !== undefined) return { ...place, ...earlier }
-    this.#waitFor(this.#o.pace.post(card.key, channel))
+    if (earlier) return earlier
+
+    this.#waitFor(this.#o.pace.post(card.key, channelOf(card)))
+    try {
+      return await this.#postMessage(card, thread)
+    } catch (error) {
+      if (thread === undefined || !isThreadClosed(error)) throw error
+      const earlierInChannel = again ? await this.#findPosted(card, undefined) : undefined
+      return earlierInChannel ?? this.#postMessage(this.#asMoved(card), undefined)
+    }
+  }
+
+  #asMoved(card: ShownCard): ShownCard {
+    return { ...card, message: withNote(card.message, say('movedHere', [this.#o.lookOf(card).language])) }
+  }
+
+  async #postMessage(card: ShownCard, thread: string | undefined): Promise<Place> {
+    const channel = channelOf(card)
     const metadata = { event_type: 'quorum_card', event_payload: { key: card.key } }
     const inThread = thread === undefined ? {} : { thread_ts: thread }
     const more = { metadata, unfurl_links: false, unfurl_media: false, ...inThread }
@@ -130,7 +161,7 @@ export class SlackCarrier {
       this.#o.clients.final.chat.postMessage({ channel, ...body, ...more }),
     )
     // A message to a person is in their direct messages, and can be edited only there.
-    return { ...place, channel: posted.channel ?? channel, ts: posted.ts! }
+    return { channel: posted.channel ?? channel, ts: posted.ts!, root: thread, isPrivate: false }
   }
 
   /** Slack shows these messages only in threads that have replies, so below a card they go to the channel. */
@@ -158,14 +189,21 @@ export class SlackCarrier {
     })
   }
 
+  /** The old message would show its last progress for good. It stays where Slack refuses to delete it. */
+  async #deleteReplaced({ replaced }: ShownCard): Promise<void> {
+    if (replaced) await this.#delete(parsePlace(replaced.posted)).catch(() => {})
+  }
+
   /** The message with the key of this card, if an earlier try has posted it. */
-  async #findPosted(card: ShownCard, thread: string | undefined): Promise<{ channel: string; ts: string } | undefined> {
+  async #findPosted(card: ShownCard, thread: string | undefined): Promise<Place | undefined> {
     const to = channelOf(card)
+    const afterTs = card.replaced && parsePlace(card.replaced.posted).ts
     try {
       const channel = isPersonId(to) ? await this.#directMessagesWith(to) : to
       const messages = await this.#readMessages(channel, thread)
-      const ts = messages.find(({ metadata }) => metadata?.event_payload?.key === card.key)?.ts
-      return ts === undefined ? undefined : { channel, ts }
+      const newer = messages.filter(({ ts }) => Number(ts) > Number(afterTs ?? 0))
+      const ts = newer.find(({ metadata }) => metadata?.event_payload?.key === card.key)?.ts
+      return ts === undefined ? undefined : { channel, ts, root: thread, isPrivate: false }
     } catch (error) {
       // Where the bot may post but not read, a message twice is better than none.
       if (['missing-scope', 'gone'].includes(failureOf(error).kind)) return undefined

@@ -24,6 +24,15 @@ const kinds: Readonly<Record<string, FailureKind>> = {
   edit_window_closed: 'gone',
   user_not_in_channel: 'gone',
   restricted_action: 'gone',
+  restricted_action_read_only_channel: 'gone',
+  restricted_action_thread_only_channel: 'gone',
+  restricted_action_thread_locked: 'gone',
+  restricted_action_non_threadable_channel: 'gone',
+  cannot_reply_to_message: 'gone',
+  is_inactive: 'gone',
+  no_permission: 'gone',
+  access_denied: 'gone',
+  team_access_not_granted: 'gone',
   invalid_auth: 'revoked',
   token_revoked: 'revoked',
   token_expired: 'revoked',
@@ -42,6 +51,17 @@ const kinds: Readonly<Record<string, FailureKind>> = {
   ekm_access_denied: 'unavailable',
   org_login_required: 'unavailable',
 }
+
+/** Slack refuses a reply in the thread, and may still take a message in its channel. */
+const closedThreadCodes = [
+  'thread_not_found',
+  'message_not_found',
+  'cannot_reply_to_message',
+  'restricted_action_thread_locked',
+  'restricted_action_non_threadable_channel',
+]
+
+export const isThreadClosed = (error: unknown): boolean => closedThreadCodes.includes(failureOf(error).code ?? '')
 
 export interface Failure {
   kind: FailureKind

@@ -63,7 +63,7 @@ export const cardOf = { said: (event: string) => `c-${event}`, clicked: (event: 
 
 /** The adapter on the real discord.js, connected to a stand-in; ana is an operator by her role, eva has none. */
 export async function adapter(
-  options: Partial<DiscordStandInOptions> & { guilds?: string[] } = {},
+  options: Partial<DiscordStandInOptions> & { guilds?: string[]; requester?: string } = {},
   commands = catalogue,
 ): Promise<Adapter> {
   const discord = await startDiscord({
@@ -81,10 +81,16 @@ export async function adapter(
     ...options,
   })
   onTestFinished(() => discord.close())
-  return connect(discord, options.guilds ?? [discord.guildId], commands)
+  return connect(discord, options.guilds ?? [discord.guildId], commands, options.requester)
 }
 
-export async function connect(discord: DiscordStandIn, guilds: string[], commands = catalogue): Promise<Adapter> {
+/** @param requester the name of the person who has ordered every job */
+export async function connect(
+  discord: DiscordStandIn,
+  guilds: string[],
+  commands = catalogue,
+  requester?: string,
+): Promise<Adapter> {
   let offsetMs = 0
   const now = () => Date.now() + offsetMs
   const logged: string[] = []
@@ -104,6 +110,7 @@ export async function connect(discord: DiscordStandIn, guilds: string[], command
     catalogue: commands,
     clusters: ['main'],
     card: async (key) => cards.get(key),
+    findRequester: async () => requester && `discord:${discord.users[requester]}`,
     note: async () => undefined,
     cardOf,
     now,

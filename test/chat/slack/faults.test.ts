@@ -80,7 +80,7 @@ describe('Slack refuses or breaks', () => {
     expect(slack.violations).toEqual([])
   })
 
-  test('a deleted message is given up; an archived channel and a missing scope are told on /readyz', async () => {
+  test('a deleted message is no trouble; an archived channel and a missing scope are told on /readyz', async () => {
     const { ready } = await open()
     slack.error('chat.update', 'message_not_found')
     await create('web3')

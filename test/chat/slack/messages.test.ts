@@ -1,0 +1,68 @@
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { Crew } from '../../crew.ts'
+import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
+import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './crew.ts'
+
+let crew: Crew
+let slack: SlackStandIn
+let bot: { close(): unknown }
+let worker: { close(): unknown }
+
+const startBot = () => inProcessBot(crew, 'messages', chatOf(slack), { tempo: 10 })
+const toldOfEdit = (channel: string) =>
+  slack.until(() => slack.ephemerals('luis').find((one) => one.channel === channel && /edited messages/.test(one.text)))
+const cardsIn = (channel: string) => slack.messages(channel).filter(({ user }) => user === slack.botUserId)
+
+beforeAll(async () => {
+  crew = await Crew.start({ speed: 50 })
+  slack = await workspace()
+  bot = await startBot()
+  worker = await inProcessWorker(crew, 'messages', chatOf(slack))
+})
+afterEach(() => expect(slack.violations).toEqual([]))
+afterAll(async () => {
+  for (const part of [worker, bot, slack, crew]) await part.close()
+})
+
+test('an edited mention does not run again after a restart, and its author is told', async () => {
+  const sent = await slack.mention({ user: 'luis', channel: 'ops', text: 'vm create name:once disk:1G' })
+  await cardWith(slack, 'ops', '(once) created')
+  await bot.close()
+  bot = await startBot()
+
+  await slack.editMessage(sent, `<@${slack.botUserId}> vm create name:twice disk:1G`)
+  await toldOfEdit(slack.channels.ops!)
+  expect(cardsIn('ops')).toHaveLength(1)
+})
+
+test('a mention that comes again under a new event id runs once', async () => {
+  const sent = await slack.mention({ user: 'luis', channel: 'other', text: 'whoami' })
+  await slack.event(sent.payload.event as Record<string, unknown>)
+  await slack.mention({ user: 'luis', channel: 'other', text: 'node list' })
+
+  await cardWith(slack, 'other', 'pve3')
+  await cardWith(slack, 'other', 'operator')
+  expect(cardsIn('other')).toHaveLength(2)
+})
+
+test('a direct message may mention the bot, and does not run again when it is edited', async () => {
+  const channel = await slack.dm('luis')
+  const sent = await slack.directMessage({ user: 'luis', text: `<@${slack.botUserId}>: node list` })
+  await cardWith(slack, channel, 'pve3')
+
+  await slack.editMessage(sent, 'whoami')
+  await toldOfEdit(channel)
+  expect(cardsIn(channel)).toHaveLength(1)
+})
+
+test('a restarted bot sends the result to the person who ordered the job if its channel was archived', async () => {
+  await worker.close()
+  await slack.mention({ user: 'ana', channel: 'still', text: 'vm create name:moved disk:1G' })
+  await cardWith(slack, 'still', 'moved')
+  await bot.close()
+  slack.archiveChannel(slack.channels.still!)
+  bot = await startBot()
+  worker = await inProcessWorker(crew, 'messages', chatOf(slack))
+
+  expect(read(await cardWith(slack, await slack.dm('ana'), '(moved) creada'))).toContain('(moved) creada en pve')
+})
