@@ -11,6 +11,7 @@ import { defineWorker } from '../src/core/worker.ts'
 import { expiryChange, expiryIn } from '../src/guests/expiry.ts'
 import { findSameGuest, guestTitle } from '../src/guests/guest.ts'
 import { describeGuestNow, guestButton, lockGuest, runTask, taskType } from '../src/guests/guest-job.ts'
+import { describeLeftCopies } from '../src/guests/left-disks.ts'
 
 /** Restores a backup over its stopped guest. Proxmox deletes the old disks first, so a cancelled job lets the restore end. */
 export default defineWorker({
@@ -76,6 +77,7 @@ export default defineWorker({
   },
   leftovers: async (context) => [
     ...(await describeGuestNow(context)),
+    ...(await describeLeftCopies(context)),
     context.say('incomplete', { vmid: context.payload.vmid }),
   ],
 })

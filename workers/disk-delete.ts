@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
+import { reads } from '../src/core/needs.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { parseConfig } from '../src/guests/config/parse.ts'
 import { guestTitle } from '../src/guests/guest.ts'
@@ -9,7 +10,7 @@ import { findVolume } from '../src/storage/volumes.ts'
 /** Deletes an unused disk. Proxmox reuses keys such as `unused0`; the digest makes sure that it still names the same volume. */
 export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), volid: z.string(), digest: z.string().optional() }),
-  needs: diskNeeds,
+  needs: [...diskNeeds, reads.storages],
   locks: lockGuest,
   text: {
     en: {

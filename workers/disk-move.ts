@@ -1,10 +1,12 @@
 import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
+import { reads } from '../src/core/needs.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { formatOf } from '../src/guests/config/drives.ts'
 import { parseConfig } from '../src/guests/config/parse.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { describeGuestNow, diskNeeds, GuestId, locateGuest, lockGuest, runTask } from '../src/guests/guest-job.ts'
+import { describeLeftCopies } from '../src/guests/left-disks.ts'
 
 /** Copies a disk to another storage. Proxmox deletes the old volume only when the guest uses the new one. */
 export default defineWorker({
@@ -14,7 +16,7 @@ export default defineWorker({
     format: z.string().optional(),
     digest: z.string().optional(),
   }),
-  needs: diskNeeds,
+  needs: [...diskNeeds, reads.storages],
   locks: lockGuest,
   text: {
     en: {
@@ -41,5 +43,5 @@ export default defineWorker({
       return { values: { guest: guestTitle(payload), disk, storage } }
     })
   },
-  leftovers: describeGuestNow,
+  leftovers: async (context) => [...(await describeGuestNow(context)), ...(await describeLeftCopies(context))],
 })

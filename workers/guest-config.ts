@@ -6,6 +6,9 @@ import { isCloudInitKey } from '../src/guests/cloud-init.ts'
 import { ConfigChange, hasChange, paramsOfChanges } from '../src/guests/config-change.ts'
 import { guestTitle } from '../src/guests/guest.ts'
 import { configNeeds, GuestId, guestButton, locateGuest, lockGuest } from '../src/guests/guest-job.ts'
+import { describeLeftCopies } from '../src/guests/left-disks.ts'
+
+const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
 
 /**
  * Changes the configuration of a guest, and says for each change whether it is in effect. The request carries the digest of the
@@ -65,10 +68,12 @@ export default defineWorker({
   async leftovers({ payload, proxmox, job, say }) {
     const guest = findGuest((await proxmox.resources()).guests, String(payload.vmid), job.cluster)
     const [config, pending] = await Promise.all([proxmox.guestConfig(guest), proxmox.pendingChanges(guest)])
-    return payload.changes
+    const made = payload.changes
       .filter((one) => hasChange(config, one))
       .map(({ key, label, after }) =>
         say(pending.some((one) => one.key === key) ? 'pending' : 'live', { change: `${label}: ${after}` }),
       )
+    const mayHaveAllocated = payload.changes.some((one) => diskKey.test(one.key) && !hasChange(config, one))
+    return mayHaveAllocated ? [...made, ...(await describeLeftCopies({ payload, proxmox, job }))] : made
   },
 })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { findGuest } from '../core/find.ts'
-import type { Need } from '../core/needs.ts'
+import { type Need, reads } from '../core/needs.ts'
 import type { GuestRef, Params, Proxmox, Task } from '../proxmox/port.ts'
 import { checkNewGuest, chooseVmid, isCreatedBy, listOwnTasks, markOf, retryTakenVmid } from './create-guest.ts'
 import { expiryOf, withExpiry } from './expiry.ts'
@@ -27,6 +27,9 @@ export const CloneOrder = z.object({
 export type CloneOrder = z.output<typeof CloneOrder>
 
 export const cloneNeeds: Need[] = [
+  // Without these, Proxmox silently leaves the disks of a failed clone out of a storage's contents.
+  reads.storages,
+  { path: '/vms/{vmid}', privileges: ['VM.Config.Disk'] },
   { path: '/vms/{vmid}', privileges: ['VM.Clone', 'VM.Allocate'] },
   { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
   { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 },

@@ -8,6 +8,7 @@ import type { GuestConfig, GuestRef, Params, Proxmox, Task, TaskFilter } from '.
 import { expiryOf, withExpiry } from './expiry.ts'
 import { guestTitle, isUnnamed, nameKey } from './guest.ts'
 import { taskType, type WithSteps } from './guest-job.ts'
+import { describeLeftDisks } from './left-disks.ts'
 
 /** The description that a job gives to the VM that it creates. After a crash it proves whose VM that is. */
 export const markOf = (job: string): string => `Quorum job ${job}`
@@ -231,36 +232,58 @@ async function readConfig(proxmox: Proxmox, guest: GuestRef) {
   }
 }
 
-/** The VMIDs that a job has chosen in its step `choose`, the newest last. Steps are stored as `{ result }`. */
-export function chosenVmids(results: Results): number[] {
+/** The guests that a job has chosen in its step `choose`, the newest last. Steps are stored as `{ result }`. */
+function chosenGuests(results: Results): NewGuest[] {
   const roundOf = (step: string) => Number(step.split('#')[1] ?? 1)
   const chosen = Object.entries(results).filter(([step]) => /^choose(?:#\d+)?$/.test(step))
   return chosen
     .sort(([a], [b]) => roundOf(a) - roundOf(b))
-    .flatMap(([, stored]) => (stored as { result: NewGuest | null }).result?.vmid ?? [])
+    .flatMap(([, stored]) => (stored as { result: NewGuest | null }).result ?? [])
 }
 
-/** The `leftovers` of a job that creates a guest. An interrupted clone or restore has no description yet. */
-export async function describeLeftGuests({
-  payload,
-  proxmox,
-  job,
-  results,
-  words,
-}: Pick<RunContext<{ name: string }, never>, 'payload' | 'proxmox' | 'job' | 'words'> & { results: Results }): Promise<
-  string[]
-> {
-  const chosen = chosenVmids(results)
-  const guests = (await proxmox.resources()).guests.filter(({ vmid }) => chosen.includes(vmid))
-  const configs = await Promise.all(guests.map((guest) => readConfig(proxmox, guest)))
-  return guests
-    .filter(
-      (_, i) =>
-        configs[i]?.description?.includes(markOf(firstJobOf(job.id))) ||
-        configs[i]?.lock === 'clone' ||
-        isEmpty(configs[i]),
-    )
-    .map(({ kind, vmid, node }) =>
-      fill(words.guests.leftGuest, { guest: guestTitle({ kind, vmid, name: payload.name }), node, vmid }),
-    )
+export const chosenVmids = (results: Results): number[] => chosenGuests(results).map(({ vmid }) => vmid)
+
+interface FailedOrder {
+  name: string
+  /** Default: qemu. */
+  kind?: GuestRef['kind'] | undefined
+  storage?: string | undefined
+  /** The volumes of a restored container that go to other storages. */
+  mounts?: object | undefined
+}
+
+type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'job' | 'words'> & { results: Results }
+
+/** The `leftovers` of a job that creates a guest: the guest, or the disks that have remained without it. */
+export async function describeLeftGuests(context: FailedJob): Promise<string[]> {
+  const { payload, proxmox, job, results, words } = context
+  // Earlier VMIDs were given up because they belong to somebody else.
+  const chosen = chosenGuests(results).at(-1)
+  if (!chosen) return []
+
+  // The list lags behind, so it only says where to look for a guest that is not on the chosen node.
+  const { vmid } = chosen
+  const listed = (await proxmox.resources()).guests.find((guest) => guest.vmid === vmid)
+  const { node, kind } = listed ?? { node: chosen.node, kind: payload.kind ?? 'qemu' }
+  const config = await readConfig(proxmox, { node, kind, vmid })
+  if (config && !isLeftByJob(config, job.id)) return []
+
+  const values = { guest: guestTitle({ kind, vmid, name: payload.name }), node, vmid }
+  const guestLines = config ? [fill(words.guests.leftGuest, values)] : []
+  const isComplete = config !== undefined && config.lock === undefined && !isEmpty(config)
+  if (isComplete) return guestLines
+
+  const isTakenElsewhere = !config && !(await proxmox.nextId(vmid)).free
+  if (isTakenElsewhere) return [fill(words.say.leftUnknown, { reason: fill(words.say.vmidInUse, { vmid }) })]
+
+  const storage = payload.mounts ? undefined : payload.storage
+  const search = { vmid, node, storage, configs: config ? [config] : [] }
+  return [...guestLines, ...(await describeLeftDisks(proxmox, search, job.language))]
+}
+
+/** An interrupted clone or restore has no description yet. */
+function isLeftByJob(config: GuestConfig, job: string): boolean {
+  if (config.description?.includes(markOf(firstJobOf(job)))) return true
+  const isUnfinished = config.lock === 'clone' || (config.lock === 'create' && config.description === undefined)
+  return isUnfinished || isEmpty(config)
 }

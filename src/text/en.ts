@@ -150,6 +150,7 @@ export const en = {
     left: 'Left on the cluster',
     nothingLeft: 'nothing',
     leftUnknown: 'unknown: {reason}',
+    vmidInUse: 'VMID {vmid} is in use, but its guest is not listed yet',
     partlyDone: 'Proxmox had accepted a change before the job ended',
     unconfirmedTitle: '{title}: sent, result unknown',
     unconfirmed:

@@ -139,6 +139,10 @@ export const errorsEn = {
     hint: 'node list',
   },
   'invalid-name': { says: 'A name is not valid in Proxmox, so the request was not sent.', hint: 'doctor' },
+  'read-failed': {
+    says: '{service} answered a read with an error.',
+    hint: 'status',
+  },
   'bad-reply': {
     says: '{service} sent an answer that is not from Proxmox; there may be a proxy in between.',
     hint: 'Check the address under `endpoints:` in quorum.yaml.',

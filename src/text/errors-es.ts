@@ -109,6 +109,10 @@ export const errorsEs = translateErrors(errorsEn, {
   },
   'node-unreachable': '{service}: los demás nodos no logran conectarse con el nodo de esta solicitud.',
   'invalid-name': 'Un nombre no es válido en Proxmox, así que no se envió la solicitud.',
+  'read-failed': {
+    says: '{service} respondió a una lectura con un error.',
+    hint: 'status',
+  },
   'bad-reply': {
     says: '{service} envió una respuesta que no es de Proxmox; quizás hay un proxy en el medio.',
     hint: 'Revisa la dirección en `endpoints:` de quorum.yaml.',

@@ -148,6 +148,7 @@ export const es: Same<typeof en> = {
     left: 'Quedó en el clúster',
     nothingLeft: 'nada',
     leftUnknown: 'desconocido: {reason}',
+    vmidInUse: 'el VMID {vmid} está en uso, pero su guest aún no aparece en la lista',
     partlyDone: 'Proxmox ya había aceptado un cambio cuando terminó el trabajo',
     unconfirmedTitle: '{title}: enviado, resultado desconocido',
     unconfirmed:
