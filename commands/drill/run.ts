@@ -7,6 +7,7 @@ import { drillArguments, drillArgumentTexts, planTypedDrill, requiredArguments }
 import { nameFaultTarget, shellCommands } from '../../src/drills/order.ts'
 import { describeChecks, describeFailure, planFields } from '../../src/drills/plan-card.ts'
 import { approvedPart } from '../../src/drills/predict.ts'
+import { listRiskierStates } from '../../src/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drill.ts'
 
 /** Breaks a node on purpose, measures how its guests recover, and puts everything back. */
@@ -90,6 +91,7 @@ export default defineCommand({
         clicks: [say(`click-${kind === 'migrate' ? 'shutdown' : kind}`, { node })],
       },
       state: approvedPart(plan),
+      riskierStates: listRiskierStates(plan),
     })
   },
 })

@@ -60,6 +60,8 @@ export interface RunPlan {
   node: string
   /** What the plan was computed from; a confirmation or approval holds only while it stays the same. */
   state: unknown
+  /** Earlier values of `state` that only had more warnings. People who agreed to one of these are not asked again. */
+  riskierStates?: readonly unknown[]
   /** What this plan risks beyond its command's risk. It adds to what is asked of people, and never takes away. */
   risk?: Risk
   /** What this plan asks of its requester beyond its command's role. */

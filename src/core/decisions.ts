@@ -1,3 +1,4 @@
+import { isAgreedPlan } from './agreed-plan.ts'
 import {
   announceSolo,
   approvalsNeeded,
@@ -19,7 +20,7 @@ import { type Agreement, shortTitle, showOnCard } from './order-card.ts'
 import { checkWaitingOrder } from './order-guests.ts'
 import { CardStage } from './outbox.ts'
 import { argumentFaults } from './parse.ts'
-import { auditOrder, planForReaders, planHash, planOrder } from './planning.ts'
+import { auditOrder, planForReaders, planOrder } from './planning.ts'
 import type { Words } from './ports.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
 import type { Access, Identity } from './roles.ts'
@@ -96,7 +97,7 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
     await services.pendingOrders.remove(pending)
     return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
   }
-  if (planHash(order, plan, services) !== pending.plan) {
+  if (!isAgreedPlan(plan, pending.plan, order, services)) {
     const title = titleOf(plan, order, services)
     await closeCopies(pending, services, (words) => ({
       title: title(words),

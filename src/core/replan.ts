@@ -1,3 +1,4 @@
+import { isAgreedPlan } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
 import { type Answer, approvalClasses, type RunPlan } from './command.ts'
 import type { DispatchServices } from './events.ts'
@@ -6,7 +7,7 @@ import { requireSameGuests } from './guest-identity.ts'
 import type { Order, OrderedJob } from './order.ts'
 import { planFields } from './order-card.ts'
 import { guestsOfJob, pinGuest } from './order-guests.ts'
-import { planHash, planOrder } from './planning.ts'
+import { planOrder } from './planning.ts'
 import type { Jobs } from './services.ts'
 
 /** What a plan decides about a job. */
@@ -38,12 +39,10 @@ export async function replan(
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
   if (plan.kind === 'act') throw new Error(`${job.path} plans no job any more`)
   const next = orderAgain(job)
-  const hasChanged = planHash(job, plan, services) !== job.plan
+  const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
   if (hasChanged && approvalClasses(entry.command, plan).length > 0) {
     await mayGoOn()
-    // The bot may not have removed the question that started this job yet.
-    const after = await services.pendingOrders.find(job.card)
-    await askToConfirm(next, plan, services, { after, isChanged: true })
+    await askAgain(next, plan, services)
     return { kind: 'replaced' }
   }
   if (!hasSameLocks(job, plan, services)) {
@@ -55,6 +54,17 @@ export async function replan(
   const decisions = job.shows.filter(({ name }) => name === words.say.decision)
   const shows = [...planFields(plan, words), ...decisions]
   return { kind: 'go', job: { payload: plan.job.payload, title: plan.running ?? plan.title, shows } }
+}
+
+/** The bot removes the question that started a job after it has queued the job, so that can happen at any moment here. */
+async function askAgain(order: Order, plan: RunPlan, services: DispatchServices): Promise<void> {
+  const answered = await services.pendingOrders.find(order.card)
+  await askToConfirm(order, plan, services, { after: answered, isChanged: true })
+  if (answered === undefined) return
+
+  // A question that was meant to replace a removed one is not stored.
+  const stored = await services.pendingOrders.find(order.card)
+  if (stored === undefined) await askToConfirm(order, plan, services, { isChanged: true })
 }
 
 /** A drill is refused while other jobs run; this one is no other. */

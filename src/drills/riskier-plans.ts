@@ -1,0 +1,15 @@
+import type { Check, CheckCode } from './check.ts'
+import { approvedPart, type DrillPlan } from './predict.ts'
+
+/** These warnings end by themselves in the minutes after a node has come back, which is when people order the next drill. */
+const transientWarnings: readonly CheckCode[][] = [['incidents'], ['master'], ['incidents', 'master']]
+
+/** The approved part of this plan as it was while it still had such warnings. */
+export function listRiskierStates(plan: DrillPlan): unknown[] {
+  return transientWarnings.map((codes) => {
+    const checks = plan.checks.map(
+      (check): Check => (codes.includes(check.code) ? { ...check, result: 'warn' } : check),
+    )
+    return approvedPart({ ...plan, checks })
+  })
+}
