@@ -103,10 +103,15 @@ export async function showState(
     taskWarnings: run.takeUnreportedWarnings(),
   })
   shown.seenAtSeconds = await run.dateButtons(shown.message)
-  const hasReconnected = watchReconnect(ports.runs.redis)
-  await ports.outbox.put(shown)
+
   const progress = card.progress && { progress: card.progress }
-  await run.setView({ ...progress, ...viewOf(state, ports.now()) })
+  const view = { ...progress, ...viewOf(state, ports.now()) }
+  const { endedAt, ...outcome } = view
+  const hasReconnected = watchReconnect(ports.runs.redis)
+  // People react to the card at once, so the outcome is stored before it. The end comes last: until then a crash shows the card again.
+  if (endedAt !== undefined) await run.setView(outcome)
+  await ports.outbox.put(shown)
+  await run.setView(view)
   // Redis may have lost the card and stored the end, after which nobody shows the job again.
   if (hasReconnected()) await ports.outbox.put(shown)
 }

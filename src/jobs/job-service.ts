@@ -218,7 +218,7 @@ export class JobService implements Jobs {
     const record = latest === undefined ? asked : await runs.record(latest)
     if (!record) return undefined
     const view = await runs.view(record.id)
-    if (view.endedAt === undefined || view.state === 'ok' || view.state === 'warning') return undefined
+    if (view.state !== 'failed' && view.state !== 'cancelled') return undefined
     // A confirmation or an approval is valid for one run, as the cluster may have changed since.
     const command = this.#o.catalogue.get(record.path)?.command
     const wasDecided = record.isConfirmed || record.approvedBy.length > 0

@@ -1,5 +1,6 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Refused, Unavailable } from '../../src/core/errors.ts'
+import { Runs } from '../../src/jobs/runs.ts'
 import { OutcomeUnknown } from '../../src/proxmox/errors.ts'
 import { Ground, gate } from '../fixtures/ground.ts'
 import { newDesk, toyCommands } from '../fixtures/toy-commands.ts'
@@ -290,4 +291,30 @@ describe.concurrent('the retry button', () => {
     middle.open()
     await ended(id)
   })
+})
+
+test('as soon as a card says that its job failed, the job no longer counts as running and can be retried', async () => {
+  const { worker, order, desk, ended, showing } = crewWith({
+    look: () => {
+      throw new Refused('unknown-node')
+    },
+  })
+  // The worker stands still between storing the card and storing the end of the job.
+  const held = gate()
+  const { setView } = Runs.prototype
+  const spy = vi.spyOn(Runs.prototype, 'setView').mockImplementation(async function (this: Runs, id, view, token) {
+    if (id === 'j-held' && view.endedAt !== undefined) await held.pass()
+    return setView.call(this, id, view, token)
+  })
+  onTestFinished(() => spy.mockRestore())
+  worker()
+  const id = await order({ id: 'j-held', worker: 'start', payload: { vmid: 100 } })
+
+  await showing(id, '"retry"')
+  const [job, retried] = [await desk.get(id), await desk.retry(id, 'web:ana')]
+  held.open()
+
+  expect(job).toMatchObject({ state: 'failed' })
+  expect(retried).toEqual({ id: 'j-held-r1' })
+  expect(await ended(id)).toMatchObject({ state: 'failed' })
 })
