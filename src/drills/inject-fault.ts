@@ -102,10 +102,20 @@ async function findUnrecordedFault(context: DrillContext): Promise<number | unde
   const reports = await drills.list(job.cluster)
   const since = Math.max(job.ordered.at, ...reports.map(({ endedAt }) => endedAt))
   // A network or storage that was cut and connected again leaves no trace, so it is not cut a second time.
-  if (kind === 'network' || kind === 'storage' || (await isInEffect(context))) return since
+  if (kind === 'network' || kind === 'storage') return since
+  if (await isInEffect(context)) return kind === 'power' ? Math.max(since, await readLastHaReport(context)) : since
   const now = await proxmox.nodeTime(node)
   const { uptime } = await proxmox.hostStatus(node)
   return now - uptime > since ? since : undefined
+}
+
+/**
+ * When the node last wrote its HA status, in seconds, or 0 if it never did. It writes every 10 seconds, so this dates the loss of
+ * its power. The time of the order does not, because an approval may have taken minutes.
+ */
+async function readLastHaReport({ payload: { node }, proxmox }: DrillContext): Promise<number> {
+  const manager = await proxmox.managerStatus({ avoid: [node] })
+  return manager?.lrms[node]?.timestamp ?? 0
 }
 
 /**

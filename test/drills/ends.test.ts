@@ -2,20 +2,22 @@ import { networkInterfaces } from 'node:os'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
+import { cutPower, powerOn } from '../../src/simulator/power.ts'
 import { connect } from '../../src/store/redis.ts'
-import { until, type WorkerProcess } from '../crew.ts'
+import { type Listed, until, type WorkerProcess } from '../crew.ts'
 import { DrillWorld, hasAction } from './world.ts'
 
 let world: DrillWorld
 let worker: WorkerProcess
 const timeout = 120_000
+const speed = 50
 
 beforeAll(async () => {
   world = await DrillWorld.start()
   const { crew, more } = world
   ;[world.chat, worker] = await Promise.all([crew.bot('ends', more), crew.worker('ends', more)])
   await world.waitUntilHealthy()
-  crew.sim.cluster.clock.setSpeed(50)
+  crew.sim.cluster.clock.setSpeed(speed)
 })
 afterAll(() => world?.close())
 
@@ -121,20 +123,26 @@ test.each([
     const { crew, more } = world
     const pve1 = world.node('pve1')
     const before = offs()
-    const card = await world.orderDrill('drill run pve1 kind:power')
+    const card = await world.confirmDrill('drill run pve1 kind:power')
+    // The minutes until the approval are no downtime, even if only the time of the order is left of the drill.
+    await crew.sim.cluster.clock.advance(180)
+    await world.agree(card)
     await until(() => pve1.power === 'off', 'the power loss')
     const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
     const [run] = (await redis.keys('ends:run:*')).filter((key) => key.endsWith(card.replace(/^c-/, 'j-')))
     await until(async () => (await redis.hexists(run!, 'step:inject')) === 1, 'the fault to be stored')
+    // The clock stands still while no worker runs, so that a slow start does not count as downtime.
+    crew.sim.cluster.clock.setSpeed(0)
     await worker.kill9()
     const lost = (await redis.hkeys(run!)).filter((field) => forgotten.test(field))
     expect(lost).toContain('step:inject')
     await redis.hdel(run!, ...lost)
     redis.disconnect()
     // Now HA would move nothing, so the drill could not begin again.
-    await until(() => world.node('pve2').processes.has(100), 'the recovery')
+    await world.advanceUntil(() => world.node('pve2').processes.has(100), 'the recovery')
     worker = await crew.worker('ends', more)
     await crew.lapse('ends')
+    crew.sim.cluster.clock.setSpeed(speed)
     const { message } = await world.endOf(card)
     expect(message, JSON.stringify(message)).toMatchObject(expected)
     await until(() => pve1.power === 'on', 'pve1')
@@ -142,6 +150,33 @@ test.each([
     await world.waitUntilHealthy()
   },
 )
+
+test('an incident that closes between the question and Confirm does not make a new plan', { timeout }, async () => {
+  const { crew, more, chat } = world
+  const { cluster } = crew.sim
+  const before = (await chat.messages('ops')).at(-1)?.seq ?? 0
+  cutPower(cluster, world.node('pve3'))
+  const isAlert = (message: Message, { seq }: Listed) => seq > before && /pve3.*offline/.test(message.title)
+  const incident = await chat.card(isAlert, 'the incident', 'ops')
+
+  // Without a worker the incident stays open while the node comes back.
+  await worker.stop()
+  powerOn(cluster, world.node('pve3'))
+  await world.waitUntilHealthy()
+  await chat.say('operator', 'drill run pve1 kind:power', 'ops')
+  const isQuestion = (message: Message, { seq }: Listed) => seq > incident.seq && hasAction(message, 'confirm')
+  const asked = await chat.card(isQuestion, 'the question', 'ops')
+  expect(inFields(asked.message)).toContain('Incidents are open')
+
+  worker = await crew.worker('ends', more)
+  await chat.card(({ state }, { id }) => id === incident.id && state === 'ok', 'the end of the incident', 'ops')
+  await chat.click('operator', asked.id, 'confirm')
+
+  const isAnswer = (_: Message, { id, revision }: Listed) => id === asked.id && revision > asked.revision
+  const { message } = await chat.card(isAnswer, 'the answer to Confirm', 'ops')
+  expect(hasAction(message, 'approve'), JSON.stringify(message)).toBe(true)
+  expect(inFields(message)).not.toContain('Incidents are open')
+})
 
 test('a drill whose approver loses the rights stops and restores the node', {
   timeout,
@@ -171,18 +206,9 @@ test('without a valid approval nothing is done, and the card says so', async () 
     ['operator', 'cancel', /^Cancelled: drill run pve1/],
     ['admin', 'reject', /^Rejected: drill run pve1/],
   ] as const) {
-    const last = (await world.chat.messages('ops')).at(-1)!.seq
-    await world.chat.say('operator', 'drill run pve1 kind:power', 'ops')
-    const asked = await world.chat.card(
-      ({ state }, { seq }) => seq > last && state === 'waiting',
-      'what is to be confirmed',
-      'ops',
-    )
-    await world.chat.click('operator', asked.id, 'confirm')
-    const isOpen = (message: Message, { id }: { id: string }) => id === asked.id && hasAction(message, 'approve')
-    await world.chat.card(isOpen, 'what is to be approved', 'ops')
-    await world.chat.click(who, asked.id, how)
-    const gone = await world.chat.card((message, { id }) => id === asked.id && title.test(message.title), how, 'ops')
+    const card = await world.confirmDrill('drill run pve1 kind:power')
+    await world.chat.click(who, card, how)
+    const gone = await world.chat.card((message, { id }) => id === card && title.test(message.title), how, 'ops')
     expect(gone.message.text).toContain('Nothing was done.')
   }
   // Only the worker has the new roles, not the bot.

@@ -87,6 +87,19 @@ export class DrillWorld {
 
   /** Types a line, confirms it and has another person approve it. Returns its card. */
   async orderDrill(line: string, language?: string): Promise<string> {
+    const card = await this.#ask(line, language)
+    await this.agree(card)
+    return card
+  }
+
+  /** Types a line and confirms it. Returns its card, which then waits for an approval. */
+  async confirmDrill(line: string): Promise<string> {
+    const card = await this.#ask(line)
+    await this.agree(card, (message) => hasAction(message, 'approve'))
+    return card
+  }
+
+  async #ask(line: string, language?: string): Promise<string> {
     const before = (await this.chat.messages('ops')).at(-1)?.seq ?? 0
     await this.chat.say('operator', line, 'ops', language)
     const asked = await this.chat.card(
@@ -95,21 +108,35 @@ export class DrillWorld {
       'ops',
     )
     expect(asked.message.error).toBeUndefined()
+    return asked.id
+  }
+
+  /** Confirms and approves what a card asks, by default until its job has begun. */
+  async agree(card: string, isReached = hasBegun): Promise<void> {
     let clicked = 0
     await until(async () => {
-      const { message, revision } = (await this.chat.messages('ops')).find(({ id }) => id === asked.id)!
-      if (message.job !== undefined && message.state !== 'queued') return true
-      // An incident that closes meanwhile, even after the approval, changes the plan: people are asked again.
+      const { message, revision } = (await this.chat.messages('ops')).find(({ id }) => id === card)!
+      if (isReached(message)) return true
+      // An incident that opens meanwhile, even after the approval, changes the plan: people are asked again.
       const open = [['confirm', 'operator'] as const, ['approve', 'admin'] as const].find(([one]) =>
         hasAction(message, one),
       )
       if (open && revision > clicked) {
         clicked = revision
-        await this.chat.click(open[1], asked.id, open[0])
+        await this.chat.click(open[1], card, open[0])
       }
       return false
-    }, 'the approved job')
-    return asked.id
+    }, 'the decisions on the drill')
+  }
+
+  /** Jumps ahead on the cluster's clock until something has happened. A running clock would make HA's rounds late on a busy machine. */
+  async advanceUntil(hasHappened: () => boolean, what: string): Promise<void> {
+    const { clock } = this.crew.sim.cluster
+    const { speed } = clock
+    clock.setSpeed(0)
+    for (let i = 0; i < 120 && !hasHappened(); i++) await clock.advance(10)
+    expect(hasHappened(), what).toBe(true)
+    clock.setSpeed(speed)
   }
 
   /** Starts a VM on pve1 that HA does not manage, with a local disk. */
@@ -172,21 +199,19 @@ export class DrillWorld {
 
   /** Until every node is online, VM 100 is back, and the HA service of pve1 works: after a boot that takes two minutes. */
   async waitUntilHealthy(): Promise<void> {
-    const { clock, nodes } = this.crew.sim.cluster
+    const { nodes } = this.crew.sim.cluster
     const { ha } = nodes[1]!.config
     const isDone = () => {
       const isBack = nodes.every(({ power, member }) => power === 'on' && member) && nodes[0]!.processes.has(100)
       const service = ha.manager.service_status?.['vm:100']
       return isBack && ha.lrm.get('pve1')?.state === 'active' && service?.state === 'started' && service.running === 1
     }
-    const { speed } = clock
-    clock.setSpeed(0)
-    for (let i = 0; i < 120 && !isDone(); i++) await clock.advance(10)
-    expect(isDone(), 'a healthy cluster').toBe(true)
-    clock.setSpeed(speed)
+    await this.advanceUntil(isDone, 'a healthy cluster')
     await until(async () => (await this.chat.messages('ops')).length >= 0, 'the chat')
   }
 }
+
+const hasBegun = ({ job, state }: Message) => job !== undefined && state !== 'queued'
 
 export const hasAction = (message: Message, action: string) => message.actions?.some(({ id }) => id === action) === true
 
