@@ -1,17 +1,16 @@
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
 import { connect } from '../../src/store/redis.ts'
 import { type Chat, Crew, until } from '../crew.ts'
 
-const crews: Crew[] = []
-
-afterAll(() => Promise.all(crews.map((crew) => crew.close())))
-
-/** A cluster, a Redis and a bot for one story: two installations on one cluster would take each other's numbers. */
+/**
+ * A cluster, a Redis and a bot for one story: two installations on one cluster would take each other's numbers. The stories run one
+ * after the other, since their simulators and bots share this process: started together, they starve each other on a busy machine.
+ */
 async function openCrew() {
   const crew = await Crew.start()
-  crews.push(crew)
+  onTestFinished(() => crew.close())
   return { crew, bot: await crew.bot('q') }
 }
 
@@ -28,22 +27,24 @@ const endsOf = (crew: Crew, type: string) =>
     .filter((task) => task.type === type)
     .map(({ exitstatus }) => exitstatus)
 
-/** A full copy of the template takes half a minute at simulated speed 1. */
-const clone = async (bot: Chat, name: string) => {
+/** Stops the cluster's clock in the middle of the copy, so that the task still runs however long the next steps take. */
+async function cloneHalfway(crew: Crew, bot: Chat, name: string) {
+  const { clock } = crew.sim.cluster
   await bot.say('operator', `vm clone 9000 name:${name} full:true`)
-  return bot.card(
-    ({ title, progress }) => title.includes(name) && (progress?.percent ?? 0) > 50,
-    `${name} to be copied`,
-    'general',
-    20_000,
-  )
+  await until(() => endsOf(crew, 'qmclone').length > 0, `the task that copies ${name}`, 20_000)
+
+  clock.setSpeed(0)
+  await clock.advance(10)
+
+  const isCopying = ({ title, progress }: Message) => title.includes(name) && (progress?.percent ?? 0) > 50
+  return bot.card(isCopying, `${name} to be copied`, 'general', 20_000)
 }
 
-describe.concurrent('worker processes', () => {
+describe('worker processes', () => {
   test('one that is frozen in the middle: another takes over, one machine, and the thawed one does nothing more', async () => {
     const { crew, bot } = await openCrew()
     const first = await crew.worker('q')
-    const { message } = await clone(bot, 'frozen.test')
+    const { message } = await cloneHalfway(crew, bot, 'frozen.test')
     process.kill(first.pid, 'SIGSTOP')
     const redis = connect(parseRedisUrl(crew.redis.url), 'queue', () => {})
     const lock = `q:jobs:${message.job}:lock`
@@ -66,8 +67,13 @@ describe.concurrent('worker processes', () => {
   test('a click on Cancel reaches the process that runs the job: the Proxmox task is stopped, the rest is listed', async () => {
     const { crew, bot } = await openCrew()
     const worker = await crew.worker('q')
-    const card = await clone(bot, 'dropped.test')
+    const card = await cloneHalfway(crew, bot, 'dropped.test')
     expect(await bot.click('operator', card.id, 'cancel')).toBe(202)
+    await until(
+      () => endsOf(crew, 'qmclone')[0] !== undefined || crew.sim.cluster.clock.advance(0.1).then(() => false),
+      'the task to stop',
+    )
+    crew.sim.cluster.clock.setSpeed(1)
     const { message } = await bot.card(({ state }) => state === 'warning', 'the end', 'general', 25_000)
     expect(message).toMatchObject({ title: expect.stringContaining('Cancelled'), text: 'Stopped by web:operator.' })
     const left = message.fields?.find(({ name }) => name === 'Left on the cluster')?.value
