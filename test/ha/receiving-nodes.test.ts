@@ -4,6 +4,7 @@ import { readNodeStop } from '../../src/ha/node-stop.ts'
 import { predictQuorum } from '../../src/ha/quorum-outcome.ts'
 import { intakeOf } from '../../src/ha/receiving-nodes.ts'
 import { StartBlockerCache } from '../../src/ha/start-blocker-cache.ts'
+import { cutPower } from '../../src/simulator/power.ts'
 import { waitForTask } from '../commands/example-cluster.ts'
 import { fieldOf, warningsOf } from '../commands/ha-stage.ts'
 import { Stage } from '../commands/stage.ts'
@@ -34,8 +35,12 @@ beforeAll(async () => {
   await stage.machine(110, 'plain', onSharedStorage)
   await stage.machine(120, 'parked', { node: 'pve2', config: { scsi0: 'Storage:1' } })
   await stage.machine(121, 'local', { node: 'pve2', config: { scsi0: 'local-lvm:1' } })
-  await waitForTask(stage.proxmox, await stage.proxmox.backUp({ node: 'pve2', kind: 'qemu', vmid: 120 }, { storage: 'NASAccess' }))
+  await waitForTask(
+    stage.proxmox,
+    await stage.proxmox.backUp({ node: 'pve2', kind: 'qemu', vmid: 120 }, { storage: 'NASAccess' }),
+  )
   stage.sim.cluster.clock.setSpeed(0)
+  for (const node of stage.sim.cluster.nodes) node.repositories = { 'no-subscription': true }
   for (const sid of ['vm:100', 'vm:102']) await stage.proxmox.createHaResource({ sid })
   await advance(60)
 })
@@ -180,6 +185,32 @@ describe('with all other nodes in maintenance mode', () => {
     const cache = new StartBlockerCache(stage.proxmox)
     await cache.refresh(Date.now(), signal)
     expect(['pve1', 'pve2'].map((node) => cache.waitsForMaintenance(node))).toEqual([true, false])
+  })
+})
+
+describe('on the last node, after pvecm expected 1', () => {
+  let survivor: Stage
+  beforeAll(async () => {
+    survivor = await Stage.open()
+    const { cluster } = survivor.sim
+    cluster.clock.setSpeed(0)
+    for (const node of cluster.nodes.slice(1)) cutPower(cluster, node)
+    await cluster.clock.advance(60)
+    cluster.nodes[0]!.expectedVotes = 1
+    await cluster.clock.advance(20)
+  })
+  afterAll(() => survivor.close())
+
+  test('a reboot says that the votes were lowered and that quorum is lost', async () => {
+    const card = await survivor.say('node reboot pve1 --explain', 'admin')
+    expect(fieldOf(card, 'Votes')).toBe('1 → 0; the expected votes were lowered by hand')
+    expect(warningsOf(card).join()).toContain('Quorum will be LOST')
+  })
+
+  test('impact says the same', async () => {
+    expect(fieldOf(await survivor.say('impact pve1'), 'Quorum then')).toMatch(
+      /^No quorum: the expected votes were lowered/,
+    )
   })
 })
 

@@ -14,6 +14,8 @@ export type ShutdownPolicy = 'conditional' | 'freeze' | 'failover' | 'migrate'
 export interface HaSettings {
   shutdownPolicy: ShutdownPolicy
   rebalanceOnStart: boolean
+  /** The scheduler `static` or `dynamic`: the load of a node. Absent: `basic`, which counts services. */
+  loadOf?: (node: string) => number
 }
 
 /** What an LRM does with a guest. */

@@ -19,7 +19,7 @@ import {
 } from '../model.ts'
 import { sha1Hex } from '../random.ts'
 import { startTask, type TaskRun } from '../tasks.ts'
-import type { GuestAction, HaEnvironment, ShutdownPolicy } from './environment.ts'
+import type { GuestAction, HaEnvironment, HaSettings, ShutdownPolicy } from './environment.ts'
 import type { Locks } from './locks.ts'
 import type { Watchdog } from './watchdog.ts'
 
@@ -56,7 +56,7 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Par
     node: node.name,
     now,
     config: () => viewOf(node).ha,
-    settings: () => settingsOf(viewOf(node).options),
+    settings: () => settingsOf(viewOf(node)),
     quorate,
     members: () => new Map(clusterNodes(sim, node).map((other) => [other.name, seesOnline(node, other)])),
     takeManagerLock: () => take(MANAGER_LOCK),
@@ -87,12 +87,21 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Par
   }
 }
 
-function settingsOf(options: Record<string, string | number>) {
+function settingsOf({ options, guests }: ReturnType<typeof viewOf>): HaSettings {
   const policy = /shutdown_policy=(\w+)/.exec(String(options.ha ?? ''))?.[1] as ShutdownPolicy | undefined
-  return {
-    shutdownPolicy: policy ?? ('conditional' as const),
-    rebalanceOnStart: /ha-rebalance-on-start=1/.test(String(options.crs ?? '')),
+  const crs = String(options.crs ?? '')
+  const settings: HaSettings = {
+    shutdownPolicy: policy ?? 'conditional',
+    rebalanceOnStart: /ha-rebalance-on-start=1/.test(crs),
   }
+  if (!/(?:^|,)ha=(?:static|dynamic)/.test(crs)) return settings
+
+  // Proxmox weighs CPU and memory. The configured memory is enough to choose otherwise than `basic` does.
+  const loadOf = (node: string): number =>
+    [...guests.values()]
+      .filter((guest) => guest.node === node)
+      .reduce((sum, { keys }) => sum + (Number(keys.memory) || 512), 0)
+  return { ...settings, loadOf }
 }
 
 /** Resolves with whether the task succeeded. */

@@ -62,6 +62,8 @@ export interface Choice {
   before?: string | undefined
   /** Select the node with the fewest services even if the current one is allowed. */
   rebalance?: boolean
+  /** Default: the number of services on the node. */
+  loadOf?: ((node: string) => number) | undefined
 }
 
 /** Undefined: there is no such node. */
@@ -92,7 +94,8 @@ const majority = (counts: Map<string, number>) =>
 
 function leastUsed(o: Choice, nodes: string[]): string | undefined {
   const counts = countServices(o.services, o.online)
-  const byLoad = [...nodes].sort((a, b) => (counts.get(a) ?? 0) - (counts.get(b) ?? 0) || (a < b ? -1 : 1))
+  const { loadOf = (node) => counts.get(node) ?? 0 } = o
+  const byLoad = [...nodes].sort((a, b) => loadOf(a) - loadOf(b) || (a < b ? -1 : 1))
   if (!o.tryNext) return byLoad[0]
   return byLoad.find((node) => !o.tried?.includes(node))
 }

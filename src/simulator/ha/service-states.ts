@@ -57,7 +57,16 @@ const resume = (round: Round, sid: string, resource: HaResource | undefined, ext
 
 function findNode(round: Round, sid: string, resource: HaResource | undefined, o: Partial<Choice> = {}) {
   const { services, rules } = round
-  return selectNode({ sid, services, rules, online: round.nodes.online(), failback: failsBack(round, resource), ...o })
+  const { loadOf } = round.settings
+  return selectNode({
+    sid,
+    services,
+    rules,
+    loadOf,
+    online: round.nodes.online(),
+    failback: failsBack(round, resource),
+    ...o,
+  })
 }
 
 function failsBack({ config }: Round, resource: HaResource | undefined) {
