@@ -74,6 +74,7 @@ export default defineCommand({
         template: 'VM template to clone',
         user: 'User that cloud-init creates',
         ...guestsEn.newGuestArgs,
+        start: 'Only with image: or template:. Start it. Default: true. Any other new VM stays stopped',
         ...guestsEn.nicArgs,
       },
       words: {
@@ -151,6 +152,7 @@ export default defineCommand({
         template: 'Plantilla de VM que se clona',
         user: 'Usuario que crea cloud-init',
         ...guestsEs.newGuestArgs,
+        start: 'Solo con image: o template:. Iniciar. Por defecto: true. Otra VM nueva queda detenida',
         ...guestsEs.nicArgs,
       },
       words: {

@@ -9,6 +9,7 @@ export const storageEn = {
   warns: 'Node {node} cannot use {storage}: {line}. Guests with a disk or ISO image there cannot start on {node}.',
   full: '{storage} is full: {free} of {total} free on {node}. Delete something: storage contents {storage}',
   allReach: 'available on every node',
+  onlyReach: 'available on {nodes}',
   someReach: 'available on {count} of {all} nodes',
   risks: {
     local: '{storage} is not shared. If {node} fails, HA cannot recover {guests} on another node.',

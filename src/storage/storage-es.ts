@@ -13,6 +13,7 @@ export const storageEs: Same<typeof storageEn> = {
     'El nodo {node} no puede usar {storage}: {line}. Los guests con un disco o una imagen ISO ahí no pueden iniciar en {node}.',
   full: '{storage} está lleno: {free} de {total} libres en {node}. Borra algo: storage contents {storage}',
   allReach: 'disponible en todos los nodos',
+  onlyReach: 'disponible en {nodes}',
   someReach: 'disponible en {count} de {all} nodos',
   risks: {
     local: '{storage} no es compartido. Si falla {node}, HA no puede recuperar {guests} en otro nodo.',

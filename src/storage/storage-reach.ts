@@ -47,8 +47,10 @@ export async function readReach(
       })),
   )
   const count = answers.filter(({ state }) => state.active).length
+  const isLimited = answers.length < nodes.length
+  const allReach = isLimited ? fill(say.onlyReach, { nodes: answers.map(({ node }) => node).join(', ') }) : say.allReach
   return {
-    summary: count === answers.length ? say.allReach : fill(say.someReach, { count, all: answers.length }),
+    summary: count === answers.length ? allReach : fill(say.someReach, { count, all: answers.length }),
     fields: answers.map(({ node, state }) => ({ name: node, value: describeState(state, say) })),
     warnings: answers.flatMap(({ node, state }) => {
       if (!state.active) return [fill(say.warns, { node, storage, line: state.line ?? say.unsaid })]

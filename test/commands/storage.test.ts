@@ -54,6 +54,11 @@ describe('storage add', () => {
     expect(card.outcome?.values?.nodes).toBe('available on 2 of 3 nodes')
   })
 
+  test('a storage for some nodes is said to be available on those', async () => {
+    const card = await done(stage, 'storage add few type:dir path:/mnt/few nodes:pve2,pve1', 'admin')
+    expect(card.outcome?.values?.nodes).toBe('available on pve1, pve2')
+  })
+
   test('what is missing for its type is asked for, and nothing that it does not take', async () => {
     const card = await stage.say('storage add data type:nfs', 'admin')
     const fields = card.form?.fields ?? []
