@@ -74,6 +74,12 @@ export default defineCommand({
         watched: 'The HA agent of {node} is active: after 60 s without network the node fences itself (reset).',
         click: 'Select node {node}, then "Network"; edit {iface}, then click "Apply Configuration"',
       },
+      refusals: {
+        'network-gateway-taken': {
+          says: '{node} already has the default gateway {gateway} on {owner}, and a node can have only one.',
+          hint: 'Leave out gateway:.',
+        },
+      },
     },
     es: {
       summary: 'Mostrar o cambiar las interfaces de red de los nodos: bridges, bonds y VLAN',
@@ -107,11 +113,21 @@ export default defineCommand({
           'El agente de HA de {node} está activo: tras 60 s sin red, el nodo se aísla solo (fencing) y se reinicia.',
         click: 'Selecciona el nodo {node}, luego «Network»; edita {iface} y haz clic en «Apply Configuration»',
       },
+      refusals: {
+        'network-gateway-taken': {
+          says: '{node} ya tiene la puerta de enlace predeterminada {gateway} en {owner}, y un nodo solo puede tener una.',
+          hint: 'Omite gateway:.',
+        },
+      },
     },
   },
   examples: [
     { say: 'node network', answers: true },
     { say: 'node network pve3 vmbr1 type:bridge ports:eno2', plans: 'node-network' },
+    {
+      say: 'node network pve3 vmbr1 type:bridge address:10.6.0.3/24 gateway:10.6.0.1',
+      refuses: 'network-gateway-taken',
+    },
     { say: 'node network pve3 vmbr0 mtu:9000', refuses: 'network-carries' },
     { say: 'node network pve3 vmbr7', refuses: 'network-type' },
   ],

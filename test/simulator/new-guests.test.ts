@@ -86,3 +86,26 @@ test('startall and stopall end with OK although a guest fails', async () => {
   await run('stopall', { timeout: 4, vms: '203' })
   expect(node().processes.has(203)).toBe(false)
 })
+
+test('a clone has the creation time of its source, and another UUID', async () => {
+  await run('qemu/9000/clone', { newid: 390 })
+  expect(guest(390).keys.meta).toBe(guest(9000).keys.meta)
+  expect(guest(390).keys.smbios1).not.toBe(guest(9000).keys.smbios1)
+})
+
+test('a Windows VM gets a fixed machine version, and is not cloned while it runs with a TPM', async () => {
+  await run('qemu', { vmid: 391, ostype: 'win11', machine: 'q35', tpmstate0: 'local-lvm:1' })
+  expect(guest(391).keys.machine).toBe('pc-q35-10.0')
+
+  await run('qemu/391/status/start', {})
+  expect((await call('qemu/391/clone', { newid: 392 })).reason).toBe('cannot clone TPM state while VM is running')
+})
+
+test('a change of a bridge keeps the ports that it does not name, and a second gateway is refused', async () => {
+  await call('network', { iface: 'vmbr5', type: 'bridge', bridge_ports: 'eno9' })
+  await caller.call('PUT', '/nodes/pve1/network/vmbr5', { type: 'bridge', mtu: 9000 })
+  expect(node().pendingInterfaces?.at(-1)).toMatchObject({ bridge_ports: 'eno9', mtu: '9000' })
+
+  const second = await call('network', { iface: 'vmbr6', type: 'bridge', cidr: '10.6.0.1/24', gateway: '10.6.0.254' })
+  expect(second.errors).toEqual({ gateway: "Default gateway already exists on interface 'vmbr0'." })
+})

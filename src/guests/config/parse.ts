@@ -43,7 +43,7 @@ export interface ParsedConfig {
   startsOnBoot: boolean
   isProtected: boolean
   isTemplate: boolean
-  /** Since the epoch. Proxmox records it only for VMs. */
+  /** Since the epoch. Proxmox records it only for VMs, and a clone has the time of its source. */
   createdAtSeconds: number | undefined
 }
 

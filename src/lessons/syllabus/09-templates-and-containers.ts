@@ -1,3 +1,4 @@
+import { requestEach } from '../../core/parallel.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { Guest } from '../../proxmox/port.ts'
 import { checkRunning, chooseBestTry } from '../common-checks.ts'
@@ -95,24 +96,15 @@ export const templatesAndContainers: Lesson = {
   },
 }
 
-/** A full clone does not name its source, and the task names only the source. So they are matched by the time of creation. */
+/** A full clone does not name its source, but it inherits the creation time in the configuration of the template. */
 async function readClones({ guests, onlineNodes, proxmox, signal }: LessonFacts): Promise<Guest[]> {
-  const templateIds = guests.filter(({ template }) => template).map(({ vmid }) => String(vmid))
-  const taskLists = await Promise.all(
-    onlineNodes.map((node) => proxmox.tasks(node, { typefilter: 'qmclone' }, { signal })),
-  )
-  const tasks = taskLists.flat().filter(({ id }) => templateIds.includes(id))
-  const vms = guests.filter(({ kind, template, node }) => kind === 'qemu' && !template && onlineNodes.includes(node))
-  const clones: Guest[] = []
-  for (const vm of vms) {
-    const { createdAtSeconds = 0 } = parseConfig(await proxmox.guestConfig(vm, { signal }))
-    // The configuration is written just before the task starts, which can be in the previous second.
-    if (
-      tasks.some(
-        ({ starttime, endtime = starttime }) => createdAtSeconds >= starttime - 1 && createdAtSeconds <= endtime,
-      )
-    )
-      clones.push(vm)
-  }
-  return clones
+  const vms = guests.filter(({ kind, node }) => kind === 'qemu' && onlineNodes.includes(node))
+  const dated = await requestEach(vms, async (vm) => {
+    const { createdAtSeconds } = parseConfig(await proxmox.guestConfig(vm, { signal }))
+    return { vm, createdAtSeconds }
+  })
+  const templateTimes = dated.filter(({ vm }) => vm.template).flatMap(({ createdAtSeconds }) => createdAtSeconds ?? [])
+  return dated
+    .filter(({ vm, createdAtSeconds }) => !vm.template && templateTimes.some((time) => time === createdAtSeconds))
+    .map(({ vm }) => vm)
 }

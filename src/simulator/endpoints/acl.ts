@@ -172,7 +172,7 @@ function listGroups(ctx: Context) {
   const maySee = (path: string) => ['User.Modify', 'Sys.Audit', 'Group.Allocate'].some((priv) => ctx.can(path, priv))
   return [...ctx.config.access.groups.values()]
     .filter(({ groupid }) => maySee('/access/groups') || maySee(`/access/groups/${groupid}`))
-    .map((group) => ({ ...group, users: membersOf(ctx, group.groupid).join(',') }))
+    .map((group) => ({ ...group, users: membersOf(ctx, group.groupid).sort().join(',') }))
 }
 
 function readGroup(ctx: Context) {

@@ -2,6 +2,7 @@
 import { badParams } from '../fault.ts'
 import { lineDiff, renderInterfaces } from '../interfaces-file.ts'
 import type { NetworkInterface } from '../model/hardware.ts'
+import { splitList } from '../properties.ts'
 import { type Context, Reply, type Routes } from '../router.ts'
 
 export const routes: Routes = {
@@ -60,17 +61,40 @@ function read(ctx: Context) {
 function create(ctx: Context) {
   const all = allInterfaces(ctx)
   if (all.some(({ iface }) => iface === ctx.str('iface'))) throw badParams({ iface: 'interface already exists' })
+  checkConflicts(ctx)
   const priority = 1 + Math.max(2, ...all.map((one) => Number(one.priority)))
-  ctx.node.pendingInterfaces = [...all, { ...interfaceFrom(ctx), priority }]
+  const defaults = ctx.str('type') === 'bridge' ? { bridge_ports: '', bridge_stp: 'off', bridge_fd: '0' } : {}
+  ctx.node.pendingInterfaces = [...all, withoutUndefined({ ...defaults, ...interfaceFrom(ctx), priority })]
 }
 
+const portsOf = (iface: Record<string, unknown>): string[] =>
+  [iface.bridge_ports, iface.slaves].flatMap((ports) => splitList(String(ports ?? '')))
+
+/** A node has one default gateway, and a port belongs to one bridge or bond. */
+function checkConflicts(ctx: Context): void {
+  const others = allInterfaces(ctx).filter(({ iface }) => iface !== ctx.str('iface'))
+  const router = others.find(({ gateway }) => gateway !== undefined)
+  if (router && ctx.params.gateway) {
+    throw badParams({ gateway: `Default gateway already exists on interface '${router.iface}'.` })
+  }
+
+  const parameter = ctx.params.bridge_ports ? 'bridge_ports' : 'slaves'
+  for (const port of portsOf(ctx.params)) {
+    const owner = others.find((other) => portsOf(other).includes(port))
+    if (owner) throw badParams({ [parameter]: `${port} is already used on interface '${owner.iface}'.` })
+  }
+}
+
+/** What the call does not name stays as it is. */
 function update(ctx: Context) {
   const before = findInterface(ctx)
+  checkConflicts(ctx)
   const kept = Object.fromEntries(Object.entries(before).filter(([key]) => !ctx.list('delete').includes(key)))
   const { address: _, netmask: __, ...rest } = kept
   const cidr = ctx.optStr('cidr') ?? kept.cidr?.toString()
   const { active, priority } = before
   const changed = withoutUndefined({ ...rest, ...interfaceFrom(ctx), ...addressOf(cidr), active, priority })
+  for (const flag of ['autostart', 'bridge_vlan_aware']) if (ctx.optNum(flag) === 0) delete changed[flag]
   ctx.node.pendingInterfaces = allInterfaces(ctx).map((one) => (one === before ? changed : one))
 }
 
@@ -83,7 +107,7 @@ function remove(ctx: Context) {
 }
 
 const COPIED = [
-  ...['bond-primary', 'bond_mode', 'bond_xmit_hash_policy', 'bridge_vids', 'gateway', 'mtu', 'slaves'],
+  ...['bond-primary', 'bond_mode', 'bond_xmit_hash_policy', 'bridge_ports', 'bridge_vids', 'gateway', 'mtu', 'slaves'],
   ...['vlan-id', 'vlan-raw-device', 'ovs_ports', 'ovs_bridge', 'ovs_options', 'ovs_tag', 'ovs_bonds'],
 ]
 
@@ -100,7 +124,6 @@ function interfaceFrom(ctx: Context): NetworkInterface {
     families: ['inet'],
     autostart: ctx.flag('autostart') ? 1 : undefined,
     ...addressOf(cidr),
-    ...(type === 'bridge' ? { bridge_ports: ctx.optStr('bridge_ports') ?? '', bridge_stp: 'off', bridge_fd: '0' } : {}),
     bridge_vlan_aware: ctx.flag('bridge_vlan_aware') ? 1 : undefined,
     comments: comments && `${comments}\n`,
     ...Object.fromEntries(COPIED.map((key) => [key, ctx.optStr(key)])),

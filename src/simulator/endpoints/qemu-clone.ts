@@ -2,7 +2,7 @@
  * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one. Two
  * calls for the same VMID before that both get a task, and the second task fails (race.jsonl.gz).
  */
-import { fail } from '../fault.ts'
+import { badParams, fail } from '../fault.ts'
 import {
   type DriveEntry,
   disksOf,
@@ -80,6 +80,7 @@ function checkTarget(ctx: Context, { target }: Plan) {
   if (storage === undefined) return
   ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
   const entry = storageOn(ctx.config, storage, ctx.node.name)
+  if (!entry.content.includes('images')) throw badParams({ storage: `storage '${storage}' does not support vm images` })
   if (target === undefined) return
   storageOn(ctx.config, storage, target)
   if (!isShared(entry)) throw fail(`can't clone to non-shared storage '${storage}'`)
@@ -93,6 +94,9 @@ function checkSource(ctx: Context, guest: GuestConfig, { full, snapname, target,
     throw fail(`can't clone VM to node '${target}' (VM uses local storage)`)
   }
   checkFree(ctx, newid)
+  if (full && snapname === undefined && keys.tpmstate0 !== undefined && ctx.node.processes.has(guest.vmid)) {
+    throw fail('cannot clone TPM state while VM is running')
+  }
   for (const { key, drive } of disksOf(keys)) {
     if (isCloudinit(drive)) continue
     const { entry, volume } = requireVolume(ctx, drive.file)
@@ -155,19 +159,24 @@ function cloneOne(ctx: Context, task: TaskHandle, { full, newid, snapname }: Pla
   return cloneDisk(ctx, task, { disk, full, running, ...to }, made)
 }
 
-/** The source's keys without its disks, with new MAC addresses and ids. */
+/** The source's keys without its disks, with new MAC addresses and ids. `meta` keeps the creation time of the source. */
 function newKeys(ctx: Context, source: GuestConfig, keys: ConfigKeys): ConfigKeys {
   const copied = Object.fromEntries(
     Object.entries(keys).filter(([key]) => !isUnusedKey(key) && !isDriveKey(key) && key !== 'vmstate'),
   )
-  const { smbios1, vmgenid, meta } = identityKeys(ctx.sim)
+  const { smbios1, vmgenid } = identityKeys(ctx.sim)
   const description = ctx.optStr('description') ?? keys.description
   return {
     ...withNewMacs(ctx, copied),
     name: ctx.optStr('name') ?? `Copy-of-VM-${source.keys.name ?? source.vmid}`,
     ...(description !== undefined && { description }),
-    ...(keys.smbios1 !== undefined && { smbios1 }),
+    smbios1: [smbios1, ...otherSmbiosFields(keys.smbios1)].join(','),
     ...(keys.vmgenid !== undefined && { vmgenid }),
-    meta,
   }
 }
+
+/** The fields other than the UUID. */
+const otherSmbiosFields = (value: string | number = ''): string[] =>
+  String(value)
+    .split(',')
+    .filter((field) => field !== '' && !field.startsWith('uuid='))

@@ -9,7 +9,7 @@ import { type Context, checkQuorum, type Json, type Routes } from '../router.ts'
 import { canCleanUp, type TaskHandle } from '../tasks.ts'
 import { addGuest, editGuest, forgetGuest } from './guest-configs.ts'
 import { withGuestLock } from './guest-locks.ts'
-import { configKeysIn, identityKeys } from './guest-values.ts'
+import { configKeysIn, identityKeys, QEMU_VERSIONS } from './guest-values.ts'
 import { startInTask } from './qemu-power.ts'
 import { restore } from './qemu-restore.ts'
 import { checkBridges, checkDrives, checkKeys, checkPool } from './qemu-rights.ts'
@@ -86,5 +86,14 @@ async function fill(ctx: Context, task: TaskHandle, keys: ConfigKeys) {
 function complete(ctx: Context, given: ConfigKeys): ConfigKeys {
   const keys: ConfigKeys = { ...identityKeys(ctx.sim), ...given }
   if (keys.vmgenid === '0') delete keys.vmgenid
+  pinWindowsMachine(ctx, keys)
   return { ...keys, boot: keys.boot ?? defaultBoot(keys) }
+}
+
+/** Windows takes a newer machine version for other hardware, so Proxmox writes the present one into the configuration. */
+function pinWindowsMachine({ sim }: Context, keys: ConfigKeys): void {
+  const { ostype = '', machine = 'pc' } = keys
+  if (!String(ostype).startsWith('w') || (machine !== 'pc' && machine !== 'q35')) return
+  const version = QEMU_VERSIONS[sim.pve.version].replace(/\.\d+$/, '')
+  keys.machine = `pc-${machine === 'q35' ? 'q35' : 'i440fx'}-${version}`
 }

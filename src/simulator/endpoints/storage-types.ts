@@ -43,6 +43,9 @@ const block = (layout: Layout, required: string[], optional: string[], shared?: 
   ...(shared ? { shared } : {}),
 })
 
+/** For the types that hold no containers unless `content` says so. */
+const withImagesOnly = (facts: TypeFacts): TypeFacts => ({ ...facts, defaultContent: ['images'] })
+
 const MOUNT = ['path', 'options']
 const CEPH = ['pool', 'monhost', 'username', 'keyring', 'krbd', 'namespace', 'data-pool']
 
@@ -55,27 +58,33 @@ const ISCSI: TypeFacts = {
 const TYPES: Record<string, TypeFacts> = {
   dir: file({ required: ['path'], optional: ['shared', 'is_mountpoint'] }),
   btrfs: file({ required: ['path'], optional: ['is_mountpoint', 'nocow'] }),
-  nfs: file({ required: ['server', 'export'], optional: MOUNT, shared: true }),
-  cifs: file({
-    required: ['server', 'share'],
-    optional: [...MOUNT, 'subdir', 'username', 'password', 'domain', 'smbversion'],
-    shared: true,
-  }),
+  nfs: withImagesOnly(file({ required: ['server', 'export'], optional: MOUNT, shared: true })),
+  cifs: withImagesOnly(
+    file({
+      required: ['server', 'share'],
+      optional: [...MOUNT, 'subdir', 'username', 'password', 'domain', 'smbversion'],
+      shared: true,
+    }),
+  ),
   cephfs: {
     ...file({ required: [], optional: ['path', 'monhost', 'username', 'fuse', 'fs-name', 'subdir', 'keyring'] }),
     contents: ['vztmpl', 'iso', 'backup', 'snippets', 'import', 'none'],
     defaultContent: ['backup'],
     shared: true,
   },
-  lvm: block(
-    'lvm',
-    ['vgname'],
-    ['base', 'shared', 'saferemove', 'saferemove_throughput', 'tagged_only', 'snapshot-as-volume-chain'],
+  lvm: withImagesOnly(
+    block(
+      'lvm',
+      ['vgname'],
+      ['base', 'shared', 'saferemove', 'saferemove_throughput', 'tagged_only', 'snapshot-as-volume-chain'],
+    ),
   ),
   lvmthin: block('lvmthin', ['thinpool', 'vgname'], []),
   zfspool: block('zfs', ['pool'], ['blocksize', 'sparse', 'mountpoint']),
-  zfs: block('zfs', ['iscsiprovider', 'portal', 'pool', 'target', 'blocksize'], ['sparse', 'nowritecache'], true),
-  rbd: block('rbd', [], CEPH, true),
+  zfs: withImagesOnly(
+    block('zfs', ['iscsiprovider', 'portal', 'pool', 'target', 'blocksize'], ['sparse', 'nowritecache'], true),
+  ),
+  rbd: withImagesOnly(block('rbd', [], CEPH, true)),
   iscsi: ISCSI,
   iscsidirect: ISCSI,
   pbs: {

@@ -45,6 +45,7 @@ function listUsers(ctx: Context) {
   return [...ctx.config.access.users.values()]
     .filter((user) => user.userid === authId(ctx.auth) || maySee(ctx, user))
     .filter((user) => enabled === undefined || bit(user.enable) === enabled)
+    .sort((a, b) => (a.userid < b.userid ? -1 : 1))
     .map((user) => ({
       userid: user.userid,
       enable: bit(user.enable),
