@@ -1,0 +1,89 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { createRandom } from '../../src/simulator/random.ts'
+import { prepareExamples } from './example-cluster.ts'
+import { catalogue, Stage } from './stage.ts'
+
+const seeds = [1, 2, 3, 4, 5, 6]
+
+let stage: Stage
+
+/** Lists with one row have only one order, so the cluster gets storages on several nodes and hosts with several addresses. */
+async function addUnsortedLists({ proxmox, sim }: Stage): Promise<void> {
+  for (const storage of ['NASAccess', 'local-lvm']) await proxmox.updateStorage(storage, { nodes: 'pve1,pve2,pve3' })
+  await proxmox.createStorage({ storage: 'spare', type: 'dir', path: '/mnt/spare', nodes: 'pve1,pve2,pve3' })
+  addAddresses(sim.cluster.nodes)
+}
+
+function addAddresses(nodes: Stage['sim']['cluster']['nodes']): void {
+  for (const [index, { interfaces }] of nodes.entries()) {
+    for (const network of [7, 8]) {
+      const address = `10.${network}.0.${index + 1}`
+      interfaces.push({ iface: `vmbr${network}`, type: 'bridge', active: 1, address, cidr: `${address}/24` })
+    }
+  }
+}
+
+beforeAll(async () => {
+  stage = await Stage.open()
+  await prepareExamples(stage.sim.cluster, stage.proxmox)
+  await addUnsortedLists(stage)
+  stage.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })
+  stage.incidents.begin('i-77b1e0', { kind: 'storage.lost', storage: 'nas', node: 'pve1' })
+  stage.incidents.begin('i-0ver00', { kind: 'guest.restarted', guest: 'vm:101', node: 'pve1' })
+  await stopTime(stage)
+})
+afterAll(() => stage.close())
+
+/** From here on only the order of Proxmox's answers differs between two plans. */
+async function stopTime({ sim, services }: Stage): Promise<void> {
+  sim.cluster.clock.setSpeed(0)
+  await sim.cluster.clock.advance(11)
+  const nowMs = Date.now()
+  Object.assign(services, { now: () => nowMs })
+}
+
+/** The hash of the plan and what its card shows. */
+async function planOf(on: Stage, line: string) {
+  const { services, enqueued } = on
+  const jobCount = enqueued.length
+  const { key, title, text, fields } = await on.say(line, 'admin')
+  const hash = (await services.pendingOrders.find(key))?.plan ?? enqueued[jobCount]?.plan
+  return { hash, title, text, fields }
+}
+
+async function expectOnePlan(on: Stage, line: string): Promise<void> {
+  const first = await planOf(on, line)
+  expect(first.hash, first.title).toBeDefined()
+  expect(await planOf(on, line), 'repeated').toEqual(first)
+
+  for (const seed of seeds) {
+    on.sim.cluster.hashOrder = createRandom(seed)
+    expect(await planOf(on, line), `seed ${seed}`).toEqual(first)
+  }
+}
+
+const exampleLines = catalogue.entries
+  .filter(({ path, file }) => path === file)
+  .flatMap(({ command }) => command.examples.filter(({ plans }) => plans).map(({ say }) => say))
+
+test.each([...exampleLines, 'storage update spare content:iso', 'storage remove spare'])(
+  '%s has the same plan in whatever order Proxmox answers',
+  (line) => expectOnePlan(stage, line),
+)
+
+test('cluster create on a host with several addresses has the same plan in whatever order Proxmox answers', async ({
+  onTestFinished,
+}) => {
+  const lone = await Stage.open({ scenario: 'empty' })
+  onTestFinished(() => lone.close())
+  lone.hasRootWorker = true
+  addAddresses(lone.sim.cluster.nodes)
+  await stopTime(lone)
+  await expectOnePlan(lone, 'cluster create lab')
+})
+
+test('a plan gets another hash when a storage gets other nodes', async () => {
+  const before = await planOf(stage, 'storage remove spare')
+  await stage.proxmox.updateStorage('spare', { nodes: 'pve1,pve2' })
+  expect((await planOf(stage, 'storage remove spare')).hash).not.toBe(before.hash)
+})
