@@ -45,7 +45,7 @@ async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promis
 export async function readFromNodes(
   proxmox: ProxmoxPort,
   guests: readonly Guest[],
-): Promise<Map<number, Pick<Guest, 'name' | 'status'>>> {
+): Promise<Map<number, Pick<Guest, 'name' | 'status' | 'uptime'>>> {
   const lists = new Map(guests.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
   const answers = await requestEach([...lists.values()], ({ node, kind }) =>
     proxmox.nodeGuests(node, kind, { timeoutMs: nodeListTimeoutMs }).catch(() => []),

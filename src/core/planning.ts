@@ -1,5 +1,6 @@
 import type { AuditEntry } from './audit.ts'
 import type { ChangePlan, Plan } from './command.ts'
+import { withCurrentGuests } from './current-guests.ts'
 import { Unavailable } from './errors.ts'
 import type { DispatchServices } from './events.ts'
 import { fill } from './language.ts'
@@ -37,7 +38,8 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
       services,
       signal,
     })
-  const planning = cluster === '' ? planWith() : retryWithCurrentNames(services.clusters.get(cluster), planWith)
+  const planning =
+    cluster === '' ? planWith() : retryWithCurrentNames(withCurrentGuests(services.clusters.get(cluster)), planWith)
   const plan = await planning.catch((error) => {
     if (error !== signal.reason) throw error
     throw new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error })

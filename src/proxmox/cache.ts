@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Proxmox } from './port.ts'
+import type { CallOptions, Proxmox } from './port.ts'
 
 /** The current request for a list, and the last list that arrived. */
 interface Cached {
@@ -52,25 +52,30 @@ export function withCache(
 }
 
 /**
- * A client that asks for the list of guests and nodes once for everybody who wants it at the same moment. Nobody gets a list
- * that was requested before they asked, so a plan always sees what has just been done.
+ * A client that asks for the lists of guests and of tasks once for everybody who wants them at the same moment. Nobody gets a
+ * list that was requested before they asked, so a plan always sees what has just been done.
  */
 export function withSharedResources<P extends Proxmox>(proxmox: P): P {
-  let current: Promise<unknown> = Promise.resolve()
-  let next: ReturnType<Proxmox['resources']> | undefined
   return {
     ...proxmox,
-    resources: (options = {}) => {
-      if (options.avoid || options.prefer) return proxmox.resources(options)
-      next ??= current
-        .catch(() => {})
-        .then(() => {
-          next = undefined
-          const request = proxmox.resources()
-          current = request
-          return request
-        })
-      return next
-    },
+    resources: shared((options) => proxmox.resources(options)),
+    clusterTasks: shared((options) => proxmox.clusterTasks(options)),
+  }
+}
+
+function shared<T>(call: (options?: CallOptions) => Promise<T>): (options?: CallOptions) => Promise<T> {
+  let current: Promise<unknown> = Promise.resolve()
+  let next: Promise<T> | undefined
+  return (options = {}) => {
+    if (options.avoid || options.prefer) return call(options)
+    next ??= current
+      .catch(() => {})
+      .then(() => {
+        next = undefined
+        const request = call()
+        current = request
+        return request
+      })
+    return next
   }
 }

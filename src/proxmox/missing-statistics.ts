@@ -14,18 +14,20 @@ import {
 /** The dead storage that blocks pvestatd often blocks these calls too, and every command waits for them. */
 const timeoutMs = 3000
 
+const keyOf = ({ node, storage }: StorageOnNode): string => `${node}/${storage}`
+
 /**
- * Completes `/cluster/resources` for nodes that are online and send no statistics, as when pvestatd hangs. Proxmox lists such a
- * node, its guests and its storages as `unknown` and without names (`API2Tools.pm`), so the node itself is asked. What it does not
- * answer stays unknown. No request is sent while all nodes report.
+ * Completes `/cluster/resources` where pvestatd has sent no statistics: for up to 10 s after a storage was added or a node has
+ * joined, and while pvestatd hangs. Proxmox lists such a node, its guests and such storages as `unknown` and without names
+ * (`API2Tools.pm`), so the node itself is asked. What it does not answer stays unknown. No request is sent while all report.
  */
 export class MissingStatistics {
   readonly #client: Client
   /**
-   * Storages, as `node/storage`, that did not answer. Each such call can block one of the node's few API workers, so they are not
-   * asked again until the nodes report again.
+   * Storages, as `node/storage`, that were inactive or did not answer. Each such call can block one of the node's few API workers,
+   * so they are not asked again while the list has them as unknown.
    */
-  readonly #hangingStorages = new Set<string>()
+  #failedStorages = new Set<string>()
 
   constructor(client: Client) {
     this.#client = client
@@ -33,23 +35,26 @@ export class MissingStatistics {
 
   async fill(resources: Resources, o?: CallOptions): Promise<Resources> {
     const { api, read } = this.#client
+    const unknownKeys = resources.storages.filter(({ status }) => status === 'unknown').map(keyOf)
+    this.#failedStorages = new Set(unknownKeys.filter((key) => this.#failedStorages.has(key)))
+
+    const offline = resources.nodes.filter(({ status }) => status === 'offline').map(({ name }) => name)
     const unreported = resources.nodes.filter(({ status }) => status === 'unknown').map(({ name }) => name)
-    if (unreported.length === 0) {
-      this.#hangingStorages.clear()
-      return resources
-    }
+    const needsAsking = (row: StorageOnNode): boolean =>
+      row.status === 'unknown' && !offline.includes(row.node) && !this.#failedStorages.has(keyOf(row))
+    if (unreported.length === 0 && !resources.storages.some(needsAsking)) return resources
+
     const statusCall = api({ ...o, timeoutMs }).cluster.status.$get()
     const status = await read(ClusterStatusReply, statusCall).catch(() => undefined)
     if (!status) return resources
     // A slow read would otherwise be repeated through each other endpoint, and all of them lead to the same node.
     const options = { ...o, timeoutMs, only: (await statusCall).endpoint }
-    const online = status.members
-      .filter((member) => member.online && unreported.includes(member.name))
-      .map(({ name }) => name)
+    const online = status.members.filter((member) => member.online).map(({ name }) => name)
     const completed = structuredClone(resources)
-    const storages = completed.storages.filter(({ node }) => online.includes(node))
+    const nodes = unreported.filter((name) => online.includes(name))
+    const storages = completed.storages.filter((row) => online.includes(row.node) && needsAsking(row))
     await Promise.all([
-      requestEach(online, (name) => this.#fillNode(completed, name, options)),
+      requestEach(nodes, (name) => this.#fillNode(completed, name, options)),
       requestEach(storages, (storage) => this.#fillStorage(storage, options)),
     ])
     return completed
@@ -72,16 +77,10 @@ export class MissingStatistics {
   async #fillStorage(entry: StorageOnNode, options: RequestOptions): Promise<void> {
     const { api, read } = this.#client
     const { node, storage } = entry
-    const key = `${node}/${storage}`
-    if (this.#hangingStorages.has(key)) return
-    try {
-      const active = await read(StorageStatisticsReply, api(options).nodes.$(node).storage.$get({ storage }))
-      Object.assign(
-        entry,
-        active.find((one) => one.storage === storage),
-      )
-    } catch {
-      this.#hangingStorages.add(key)
-    }
+    const call = api(options).nodes.$(node).storage.$get({ storage })
+    const active = await read(StorageStatisticsReply, call).catch(() => [])
+    const figures = active.find((one) => one.storage === storage)
+    if (figures) Object.assign(entry, figures)
+    else this.#failedStorages.add(keyOf(entry))
   }
 }

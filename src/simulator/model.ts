@@ -22,13 +22,13 @@ import type { Intercept } from './router.ts'
 import type { SchemaVersion } from './schema/load.ts'
 import type { TaskRecord } from './tasks.ts'
 
-export interface CorosyncNode {
+/** The address on each link that the cluster has. */
+export type Rings = Partial<Record<`ring${0 | 1 | 2 | 3 | 4 | 5 | 6 | 7}`, string>>
+
+export interface CorosyncNode extends Rings {
   name: string
   nodeid: number
   votes: number
-  ring0: string
-  /** The second link, if it has one. */
-  ring1?: string | undefined
 }
 
 /** corosync.conf; absent on a lone host. */
@@ -116,6 +116,10 @@ export interface SimNode {
   lacksCertificate?: boolean
   /** False until pvestatd has run once: figures are absent and the status is `unknown`. */
   reporting: boolean
+  /** When it joined, or came back after its statistics had expired. It has none until pvestatd's next update. */
+  unreportedSince?: number
+  /** When a storage was added or enabled for this node, by id. It is `unknown` until pvestatd's next update. */
+  storagesEnabledAt?: Map<string, number>
   /** When it last sent statistics before it lost power or its network. */
   lastReportAt?: number
   /** The shared one of its cluster, or its own. */

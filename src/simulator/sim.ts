@@ -21,6 +21,7 @@ import {
 } from './scenarios.ts'
 import { loadSchema, type SchemaVersion } from './schema/load.ts'
 import { type NodeServer, startNodeServer } from './server.ts'
+import { awaitStatisticsAfterBoot } from './stats.ts'
 import { killTasks } from './tasks.ts'
 
 export interface SimOptions {
@@ -153,6 +154,7 @@ function fill(cluster: SimCluster, setup: ScenarioSetup, identities: HostIdentit
   cluster.shared.clear()
   cluster.directories.clear()
   setup.fill(cluster, identities, secrets)
+  awaitStatisticsAfterBoot(cluster)
   runCeph(cluster)
   if (setup.ha !== 'stopped') cluster.ha = runHa(cluster)
 }

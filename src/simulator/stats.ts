@@ -2,7 +2,7 @@
 
 import { bootDiskSize } from './model/drives.ts'
 import { type GuestConfig, guestsOn, type LastSeen } from './model/guests.ts'
-import type { ClusterConfig, SimCluster, SimNode } from './model.ts'
+import type { ClusterConfig, NodeContext, SimCluster, SimNode } from './model.ts'
 import { nodeByName, seesOnline, viewOf } from './model.ts'
 import { MIB } from './sizes.ts'
 
@@ -69,16 +69,48 @@ interface GuestFigures {
  * node appear to run, as in Proxmox (recorded in trace-seed-validation).
  */
 export function guestFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfig): GuestFigures {
+  const { node: _, type: __, ...current } = reportedFigures(sim, viewer, guest)
+  return Object.assign(staticFigures(guest, nodeByName(sim, guest.node) ?? viewer), current)
+}
+
+function reportedFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfig): LastSeen {
   const config = viewOf(viewer)
   const node = nodeByName(sim, guest.node)
   const process = node?.processes.get(guest.vmid)
   const visible = node !== undefined && seesOnline(viewer, node) && (node.power !== 'stopping' || node === viewer)
+  if (visible && guest.reported && !hasUpdatedSince(guest.reported.at, sim.clock.now())) return guest.reported.figures
+
   const last = config.lastSeen.get(guest.vmid)
   // A guest that HA has moved shows its last data until it is started on the new node.
   const isStale = visible ? !process && last?.node !== guest.node : true
-  const live = isStale && last ? last : liveFigures(sim, guest, visible ? node : undefined)
-  const { node: _, type: __, ...current } = live
-  return Object.assign(staticFigures(guest, node ?? viewer), current)
+  return isStale && last ? last : liveFigures(sim, guest, visible ? node : undefined)
+}
+
+/** Call it before a guest starts or stops: the cluster's list keeps the present figures until pvestatd's next update. */
+export function keepReportedFigures({ sim, node }: NodeContext, guest: GuestConfig): void {
+  guest.reported = { figures: reportedFigures(sim, node, guest), at: sim.clock.now() }
+}
+
+/** Call it when these nodes get a storage that they did not have. */
+export function awaitStorageFigures(sim: SimCluster, nodes: readonly SimNode[], storage: string): void {
+  for (const node of nodes) {
+    node.storagesEnabledAt ??= new Map()
+    node.storagesEnabledAt.set(storage, sim.clock.now())
+  }
+}
+
+export function hasStorageFigures(node: SimNode, storage: string, now: number): boolean {
+  const enabledAt = node.storagesEnabledAt?.get(storage)
+  return enabledAt === undefined || hasUpdatedSince(enabledAt, now)
+}
+
+/** A node that was off for long has no statistics when it is back. After a short time its old ones are still there. */
+export function awaitStatisticsAfterBoot(sim: SimCluster): void {
+  sim.listeners.add(({ kind, node }) => {
+    if (kind !== 'power' || node.power !== 'on') return
+    const now = sim.clock.now()
+    if (now - (node.lastReportAt ?? now) >= STATISTICS_EXPIRE_SECONDS) node.unreportedSince = now
+  })
 }
 
 /** A guest as its own node shows it. Unlike the cluster's list, that looks at the process and is never out of date. */
@@ -160,6 +192,7 @@ const STATISTICS_EXPIRE_SECONDS = 300
 /** Whether `viewer` has statistics of `node`, its guests and its storages. */
 export function hasStatistics(viewer: SimNode, node: SimNode, now: number): boolean {
   if (!node.reporting) return false
+  if (node.unreportedSince !== undefined && !hasUpdatedSince(node.unreportedSince, now)) return false
   if (seesOnline(viewer, node)) return true
   const disconnected = node.member ? viewer : node
   return now - (disconnected.lastReportAt ?? now) < STATISTICS_EXPIRE_SECONDS

@@ -22,7 +22,7 @@ import { moveGuest, replicatedVolumes } from '../model/replication.ts'
 import { isBlockedByStorage } from '../model/storages.ts'
 import { isPve9, type NodeContext, type SimNode } from '../model.ts'
 import { MIB, renderBytes } from '../sizes.ts'
-import { guestFigures } from '../stats.ts'
+import { guestFigures, keepReportedFigures } from '../stats.ts'
 import { canCleanUp, isInterrupted, type TaskRun } from '../tasks.ts'
 import { checkLock, editGuest, findGuest, unlock } from './guest-configs.ts'
 import { withMigrationLock } from './guest-locks.ts'
@@ -201,6 +201,7 @@ async function moveConfig(migration: Migration, disks: LocalDisk[]) {
   const paused = place.node.processes.get(vmid)?.qmpstatus === 'paused'
   useCopies(migration, disks)
   editGuest(place, vmid, (guest) => {
+    keepReportedFigures(place, guest)
     moveGuest(place.sim, place.node.config, guest, target.name)
     if (!running) return
     place.node.processes.delete(vmid)

@@ -12,7 +12,7 @@ import { unmappedDevicesOn } from '../model/mappings.ts'
 import { isBlockedByStorage } from '../model/storages.ts'
 import { isQuorate, type NodeContext, takePid } from '../model.ts'
 import { MIB } from '../sizes.ts'
-import { coresOf, memoryOf } from '../stats.ts'
+import { coresOf, keepReportedFigures, memoryOf } from '../stats.ts'
 import type { TaskHandle, Worker } from '../tasks.ts'
 import { hasTag, lookUp } from './guest-configs.ts'
 import { applyPending } from './guest-update.ts'
@@ -27,6 +27,7 @@ function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
 /** Creates the process. */
 export function launch(place: NodeContext, guest: GuestConfig, o: { paused?: boolean } = {}) {
   const { sim, node } = place
+  keepReportedFigures(place, guest)
   node.processes.set(guest.vmid, {
     vmid: guest.vmid,
     type: guest.type,
@@ -40,8 +41,9 @@ export function launch(place: NodeContext, guest: GuestConfig, o: { paused?: boo
 
 /** Ends the process. Pending changes of the configuration take effect. */
 export function kill(place: NodeContext, vmid: number) {
-  place.node.processes.delete(vmid)
   const guest = lookUp(place, vmid)
+  if (guest) keepReportedFigures(place, guest)
+  place.node.processes.delete(vmid)
   if (guest && isQuorate(place.sim, place.node)) applyPending(place, guest)
 }
 

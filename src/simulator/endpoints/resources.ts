@@ -3,7 +3,7 @@ import { type GuestConfig, sidOf } from '../model/guests.ts'
 import { backingOf, type StorageEntry, storageOnNode, usedOn } from '../model/storages.ts'
 import { clusterNodes, isPve9, nodeByName, type SimNode, seesOnline } from '../model.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
-import { guestFigures, hasFigures, hasStatistics, nodeFigures, reportedName } from '../stats.ts'
+import { guestFigures, hasFigures, hasStatistics, hasStorageFigures, nodeFigures, reportedName } from '../stats.ts'
 import { isShared } from './storage-types.ts'
 
 export const routes: Routes = {
@@ -92,7 +92,8 @@ const storages = (ctx: Context, members: SimNode[]) =>
 /** Also used for the members of a pool. */
 export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
   const { storage, type, content } = entry
-  const backing = hasStatistics(ctx.node, node, ctx.now) ? backingOf(ctx.sim, node, entry) : undefined
+  const isReported = hasStatistics(ctx.node, node, ctx.now) && hasStorageFigures(node, storage, ctx.now)
+  const backing = isReported ? backingOf(ctx.sim, node, entry) : undefined
   return {
     ...{ id: `storage/${node.name}/${storage}`, type: 'storage', storage, node: node.name, plugintype: type },
     content: content.join(','),

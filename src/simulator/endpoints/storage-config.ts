@@ -8,6 +8,7 @@ import { clusterNodes, isRunning } from '../model.ts'
 import { splitList } from '../properties.ts'
 import { sha1Hex } from '../random.ts'
 import { type Context, checkDigest, type Json, type Params, type Routes, withCfsLock } from '../router.ts'
+import { awaitStorageFigures } from '../stats.ts'
 import { activate, findStorage, folderOn, logIn, newFolder, splitVolid } from './storage-access.ts'
 import { isFixed, isShared, takesProperty, typeFacts, volumePath } from './storage-types.ts'
 
@@ -54,11 +55,15 @@ async function create(ctx: Context): Promise<Json> {
     prepareDisk(ctx, entry)
     if (storageOnNode(entry, ctx.node.name)) logIn(entry, activate(ctx, entry), ctx.optStr('password'))
     storages.set(entry.storage, entry)
+    awaitStorageFigures(ctx.sim, nodesWith(ctx, entry), entry.storage)
     const local = storages.get('local')
     if (local) delete local.options.priority
   })
   return { storage: entry.storage, type: entry.type }
 }
+
+const nodesWith = (ctx: Context, entry: StorageEntry): SimNode[] =>
+  clusterNodes(ctx.sim, ctx.node).filter((node) => storageOnNode(entry, node.name))
 
 function newEntry(ctx: Context): StorageEntry {
   const { params } = ctx
@@ -74,7 +79,7 @@ function newEntry(ctx: Context): StorageEntry {
     type,
     content,
     shared: ctx.flag('shared'),
-    nodes: params.nodes === undefined ? undefined : ctx.list('nodes'),
+    nodes: params.nodes ? ctx.list('nodes') : undefined,
     disable: ctx.flag('disable'),
     options: optionsIn(params),
   }
@@ -99,7 +104,7 @@ function contentList(type: string, value: unknown): string[] {
  * NAS must exist already.
  */
 function prepareDisk(ctx: Context, entry: StorageEntry) {
-  const nodes = clusterNodes(ctx.sim, ctx.node).filter((node) => storageOnNode(entry, node.name) && isRunning(node))
+  const nodes = nodesWith(ctx, entry).filter(isRunning)
   const key = backingKey(entry)
   if (entry.type === 'dir' || entry.type === 'btrfs') {
     const [first] = nodes
@@ -160,12 +165,16 @@ function update(ctx: Context): Promise<Json> {
     const dropped = ctx.list('delete')
     checkDropped(entry, dropped)
     const content = ctx.params.content === undefined ? undefined : contentList(type, ctx.params.content)
+    const nodesBefore = nodesWith(ctx, entry)
     Object.assign(entry.options, options)
     if (content) entry.content = content
-    if (ctx.params.nodes !== undefined) entry.nodes = ctx.list('nodes')
+    // Proxmox accepts `nodes` for the storage `local`, and ignores it when it reads the file.
+    if (ctx.params.nodes !== undefined && storage !== 'local') entry.nodes = ctx.list('nodes')
     if (ctx.params.shared !== undefined) entry.shared = ctx.flag('shared')
     if (ctx.params.disable !== undefined) entry.disable = ctx.flag('disable')
     for (const name of dropped) drop(entry, name)
+    const addedNodes = nodesWith(ctx, entry).filter((node) => !nodesBefore.includes(node))
+    awaitStorageFigures(ctx.sim, addedNodes, storage)
     return { storage, type }
   })
 }

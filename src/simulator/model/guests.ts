@@ -21,6 +21,8 @@ export interface GuestConfig {
   createdAt?: number
   /** Until pvestatd's next update, `/cluster/resources` has the old name. */
   renamed?: { oldName: string; at: number }
+  /** Until pvestatd's next update, `/cluster/resources` has the figures from before a start or stop. */
+  reported?: { figures: LastSeen; at: number }
   /** Changes that take effect at the next start: a value, or null for "delete". */
   pending: Record<string, string | number | null>
   snapshots: GuestSnapshot[]

@@ -36,6 +36,8 @@ export function addGuest(sim: SimCluster, { vmid, name, node, state, keys }: New
   guests.set(vmid, guest)
   addVolumes(place, guest)
   if (state === 'running' || state === 'ha') launch(place, guest)
+  // The guests of a scenario were started long ago.
+  delete guest.reported
   const sid = sidOf(guest)
   if (state === 'ha') ha.resources.set(sid, { sid, type: type === 'qemu' ? 'vm' : 'ct', keys: { state: 'started' } })
   return guest
