@@ -19,6 +19,8 @@ export interface ObservedGuest {
   isUnreachable?: boolean
   /** HA cannot start it on another node. */
   isTied?: boolean | undefined
+  /** The only nodes that could take it over are in maintenance mode. */
+  waitsForMaintenance?: boolean | undefined
   /** Whether another node can start it could not be checked before its node failed. */
   isStartUnverified?: boolean | undefined
   /** It was running before the events that are being applied. */
@@ -46,13 +48,13 @@ export function addGuests(
 ): Incident {
   const affected = new Map(incident.affected.map((one) => [one.guest, one]))
   for (const seen of guests) {
-    const { guest, name, node, haState, isTied, isStartUnverified } = seen
+    const { guest, name, node, haState, isTied, waitsForMaintenance, isStartUnverified } = seen
     const known = affected.get(guest)
     const hasRun = seen.running || seen.ranBefore || known?.state === 'running'
     if (!hasRun || isStoppedByHa(seen)) continue
     const added: Affected = { guest, name, state: 'running', from: node, createdAtMs: seen.replacedAt }
     const before = known && !known.isDeleted ? known : added
-    affected.set(guest, update({ ...before, node, haState, isTied, isStartUnverified }, seen))
+    affected.set(guest, update({ ...before, node, haState, isTied, waitsForMaintenance, isStartUnverified }, seen))
   }
   return { ...incident, affected: [...affected.values()] }
 }

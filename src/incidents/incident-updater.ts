@@ -127,6 +127,7 @@ export class IncidentUpdater {
     const before = await this.#recent()
     for (const seen of reading.guests ?? []) {
       seen.isTied = startBlockers?.isTied(seen.guest, seen.node)
+      seen.waitsForMaintenance = startBlockers?.waitsForMaintenance(seen.node)
       seen.isStartUnverified = startBlockers?.isStartUnverified(seen.guest, seen.node)
     }
     const context = { ...reading, severities, windows: await windows(), makeId, now: this.#options.incidentNow() }

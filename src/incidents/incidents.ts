@@ -60,6 +60,8 @@ export interface Affected {
   downSince?: string | undefined
   /** When its node failed, it was known that HA cannot start it on another one. */
   isTied?: boolean | undefined
+  /** The only nodes that could take it over are in maintenance mode. */
+  waitsForMaintenance?: boolean | undefined
   /** Whether another node can start it could not be checked before its node failed. */
   isStartUnverified?: boolean | undefined
   /** Proxmox's clock: the end of the task that created it, if that was still listed when it joined the incident. */

@@ -191,6 +191,18 @@ describe('findings', () => {
     expect(classifySmartHealth(text)).toBe(meaning)
   })
 
+  test('while the preferred node is in maintenance mode, a guest must be able to start on the next one', async () => {
+    const { sim, health } = await open()
+    addSoundVm(sim, 100, { state: 'ha' })
+    configOf(sim).storages.get('Storage')!.nodes = ['pve1', 'pve2']
+    const keys = { resources: 'vm:100', nodes: 'pve1:2,pve2:1' }
+    configOf(sim).ha.rules.set('prefer', { rule: 'prefer', type: 'node-affinity', order: 1, keys })
+    expect(linesOf(await health('health ha'))).toEqual([])
+
+    configOf(sim).ha.commands.push('node-maintenance enable pve2')
+    expect(linesOf(await health('health ha'))).toEqual([expect.stringContaining('pve3')])
+  })
+
   test('a disk past its rated life is worn', async () => {
     const { sim, health } = await open()
     sim.nodes[0]!.hardware.disks[0]!.wearout = -12

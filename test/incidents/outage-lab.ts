@@ -4,6 +4,7 @@ import { withPlainTimes } from '../../src/chat/web/plain-times.ts'
 import type { Language } from '../../src/core/language.ts'
 import type { Message } from '../../src/core/message.ts'
 import type { ClusterEvent } from '../../src/ha/event.ts'
+import { StartBlockerCache } from '../../src/ha/start-blocker-cache.ts'
 import { ClusterPoller } from '../../src/ha/watch/cluster-poller.ts'
 import { type Comparison, compareSnapshot } from '../../src/ha/watch/compare.ts'
 import { incidentCard } from '../../src/incidents/incident-card.ts'
@@ -56,6 +57,7 @@ export class OutageLab {
   readonly events: ClusterEvent[] = []
   readonly #incidents = new Map<string, Incident>()
   readonly #proxmox: Proxmox
+  readonly #startBlockers: StartBlockerCache
   readonly #pollMs: number
   readonly #clockLagMs: number
   #cursor = 0
@@ -82,8 +84,11 @@ export class OutageLab {
     this.sim = createCluster(nodeCount)
     this.#pollMs = pollSeconds * 1000
     this.#proxmox = directClient(this.sim, (node) => isRunning(node) && (reachesCutNodes || node.network === 'up'))
+    this.#startBlockers = new StartBlockerCache(this.#proxmox)
     this.#worker = this.#createWorker()
   }
+
+  readStartBlockers = () => this.#startBlockers.refresh(this.now(), new AbortController().signal)
 
   now = () => Math.round(this.sim.clock.now() * 1000) - this.#clockLagMs
 
@@ -162,6 +167,7 @@ export class OutageLab {
       showExpected: async () => {},
       windows: async () => [],
       readCluster: (options) => readCluster(this.#proxmox, options),
+      startBlockers: this.#startBlockers,
       audit: async () => {},
       makeId: (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex'),
       now: this.now,

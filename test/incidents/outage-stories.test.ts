@@ -113,6 +113,17 @@ describe('a lost node', () => {
     expect(lab.card()).toMatchObject({ state: 'ok', text: 'mail is running.' })
   })
 
+  test('is promised no recovery while all other nodes are in maintenance mode', async () => {
+    const lab = await startLab({ guests: guests.slice(0, 1) })
+    lab.sim.nodes[0]!.config.ha.commands.push('node-maintenance enable pve2', 'node-maintenance enable pve3')
+    await lab.pass(60)
+    await lab.readStartBlockers()
+    lab.apply('cutPower', 'pve1')
+    await lab.pass(16)
+    expect(field(lab.card(), 'What happens next')).toContain('maintenance mode')
+    expect(field(lab.card(), 'What happens next')).not.toContain('HA restarts')
+  })
+
   test('has its guests named by a worker that starts after Proxmox has dropped the names', async () => {
     const lab = await startLab()
     lab.apply('cutPower', 'pve1')

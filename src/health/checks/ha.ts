@@ -3,6 +3,7 @@ import { parseConfig } from '../../guests/config/parse.ts'
 import { guestTitle } from '../../guests/guest.ts'
 import { sidOf } from '../../guests/ha-state.ts'
 import { type Affinities, affinitiesOf, preferredNodes } from '../../ha/affinity.ts'
+import { receivingNodes } from '../../ha/receiving-nodes.ts'
 import { findStartBlockers, type StartBlocker } from '../../ha/start-blockers.ts'
 import { readStartFacts } from '../../ha/start-facts.ts'
 import type { Proxmox, Resources, StorageOnNode } from '../../proxmox/port.ts'
@@ -59,6 +60,9 @@ export const ha: Check = {
       signal,
     )
     const affinities = await readAffinities(proxmox)
+    const manager = await proxmox.managerStatus({ signal }).catch(() => undefined)
+    const receiving = receivingNodes({ nodes: resources.nodes, manager })
+
     return managed.flatMap((inspected) => {
       const { guest, config } = inspected
       const otherNodes = resources.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
@@ -66,7 +70,13 @@ export const ha: Check = {
       const targets = preferredNodes(affinities, sidOf(guest), otherNodes)
       if (targets.length === 0)
         return finding(pinned, guest.vmid, { guest: guestTitle(guest), name: guest.name, node: guest.node })
-      return findStartBlockers(guest, config, facts, targets).map((blocker) => describe(blocker, inspected, resources))
+
+      // While the preferred nodes are offline or in maintenance mode, HA takes the next ones.
+      const receivingNow = otherNodes.filter((name) => receiving.includes(name))
+      const possibleTargets = new Set([...targets, ...preferredNodes(affinities, sidOf(guest), receivingNow)])
+      return findStartBlockers(guest, config, facts, [...possibleTargets]).map((blocker) =>
+        describe(blocker, inspected, resources),
+      )
     })
   },
 }
