@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { Refused } from '../src/core/errors.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { refuseForeignLinks, wrongHostsEntry } from '../src/hosts/join-rules.ts'
+import { completeLinks } from '../src/hosts/links.ts'
 import { logInAsRoot, readFailure, readRootPassword } from '../src/hosts/root-login.ts'
 import { membershipChanges, membershipWithinMs } from '../src/incidents/separate-expected.ts'
 
@@ -71,17 +72,20 @@ export default defineWorker({
   },
   async run({ payload, proxmox, root, words, job, step, effect, secret, until, say, expectChanges }) {
     const { name, first, link0, link1 } = payload
-    await step('look', async () => {
+    const looked = await step('look', async () => {
       const { cluster, members } = await proxmox.clusterStatus()
-      const here = members.find(({ local }) => local)?.name ?? ''
+      const local = members.find((member) => member.local)
+      const here = local?.name ?? ''
       if (here !== first) throw new Refused('join-other-host', { host: first, now: here })
       if (cluster && cluster.name !== name) throw new Refused('own-cluster', { node: first, cluster: cluster.name })
       const [addresses, hosts] = await Promise.all([proxmox.addresses(first), proxmox.hostsFile(first)])
       refuseForeignLinks({ name: first, addresses }, { link0, link1 })
       const elsewhere = wrongHostsEntry({ name: first, hosts, addresses })
       if (elsewhere !== undefined) throw new Refused('join-hosts-file', { host: first, address: elsewhere })
-      return true
+      return { links: completeLinks(payload, { name: first, ip: local?.ip }) }
     })
+    // Earlier releases stored `true` as the result of this step.
+    const links = looked.links ?? { link0, link1 }
     const place = { host: first, cluster: job.cluster }
     const host = await logInAsRoot(root, place, await readRootPassword({ root, words, secret }, 'password', place))
     try {
@@ -91,7 +95,7 @@ export default defineWorker({
         types: ['clustercreate'],
         by: host,
         isOurs: async ({ id }) => id === name,
-        send: () => host.createCluster({ clustername: name, link0, link1 }),
+        send: () => host.createCluster({ clustername: name, ...links }),
       })
       return await step('quorum', async () => {
         const hasQuorum = async () => {

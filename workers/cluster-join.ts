@@ -8,6 +8,7 @@ import {
   waitForVote,
   waitUntilComplete,
 } from '../src/hosts/joined-node.ts'
+import { forEachLink } from '../src/hosts/links.ts'
 import { startJoin } from '../src/hosts/start-join.ts'
 
 /**
@@ -17,8 +18,7 @@ import { startJoin } from '../src/hosts/start-join.ts'
 export default defineWorker({
   payload: z.object({
     host: z.string(),
-    link0: z.string().optional(),
-    link1: z.string().optional(),
+    ...forEachLink(() => z.string().optional()),
     /** The requester agreed that data which only this host has is lost. */
     lose: z.boolean(),
     /** Another host joins right after this one, so the warning about two nodes is omitted. */

@@ -20,6 +20,7 @@ export default defineCommand({
         title: 'Cluster {name} as a blueprint',
         text: 'Save it in your blueprints folder. `blueprint plan` then shows later differences.',
         omitted: 'Not included',
+        link: 'corosync links: {names}',
         container: 'containers: {names}',
         template: 'templates: {names}',
         storage: 'storages: {names}',
@@ -35,6 +36,7 @@ export default defineCommand({
         title: 'El clúster {name} como plano',
         text: 'Guárdalo en tu carpeta de planos. `blueprint plan` muestra después las diferencias.',
         omitted: 'No incluido',
+        link: 'enlaces de corosync: {names}',
         container: 'contenedores: {names}',
         template: 'plantillas: {names}',
         storage: 'almacenamientos: {names}',
@@ -47,7 +49,7 @@ export default defineCommand({
   examples: [{ say: 'blueprint export', answers: true }],
   async plan({ proxmox, cluster, say, services, signal }) {
     const { blueprint, omitted } = exportBlueprint(await readClusterFacts(proxmox, undefined, signal))
-    const kinds = ['container', 'template', 'storage', 'disks', 'ha', 'unread'] as const
+    const kinds = ['link', 'container', 'template', 'storage', 'disks', 'ha', 'unread'] as const
     const lines = kinds
       .filter((kind) => omitted[kind].length > 0)
       .map((kind) => say(kind, { names: omitted[kind].join(', ') }))

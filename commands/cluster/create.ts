@@ -4,8 +4,8 @@ import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { shellLine } from '../../src/core/shell.ts'
 import { refuseForeignLinks } from '../../src/hosts/join-rules.ts'
+import { completeLinks, describeLinks, linkOptions, listLinks } from '../../src/hosts/links.ts'
 import clusterCreate from '../../workers/cluster-create.ts'
 
 /** The limit of Proxmox VE for cluster names. */
@@ -39,7 +39,7 @@ export default defineCommand({
         links: 'Links',
         own: "the host's own address",
         restarts: 'The Proxmox services on {first} restart: it does not answer for some seconds. Guests keep running.',
-        one: 'Only one corosync link: if its network fails, the nodes lose contact. To add a second one: link1:ADDRESS',
+        one: 'Only one corosync link: if its network fails, the nodes lose contact. To add a second one: {link}:ADDRESS',
         forever: 'The name cannot be changed later.',
         clickMenu: 'Datacenter → Cluster → "Create Cluster"',
         clickFill: 'Cluster Name: {name}; choose the address of each link, then "Create"',
@@ -69,7 +69,7 @@ export default defineCommand({
         own: 'la dirección del equipo',
         restarts:
           'Los servicios de Proxmox en {first} se reinician: no responde durante unos segundos. Los guests siguen en ejecución.',
-        one: 'Un solo enlace de corosync: si su red falla, los nodos pierden contacto. Para agregar otro: link1:ADDRESS',
+        one: 'Un solo enlace de corosync: si su red falla, los nodos pierden contacto. Para agregar otro: {link}:ADDRESS',
         forever: 'El nombre no se puede cambiar después.',
         clickMenu: 'Datacenter → Cluster → «Create Cluster»',
         clickFill: 'Cluster Name: {name}; elige la dirección de cada enlace y luego «Create»',
@@ -93,7 +93,8 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, say, signal }) {
     const { name, link0, link1 } = args
     const status = await proxmox.clusterStatus({ signal })
-    const here = status.members.find(({ local }) => local)?.name ?? ''
+    const local = status.members.find((member) => member.local)
+    const here = local?.name ?? ''
     const first = spellNodeName(status.members, args.first ?? here)
     if (name.length > longestName) {
       const shorter = name.slice(0, longestName).replace(/-+$/, '')
@@ -103,18 +104,20 @@ export default defineCommand({
     if (first !== here) throw new Refused('other-first', { cluster, here, first, name })
     const addresses = await proxmox.addresses(first, { signal })
     refuseForeignLinks({ name: first, addresses }, { link0, link1 })
-    const links = [link0, link1].flatMap((link, i) => (link === undefined ? [] : [`link${i}: ${link}`]))
-    const flags = [link0, link1].flatMap((link, i) => (link === undefined ? [] : [shellLine` --link${i} ${link}`]))
+
+    const links = completeLinks(args, { name: first, ip: local?.ip })
+    const warnings = [say('restarts', { first }), say('forever')]
+    if (listLinks(links).length < 2) warnings.push(say('one', { link: link1 === undefined ? 'link1' : 'link0' }))
     return run(clusterCreate.job({ name, first, link0, link1 }), {
       title: say('title', { name, first }),
       node: first,
-      shows: [{ name: say('links'), value: links.join(', ') || `link0: ${say('own')}` }],
-      warnings: [say('restarts', { first }), say('forever'), ...(link1 === undefined ? [say('one')] : [])],
+      shows: [{ name: say('links'), value: describeLinks(links) || `link0: ${local?.ip ?? say('own')}` }],
+      warnings,
       explain: {
-        shell: [`pvecm create ${name}${flags.join('')}   # ${first}`],
+        shell: [`pvecm create ${name}${linkOptions(links)}   # ${first}`],
         clicks: [say('clickMenu'), say('clickFill', { name })],
       },
-      state: { here, addresses },
+      state: { here, ownAddress: local?.ip },
     })
   },
 })

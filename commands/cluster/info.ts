@@ -63,10 +63,11 @@ export default defineCommand({
       return answer({ title: say('lone', { node }), text: say('loneText', { node }), fields: [outside] })
     }
     const member = join.members.find(({ name }) => name === join.preferred)
-    const rows = join.members.map(({ name, nodeid, votes, links }) => {
+    const rows = join.members.map(({ name, nodeid, votes, links, linkNumbers }) => {
       const online = members.find((one) => one.name === name)?.online
       const state = online === undefined ? 'unknown' : online ? 'online' : 'offline'
-      return [name, String(nodeid), nodeStates[state], String(votes), links.join(', ')]
+      const numbered = links.map((address, index) => `link${linkNumbers[index]}: ${address}`)
+      return [name, String(nodeid), nodeStates[state], String(votes), numbered.join(', ')]
     })
     const qdevice = qdeviceOf(device, members.length)
     if (qdevice)

@@ -4,8 +4,11 @@ import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { shellLine } from '../../src/core/shell.ts'
+import type { HostMeasurements } from '../../src/core/services.ts'
 import { type Membership, readMembership, readTargetCluster } from '../../src/hosts/join-facts.ts'
+import { chooseLinks, nameLinks, refuseUnfitCluster, refuseUnfitLinks, type TargetCluster } from '../../src/hosts/join-rules.ts'
+import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/hosts/links.ts'
+import type { NodeFacts } from '../../src/hosts/node-check.ts'
 import clusterJoin from '../../workers/cluster-join.ts'
 
 /** Joins a host from quorum.yaml to the cluster, or completes a join that ended with an error. */
@@ -17,8 +20,7 @@ export default defineCommand({
   workers: [clusterJoin],
   args: z.object({
     host: arg.name(),
-    link0: arg.text().optional(),
-    link1: arg.text().optional(),
+    ...forEachLink(() => arg.text().optional()),
     lose: arg.boolean().prefault('no'),
   }),
   positionals: ['host'],
@@ -27,8 +29,7 @@ export default defineCommand({
       summary: 'Join a host to the cluster',
       args: {
         host: 'Name under `hosts:` in quorum.yaml',
-        link0: 'Address for the first corosync link. Default: its address in the network of that link',
-        link1: 'Address for the second link, if the cluster has one',
+        ...forEachLink((number) => `Address for link ${number}, if the cluster has it. Default: its address in that network`),
         lose: 'yes: users, tokens and storages that only this host has may be lost',
       },
       words: {
@@ -42,6 +43,8 @@ export default defineCommand({
         fingerprint: 'Fingerprint of {member}',
         endpoint: 'Address of the host',
         nodes: 'Nodes',
+        links: 'Links',
+        inNetwork: 'its address in the network of {range}',
         loses:
           'A join replaces the users, tokens and storages of {host} with those of the cluster. If {host} has others, the job stops and lists them, unless you give lose:yes.',
         looks:
@@ -55,8 +58,7 @@ export default defineCommand({
       summary: 'Unir un equipo al clúster',
       args: {
         host: 'Nombre bajo `hosts:` en quorum.yaml',
-        link0: 'Dirección para el primer enlace de corosync. Por defecto: la que tiene en la red de ese enlace',
-        link1: 'Su dirección para el segundo enlace, si el clúster lo tiene',
+        ...forEachLink((number) => `Dirección para el enlace ${number}, si el clúster lo tiene. Por defecto: la que tiene en esa red`),
         lose: 'yes: se pueden perder usuarios, tokens y almacenamientos que solo tiene este equipo',
       },
       words: {
@@ -70,6 +72,8 @@ export default defineCommand({
         fingerprint: 'Huella digital de {member}',
         endpoint: 'Dirección del equipo',
         nodes: 'Nodos',
+        links: 'Enlaces',
+        inNetwork: 'su dirección en la red de {range}',
         loses:
           'Al unirse, los usuarios, tokens y almacenamientos de {host} se reemplazan por los del clúster. Si {host} tiene otros, el trabajo se detiene y los muestra, salvo que indiques lose:yes.',
         looks:
@@ -84,8 +88,8 @@ export default defineCommand({
     { say: 'cluster join pve2', answers: true },
     { say: 'cluster join pve9', refuses: 'unknown-host' },
   ],
-  async plan({ args, proxmox, say, services, signal }) {
-    const { link0, link1, lose } = args
+  async plan({ args, proxmox, cluster: clusterName, say, services, signal }) {
+    const { lose } = args
     const host = spellNodeName(services.hosts, args.host)
     const known = services.hosts.find(({ name }) => name === host)
     if (!known) {
@@ -99,18 +103,25 @@ export default defineCommand({
     }
     const [target, info] = await Promise.all([readTargetCluster(proxmox, o), proxmox.joinInfo(undefined, o)])
     const { name: cluster, member } = target
-    if (!target.quorate) throw new Refused('no-quorum', { cluster })
+    refuseUnfitCluster(target)
+
+    const given = linkNames.map((name) => args[name])
+    refuseUnfitLinks(host, target, given)
+    const isListed = target.members.includes(host)
+    const measured = isListed ? undefined : await services.measureHosts(clusterName, [host], signal)
+    const addresses = planAddresses(host, target, given, measured)
+    const shownLinks = target.links.map(({ address, cidr }, i) => addresses[i] ?? say('inNetwork', { range: cidr ?? address }))
+
     const entry = info?.members.find(({ name }) => name === member)
-    const flags = [link0, link1]
-      .flatMap((link, i) => (link === undefined ? [] : [shellLine` --link${i} ${link}`]))
-      .join('')
-    return run(clusterJoin.job({ host, link0, link1, lose }), {
+    const flags = linkOptions(nameLinks(target, addresses.map((address) => address ?? 'ADDRESS')))
+    return run(clusterJoin.job({ ...args, host }), {
       title: say('title', { host, cluster }),
       node: member,
       shows: [
         { name: say('endpoint'), value: known.endpoint },
         { name: say('member'), value: `${member} (${entry?.address ?? entry?.links[0] ?? ''})` },
         { name: say('fingerprint', { member }), value: entry?.fingerprint ?? '' },
+        { name: say('links'), value: describeLinks(nameLinks(target, shownLinks)) },
         { name: say('nodes'), value: `${target.members.length} → ${target.members.length + 1}` },
       ],
       warnings: [
@@ -141,3 +152,26 @@ export default defineCommand({
     }
   },
 })
+
+/**
+ * The host's address for each link of the cluster. Without a root worker that has its password, only the given ones are
+ * known, and the job chooses the others.
+ * @throws Refused if the root worker does not trust the host, or as `chooseLinks`
+ */
+function planAddresses(
+  host: string,
+  target: TargetCluster,
+  given: readonly (string | undefined)[],
+  measured: HostMeasurements | undefined,
+): (string | undefined)[] {
+  const facts = (measured?.hosts as readonly NodeFacts[] | undefined)?.find(({ name }) => name === host)
+  if (facts?.standalone === 'other-certificate') throw new Refused('root-untrusted', { node: host })
+
+  // The measurement has no IPv6 addresses, and no names.
+  const isIpv4 = (address: string | undefined): boolean => address === undefined || /^[\d.]+$/.test(address)
+  const isComparable = given.every(isIpv4) && target.links.every(({ address }) => isIpv4(address))
+  if (!facts?.interfaces || !isComparable) return target.links.map(({ number }, index) => given[number ?? index])
+
+  const addresses = facts.interfaces.flatMap(({ cidr }) => (cidr ? [{ address: cidr.replace(/\/.*/, ''), cidr }] : []))
+  return chooseLinks({ name: host, addresses }, target, given)
+}

@@ -4,10 +4,10 @@ import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findAnyNode, findNode } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { type ClosedNodes, findClosedNodes, openFirst, warnOfClosedNode } from '../../src/guests/closed-nodes.ts'
 import { guestTitle } from '../../src/guests/guest.ts'
 import { guestsNamed, type HaSite, readHa } from '../../src/guests/ha-state.ts'
 import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/hosts/dead-nodes.ts'
-import type { DrainedNode } from '../../src/hosts/drains.ts'
 import { describeHeldGuests, findHeldGuests, refuseHeldGuests } from '../../src/hosts/held-guests.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
 import { readVolumes } from '../../src/storage/volumes.ts'
@@ -55,6 +55,9 @@ export default defineCommand({
         'rescue-no-quorum': { says: 'Without quorum no guest can change its node.', hint: 'node recover {node}' },
         'rescue-nothing': { says: 'Node {node} has no guests without HA.', hint: 'node recover {node}' },
         'rescue-other-guest': { says: '{name} is not on {node}, or HA manages it.', hint: 'why {guest}' },
+        'rescue-closed-target': {
+ says: 'Every online node is in maintenance mode or not ready for HA. To use one all the same, name it.',
+ hint: 'node rescue {node} target:{target}' },
         'rescue-no-disks': {
           says: '{target} sees no disk of {guests}. Choose a target that has their storage, or restore them from a backup.',
           hint: 'backup list {first}',
@@ -87,6 +90,9 @@ export default defineCommand({
         'rescue-no-quorum': { says: 'Sin quórum ningún guest puede cambiar de nodo.', hint: 'node recover {node}' },
         'rescue-nothing': { says: 'El nodo {node} no tiene guests sin HA.', hint: 'node recover {node}' },
         'rescue-other-guest': { says: '{name} no está en {node}, o tiene HA.', hint: 'why {guest}' },
+        'rescue-closed-target': {
+ says: 'Todos los nodos en línea están en modo de mantenimiento o no están listos para HA. Para usar uno de todos modos, indícalo.',
+ hint: 'node rescue {node} target:{target}' },
         'rescue-no-disks': {
           says: '{target} no ve ningún disco de {guests}. Elige un destino que tenga su almacenamiento, o restáuralos de un respaldo.',
           hint: 'backup list {first}',
@@ -112,7 +118,10 @@ export default defineCommand({
     if (wanted.length === 0) throw new Refused('rescue-nothing', { node })
     refuseOtherGuests(site, node, wanted)
 
-    const target = findNode(site.nodes, args.target ?? chooseTarget(site.nodes, drains), cluster).name
+    const closed = findClosedNodes(site, drains.map((drain) => drain.node))
+    const target = findNode(site.nodes, args.target ?? chooseTarget(site.nodes, closed), cluster).name
+    const isClosedByHa = closed.has(target) && closed.get(target) !== 'drained'
+    if (args.target === undefined && isClosedByHa) throw new Refused('rescue-closed-target', { node, target })
     const storages = site.storages.filter((one) => one.node === target && one.content.some(isDiskContent))
     const [{ volumes, unread }] = await Promise.all([
       readVolumes(services.volumes(cluster), storages, { signal }),
@@ -129,7 +138,7 @@ export default defineCommand({
       throw new Refused('storages-unread', { storages: [...unread.keys()].join(', ') })
     if (movable.length === 0) throw new Refused('rescue-no-disks', stayingValues)
     const guests = movable.slice(0, maxGuestCount)
-    const warnings = [say('risk', { node })]
+    const warnings = [say('risk', { node }), ...warnOfClosedNode(target, closed, services.words[asker.language])]
     if (staying.length > 0) warnings.push(say('noDisks', stayingValues))
     if (movable.length > guests.length) warnings.push(say('more', { node, count: movable.length - guests.length }))
     const describe = (guest: Guest): string => {
@@ -163,8 +172,9 @@ function refuseOtherGuests(site: HaSite, node: string, wanted: readonly Guest[])
 }
 
 /** Memory counts in whole GiB, since it changes every second and people confirm this choice. */
-function chooseTarget(nodes: readonly Node[], drains: readonly DrainedNode[]): string {
-  const freeGib = ({ name, maxMemory, memory }: Node): number =>
-    drains.some(({ node }) => node === name) ? -1 : Math.floor((maxMemory - memory) / GiB)
-  return nodes.filter(({ status }) => status === 'online').sort((a, b) => freeGib(b) - freeGib(a))[0]?.name ?? ''
+function chooseTarget(nodes: readonly Node[], closed: ClosedNodes): string {
+  const freeGib = ({ maxMemory, memory }: Node): number => Math.floor((maxMemory - memory) / GiB)
+  const online = nodes.filter(({ status }) => status === 'online')
+  online.sort((a, b) => freeGib(b) - freeGib(a) || a.name.localeCompare(b.name))
+  return openFirst(online, closed)[0]?.name ?? ''
 }

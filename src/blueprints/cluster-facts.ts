@@ -17,8 +17,8 @@ export interface ClusterFacts {
   storages: StorageConfig[]
   /** The host that answers, if it is in no cluster. */
   alone?: { name: string; addresses: NetworkAddress[] }
-  /** Addresses of the cluster's links on one node, link 0 first. Read for an export only. */
-  links: NetworkAddress[]
+  /** The cluster's links on one node; `cidr` is unknown if no interface has that address. Read for an export only. */
+  links: { number: number; cidr: string | undefined }[]
   /** Configurations of the existing guests, by VMID. Those on a node that does not answer are missing. */
   configs: ReadonlyMap<number, GuestConfig>
   /** Node → its bridges, for the online nodes that get a new VM. */
@@ -132,6 +132,7 @@ async function readLinks(proxmox: Proxmox, basics: Basics, signal: AbortSignal):
     proxmox.joinInfo(local, { signal }),
     proxmox.addresses(local, { signal }),
   ])
-  const own = info?.members.find(({ name }) => name === local)?.links ?? []
-  return { links: own.flatMap((link) => addresses.find(({ address }) => address === link) ?? []) }
+  const { links = [], linkNumbers = [] } = info?.members.find(({ name }) => name === local) ?? {}
+  const cidrAt = (index: number) => addresses.find(({ address }) => address === links[index])?.cidr
+  return { links: linkNumbers.map((number, index) => ({ number, cidr: cidrAt(index) })) }
 }

@@ -1,5 +1,6 @@
 import { shellLine } from '../core/shell.ts'
 import { isInNetwork } from '../hosts/ipv4.ts'
+import { completeLinks, type Links, linkOptions, listLinks } from '../hosts/links.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 import { done, impossible, type Step, type StepTitle, todo } from './step.ts'
@@ -17,7 +18,9 @@ export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, host
   const isMember = (host: string) => existing !== undefined && members.some((member) => member.name === host)
   // If the cluster exists without the first host, that host has to join it.
   const joining = existing && !isMember(first) ? [first, ...join] : join
-  const contact = existing ? members.find(({ local }) => local)?.ip : current.alone?.addresses[0]?.address
+  const contact = members.find(({ local }) => local)?.ip
+  // With more than one link, `pvecm add` needs the address of each.
+  const linkPlaces = cluster.link1 === undefined ? '' : linkOptions({ link0: 'ADDRESS', link1: 'ADDRESS' })
   return [existing ? done(title) : createStep(title, cluster, current), ...joining.map(joinStep)]
 
   function joinStep(host: string, i: number): Step {
@@ -31,23 +34,26 @@ export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, host
       // never deleted.
       payload: { host, lose: false, more },
       command: `cluster join ${host}`,
-      shell: shellLine`pvecm add ${contact ?? first}   # ${host}`,
+      shell: `${shellLine`pvecm add ${contact ?? first}`}${linkPlaces}${shellLine`   # ${host}`}`,
     })
   }
 }
 
-function createStep(title: StepTitle, cluster: NonNullable<Blueprint['cluster']>, { alone }: ClusterFacts): Step {
+function createStep(title: StepTitle, cluster: NonNullable<Blueprint['cluster']>, { alone, status }: ClusterFacts): Step {
   const { name, first, join } = cluster
   if (alone?.name !== first) return impossible(title, 'other-first', { first, here: alone?.name })
-  const links: [link: string, address: string][] = []
+  const given: Links = {}
   for (const link of ['link0', 'link1'] as const) {
     const network = cluster[link]
     if (network === undefined) continue
-    const own = alone.addresses.find(({ address }) => isInNetwork(address, network))
+    const own = alone.addresses.find(({ address }) => isInNetwork(address, network) && address !== given.link0)
     const addresses = alone.addresses.map(({ address }) => address).join(', ')
     if (!own) return impossible(title, 'no-link', { first, link, network, addresses })
-    links.push([link, own.address])
+    given[link] = own.address
   }
+
+  const ip = status.members.find(({ local }) => local)?.ip
+  const links = listLinks(completeLinks(given, { name: first, ip }))
   return todo(title, {
     worker: 'cluster-create',
     payload: { name, first, ...Object.fromEntries(links), more: join.length > 0 },

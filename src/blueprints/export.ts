@@ -13,14 +13,18 @@ const GiB = 1024 ** 3
 const states = ['started', 'stopped', 'disabled', 'ignored'] as const
 
 /** What a blueprint cannot describe: the names, by kind. */
-type Omitted = Record<'container' | 'template' | 'storage' | 'disks' | 'ha' | 'unread', string[]>
+type Omitted = Record<'link' | 'container' | 'template' | 'storage' | 'disks' | 'ha' | 'unread', string[]>
 
 /** The blueprint of an existing cluster. */
 export function exportBlueprint({ status, ha, configs, storages, links }: ClusterFacts) {
-  const omitted: Omitted = { container: [], template: [], storage: [], disks: [], ha: [], unread: [] }
+  const omitted: Omitted = { link: [], container: [], template: [], storage: [], disks: [], ha: [], unread: [] }
   const [first, ...join] = status.members.toSorted((a, b) => a.nodeid - b.nodeid).map(({ name }) => name)
-  const [link0, link1] = links.map(({ cidr }) => cidr && networkOf(cidr))
-  const networks = { ...(link0 ? { link0 } : {}), ...(link1 ? { link1 } : {}) }
+  const networks: { link0?: string; link1?: string } = {}
+  for (const { number, cidr } of links) {
+    const network = cidr && networkOf(cidr)
+    if (network && (number === 0 || number === 1)) networks[`link${number}`] = network
+    else omitted.link.push(`link${number}`)
+  }
   const blueprint: Blueprint = {
     ...(status.cluster && first ? { cluster: { name: status.cluster.name, first, join, ...networks } } : {}),
     storage: [],

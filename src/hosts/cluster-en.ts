@@ -80,6 +80,30 @@ export const clusterErrorsEn = {
     says: "{link} of {host} ({addresses}) is not in the cluster's network {range}, so the nodes could not reach each other.",
     hint: 'Give {host} an address in {range}, or choose the right one: cluster join {host} {link}:ADDRESS',
   },
+  'join-no-such-link': {
+    says: 'Cluster {cluster} has no {link}. Its links: {links}. A host must join with exactly these.',
+    hint: 'cluster join {host}',
+  },
+  'join-links-differ': {
+    says: 'The links of {host} are not those of cluster {cluster}. Nothing was changed.',
+    hint: 'cluster info',
+  },
+  'join-address-taken': {
+    says: '{link}: {address} is the address of node {node}. Give an address of {host}.',
+    hint: 'cluster join {host} {link}:ADDRESS',
+  },
+  'join-address-taken-found': {
+    says: 'A node of {cluster} already uses the address {address}. Nothing was changed.',
+    hint: 'cluster info',
+  },
+  'same-link-address': {
+    says: 'Two links cannot have the same address, {address}. Give each an address in a network of its own.',
+    hint: 'ip -br address   # on {host}',
+  },
+  'join-lowered-votes': {
+    says: 'Cluster {cluster} has quorum only because its expected votes were lowered. A join would end that, and nodes with HA guests would reset themselves. Bring back its offline nodes first.',
+    hint: 'quorum',
+  },
   'join-would-lose': {
     says: '{host} has users, tokens or storages that the cluster does not have: {lost}. A join replaces them with those of the cluster. Nothing was changed.',
     hint: 'cluster join {host} lose:yes',

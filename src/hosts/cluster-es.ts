@@ -82,6 +82,30 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: '{link} de {host} ({addresses}) no está en la red {range} del clúster, así que los nodos no podrían comunicarse.',
     hint: 'Dale a {host} una dirección en {range}, o elige la correcta: cluster join {host} {link}:ADDRESS',
   },
+  'join-no-such-link': {
+    says: 'El clúster {cluster} no tiene {link}. Sus enlaces: {links}. Un equipo debe unirse exactamente con esos.',
+    hint: 'cluster join {host}',
+  },
+  'join-links-differ': {
+    says: 'Los enlaces de {host} no son los del clúster {cluster}. No se cambió nada.',
+    hint: 'cluster info',
+  },
+  'join-address-taken': {
+    says: '{link}: {address} es la dirección del nodo {node}. Indica una dirección de {host}.',
+    hint: 'cluster join {host} {link}:ADDRESS',
+  },
+  'join-address-taken-found': {
+    says: 'Un nodo de {cluster} ya usa la dirección {address}. No se cambió nada.',
+    hint: 'cluster info',
+  },
+  'same-link-address': {
+    says: 'Dos enlaces no pueden tener la misma dirección, {address}. Dale a cada uno una dirección en su propia red.',
+    hint: 'ip -br address   # en {host}',
+  },
+  'join-lowered-votes': {
+    says: 'El clúster {cluster} tiene quórum solo porque se bajaron sus votos esperados. Una unión lo anularía, y los nodos con guests en HA se reiniciarían solos. Primero recupera sus nodos fuera de línea.',
+    hint: 'quorum',
+  },
   'join-would-lose':
     '{host} tiene usuarios, tokens o almacenamientos que el clúster no tiene: {lost}. Al unirse se reemplazan por los del clúster. No se cambió nada.',
   'join-fingerprint': {

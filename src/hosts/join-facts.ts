@@ -1,5 +1,7 @@
 import { Refused } from '../core/errors.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
+import { quorumOf } from '../ha/quorum.ts'
+import { readVotersOf } from '../ha/voters.ts'
 import { type JoiningHost, maxClockDifferenceSeconds, type TargetCluster } from './join-rules.ts'
 
 interface Options {
@@ -54,14 +56,22 @@ export async function readTargetCluster(proxmox: ProxmoxPort, o: Options = {}): 
   const member = status.members.find(({ local }) => local)?.name ?? ''
   const info = await proxmox.joinInfo(member || undefined, o)
   if (!status.cluster || !info) throw new Refused('no-own-cluster', { node: member })
-  const { addresses, ...facts } = await readHost(proxmox, member, o)
+  const [{ addresses, ...facts }, voters] = await Promise.all([readHost(proxmox, member, o), readVotersOf(status, proxmox, o)])
+  const { present, needed, expected } = quorumOf(voters)
+  const hasMajorityAfterJoin = 2 * (present + 1) > expected + 1
   const own = info.members.find(({ name }) => name === member)
   return {
     ...facts,
     name: info.name,
     member,
     quorate: status.cluster.quorate,
-    links: (own?.links ?? []).map((address) => addresses.find((one) => one.address === address) ?? { address }),
+    links: (own?.links ?? []).map((address, index) => ({
+      ...addresses.find((one) => one.address === address),
+      address,
+      number: own?.linkNumbers[index] ?? index,
+    })),
+    usedAddresses: info.members.flatMap(({ name, links }) => links.map((address) => ({ node: name, address }))),
+    needsLoweredVotes: present < needed && !hasMajorityAfterJoin,
     members: info.members.map(({ name }) => name),
   }
 }

@@ -1,6 +1,6 @@
 import { Refused } from '../core/errors.ts'
 import { type Membership, readMembership } from './join-facts.ts'
-import { explainJoinFailure, maxClockDifferenceSeconds } from './join-rules.ts'
+import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
 import { isSuccess, logInAsRoot, readFailure } from './root-login.ts'
 import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 
@@ -18,12 +18,14 @@ export const isMember = (membership: Membership | undefined): membership is Memb
  */
 export async function waitForVote(context: JoinContext, names: JoinNames, task: JoinTask | undefined) {
   const { payload, proxmox, until } = context
+  let log: readonly string[] = []
   const look = async () => {
     const failure = task && (await readFailure(task.client, task.upid))
+    if (task) log = await saveLog(context, task, log)
     // Read after the task, since the vote may arrive just before the task fails.
     const membership = await readMembership(proxmox, payload.host).catch(() => undefined)
     if (isMember(membership) && membership.quorate) return membership
-    if (task && failure !== undefined) throw await explainFailure(task, failure, membership, names)
+    if (task && failure !== undefined) throw explainFailure(failure, log, membership, names)
     return undefined
   }
   const membership = await until(look, { everyMs: 1000, withinMs: voteWithinMs })
@@ -31,14 +33,25 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
   return membership
 }
 
-async function explainFailure(
+/** The cluster cannot read this log unless the join succeeds, so the job keeps it. Returns the newest one known. */
+async function saveLog(
+  { saveTaskLog }: JoinContext,
   { client, upid }: JoinTask,
+  known: readonly string[],
+): Promise<readonly string[]> {
+  const log = await client.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: 2500 }).catch(() => undefined)
+  if (!log || log.lines.length === known.length) return known
+  await saveTaskLog(upid, log.lines)
+  return log.lines
+}
+
+function explainFailure(
   failure: string,
+  log: readonly string[],
   membership: Membership | undefined,
   names: JoinNames,
-): Promise<Refused> {
-  const { lines } = await client.taskLog(upid, { start: 0, limit: 0 }).catch(() => ({ lines: [] }))
-  const reasons = lines.flatMap((text) => text.split('\n')).filter((line) => line.startsWith('* '))
+): Refused {
+  const reasons = findJoinReasons(log)
   const raw = [failure, ...reasons].join('; ')
   if (membership?.listed) return new Refused('join-half-done', names, { raw })
   const { code, values } = explainJoinFailure([failure, ...reasons])

@@ -2,11 +2,12 @@ import { Refused } from '../core/errors.ts'
 import type { RunContext } from '../core/worker.ts'
 import { membershipChanges, membershipWithinMs } from '../incidents/separate-expected.ts'
 import { readJoiningHost, readMembership, refuseOtherClock } from './join-facts.ts'
-import { chooseLinks, refuseUnfitHost, type TargetCluster } from './join-rules.ts'
+import { chooseLinks, nameLinks, refuseUnfitHost, type TargetCluster } from './join-rules.ts'
+import { describeLinks, type Links, linkNames } from './links.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from './root-login.ts'
 
 export type JoinContext = RunContext<
-  { host: string; link0?: string | undefined; link1?: string | undefined; lose: boolean },
+  Links & { host: string; lose: boolean },
   {
     done: string
     steps: Record<'cluster' | 'host' | 'password' | 'join' | 'vote' | 'complete' | 'repair' | 'repaired', string>
@@ -51,8 +52,9 @@ export async function startJoin(
     if (await proxmox.hasSecondFactor('root@pam').catch(() => false)) {
       throw new Refused('root-second-factor', { ...names, place: cluster.name })
     }
-    const { links } = await step('host', async () => ({ links: await checkHost(context, cluster, await logIn()) }))
-    if (links === null || (await isListed())) return undefined
+    const checked = await step('host', async () => ({ links: await checkHost(context, cluster, await logIn()) }))
+    if (checked.links === null || (await isListed())) return undefined
+    const links = nameLinks(cluster, checked.links)
     const place = { host: cluster.member, cluster: job.cluster }
     const password = await readRootPassword(context, 'password', place)
     const member = await step('password', async () => {
@@ -60,7 +62,7 @@ export async function startJoin(
       return readMember(memberClient, cluster.member).finally(() => memberClient.close())
     })
     await shows([
-      { name: say('links'), value: links.join(', ') },
+      { name: say('links'), value: describeLinks(links) },
       { name: say('fingerprint', { node: member.node }), value: member.fingerprint },
     ])
     const by = await logIn().catch(async (error) => {
@@ -84,15 +86,16 @@ export async function startJoin(
  * @throws Refused if it cannot join
  */
 async function checkHost(
-  { payload: { host, lose, link0, link1 }, proxmox }: JoinContext,
+  { payload, proxmox }: JoinContext,
   cluster: TargetCluster,
   client: RootClient,
 ): Promise<string[] | null> {
+  const { host, lose } = payload
   const facts = await readJoiningHost(client)
   if (facts.cluster === cluster.name && cluster.members.includes(host)) return null
   refuseUnfitHost(facts, cluster, { name: host, lose })
   await refuseOtherClock({ name: host, proxmox: client }, { name: cluster.member, proxmox })
-  return chooseLinks(facts, cluster, [link0, link1])
+  return chooseLinks(facts, cluster, linkNames.map((name) => payload[name]))
 }
 
 /** The address and fingerprint of the member that the host will contact. */

@@ -2,8 +2,8 @@
  * Creates a cluster, joins nodes to it and removes them. Texts and times: test/recordings/{cluster,join,delnode}.jsonl.gz
  * and trace-join-*.json.gz.
  */
-import { fail } from './fault.ts'
-import { type CorosyncNode, emit, isQuorate, nodeByName, reaches, type SimCluster, type SimNode } from './model.ts'
+import { fail, PveFault } from './fault.ts'
+import { type CorosyncNode, emit, isQuorate, nodeByName, reaches, type Rings, type SimCluster, type SimNode } from './model.ts'
 import { forgetExpectedVotes } from './paste.ts'
 import { makeNodeCertificate } from './pki.ts'
 import type { TaskHandle } from './tasks.ts'
@@ -21,31 +21,34 @@ const TIMES = {
   certificate: 1.5,
 }
 
-interface Links {
-  link0?: string | undefined
-  link1?: string | undefined
-}
+export const LINK_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7] as const
+
+/** The parameters `link0` to `link7` that were given, by their number. */
+export type Links = ReadonlyMap<number, string>
 
 /** `10.0.0.1` or `address=10.0.0.1,priority=5`. */
 const addressOf = (link: string): string => /(?:^|,)(?:address=)?([^,=]+)/.exec(link)?.[1] ?? link
 
-const rings = (node: SimNode, { link0, link1 }: Links) => ({
-  ring0: link0 === undefined ? node.ip : addressOf(link0),
-  ring1: link1 && addressOf(link1),
-})
+const ringsOf = (links: Links): Rings =>
+  Object.fromEntries([...links].map(([number, link]) => [`ring${number}`, addressOf(link)]))
+
+export const linkNumbersOf = (entry: Rings | undefined) =>
+  LINK_NUMBERS.filter((number) => entry?.[`ring${number}`] !== undefined)
 
 /** The task of `POST /cluster/config`. Proxmox does not check that the address of the link is the node's own. */
 export async function createCluster(
   sim: SimCluster,
   node: SimNode,
   task: TaskHandle,
-  o: Links & { name: string; nodeid: number; votes: number },
+  o: { links: Links; name: string; nodeid: number; votes: number },
 ) {
   task.log('Corosync Cluster Engine Authentication key generator.')
   task.log('Gathering 2048 bits for key from /dev/urandom.')
   task.log('Writing corosync key to /etc/corosync/authkey.')
   await task.sleep(TIMES.keys)
-  const member = { name: node.name, nodeid: o.nodeid, votes: o.votes, ...rings(node, o) }
+  // Link 0 has a default only if no link is given at all.
+  const rings = o.links.size > 0 ? ringsOf(o.links) : { ring0: node.ip }
+  const member = { name: node.name, nodeid: o.nodeid, votes: o.votes, ...rings }
   node.config.corosync = { name: o.name, version: 1, nodes: [member] }
   node.nodeid = o.nodeid
   task.log('Writing corosync config to /etc/pve/corosync.conf')
@@ -60,10 +63,10 @@ export async function createCluster(
 }
 
 /** The reasons why a node cannot join a cluster, as lines of the task log. */
-function joinErrors(node: SimNode, { link0, link1 }: Links): string[] {
+function joinErrors(node: SimNode, links: Links): string[] {
   const own = node.interfaces.map(({ address }) => String(address ?? ''))
-  const notOwn = Object.entries({ link0, link1 }).filter(
-    ([, link]) => link !== undefined && !own.includes(addressOf(link)),
+  const notOwn = [...links].filter(
+    ([, link]) => !own.includes(addressOf(link)),
   )
   return [
     ...(node.config.corosync
@@ -74,11 +77,12 @@ function joinErrors(node: SimNode, { link0, link1 }: Links): string[] {
       : []),
     ...(node.config.guests.size > 0 ? ['* this host already contains virtual guests'] : []),
     ...(node.config.corosync ? ['* corosync is already running, is this node already in a cluster?!'] : []),
-    ...notOwn.map(([name, link]) => `* ${name}: cannot use IP '${addressOf(link!)}', not found on local node!\n`),
+    ...notOwn.map(([number, link]) => `* link${number}: cannot use IP '${addressOf(link)}', not found on local node!\n`),
   ]
 }
 
-interface JoinRequest extends Links {
+interface JoinRequest {
+  links: Links
   hostname: string
   fingerprint: string
   password: string
@@ -88,7 +92,7 @@ interface JoinRequest extends Links {
 
 /** The task of `POST /cluster/config/join` on the joining node. */
 export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHandle, o: JoinRequest) {
-  const found = joinErrors(node, o)
+  const found = joinErrors(node, o.links)
   if (found.length > 0) {
     task.log('detected the following error(s):')
     task.log(found.join('\n'))
@@ -96,9 +100,18 @@ export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHand
   }
   const member = await login(sim, node, task, o)
   task.log('check cluster join API version')
+  if (o.links.size === 0) {
+    task.log(`No cluster network links passed explicitly, fallback to local node IP '${node.ip}'`)
+  }
   task.log('Request addition of this node')
   await task.sleep(TIMES.request)
-  addMember(sim, member, { name: node.name, nodeid: o.nodeid, votes: o.votes, ...rings(node, o) })
+  try {
+    addMember(sim, member, { name: node.name, nodeid: o.nodeid, votes: o.votes, links: o.links, fallbackIp: node.ip })
+  } catch (error) {
+    if (!(error instanceof PveFault)) throw error
+    task.log(`An error occurred on the cluster node: ${error.message.trim()}`)
+    throw fail('Cluster join aborted!')
+  }
   task.log('Join request OK, finishing setup locally')
   task.log('stopping pve-cluster service')
   await task.sleep(TIMES.stop)
@@ -123,15 +136,53 @@ async function login(sim: SimCluster, node: SimNode, task: TaskHandle, o: JoinRe
   return member
 }
 
+interface NewMember {
+  name: string
+  nodeid: number | undefined
+  votes: number
+  links: Links
+  /** `new_node_ip`. */
+  fallbackIp: string | undefined
+}
+
+/** A new node must have exactly the links of the cluster. Without any, its own address serves for a single link. */
+function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name' | 'links' | 'fallbackIp'>): Rings {
+  const addresses = [...node.links.values()].map(addressOf)
+  for (const other of nodes.filter(({ name }) => name !== node.name)) {
+    for (const number of linkNumbersOf(other)) {
+      const address = other[`ring${number}`]!
+      if (!addresses.includes(address)) continue
+      throw fail(`corosync: address '${address}' already used on link ring${number}_addr by node '${other.name}'`)
+    }
+  }
+
+  const numbers = linkNumbersOf(nodes[0])
+  if (node.links.size === 0) {
+    if (!node.fallbackIp) throw fail('no links and no fallback ip (new_node_ip) given, cannot join cluster')
+    if (numbers.length === 1) return { [`ring${numbers[0]}`]: node.fallbackIp }
+    throw fail('no links given but multiple links found on other nodes, fallback only supported on single-link clusters')
+  }
+
+  for (const number of LINK_NUMBERS) {
+    if (numbers.includes(number) === node.links.has(number)) continue
+    const problem = node.links.has(number)
+      ? "specified for new node doesn't exist in cluster config"
+      : "exists in cluster config but wasn't specified for new node"
+    throw fail(`corosync: link ${number} ${problem}`)
+  }
+  return ringsOf(node.links)
+}
+
 /** Writes the new member into the cluster's corosync.conf, as `POST /cluster/config/nodes/{node}` does. */
 export function addMember(
   sim: SimCluster,
   member: SimNode,
-  entry: Omit<CorosyncNode, 'nodeid'> & { nodeid: number | undefined },
+  { links, fallbackIp, ...entry }: NewMember,
 ) {
   const { corosync } = member.config
   if (!corosync) throw fail('unable to add node: no cluster configured on this host')
   if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')
+  const rings = chooseRings(corosync.nodes, { name: entry.name, links, fallbackIp })
   if (corosync.nodes.some(({ name }) => name === entry.name)) {
     throw fail(`can't add existing node '${entry.name}'`)
   }
@@ -140,7 +191,7 @@ export function addMember(
   const ids = corosync.nodes.map(({ nodeid }) => nodeid)
   let nodeid = 1
   while (ids.includes(nodeid)) nodeid += 1
-  corosync.nodes.push({ ...entry, nodeid: entry.nodeid ?? nodeid })
+  corosync.nodes.push({ ...entry, ...rings, nodeid: entry.nodeid ?? nodeid })
   corosync.version += 1
   forgetExpectedVotes(sim, member)
 }

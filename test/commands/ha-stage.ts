@@ -50,6 +50,7 @@ export async function runJob(
     drafts: stage.drafts,
     drains: stage.drains,
     shows: async () => {},
+    saveTaskLog: async () => {},
     expectChanges: async () => {},
     words: words.en,
     say: (key: string, values?: object) => (values ? `${key} ${JSON.stringify(values)}` : key),

@@ -110,7 +110,7 @@ test('a host that cannot join is refused in the language of the reader, and noth
   } as const
   const stranger = { userid: 'luis@pve', enable: true, expire: 0, groups: [], tokens: new Map() }
   const hosts = host('pve2').hosts
-  const cases: { code: string; says: RegExp; hint: string; line?: string; damage?: () => void; repair?: () => void }[] =
+  const cases: { code: string; says: RegExp; hint: string; damage?: () => void; repair?: () => void }[] =
     [
       {
         code: 'join-guests',
@@ -148,16 +148,10 @@ test('a host that cannot join is refused in the language of the reader, and noth
           host('pve2').hosts = hosts
         },
       },
-      {
-        code: 'join-link',
-        says: /pve2 no tiene ninguna interfaz de red con la dirección 172\.16\.1\.77/,
-        hint: '`ip -br address` (en pve2; sus direcciones: 172.16.1.104',
-        line: 'cluster join pve2 link0:172.16.1.77',
-      },
     ]
-  for (const { code, says, hint, line = 'cluster join pve2', damage, repair } of cases) {
+  for (const { code, says, hint, damage, repair } of cases) {
     damage?.()
-    const { id } = await order(line, code, 'admin', 'es')
+    const { id } = await order('cluster join pve2', code, 'admin', 'es')
     const { state, error } = await endOf(id, code)
     repair?.()
     expect({ state, code: error?.code }).toEqual({ state: 'failed', code })
@@ -165,6 +159,36 @@ test('a host that cannot join is refused in the language of the reader, and noth
     expect(error?.hint).toContain(hint)
   }
   expect(joins('pve2')).toEqual([])
+})
+
+test('an address that the host does not have is refused in the plan', async () => {
+  const { state, error } = (await order('cluster join pve2 link0:172.16.1.77', 'join-link', 'admin', 'es')).message
+  expect({ state, code: error?.code }).toEqual({ state: 'refused', code: 'join-link' })
+  expect(error?.says).toMatch(/pve2 no tiene ninguna interfaz de red con la dirección 172\.16\.1\.77/)
+  expect(error?.hint).toContain('`ip -br address` (en pve2; sus direcciones: 172.16.1.104')
+})
+
+test('a failed join shows its reason, and job log has the log from the host', async () => {
+  const { cluster } = crew.sim
+  const member = host('pve1').config.corosync!.nodes[0]!
+  // Somebody adds a link to the cluster after the job has checked the links.
+  cluster.intercept = (call, carryOut) => {
+    if (call.method === 'POST' && call.path === '/cluster/config/join') member.ring3 = '10.9.0.1'
+    return carryOut()
+  }
+  const { error, job } = await endOf((await order('cluster join pve2', 'aborted')).id, 'aborted')
+  delete cluster.intercept
+  delete member.ring3
+  host('pve2').tasks = host('pve2').tasks.filter(({ type }) => type !== 'clusterjoin')
+
+  const reason = "corosync: link 3 exists in cluster config but wasn't specified for new node"
+  expect(error).toMatchObject({ code: 'join-links-differ', raw: expect.stringContaining(reason) })
+  await chat.say('admin', `job log ${job}`, 'aborted-log')
+  const { message } = await chat.card(({ state }) => state !== 'running', 'the log', 'aborted-log')
+  expect(message.log?.slice(-2)).toEqual([
+    `An error occurred on the cluster node: ${reason}`,
+    'TASK ERROR: Cluster join aborted!',
+  ])
 })
 
 /** The handle with which the job in a channel asks for a secret. */

@@ -10,7 +10,8 @@ export interface JoinRequest {
   fingerprint: string
   /** root's, on that member. */
   password: Secret
-  links: string[]
+  /** The host's address on each link of the cluster, by `link0` to `link7`. */
+  links: Params
 }
 
 /** The calls that Proxmox allows only to root@pam with its password. */
@@ -18,8 +19,7 @@ export const rootWrites = ({ api, openSocket }: Client) => ({
   openTerminal: (node: string, program: TerminalProgram) => openTerminal({ api, openSocket }, node, program),
   createCluster: (params: Params, o?: CallOptions) => startTask(api(o).cluster.config.$post(params)),
   joinCluster: ({ hostname, fingerprint, password, links }: JoinRequest, o?: CallOptions) => {
-    const addresses = Object.fromEntries(links.map((address, i) => [`link${i}`, address]))
-    const params = { hostname, fingerprint, password: password.reveal(), ...addresses }
+    const params = { hostname, fingerprint, password: password.reveal(), ...links }
     return startTask(api(o).cluster.config.join.$post(params))
   },
   removeNode: (node: string, o?: CallOptions) => send(api(o).cluster.config.nodes.$(node).$delete()),

@@ -46,14 +46,16 @@ export interface Votes {
 }
 
 export interface CorosyncNode extends Votes {
-  /** The address on each link. */
+  /** The address on each link, in the order of their numbers. */
   links: string[]
+  /** The number of each of `links`. A cluster need not have link 0, and can skip numbers. */
+  linkNumbers: number[]
 }
 
 export const CorosyncNodesReply: z.ZodType<CorosyncNode[]> = z.array(
   z
     .looseObject({ name: z.string().optional(), node: z.string(), quorum_votes: Num.default(1) })
-    .transform((row) => ({ name: row.name ?? row.node, votes: row.quorum_votes, links: linksOf(row) })),
+    .transform((row) => ({ name: row.name ?? row.node, votes: row.quorum_votes, ...linksOf(row) })),
 )
 
 export const VotesReply: z.ZodType<Votes[]> = CorosyncNodesReply.transform((nodes) =>
@@ -61,9 +63,9 @@ export const VotesReply: z.ZodType<Votes[]> = CorosyncNodesReply.transform((node
 )
 
 /** `ring0_addr`, `ring1_addr`, …, in their order. */
-function linksOf(row: Record<string, unknown>): string[] {
-  const rings = Object.entries(row).filter(([key]) => /^ring\d_addr$/.test(key))
-  return rings.sort(([a], [b]) => a.localeCompare(b)).map(([, address]) => String(address))
+function linksOf(row: Record<string, unknown>): Pick<CorosyncNode, 'links' | 'linkNumbers'> {
+  const linkNumbers = [0, 1, 2, 3, 4, 5, 6, 7].filter((number) => row[`ring${number}_addr`] !== undefined)
+  return { linkNumbers, links: linkNumbers.map((number) => String(row[`ring${number}_addr`])) }
 }
 
 /** The state of the QDevice according to one node; empty if the cluster has none. */
@@ -109,7 +111,7 @@ const JoinMemberRow: z.ZodType<JoinMember> = z
       name: row.name,
       nodeid: row.nodeid,
       votes: row.quorum_votes,
-      links: linksOf(row),
+      ...linksOf(row),
       address: row.pve_addr || undefined,
       fingerprint: row.pve_fp?.toUpperCase() || undefined,
     }),

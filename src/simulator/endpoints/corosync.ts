@@ -1,6 +1,6 @@
 /** `/cluster/config`: corosync.conf, where all values are text. /cluster/status has numbers instead. */
 import { fail, PveFault } from '../fault.ts'
-import { addMember, createCluster, joinCluster, removeMember } from '../join.ts'
+import { addMember, createCluster, joinCluster, LINK_NUMBERS, type Links, linkNumbersOf, removeMember } from '../join.ts'
 import { type Corosync, type CorosyncNode, nodeByName } from '../model.ts'
 import { sha1Hex } from '../random.ts'
 import type { Context, Routes } from '../router.ts'
@@ -22,26 +22,28 @@ function nodes(ctx: Context) {
   return ctx.sim.random.shuffle(entries).map((entry) => ({ node: entry.name, ...showNode(entry) }))
 }
 
-const showNode = ({ name, nodeid, votes, ring0, ring1 }: CorosyncNode) => ({
-  name,
-  nodeid: String(nodeid),
-  quorum_votes: String(votes),
-  ring0_addr: ring0,
-  ring1_addr: ring1,
+const showNode = (entry: CorosyncNode) => ({
+  name: entry.name,
+  nodeid: String(entry.nodeid),
+  quorum_votes: String(entry.votes),
+  ...Object.fromEntries(linkNumbersOf(entry).map((number) => [`ring${number}_addr`, entry[`ring${number}`]])),
 })
 
-const links = (ctx: Context) => ({ link0: ctx.optStr('link0'), link1: ctx.optStr('link1') })
+function readLinks(ctx: Context): Links {
+  const given = LINK_NUMBERS.filter((number) => ctx.optStr(`link${number}`))
+  return new Map(given.map((number) => [number, ctx.str(`link${number}`)]))
+}
 
 function create(ctx: Context) {
   if (ctx.config.corosync) throw fail("cluster config '/etc/pve/corosync.conf' already exists")
   const name = ctx.str('clustername')
-  const o = { ...links(ctx), name, nodeid: ctx.optNum('nodeid') ?? 1, votes: ctx.optNum('votes') ?? 1 }
+  const o = { links: readLinks(ctx), name, nodeid: ctx.optNum('nodeid') ?? 1, votes: ctx.optNum('votes') ?? 1 }
   return ctx.task('clustercreate', name, (task) => createCluster(ctx.sim, ctx.node, task, o))
 }
 
 function join(ctx: Context) {
   const o = {
-    ...links(ctx),
+    links: readLinks(ctx),
     hostname: ctx.str('hostname'),
     fingerprint: ctx.str('fingerprint'),
     password: ctx.str('password'),
@@ -53,11 +55,8 @@ function join(ctx: Context) {
 
 /** The call of a joining node to a member. The returned keys are not simulated. */
 function add(ctx: Context) {
-  const { link0, link1 } = links(ctx)
-  const ring0 = link0 ?? ctx.optStr('new_node_ip')
-  if (ring0 === undefined) throw fail('no links and no fallback ip (new_node_ip) given, cannot join cluster')
   const ids = { name: ctx.str('node'), nodeid: ctx.optNum('nodeid'), votes: ctx.optNum('votes') ?? 1 }
-  addMember(ctx.sim, ctx.node, { ...ids, ring0, ring1: link1 })
+  addMember(ctx.sim, ctx.node, { ...ids, links: readLinks(ctx), fallbackIp: ctx.optStr('new_node_ip') })
   return { corosync_authkey: '', corosync_conf: '', warnings: [] }
 }
 
@@ -69,14 +68,14 @@ const totem = (corosync: Corosync) => ({
   ip_version: 'ipv4-6',
   link_mode: 'passive',
   token_coefficient: '125',
-  interface: { 0: { linknumber: '0' } },
+  interface: Object.fromEntries(linkNumbersOf(corosync.nodes[0]).map((number) => [number, { linknumber: String(number) }])),
 })
 
 function joinInformation(ctx: Context) {
   const { corosync } = ctx.config
   if (!corosync) throw new PveFault(424, 'node is not in a cluster, no join info available!')
   const preferred = ctx.optStr('node') ?? ctx.node.name
-  if (!corosync.nodes.some((entry) => entry.name === preferred)) throw fail(`no such node '${preferred}'`)
+  if (!corosync.nodes.some((entry) => entry.name === preferred)) throw fail(`unknown node '${preferred}'`)
   const incomplete = corosync.nodes.find(({ name }) => nodeByName(ctx.sim, name)?.lacksCertificate)
   if (incomplete) throw fail(`'/etc/pve/nodes/${incomplete.name}/pve-ssl.pem' does not exist!`)
   return {
