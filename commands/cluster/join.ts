@@ -6,7 +6,13 @@ import { spellNodeName } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { type Membership, readMembership, readTargetCluster } from '../../src/hosts/join-facts.ts'
-import { chooseLinks, nameLinks, refuseUnfitCluster, refuseUnfitLinks, type TargetCluster } from '../../src/hosts/join-rules.ts'
+import {
+  chooseLinks,
+  nameLinks,
+  refuseUnfitCluster,
+  refuseUnfitLinks,
+  type TargetCluster,
+} from '../../src/hosts/join-rules.ts'
 import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/hosts/links.ts'
 import type { NodeFacts } from '../../src/hosts/node-check.ts'
 import clusterJoin from '../../workers/cluster-join.ts'
@@ -29,7 +35,9 @@ export default defineCommand({
       summary: 'Join a host to the cluster',
       args: {
         host: 'Name under `hosts:` in quorum.yaml',
-        ...forEachLink((number) => `Address for link ${number}, if the cluster has it. Default: its address in that network`),
+        ...forEachLink(
+          (number) => `Address for link ${number}, if the cluster has it. Default: its address in that network`,
+        ),
         lose: 'yes: users, tokens and storages that only this host has may be lost',
       },
       words: {
@@ -58,7 +66,10 @@ export default defineCommand({
       summary: 'Unir un equipo al clúster',
       args: {
         host: 'Nombre bajo `hosts:` en quorum.yaml',
-        ...forEachLink((number) => `Dirección para el enlace ${number}, si el clúster lo tiene. Por defecto: la que tiene en esa red`),
+        ...forEachLink(
+          (number) =>
+            `Dirección para el enlace ${number}, si el clúster lo tiene. Por defecto: la que tiene en esa red`,
+        ),
         lose: 'yes: se pueden perder usuarios, tokens y almacenamientos que solo tiene este equipo',
       },
       words: {
@@ -110,10 +121,17 @@ export default defineCommand({
     const isListed = target.members.includes(host)
     const measured = isListed ? undefined : await services.measureHosts(clusterName, [host], signal)
     const addresses = planAddresses(host, target, given, measured)
-    const shownLinks = target.links.map(({ address, cidr }, i) => addresses[i] ?? say('inNetwork', { range: cidr ?? address }))
+    const shownLinks = target.links.map(
+      ({ address, cidr }, i) => addresses[i] ?? say('inNetwork', { range: cidr ?? address }),
+    )
 
     const entry = info?.members.find(({ name }) => name === member)
-    const flags = linkOptions(nameLinks(target, addresses.map((address) => address ?? 'ADDRESS')))
+    const flags = linkOptions(
+      nameLinks(
+        target,
+        addresses.map((address) => address ?? 'ADDRESS'),
+      ),
+    )
     return run(clusterJoin.job({ ...args, host }), {
       title: say('title', { host, cluster }),
       node: member,

@@ -56,8 +56,9 @@ export default defineCommand({
         'rescue-nothing': { says: 'Node {node} has no guests without HA.', hint: 'node recover {node}' },
         'rescue-other-guest': { says: '{name} is not on {node}, or HA manages it.', hint: 'why {guest}' },
         'rescue-closed-target': {
- says: 'Every online node is in maintenance mode or not ready for HA. To use one all the same, name it.',
- hint: 'node rescue {node} target:{target}' },
+          says: 'Every online node is in maintenance mode or not ready for HA. To use one all the same, name it.',
+          hint: 'node rescue {node} target:{target}',
+        },
         'rescue-no-disks': {
           says: '{target} sees no disk of {guests}. Choose a target that has their storage, or restore them from a backup.',
           hint: 'backup list {first}',
@@ -91,8 +92,9 @@ export default defineCommand({
         'rescue-nothing': { says: 'El nodo {node} no tiene guests sin HA.', hint: 'node recover {node}' },
         'rescue-other-guest': { says: '{name} no está en {node}, o tiene HA.', hint: 'why {guest}' },
         'rescue-closed-target': {
- says: 'Todos los nodos en línea están en modo de mantenimiento o no están listos para HA. Para usar uno de todos modos, indícalo.',
- hint: 'node rescue {node} target:{target}' },
+          says: 'Todos los nodos en línea están en modo de mantenimiento o no están listos para HA. Para usar uno de todos modos, indícalo.',
+          hint: 'node rescue {node} target:{target}',
+        },
         'rescue-no-disks': {
           says: '{target} no ve ningún disco de {guests}. Elige un destino que tenga su almacenamiento, o restáuralos de un respaldo.',
           hint: 'backup list {first}',
@@ -118,7 +120,10 @@ export default defineCommand({
     if (wanted.length === 0) throw new Refused('rescue-nothing', { node })
     refuseOtherGuests(site, node, wanted)
 
-    const closed = findClosedNodes(site, drains.map((drain) => drain.node))
+    const closed = findClosedNodes(
+      site,
+      drains.map((drain) => drain.node),
+    )
     const target = findNode(site.nodes, args.target ?? chooseTarget(site.nodes, closed), cluster).name
     const isClosedByHa = closed.has(target) && closed.get(target) !== 'drained'
     if (args.target === undefined && isClosedByHa) throw new Refused('rescue-closed-target', { node, target })

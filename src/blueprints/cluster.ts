@@ -39,7 +39,11 @@ export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, host
   }
 }
 
-function createStep(title: StepTitle, cluster: NonNullable<Blueprint['cluster']>, { alone, status }: ClusterFacts): Step {
+function createStep(
+  title: StepTitle,
+  cluster: NonNullable<Blueprint['cluster']>,
+  { alone, status }: ClusterFacts,
+): Step {
   const { name, first, join } = cluster
   if (alone?.name !== first) return impossible(title, 'other-first', { first, here: alone?.name })
   const given: Links = {}

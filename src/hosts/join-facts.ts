@@ -56,7 +56,10 @@ export async function readTargetCluster(proxmox: ProxmoxPort, o: Options = {}): 
   const member = status.members.find(({ local }) => local)?.name ?? ''
   const info = await proxmox.joinInfo(member || undefined, o)
   if (!status.cluster || !info) throw new Refused('no-own-cluster', { node: member })
-  const [{ addresses, ...facts }, voters] = await Promise.all([readHost(proxmox, member, o), readVotersOf(status, proxmox, o)])
+  const [{ addresses, ...facts }, voters] = await Promise.all([
+    readHost(proxmox, member, o),
+    readVotersOf(status, proxmox, o),
+  ])
   const { present, needed, expected } = quorumOf(voters)
   const hasMajorityAfterJoin = 2 * (present + 1) > expected + 1
   const own = info.members.find(({ name }) => name === member)

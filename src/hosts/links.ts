@@ -9,8 +9,8 @@ export type LinkName = (typeof linkNames)[number]
 export type Links = { [name in LinkName]?: string | undefined }
 
 /** The same value for the argument or text of each link. */
-export function forEachLink<T>(valueOf: (number: number) => T): Record<LinkName, T> {
-  return Object.fromEntries(linkNames.map((name, number) => [name, valueOf(number)])) as Record<LinkName, T>
+export function forEachLink<T>(create: (number: number) => T): Record<LinkName, T> {
+  return Object.fromEntries(linkNames.map((name, number) => [name, create(number)])) as Record<LinkName, T>
 }
 
 /** The links that have an address, link 0 first. */

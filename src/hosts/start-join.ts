@@ -95,7 +95,11 @@ async function checkHost(
   if (facts.cluster === cluster.name && cluster.members.includes(host)) return null
   refuseUnfitHost(facts, cluster, { name: host, lose })
   await refuseOtherClock({ name: host, proxmox: client }, { name: cluster.member, proxmox })
-  return chooseLinks(facts, cluster, linkNames.map((name) => payload[name]))
+  return chooseLinks(
+    facts,
+    cluster,
+    linkNames.map((name) => payload[name]),
+  )
 }
 
 /** The address and fingerprint of the member that the host will contact. */

@@ -3,7 +3,16 @@
  * and trace-join-*.json.gz.
  */
 import { fail, PveFault } from './fault.ts'
-import { type CorosyncNode, emit, isQuorate, nodeByName, reaches, type Rings, type SimCluster, type SimNode } from './model.ts'
+import {
+  type CorosyncNode,
+  emit,
+  isQuorate,
+  nodeByName,
+  type Rings,
+  reaches,
+  type SimCluster,
+  type SimNode,
+} from './model.ts'
 import { forgetExpectedVotes } from './paste.ts'
 import { makeNodeCertificate } from './pki.ts'
 import type { TaskHandle } from './tasks.ts'
@@ -65,9 +74,7 @@ export async function createCluster(
 /** The reasons why a node cannot join a cluster, as lines of the task log. */
 function joinErrors(node: SimNode, links: Links): string[] {
   const own = node.interfaces.map(({ address }) => String(address ?? ''))
-  const notOwn = [...links].filter(
-    ([, link]) => !own.includes(addressOf(link)),
-  )
+  const notOwn = [...links].filter(([, link]) => !own.includes(addressOf(link)))
   return [
     ...(node.config.corosync
       ? [
@@ -77,7 +84,9 @@ function joinErrors(node: SimNode, links: Links): string[] {
       : []),
     ...(node.config.guests.size > 0 ? ['* this host already contains virtual guests'] : []),
     ...(node.config.corosync ? ['* corosync is already running, is this node already in a cluster?!'] : []),
-    ...notOwn.map(([number, link]) => `* link${number}: cannot use IP '${addressOf(link)}', not found on local node!\n`),
+    ...notOwn.map(
+      ([number, link]) => `* link${number}: cannot use IP '${addressOf(link)}', not found on local node!\n`,
+    ),
   ]
 }
 
@@ -160,7 +169,9 @@ function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name
   if (node.links.size === 0) {
     if (!node.fallbackIp) throw fail('no links and no fallback ip (new_node_ip) given, cannot join cluster')
     if (numbers.length === 1) return { [`ring${numbers[0]}`]: node.fallbackIp }
-    throw fail('no links given but multiple links found on other nodes, fallback only supported on single-link clusters')
+    throw fail(
+      'no links given but multiple links found on other nodes, fallback only supported on single-link clusters',
+    )
   }
 
   for (const number of LINK_NUMBERS) {
@@ -174,11 +185,7 @@ function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name
 }
 
 /** Writes the new member into the cluster's corosync.conf, as `POST /cluster/config/nodes/{node}` does. */
-export function addMember(
-  sim: SimCluster,
-  member: SimNode,
-  { links, fallbackIp, ...entry }: NewMember,
-) {
+export function addMember(sim: SimCluster, member: SimNode, { links, fallbackIp, ...entry }: NewMember) {
   const { corosync } = member.config
   if (!corosync) throw fail('unable to add node: no cluster configured on this host')
   if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')

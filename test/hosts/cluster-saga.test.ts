@@ -110,45 +110,44 @@ test('a host that cannot join is refused in the language of the reader, and noth
   } as const
   const stranger = { userid: 'luis@pve', enable: true, expire: 0, groups: [], tokens: new Map() }
   const hosts = host('pve2').hosts
-  const cases: { code: string; says: RegExp; hint: string; damage?: () => void; repair?: () => void }[] =
-    [
-      {
-        code: 'join-guests',
-        says: /^pve2 tiene guests \(1\)/,
-        hint: 'qm destroy VMID',
-        damage: () => config.guests.set(105, { ...guest, pending: {}, snapshots: [] }),
-        repair: () => config.guests.clear(),
+  const cases: { code: string; says: RegExp; hint: string; damage?: () => void; repair?: () => void }[] = [
+    {
+      code: 'join-guests',
+      says: /^pve2 tiene guests \(1\)/,
+      hint: 'qm destroy VMID',
+      damage: () => config.guests.set(105, { ...guest, pending: {}, snapshots: [] }),
+      repair: () => config.guests.clear(),
+    },
+    {
+      code: 'join-would-lose',
+      says: /que el clúster no tiene: luis@pve\./,
+      hint: 'cluster join pve2 lose:yes',
+      damage: () => config.access.users.set('luis@pve', stranger),
+      repair: () => config.access.users.delete('luis@pve'),
+    },
+    {
+      code: 'root-second-factor',
+      says: /^root@pam de pvecluster tiene un segundo factor/,
+      hint: '`pvecm add pve1 --use_ssh` (en pve2',
+      damage: () => {
+        root.tfa = true
       },
-      {
-        code: 'join-would-lose',
-        says: /que el clúster no tiene: luis@pve\./,
-        hint: 'cluster join pve2 lose:yes',
-        damage: () => config.access.users.set('luis@pve', stranger),
-        repair: () => config.access.users.delete('luis@pve'),
+      repair: () => {
+        delete root.tfa
       },
-      {
-        code: 'root-second-factor',
-        says: /^root@pam de pvecluster tiene un segundo factor/,
-        hint: '`pvecm add pve1 --use_ssh` (en pve2',
-        damage: () => {
-          root.tfa = true
-        },
-        repair: () => {
-          delete root.tfa
-        },
+    },
+    {
+      code: 'join-hosts-file',
+      says: /asigna su propio nombre a 127\.0\.1\.1/,
+      hint: 'nano /etc/hosts',
+      damage: () => {
+        host('pve2').hosts = '127.0.1.1 pve2.lab.test pve2\n'
       },
-      {
-        code: 'join-hosts-file',
-        says: /asigna su propio nombre a 127\.0\.1\.1/,
-        hint: 'nano /etc/hosts',
-        damage: () => {
-          host('pve2').hosts = '127.0.1.1 pve2.lab.test pve2\n'
-        },
-        repair: () => {
-          host('pve2').hosts = hosts
-        },
+      repair: () => {
+        host('pve2').hosts = hosts
       },
-    ]
+    },
+  ]
   for (const { code, says, hint, damage, repair } of cases) {
     damage?.()
     const { id } = await order('cluster join pve2', code, 'admin', 'es')

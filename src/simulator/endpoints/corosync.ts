@@ -1,6 +1,14 @@
 /** `/cluster/config`: corosync.conf, where all values are text. /cluster/status has numbers instead. */
 import { fail, PveFault } from '../fault.ts'
-import { addMember, createCluster, joinCluster, LINK_NUMBERS, type Links, linkNumbersOf, removeMember } from '../join.ts'
+import {
+  addMember,
+  createCluster,
+  joinCluster,
+  LINK_NUMBERS,
+  type Links,
+  linkNumbersOf,
+  removeMember,
+} from '../join.ts'
 import { type Corosync, type CorosyncNode, nodeByName } from '../model.ts'
 import { sha1Hex } from '../random.ts'
 import type { Context, Routes } from '../router.ts'
@@ -68,7 +76,9 @@ const totem = (corosync: Corosync) => ({
   ip_version: 'ipv4-6',
   link_mode: 'passive',
   token_coefficient: '125',
-  interface: Object.fromEntries(linkNumbersOf(corosync.nodes[0]).map((number) => [number, { linknumber: String(number) }])),
+  interface: Object.fromEntries(
+    linkNumbersOf(corosync.nodes[0]).map((number) => [number, { linknumber: String(number) }]),
+  ),
 })
 
 function joinInformation(ctx: Context) {
