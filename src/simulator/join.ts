@@ -211,6 +211,7 @@ async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, ta
   node.isolated = true
   node.restarting = true
   node.config = member.config
+  node.unreportedSince = sim.clock.now()
   try {
     await task.sleep(TIMES.quorum)
     while (!wouldBeQuorate(sim, member, node)) await task.sleep(1)
