@@ -10,6 +10,13 @@ import { isOnlyWayIn } from '../src/drills/predict.ts'
 import { readSite } from '../src/guests/prediction.ts'
 import { modelCluster } from '../src/ha/cluster-model.ts'
 import { impactOf } from '../src/ha/impact.ts'
+import {
+  describePresence,
+  hasBootedSince,
+  listWorkersForAbsentNode,
+  mayHaveArrived,
+  sendPowerCommand,
+} from '../src/hosts/node-presence.ts'
 import { readNodeState } from '../src/hosts/node-state.ts'
 import { changesOf } from '../src/incidents/separate-expected.ts'
 
@@ -37,6 +44,7 @@ export default defineWorker({
   }),
   needs: [reads.cluster, reads.storages, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }, nooutNeed],
   locks: ({ node }) => ['ha', `node:${node}`],
+  sharesLocksWith: listWorkersForAbsentNode,
   text: {
     en: {
       steps: {
@@ -53,9 +61,6 @@ export default defineWorker({
         off: 'off, confirmed by {seen}',
         offAlone: 'no longer answers',
         back: 'rebooted, {votes} of {expected} votes present',
-        left: 'Node {node} is {state}',
-        on: 'online',
-        offline: 'offline',
         wake: 'To power it on: node wake {node}',
         notRecovered: 'HA has not started {name} on another node. See: why {guest}',
       },
@@ -84,9 +89,6 @@ export default defineWorker({
         off: 'apagado, confirmado por {seen}',
         offAlone: 'ya no responde',
         back: 'reiniciado, {votes} de {expected} votos presentes',
-        left: 'El nodo {node} está {state}',
-        on: 'en línea',
-        offline: 'fuera de línea',
         wake: 'Para encenderlo: node wake {node}',
         notRecovered: 'HA no ha iniciado {name} en otro nodo. Mira: why {guest}',
       },
@@ -111,10 +113,10 @@ export default defineWorker({
       async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node)),
       2,
     )
+    const command = { node, action, since: { node: job.ordered.node, at: since } }
     const readState = async () => {
       const state = await readNodeState(proxmox, node, payload.lone || expected.isOnlyWayIn)
-      const hasRebooted =
-        state.uptime !== undefined && state.uptime < (await proxmox.nodeTime(job.ordered.node)) - since
+      const hasRebooted = state.uptime !== undefined && (await hasBootedSince(proxmox, command, state.uptime))
       if (hasRebooted && action === 'shutdown') throw new Refused('booted-since', { node })
       return { ...state, hasRebooted, isDown: hasRebooted || !(state.online || state.lacksApi) }
     }
@@ -127,13 +129,17 @@ export default defineWorker({
     }
 
     const nooutOwner = action === 'reboot' && expected.stopsOsds ? await setNoout(context) : 'nobody'
-    await expectChanges(expected.changes, { forMs: downWithinMs })
+    const expectOutage = (forMs: number) => expectChanges(expected.changes, { forMs, afterFailureMs: bootsWithinMs })
+    const expectWhileRunning = (forMs: number) => expectChanges(expected.changes, { forMs })
+    await expectWhileRunning(downWithinMs)
     let isSent = job.mayHaveActed
     await change('act', {
       call: `POST /nodes/${node}/status`,
       id: `${action} ${node}`,
       async isDone() {
-        const { isDown, lacksApi, seenBy } = await readState()
+        // A node that an earlier attempt has told to go down fails some reads until it is off.
+        const waited = isSent ? await waitFor(() => true, downWithinMs) : undefined
+        const { isDown, lacksApi, seenBy } = waited ?? (await readState())
         // It may be starting again already, or only this process cannot reach it.
         if (lacksApi || (seenBy === undefined && !isSent))
           throw new Unavailable('node-unreachable', { service: `Proxmox ${job.cluster}` })
@@ -143,10 +149,15 @@ export default defineWorker({
         // A job that is resumed, or is a part of another, was planned long before this moment.
         if (expected.needsCephCheck) requireSafeLoss(await readCephLoss(proxmox, { node }, { signal }), job.language)
         isSent = true
-        await proxmox.hostPower(node, action)
+        await expectOutage(downWithinMs)
+        await sendPowerCommand(context, command, () => proxmox.hostPower(node, action)).catch(async (error) => {
+          if (!mayHaveArrived(error)) await expectWhileRunning(downWithinMs)
+          throw error
+        })
       },
       showsWithinMs,
     })
+    await expectOutage(downWithinMs)
     const { seenBy } = await step('down', async () => {
       const state = await waitFor(({ isDown }) => isDown, downWithinMs)
       if (!state) throw new Refused('still-up', { node })
@@ -166,26 +177,26 @@ export default defineWorker({
       const warnings = missing.map(({ name, sid }) => say('notRecovered', { name, guest: sid.replace(/^.*:/, '') }))
       return { values: { node, now }, fields: [{ name: node, value: say('wake', { node }) }], warnings }
     }
-    await expectChanges(expected.changes, { forMs: bootsWithinMs })
+    await expectOutage(bootsWithinMs)
     const back = await step('back', async () => {
       const state = await waitFor((one) => one.online && one.quorate && one.hasRebooted, backWithinMs)
       if (!state && (await readState()).lacksApi) throw new Refused('node-without-api', { node })
       if (!state) throw new Refused('not-back', { node })
       return { values: { node, now: say('back', { votes: state.votes, expected: state.expected }) } }
     })
+    await expectWhileRunning(bootsWithinMs)
     return { ...back, ...(await releaseNoout(context, nooutOwner)) }
   },
   cleanUp: cleanUpNoout,
   async hasActed({ payload, job, proxmox }) {
     const { uptime, lacksApi } = await readNodeState(proxmox, payload.node, payload.lone)
     if (uptime === undefined) return !lacksApi
-    return uptime < (await proxmox.nodeTime(job.ordered.node)) - job.ordered.at
+    return hasBootedSince(proxmox, { node: payload.node, since: job.ordered }, uptime)
   },
   showsWithinMs,
-  async leftovers({ payload, job, proxmox, results, say }) {
-    const { online } = await readNodeState(proxmox, payload.node, payload.lone)
+  async leftovers({ payload, job, proxmox, results }) {
     return [
-      say('left', { node: payload.node, state: say(online ? 'on' : 'offline') }),
+      await describePresence(proxmox, payload.node, results, job.language),
       ...(await listNooutLeftovers(proxmox, results, job.language)),
     ]
   },

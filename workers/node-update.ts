@@ -1,6 +1,7 @@
 import { cleanUpNoout, listNooutLeftovers } from '../src/ceph/noout.ts'
 import { defineWorker, type Outcome, type Worker } from '../src/core/worker.ts'
 import { sidOf } from '../src/guests/ha-state.ts'
+import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../src/hosts/node-presence.ts'
 import { type Downtime, formatDowntime } from '../src/updates/downtime.ts'
 import { terminalNeed } from '../src/updates/install-packages.ts'
 import { findWork, type NodeWork } from '../src/updates/node-packages.ts'
@@ -28,6 +29,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
   needsRoot: ({ usesRoot }) => usesRoot,
   unstoppable: true,
   locks: ({ nodes }) => ['ceph', 'cluster', 'ha', ...nodes.flatMap((node) => [`node:${node}`, `apt:${node}`])],
+  sharesLocksWith: listWorkersForAbsentNode,
   text: updateTexts,
   async run(context) {
     const { payload, shows, say } = context
@@ -45,14 +47,23 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
   },
   cleanUp: cleanUpNoout,
   async leftovers({ payload, job, proxmox, results, say }) {
-    const { nodes, guests } = await proxmox.resources()
+    const rebooting = findOpenCommand(results)?.node
+    const { nodes, guests } = await proxmox.resources().catch((error: unknown) => {
+      // A single node answers nothing while it reboots, and the card must still say so.
+      if (rebooting === undefined) throw error
+      return { nodes: [], guests: [] }
+    })
+    const offline = nodes.filter(({ name, status }) => status === 'offline' && name !== rebooting)
+    const nodeLines = offline.map(({ name }) => say('leftOffline', { node: name }))
+    if (rebooting !== undefined) nodeLines.unshift(await describePresence(proxmox, rebooting, results, job.language))
+
     // These are the first step of a drain, and the step that ends an undrain.
     const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
       `${partNumber(payload.nodes, node, phase)}/${step}` in results
     const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
     const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && guest.status !== 'running')
     return [
-      ...nodes.filter(({ status }) => status === 'offline').map(({ name }) => say('leftOffline', { node: name })),
+      ...nodeLines,
       ...drained.map((node) => say('leftDrained', { node })),
       ...stopped.map(({ name, vmid }) => say('leftStopped', { name, vmid })),
       ...(await listNooutLeftovers(proxmox, results, job.language)),

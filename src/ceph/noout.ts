@@ -2,10 +2,11 @@
  * While the flag `noout` is set, Ceph waits for stopped OSDs and does not rebuild their data elsewhere. The flag has no owner,
  * so a job stores whether it found it set, and removes only its own. Jobs that use it hold the lock `ha`, so they never overlap.
  */
-import type { Language } from '../core/language.ts'
+import { fill, type Language } from '../core/language.ts'
 import type { Need } from '../core/needs.ts'
 import type { ProxmoxWriterPort } from '../core/ports.ts'
 import type { ChangeEffect, Outcome, Results, RunContext, WorkerWords } from '../core/worker.ts'
+import { readPresence } from '../hosts/node-presence.ts'
 import { readCeph } from './read.ts'
 import { describeRedundancy, redundancyOf } from './redundancy.ts'
 import { statusTexts } from './status-texts.ts'
@@ -20,6 +21,7 @@ export const nooutTexts = {
     job: 'The flag noout was set meanwhile, and is removed.',
     person: 'The flag noout was set before, so it stays.',
     left: 'The Ceph flag noout may still be set. To remove it, run on a node: `pvesh set /cluster/ceph/flags/noout --value 0`',
+    kept: 'The Ceph flag noout stays set, so that Ceph does not rebuild the data of {node} while it is away. Nothing removes it by itself. Once the node is back, or if it will stay away, run on a node: `pvesh set /cluster/ceph/flags/noout --value 0`',
   },
   es: {
     noout: 'Activar el indicador noout de Ceph',
@@ -27,12 +29,13 @@ export const nooutTexts = {
     job: 'El indicador noout estuvo activo mientras tanto y ya se quitó.',
     person: 'El indicador noout ya estaba activo, así que se queda.',
     left: 'El indicador noout de Ceph puede seguir activo. Para quitarlo, ejecuta en un nodo: `pvesh set /cluster/ceph/flags/noout --value 0`',
+    kept: 'El indicador noout de Ceph sigue activo, para que Ceph no reconstruya los datos de {node} mientras no está. No se quita solo. Cuando el nodo vuelva, o si no va a volver, ejecuta en un nodo: `pvesh set /cluster/ceph/flags/noout --value 0`',
   },
 }
 
 type Context = Pick<
-  RunContext<unknown, { steps: { noout: string; redundancy: string }; done: string }>,
-  'proxmox' | 'job' | 'step' | 'change' | 'until' | 'stopAsked'
+  RunContext<{ node: string }, { steps: { noout: string; redundancy: string }; done: string }>,
+  'payload' | 'proxmox' | 'job' | 'step' | 'change' | 'until' | 'stopAsked'
 >
 
 /** Who has set the flag. `nobody`: the job stops no OSD. */
@@ -53,9 +56,12 @@ const flagChange = (proxmox: ProxmoxWriterPort, value: boolean): ChangeEffect =>
 })
 
 /** Sets the flag, once for a job or a part. Its worker needs `cleanUpNoout` and `listNooutLeftovers`. */
-export async function setNoout({ proxmox, step, change }: Context): Promise<NooutOwner> {
+export async function setNoout({ payload, proxmox, step, change }: Context): Promise<NooutOwner> {
   const owner = await step<NooutOwner>('noout', async () => ((await isSet(proxmox)) ? 'person' : 'job'))
-  if (owner === 'job') await change('noout', flagChange(proxmox, true), 2)
+  if (owner === 'person') return owner
+
+  await step('noout', async () => payload.node, 3)
+  await change('noout', flagChange(proxmox, true), 2)
   return owner
 }
 
@@ -91,33 +97,47 @@ async function waitForRedundancy({
   return latest
 }
 
-/** Whether the job, or one of its parts, may have set the flag and has not removed it. */
-function holdsNoout(results: Results): boolean {
-  return Object.entries(results).some(([name, stored]) => {
+/** The prefix of the steps of the job, or of its part, that may have set the flag and has not removed it. */
+function findHoldingPart(results: Results): string | undefined {
+  for (const [name, stored] of Object.entries(results)) {
     const part = /^((?:\d+\/)*)noout$/.exec(name)?.[1]
-    return (
-      part !== undefined && (stored as { result: NooutOwner }).result === 'job' && !(`${part}redundancy#2` in results)
-    )
-  })
+    if (part === undefined || `${part}redundancy#2` in results) continue
+    if ((stored as { result: NooutOwner }).result === 'job') return part
+  }
+  return undefined
 }
 
-/** The `cleanUp` of a worker that sets the flag, itself or in its parts. */
+/** The node for which the flag was set, unless the cluster shows that it is there. */
+async function findAbsentNode(proxmox: ProxmoxWriterPort, results: Results, part: string): Promise<string | undefined> {
+  const node = (results[`${part}noout#3`] as { result: string } | undefined)?.result
+  // A job of an earlier release has not stored its node.
+  if (node === undefined) return (await proxmox.clusterStatus()).members.find(({ online }) => !online)?.name
+
+  return (await readPresence(proxmox, node, results)) === 'present' ? undefined : node
+}
+
+/** The `cleanUp` of a worker that sets the flag, itself or in its parts. The flag stays while its node is away. */
 export async function cleanUpNoout(
-  context: Pick<RunContext<unknown, WorkerWords>, 'proxmox' | 'change' | 'until'>,
+  { proxmox, change, until }: Pick<RunContext<unknown, WorkerWords>, 'proxmox' | 'change' | 'until'>,
   _upids: readonly string[],
   results: Results,
 ): Promise<void> {
-  if (!holdsNoout(results)) return
-  await context.until(() => isSet(context.proxmox).catch(() => undefined), election)
-  await context.change('redundancy', flagChange(context.proxmox, false), 3)
+  const part = findHoldingPart(results)
+  if (part === undefined || (await findAbsentNode(proxmox, results, part)) !== undefined) return
+
+  await until(() => isSet(proxmox), election)
+  await change('redundancy', flagChange(proxmox, false), 3)
 }
 
-/** A line for the card if the job could not remove its flag. */
+/** A line for the card if the job has left its flag, on purpose or not. */
 export async function listNooutLeftovers(
   proxmox: ProxmoxWriterPort,
   results: Results,
   language: Language,
 ): Promise<string[]> {
-  const isLeft = holdsNoout(results) && (await isSet(proxmox).catch(() => true))
-  return isLeft ? [nooutTexts[language].left] : []
+  const part = findHoldingPart(results)
+  if (part === undefined || !(await isSet(proxmox).catch(() => true))) return []
+
+  const node = await findAbsentNode(proxmox, results, part).catch(() => undefined)
+  return [node === undefined ? nooutTexts[language].left : fill(nooutTexts[language].kept, { node })]
 }

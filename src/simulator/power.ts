@@ -5,7 +5,7 @@
 import type { GuestProcess } from './model/guests.ts'
 import { sidOf } from './model/guests.ts'
 import { isHaManaged } from './model/ha.ts'
-import { bootNewestKernel } from './model/packages.ts'
+import { bootNewestKernel, endAbandonedDpkg } from './model/packages.ts'
 import type { SimCluster, SimNode } from './model.ts'
 import { clusterNodes, emit, isRunning, viewOf } from './model.ts'
 import { rememberGuests, rememberNode, rememberTasks } from './stats.ts'
@@ -38,6 +38,7 @@ function switchOff(sim: SimCluster, node: SimNode, by: 'shutdown' | 'cut') {
   node.power = 'off'
   node.offBy = by
   node.processes.clear()
+  endAbandonedDpkg(node)
   killTasks(sim, node)
   emit(sim, { kind: 'power', node })
 }

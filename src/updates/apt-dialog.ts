@@ -3,13 +3,17 @@ import { redact } from '../core/redact.ts'
 import type { Terminal } from '../proxmox/terminal.ts'
 
 export interface AptResult {
-  end: 'finished' | 'failed' | 'question' | 'removal' | 'stalled' | 'disconnected'
+  end: 'finished' | 'failed' | 'locked' | 'question' | 'removal' | 'stalled' | 'disconnected'
   lastLines: string[]
 }
 
 const confirmationPrompt = /continue\? \[Y\/n\] $/i
 const removalSummary = /\b[1-9]\d* to remove\b|\bRemoving: [1-9]/
-const programEnd = /^(?:starting shell|reloading API to load|apt failed during ceph installation)/m
+const upgradeEnd = /^starting shell/m
+/** `pveceph install` prints the errors of its refresh and goes on, so only its own closing line counts. */
+const cephSuccess = /^installed ceph .*successfully/im
+const cephFailure = /^apt failed during ceph installation/m
+const lockError = /^(?:E|Error): Could not get lock \/var\/lib\/dpkg\//m
 /** `pveupgrade` prints "Your System is up-to-date" even after a package's script has failed. */
 const errorLine =
   /^(?:E: |Error: (?:Sub-process|Could not|Unable to|dpkg)|dpkg: error|apt failed|Your package database is out)/m
@@ -20,6 +24,9 @@ const questionPrompt = /(?:\? |[[(]y(?:es)?\/no?[\])]:? ?|\(END\)|\(press q to q
 const questionAfterMs = 3000
 /** Building kernel modules prints nothing for many minutes. */
 const stalledAfterMs = 30 * 60_000
+const probeEveryMs = 1000
+const echoWithinMs = 3000
+const maxProbeCount = 120
 const auditWithinMs = 60_000
 const shownLineCount = 12
 const shownLineLength = 200
@@ -36,8 +43,17 @@ export async function followApt(terminal: Terminal, signal: AbortSignal): Promis
     const event = await terminal.waitForOutput(isAsking ? questionAfterMs : stalledAfterMs)
     if (event === 'timeout') return endAs(isAsking ? 'question' : 'stalled')
     const { output } = terminal
-    if (programEnd.test(output)) return endAs(errorLine.test(output) ? 'failed' : 'finished')
-    if (event === 'closed') return endAs(errorLine.test(output) ? 'failed' : 'disconnected')
+    if (cephSuccess.test(output)) {
+      await waitForProgramEnd(terminal)
+      return endAs('finished')
+    }
+    const failure = lockError.test(output) ? 'locked' : 'failed'
+    if (cephFailure.test(output)) return endAs(failure)
+    // What precedes the installation of Ceph is about the refresh.
+    const hasError = errorLine.test(output.split(/^start installation$/m).at(-1)!)
+    if (upgradeEnd.test(output)) return endAs(hasError ? failure : 'finished')
+    if (event === 'closed') return endAs(hasError ? failure : 'disconnected')
+
     isAsking = questionPrompt.test(output)
     if (hasConfirmed || !confirmationPrompt.test(output)) continue
     if (removalSummary.test(output)) {
@@ -49,6 +65,29 @@ export async function followApt(terminal: Terminal, signal: AbortSignal): Promis
     hasConfirmed = true
     isAsking = false
   }
+}
+
+/**
+ * `pveceph install` reloads the API after its last line, and closing the terminal would hang that up. Proxmox may leave the
+ * connection open after the end, but only the terminal of a running program echoes an empty line.
+ */
+async function waitForProgramEnd(terminal: Terminal): Promise<void> {
+  for (let count = 0; count < maxProbeCount; count++) {
+    const event = await terminal.waitForOutput(probeEveryMs)
+    if (event === 'closed') return
+    if (event === 'output') continue
+
+    terminal.typeLine('')
+    if ((await terminal.waitForOutput(echoWithinMs)) !== 'output') return
+  }
+}
+
+/** The process that holds the lock of dpkg according to apt's complaints, such as `apt-get, PID 1452`. */
+export function findLockHolder(lines: readonly string[]): string | undefined {
+  const line = lines.find((one) => lockError.test(one))
+  if (line === undefined) return undefined
+  const [, pid, name = 'apt'] = /held by process (\d+)(?: \(([\w.-]+)\))?/.exec(line) ?? []
+  return pid === undefined ? name : `${name}, PID ${pid}`
 }
 
 /**

@@ -1,11 +1,13 @@
 /** Installs packages on a node. Proxmox has no API call for that: it takes root's terminal, or a person with a shell. */
 import { Refused } from '../core/errors.ts'
+import { fill } from '../core/language.ts'
 import type { Need } from '../core/needs.ts'
 import type { RunContext, WorkerWords } from '../core/worker.ts'
 import { askToPaste } from '../hosts/paste.ts'
-import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
+import { logInAsRoot, type RootClient, readRootPassword } from '../hosts/root-login.ts'
 import type { Terminal, TerminalProgram } from '../proxmox/terminal.ts'
-import { auditPackages, followApt } from './apt-dialog.ts'
+import { auditPackages, findLockHolder, followApt } from './apt-dialog.ts'
+import { aptStateTexts } from './install-texts.ts'
 
 declare module '../core/services.ts' {
   interface Services {
@@ -30,10 +32,15 @@ export interface Installation {
   retryLine: string
   /** Reads from the cluster whether the packages are installed. */
   isDone(): Promise<boolean>
+  /** Takes the place of `isDone` once the program has ended well in root's terminal. */
+  hasEndedWell?(): Promise<boolean>
 }
 
 const checkEveryMs = 3000
 const installsWithinMs = 3600_000
+/** Other jobs wait meanwhile, and an apt that stands at a question never ends. */
+const ownAptEndsWithinMs = 15 * 60_000
+const otherAptEndsWithinMs = 30_000
 /** The API restarts after an installation. */
 const showsWithinMs = 60_000
 
@@ -55,7 +62,7 @@ export async function installByPaste(context: InstallContext, installation: Inst
  * @throws Refused with a code of `installRefusals`
  */
 export async function installAsRoot(context: InstallContext, installation: Installation): Promise<void> {
-  const { node, program, round, isDone } = installation
+  const { node, program, round, isDone, hasEndedWell = isDone } = installation
   async function install(): Promise<void> {
     if (context.job.mayHaveActed) await requireAptFinished(context, installation)
     const send = (): Promise<void> => runProgram(context, installation)
@@ -64,49 +71,89 @@ export async function installAsRoot(context: InstallContext, installation: Insta
       { call: `POST /nodes/${node}/termproxy`, id: program.command, isDone, send },
       2 * round,
     )
-    await requireDone(context, installation, showsWithinMs)
+    await requireDone(context, { ...installation, isDone: hasEndedWell }, showsWithinMs)
   }
   await context.step('install', install, 2 * round - 1)
 }
 
 /** Once apt is confirmed, a cancelled job waits for its end too, because closing the terminal would interrupt dpkg. */
-async function runProgram(context: InstallContext, installation: Installation): Promise<void> {
-  const { node, program, retryLine } = installation
-  const { end, lastLines } = await inTerminal(context, node, program, (terminal) => followApt(terminal, context.signal))
-  if (end !== 'finished') throw new Refused(`apt-${end}`, { node, retryLine }, { raw: lastLines.join('\n') })
+async function runProgram(context: InstallContext, { node, program, retryLine }: Installation): Promise<void> {
+  await asRoot(context, node, async (root) => {
+    const { end, lastLines } = await inTerminal(root, node, program, (terminal) => followApt(terminal, context.signal))
+    if (end === 'finished') return
+
+    if (end === 'locked') await showRunningApt(context, node, lastLines)
+    if (end === 'question' || end === 'stalled' || end === 'disconnected') {
+      // apt ignores the hangup while dpkg runs, so both outlive their terminal.
+      const report = await inTerminal(root, node, { command: 'login' }, auditPackages).catch(() => undefined)
+      await showRunningApt(context, node, report)
+    }
+    throw new Refused(`apt-${end}`, { node, retryLine }, { raw: lastLines.join('\n') })
+  })
+}
+
+/**
+ * Says on the card which process holds the lock of dpkg, also if the job has been cancelled meanwhile.
+ * @param report the complaints of apt, or undefined if it could not be asked
+ */
+async function showRunningApt(
+  { job, shows }: InstallContext,
+  node: string,
+  report: readonly string[] | undefined,
+): Promise<void> {
+  const texts = aptStateTexts[job.language]
+  const holder = findLockHolder(report ?? [])
+  let text = holder === undefined ? texts.ended : texts.running
+  if (report === undefined) text = texts.unknown
+  await shows([{ name: fill(texts.name, { node }), value: fill(text, { holder }) }])
 }
 
 /**
  * Waits until apt no longer runs on the node. The API cannot tell: a package leaves its list of updates when it is unpacked.
- * @throws Refused `apt-unfinished` if a package is not configured
+ * @throws Refused `apt-locked` if it keeps running, `apt-unfinished` if a package is not configured
  */
 export async function requireAptFinished(context: InstallContext, { node, retryLine }: Installation): Promise<void> {
-  const report = await inTerminal(context, node, { command: 'login' }, (terminal) => {
-    async function readOnceUnlocked(): Promise<string[] | undefined> {
-      const lines = await auditPackages(terminal)
-      if (!lines) throw new Refused('apt-disconnected', { node, retryLine })
-      return lines.some((line) => line.includes('Could not get lock')) ? undefined : lines
-    }
-    return context.until(readOnceUnlocked, { everyMs: checkEveryMs, withinMs: installsWithinMs })
-  })
-  if (!report) throw new Refused('packages-not-installed', { node, retryLine })
-  if (report.length > 0) throw new Refused('apt-unfinished', { node, retryLine }, { raw: report.join('\n') })
+  let report: string[] = []
+  let wasLocked = false
+
+  async function checkUnlocked(terminal: Terminal): Promise<true | undefined> {
+    const lines = await auditPackages(terminal)
+    if (!lines) throw new Refused('apt-disconnected', { node, retryLine })
+    report = lines
+
+    const isLocked = findLockHolder(lines) !== undefined
+    if (isLocked !== wasLocked) await showRunningApt(context, node, lines)
+    wasLocked = isLocked
+    return isLocked ? undefined : true
+  }
+
+  // Only a job that continues after a crash can meet its own apt, which is probably still at work.
+  const withinMs = context.job.mayHaveActed ? ownAptEndsWithinMs : otherAptEndsWithinMs
+  const isUnlocked = await asRoot(context, node, (root) =>
+    inTerminal(root, node, { command: 'login' }, (terminal) =>
+      context.until(() => checkUnlocked(terminal), { everyMs: checkEveryMs, withinMs }),
+    ),
+  )
+
+  const raw = report.join('\n')
+  if (!isUnlocked) throw new Refused('apt-locked', { node, retryLine }, { raw })
+  if (report.length > 0) throw new Refused('apt-unfinished', { node, retryLine }, { raw })
+}
+
+async function asRoot<T>(context: InstallContext, node: string, use: (root: RootClient) => Promise<T>): Promise<T> {
+  const place = { host: node, cluster: context.job.cluster }
+  const root = await logInAsRoot(context.root, place, await readRootPassword(context, 'install', place))
+  return use(root).finally(() => root.close())
 }
 
 async function inTerminal<T>(
-  context: InstallContext,
+  root: RootClient,
   node: string,
   program: TerminalProgram,
   use: (terminal: Terminal) => Promise<T>,
 ): Promise<T> {
-  const place = { host: node, cluster: context.job.cluster }
-  const root = await logInAsRoot(context.root, place, await readRootPassword(context, 'install', place))
-  try {
-    const terminal = await root.openTerminal(node, program)
-    return await use(terminal).finally(() => terminal.close())
-  } finally {
-    await root.close()
-  }
+  const terminal = await root.openTerminal(node, program)
+  return use(terminal).finally(() => terminal.close())
 }
 
 async function requireDone({ until }: InstallContext, installation: Installation, withinMs: number): Promise<void> {

@@ -1,6 +1,26 @@
 /** The refusals of `installAsRoot` and `installByPaste`, for the texts of the workers that use them. */
 const hint = '{retryLine}'
 
+/** Closing a terminal ends neither apt nor dpkg. apt frees its lock soon after dpkg has been killed. */
+const restartLine =
+  'pkill -x dpkg; while pidof -q apt-get; do sleep 1; done; dpkg --configure -a; apt-get -f dist-upgrade'
+
+/** A field of the card, for an apt that may outlive the job. */
+export const aptStateTexts = {
+  en: {
+    name: 'apt on {node}',
+    running: 'Still running ({holder}). It holds the lock of dpkg.',
+    ended: 'No longer running.',
+    unknown: 'Unknown. apt and dpkg may still be running and hold their lock.',
+  },
+  es: {
+    name: 'apt en {node}',
+    running: 'Sigue en ejecución ({holder}). Tiene el bloqueo de dpkg.',
+    ended: 'Ya no está en ejecución.',
+    unknown: 'Desconocido. apt y dpkg pueden seguir en ejecución y tener su bloqueo.',
+  },
+}
+
 export const installRefusals = {
   en: {
     'apt-failed': {
@@ -8,7 +28,11 @@ export const installRefusals = {
       hint,
     },
     'apt-question': {
-      says: 'A package on {node} asked a question, so the installation was interrupted. Run `dpkg --configure -a && apt-get dist-upgrade` in its shell and answer it, then continue.',
+      says: `A package on {node} asked a question that Quorum does not answer. This line ends the waiting dpkg and asks again. Run it in the node's shell, answer, then continue: \`${restartLine}\``,
+      hint,
+    },
+    'apt-locked': {
+      says: `apt is already running on {node} and holds the lock. Let it finish, then continue. If it waits at a question of an earlier installation, run this in the node's shell: \`${restartLine}\``,
       hint,
     },
     'apt-removal': {
@@ -16,7 +40,7 @@ export const installRefusals = {
       hint,
     },
     'apt-stalled': {
-      says: 'apt printed nothing on {node} for 30 minutes, and its terminal was closed. Run `dpkg --configure -a` in its shell, then continue.',
+      says: `apt printed nothing on {node} for 30 minutes, and its terminal was closed. If dpkg hangs, run this in the node's shell, then continue: \`${restartLine}\``,
       hint,
     },
     'apt-unfinished': {
@@ -38,7 +62,11 @@ export const installRefusals = {
       hint,
     },
     'apt-question': {
-      says: 'Un paquete hizo una pregunta en {node} y la instalación se interrumpió. Ejecuta `dpkg --configure -a && apt-get dist-upgrade` en su shell y respóndela; luego continúa.',
+      says: `Un paquete hizo en {node} una pregunta que Quorum no responde. Esta línea termina el dpkg que espera y vuelve a preguntar. Ejecútala en la shell del nodo, responde y luego continúa: \`${restartLine}\``,
+      hint,
+    },
+    'apt-locked': {
+      says: `apt ya está en ejecución en {node} y tiene el bloqueo. Deja que termine y luego continúa. Si espera en una pregunta de una instalación anterior, ejecuta esto en la shell del nodo: \`${restartLine}\``,
       hint,
     },
     'apt-removal': {
@@ -46,7 +74,7 @@ export const installRefusals = {
       hint,
     },
     'apt-stalled': {
-      says: 'apt no mostró nada en {node} durante 30 minutos y se cerró su terminal. Ejecuta `dpkg --configure -a` en su shell; luego continúa.',
+      says: `apt no mostró nada en {node} durante 30 minutos y se cerró su terminal. Si dpkg está colgado, ejecuta esto en la shell del nodo y luego continúa: \`${restartLine}\``,
       hint,
     },
     'apt-unfinished': {

@@ -19,6 +19,8 @@ export interface NodeWork {
 
 /** After the last package, dpkg still runs triggers such as building the initramfs. */
 const triggerSeconds = 120
+/** The list of updates does not change while apt downloads. */
+const downloadSeconds = 600
 
 /** @throws Refused if a repository cannot be read, or leads to another major version */
 export async function findWork(context: UpdateContext, node: string, round: number): Promise<NodeWork> {
@@ -33,7 +35,7 @@ export async function findWork(context: UpdateContext, node: string, round: numb
     }
     return {
       node,
-      packages: updates.map(({ name }) => name),
+      packages: [...new Set(updates.map(({ name }) => name))],
       needsReboot: payload.mayReboot && (await readPendingKernel(proxmox, node)) !== undefined,
       wasDrained: (await drains.list(job.cluster)).some((drain) => drain.node === node),
     }
@@ -66,22 +68,37 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
   if (packages.length === 0 && !work.wasDrained && (await areInstalled(proxmox, work))) return
   const since = await context.step('time', () => proxmox.nodeTime(node))
   let installedAtSeconds: number | undefined
+  // `changedAfter` is the time of the last look that still saw more pending packages.
+  const progress = { pendingCount: packages.length, lookedAt: since, changedAfter: since }
+
   async function isDone(): Promise<boolean> {
+    const nowSeconds = await proxmox.nodeTime(node)
+    const pending = await listPending(proxmox, work)
+    if (pending.length < progress.pendingCount) progress.changedAfter = progress.lookedAt
+    progress.pendingCount = pending.length
+    progress.lookedAt = nowSeconds
+
     // The line is withdrawn if a node fails before anybody has pasted it. Later, packages may restart corosync.
-    if (await areUpdatesPending(proxmox, work)) {
-      requireSpareVotes(await readVoters(proxmox, {}), [node])
-      return false
+    const isUntouched = pending.length > 0 && pending.length === packages.length
+    if (isUntouched) requireSpareVotes(await readVoters(proxmox, {}), [node])
+
+    if (pending.length > 0) {
+      // A refresh by hand or by Proxmox's daily timer looks like that of the line. Time shows that apt has kept the rest back.
+      const refreshedAt = await findRootRefresh(proxmox, node, progress.changedAfter)
+      const quietSeconds = isUntouched ? downloadSeconds : triggerSeconds
+      return refreshedAt !== undefined && nowSeconds - refreshedAt >= quietSeconds && areConfigured(proxmox, node)
     }
+
     const shown = await proxmox.installedPackages(node)
     if (shown.some(({ state }) => state !== 'Installed')) return false
-    const refreshes = await proxmox.tasks(node, { source: 'all', typefilter: 'aptupdate', since })
-    if (refreshes.some(({ user, tokenid }) => user === 'root@pam' && tokenid === undefined)) return true
+    if ((await findRootRefresh(proxmox, node, progress.changedAfter)) !== undefined) return true
+
     const shownNames = shown.map(({ name }) => name)
     if (packages.length === 0 || !packages.every((name) => shownNames.includes(name))) return false
-    const nowSeconds = await proxmox.nodeTime(node)
     installedAtSeconds ??= nowSeconds
     return nowSeconds - installedAtSeconds >= triggerSeconds
   }
+
   await installByPaste(context, { ...installationOf(context, work), isDone })
 }
 
@@ -93,14 +110,27 @@ function installationOf({ proxmox, payload }: UpdateContext, work: NodeWork): In
     lines: [upgradeLine(work.node)],
     retryLine: payload.retryLine,
     isDone: () => areInstalled(proxmox, work),
+    hasEndedWell: () => areConfigured(proxmox, work.node),
   }
 }
 
-async function areUpdatesPending(proxmox: Proxmox, { node, packages }: NodeWork): Promise<boolean> {
-  return (await proxmox.updates(node)).some(({ name }) => packages.includes(name))
+/** When root last refreshed the package lists, if that was after `sinceSeconds`. */
+async function findRootRefresh(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<number | undefined> {
+  const refreshes = await proxmox.tasks(node, { source: 'all', typefilter: 'aptupdate', since: sinceSeconds })
+  const byRoot = refreshes.filter(({ user, tokenid }) => user === 'root@pam' && tokenid === undefined)
+  return byRoot.length > 0 ? Math.max(...byRoot.map(({ starttime }) => starttime)) : undefined
+}
+
+/** The updates that are not installed. After apt has ended well, these are the ones that it has kept back. */
+export async function listPending(proxmox: Proxmox, { node, packages }: NodeWork): Promise<string[]> {
+  const listed = new Set((await proxmox.updates(node)).map(({ name }) => name))
+  return packages.filter((name) => listed.has(name)).sort()
+}
+
+async function areConfigured(proxmox: Proxmox, node: string): Promise<boolean> {
+  return (await proxmox.installedPackages(node)).every(({ state }) => state === 'Installed')
 }
 
 async function areInstalled(proxmox: Proxmox, work: NodeWork): Promise<boolean> {
-  if (await areUpdatesPending(proxmox, work)) return false
-  return (await proxmox.installedPackages(work.node)).every(({ state }) => state === 'Installed')
+  return (await listPending(proxmox, work)).length === 0 && areConfigured(proxmox, work.node)
 }

@@ -14,8 +14,15 @@ import {
   waitUntilBack,
   waitUntilRunning,
 } from './node-guests.ts'
-import { type NodeWork, readPendingKernel, upgradeAsRoot, upgradeByPaste, upgradeLine } from './node-packages.ts'
-import type { NamedGuest, UpdateContext } from './update-job.ts'
+import {
+  listPending,
+  type NodeWork,
+  readPendingKernel,
+  upgradeAsRoot,
+  upgradeByPaste,
+  upgradeLine,
+} from './node-packages.ts'
+import { listBriefly, type NamedGuest, type UpdateContext } from './update-job.ts'
 
 /** The workers of `node update`, `node drain`, `node reboot` and `node undrain`. */
 export type UpdateWorkers = Record<'update' | 'drain' | 'power' | 'undrain', Pick<Worker, 'job'>>
@@ -24,6 +31,16 @@ export interface NodeResult {
   summary: string
   downtimes: Downtime[]
   warnings: string[]
+}
+
+/** The node after apt has ended. Jobs of earlier releases have stored it without the optional fields. */
+interface Installed {
+  newKernel: string | undefined
+  staying: NamedGuest[]
+  keptBack?: string[]
+  /** The node that tells the time during the reboot: another one, if there is one. */
+  clockNode?: string
+  atSeconds: number
 }
 
 /** Each is a part of the job, and so has its own stored steps. Their order must not change while jobs are stored. */
@@ -70,12 +87,11 @@ export class NodeUpdate {
       this.#workers.drain.job({ node, moves: before.moves, failbacks: before.failbacks }),
     )
 
-    const { newKernel, staying, atSeconds } = await this.#runPhase('install', (context) =>
-      this.#install(context, before.moves, drain),
-    )
+    const installed = await this.#runPhase('install', (context) => this.#install(context, before.moves, drain))
+    const { newKernel, staying, keptBack = [], clockNode = node, atSeconds } = installed
     const isRebooted = newKernel !== undefined && payload.mayReboot
     const shutDown = isRebooted ? staying : []
-    if (isRebooted) await this.#reboot(atSeconds)
+    if (isRebooted) await this.#reboot({ node: clockNode, at: atSeconds })
 
     const wayBack = await this.#runPhase('recover', async (context) => {
       await context.step('healthy', () =>
@@ -100,12 +116,14 @@ export class NodeUpdate {
           throw new Refused('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
         const warnings = wayBack.stays.map((stay) => say('notReturned', { node, ...describeStay(stay, node, words) }))
         if (newKernel && !isRebooted) warnings.push(say('rebootPending', { node, newKernel }))
+        if (keptBack.length > 0) warnings.push(say('keptBack', { node, packages: listBriefly(keptBack) }))
+        const count = this.#work.packages.length - keptBack.length
         const interrupted = new Map(
           [...before.moves, ...wayBack.returning, ...shutDown].map((guest) => [guest.sid, guest]),
         )
         const visited = [node, ...before.moves.map(({ target }) => target), ...wayBack.sources]
         return {
-          summary: say(isRebooted ? 'rebooted' : 'notRebooted', { count: this.#work.packages.length, version, kernel }),
+          summary: say(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel }),
           downtimes: await measureDowntimes(
             proxmox,
             [...interrupted.values()],
@@ -123,12 +141,8 @@ export class NodeUpdate {
     await requireHealthy(proxmox, [this.#node], job.language)
   }
 
-  async #install(
-    context: UpdateContext,
-    moved: readonly NamedGuest[],
-    drain: Outcome,
-  ): Promise<{ newKernel: string | undefined; staying: NamedGuest[]; atSeconds: number }> {
-    const { proxmox, payload, step, say } = context
+  async #install(context: UpdateContext, moved: readonly NamedGuest[], drain: Outcome): Promise<Installed> {
+    const { payload, step, say } = context
     const node = this.#node
     await step('drained', async () => {
       await this.#requireHealthy()
@@ -142,17 +156,30 @@ export class NodeUpdate {
       await upgradeByPaste(context, this.#work)
     }
     return step('kernel', async () => {
+      const times = { everyMs: 3000, withinMs: servicesRestartWithinMs }
       await waitToPass(context, servicesRestartWithinMs, () => this.#requireHealthy())
-      const staying = (await readActiveGuests(proxmox, (guest) => guest.node === node)).map(({ sid, name }) => ({
-        sid,
-        name,
-      }))
-      return { newKernel: await readPendingKernel(proxmox, node), staying, atSeconds: await proxmox.nodeTime(node) }
+      return (await context.until(() => this.#readInstalled(), times))!
     })
   }
 
-  /** @param installedAtSeconds only a later boot counts as this reboot */
-  async #reboot(installedAtSeconds: number): Promise<void> {
+  async #readInstalled(): Promise<Installed> {
+    const { proxmox } = this.#context
+    const node = this.#node
+
+    const active = await readActiveGuests(proxmox, (guest) => guest.node === node)
+    const { members } = await proxmox.clusterStatus()
+    const clockNode = members.find(({ name, online }) => online && name !== node)?.name ?? node
+    return {
+      newKernel: await readPendingKernel(proxmox, node),
+      staying: active.map(({ sid, name }) => ({ sid, name })),
+      keptBack: await listPending(proxmox, this.#work),
+      clockNode,
+      atSeconds: await proxmox.nodeTime(clockNode),
+    }
+  }
+
+  /** @param ordered the end of the installation: only a later boot counts as this reboot */
+  async #reboot(ordered: UpdateContext['job']['ordered']): Promise<void> {
     const { proxmox, payload } = this.#context
     const node = this.#node
     const reboot = this.#workers.power.job({ node, action: 'reboot', lone: payload.isSingleNode })
@@ -162,7 +189,6 @@ export class NodeUpdate {
       requireSpareVotes(await readVoters(proxmox, {}), [node])
       await proxmox.hostPower(...call)
     }
-    const ordered = { node, at: installedAtSeconds }
     const run: Worker['run'] = (part) =>
       reboot.worker.run({ ...part, job: { ...part.job, ordered }, proxmox: { ...proxmox, hostPower } })
     await this.#runJob('reboot', { ...reboot, worker: { ...reboot.worker, run } })

@@ -33,6 +33,8 @@ export const updateTexts = {
       rebooted: 'Proxmox VE {version}, rebooted with kernel {kernel}. Packages installed: {count}',
       notRebooted: 'Proxmox VE {version}, without a reboot. Packages installed: {count}',
       rebootPending: '{node} needs a reboot for kernel {newKernel}: `node update {node}`',
+      keptBack:
+        'apt kept back these updates on {node}: {packages}. Look for packages on hold with `apt-mark showhold`.',
       notReturned: 'Not migrated back to {node}: {name} {value}',
       guest: 'Guest',
       downtime: 'Downtime',
@@ -126,6 +128,8 @@ export const updateTexts = {
       rebooted: 'Proxmox VE {version}, reiniciado con el kernel {kernel}. Paquetes instalados: {count}',
       notRebooted: 'Proxmox VE {version}, sin reiniciar. Paquetes instalados: {count}',
       rebootPending: '{node} necesita un reinicio para el kernel {newKernel}: `node update {node}`',
+      keptBack:
+        'apt retuvo estas actualizaciones en {node}: {packages}. Busca paquetes retenidos con `apt-mark showhold`.',
       notReturned: 'No volvió a {node}: {name} {value}',
       guest: 'Guest',
       downtime: 'Caída',

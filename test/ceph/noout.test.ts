@@ -1,9 +1,14 @@
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { Expectations } from '../../src/jobs/expectations.ts'
 import { pullDisk } from '../../src/simulator/ceph/controls.ts'
 import { fail } from '../../src/simulator/fault.ts'
+import { cutPower, powerOn } from '../../src/simulator/power.ts'
+import { addVm } from '../commands/example-cluster.ts'
 import { fieldOf } from '../commands/ha-stage.ts'
 import { World } from '../proof/world.ts'
 import { Caller } from '../simulator/calls.ts'
+import { until } from '../until.ts'
+import { writerOf } from '../updates/cluster.ts'
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
 
@@ -53,14 +58,58 @@ test('a flag that a person has set stays', async () => {
   expect(sent()).toEqual(['reboot'])
 })
 
-test('a cancelled reboot removes noout', async () => {
+test('a reboot that is cancelled while the node goes down keeps noout and the expected outage, and says so', async () => {
   const card = await world.order('node reboot pve2')
   world.intercept = async ({ params }, carryOut) => {
     if (params.command) await world.bot.click('admin', card.id, 'cancel')
     return carryOut()
   }
-  expect(JSON.stringify((await world.runToEnd(card)).message)).toMatch(/cancelled/i)
-  expect(sent()).toEqual(['noout=1', 'reboot', 'noout=0'])
+  const { message } = await world.runToEnd(card)
+
+  expect(message.title).toMatch(/cancelled/i)
+  expect(fieldOf(message, 'Left on the cluster')).toMatch(
+    /(?:is rebooting|not come back from its reboot yet).*noout stays set.*flags\/noout --value 0/s,
+  )
+  expect(sent()).toEqual(['noout=1', 'reboot'])
+
+  const expectations = new Expectations({ redis: world.redis, prefix: 'proof', seal: world.crew.seal, now: () => 0 })
+  const { from, until } = (await expectations.list('main')).find(({ job }) => job === card.message.job)!
+  expect(until - from).toBeGreaterThanOrEqual(900_000)
+})
+
+test('a reboot that Proxmox refuses removes noout', async () => {
+  world.intercept = ({ params }, carryOut) => (params.command ? Promise.reject(fail('refused')) : carryOut())
+  expect(fieldOf(await run('node reboot pve2'), 'Left on the cluster')).toBe('Node pve2 is online.')
+  expect(sent()).toEqual(['noout=1', 'noout=0'])
+})
+
+test('a node that does not return keeps noout, and its frozen guest can leave HA while the job waits', async () => {
+  const { cluster } = world.crew.sim
+  const node = cluster.nodes[2]!
+  const failBoot = () => void (node.power === 'booting' && cutPower(cluster, node))
+  cluster.listeners.add(failBoot)
+  onTestFinished(() => {
+    cluster.listeners.delete(failBoot)
+    powerOn(cluster, node)
+  })
+  const proxmox = writerOf(world.crew.sim)
+  await addVm(proxmox, 300, 'frozen', { node: 'pve3', running: true })
+  await proxmox.close()
+  node.config.ha.resources.set('vm:300', { sid: 'vm:300', type: 'vm', keys: { state: 'started' } })
+  await world.settle()
+
+  const reboot = await world.order('node reboot pve3')
+  await world.startWorker()
+  await until(async () => node.offBy === 'cut', 'the failed boot')
+  const removal = await world.endOf((await world.order('ha remove 300')).id)
+  expect(removal.message.state).not.toBe('failed')
+  expect(node.config.ha.resources.has('vm:300')).toBe(false)
+  expect((await world.card(reboot.id)).message.state).toBe('running')
+
+  const { message } = await world.endOf(reboot.id)
+  expect(message.error?.code).toBe('not-back')
+  expect(fieldOf(message, 'Left on the cluster')).toMatch(/pve3 is offline.*node recover pve3.*noout stays set/s)
+  expect(sent()).not.toContain('noout=0')
 })
 
 test('the card names a flag that could not be removed', async () => {

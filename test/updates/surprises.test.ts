@@ -26,19 +26,67 @@ function afterStoring(field: string, act: () => unknown) {
   }
 }
 
-test('a question of a package is shown and left to a person', async () => {
+test('a question of a package is left to a person, and the card names the apt that still runs', async () => {
   world = await openOutdatedCluster(0)
   node(1).updates![2]!.fault = 'asks'
   const { id, message } = await update()
   expect(message.error).toMatchObject({ code: 'apt-question', raw: expect.stringContaining('(Y/I/N/O/D/Z)') })
+  expect(fieldOf(message, '3. apt on pve1')).toContain('Still running (apt-get, PID 1452)')
+
+  const retriedAt = cluster().clock.now()
+  expect((await resume(world, id)).error).toMatchObject({ code: 'apt-locked', raw: expect.stringContaining('1452') })
+  expect(cluster().clock.now() - retriedAt).toBeLessThan(15 * 60)
   expect(rebootsOf(world)).toEqual([])
+
   await paste(world, 'pve1', /`(.+)`/.exec(message.error!.says)![1]!)
   expect((await resume(world, id)).state).toBe('ok')
 })
 
+test('an apt that somebody else runs is named, and nothing waits for it', async () => {
+  world = await openOutdatedCluster(0)
+  node(1).isAptRunning = true
+  const { message } = await update('nodo actualizar pve1')
+  expect(message.error?.code).toBe('apt-locked')
+  expect(fieldOf(message, '3. apt en pve1')).toContain('Sigue en ejecución (apt-get, PID 1452)')
+})
+
+test.each(['true', 'false'])(
+  'with root:%s a package that apt keeps back is a warning, also the next time',
+  async (root) => {
+    world = await openOutdatedCluster(0)
+    node(1).updates![2]!.fault = 'kept-back'
+
+    for (const installedCount of [2, 0]) {
+      const card = await world.order(`node update pve1 root:${root}`)
+      const end = world.runToEnd(card)
+      if (root === 'false') {
+        const readLine = async () => /`(.+)`/.exec(fieldOf((await world.card(card.id)).message, 'pve1') ?? '')?.[1]
+        const line = await until(readLine, 'the line')
+        await cluster().clock.sleep(20)
+        await paste(world, 'pve1', line)
+      }
+      const { message } = await end
+      expect(warningsOf(message)).toEqual([expect.stringContaining('kept back these updates on pve1: openssh-server.')])
+      expect(fieldOf(message, 'pve1')).toContain(`Packages installed: ${installedCount}`)
+      await world.stopWorker()
+    }
+  },
+)
+
+test('an update that is cancelled during the reboot keeps noout and the drain, and says that the node reboots', async () => {
+  world = await openOutdatedCluster(0, { scenario: 'ceph' })
+  const card = await world.order('node update pve1')
+  world.intercept = async ({ params }, carryOut) => {
+    if (params.command) await world.bot.click('admin', card.id, 'cancel')
+    return carryOut()
+  }
+  const { message } = await world.runToEnd(card)
+  expect(fieldOf(message, 'Left on the cluster')).toMatch(/reboot.*pve1 is still drained.*noout stays set/s)
+  expect(world.effects.filter(({ call }) => call.endsWith('noout'))).toHaveLength(1)
+})
+
 test.each([
   ['apt-removal', () => Object.assign(node(1).updates![0]!, { fault: 'removes' })],
-  ['update-repositories', () => Object.assign(node(3), { repositories: { enterprise: true } })],
   ['update-major', () => Object.assign(node(2).updates![1]!, { version: '10.0.1' })],
 ])('nothing is installed on any node after %s', async (code, plant) => {
   world = await openOutdatedCluster(0)

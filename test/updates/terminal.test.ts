@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { createProxmoxRoot } from '../../src/proxmox/client.ts'
 import { Endpoints } from '../../src/proxmox/endpoints.ts'
 import { Terminal } from '../../src/proxmox/terminal.ts'
@@ -101,4 +101,33 @@ test.each([
   ['6.8.12-9-pve', 'proxmox-kernel-6.14', undefined],
 ])('a node that runs %s and has %s needs a reboot for %s', (running, name, pending) => {
   expect(findPendingKernel(running, [{ name, version: '', state: 'Installed' }])).toBe(pending)
+})
+
+test('a refresh that fails does not fail an installation of Ceph', async () => {
+  const { end } = await replay([
+    { recv: 'OKupdate available package list\r\nE: Failed to fetch https://enterprise.proxmox.com/debian/pve\r\n' },
+    { recv: 'start installation\r\n\r\ninstalled Ceph 19.2 Squid successfully!\r\n' },
+  ])
+  expect(end).toBe('finished')
+})
+
+test('the terminal stays open for as long as pveceph reloads the API after its last line', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  let isProgramRunning = true
+  const socket = new EventTarget()
+  const print = (data: string) => socket.dispatchEvent(new MessageEvent('message', { data }))
+  const send = (frame: string) => isProgramRunning && frame === '0:1:\n' && print('\r\n')
+  const terminal = new Terminal(Object.assign(socket, { send, close() {} }) as never, '')
+  const onEnd = vi.fn()
+  void followApt(terminal, signal).then(onEnd)
+
+  print('OK\r\ninstalled Ceph 19.2 Squid successfully!\r\n\r\nreloading API to load new Ceph RADOS library...\r\n')
+  await vi.advanceTimersByTimeAsync(40_000)
+  expect(onEnd).not.toHaveBeenCalled()
+
+  isProgramRunning = false
+  await vi.advanceTimersByTimeAsync(5000)
+  expect(onEnd).toHaveBeenCalledWith(expect.objectContaining({ end: 'finished' }))
+  terminal.close()
 })

@@ -88,7 +88,12 @@ function wake({ sim, config, entry, params }: Context) {
   return /(?:[\da-f]{2}:){5}[\da-f]{2}/i.exec(node.wakeonlan)?.[0] ?? node.wakeonlan
 }
 
-function time({ node, now }: Context) {
+/** Proxmox VE 9 asks systemd for the time zone, which fails from the start of a shutdown. The status is still answered. */
+function time({ sim, node, now }: Context) {
+  if (node.power === 'stopping' && sim.pve.version === '9.2') {
+    throw fail("command 'timedatectl show '--property=Timezone' --value' failed: exit code 1")
+  }
+
   const seconds = Math.floor(now + (node.clockAhead ?? 0))
   return { time: seconds, localtime: seconds + utcOffset(node.timezone, seconds), timezone: node.timezone }
 }

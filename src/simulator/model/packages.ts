@@ -6,17 +6,27 @@ export interface PackageUpdate {
   old: string
   version: string
   origin: string
-  /** Its script fails, it asks about a configuration file, or it conflicts with `proxmox-ve`. */
-  fault?: 'fails' | 'asks' | 'removes'
+  /** Its script fails, it asks about a configuration file, it conflicts with `proxmox-ve`, or it needs a package that is on hold. */
+  fault?: 'fails' | 'asks' | 'removes' | 'kept-back'
 }
 
 export interface UpdatedPackage extends PackageUpdate {
   state: 'UnPacked' | 'HalfConfigured' | 'Installed'
+  /** dpkg waits for an answer about it, in a terminal that has been closed. */
+  isAbandoned?: boolean
 }
 
 const KERNELS = { '7.2': '5.15.30-2-pve', '8.4': '6.8.12-9-pve', '9.2': '6.17.4-2-pve' }
 
 export const runningKernel = (sim: SimCluster, node: SimNode): string => node.bootedKernel ?? KERNELS[sim.pve.version]
+
+/** dpkg is killed at its question, after which apt ends and frees the lock. */
+export function endAbandonedDpkg(node: SimNode): void {
+  for (const unpacked of unconfiguredPackages(node).filter(({ isAbandoned }) => isAbandoned)) {
+    delete unpacked.isAbandoned
+    node.isAptRunning = false
+  }
+}
 
 export function bootNewestKernel(node: SimNode): void {
   const installed = (node.updatedPackages ?? []).filter(({ state }) => state === 'Installed')
@@ -50,6 +60,7 @@ export function publishUpdates(sim: SimCluster, node: SimNode, fault?: PackageUp
 
 /** What a person achieves in the shell after apt has stopped. */
 export function repairPackages(node: SimNode): void {
+  endAbandonedDpkg(node)
   for (const update of node.updates ?? []) delete update.fault
   for (const unpacked of unconfiguredPackages(node)) unpacked.state = 'Installed'
 }

@@ -1,6 +1,7 @@
 /** The programs in a node's terminal. Their output without faults is recorded in test/recordings/operations/term.jsonl.gz. */
 import { installCeph } from '../ceph/install.ts'
-import { type UpdatedPackage, unconfiguredPackages } from '../model/packages.ts'
+import { endAbandonedDpkg, type UpdatedPackage, unconfiguredPackages } from '../model/packages.ts'
+import { refreshErrors, replaceCephRepository } from '../model/repositories.ts'
 import { isRunning, type NodeContext } from '../model.ts'
 import { startTask } from '../tasks.ts'
 
@@ -11,6 +12,7 @@ export interface Console extends NodeContext {
 }
 
 const CONFIGURE_SECONDS = 5
+const APT_PID = 1452
 
 export async function runUpgrade(tty: Console): Promise<void> {
   tty.print('Starting system upgrade: apt-get dist-upgrade\n')
@@ -34,7 +36,18 @@ const DEFAULT_CEPH_RELEASES = { '7.2': 'pacific', '8.4': 'quincy', '9.2': 'tenta
 
 export async function runCephInstall(tty: Console, options: readonly string[]): Promise<void> {
   const release = options.find((option) => option in CEPH_RELEASES) ?? DEFAULT_CEPH_RELEASES[tty.sim.pve.version]
-  tty.print('update available package list\nstart installation\nThe following NEW packages will be installed:\n')
+  const repository = options.includes('--repository') ? options[options.indexOf('--repository') + 1] : 'enterprise'
+  if (tty.sim.pve.version !== '7.2' && repository !== 'manual') {
+    replaceCephRepository(tty.node, `ceph-${release}-${repository}`)
+  }
+
+  // The program shows the errors of the refresh, and goes on.
+  tty.print('update available package list\n')
+  for (const line of refreshErrors(tty.sim, tty.node)) if (line.startsWith('E: ')) tty.print(`${line}\n`)
+  tty.print('start installation\n')
+  if (checkLock(tty) !== 0) return tty.print('apt failed during ceph installation (25600)\n')
+
+  tty.print('The following NEW packages will be installed:\n')
   tty.print('  ceph ceph-base ceph-common ceph-fuse ceph-mds ceph-volume gdisk nvme-cli\n')
   if (!(await confirm(tty, '0 upgraded, 8 newly installed, 0 to remove'))) {
     return tty.print('apt failed during ceph installation (256)\n')
@@ -53,7 +66,7 @@ export async function runShell(tty: Console): Promise<void> {
     const line = await tty.readLine()
     if (line === 'exit') return tty.print('logout\n')
     let exitCode = 0
-    for (const list of line.split('; ')) {
+    for (const list of line.split(/; (?!do |done)/)) {
       for (const command of list.split(' && ')) {
         exitCode = await runCommand(tty, command.replace('$?', String(exitCode)))
         if (exitCode !== 0) break
@@ -67,7 +80,14 @@ async function runCommand(tty: Console, command: string): Promise<number> {
   if (command.startsWith('echo ')) return exitWith(tty, 0, command.slice('echo '.length))
   switch (command) {
     case 'apt-get dist-upgrade':
+    case 'apt-get -f dist-upgrade':
       return distUpgrade(tty)
+    case 'pkill -x dpkg':
+      endAbandonedDpkg(node)
+      return 0
+    case 'while pidof -q apt-get; do sleep 1; done':
+      while (node.isAptRunning) await work(tty, 1)
+      return 0
     case 'apt-get -f install':
     case 'dpkg --configure -a':
       return checkLock(tty) || configurePackages(tty)
@@ -90,8 +110,15 @@ function exitWith(tty: Console, exitCode: number, line: string): number {
   return exitCode
 }
 
-const checkLock = (tty: Console): number =>
-  tty.node.isAptRunning ? exitWith(tty, 100, 'E: Could not get lock /var/lib/dpkg/lock-frontend') : 0
+function checkLock(tty: Console): number {
+  if (!tty.node.isAptRunning) return 0
+  tty.print(`E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process ${APT_PID} (apt-get)\n`)
+  return exitWith(
+    tty,
+    100,
+    'E: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another process using it?',
+  )
+}
 
 async function confirm(tty: Console, summary: string): Promise<boolean> {
   tty.print(`${summary} and 0 not upgraded.\nDo you want to continue? [Y/n] `)
@@ -103,15 +130,19 @@ async function confirm(tty: Console, summary: string): Promise<boolean> {
 async function distUpgrade(tty: Console): Promise<number> {
   const { node } = tty
   if (node.isAptRunning) return checkLock(tty)
-  const updates = node.updates ?? []
+  const keptBack = (node.updates ?? []).filter(({ fault }) => fault === 'kept-back')
+  const updates = (node.updates ?? []).filter(({ fault }) => fault !== 'kept-back')
   tty.print('\rReading package lists... 0%\r\rReading package lists... Done\r\n')
+  if (keptBack.length > 0) {
+    tty.print(`The following packages have been kept back:\n  ${keptBack.map(({ name }) => name).join(' ')}\n`)
+  }
   if (updates.length === 0) return configurePackages(tty)
   const removeCount = updates.filter(({ fault }) => fault === 'removes').length
   if (removeCount > 0) tty.print('The following packages will be REMOVED:\n  proxmox-ve\n')
   tty.print(`The following packages will be upgraded:\n  ${updates.map(({ name }) => name).join(' ')}\n`)
   if (!(await confirm(tty, `${updates.length} upgraded, 0 newly installed, ${removeCount} to remove`))) return 1
   // A package leaves the list of updates when it is unpacked, long before it works.
-  node.updates = []
+  node.updates = keptBack
   node.updatedPackages ??= []
   for (const update of updates) node.updatedPackages.push({ ...update, state: 'UnPacked' })
   return configurePackages(tty)
@@ -122,7 +153,7 @@ async function configurePackages(tty: Console): Promise<number> {
   try {
     for (const unpacked of unconfiguredPackages(tty.node)) await configurePackage(tty, unpacked)
   } finally {
-    tty.node.isAptRunning = false
+    tty.node.isAptRunning = unconfiguredPackages(tty.node).some(({ isAbandoned }) => isAbandoned)
   }
   if (unconfiguredPackages(tty.node).length === 0) return 0
   return exitWith(tty, 100, 'E: Sub-process /usr/bin/dpkg returned an error code (1)')
@@ -133,7 +164,11 @@ async function configurePackage(tty: Console, unpacked: UpdatedPackage): Promise
   tty.print(`Setting up ${name} (${version}) ...\n`)
   if (fault === 'asks') {
     tty.print(`Configuration file '/etc/${name}.conf'\n*** ${name}.conf (Y/I/N/O/D/Z) [default=N] ? `)
-    await tty.readLine()
+    await tty.readLine().catch((error: unknown) => {
+      // apt ignores the hangup while dpkg runs, and dpkg waits on a terminal that apt keeps open.
+      unpacked.isAbandoned = isRunning(tty.node)
+      throw error
+    })
   }
   unpacked.state = 'HalfConfigured'
   await work(tty, CONFIGURE_SECONDS)
