@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { readCephLoss, reducesCopies, requireSafeLoss } from '../src/ceph/loss.ts'
+import { reducesCopies } from '../src/ceph/loss.ts'
 import { lossRefusals } from '../src/ceph/loss-texts.ts'
 import { cleanUpNoout, listNooutLeftovers, nooutNeed, nooutTexts, releaseNoout, setNoout } from '../src/ceph/noout.ts'
 import { Refused, Unavailable } from '../src/core/errors.ts'
@@ -7,9 +7,7 @@ import { reads } from '../src/core/needs.ts'
 import type { ProxmoxWriterPort } from '../src/core/ports.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { isOnlyWayIn } from '../src/drills/predict.ts'
-import { readSite } from '../src/guests/prediction.ts'
-import { modelCluster } from '../src/ha/cluster-model.ts'
-import { impactOf } from '../src/ha/impact.ts'
+import { readNodeStop, requireCephAllowsStop } from '../src/ha/node-stop.ts'
 import {
   describePresence,
   hasBootedSince,
@@ -147,7 +145,7 @@ export default defineWorker({
       },
       async send() {
         // A job that is resumed, or is a part of another, was planned long before this moment.
-        if (expected.needsCephCheck) requireSafeLoss(await readCephLoss(proxmox, { node }, { signal }), job.language)
+        if (expected.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
         isSent = true
         await expectOutage(downWithinMs)
         await sendPowerCommand(context, command, () => proxmox.hostPower(node, action)).catch(async (error) => {
@@ -208,13 +206,11 @@ async function predictImpact(
   { node, action }: { node: string; action: 'shutdown' | 'reboot' },
   signal: AbortSignal,
 ) {
-  const [site, isOnlyWay, cephLoss] = await Promise.all([
-    readSite(proxmox, (guest) => guest.node === node, signal),
+  const [{ site, impact, cephLoss }, isOnlyWay] = await Promise.all([
+    readNodeStop(proxmox, { node, kind: action }, signal),
     isOnlyWayIn(proxmox, node, signal),
-    readCephLoss(proxmox, { node }, { signal }),
   ])
   const staysOff = action === 'shutdown'
-  const impact = impactOf(modelCluster(site), { node, kind: action })
   const recovering = impact.predictions.filter(({ outcome }) => outcome === 'moves')
   return {
     changes: changesOf(impact, { staysOff, isOnlyWayIn: isOnlyWay }),

@@ -1,6 +1,7 @@
 import type { Qdevice } from '../ha/quorum.ts'
 import { type AptSources, findStandardUri, judgeRepositories } from '../updates/repositories.ts'
 import { networkOf } from './ipv4.ts'
+import { classifySmartHealth } from './smart.ts'
 
 /**
  * Checks nodes against the minimum and recommended requirements of Proxmox VE. Each topic has one function in `checks`;
@@ -228,7 +229,7 @@ function checkDisks({ disks }: NodeFacts) {
   if (!whole || whole.length === 0) return notReadable
   const kinds = [...new Set(whole.map(({ type }) => type))].sort()
   const values = { count: whole.length, kinds: kinds.join(', '), disk: '' }
-  const failing = whole.find(({ health }) => /^fail/i.test(health))
+  const failing = whole.find(({ health }) => classifySmartHealth(health) === 'failing')
   if (failing) return result('fail', 'disk-failing', { ...values, disk: failing.devpath }, 'replace')
   const worn = whole.find(({ lifeLeft }) => lifeLeft !== undefined && lifeLeft < 10)
   if (worn) return result('warn', 'disk-worn', { ...values, disk: worn.devpath, left: worn.lifeLeft ?? 0 }, 'replace')
