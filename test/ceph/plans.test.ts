@@ -152,6 +152,33 @@ describe('on a cluster', () => {
     expect((await textOf('ceph setup --explain')).match(/pveceph \w+/g)).toEqual(['pveceph osd'])
   })
 
+  test("a new disk on a node outside of Ceph's cluster network is refused", async () => {
+    const sim = await open(1)
+    addCeph(sim).clusterNetwork = '10.77.0.0/24'
+    insertDisk(sim, node(1), '/dev/sdc')
+    expect((await say('ceph setup')).error?.says).toBe('Node pve2 has no IPv4 address in 10.77.0.0/24.')
+  })
+
+  test('a blueprint is checked for its release and for the access of the root worker', async () => {
+    await open(1)
+    const folder = mkdtempSync(`${tmpdir()}/blueprints-`)
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    stage.blueprints = folder
+    writeFileSync(`${folder}/old.yaml`, 'storage: [{ id: vms, type: ceph, release: reef }]')
+    writeFileSync(`${folder}/new.yaml`, 'storage: [{ id: vms, type: ceph }]')
+    stage.hasRootWorker = true
+    stage.rootProblems = [{ node: 'pve2', code: 'root-untrusted' }]
+
+    expect((await say('blueprint apply old')).error?.says).toContain('It offers: squid, tentacle.')
+    expect((await say('blueprint apply new')).error?.says).toMatch(/certificate.*pve2|pve2.*certificate/)
+  })
+
+  test('the plan warns of a repository that a node cannot read', async () => {
+    await open(1)
+    node(1).repositories = { enterprise: true }
+    expect(await textOf('ceph setup')).toContain('pve2 has no active subscription')
+  })
+
   test('a blueprint is refused before any join if it has two nodes or keys of another storage type', async () => {
     await open(1, { scenario: 'azuay' })
     expect((await say('ceph plan')).title).toBe('Recommended: create the cluster first')

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { formatSize } from '../../core/args.ts'
 import { Refused } from '../../core/errors.ts'
+import { classifySmartHealth } from '../../hosts/smart.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 
 /** A disk as a person has confirmed it. */
@@ -58,7 +59,8 @@ function stateOf(disk: DiskRow, partitions: DiskRow[]): DiskState {
   const parts = [disk, ...partitions]
   if (parts.some(({ osdIds }) => osdIds.length > 0)) return 'osd'
   if (parts.some(({ used = '', isMounted }) => isMounted || activeUse.test(used))) return 'in-use'
-  if (/fail/i.test(disk.health) || (disk.lifeLeft ?? 100) < minLifeLeftPercent) return 'failing'
+  const isWornOut = (disk.lifeLeft ?? 100) < minLifeLeftPercent
+  if (isWornOut || classifySmartHealth(disk.health) === 'failing') return 'failing'
   if (disk.type === 'usb') return 'usb'
   if (disk.size < minDiskBytes) return 'small'
   return disk.used || partitions.length > 0 ? 'has-data' : 'empty'

@@ -61,6 +61,8 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
     if (count > 1 && monitorNodes.includes(node.name))
       throw new Refused('ceph-several-addresses', { node: node.name, network })
   }
+  requireClusterNetwork(survey, disks)
+
   const storage = request.storage ?? survey.storages.find(isOwnCephStorage)?.storage ?? 'ceph'
   return {
     storage,
@@ -107,6 +109,14 @@ const contains = (networks: string, address: string): boolean =>
 
 const countAddresses = ({ addresses }: SurveyedNode, network: string): number =>
   addresses.filter(({ address }) => contains(network, address)).length
+
+/** Proxmox creates an OSD only on a node with an address in that network. One with IPv6 cannot be checked here. */
+function requireClusterNetwork({ nodes, clusterNetwork }: Survey, disks: ChosenDisk[]): void {
+  if (clusterNetwork === '' || clusterNetwork.includes(':')) return
+  const osdNodes = nodes.filter(({ name }) => disks.some(({ node }) => node === name))
+  const outside = osdNodes.find((node) => countAddresses(node, clusterNetwork) === 0)
+  if (outside) throw new Refused('ceph-no-address', { node: outside.name, network: clusterNetwork })
+}
 
 export const carriesCorosync = ({ corosyncAddresses }: Survey, network: string): boolean =>
   corosyncAddresses.some((address) => contains(network, address))

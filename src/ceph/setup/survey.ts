@@ -29,6 +29,8 @@ export interface SurveyedNode {
 interface ExistingCeph {
   isInitialized: boolean
   publicNetwork: string
+  /** For the traffic between OSDs; empty if there is none. */
+  clusterNetwork: string
   monitors: CephMonitor[]
   managers: CephDaemon[]
   osds: LocatedOsd[]
@@ -108,6 +110,7 @@ async function readExistingCeph(
   const nothing = {
     isInitialized: false,
     publicNetwork: '',
+    clusterNetwork: '',
     monitors: [],
     managers: [],
     osds: [],
@@ -117,19 +120,22 @@ async function readExistingCeph(
   const node =
     nodes.find(({ cephState }) => cephState === 'running') ?? nodes.find(({ cephState }) => cephState === 'no-monitor')
   if (!node) return nothing
-  const { public_network: publicNetwork = '' } = await proxmox.cephConfig(node.name, options)
-  if (node.cephState === 'no-monitor') return { ...nothing, isInitialized: true, publicNetwork }
+
+  const config = await proxmox.cephConfig(node.name, options)
+  const { public_network: publicNetwork = '', cluster_network: clusterNetwork = '' } = config
+  const initialized = { ...nothing, isInitialized: true, publicNetwork, clusterNetwork }
+  if (node.cephState === 'no-monitor') return initialized
+
   const [status, monitors, managers] = await Promise.all([
     readStatus(proxmox, node.name),
     proxmox.cephMonitors(node.name, options),
     proxmox.cephManagers(node.name, options),
   ])
   // The list of OSDs needs a manager, which an interrupted setup may not have yet.
-  if (status?.osdCount === 0 && status.poolCount === 0)
-    return { ...nothing, isInitialized: true, publicNetwork, monitors, managers }
+  if (status?.osdCount === 0 && status.poolCount === 0) return { ...initialized, monitors, managers }
 
   const layout = await readLayout(proxmox, node.name, memberNames, options)
   const osds = layout.osds.filter(isLocated)
   const hasPlainLayout = isPlainLayout(layout)
-  return { isInitialized: true, publicNetwork, monitors, managers, osds, pools: layout.pools, hasPlainLayout }
+  return { ...initialized, monitors, managers, osds, pools: layout.pools, hasPlainLayout }
 }

@@ -8,7 +8,9 @@ import { rawRateOf } from '../ceph/usage.ts'
 import { fail, PveFault } from '../fault.ts'
 import type { Ceph, CephPool } from '../model/ceph.ts'
 import { usedOn } from '../model/storages.ts'
+import { clusterNodes } from '../model.ts'
 import { type Context, type Json, type Params, type Routes, withCfsLock } from '../router.ts'
+import { awaitStorageFigures } from '../stats.ts'
 import type { Worker } from '../tasks.ts'
 import { configuredCeph, connect } from './ceph-access.ts'
 
@@ -88,6 +90,7 @@ function addStorage(ctx: Context, pool: CephPool): Promise<void> {
   return withCfsLock(ctx, 'file-storage_cfg', prefix, () => {
     if (ctx.config.storages.has(pool.name)) throw fail(`storage ID '${pool.name}' already defined`)
     ctx.config.storages.set(pool.name, storageFor(pool))
+    awaitStorageFigures(ctx.sim, clusterNodes(ctx.sim, ctx.node), pool.name)
   })
 }
 
