@@ -74,11 +74,12 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
   const isMoving = predictions.some(({ outcome }) => movingOutcomes.includes(outcome))
   const stuck = predictions.filter(isBlockedByHardware)
   const unknown = predictions.filter(({ code }) => code === 'start-unknown')
+  const blocking = predictions.filter(({ blocksShutdown }) => blocksShutdown)
   const replicated = predictions.filter(({ replica }) => replica)
   const withoutAcpi = site.guests.filter((guest) => guest.node === node && guest.running && guest.listens === false)
   // Without quorum or with HA disarmed nothing can move: those checks already say so.
   const isMoveImpossible = !after.quorate || site.disarmed
-  return [
+  const checks = [
     ...commonChecks(facts, judgeStop(site, facts.cephLoss, { node, kind })),
     ...(kind === 'migrate' ? [check('policy', 'fail', site.policy === 'migrate' ? [] : [site.policy])] : []),
     ...(isMoving || !(expectsNothing || isMoveImpossible) ? [check('moves-nothing', 'fail', !isMoving)] : []),
@@ -94,6 +95,8 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
     ...(kind === 'reboot' ? [] : [checkRestore(facts)]),
     ...(after.quorate ? [check('master', 'warn', impact.isMaster)] : []),
   ]
+  if (blocking.length > 0) checks.push(check('target', 'fail', nameGuests(blocking)))
+  return checks
 }
 
 /** Only workers have the login of a power device, so the job tests it, right before the fault. */

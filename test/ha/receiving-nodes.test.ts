@@ -171,6 +171,12 @@ describe('with all other nodes in maintenance mode', () => {
     expect(fieldOf(card, 'web (vm:100)')).toMatch(/^keeps pve1 from shutting down/)
   })
 
+  test('a drill whose shutdown would hang is refused', async () => {
+    setOption('ha', 'shutdown_policy=migrate')
+    const { error } = await explain('drill run pve1 kind:migrate accept:plain expect:nothing')
+    expect(error?.says).toContain('pve1 would not finish shutting down')
+  })
+
   test.each([
     ['node drain pve1', 'nothing-moves'],
     ['node update pve1', 'update-cannot-drain'],
