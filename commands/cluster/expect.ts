@@ -4,7 +4,7 @@ import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { quorumOf } from '../../src/ha/quorum.ts'
 import { readVoters } from '../../src/ha/voters.ts'
-import { refuseIfAnswering } from '../../src/hosts/dead-nodes.ts'
+import { readAnsweringNodes } from '../../src/hosts/dead-nodes.ts'
 import clusterExpect from '../../workers/cluster-expect.ts'
 
 /** Gives quorum back to the nodes that are left when most are dead, by lowering the expected votes to those present. */
@@ -55,11 +55,14 @@ export default defineCommand({
   },
   examples: [{ say: 'cluster expect', refuses: 'has-quorum' }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
-    const voters = await readVoters(proxmox, { signal })
+    // Both wait for the dead nodes, and the last node may reset itself a minute after it lost them.
+    const [voters, answering] = await Promise.all([readVoters(proxmox, { signal }), readAnsweringNodes(proxmox, signal)])
     if (voters.quorate) throw new Refused('has-quorum', { cluster })
     const { expected, present, needed, offline: unsorted } = quorumOf(voters)
     const offline = unsorted.toSorted()
-    await refuseIfAnswering(proxmox, offline, signal)
+    const alive = offline.find((name) => answering.includes(name))
+    if (alive !== undefined) throw new Refused('node-still-answers', { node: alive })
+
     const remaining = voters.members
       .filter(({ online }) => online)
       .map(({ name }) => name)

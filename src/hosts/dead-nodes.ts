@@ -8,13 +8,17 @@ export const pasteTimes = { everyMs: 2000, withinMs: 15 * 60_000 }
 
 const answerTimeoutMs = 2000
 
+/** The nodes that answer Quorum directly. A node without power takes the whole time limit. */
+export const readAnsweringNodes = (proxmox: Proxmox, signal: AbortSignal): Promise<string[]> =>
+  proxmox.reachableNodes({ signal, timeoutMs: answerTimeoutMs })
+
 /** The first of these nodes that answers Quorum directly. */
 export async function findAnswering(
   proxmox: Proxmox,
   nodes: readonly string[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const answering = await proxmox.reachableNodes({ signal, timeoutMs: answerTimeoutMs })
+  const answering = await readAnsweringNodes(proxmox, signal)
   return nodes.find((name) => answering.includes(name))
 }
 
