@@ -56,7 +56,10 @@ export default defineCommand({
   examples: [{ say: 'cluster expect', refuses: 'has-quorum' }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     // Both wait for the dead nodes, and the last node may reset itself a minute after it lost them.
-    const [voters, answering] = await Promise.all([readVoters(proxmox, { signal }), readAnsweringNodes(proxmox, signal)])
+    const [voters, answering] = await Promise.all([
+      readVoters(proxmox, { signal }),
+      readAnsweringNodes(proxmox, signal),
+    ])
     if (voters.quorate) throw new Refused('has-quorum', { cluster })
     const { expected, present, needed, offline: unsorted } = quorumOf(voters)
     const offline = unsorted.toSorted()
