@@ -102,7 +102,7 @@ test('a node that does not return keeps noout, and its frozen guest can leave HA
   await world.startWorker()
   await until(async () => node.offBy === 'cut', 'the failed boot')
   const removal = await world.endOf((await world.order('ha remove 300')).id)
-  expect(removal.message.state).not.toBe('failed')
+  expect(removal.message.error).toBeUndefined()
   expect(node.config.ha.resources.has('vm:300')).toBe(false)
   expect((await world.card(reboot.id)).message.state).toBe('running')
 
