@@ -9,7 +9,7 @@ let stage: Stage
 
 /** Lists with one row have only one order, so the cluster gets storages on several nodes and hosts with several addresses. */
 async function addUnsortedLists({ proxmox, sim }: Stage): Promise<void> {
-  for (const storage of ['NASAccess', 'local-lvm']) await proxmox.updateStorage(storage, { nodes: 'pve1,pve2,pve3' })
+  await proxmox.updateStorage('local-lvm', { nodes: 'pve1,pve2,pve3' })
   await proxmox.createStorage({ storage: 'spare', type: 'dir', path: '/mnt/spare', nodes: 'pve1,pve2,pve3' })
   addAddresses(sim.cluster.nodes)
 }
@@ -46,14 +46,14 @@ async function stopTime({ sim, services }: Stage): Promise<void> {
 async function planOf(on: Stage, line: string) {
   const { services, enqueued } = on
   const jobCount = enqueued.length
-  const { key, title, text, fields } = await on.say(line, 'admin')
+  const { key, title, text, fields, error } = await on.say(line, 'admin')
   const hash = (await services.pendingOrders.find(key))?.plan ?? enqueued[jobCount]?.plan
-  return { hash, title, text, fields }
+  return { hash, title, text, fields, error }
 }
 
 async function expectOnePlan(on: Stage, line: string): Promise<void> {
   const first = await planOf(on, line)
-  expect(first.hash, first.title).toBeDefined()
+  expect(first.hash, JSON.stringify(first)).toBeDefined()
   expect(await planOf(on, line), 'repeated').toEqual(first)
 
   for (const seed of seeds) {
