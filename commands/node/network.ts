@@ -173,6 +173,10 @@ export default defineCommand({
     const planned = networks.map((network) => {
       const { node } = network
       const plan = planInterface(network, order, addresses.get(node) ?? [])
+      const router = network.interfaces.find((one) => one.iface !== iface && one.gateway !== undefined)
+      if (router && args.gateway !== undefined) {
+        throw new Refused('network-gateway-taken', { node, owner: router.iface, gateway: router.gateway })
+      }
       const running = ha.entries.filter((one) => one.type === 'service' && one.node === node && !isIdle(one.state))
       const sids = running.map(({ sid }) => sid).join(', ')
       if (sids !== '') throw new Refused('network-drain-first', { node, sids })

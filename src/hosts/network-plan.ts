@@ -56,10 +56,6 @@ export function planInterface(
     const owner = interfaces.find((one) => one.iface !== iface && [...one.ports, ...one.slaves].includes(port))
     if (owner) throw new Refused('network-port-taken', { ...values, port, owner: owner.iface })
   }
-  const router = interfaces.find((one) => one.iface !== iface && one.gateway !== undefined)
-  if (router && wanted.gateway !== undefined) {
-    throw new Refused('network-gateway-taken', { node, owner: router.iface, gateway: router.gateway })
-  }
   const change = type === 'bond' ? { ...wanted, type, ports: undefined, slaves: wanted.ports } : { ...wanted, type }
   const options = shellOptions(toApiParams(current, change))
   const quotedName = quoteForShell(iface)
