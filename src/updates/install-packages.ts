@@ -64,7 +64,14 @@ export async function installByPaste(context: InstallContext, installation: Inst
 export async function installAsRoot(context: InstallContext, installation: Installation): Promise<void> {
   const { node, program, round, isDone, hasEndedWell = isDone } = installation
   async function install(): Promise<void> {
-    if (context.job.mayHaveActed) await requireAptFinished(context, installation)
+    // Only a job that comes here again after a crash can meet its own apt, which is probably still at work.
+    let aptEndsWithinMs = ownAptEndsWithinMs
+    const noteFirstVisit = async (): Promise<void> => {
+      aptEndsWithinMs = otherAptEndsWithinMs
+    }
+    await context.step('install', noteFirstVisit, -round)
+    if (context.job.mayHaveActed) await requireAptFinished(context, installation, aptEndsWithinMs)
+
     const send = (): Promise<void> => runProgram(context, installation)
     await context.change(
       'install',
@@ -112,7 +119,11 @@ async function showRunningApt(
  * Waits until apt no longer runs on the node. The API cannot tell: a package leaves its list of updates when it is unpacked.
  * @throws Refused `apt-locked` if it keeps running, `apt-unfinished` if a package is not configured
  */
-export async function requireAptFinished(context: InstallContext, { node, retryLine }: Installation): Promise<void> {
+export async function requireAptFinished(
+  context: InstallContext,
+  { node, retryLine }: Installation,
+  withinMs = otherAptEndsWithinMs,
+): Promise<void> {
   let report: string[] = []
   let wasLocked = false
 
@@ -127,8 +138,6 @@ export async function requireAptFinished(context: InstallContext, { node, retryL
     return isLocked ? undefined : true
   }
 
-  // Only a job that continues after a crash can meet its own apt, which is probably still at work.
-  const withinMs = context.job.mayHaveActed ? ownAptEndsWithinMs : otherAptEndsWithinMs
   const isUnlocked = await asRoot(context, node, (root) =>
     inTerminal(root, node, { command: 'login' }, (terminal) =>
       context.until(() => checkUnlocked(terminal), { everyMs: checkEveryMs, withinMs }),

@@ -8,7 +8,7 @@ import { fieldOf } from '../commands/ha-stage.ts'
 import { World } from '../proof/world.ts'
 import { Caller } from '../simulator/calls.ts'
 import { until } from '../until.ts'
-import { writerOf } from '../updates/cluster.ts'
+import { cancelAtOnce, writerOf } from '../updates/cluster.ts'
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
 
@@ -61,7 +61,7 @@ test('a flag that a person has set stays', async () => {
 test('a reboot that is cancelled while the node goes down keeps noout and the expected outage, and says so', async () => {
   const card = await world.order('node reboot pve2')
   world.intercept = async ({ params }, carryOut) => {
-    if (params.command) await world.bot.click('admin', card.id, 'cancel')
+    if (params.command) void cancelAtOnce(world, card.id)
     return carryOut()
   }
   const { message } = await world.runToEnd(card)
@@ -101,7 +101,12 @@ test('a node that does not return keeps noout, and its frozen guest can leave HA
   const reboot = await world.order('node reboot pve3')
   await world.startWorker()
   await until(async () => node.offBy === 'cut', 'the failed boot')
-  const removal = await world.endOf((await world.order('ha remove 300')).id)
+  // `order` would take the newest card, which may be that of the reboot.
+  const earlierIds = (await world.messages()).map(({ id }) => id)
+  await world.bot.say('admin', 'ha remove 300', 'general')
+  const findCard = async () =>
+    (await world.messages()).find(({ id, author }) => author === 'quorum' && !earlierIds.includes(id))
+  const removal = await world.endOf((await until(findCard, 'the card of the removal')).id)
   expect(removal.message.error).toBeUndefined()
   expect(node.config.ha.resources.has('vm:300')).toBe(false)
   expect((await world.card(reboot.id)).message.state).toBe('running')

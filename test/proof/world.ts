@@ -2,6 +2,7 @@ import { localMembership } from '../../src/app/membership.ts'
 import { labBlueprints, loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
 import { RightsBoard } from '../../src/doctor/rights-board.ts'
+import { answerRootChecks } from '../../src/hosts/root-access.ts'
 import { Runs } from '../../src/jobs/runs.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import type { InterceptedCall, Reply } from '../../src/simulator/router.ts'
@@ -50,6 +51,8 @@ export class World {
   readonly #settings: object
   /** Orders are planned before the first worker starts, and some plans ask a worker for the contents of storages. */
   readonly #volumeLists: { close(): Promise<void> }
+  /** A plan would wait seconds for a root worker. Jobs still log in themselves. */
+  readonly #rootChecks: { close(): Promise<void> }
   #worker: WorkerProcess | undefined
   #killed = () => {}
   readonly #decided = new Set<string>()
@@ -64,6 +67,11 @@ export class World {
     const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
     const installation = { redis: this.redis, prefix, seal: crew.seal, now: Date.now }
     this.#volumeLists = answerVolumeLists(installation, { get: () => proxmox }, () => {})
+    this.#rootChecks = answerRootChecks(
+      installation,
+      async () => [],
+      () => {},
+    )
   }
 
   static async open(
@@ -221,6 +229,7 @@ export class World {
     this.#isOpen = false
     this.#worker?.kill()
     await this.#volumeLists.close()
+    await this.#rootChecks.close()
     this.redis.disconnect()
     await this.crew.close()
   }

@@ -81,3 +81,11 @@ export async function resume(world: World, id: string) {
   await until(async () => (await world.card(id)).message.state === 'waiting', 'the new plan')
   return (await world.endOf(id)).message
 }
+
+/** Cancels a job. The cluster's time stands still until it has ended, since a reboot could be over before the click arrives. */
+export function cancelAtOnce(world: World, id: string): Promise<void> {
+  return world.whilePaused(async () => {
+    await world.bot.click('admin', id, 'cancel')
+    await world.endOf(id)
+  })
+}

@@ -6,7 +6,7 @@ import { addVm } from '../commands/example-cluster.ts'
 import { fieldOf, warningsOf } from '../commands/ha-stage.ts'
 import type { World } from '../proof/world.ts'
 import { until } from '../until.ts'
-import { openOutdatedCluster, paste, placesOf, rebootsOf, resume, writerOf } from './cluster.ts'
+import { cancelAtOnce, openOutdatedCluster, paste, placesOf, rebootsOf, resume, writerOf } from './cluster.ts'
 
 let world: World
 afterEach(async () => {
@@ -77,7 +77,7 @@ test('an update that is cancelled during the reboot keeps noout and the drain, a
   world = await openOutdatedCluster(0, { scenario: 'ceph' })
   const card = await world.order('node update pve1')
   world.intercept = async ({ params }, carryOut) => {
-    if (params.command) await world.bot.click('admin', card.id, 'cancel')
+    if (params.command) void cancelAtOnce(world, card.id)
     return carryOut()
   }
   const { message } = await world.runToEnd(card)
