@@ -155,6 +155,8 @@ export type StopAsked = { by: Identity } | { code: string }
 
 /** What a finished job says: values for `done`, fields for its card. */
 export interface Outcome {
+  /** In place of `done`, which would claim a result that could not be read. */
+  title?: string
   values?: Values
   fields?: Field[]
   warnings?: string[]

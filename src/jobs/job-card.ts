@@ -60,7 +60,7 @@ export function cardOf(state: ShownState, about: About): Card {
       const shown = card.fields(fields).filter(({ name }) => name !== say.warning)
       const warned = warnings.map((value) => ({ name: say.warning, value }))
       return show(CardStage.final, state.name, {
-        title: fill(done, values),
+        title: state.outcome.title ?? fill(done, values),
         fields: [...shown, ...warned],
         ...(table && { table }),
         ...(next.length === 0 ? {} : { actions: next }),

@@ -1,5 +1,5 @@
 import type { AuditEntry } from '../core/audit.ts'
-import { Cancelled, type LostJob, Refused } from '../core/errors.ts'
+import { Cancelled, type LostJob, Refused, Unavailable } from '../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../core/expected.ts'
 import { dateButtons, requireSameGuests } from '../core/guest-identity.ts'
 import { fill, type Values } from '../core/language.ts'
@@ -24,6 +24,8 @@ import {
 } from '../core/worker.ts'
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
+import { attemptsAllowed } from './job-state.ts'
+import { attemptsAfterServerError, isFailedRead, isFinalCheck } from './read-back.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
@@ -50,6 +52,7 @@ export class Run {
   readonly #tasks: RunTasks
   readonly #openedAtMs = performance.now()
   #stopCode: string | undefined
+  #currentStep: string | undefined
 
   constructor(options: RunOptions) {
     const { record, worker, ports } = options
@@ -137,8 +140,43 @@ export class Run {
 
   /** Runs the worker's own code. @param attempt counts from 1 */
   async work(attempt: number): Promise<Outcome> {
-    const outcome = await this.#options.worker.run(this.#context(attempt, this.#request))
+    const outcome = await this.#options.worker
+      .run(this.#context(attempt, this.#request))
+      .catch((error: unknown) => this.#recoverFromFailedRead(error, attempt))
     return { ...outcome, warnings: [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])] }
+  }
+
+  /**
+   * A change that Proxmox has accepted has not failed because a later read has. The job goes on in a new attempt. If the final
+   * check still cannot read the result, the job ends with a warning that says so.
+   */
+  async #recoverFromFailedRead(error: unknown, attempt: number): Promise<Outcome> {
+    if (!isFailedRead(error) || this.signal.aborted || !(await this.#hasChangedCluster())) throw error
+
+    const { ports } = this.#options
+    const { cluster, language, title } = this.record
+    const isOutage = ports.explain(error) instanceof Unavailable
+    if (isOutage && attempt < attemptsAllowed) throw error
+    if (!isOutage && attempt < attemptsAfterServerError) {
+      throw new Unavailable('read-failed', { service: `Proxmox ${cluster}`, cause: error })
+    }
+    if (!isFinalCheck(this.#currentStep, this.#words)) throw error
+
+    const { say } = ports.words[language]
+    return {
+      title: fill(say.unconfirmedTitle, { title }),
+      warnings: [fill(say.unconfirmed, { reason: error.message })],
+    }
+  }
+
+  /** Whether Proxmox has started a task or accepted a change for this job, in this run or an earlier one. */
+  async #hasChangedCluster(): Promise<boolean> {
+    const { runs } = this.#options.ports
+    const [upids, results] = await Promise.all([runs.upids(this.record.id), runs.results(this.record.id)])
+    return (
+      upids.length > 0 ||
+      Object.values(results).some((stored) => (stored as { result?: unknown } | undefined)?.result === 'made')
+    )
   }
 
   /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
@@ -195,6 +233,8 @@ export class Run {
     const { payload } = this.record
     const words = ports.words[this.record.language]
     try {
+      if (!worker.leftovers && (await this.#hasChangedCluster())) return this.#unknown(words.say.partlyDone)
+
       const results = await ports.runs.results(this.record.id)
       const context = { payload, job: this.#job(0), say: this.#say, proxmox: proxmox(), results, words }
       return (await worker.leftovers?.(context))?.join('\n') || words.say.nothingLeft
@@ -267,6 +307,7 @@ export class Run {
 
   #beginStep(step: string): void {
     this.signal.throwIfAborted()
+    this.#currentStep = step
     this.card.showStep(step)
   }
 
