@@ -200,7 +200,7 @@ export class SlackCarrier {
     const afterTs = card.replaced && parsePlace(card.replaced.posted).ts
     try {
       const channel = isPersonId(to) ? await this.#directMessagesWith(to) : to
-      const messages = await this.#readMessages(channel, thread)
+      const messages = await this.#readMessages(channel, thread, afterTs)
       const newer = messages.filter(({ ts }) => Number(ts) > Number(afterTs ?? 0))
       const ts = newer.find(({ metadata }) => metadata?.event_payload?.key === card.key)?.ts
       return ts === undefined ? undefined : { channel, ts, root: thread, isPrivate: false }
@@ -216,13 +216,15 @@ export class SlackCarrier {
     return messages.some(({ files }) => files?.some((file) => file.title === title))
   }
 
-  /** The newest messages of a channel, or of one of its threads. */
-  async #readMessages(channel: string, thread: string | undefined): Promise<Found[]> {
+  /** The newest messages of a channel, or the first replies in one of its threads after `afterTs`. */
+  async #readMessages(channel: string, thread: string | undefined, afterTs = '0'): Promise<Found[]> {
     const { health, final } = this.#o.clients
     const page = { channel, limit: searched, include_all_metadata: true }
     const { messages } = await (thread === undefined
       ? health.watch('conversations.history', channel, () => final.conversations.history(page))
-      : health.watch('conversations.replies', channel, () => final.conversations.replies({ ...page, ts: thread })))
+      : health.watch('conversations.replies', channel, () =>
+          final.conversations.replies({ ...page, ts: thread, oldest: afterTs }),
+        ))
     return (messages ?? []) as Found[]
   }
 
