@@ -87,10 +87,12 @@ function parseRunDays(schedule: string): RunDays | undefined {
     .toLowerCase()
     .replace(/utc\s*$/, '')
     .trim()
-  const parts = /^([a-z][a-z.,]*)?\s*(\S+-\S+)?\s*[\d*:,./]*$/.exec(keywords.get(text) ?? text)
-  if (text === '' || !parts) return undefined
+  const event = keywords.get(text) ?? text
+  const weekdayList = /^[a-z][a-z.,]*/.exec(event)?.[0]
+  const dateAndTime = event.slice(weekdayList?.length ?? 0)
+  if (event === '' || /[^\d\s*:,./-]/.test(dateAndTime)) return undefined
 
-  const [, weekdayList, date = '*-*'] = parts
+  const date = dateAndTime.split(/\s/).find((part) => part.includes('-')) ?? '*-*'
   const weekdays = weekdayList?.split(',').flatMap(parseWeekdayRange) ?? []
   if (weekdayList !== undefined && weekdays.length === 0) return undefined
 
