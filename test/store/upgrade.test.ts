@@ -3,7 +3,7 @@ import { until } from '../until.ts'
 import { queuedLines, setPower } from './releases/history.ts'
 import { upgradeFrom } from './releases/installation.ts'
 
-describe.each(['format-1', 'format-2', 'format-1-then-2'])('after an upgrade from %s', (fixture) => {
+describe.each(['format-1', 'format-2', 'format-1-then-2', 'format-3'])('after an upgrade from %s', (fixture) => {
   let quorum: Awaited<ReturnType<typeof upgradeFrom>>
   beforeAll(async () => {
     quorum = await upgradeFrom(fixture)
@@ -94,7 +94,7 @@ describe.each(['format-1', 'format-2', 'format-1-then-2'])('after an upgrade fro
   })
 })
 
-test.each(['format-1', 'format-2'])('jobs of many kinds that %s queued all run', async (format) => {
+test.each(['format-1', 'format-2', 'format-3'])('jobs of many kinds that %s queued all run', async (format) => {
   const quorum = await upgradeFrom(`${format}-queue`)
   onTestFinished(quorum.close)
   for (const [channel, line] of Object.entries(queuedLines)) {

@@ -7,8 +7,8 @@ import type { ContainerSetup, Launcher } from './dockerfile.ts'
 
 /** What the lines of the Dockerfile and npm's scripts call, apart from Node and npm. */
 const basePrograms = ['sh', 'env', 'find', 'gzip', 'install', 'ln', 'mkdir', 'mv', 'rm', 'tar']
-const baseImage = 'quorum-test-base'
-const image = 'quorum-test'
+const baseImage = 'localhost/quorum-test-base'
+const image = 'localhost/quorum-test'
 
 async function run(program: string, args: string[], env = process.env): Promise<string> {
   const { stdout } = await promisify(execFile)(program, args, { env })
@@ -37,7 +37,7 @@ export class Buildah {
     this.#folder = folder
     this.#storageOptions = ['--root', join(folder, 'storage'), '--runroot', join(folder, 'run'), '--storage-driver=vfs']
     // With chroot, buildah needs no container runtime, and containers use this machine's network.
-    this.#env = { ...process.env, TMPDIR: folder, BUILDAH_ISOLATION: 'chroot' }
+    this.#env = { ...process.env, TMPDIR: folder, XDG_DATA_HOME: folder, BUILDAH_ISOLATION: 'chroot' }
   }
 
   #run(...args: string[]): Promise<string> {

@@ -10,7 +10,7 @@ import { connectOnce } from '../../../src/store/redis.ts'
 import { Seal } from '../../../src/store/seal.ts'
 import { writeSnapshot } from '../../../src/store/snapshot.ts'
 import { Chat, Crew } from '../../crew.ts'
-import { type ClusterHistory, currentSettings, prefix, replay } from './history.ts'
+import { type ClusterHistory, currentSettings, prefix, replay, rootSettings } from './history.ts'
 
 const downtimeMs = 60_000
 
@@ -24,7 +24,7 @@ export async function openFixture(name: string) {
 }
 
 /** Starts today's bot and worker on the data of a release, with the cluster as that release left it. */
-export async function upgradeFrom(name: string) {
+export async function upgradeFrom(name: string, { hasRootWorker = false, settings = {} } = {}) {
   const history: ClusterHistory = JSON.parse(await readFile(`test/store/releases/${name}.json`, 'utf8'))
   const origin = vi
     .spyOn(performance, 'timeOrigin', 'get')
@@ -34,7 +34,9 @@ export async function upgradeFrom(name: string) {
   crew.isLab = true
   await replay(crew.sim, history)
   const { key, seal, keys, files } = await openFixture(name)
-  const env = { ...(await crew.environment(prefix, currentSettings)), LOG_LEVEL: 'silent' }
+  const clusterSettings = hasRootWorker ? rootSettings(crew.sim) : {}
+  const allSettings = { ...currentSettings, ...clusterSettings, ...settings }
+  const env = { ...(await crew.environment(prefix, allSettings)), LOG_LEVEL: 'silent' }
   const environment = readEnvironment(env)
   const redis = await connectOnce(environment.redis!)
   // An upgrade keeps its Redis server, and this cluster has other certificates than the recorded one.
@@ -50,11 +52,11 @@ export async function upgradeFrom(name: string) {
   )
   await crew.lapse(prefix)
   const parts = { environment, key, membership: localMembership(false) }
-  const workerConfig = loadConfig({ role: 'worker', env })
+  const workerConfig = loadConfig({ role: hasRootWorker ? 'root-worker' : 'worker', env })
   const clusters = workerConfig.clusters.map((cluster) => ({ ...cluster, pollMs: 250 }))
   const [bot, worker] = await Promise.all([
     startBot({ ...parts, config: loadConfig({ role: 'bot', env }) }),
-    startWorker({ ...parts, config: { ...workerConfig, clusters } }),
+    startWorker({ ...parts, config: { ...workerConfig, clusters }, root: hasRootWorker }),
   ])
   crew.sim.cluster.clock.setSpeed(50)
   const chat = new Chat(bot.web!)

@@ -13,7 +13,18 @@ import { takeBackup } from '../../../src/store/backup.ts'
 import { writeBackupFile } from '../../../src/store/backup-file.ts'
 import { connectOnce } from '../../../src/store/redis.ts'
 import { Chat, Crew, until } from '../../crew.ts'
-import { type Change, currentSettings, prefix, queuedLines, replay, setPower, settings } from './history.ts'
+import {
+  type Change,
+  classSettings,
+  currentSettings,
+  maintenanceLines,
+  prefix,
+  queuedLines,
+  replay,
+  rootSettings,
+  setPower,
+  settings,
+} from './history.ts'
 
 const [name = '', story = '', release = '', laterRelease] = process.argv.slice(2)
 const crew = await Crew.start({ speed: 0 })
@@ -23,28 +34,36 @@ const { clock } = cluster
 const redis = await connectOnce(parseRedisUrl(crew.redis.url))
 const startSeconds = clock.now()
 const children: (() => Promise<unknown>)[] = []
+const hasRootWorker = story === 'maintenance' || story === 'update'
 
-async function startProcess(folder: string, role: string, readyLine: string) {
+function chooseSettings(folder: string): object {
+  if (hasRootWorker) return { ...currentSettings, ...rootSettings(crew.sim) }
+  if (story === 'records') return { ...currentSettings, ...classSettings }
   const hasMonitoringListener = existsSync(join(folder, 'src/http/monitoring.ts'))
-  const env = await crew.environment(prefix, hasMonitoringListener ? currentSettings : settings)
-  const child = spawn(process.execPath, [join(folder, 'dist/src/cli.js'), role], {
+  return hasMonitoringListener ? currentSettings : settings
+}
+
+async function startProcess(folder: string, args: string[], readyLine: string) {
+  const env = await crew.environment(prefix, chooseSettings(folder))
+  const child = spawn(process.execPath, [join(folder, 'dist/src/cli.js'), ...args], {
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   const exit = once(child, 'exit')
   const kill = () => Promise.all([child.kill('SIGKILL'), exit])
+  const stop = () => Promise.all([child.kill('SIGTERM'), exit])
   children.push(kill)
   const log: { msg: string; url: string }[] = []
   createInterface({ input: child.stdout }).on('line', (line) => log.push(JSON.parse(line)))
-  return { kill, url: (await until(() => log.find(({ msg }) => msg === readyLine), readyLine)).url }
+  return { kill, stop, url: (await until(() => log.find(({ msg }) => msg === readyLine), readyLine)).url }
 }
 
 async function startRelease(folder: string) {
-  const [bot, worker] = await Promise.all([
-    startProcess(folder, 'bot', 'web chat'),
-    startProcess(folder, 'worker', 'worker ready'),
-  ])
-  return { chat: new Chat(bot.url), killWorker: worker.kill }
+  const bot = await startProcess(folder, ['bot'], 'web chat')
+  const worker = await startProcess(folder, hasRootWorker ? ['worker', '--root'] : ['worker'], 'worker ready')
+  if (hasRootWorker)
+    await until(async () => (await redis.exists(`${prefix}:rights:root:main`)) === 1, 'the report of the root worker')
+  return { chat: new Chat(bot.url), killWorker: worker.kill, stopBot: bot.stop }
 }
 type Release = Awaited<ReturnType<typeof startRelease>>
 
@@ -52,7 +71,12 @@ type Release = Awaited<ReturnType<typeof startRelease>>
 async function order(chat: Chat, channel: string, line: string, wanted: string): Promise<void> {
   await chat.say('admin', line, channel)
   for (let seenSeq = 0; ; ) {
-    const { id, seq, message } = await chat.card((_, card) => card.seq > seenSeq && !card.threadId, line, channel)
+    const { id, seq, message } = await chat.card(
+      (_, card) => card.seq > seenSeq && !card.threadId,
+      line,
+      channel,
+      300_000,
+    )
     seenSeq = seq
     const buttons: string[] = message.actions?.map((action) => action.id) ?? []
     if (message.error) throw new Error(`${line}: ${JSON.stringify(message.error)}`)
@@ -112,6 +136,68 @@ async function drill({ chat }: Release): Promise<void> {
   await until(async () => (await redis.hexists(job!, 'step:inject#3')) === 1, 'the measuring')
 }
 
+async function publishUpdates(): Promise<void> {
+  const change = { atSeconds: clock.now(), outdatedNode: 'pve3' }
+  changes.push(change)
+  await replay(crew.sim, { startSeconds, changes: [change], endSeconds: change.atSeconds })
+}
+
+/** Leaves a drill report, health findings, a drained node, a student and pending maintenance. */
+async function records({ chat, stopBot }: Release): Promise<void> {
+  cluster.listeners.add((event) => {
+    if (event.kind !== 'power') return
+    if (event.node.power === 'off') changes.push({ atSeconds: clock.now(), failedNode: event.node.name })
+    if (event.node.power === 'booting') changes.push({ atSeconds: clock.now(), restoredNode: event.node.name })
+  })
+  clock.setSpeed(5)
+  await order(chat, 'drill', 'drill run pve3 kind:power', 'ok')
+  await order(chat, 'start', 'vm start web1', 'ok')
+  await order(chat, 'drain', 'node drain pve2', 'ok')
+  clock.setSpeed(1)
+  await order(chat, 'keep', 'vm keep db1 for:3d', 'ok')
+  await order(chat, 'draft', 'ha group create databases pve1 pve3', 'ok')
+  await order(chat, 'health', 'health', 'warning')
+  await order(chat, 'snooze', 'snooze backups web1 for:30d', 'ok')
+  await order(chat, 'brief', 'brief mon..fri 07:30', 'ok')
+
+  for (const line of ['learn start', 'learn hint', 'vm create homework disk:1G memory:512M']) {
+    await chat.say('ana', line, 'learn.ana')
+  }
+  await until(
+    async () => {
+      const reply = await fetch(`${chat.url}/api/messages?channel=learn.ana&user=ana`)
+      return (await reply.text()).includes('(homework) created')
+    },
+    'the VM of the student',
+    120_000,
+  )
+
+  await publishUpdates()
+  await order(chat, 'update', 'node update pve3', 'approve')
+  await order(chat, 'reboot', 'node reboot pve2', 'confirm')
+  await order(chat, 'ceph', 'ceph setup disks:sdb', 'confirm')
+  // A student's cluster is saved when the bot stops.
+  await stopBot()
+}
+
+/** Leaves an update, a reboot and a setup of Ceph in the queue. */
+async function maintenance({ chat, killWorker }: Release): Promise<void> {
+  await publishUpdates()
+  await killWorker()
+  for (const [channel, line] of Object.entries(maintenanceLines)) await order(chat, channel, line, 'queued')
+}
+
+/** Leaves an update whose node is drained, has its packages and is rebooting. */
+async function update({ chat, killWorker }: Release): Promise<void> {
+  await publishUpdates()
+  clock.setSpeed(5)
+  await order(chat, 'update', maintenanceLines.update, 'running')
+  await until(() => cluster.nodes[2]!.power === 'booting', 'the reboot', 300_000)
+  await killWorker()
+  const reboot = changes.findIndex((change) => 'params' in change && change.params.command === 'reboot')
+  changes.splice(reboot, 0, { atSeconds: changes[reboot]!.atSeconds, updatedNode: 'pve3' })
+}
+
 /** Format 2 did not migrate: it fails the jobs of format 1, and writes its own records between the old ones. */
 async function runLaterRelease(folder: string): Promise<void> {
   await crew.lapse(prefix)
@@ -125,11 +211,12 @@ try {
   await replay(crew.sim, { startSeconds, changes, endSeconds: startSeconds + 200 })
   cluster.intercept = async ({ method, path, params }, carryOut) => {
     const reply = await carryOut()
-    if (method !== 'GET') changes.push({ atSeconds: clock.now(), method, path, params })
+    const isLogin = /\/(?:ticket|termproxy)$/.test(path)
+    if (method !== 'GET' && !isLogin) changes.push({ atSeconds: clock.now(), method, path, params })
     return params.name === 'unanswered' ? new Promise(() => {}) : reply
   }
   clock.setSpeed(1)
-  await { office, queue, drill }[story]!(await startRelease(release))
+  await { office, queue, drill, records, maintenance, update }[story]!(await startRelease(release))
   await killAll()
   if (laterRelease) await runLaterRelease(laterRelease)
   await killAll()
