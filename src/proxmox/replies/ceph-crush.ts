@@ -27,8 +27,9 @@ function parseCrushMap(text: string): CrushMap {
   const sections = text.replace(/#.*/g, '').matchAll(/^(\S+) (\S+) \{$([^}]*)^\}/gm)
 
   for (const [, type = '', name = '', body = ''] of sections) {
-    if (type === 'rule') map.rules.push({ name, steps: captureAll(body, /^\s*step (.*\S)/gm) })
-    else if (type !== 'choose_args') map.buckets.push({ type, name, items: captureAll(body, /^\s*item (\S+)/gm) })
+    if (type === 'rule') map.rules.push({ name, steps: captureAll(body, /^[ \t]{0,16}step (.{0,200}\S)/gm) })
+    else if (type !== 'choose_args')
+      map.buckets.push({ type, name, items: captureAll(body, /^[ \t]{0,16}item (\S+)/gm) })
   }
   return map
 }
