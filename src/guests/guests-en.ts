@@ -160,7 +160,7 @@ export const guestErrorsEn = {
     hint: 'storage update NAME content:TYPES   # with {content} among them',
   },
   'storages-unread': {
-    says: 'The contents of {storages} cannot be read: the storage does not answer, or no worker is running.',
+    says: 'The contents of {storages} cannot be read: the storage is disabled or does not answer, or no worker is running.',
     hint: 'doctor',
   },
   'which-nic': { says: 'Name one of its network cards: {nics}.', hint: 'vm show {vmid}' },

@@ -144,7 +144,7 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     hint: 'storage update NOMBRE content:TIPOS   # con {content} entre ellos',
   },
   'storages-unread':
-    'No se puede leer el contenido de {storages}: el almacenamiento no responde, o no hay ningún worker en ejecución.',
+    'No se puede leer el contenido de {storages}: el almacenamiento está desactivado o no responde, o no hay ningún worker en ejecución.',
   'which-nic': 'Indica una de sus tarjetas de red: {nics}.',
   'unknown-bridge': 'El nodo {node} no tiene el bridge {given}. Tiene: {bridges}.',
   'missing-bridge': 'El nodo no tiene el bridge {bridge}.',
