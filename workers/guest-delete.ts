@@ -73,7 +73,9 @@ export default defineWorker({
     return step('check', async () => {
       const isGone = async () => {
         const { guests } = await proxmox.resources()
-        return guests.some((guest) => guest.vmid === vmid && guest.node === node) ? undefined : true
+        // Another job may have given the freed VMID to a new guest already.
+        const isListed = guests.some((guest) => guest.vmid === vmid && guest.node === node && guest.name === name)
+        return isListed ? undefined : true
       }
       if (!(await until(isGone, { everyMs: 1000, withinMs: goneWithinMs }))) {
         throw new Refused('still-there', { name, vmid })
