@@ -1,4 +1,5 @@
 import { cleanUpNoout, listNooutLeftovers } from '../src/ceph/noout.ts'
+import { withCurrentGuests } from '../src/core/current-guests.ts'
 import { defineWorker, type Outcome, type Worker } from '../src/core/worker.ts'
 import { sidOf } from '../src/guests/ha-state.ts'
 import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../src/hosts/node-presence.ts'
@@ -48,11 +49,13 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
   cleanUp: cleanUpNoout,
   async leftovers({ payload, job, proxmox, results, say }) {
     const rebooting = findOpenCommand(results)?.node
-    const { nodes, guests } = await proxmox.resources().catch((error: unknown) => {
-      // A single node answers nothing while it reboots, and the card must still say so.
-      if (rebooting === undefined) throw error
-      return { nodes: [], guests: [] }
-    })
+    const { nodes, guests } = await withCurrentGuests(proxmox)
+      .resources()
+      .catch((error: unknown) => {
+        // A single node answers nothing while it reboots, and the card must still say so.
+        if (rebooting === undefined) throw error
+        return { nodes: [], guests: [] }
+      })
     const offline = nodes.filter(({ name, status }) => status === 'offline' && name !== rebooting)
     const nodeLines = offline.map(({ name }) => say('leftOffline', { node: name }))
     if (rebooting !== undefined) nodeLines.unshift(await describePresence(proxmox, rebooting, results, job.language))

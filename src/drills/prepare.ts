@@ -1,5 +1,6 @@
 import { reducesCopies } from '../ceph/loss.ts'
 import { type NooutOwner, setNoout } from '../ceph/noout.ts'
+import { withCurrentGuests } from '../core/current-guests.ts'
 import { Refused } from '../core/errors.ts'
 import type { RunContext } from '../core/worker.ts'
 import { sidOf } from '../guests/ha-state.ts'
@@ -88,7 +89,7 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
 
 async function readBaseline({ payload, proxmox, drills, words, signal }: DrillContext) {
   const { node } = payload
-  const read = await readClusterFacts(proxmox, payload, signal)
+  const read = await readClusterFacts(withCurrentGuests(proxmox), payload, signal)
   // Jobs, incidents and the hosts of Quorum were checked when the drill was ordered.
   const facts = { ...read, jobs: [], incidents: [], lives: [], means: drills.means(node) }
   const { impact, checks, withinSeconds } = planDrill(facts, payload)

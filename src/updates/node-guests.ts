@@ -1,4 +1,5 @@
 /** Where the guests of a node are during its update. Stopped guests stay, since a reboot does not interrupt them. */
+import { withCurrentGuests } from '../core/current-guests.ts'
 import { Refused } from '../core/errors.ts'
 import { readFromNodes } from '../core/find.ts'
 import type { Words } from '../core/ports.ts'
@@ -21,7 +22,9 @@ export async function readActiveGuests(
   proxmox: Proxmox,
   isWanted: (guest: Guest) => boolean,
 ): Promise<(Guest & NamedGuest)[]> {
-  const guests = (await proxmox.resources()).guests.filter((guest) => !guest.template && isWanted(guest))
+  const guests = (await withCurrentGuests(proxmox).resources()).guests.filter(
+    (guest) => !guest.template && isWanted(guest),
+  )
   const current = await readFromNodes(proxmox, guests)
   return guests
     .map((guest) => ({ ...guest, sid: sidOf(guest), status: current.get(guest.vmid)?.status ?? 'unknown' }))
