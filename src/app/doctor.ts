@@ -171,9 +171,24 @@ export function reportRights(parts: {
 }): { stop(): void } {
   const { config, board, writers, access } = parts
   const explain = explainer(config)
-  const report = async ({ name, root }: Cluster) => {
+
+  /** A cluster that was built from `hosts:` needs no `root:` of its own, because each node keeps its password. */
+  const knowsRootPasswords = async ({ name, root }: Cluster): Promise<boolean> => {
+    if (root?.password) return true
+    const hostNames = config.hosts.filter(({ password }) => password !== undefined).map((host) => host.name)
+    if (hostNames.length === 0) return false
+
+    const status = await writers
+      .get(name)
+      .clusterStatus()
+      .catch(() => undefined)
+    return status?.members.every((member) => hostNames.includes(member.name)) === true
+  }
+
+  const report = async (cluster: Cluster) => {
+    const { name } = cluster
     const codeOf = (error: unknown) => explain(error, name)?.code
-    if (root?.password) await board.post(name, 'root', true)
+    if (await knowsRootPasswords(cluster)) await board.post(name, 'root', true)
     await board.post(name, 'act', await lookAtRights(writers.get(name), codeOf))
     const forAccess = access.get(name)
     if (forAccess) await board.post(name, 'access', await lookAtRights(forAccess, codeOf))
