@@ -31,7 +31,8 @@ function expectToStart(words: string[]): void {
 /** The process starts without the withheld secrets of the example, and needs each of the others. */
 function expectOnlyNeededSecrets(role: ProcessRole, withheldNames: string[]): void {
   const passed = Object.entries(secrets).filter(([name]) => !withheldNames.includes(name))
-  const loadWith = (entries: typeof passed) => () => loadConfig({ path: example, role, env: Object.fromEntries(entries) })
+  const loadWith = (entries: typeof passed) => () =>
+    loadConfig({ path: example, role, env: Object.fromEntries(entries) })
   expect(loadWith(passed)).not.toThrow()
   for (const [name] of passed) expect(loadWith(passed.filter(([other]) => other !== name))).toThrow(name)
 }

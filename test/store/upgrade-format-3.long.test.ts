@@ -70,7 +70,11 @@ describe('after an upgrade from format 3', () => {
 
     const [, set] = await quorum.chat.messages('brief')
     await quorum.chat.say('admin', 'brief', 'brief')
-    const { message } = await quorum.chat.card((shown, { id }) => id !== set!.id && !isUnderWay(shown), 'the brief', 'brief')
+    const { message } = await quorum.chat.card(
+      (shown, { id }) => id !== set!.id && !isUnderWay(shown),
+      'the brief',
+      'brief',
+    )
     expect(JSON.stringify(message)).toContain('07:30')
   })
 

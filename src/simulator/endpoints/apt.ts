@@ -109,7 +109,9 @@ const PACKAGES = [
 function packages({ sim, node }: Context) {
   const updated = new Map(node.updatedPackages?.map((one) => [one.name, one]))
   const kernels = [...updated.keys()].filter((name) => name.includes('-kernel-'))
-  const ceph = node.cephPackages ? [['ceph', `${node.cephPackages.version}-pve1`, 'admin', 'distributed storage and file system'] as const] : []
+  const ceph = node.cephPackages
+    ? [['ceph', `${node.cephPackages.version}-pve1`, 'admin', 'distributed storage and file system'] as const]
+    : []
   const rows = [...PACKAGES, ...ceph, ...kernels.map((name) => [name, '', 'admin', 'Proxmox Kernel Image'] as const)]
   return rows.map(([name, version, section, title]) => {
     const installed = updated.get(name) ?? { version: version || sim.pve.full, state: 'Installed' }
