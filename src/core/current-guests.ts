@@ -30,7 +30,7 @@ export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
     })
     return { ...listed, guests }
   }
-  return { ...proxmox, resources }
+  return new Proxy(proxmox, { get: (client, name) => (name === 'resources' ? resources : Reflect.get(client, name)) })
 }
 
 const isStopped = ({ status }: Pick<Guest, 'status'>): boolean => status === 'stopped'
