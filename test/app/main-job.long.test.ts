@@ -1,6 +1,7 @@
 import { test } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
 import { publishUpdates, runningKernel } from '../../src/simulator/model/packages.ts'
+import type { SimNode } from '../../src/simulator/model.ts'
 import { pasteLine } from '../../src/simulator/paste.ts'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
 import { installOnLoneHost } from '../fixtures/lone-host.ts'
@@ -13,7 +14,7 @@ test.concurrent.for(['8.4', '9.2'] as const)(
   async (pve, { expect, onTestFinished }) => {
     const { sim, chat } = await installOnLoneHost({ pve, speed: 20 }, onTestFinished)
     const { cluster } = sim
-    const [pve1, pve2, pve3] = cluster.nodes
+    const [pve1, pve2, pve3] = cluster.nodes as [SimNode, SimNode, SimNode]
     const channel = new Channel(chat, 'admin', 300_000)
     const vmidOf = (name: string) => [...pve1.config.guests.values()].find(({ keys }) => keys.name === name)!.vmid
     const nodeRunning = (name: string) => cluster.nodes.find(({ processes }) => processes.has(vmidOf(name)))?.name

@@ -156,7 +156,8 @@ test('an incident that closes between the question and Confirm does not make a n
   const { cluster } = crew.sim
   const before = (await chat.messages('ops')).at(-1)?.seq ?? 0
   cutPower(cluster, world.node('pve3'))
-  const isAlert = (message: Message, { seq }: Listed) => seq > before && /pve3.*offline/.test(message.title)
+  const isAlert = (message: Message, { seq, threadId }: Listed) =>
+    seq > before && threadId === undefined && /pve3.*offline/.test(message.title)
   const incident = await chat.card(isAlert, 'the incident', 'ops')
 
   // Without a worker the incident stays open while the node comes back.

@@ -452,7 +452,7 @@ describe('storage update and delete', () => {
       ]),
     )
     const card = await play(crew, 'storage update partly content:iso nodes:pve1,pve2')
-    expect(card).toMatchObject({ state: 'ok', title: 'Storage partly changed: available on every node' })
+    expect(card).toMatchObject({ state: 'ok', title: 'Storage partly changed: available on pve1, pve2' })
     expect(section('partly')).toMatchObject({ content: ['iso'], nodes: ['pve1', 'pve2'] })
     const again = await stage.say('storage update partly content:iso', 'admin')
     expect(again).toMatchObject({ state: 'ok', title: 'Storage partly already has these settings' })

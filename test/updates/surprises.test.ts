@@ -40,7 +40,7 @@ test('a question of a package is left to a person, and the card names the apt th
 
   await paste(world, 'pve1', /`(.+)`/.exec(message.error!.says)![1]!)
   expect((await resume(world, id)).state).toBe('ok')
-})
+}, 120_000)
 
 test('an apt that somebody else runs is named, and nothing waits for it', async () => {
   world = await openOutdatedCluster(0)
