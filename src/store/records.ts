@@ -83,6 +83,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   }),
   card: record({ target: text, message }),
   posted: { schema: text },
+  replaced: record({ posted: text, version: number }),
   message: record({ author: text, message }),
   channel: { schema: number },
   'web-link': record({ hash: text, identity: text, until: number }),
@@ -168,6 +169,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   rights: { schema: z.union([object, z.literal(true)]) },
   membership: { schema: remoteAnswer },
   'host-looks': { schema: remoteAnswer },
+  'root-checks': { schema: remoteAnswer },
   'volume-lists': { schema: z.union([remoteAnswer, z.object({ cluster: text })]) },
 }
 
