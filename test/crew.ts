@@ -335,6 +335,7 @@ export class Crew {
     await Promise.all(this.#closers.map((close) => close().catch(() => {})))
     await this.sim.close()
     await this.redis.stop()
-    await rm(this.folder, { recursive: true, force: true })
+    // A bot or worker in this process may still finish one write after it was closed.
+    await rm(this.folder, { recursive: true, force: true, maxRetries: 5 })
   }
 }
