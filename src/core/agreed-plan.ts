@@ -3,7 +3,7 @@ import type { DispatchServices } from './events.ts'
 import type { Order } from './order.ts'
 import { planHash } from './planning.ts'
 
-/** Whether people who agreed to the plan with `agreedHash` have agreed to this one: it is the same, or a warning of it is gone. */
+/** Whether people who agreed to the plan with `agreedHash` have agreed to this one: it is the same, or has fewer warnings. */
 export function isAgreedPlan(
   plan: ChangePlan,
   agreedHash: string | undefined,

@@ -165,7 +165,7 @@ function forecastOf(guest: OutlookGuest, { node, hasQuorum, isHaDisarmed }: Outl
   if (!hasQuorum) return undefined
   if (isHaDisarmed) return 'disarmed'
   if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
-  // With `ha-rebalance-on-start`, HA chooses the node of a requested start anew.
+  // With `ha-rebalance-on-start`, HA chooses the node of a requested start again.
   if (isOnline && haState.startsWith('request_start')) return 'startsOnRequest'
   if (isOnline) return node.isBack ? 'startsAfterFailure' : 'starts'
   if (guest.waitsForMaintenance) return 'maintenance'

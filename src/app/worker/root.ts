@@ -31,7 +31,7 @@ export function openRoot(
     throw new Refused('unknown-host', { given: name, hosts: hosts.map((one) => one.name).join(', ') })
   }
 
-  /** Read anew each time, because the join may have ended a moment ago, in another process. */
+  /** Read again each time, because the join may have ended a moment ago, in another process. */
   async function readMemberFingerprints({ host, cluster }: RootPlace): Promise<string[]> {
     if (!clients) return []
     const names = cluster === undefined ? clients.names : [cluster]

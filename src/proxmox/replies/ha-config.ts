@@ -93,7 +93,7 @@ export interface ClusterOptions {
   shutdownPolicy?: ShutdownPolicy
   /** How HA chooses among equally preferred nodes: `static` or `dynamic`. Absent: Proxmox's default, `basic`. */
   scheduler?: string
-  /** HA chooses a node anew whenever it starts a stopped guest. */
+  /** HA chooses a node again whenever it starts a stopped guest. */
   rebalancesOnStart?: boolean
   /** HA migrates running guests by itself to even out the load. It needs another scheduler than `basic`. */
   rebalancesByLoad?: boolean
