@@ -9,7 +9,7 @@ export interface Message {
   state: State
   text?: string
   fields?: Field[]
-  table?: { columns: string[]; rows: string[][] }
+  table?: Table
   progress?: Progress
   /** The last lines of a Proxmox task log, oldest first. */
   log?: string[]
@@ -24,6 +24,16 @@ export interface Message {
   incident?: string
   event?: { kind: string; cluster: string } & Record<string, unknown>
   error?: MessageError
+  /** On the card of a change: who asked for it. */
+  request?: Requested
+}
+
+/** Both are plain text, so a name never becomes a mention. */
+export interface Requested {
+  /** The person's name. */
+  by: string
+  /** The command, without secrets. */
+  line: string
 }
 
 /** What went wrong and the next step. */
@@ -55,7 +65,41 @@ export const stateIcons: Record<State, string> = {
   stale: '❔',
 }
 
-export interface Field {
+/** How a value is shown to people. A program reads the value itself, which a mark never changes. */
+export interface Mark {
+  /** A coloured dot before the value. */
+  tone?: Tone
+  /** A bar before the value: how much of a resource is used, from 0 to 100. */
+  percent?: number
+  /** Shown in place of the value, such as the first characters of an ID. */
+  short?: string
+}
+
+/** `good`: running or online. `off`: stopped on purpose. `busy`: on its way to another state. */
+export type Tone = 'good' | 'warning' | 'bad' | 'off' | 'busy' | 'unknown'
+
+export const toneIcons: Record<Tone, string> = {
+  good: '🟢',
+  warning: '🟠',
+  bad: '🔴',
+  off: '⚪',
+  busy: '🔵',
+  unknown: '❔',
+}
+
+/** Made by `tableOf` and shown through `arrangeTable` (table.ts). */
+export interface Table {
+  columns: string[]
+  rows: string[][]
+  /** Indexes of the columns that people see first. The others follow in their own order. */
+  leadingColumns?: number[]
+  /** The mark of each cell, in the shape of `rows`. */
+  marks?: Mark[][]
+}
+
+export interface Field extends Mark {
+  /** A `detail` is of secondary interest, so it is shown small and after the others. */
+  weight?: 'detail'
   name: string
   value: string
   /** Makes `value` the label of a link. Only `https:` is linked. */
@@ -154,6 +198,8 @@ export interface FormField {
   options?: { value: string; label: string }[]
   /** What the field shows before anyone types. */
   value?: string
+  /** It is not among the few fields that a form begins with. */
+  isAdvanced?: boolean
 }
 
 /** Where a message goes: `web:general`, `slack:C0123`, `discord:456`. */
