@@ -2,8 +2,9 @@ import type { Aliases, Command, Group } from './command.ts'
 import type { Language } from './language.ts'
 import type { Token } from './parse.ts'
 import { cleanName, withoutPunctuation } from './pasted.ts'
+import { plain } from './plain.ts'
 import { translateArguments } from './spanish-arguments.ts'
-import { plain, suggestCommands } from './suggest.ts'
+import { suggestCommands } from './suggest.ts'
 import type { Worker } from './worker.ts'
 
 export interface Entry {

@@ -3,8 +3,8 @@ import { type ArgFacts, describeArg, findArg } from './args.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
 import { byNeed } from './everyday.ts'
 import type { Language } from './language.ts'
+import { plain } from './plain.ts'
 import type { ProxmoxPort } from './ports.ts'
-import { plain } from './suggest.ts'
 
 export interface Choice {
   value: string

@@ -1,7 +1,7 @@
 import { describeArg, findArg } from './args.ts'
 import type { Command } from './command.ts'
 import type { Token } from './parse.ts'
-import { plain } from './suggest.ts'
+import { plain } from './plain.ts'
 
 const englishNames: ReadonlyMap<string, string> = new Map(
   Object.entries({

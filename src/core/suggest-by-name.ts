@@ -2,9 +2,10 @@ import { Refused } from './errors.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
 import { readResources } from './find.ts'
 import { unwrapLine, withoutPunctuation } from './pasted.ts'
+import { plain } from './plain.ts'
 import { isComplete } from './refusal.ts'
 import { holds } from './roles.ts'
-import { aliasOfVerb, plain, withoutFillers } from './suggest.ts'
+import { aliasOfVerb, withoutFillers } from './suggest.ts'
 import { tokenize } from './tokenize.ts'
 
 /** Verbs that people use for guests and nodes alike, and the command for each. */

@@ -2,13 +2,7 @@ import type { Catalogue, Entry } from './catalogue.ts'
 import { closestMatches } from './closest-matches.ts'
 import type { Risk } from './command.ts'
 import type { Token } from './parse.ts'
-
-/** A word as it is compared: in lower case and without accents. */
-export const plain = (text: string): string =>
-  text
-    .toLowerCase()
-    .normalize('NFD')
-    .replace(/\p{Diacritic}/gu, '')
+import { plain } from './plain.ts'
 
 /** Words that people use for the same thing. They only lead to suggestions; `aliases` are what is taken as typed. */
 const synonyms: readonly (readonly string[])[] = [

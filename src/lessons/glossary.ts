@@ -1,5 +1,5 @@
 import type { Language } from '../core/language.ts'
-import { plain } from '../core/suggest.ts'
+import { plain } from '../core/plain.ts'
 import { clusterTerms } from './terms/cluster.ts'
 import { guestTerms } from './terms/guest.ts'
 import { haTerms } from './terms/ha.ts'

@@ -5,10 +5,11 @@ import { closestMatches } from '../../src/core/closest-matches.ts'
 import { complete } from '../../src/core/complete.ts'
 import type { Refused } from '../../src/core/errors.ts'
 import { tokenize } from '../../src/core/parse.ts'
+import { plain } from '../../src/core/plain.ts'
 import { questionIn } from '../../src/core/questions.ts'
 import { readLine } from '../../src/core/read-order.ts'
 import { Access, holds, roles } from '../../src/core/roles.ts'
-import { elsewhere, plain, wordsLike } from '../../src/core/suggest.ts'
+import { elsewhere, wordsLike } from '../../src/core/suggest.ts'
 
 const catalogue = await loadCatalogue()
 const find = (line: string) => catalogue.find(tokenize(line))

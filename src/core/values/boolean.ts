@@ -1,4 +1,4 @@
-import { plain } from '../suggest.ts'
+import { plain } from '../plain.ts'
 
 const booleans: ReadonlyMap<string, boolean> = new Map([
   ...['true', 'yes', 'on', '1', 'si', 'verdadero'].map((word) => [word, true] as const),

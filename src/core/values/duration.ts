@@ -1,4 +1,4 @@
-import { plain } from '../suggest.ts'
+import { plain } from '../plain.ts'
 import { parseDecimal } from './number.ts'
 
 const units: readonly { names: RegExp; ms: number }[] = [

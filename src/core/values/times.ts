@@ -1,4 +1,4 @@
-import { plain } from '../suggest.ts'
+import { plain } from '../plain.ts'
 
 /** In the order of cron. Spanish `mar` is left out, since it is March there. */
 const weekdayNames = {

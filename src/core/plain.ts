@@ -1,0 +1,6 @@
+/** A word as it is compared: in lower case and without accents. */
+export const plain = (text: string): string =>
+  text
+    .toLowerCase()
+    .normalize('NFD')
+    .replace(/\p{Diacritic}/gu, '')
