@@ -12,6 +12,7 @@ import haConfig from '../../workers/ha-config.ts'
 
 /** Deletes an affinity rule, an HA group (before Proxmox VE 9) or a draft. Its guests stay in HA. */
 export default defineCommand({
+  aliases: { es: ['quitar-regla'] },
   role: 'operator',
   risk: 'changes',
   needs: [reads.cluster, reads.guests, reads.nodes],

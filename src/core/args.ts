@@ -44,6 +44,10 @@ interface ArgMeta {
   longest?: number
   /** How its values look. A typed word that looks otherwise is left to the next argument when this one may be left out. */
   looks?: RegExp
+  /** Of a storage: only those that take one of these content types are offered. */
+  content?: readonly string[]
+  /** Of a guest: only these are offered. */
+  only?: 'vm-templates'
 }
 
 const longestText = 2000
@@ -214,7 +218,18 @@ export const arg = {
   /** A guest by VMID, name or `vm:100`; the plan finds it (`findGuest`). */
   guest: named('guest'),
   node: named('node'),
-  storage: named('storage'),
+  /** A storage. With content types, such as `backup`, only storages that take one of them are offered. */
+  storage: (...content: string[]) =>
+    tagged(
+      token().transform((value) => value),
+      { kind: 'storage', content },
+    ),
+  /** A VM template by VMID or name. */
+  vmTemplate: () =>
+    tagged(
+      token().transform((value) => value),
+      { kind: 'guest', only: 'vm-templates' },
+    ),
   /** An ISO image by file name or volume id. */
   iso: named('iso'),
   /** A resource pool by its name. */

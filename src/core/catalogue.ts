@@ -3,7 +3,7 @@ import type { Language } from './language.ts'
 import type { Token } from './parse.ts'
 import { cleanName, withoutPunctuation } from './pasted.ts'
 import { plain } from './plain.ts'
-import { translateArguments } from './spanish-arguments.ts'
+import { spanishMiddleWords } from './spanish-words.ts'
 import { suggestCommands } from './suggest.ts'
 import type { Worker } from './worker.ts'
 
@@ -113,13 +113,20 @@ export class Catalogue {
   /** The command that a line begins with, and what is left of the line; or what might have been meant. */
   find(tokens: readonly Token[]): Found | undefined {
     if (tokens.length === 0) return undefined
+    const exact = this.findExact(tokens)
+    if (exact) return exact
+    return suggestCommands(tokens, this)
+  }
+
+  /** The command that a line begins with, by its own words or an alias, and what is left of the line. */
+  findExact(tokens: readonly Token[]): Extract<Found, { entry: Entry }> | undefined {
     for (const count of [3, 2, 1]) {
       if (tokens.length < count) continue
       const typed = tokens.slice(0, count).map(({ text }) => text)
       const found = this.#findSpelling(typed.join(' '))
       if (found) {
         const { entry, language } = found
-        const rest = translateArguments(tokens.slice(count), entry.command)
+        const rest = tokens.slice(count)
         const last = rest.at(-1)
         // The question mark of `why web1?` is no part of the name.
         if (entry.command.risk === 'reads' && last && !last.endsQuoted && /^[\w.-]+\?$/.test(last.text)) {
@@ -128,7 +135,7 @@ export class Catalogue {
         return { entry, rest, ...(language === undefined ? {} : { language }) }
       }
     }
-    return suggestCommands(tokens, this)
+    return undefined
   }
 
   #findSpelling(typed: string): Spelling | undefined {
@@ -140,11 +147,9 @@ export class Catalogue {
   }
 }
 
-const middleWords: ReadonlyMap<string, string> = new Map([
-  ['grupo', 'group'],
-  ['disco', 'disk'],
-  ['dispositivo', 'device'],
-])
+const middleWords: ReadonlyMap<string, string> = new Map(
+  [...spanishMiddleWords].flatMap(([english, words]) => words.map((word) => [word, english] as const)),
+)
 
 /** `ha grupo crear` is `ha group crear`. Groups and commands declare their aliases, but a folder between them cannot. */
 const translateMiddleWord = (words: string): string =>

@@ -37,12 +37,15 @@ export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined)
     return [...names].sort().map((value) => ({ value, label: value }))
   }
   if (facts.kind === 'storage') {
-    return [...new Set(storages.map(({ storage }) => storage))].sort().map((value) => ({ value, label: value }))
+    const wanted = facts.content ?? []
+    const fitting = storages.filter(({ content }) => wanted.length === 0 || wanted.some((one) => content.includes(one)))
+    return [...new Set(fitting.map(({ storage }) => storage))].sort().map((value) => ({ value, label: value }))
   }
   // The VMID, because several guests may have one name.
   const uses = new Map<string, number>()
   for (const { name } of guests) uses.set(name.toLowerCase(), (uses.get(name.toLowerCase()) ?? 0) + 1)
   return guests
+    .filter(({ kind, template }) => facts.only !== 'vm-templates' || (kind === 'qemu' && template))
     .toSorted((a, b) => a.vmid - b.vmid)
     .map(({ vmid, name, node, status }) => ({
       value: String(vmid),

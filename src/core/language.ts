@@ -1,3 +1,5 @@
+import { agreeWithCounts } from './plural.ts'
+
 export const languages = ['en', 'es'] as const
 export type Language = (typeof languages)[number]
 
@@ -25,7 +27,7 @@ export type Values = Readonly<Record<string, string | number | undefined>>
 
 /** Puts values in the places `{name}` of a template; a place without a value stays visible as `{name}`. */
 export function fill(template: string, values: Values = {}): string {
-  return template.replace(/\{(\w+)\}/g, (whole, key: string) => {
+  return agreeWithCounts(template, values).replace(/\{(\w+)\}/g, (whole, key: string) => {
     const value = values[key]
     return value === undefined ? whole : String(value)
   })

@@ -4,6 +4,7 @@ import { closestMatches } from './closest-matches.ts'
 import type { Command } from './command.ts'
 import { Refused, refuseAll } from './errors.ts'
 import { withoutPunctuation } from './pasted.ts'
+import { readSpanishKey, readSpanishValue, spellKey } from './spanish-arguments.ts'
 import type { Token } from './tokenize.ts'
 import { type Argument, cleanValue, isFreeText, join, readValue } from './typed-value.ts'
 import { parseBoolean } from './values/boolean.ts'
@@ -29,7 +30,7 @@ export interface GivenArguments {
  * @throws Refused `unknown-argument`, `twice`, `no-value`, `left-over`, with everything else that is wrong in the line
  */
 export function assignArguments(tokens: readonly Token[], command: Command): GivenArguments {
-  const { given, faults } = new Assignment(command, tokens).read()
+  const { given, faults } = readArguments(tokens, command)
   if (faults.length > 0) {
     // An argument with a mistyped name was given: it is not missing as well.
     const meant = faults.map(({ values }) => values.near)
@@ -40,11 +41,29 @@ export function assignArguments(tokens: readonly Token[], command: Command): Giv
   return given
 }
 
+/** What a token is to its line: the key of an argument, perhaps with its value, or the value alone. */
+export interface TokenUse {
+  argument: Argument
+  hasKey: boolean
+}
+
+interface ReadArguments {
+  given: GivenArguments
+  faults: Refused[]
+  uses: ReadonlyMap<Token, TokenUse>
+}
+
+/** `assignArguments` without refusing, for lines that are incomplete or have placeholders. */
+export const readArguments = (tokens: readonly Token[], command: Command): ReadArguments =>
+  new Assignment(command, tokens).read()
+
 /** `--key=value` or `--key`; chat clients turn two hyphens into a dash. */
-const optionPattern = /^(?:--|—|–)([a-z][\w-]*)(?:[:=]([\s\S]*)|[.,])?$/iu
+const optionPattern = /^(?:--|—|–)([a-záéíóú][\wáéíóúñ-]*)(?:[:=]([\s\S]*)|[.,])?$/iu
 const isOption = ({ text, quoted }: Token): boolean => !quoted && optionPattern.test(text)
 
-const pairPattern = /^([a-z][\w-]*)\p{Cf}*[:=]([\s\S]*)$/iu
+const pairPattern = /^([a-záéíóú][\wáéíóúñ-]*)\p{Cf}*[:=]([\s\S]*)$/iu
+/** In `almacenamiento:iso/a.iso`, the Spanish word is the name of a storage. */
+const volumePattern = /^[^:]+:(?:iso|vztmpl|backup|import|snippets|\d+)\//
 
 /** One line's arguments while they are read. A fault is noted and reading goes on, so that all faults are found. */
 class Assignment {
@@ -55,6 +74,7 @@ class Assignment {
   readonly #greedyWords: Token[] = []
   readonly #values: Record<string, string> = {}
   readonly #faults: Refused[] = []
+  readonly #uses = new Map<Token, TokenUse>()
   readonly #unread: Token[]
 
   constructor(command: Command, tokens: readonly Token[]) {
@@ -65,24 +85,36 @@ class Assignment {
     this.#greedy = last !== undefined && ['text', 'command'].includes(this.#kindOf(last)) ? last : undefined
   }
 
-  read(): { given: GivenArguments; faults: Refused[] } {
+  read(): ReadArguments {
     while (this.#unread.length > 0) {
       const token = this.#takeToken()
       if (!this.#readOption(token) && !this.#readPair(token)) this.#readWord(token)
     }
     if (this.#isInGreedy()) {
-      this.#values[this.#greedy!] = cleanValue(this.#argument(this.#greedy!), join(this.#greedyWords, ' '))
+      const argument = this.#argument(this.#greedy!)
+      this.#values[argument.name] = readSpanishValue(argument, cleanValue(argument, join(this.#greedyWords, ' ')))
     }
     const { cluster, explain = 'false', ...values } = this.#values
     const given: GivenArguments = { values, explain: parseBoolean(explain) !== false }
     if (cluster !== undefined) given.cluster = cluster
-    return { given, faults: this.#faults }
+    return { given, faults: this.#faults, uses: this.#uses }
+  }
+
+  /** The key that a word of this token stands for, in English. An unknown word is returned in lower case. */
+  #keyOf(word: string, token: Token): string {
+    const typed = word.toLowerCase()
+    if (this.#schemas.has(typed) || volumePattern.test(token.text)) return typed
+    // In a note, `motivo: falló el disco` and `motivo:calor` are parts of the sentence.
+    const hasFreeText = this.#greedy !== undefined && isFreeText(this.#greedy)
+    const isSentence = hasFreeText && (this.#isInGreedy() || !/[:=]./.test(token.text))
+    if (isSentence && !isOption(token)) return typed
+    return readSpanishKey(typed, this.#schemas.keys()) ?? typed
   }
 
   /** `memory = 4G` is read like `memory= 4G`. */
   #takeToken(): Token {
     const token = this.#unread.shift()!
-    const isName = !token.quoted && this.#schemas.has(token.text.toLowerCase()) && !this.#isInFreeText()
+    const isName = !token.quoted && this.#schemas.has(this.#keyOf(token.text, token)) && !this.#isInFreeText()
     if (!isName || !/^[:=]/.test(this.#unread[0]?.text ?? '')) return token
     return join([token, this.#unread.shift()!], '')
   }
@@ -91,7 +123,7 @@ class Assignment {
   #readOption(token: Token): boolean {
     if (!isOption(token)) return false
     const [, name = '', value] = optionPattern.exec(token.text)!
-    const key = name.toLowerCase()
+    const key = this.#keyOf(name, token)
     const [next] = this.#unread
     const hasNext = next !== undefined && !isOption(next)
     if (!this.#schemas.has(key)) {
@@ -102,6 +134,7 @@ class Assignment {
       if (value === undefined && !isFlag && hasNext && !/[:=]/.test(next.text)) this.#unread.shift()
       return true
     }
+    this.#uses.set(token, { argument: this.#argument(key), hasKey: true })
     const isFlag = this.#kindOf(key) === 'boolean' && !isBooleanWord(next?.text ?? '')
     if (value !== undefined) this.#put(key, { ...token, text: value })
     else if (isFlag) this.#put(key, { ...token, text: 'true' })
@@ -114,11 +147,12 @@ class Assignment {
   #readPair(token: Token): boolean {
     const pair = token.quoted ? undefined : pairPattern.exec(token.text)
     if (!pair) return false
-    const key = pair[1]!.toLowerCase()
+    const key = this.#keyOf(pair[1]!, token)
     const endsAtSeparator = pair[2] === '' && !token.endsQuoted
     // In a note, `cluster: it is back` is a part of the sentence.
     if (endsAtSeparator && this.#isInFreeText()) return false
     if (this.#schemas.has(key)) {
+      this.#uses.set(token, { argument: this.#argument(key), hasKey: true })
       const isValueNext = endsAtSeparator && this.#isValueNext(key)
       this.#put(key, isValueNext ? this.#unread.shift()! : { ...token, text: pair[2]! })
       return true
@@ -147,6 +181,7 @@ class Assignment {
     if (name === undefined) this.#faults.push(new Refused('left-over', { given: token.text.slice(0, 80) }))
     else if (name !== this.#greedy) this.#values[name] = this.#takeValue(name, token)
     else {
+      this.#uses.set(token, { argument: this.#argument(name), hasKey: false })
       this.#values[name] = token.text
       this.#greedyWords.push(token)
     }
@@ -162,10 +197,10 @@ class Assignment {
   /** Whether a token names an argument. `memry:4G` does, with a typing error; `vm:100`, `node1:2` and `https://…` are values. */
   #isNamed(token: Token): boolean {
     if (token.quoted) return false
-    const key = pairPattern.exec(token.text)?.[1]?.toLowerCase() ?? ''
+    const key = this.#keyOf(pairPattern.exec(token.text)?.[1] ?? '', token)
     if (isOption(token) || this.#schemas.has(key)) return true
     return (
-      key.length >= 4 &&
+      /^[\w-]{4,}$/.test(key) &&
       !/\d:\d{1,4}(?:,|$)/.test(token.text) &&
       !/^[a-z]+:\/\//i.test(token.text) &&
       closestMatches(key, this.#schemas.keys(), 1).length > 0
@@ -175,14 +210,18 @@ class Assignment {
   /** The unread tokens before the next named argument. */
   #followingWords(): Token[] {
     // `disk: Storage:32G` has one value, although `storage` can be an argument too.
-    const end = this.#unread.findIndex((token) => this.#isNamed(token) && !/^storage:\d/i.test(token.text))
+    const end = this.#unread.findIndex(
+      (token) => this.#isNamed(token) && !/^(?:storage|almacenamiento):\d/i.test(token.text),
+    )
     return end === -1 ? [...this.#unread] : this.#unread.slice(0, end)
   }
 
   #takeValue(name: string, first: Token): string {
-    const { value, extraCount } = readValue(this.#argument(name), first, this.#followingWords())
+    const argument = this.#argument(name)
+    const { value, extraCount } = readValue(argument, first, this.#followingWords())
     this.#unread.splice(0, extraCount)
-    return value
+    this.#uses.set(first, { argument, hasKey: false })
+    return readSpanishValue(argument, value)
   }
 
   #put(key: string, first: Token): void {
@@ -214,10 +253,11 @@ class Assignment {
 
 const isBooleanWord = (text: string): boolean => parseBoolean(withoutPunctuation(text)) !== undefined
 
-function unknownArgument(given: string, known: Iterable<string>): Refused {
-  const [close] = closestMatches(given, known, 1)
+function unknownArgument(given: string, known: readonly string[]): Refused {
+  const [word] = closestMatches(given, [...known, ...known.map((key) => spellKey(key, 'es'))], 1)
+  const close = word === undefined || known.includes(word) ? word : readSpanishKey(word, known)
   return close === undefined
-    ? new Refused('unknown-argument', { given: given.slice(0, 80), known: [...known].join(', ') })
+    ? new Refused('unknown-argument', { given: given.slice(0, 80), known: known.join(', ') })
     : new Refused('unknown-argument-near', { given: given.slice(0, 80), near: close })
 }
 

@@ -1,54 +1,43 @@
-import { describeArg, findArg } from './args.ts'
-import type { Command } from './command.ts'
-import type { Token } from './parse.ts'
+import { describeArg } from './args.ts'
+import type { Language } from './language.ts'
 import { plain } from './plain.ts'
+import { keywords, spanishKeys, spanishValues } from './spanish-words.ts'
+import type { Argument } from './typed-value.ts'
+import { findBySpanishWord } from './values/choice.ts'
 
-const englishNames: ReadonlyMap<string, string> = new Map(
-  Object.entries({
-    nombre: 'name',
-    nodo: 'node',
-    nodos: 'nodes',
-    nucleos: 'cores',
-    memoria: 'memory',
-    disco: 'disk',
-    almacenamiento: 'storage',
-    plantilla: 'template',
-    grupo: 'group',
-    tipo: 'type',
-    servidor: 'server',
-    contenido: 'content',
-    puertos: 'ports',
-    repositorio: 'repository',
-    leccion: 'lesson',
-    escalabilidad: 'scalability',
-    recursos: 'resources',
-    instalacion: 'installation',
-    soporte: 'support',
-  }),
-)
-
-const englishChoices: ReadonlyMap<string, string> = new Map(
-  Object.entries({ energia: 'power', red: 'network', disco: 'disk', apagado: 'shutdown', espanol: 'es', ingles: 'en' }),
-)
-
-/** Reads `memoria:4G` as `memory:4G` and `red` as `network`, but only where the command has that argument or choice. */
-export function translateArguments(tokens: readonly Token[], command: Command): Token[] {
-  return tokens.map((token, index) => {
-    // In `--disk almacenamiento:32G` and `almacenamiento:iso/a.iso`, the Spanish word is the name of a storage.
-    const isValue = /^(?:--|—|–)|[:=]$/.test(tokens[index - 1]?.text ?? '') || token.text.includes('/')
-    if (token.quoted || isValue) return token
-    const [, typedName, value = ''] = /^(\p{L}+)[:=](.*)$/su.exec(token.text) ?? []
-    if (typedName === undefined)
-      return { ...token, text: translateChoice(token.text, command.positionals?.[index] ?? '', command) }
-    const name = englishNames.get(plain(typedName)) ?? typedName
-    const choice = translateChoice(value, name, command)
-    if (!findArg(command.args, name) || (name === typedName && choice === value)) return token
-    return { ...token, text: `${name}:${choice}` }
-  })
+/** One word can stand for different keys in different commands: `tipo` is `type` or `kind`. */
+const keysBySpanishWord = new Map<string, string[]>()
+for (const [key, words] of spanishKeys) {
+  for (const word of words.map(plain)) keysBySpanishWord.set(word, [...(keysBySpanishWord.get(word) ?? []), key])
 }
 
-function translateChoice(value: string, name: string, { args }: Command): string {
-  const schema = findArg(args, name)
-  const english = englishChoices.get(plain(value))
-  return schema && english && describeArg(schema).options?.includes(english) ? english : value
+/** The key among `keys` that a Spanish word stands for: `memory` for `memoria`, and `cluster` for `clúster`. */
+export function readSpanishKey(word: string, keys: Iterable<string>): string | undefined {
+  const typed = plain(word)
+  const meanings = keysBySpanishWord.get(typed) ?? [typed]
+  return [...keys].find((key) => meanings.includes(key))
 }
+
+export function spellKey(key: string, language: Language): string {
+  return language === 'es' ? (spanishKeys.get(key)?.[0] ?? key) : key
+}
+
+export function spellOption(option: string, language: Language): string {
+  return language === 'es' ? (spanishValues.get(option)?.[0] ?? option) : option
+}
+
+/** Reads `red` as `network`, but only where the argument has that option. Names stay as they are. */
+export function readSpanishValue(argument: Argument, value: string): string {
+  if (describeArg(argument.schema).kind === 'boolean') return value
+  return mapItems(value, (item) => findBySpanishWord(fixedValuesOf(argument), item) ?? item)
+}
+
+/** The inverse of `readSpanishValue`. */
+export function spellValue(argument: Argument, value: string, language: Language): string {
+  return mapItems(value, (item) => (fixedValuesOf(argument).includes(item) ? spellOption(item, language) : item))
+}
+
+const fixedValuesOf = ({ name, schema }: Argument): readonly string[] =>
+  describeArg(schema).options ?? keywords.get(name) ?? []
+
+const mapItems = (list: string, change: (item: string) => string): string => list.split(',').map(change).join(',')

@@ -35,14 +35,30 @@ export function refuseLongLine(line: string): void {
  */
 export function tokenize(line: string): Token[] {
   refuseLongLine(line)
-  const tokens: Token[] = []
-  const characters = [...line.normalize('NFC')]
+  return locateTokens(line.normalize('NFC')).map(({ token }) => token)
+}
+
+/** A token and its place: `line.slice(start, end)` is the token as it was typed, with its quotes. */
+interface LocatedToken {
+  token: Token
+  start: number
+  end: number
+}
+
+/** `tokenize` for a line in Unicode's composed form, with the place of each token. */
+export function locateTokens(line: string): LocatedToken[] {
+  const tokens: LocatedToken[] = []
+  const characters = [...line]
+  const offsets = [0]
+  for (const character of characters) offsets.push(offsets.at(-1)! + character.length)
+
   let i = 0
   while (i < characters.length) {
     if (/[\s\p{Cf}]/u.test(characters[i]!)) {
       i += 1
       continue
     }
+    const start = offsets[i]!
     let text = ''
     let endsQuoted = false
     const quoted = closing[characters[i]!] !== undefined
@@ -59,7 +75,7 @@ export function tokenize(line: string): Token[] {
       text += characters.slice(i + 1, end).join('')
       i = end + 1
     }
-    tokens.push({ text, quoted, endsQuoted })
+    tokens.push({ token: { text, quoted, endsQuoted }, start, end: offsets[i]! })
   }
   return tokens
 }

@@ -1,3 +1,5 @@
+import { plain } from '../plain.ts'
+import { spanishValues } from '../spanish-words.ts'
 import { parseBoolean } from './boolean.ts'
 import { parseDurationMs } from './duration.ts'
 
@@ -5,22 +7,13 @@ import { parseDurationMs } from './duration.ts'
 export function parseChoice<Option extends string>(options: readonly Option[], text: string): Option | undefined {
   const typed = text.trim().toLowerCase()
   const exact = options.find((option) => option.toLowerCase() === typed)
-  return exact ?? options.find((option) => meaningOf(option) === meaningOf(typed))
+  return exact ?? findBySpanishWord(options, typed) ?? options.find((option) => meaningOf(option) === meaningOf(typed))
 }
 
-const optionsBySpanishWord: ReadonlyMap<string, string> = new Map([
-  ['respaldos', 'backups'],
-  ['almacenamiento', 'storage'],
-  ['discos', 'disks'],
-  ['discos-sin-usar', 'unused-disks'],
-  ['replicación', 'replication'],
-  ['replicacion', 'replication'],
-  ['bloqueos', 'locks'],
-  ['certificados', 'certificates'],
-  ['repositorios', 'repositories'],
-  ['versiones', 'versions'],
-  ['reinicios', 'reboots'],
-])
+/** The option that a Spanish word stands for: `bridge` for `puente`. */
+export function findBySpanishWord<Option extends string>(options: readonly Option[], word: string): Option | undefined {
+  const typed = plain(word)
+  return options.find((option) => spanishValues.get(option)?.some((spanish) => plain(spanish) === typed))
+}
 
-const meaningOf = (text: string): number | boolean | string =>
-  parseDurationMs(text) ?? parseBoolean(text) ?? optionsBySpanishWord.get(text) ?? text
+const meaningOf = (text: string): number | boolean | string => parseDurationMs(text) ?? parseBoolean(text) ?? text
