@@ -64,6 +64,8 @@ export interface RunPlan {
   riskierStates?: readonly unknown[]
   /** What this plan risks beyond its command's risk. It adds to what is asked of people, and never takes away. */
   risk?: Risk
+  /** A class of approvals that this plan needs although its command does not always. */
+  approval?: 'access' | undefined
   /** What this plan asks of its requester beyond its command's role. */
   role?: Role
   /** Planned again, it would add once more what it has added, such as 10 GiB to a disk. Its job cannot be retried. */
@@ -79,6 +81,8 @@ export interface ActPlan {
   explain: Explanation
   /** What this plan risks beyond its command's risk: it then waits for people as a job would, and the last click does it. */
   risk?: Risk
+  /** A class of approvals that this plan needs although its command does not always. */
+  approval?: 'access' | undefined
   /** Of one that waits: what it was computed from. */
   state?: unknown
   /**
@@ -169,6 +173,8 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
   args: S
   /** Arguments that may be given without their name, in order; at most three. */
   positionals?: readonly (keyof z.output<S> & string)[]
+  /** The optional arguments that its form begins with. Absent: the positionals, then the others in their order. */
+  mainArguments?: readonly (keyof z.output<S> & string)[]
   /**
    * Arguments that others make necessary: an NFS storage wants a server. `values` is what was typed. The form asks for them
    * as for any that is missing, and leaves out those that `values` make meaningless.
@@ -195,10 +201,11 @@ export type ApprovalClass = 'drill' | 'destroys' | 'endangers' | 'access'
  */
 export function approvalClasses(
   { risk, approval }: Pick<Command, 'risk' | 'approval'>,
-  plan?: Pick<RunPlan, 'risk'>,
+  plan?: Pick<RunPlan, 'risk' | 'approval'>,
 ): ApprovalClass[] {
   const byRisk = [risk, plan?.risk].filter((one) => one === 'endangers' || one === 'destroys')
-  return [...new Set(approval === undefined ? byRisk : [...byRisk, approval])]
+  const declared = [approval, plan?.approval].filter((one) => one !== undefined)
+  return [...new Set([...byRisk, ...declared])]
 }
 
 /**

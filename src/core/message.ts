@@ -121,6 +121,8 @@ export interface Progress {
   step: number
   of: number
   percent?: number
+  /** 0-100 of the step, while its Proxmox task reports it. People see it in place of `percent`, so that the bar agrees with the log. */
+  stepPercent?: number
   label?: string
 }
 
