@@ -1,3 +1,4 @@
+import type { Alerts } from './alerts.ts'
 import type { AuditEntry, WriteAudit } from './audit.ts'
 import type { ApprovalClass } from './command.ts'
 import type { Refused, Unavailable } from './errors.ts'
@@ -64,6 +65,8 @@ export interface DispatchServices extends Services {
     /** The channels for messages about this cluster. */
     posts(cluster: string): readonly Target[]
   }
+  /** Absent for the simulated cluster of a student, which has no other cluster beside it and no channels. */
+  alerts?: Alerts
   /** Asked in this order; the first that knows the card takes the click. */
   cardClicks: readonly CardClicks[]
   enqueue: Enqueue

@@ -48,7 +48,10 @@ export async function takeInteraction(interaction: Interaction, ports: ListenPor
 
 /** An interaction says who its author is, so that Discord need not be asked. */
 function rememberMember(interaction: Interaction, { membership }: ListenPorts): void {
+  const author = interaction.inCachedGuild() ? interaction.member : interaction.user
+  membership.setName(interaction.user.id, author.displayName)
   if (!interaction.inCachedGuild()) return
+
   const { guildId, member, user } = interaction
   const roles = [...member.roles.cache.keys()].filter((role) => role !== guildId)
   const isGuest = member.flags.has(GuildMemberFlags.IsGuest)

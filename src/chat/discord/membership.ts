@@ -30,6 +30,7 @@ export interface MembershipOptions {
 export class DiscordMembership implements Membership {
   readonly #o: MembershipOptions
   readonly #members: AnswerCache<Member | undefined>
+  readonly #names = new Map<Identity, string>()
 
   constructor(options: MembershipOptions) {
     this.#o = options
@@ -50,6 +51,15 @@ export class DiscordMembership implements Membership {
   /** Remembers what an interaction says about its author. */
   set(guild: string, user: string, member: Member): void {
     if (this.#o.guilds.includes(guild)) this.#members.set(`${guild} ${user}`, member)
+  }
+
+  /** The name that Discord showed in the last interaction of this person. */
+  nameOf(identity: Identity): string | undefined {
+    return this.#names.get(identity)
+  }
+
+  setName(user: string, name: string): void {
+    this.#names.set(`discord:${user}`, name)
   }
 
   async #ask(guild: string, user: string): Promise<Member | undefined> {

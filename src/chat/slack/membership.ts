@@ -33,6 +33,7 @@ export class SlackMembership implements Membership {
   readonly #o: Options
   readonly #members: AnswerCache<Member | undefined>
   readonly #groups: AnswerCache<ReadonlyMap<string, readonly string[]>>
+  readonly #names = new Map<Identity, string>()
   #self: { team: string; user: string } | undefined
 
   constructor(options: Options) {
@@ -52,6 +53,11 @@ export class SlackMembership implements Membership {
     const all = (groups && (await this.#groups.get('all', () => this.#askGroups()))) || []
     const own = [...all].filter(([, users]) => users.includes(user)).map(([group]) => `slack:group:${group}`)
     return ['slack:*', ...own]
+  }
+
+  /** The name that Slack shows, once Slack has been asked about this person. */
+  nameOf(identity: Identity): string | undefined {
+    return this.#names.get(identity)
   }
 
   /** The language tag of a person, such as `es-EC`; empty if Slack does not say it in time. */
@@ -82,6 +88,10 @@ export class SlackMembership implements Membership {
         health.watch('users.info', undefined, () => client.users.info({ user, include_locale: true })),
       ])
       if (!about) return undefined
+
+      const name = about.profile?.display_name || about.real_name || about.name
+      if (name) this.#names.set(`slack:${user}`, name)
+
       // On Enterprise Grid a person can be in several workspaces, and `team_id` names at most one of them.
       const isInWorkspace = about.team_id === team || about.enterprise_user?.teams?.includes(team) === true
       const isOutside = !isInWorkspace || about.is_stranger || about.is_restricted || about.is_ultra_restricted
