@@ -1,6 +1,7 @@
 import type { LookOf } from '../../chat/cards.ts'
 import type { Config } from '../../config.ts'
 import { withCache } from '../../proxmox/cache.ts'
+import { postsOf } from '../cluster-channels.ts'
 import type { openViews } from '../clusters.ts'
 import { words } from '../runtime.ts'
 
@@ -15,8 +16,7 @@ export function channelsOf(config: Config) {
   return {
     clusterOf: (target: string) => of(target)?.cluster,
     languageOf: (target: string) => of(target)?.language,
-    posts: (cluster: string) =>
-      config.channels.filter((channel) => (channel.cluster ?? cluster) === cluster).flatMap(({ post }) => post),
+    posts: (cluster: string) => postsOf(config, cluster),
     taken: () => (config.channels.length === 0 ? undefined : config.channels.flatMap(({ post }) => post)),
   }
 }
