@@ -95,6 +95,7 @@ function portsOf({
       return role !== undefined || (await access.poolsOf(identity, place, 'viewer')).length > 0
     },
     cardOf: (message) => `c-${seal.name(message)}`,
+    nameOf: (identity) => access.person(identity)?.name,
     channelOf: async (card) => {
       const stored = await cards.get(card)
       return stored?.target.startsWith('web:') ? stored.target.slice('web:'.length) : undefined

@@ -1,5 +1,6 @@
 import type { ListedMessage } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
+import type { Listed } from './page/wire.ts'
 import { withPlainTimes } from './plain-times.ts'
 
 export interface ReadPorts {
@@ -8,10 +9,12 @@ export interface ReadPorts {
   mayRead(identity: string, channel: string): Promise<boolean>
   /** The id of the message that answers what was typed in another one. */
   cardOf(message: string): string
+  /** The name that the configuration gives this person. */
+  nameOf?(identity: string): string | undefined
 }
 
 interface Visible {
-  messages: ListedMessage[]
+  messages: Listed[]
   /** The newest change that was looked at, also if the person may not see it. */
   seq: number
 }
@@ -25,7 +28,7 @@ export async function readVisible(
   identity: string | undefined,
   channel: string,
   seq: number,
-  { channels, mayRead, cardOf }: ReadPorts,
+  { channels, mayRead, cardOf, nameOf }: ReadPorts,
 ): Promise<Visible> {
   const changed = await channels.after(channel, seq)
   const isForAll = identity === undefined || (await mayRead(identity, channel))
@@ -37,6 +40,9 @@ export async function readVisible(
       if (onlyTo !== undefined && identity !== undefined) return onlyTo === identity
       return isForAll || own.has(id)
     })
-    .map(({ onlyTo: _, ...message }) => withPlainTimes(message))
+    .map(({ onlyTo: _, ...message }) => withAuthorName(withPlainTimes(message), nameOf?.(message.author)))
   return { messages, seq: changed.at(-1)?.seq ?? seq }
 }
+
+const withAuthorName = (listed: Listed, authorName: string | undefined): Listed =>
+  authorName === undefined ? listed : { ...listed, authorName }

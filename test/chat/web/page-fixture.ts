@@ -6,6 +6,7 @@ import { contentSecurityPolicy, pageAssets } from '../../../src/chat/web/page/as
 import type { ApiError, Completion, Lab, Listed, ListedChannel } from '../../../src/chat/web/page/wire.ts'
 import { withPlainTimes } from '../../../src/chat/web/plain-times.ts'
 import type { Message } from '../../../src/core/message.ts'
+import { tableOf } from '../../../src/core/table.ts'
 
 /** A POST that the page made. */
 interface Posted {
@@ -321,6 +322,28 @@ export const samples = {
         'production;accounting;backup-daily',
       ]),
     },
+  },
+  marked: {
+    title: 'Two VMs',
+    state: 'info',
+    request: { by: 'web:ana', line: 'vm start db1' },
+    fields: [
+      { name: 'BIOS', value: 'SeaBIOS', weight: 'detail' },
+      { name: 'CPU', value: '12 %', percent: 12 },
+    ],
+    table: tableOf(
+      ['Job', 'Name', 'Status', 'Memory'],
+      [
+        [
+          { text: 'j-0123456789abcdef', short: 'j-0123' },
+          'web1',
+          { text: 'running', tone: 'good' },
+          { text: '96 %', percent: 96 },
+        ],
+        ['', 'db1', { text: 'error', tone: 'bad' }, ''],
+      ],
+      ['Name', 'Status'],
+    ),
   },
   spanish: {
     title: 'El nodo pve1 no responde: se perdió un voto',

@@ -408,6 +408,62 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await field('memory').getAttribute('aria-invalid')).toBe('true')
   })
 
+  test('a form begins with the fields that are not advanced, optional ones too', async () => {
+    const page = await open()
+    const optional = (name: string) => ({ name, label: name, type: 'text' as const, required: false })
+    const usual = ['iso', 'cores', 'memory', 'disk', 'node'].map(optional)
+    const fields = [{ ...optional('bios'), isAdvanced: true }, ...usual]
+    const form = card(page, fixture.say({ ...samples.form, form: { id: 'f', fields } }))
+    await form.getByText('1 more option').waitFor()
+    expect(await form.locator('label:visible').allInnerTexts()).toEqual(['iso', 'cores', 'memory', 'disk', 'node'])
+  })
+
+  test('a yes-or-no option that nobody touched is not sent as no', async () => {
+    const page = await open()
+    const fields = ['start', 'onboot'].map((name) => ({ name, label: name, type: 'boolean' as const, required: false }))
+    const form = card(page, fixture.say({ ...samples.form, form: { id: 'f', fields } }))
+    await form.getByLabel('onboot').selectOption('No')
+    await form.getByRole('button', { name: 'Send' }).click()
+    await posted('/api/actions').toEqual([expect.objectContaining({ values: { onboot: 'false' } })])
+  })
+
+  test('a card shows states, bars, short IDs, its details last and who asked', async () => {
+    const page = await open()
+    const marked = card(page, fixture.say(samples.marked))
+    await marked.waitFor()
+    expect(await marked.locator('th').allInnerTexts()).toEqual(['Name', 'Status', 'Job', 'Memory'])
+    expect(await marked.locator('dt').allInnerTexts()).toEqual(['CPU', 'BIOS'])
+    expect(await marked.getByRole('meter', { name: 'Memory' }).getAttribute('aria-valuenow')).toBe('96')
+    const shapeOf = (name: string) => marked.getByRole('img', { name }).locator('path').getAttribute('d')
+    expect(await shapeOf('fine')).not.toBe(await shapeOf('problem'))
+    expect(await marked.locator('.request').innerText()).toMatch(/^Requested by ana:\s+vm start db1$/)
+
+    expect(await marked.innerText()).not.toContain('j-0123456789abcdef')
+    await marked.getByRole('button', { name: 'j-0123' }).click()
+    await marked.getByText('j-0123456789abcdef').waitFor()
+  })
+
+  test('a table that loses its room stacks its rows with their headings, and a long button wraps', async () => {
+    const label = `vm create name:web1 ${'iso:debian-12.iso cores:2 '.repeat(4)}`
+    const id = fixture.say({ ...samples.table, actions: [{ id: 'retry', label }] })
+    const page = await open({ viewport: { width: 1800, height: 900 } })
+    const headingOfLastCell = () =>
+      page
+        .getByRole('cell')
+        .last()
+        .evaluate((cell) => getComputedStyle(cell, '::before').content)
+    await page.getByRole('button', { name: 'Show all 60 rows' }).click()
+    await expect.poll(() => page.locator('tbody tr').count()).toBe(60)
+    expect(await headingOfLastCell()).toBe('none')
+
+    await page.setViewportSize({ width: 390, height: 844 })
+    await expect.poll(headingOfLastCell).toContain('Tags')
+    const rightEdges = await card(page, id)
+      .locator('td, button')
+      .evaluateAll((parts) => parts.map((part) => part.getBoundingClientRect().right))
+    expect(Math.max(...rightEdges)).toBeLessThan(390)
+  })
+
   test('a report is attached: a preview unfolds, and the file can be saved', async () => {
     const page = await open()
     const text = '# Drill passed\n\n| VM | downtime |'
@@ -525,7 +581,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await list.evaluate((box) => box.scrollTop)).toBe(0)
   })
 
-  test('a phone: nothing but tables scrolls sideways, times are in its own zone; chat and cluster are two tabs', async () => {
+  test('a phone: nothing scrolls sideways, times are in its own zone; chat and cluster are two tabs', async () => {
     const cards = [samples.odd, samples.table, samples.form, samples.running, samples.spanish, samples.stale]
     for (const sample of cards) fixture.say(sample)
     const time = moment(Date.UTC(2026, 11, 17, 8, 12), { language: 'en', tz: 'America/Guayaquil' })
@@ -533,10 +589,10 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const page = await open({ viewport: { width: 390, height: 844 }, hasTouch: true, timezoneId: 'Asia/Tokyo' })
     await expect.poll(() => page.locator('.card').count()).toBe(7)
     expect(await card(page, long).locator('.text').textContent()).toMatch(/ until Dec 17, 2026, 5:12\sPM$/)
-    expect(await scrollsSideways(page)).toEqual(['table'])
+    expect(await scrollsSideways(page)).toEqual([])
     expect(await barriers(page)).toEqual([])
     const table = page.locator('.table', { hasText: 'VMID' })
-    expect(await table.evaluate((box) => box.scrollWidth > box.clientWidth)).toBe(true)
+    expect(await table.evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0)
     await page.getByRole('link', { name: 'Cluster' }).click()
     await page.locator('.node').first().waitFor()
     expect(await page.locator('.chat').isVisible()).toBe(false)

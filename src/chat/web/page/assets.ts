@@ -62,6 +62,8 @@ export function pageAssets({
     .filter((name) => course !== 'off' || !name.startsWith('course-'))
     .filter((name) => hasLab || !labScripts.includes(name))
   for (const name of used) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
+  // The page imports it as `../../../core/table.js`, which a browser resolves from `/page/` to this path.
+  assets.set('/core/table.js', withoutComments(script(join(root, 'dist/src/core/table.js'))))
   for (const [name, path] of vendored()) assets.set(`/vendor/${name}`, script(path))
   return assets
 }

@@ -21,3 +21,15 @@ export function Bar({ label, percent, drawn = percent ?? 0, text }: BarProps): V
 export function percentText(percent: number | undefined, language: string): string {
   return percent === undefined ? '' : (percent / 100).toLocaleString(language, { style: 'percent' })
 }
+
+const highPercent = 85
+const criticalPercent = 95
+
+/** How much of a resource is used. */
+export function Meter({ label, percent }: { label: string; percent: number }): VNode {
+  const used = Math.round(Math.min(100, Math.max(0, percent)))
+  const classes = ['bar', 'meter', used >= highPercent && 'high', used >= criticalPercent && 'critical']
+  return html`<div class=${classes.filter(Boolean).join(' ')} role="meter" aria-label=${label} aria-valuenow=${used}>
+    <span style=${{ width: `${used}%` }}></span>
+  </div>`
+}

@@ -1,7 +1,8 @@
 import type { VNode } from 'preact'
-import type { Action, Field, Message, State } from '../../../core/message.ts'
+import type { Action, Message, State } from '../../../core/message.ts'
 import { Bar, percentText } from './bar.ts'
 import { ErrorPart } from './error-part.ts'
+import { FieldsPart } from './fields-part.ts'
 import { FilePart } from './file-part.ts'
 import { FormPart } from './form-part.ts'
 import { html } from './html.ts'
@@ -46,11 +47,13 @@ function Entry({ listed, replies, isEcho }: EntryProps): VNode {
     : html`<${TypedLine} listed=${listed} />`
 }
 
+const displayName = (identity: string): string => identity.replace(/^web:/, '')
+
 /** What a person typed. */
 function TypedLine({ listed }: { listed: Listed }): VNode {
   const { studentName } = usePage()
   return html`<article class="said" data-id=${listed.id}>
-    <span class="who">${studentName ?? listed.author.replace(/^web:/, '')}</span><span class="typed">${listed.message.title}</span>
+    <span class="who">${studentName ?? listed.authorName ?? displayName(listed.author)}</span><span class="typed">${listed.message.title}</span>
     <${Time} listed=${listed} />
   </article>`
 }
@@ -71,7 +74,7 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
     </header>
     <${Parts} message=${message} />
     <${CardActions} listed=${listed} clicks=${clicks} />
-    ${!message.thread && html`<${Reference} message=${message} />`}
+    <${Footer} message=${message} />
   </article>`
 }
 
@@ -81,15 +84,18 @@ const withFaultAsTitle = (message: Message): Message => ({ ...message, title: me
 const longestFact = 200
 
 function Parts({ message }: { message: Message }): VNode {
-  const { text, fields, table, progress, log, image, files, error } = message
-  const facts = fields?.filter(({ value }) => value.length <= longestFact)
-  const texts = fields?.filter(({ value }) => value.length > longestFact)
+  const { text, fields = [], table, progress, log, image, files, error } = message
+  const details = fields.filter(({ weight }) => weight === 'detail')
+  const mainFields = fields.filter(({ weight }) => weight !== 'detail')
+  const facts = mainFields.filter(({ value }) => value.length <= longestFact)
+  const texts = mainFields.filter(({ value }) => value.length > longestFact)
   return html`
     ${text && html`<${RichText} text=${text} />`}
-    ${facts?.length ? html`<${Fields} fields=${facts} />` : null}
+    <${FieldsPart} fields=${facts} />
     ${progress && html`<${ProgressPart} progress=${progress} title=${message.title} />`}
     ${table && html`<${TablePart} table=${table} />`}
-    ${texts?.length ? html`<${Fields} fields=${texts} />` : null}
+    <${FieldsPart} fields=${texts} />
+    <${FieldsPart} fields=${details} kind="details" />
     ${log?.length ? html`<${Log} lines=${log} />` : null}
     ${image && html`<${Picture} image=${image} />`}
     ${files?.map((file) => html`<${FilePart} key=${file.name} file=${file} />`)}
@@ -110,23 +116,12 @@ function Actions({ actions, clicks }: { actions: Action[]; clicks: Clicks }): VN
   return html`<div class="actions">${actions.map(button)}</div>`
 }
 
-/** Short values are side by side, longer ones are two columns wide, and sentences have a line of their own. */
-function Fields({ fields }: { fields: NonNullable<Message['fields']> }): VNode {
-  const row = ({ name, value, url }: Field) => {
-    const length = Math.max(name.length, value.length)
-    const size = length > 50 || value.includes('\n') ? 'long' : length > 20 ? 'wide' : ''
-    const body = url?.startsWith('https://')
-      ? html`<a href=${url} target="_blank">${value}</a>`
-      : RichText({ text: value })
-    return html`<div class=${size}><dt>${name}</dt><dd>${body}</dd></div>`
-  }
-  return html`<dl class="fields">${fields.map(row)}</dl>`
-}
-
 /** Without a percent the bar shows the finished steps. */
 function ProgressPart({ progress, title }: { progress: NonNullable<Message['progress']>; title: string }): VNode {
   const { words, language } = usePage()
-  const { step, of, percent, label } = progress
+  const { step, of, label } = progress
+  // The number of the running task is the one that its log shows.
+  const percent = progress.stepPercent ?? progress.percent
   const stepsDone = of > 0 ? ((step - 1) / of) * 100 : 0
   const steps = words.step(step, of)
   const done = percentText(percent, language)
@@ -149,13 +144,18 @@ function Picture({ image }: { image: { alt: string; url: string } }): VNode {
   return ours ? html`<img class="picture" src=${image.url} alt=${image.alt} />` : html`<p class="text">${image.alt}</p>`
 }
 
-/** The job or incident that the card is about, by the id that commands take. */
-function Reference({ message: { state, job, incident } }: { message: Message }): VNode | null {
-  const { words } = usePage()
+/** Who asked with which line, and the job or incident that the card is about. */
+function Footer({ message }: { message: Message }): VNode | null {
+  const { words, studentName } = usePage()
+  const { request, thread, state, job, incident } = message
   const isDone = state === 'ok' || state === 'info'
-  if (!incident && (!job || isDone)) return null
+  const hasReference = !thread && (incident || (job && !isDone))
+  if (!request && !hasReference) return null
+
+  const showLine = incident ? `incident show ${incident}` : `job show ${job}`
   return html`<footer class="marks">
-    ${incident ? words.incident : words.job} <${Command} text=${incident ? `incident show ${incident}` : `job show ${job}`} label=${incident ?? job} />
+    ${request && html`<span class="request">${words.requestedBy(studentName ?? displayName(request.by))} <${Command} text=${request.line} /></span>`}
+    ${hasReference && html`<span>${incident ? words.incident : words.job} <${Command} text=${showLine} label=${incident ?? job} /></span>`}
   </footer>`
 }
 

@@ -23,14 +23,14 @@ export function TeacherPanel({ speaker, send }: { speaker: Speaker; send(line: s
   return html`
     ${invitation && html`<p class="invitation">${words.joinAt}<strong>${invitation.url}</strong><strong>PIN ${invitation.pin}</strong></p>`}
     <h2>${words.places(table.rows.length, size)}</h2>
-    ${table.rows.length === 0 ? html`<p class="none">${words.nobody}</p>` : html`<${TablePart} table=${table} />`}
+    ${table.rows.length === 0 ? html`<p class="none">${words.nobody}</p>` : html`<${TablePart} table=${table} showsAllRows />`}
     <div class="actions">${button(words.export, 'class export')}</div>
     <h3>${words.forAll}</h3>
     ${nodes.map((node) => html`<div class="actions">${button(words.cut(node), `class cut ${node}`)}${button(words.restore(node), `class restore ${node}`)}</div>`)}
     ${
       personalPins.length > 0 &&
       html`<details><summary>${words.personalPins}</summary>
-        <${TablePart} table=${{ columns: [table.columns[0], 'PIN'], rows: personalPins }} /></details>`
+        <${TablePart} table=${{ columns: [table.columns[0], 'PIN'], rows: personalPins }} showsAllRows /></details>`
     }`
 }
 

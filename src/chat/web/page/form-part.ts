@@ -9,7 +9,7 @@ type Values = Record<string, string>
 /** What is wrong with each field, by its name. */
 type Faults = Readonly<Record<string, string>>
 
-/** More optional fields are folded, so that the required ones and the button are visible together. */
+/** In a form without advanced fields, more optional fields are folded, so that the required ones and the button are visible together. */
 const optionalShown = 4
 
 interface FormPartProps {
@@ -41,8 +41,7 @@ export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps):
   const field = (one: FormField) =>
     html`<${Field} key=${one.name} field=${one} value=${values[one.name] ?? ''} fault=${faults[one.name]}
       onChange=${(value: string) => setValues((before) => ({ ...before, [one.name]: value }))} />`
-  const optional = form.fields.filter(({ required }) => !required)
-  const folded = optional.length > optionalShown && optional.length < form.fields.length ? optional : []
+  const folded = foldedFields(form)
   return html`<form class="form" ref=${element} onSubmit=${submit} autocomplete="off">
     <fieldset disabled=${isSent}>
       ${form.fields.filter((one) => !folded.includes(one)).map(field)}
@@ -60,6 +59,13 @@ export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps):
   </form>`
 }
 
+/** A required field is never folded: a browser cannot point at a hidden field that is empty. */
+function foldedFields({ fields }: Form): FormField[] {
+  const optional = fields.filter(({ required }) => !required)
+  if (fields.some(({ isAdvanced }) => isAdvanced)) return optional.filter(({ isAdvanced }) => isAdvanced)
+  return optional.length > optionalShown && optional.length < fields.length ? optional : []
+}
+
 interface FieldProps {
   field: FormField
   value: string
@@ -75,7 +81,7 @@ function Field({ field, value, fault, onChange }: FieldProps): VNode {
   const label = html`<label for=${id}><span>${name}${help && html` <span class="help">${help}</span>`}</span>${field.required && field.type !== 'boolean' && html`<span class="required">${words.required}</span>`}</label>`
   const wrong = fault && html`<p class="fault" id=${`${id}-fault`}>${fault}</p>`
   const aria = fault ? { 'aria-invalid': 'true', 'aria-describedby': `${id}-fault` } : {}
-  if (field.type === 'boolean') {
+  if (isCheckbox(field)) {
     const toggle = (event: Event) => onChange(String((event.currentTarget as HTMLInputElement).checked))
     return html`<div class="field box"><input id=${id} name=${field.name} type="checkbox" checked=${value === 'true'} onChange=${toggle} ...${aria} />${label}${wrong}</div>`
   }
@@ -90,21 +96,28 @@ function Control({ field, value, onChange, aria }: ControlProps): VNode {
   const { words } = usePage()
   const change = (event: Event) => onChange((event.currentTarget as HTMLInputElement).value)
   const common = { ...aria, name: field.name, required: field.required, value }
-  if (field.type !== 'select') {
+  if (field.type !== 'select' && field.type !== 'boolean') {
     const type = field.type === 'secret' ? 'password' : field.type
     const secret = field.type === 'secret' ? { autocomplete: 'new-password' } : { autocomplete: 'off' }
     return html`<input ...${common} ...${secret} type=${type} step=${type === 'number' ? 'any' : undefined} onInput=${change} />`
   }
+  const yesOrNo = [
+    { value: 'true', label: words.yes },
+    { value: 'false', label: words.no },
+  ]
+  const options = field.type === 'boolean' ? yesOrNo : field.options
   return html`<select ...${common} onChange=${change}>
     ${(value === '' || !field.required) && html`<option value="">${field.required ? words.choose : words.byDefault}</option>`}
-    ${field.options?.map((option) => html`<option value=${option.value} selected=${option.value === value}>${option.label}</option>`)}
+    ${options?.map((option) => html`<option value=${option.value} selected=${option.value === value}>${option.label}</option>`)}
   </select>`
 }
 
+/** A box cannot be left empty, so an optional choice without a value is a list: default, yes or no. */
+const isCheckbox = ({ type, required, value }: FormField): boolean =>
+  type === 'boolean' && (required || value !== undefined)
+
 function initial(form: Form): Values {
-  return Object.fromEntries(
-    form.fields.map(({ name, type, value }) => [name, value ?? (type === 'boolean' ? 'false' : '')]),
-  )
+  return Object.fromEntries(form.fields.map((field) => [field.name, field.value ?? (isCheckbox(field) ? 'false' : '')]))
 }
 
 function filled(form: Form, values: Values): Values {

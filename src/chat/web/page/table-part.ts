@@ -1,33 +1,76 @@
-import type { VNode } from 'preact'
-import type { Message } from '../../../core/message.ts'
+import type { RefObject, VNode } from 'preact'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { Table } from '../../../core/message.ts'
+import { arrangeTable, type Cell } from '../../../core/table.ts'
 import { html } from './html.ts'
+import { MarkedValue } from './marked-value.ts'
 import { usePage } from './page-context.ts'
 
-type Table = NonNullable<Message['table']>
-
-/** In a table with a longer cell, lines are wrapped, and on a phone each row is a paragraph. */
+/** A longer cell is wrapped. */
+const longestUnbroken = 28
+/** A table with a longer cell is text to read, so all of its rows are shown. */
 const longestDatum = 48
+const rowsShownAtFirst = 10
+/** A button is not worth it for fewer rows. */
+const fewestFoldedRows = 3
 
-/** A table of data scrolls below its header, also by keyboard; a table of texts is shown completely. */
-export function TablePart({ table }: { table: Table }): VNode {
+const shownText = ({ short, text }: Cell): string => short ?? text
+
+/** A table shows every column. Where they do not fit side by side, each row becomes a block with the headings in it. */
+export function TablePart({ table, showsAllRows = false }: { table: Table; showsAllRows?: boolean }): VNode {
   const { words } = usePage()
-  const kinds = table.columns.map((_, column) => (isNumeric(table, column) ? 'number' : ''))
-  const isProse = table.rows.some((cells) => cells.some((cell) => cell.length > longestDatum))
-  const row = (cells: string[]) =>
-    html`<tr>${table.columns.map((_, column) => html`<td class=${kinds[column]}>${cells[column] ?? ''}</td>`)}</tr>`
+  const box = useStacking()
+  const [isUnfolded, setUnfolded] = useState(showsAllRows)
+  const { columns, rows } = arrangeTable(table)
+  const kinds = columns.map((_, column) => (isNumeric(rows, column) ? 'number' : ''))
+  const isProse = rows.some((cells) => cells.some((cell) => shownText(cell).length > longestDatum))
+  const isFolded = !isUnfolded && !isProse && rows.length >= rowsShownAtFirst + fewestFoldedRows
+
+  const renderCell = (cell: Cell, column: number): VNode => {
+    const { length } = shownText(cell)
+    const isBlank = length === 0 && cell.tone === undefined && cell.percent === undefined
+    const classes = [kinds[column], length > longestUnbroken && 'long', isBlank && 'blank'].filter(Boolean)
+    return html`<td class=${classes.join(' ')} data-heading=${columns[column]}>
+      <${MarkedValue} mark=${cell} name=${columns[column]} text=${cell.text}>${cell.text}<//>
+    </td>`
+  }
+  const shownRows = isFolded ? rows.slice(0, rowsShownAtFirst) : rows
+
   return html`<div class="table-part">
-    <div class=${isProse ? 'table prose' : 'table'} role="region" aria-label=${words.table(table.rows.length)} tabindex="0">
-      <table>
-        <thead><tr>${table.columns.map((name, column) => html`<th scope="col" class=${kinds[column]}>${name}</th>`)}</tr></thead>
-        <tbody>${table.rows.map(row)}</tbody>
+    <div class="table" ref=${box}>
+      <table aria-label=${words.table(rows.length)}>
+        <thead><tr>${columns.map((name, column) => html`<th scope="col" class=${kinds[column]}>${name}</th>`)}</tr></thead>
+        <tbody>${shownRows.map((cells) => html`<tr>${cells.map(renderCell)}</tr>`)}</tbody>
       </table>
     </div>
-    ${!isProse && table.rows.length > 10 && html`<p class="count">${words.rows(table.rows.length)}</p>`}
+    ${isFolded && html`<button type="button" class="all-rows" onClick=${() => setUnfolded(true)}>${words.allRows(rows.length)}</button>`}
   </div>`
 }
 
-/** Columns of numbers, with or without a unit, are aligned to the right. */
-function isNumeric({ rows }: Table, column: number): boolean {
-  const cells = rows.map((row) => row[column] ?? '').filter((cell) => cell !== '' && cell !== '-')
-  return cells.length > 0 && cells.every((cell) => /^[-+]?[\d.,]+\s?(%|[KMGTP]i?B?|B|s|ms|h|d)?$/.test(cell))
+/** Measures the table, because its room depends on the panels next to the chat and its width on its content. */
+function useStacking(): RefObject<HTMLDivElement | null> {
+  const box = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    const element = box.current!
+    const arrange = (): void => {
+      element.removeAttribute('data-stacked')
+      element.toggleAttribute('data-stacked', element.scrollWidth > element.clientWidth)
+    }
+    arrange()
+
+    // A change of size inside the observer's callback would be reported as a loop.
+    const sizes = new ResizeObserver(() => requestAnimationFrame(arrange))
+    sizes.observe(element)
+    sizes.observe(element.firstElementChild!)
+    return () => sizes.disconnect()
+  }, [])
+  return box
+}
+
+/** Columns of numbers, with or without a unit, are aligned to the right. Bars stay aligned to the left. */
+function isNumeric(rows: Cell[][], column: number): boolean {
+  const cells = rows.map((row) => row[column]!).filter(({ text }) => text !== '' && text !== '-')
+  const isNumber = (cell: Cell): boolean =>
+    cell.percent === undefined && /^[-+]?[\d.,]+\s?(%|[KMGTP]i?B?|B|s|ms|h|d)?$/.test(shownText(cell))
+  return cells.length > 0 && cells.every(isNumber)
 }

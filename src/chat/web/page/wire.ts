@@ -1,7 +1,11 @@
 import type { ListedMessage, MessageError } from '../../../core/message.ts'
 
 /** An entry of GET /api/messages and of the stream. */
-export type Listed = Omit<ListedMessage, 'at'> & { at?: string }
+export type Listed = Omit<ListedMessage, 'at'> & {
+  at?: string
+  /** The author's name in the configuration, if it has one. */
+  authorName?: string
+}
 
 /** `at`: when the newest message for everybody was posted, ISO 8601; absent in a channel without one. */
 export interface ListedChannel {

@@ -1,5 +1,5 @@
 import type { Language } from '../../../core/language.ts'
-import type { State } from '../../../core/message.ts'
+import type { State, Tone } from '../../../core/message.ts'
 
 /** The words of the page itself. */
 export type Words = typeof en
@@ -16,8 +16,18 @@ const states: Record<State, string> = {
   stale: 'stale',
 }
 
+const tones: Record<Tone, string> = {
+  good: 'fine',
+  warning: 'warning',
+  bad: 'problem',
+  off: 'off',
+  busy: 'changing',
+  unknown: 'unknown',
+}
+
 const en = {
   states,
+  tones,
   chat: 'Chat',
   cluster: 'Cluster',
   messages: 'Messages',
@@ -52,13 +62,16 @@ const en = {
   allReplies: (n: number) => `Show all ${n} replies`,
   step: (step: number, of: number) => `Step ${step} of ${of}`,
   table: (rows: number) => `Table, ${rows} rows`,
-  rows: (n: number) => (n === 1 ? '1 row' : `${n} rows`),
+  allRows: (n: number) => `Show all ${n} rows`,
+  requestedBy: (name: string) => `Requested by ${name}:`,
   log: 'Task log',
   raw: 'What Proxmox said',
   required: 'required',
   choose: 'Choose…',
   byDefault: 'Default',
-  moreFields: (n: number) => `${n} more options`,
+  yes: 'Yes',
+  no: 'No',
+  moreFields: (n: number) => (n === 1 ? '1 more option' : `${n} more options`),
   download: 'Download',
   submit: 'Send',
   cancel: 'Cancel',
@@ -123,6 +136,7 @@ const es: Words = {
     refused: 'rechazado',
     stale: 'sin datos recientes',
   },
+  tones: { good: 'bien', warning: 'aviso', bad: 'problema', off: 'apagado', busy: 'cambiando', unknown: 'desconocido' },
   chat: 'Chat',
   cluster: 'Clúster',
   messages: 'Mensajes',
@@ -156,13 +170,16 @@ const es: Words = {
   allReplies: (n) => `Mostrar las ${n} respuestas`,
   step: (step, of) => `Paso ${step} de ${of}`,
   table: (rows) => `Tabla, ${rows} filas`,
-  rows: (n) => (n === 1 ? '1 fila' : `${n} filas`),
+  allRows: (n) => `Mostrar las ${n} filas`,
+  requestedBy: (name) => `Solicitado por ${name}:`,
   log: 'Registro de la tarea',
   raw: 'Lo que dijo Proxmox',
   required: 'obligatorio',
   choose: 'Elige…',
   byDefault: 'Por defecto',
-  moreFields: (n) => `${n} opciones más`,
+  yes: 'Sí',
+  no: 'No',
+  moreFields: (n) => (n === 1 ? '1 opción más' : `${n} opciones más`),
   download: 'Descargar',
   submit: 'Enviar',
   cancel: 'Cancelar',

@@ -1,0 +1,33 @@
+import type { ComponentChildren, VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Mark } from '../../../core/message.ts'
+import { Meter } from './bar.ts'
+import { html } from './html.ts'
+import { Icon } from './icons.ts'
+import { usePage } from './page-context.ts'
+
+interface MarkedValueProps {
+  mark: Mark
+  /** The heading of the value, which names its bar for screen readers. */
+  name: string
+  text: string
+  /** The full value as it is shown. */
+  children: ComponentChildren
+}
+
+/** A value with its tone and its bar. A shortened one shows its full text when it is clicked. */
+export function MarkedValue({ mark: { tone, percent, short }, name, text, children }: MarkedValueProps): VNode {
+  const { words } = usePage()
+  const [isExpanded, setExpanded] = useState(false)
+  const isShortened = short !== undefined && short !== text && !isExpanded
+  const value = isShortened
+    ? html`<button type="button" class="short" title=${text} onClick=${() => setExpanded(true)}>${short}</button>`
+    : children
+  if (tone === undefined && percent === undefined) return html`${value}`
+
+  return html`<div class="marked tone-${tone ?? 'none'}">
+    ${tone && html`<span class="tone" role="img" aria-label=${words.tones[tone]}><${Icon} name=${tone} /></span>`}
+    ${percent !== undefined && html`<${Meter} label=${name} percent=${percent} />`}
+    <div>${value}</div>
+  </div>`
+}
