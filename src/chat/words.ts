@@ -14,6 +14,7 @@ const en = {
   noDirectMessage:
     'Quorum could not send you a direct message, and your job waits for your answer. Press Show: only you will see the message.',
   show: 'Show',
+  hiddenColumns: 'Columns not shown:',
   notYours: 'This message is for another person, or has expired.',
   noFilesInDiscord:
     'Discord did not accept the files. Check that Quorum has the permission Attach Files here, then ask again.',
@@ -40,6 +41,7 @@ const words: Bilingual<typeof en> = {
     noDirectMessage:
       'Quorum no pudo enviarte un mensaje directo, y tu trabajo espera tu respuesta. Presiona Ver: solo tú verás el mensaje.',
     show: 'Ver',
+    hiddenColumns: 'Columnas que no se muestran:',
     notYours: 'Este mensaje es para otra persona, o ya venció.',
     noFilesInDiscord:
       'Discord no aceptó los archivos. Revisa que Quorum tenga aquí el permiso Adjuntar archivos y pídelos de nuevo.',

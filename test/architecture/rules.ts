@@ -20,7 +20,7 @@ const subjects = [
 
 const onRedis = ['src/jobs/', 'src/messaging/', 'src/store/']
 
-const sharedByChats = ['cards', 'answer-cache', 'time-limit', 'words'].map((name) => `src/chat/${name}.ts`)
+const sharedByChats = ['cards', 'marks', 'answer-cache', 'time-limit', 'words'].map((name) => `src/chat/${name}.ts`)
 
 /** From the outside to the inside: app → commands → workers → subjects → jobs → messaging → store and proxmox → core. */
 export const layers: readonly Layer[] = [

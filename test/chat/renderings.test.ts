@@ -2,13 +2,13 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { render as forDiscord, renderShort } from '../../src/chat/discord/render.ts'
-import { render as forSlack } from '../../src/chat/slack/render.ts'
+import { render as forSlack, renderPlain } from '../../src/chat/slack/render.ts'
 import { webCarrier } from '../../src/chat/web/carrier.ts'
 import { withPlainTimes } from '../../src/chat/web/plain-times.ts'
 import type { Field, ListedMessage, Message } from '../../src/core/message.ts'
 import { messageProblems, pingsOf } from '../stand-ins/discord/message-rules.ts'
 import { specProblems } from '../stand-ins/discord/spec.ts'
-import { blockProblems } from '../stand-ins/slack/index.ts'
+import { blockProblems, textsIn } from '../stand-ins/slack/index.ts'
 import { cards, worst } from './renderings.ts'
 
 const folder = join(import.meta.dirname, '../goldens')
@@ -67,6 +67,8 @@ describe('the worst of them stay within every limit', () => {
       const marked = { slack: forSlack(message, key, spanish), discord: forDiscord(message, key, spanish) }
       expect(problemsOf(marked)).toEqual([])
       expect(problemsOf({ ...marked, discord: renderShort(message, key, '42', spanish) })).toEqual([])
+      expect(problemsOf({ ...marked, discord: renderShort(message, key, undefined, spanish) })).toEqual([])
+      expect(Buffer.byteLength(renderPlain(message).text)).toBeLessThanOrEqual(4000)
       const text = JSON.stringify(marked)
       expect(text.includes('\u202e')).toBe(false)
       expect(text.match(/SIMULADO/g)).toHaveLength(2)
@@ -89,7 +91,7 @@ describe('a field with a URL', () => {
   ])('is one link with the label %j', async (value, slack, discord) => {
     const now = await withField({ value, url })
     expect(problemsOf(now)).toEqual([])
-    expect(now.slack.blocks[1]).toMatchObject({ fields: [{ text: `*Console*\n${slack}` }] })
+    expect(textsIn(now.slack.blocks[1])).toEqual([`*Console*\n${slack}`])
     expect(now.discord.components).toMatchObject([{ components: [{}, { content: `**Console** ${discord}` }] }])
     expect(now.web.message.fields).toEqual([{ name: 'Console', value, url }])
   })

@@ -1,4 +1,5 @@
-import type { Message } from '../../src/core/message.ts'
+import type { Field, Message } from '../../src/core/message.ts'
+import { tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
 
 const at = Date.UTC(2026, 11, 17, 8, 12, 4)
@@ -191,6 +192,21 @@ export const worst: Readonly<Record<string, Message>> = {
     table: { columns: ['When'], rows: many(300, () => [moment(at, guayaquil, 'second').repeat(9)]) },
     log: many(90, () => moment(at, guayaquil, 'second')),
     actions: [{ id: 'cancel', label: moment(at, guayaquil).repeat(9), style: 'danger' }],
+  },
+  'marks, details and a request on everything': {
+    title: 'Marks',
+    state: 'ok',
+    text: 't'.repeat(4096),
+    request: { by: `<@U1> @everyone ${family.repeat(99)}`, line: '`<!channel>` & @here\n'.repeat(300) },
+    fields: many(80, (i): Field => {
+      const field: Field = { name: `n${i}`, value: 'v '.repeat(i % 2 ? 1 : 400), tone: 'bad', percent: i * 9 - 50 }
+      return i % 3 ? field : { ...field, weight: 'detail' }
+    }),
+    table: tableOf(
+      many(25, String),
+      many(200, () => many(25, () => ({ text: 'x', tone: 'good', percent: 50, short: moment(at, guayaquil) }))),
+      ['24'],
+    ),
   },
   nothing: { title: '', state: 'info', text: '', fields: [], log: [], table: { columns: [], rows: [] }, actions: [] },
 }

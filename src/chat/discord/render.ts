@@ -8,8 +8,17 @@ import {
   type RawFile,
 } from 'discord.js'
 import type { Language } from '../../core/language.ts'
-import { type Action, buttonId, type Field, type Message, type State, stateIcons } from '../../core/message.ts'
+import {
+  type Action,
+  buttonId,
+  type Field,
+  type Message,
+  type Requested,
+  type State,
+  stateIcons,
+} from '../../core/message.ts'
 import { andMore, type CardLook, excerptFor, firstLines, isLinkable, isShellField, progressText } from '../cards.ts'
+import { fieldText, forInlineCode, isDetail, markPrefix, plainValues } from '../marks.ts'
 import { say } from '../words.ts'
 import { alignedLines, tableText } from './table.ts'
 import { code, codeOverhead, cut, escaped, plain } from './text.ts'
@@ -26,6 +35,9 @@ const limits = {
   fieldName: 100,
   field: 900,
   shell: 2500,
+  person: 80,
+  line: 500,
+  plainValues: 1500,
   button: 80,
   id: 100,
 }
@@ -75,6 +87,12 @@ export function renderShort(message: Message, card: string, to: string | undefin
   const whom = to === undefined ? '' : `<@${to}> `
   const lines = [`${whom}${stateIcons[state]} ${escaped(title, 200)}`, error?.says, error?.hint ?? text]
   const all = lines.flatMap((line, i) => (line === undefined ? [] : i === 0 ? line : escaped(line, 500)))
+  // A card for one person stands in a channel here, so it says no more than it must.
+  if (to === undefined) {
+    const values = plainValues(message).join('\n')
+    if (values !== '') all.push(escaped(values, limits.plainValues))
+    if (message.request) all.push(requestLine(message.request))
+  }
   if (simulated !== undefined) all.push(footer(simulated))
   return packed([{ ...display(all.join('\n')), id: markOf(card) }])
 }
@@ -115,6 +133,12 @@ export function renderNotice(card: string, person: string, { language }: CardLoo
 
 const footer = (simulated: string) => `-# **${simulated}**`
 
+/** Discord reads neither markdown nor mentions between backticks. */
+function requestLine({ by, line }: Requested): string {
+  const command = cut(forInlineCode(plain(line)).replace(/^\/pve (?=[a-z])/, '/'), limits.line) || '–'
+  return `-# ${escaped(forInlineCode(by), limits.person)}: \`${command}\``
+}
+
 const packed = (components: APIMessageTopLevelComponent[]): Rendered => ({
   flags: MessageFlags.IsComponentsV2,
   components,
@@ -126,7 +150,8 @@ const display = (content: string) => ({ type: ComponentType.TextDisplay as const
 /** The texts of a card from top to bottom. Each is cut to what the ones before it have left of the budget. */
 function textsOf(message: Message, language: Language): { parts: string[]; isTableWhole: boolean } {
   const parts: string[] = []
-  let left = textBudget
+  const request = message.request ? requestLine(message.request) : ''
+  let left = textBudget - request.length
   const add = (make: (most: number) => string) => {
     const part = left > 20 ? make(left) : ''
     if (part === '') return
@@ -135,18 +160,21 @@ function textsOf(message: Message, language: Language): { parts: string[]; isTab
   }
   const short = (text: string | undefined, most: number) =>
     add((room) => (text ? escaped(text, Math.min(most, room)) : ''))
-  const { error, table, log, fields, progress } = message
+  const { error, table, log, fields = [], progress } = message
   add(() => `**${stateIcons[message.state]} ${escaped(message.title, limits.title)}**`)
   short(error?.says, limits.says)
   if (error?.raw) add((room) => block(error.raw!, Math.min(limits.raw, room)))
   short(error && `→ ${error.hint}`, limits.hint)
   short(message.text, limits.text)
   if (progress) add(() => `${progressText(progress)} ${escaped(progress.label ?? '', limits.label)}`.trimEnd())
-  if (fields?.length) add((room) => fieldLines(fields, room, language))
+  const mainFields = fields.filter((field) => !isDetail(field))
+  add((room) => fieldLines(mainFields, fieldLine, room, language))
   const shownTable = table && tableText(table, left, language)
   if (shownTable) add(() => shownTable.text)
+  add((room) => fieldLines(fields.filter(isDetail), detailLine, room, language))
   if (log?.length) add((room) => block(excerptFor(message)(log.map(plain), room - codeOverhead, language), room))
   if (message.image && !pictureOf(message) && !isPublic(message.image.url)) short(message.image.alt, limits.label)
+  if (request !== '') parts.push(request)
   return { parts, isTableWhole: shownTable?.isWhole ?? true }
 }
 
@@ -167,11 +195,11 @@ function block(text: string, most: number): string {
   return kept.trim() === '' ? '' : code(kept)
 }
 
-function fieldLines(fields: readonly Field[], most: number, language: Language): string {
+function fieldLines(fields: readonly Field[], write: typeof fieldLine, most: number, language: Language): string {
   const lines: string[] = []
   let length = 0
   for (const [index, field] of fields.entries()) {
-    const line = fieldLine(field, language)
+    const line = write(field, language)
     if (length + line.length + 16 > most) {
       lines.push(andMore(fields.length - index, language))
       break
@@ -185,11 +213,18 @@ function fieldLines(fields: readonly Field[], most: number, language: Language):
 function fieldLine(field: Field, language: Language): string {
   const { name, value, url } = field
   const head = `**${escaped(name, limits.fieldName)}**`
-  if (isLinkable(url)) return `${head} ${link(url, value)}`
+  if (isLinkable(url)) return `${head} ${markPrefix(field)}${link(url, field.short ?? value)}`
   if (isShellField(field)) return `${head}\n${code(firstLines(plain(value).split('\n'), limits.shell, language))}`
+  const text = fieldText(field)
   // Several lines are usually commands to copy.
-  if (value.includes('\n')) return `${head}\n${block(value, limits.field)}`
-  return `${head} ${escaped(value || '–', limits.field)}`
+  if (text.includes('\n')) return `${markPrefix(field)}${head}\n${block(field.short ?? value, limits.field)}`
+  return `${head} ${escaped(text || '–', limits.field)}`
+}
+
+/** Small type ends with its line, so a detail has only one. */
+function detailLine(field: Field, language: Language): string {
+  const value = (field.short ?? field.value).replaceAll('\n', ' · ')
+  return `-# ${fieldLine({ ...field, short: value }, language)}`
 }
 
 function link(url: string, label: string): string {

@@ -1,29 +1,29 @@
 import stringWidth from 'string-width'
 import type { Language } from '../../core/language.ts'
-import type { Message } from '../../core/message.ts'
-import { firstLines } from '../cards.ts'
-import { code, codeOverhead, plain } from './text.ts'
+import type { Table } from '../../core/message.ts'
+import { arrangeTable, type Cell } from '../../core/table.ts'
+import { cellText, type Excerpt, labelledCells, markPrefix, writeFirst } from '../marks.ts'
+import { code, codeOverhead, escaped, plain } from './text.ts'
 
-type Table = NonNullable<Message['table']>
-
+/** A phone wraps the lines of a code block at about this many characters, which destroys its columns. */
+const phoneWidth = 36
+/** With more columns a reader cannot match the values to one line of headings. */
+const mostUnlabelledColumns = 3
 /** A longer cell is whole too, but the other cells of its column are not padded to match it. */
 const widestPadding = 80
+const longestHeadings = 500
 const rightToLeft = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/
 
-/** A cell in one line. Text from right to left is isolated, so that it does not reverse its neighbours. */
-function cell(text: string): string {
-  const line = plain(text).replace(/\s+/g, ' ').trim() || '–'
-  return rightToLeft.test(line) ? `\u2068${line}\u2069` : line
-}
+const oneLine = (text: string): string => text.replace(/\s+/g, ' ').trim() || '–'
+
+/** Text from right to left is isolated, so that it does not reverse its neighbours. */
+const isolated = (text: string): string => (rightToLeft.test(text) ? `\u2068${text}\u2069` : text)
 
 const padded = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - stringWidth(text)))
 
-const cellsOf = ({ columns, rows }: Table): string[][] => [columns, ...rows].map((row) => row.map(cell))
-
-/** Every row, in aligned columns. */
-export function alignedLines(table: Table): string[] {
-  const rows = cellsOf(table)
-  const widths = table.columns.map((_, i) =>
+function align(texts: readonly (readonly string[])[]): string[] {
+  const rows = texts.map((row) => row.map((text) => isolated(oneLine(plain(text)))))
+  const widths = (rows[0] ?? []).map((_, i) =>
     Math.max(0, ...rows.map((row) => stringWidth(row[i] ?? '')).filter((width) => width <= widestPadding)),
   )
   return rows.map((row) =>
@@ -34,15 +34,47 @@ export function alignedLines(table: Table): string[] {
   )
 }
 
+/** Every row with its full values, in aligned columns. */
+export const alignedLines = ({ columns, rows }: Table): string[] => align([columns, ...rows])
+
 /**
- * A table as a code block of at most `most` characters. No cell is cut, because people type what they read there. If the rows
- * do not fit even without alignment, the last line says how many are left out.
+ * A table in at most `most` characters. A narrow one is a code block. Any other is a list, whose lines can wrap and hold dots
+ * and bars. No cell is cut, because people type what they read there; the last line counts the rows that are left out.
  */
-export function tableText(table: Table, most: number, language: Language): { text: string; isWhole: boolean } {
-  const room = most - codeOverhead
-  const aligned = alignedLines(table)
-  const compact = cellsOf(table).map((row) => row.join(' | '))
-  const whole = [aligned, compact].map((lines) => lines.join('\n')).find((text) => text.length <= room)
-  if (whole !== undefined) return { text: code(whole), isWhole: true }
-  return { text: code(firstLines(aligned, room, language)), isWhole: false }
+export function tableText(table: Table, most: number, language: Language): Excerpt {
+  if (table.columns.length === 0) return { text: '', isWhole: true }
+  const { columns, rows } = arrangeTable(table)
+
+  const lines = alignForPhone(columns, rows)
+  if (lines) {
+    const { text, isWhole } = writeFirst(lines, (line) => line, most - codeOverhead, language)
+    return { text: code(text), isWhole }
+  }
+
+  // One character more than fits, so that a cell that had to be cut is never shown.
+  const write = (text: string): string => isolated(escaped(oneLine(text), most + 1))
+  const list = (headings: string[], writeRow: (row: Cell[]) => string): Excerpt => {
+    const head = `-# ${escaped(headings.map(oneLine).join(' · '), Math.min(longestHeadings, Math.floor(most / 2)))}`
+    const { text, isWhole } = writeFirst(rows, writeRow, most - head.length - 1, language)
+    return { text: `${head}\n${text}`.trimEnd(), isWhole }
+  }
+  const writeName = ([first]: Cell[]): string => `${markPrefix(first!)}**${write(first!.short ?? first!.text)}**`
+
+  if (columns.length > mostUnlabelledColumns) {
+    const labelled = list(columns.slice(0, 1), (row) => {
+      const values = labelledCells(columns.slice(1), row.slice(1)).map(write)
+      return `${writeName(row)}\n${values.join(' · ')}`.trimEnd()
+    })
+    if (labelled.isWhole) return labelled
+  }
+  return list(columns, (row) => [writeName(row), ...row.slice(1).map(cellText).map(write)].join(' · '))
+}
+
+/** Undefined if the columns would not stay aligned on a phone. Dots and bars are not as wide as letters. */
+function alignForPhone(columns: string[], rows: Cell[][]): string[] | undefined {
+  const hasSymbols = rows.some((row) => row.some((cell) => /[\p{Extended_Pictographic}▰▱█░]/u.test(cellText(cell))))
+  if (hasSymbols) return undefined
+
+  const lines = align([columns, ...rows.map((row) => row.map(cellText))])
+  return lines.every((line) => stringWidth(line) <= phoneWidth) ? lines : undefined
 }

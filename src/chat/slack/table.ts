@@ -1,15 +1,33 @@
-import type { TableBlock } from '@slack/types'
+import type { KnownBlock, TableBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
-import type { Message } from '../../core/message.ts'
+import type { Table } from '../../core/message.ts'
+import { arrangeTable } from '../../core/table.ts'
 import { splitMoments } from '../../core/time.ts'
 import { andMore } from '../cards.ts'
-import { cut, dateFormats } from './text.ts'
+import { cellText } from '../marks.ts'
+import { say } from '../words.ts'
+import { smallText } from './budget.ts'
+import { cut, cutEscaped, dateFormats } from './text.ts'
 
 /** Slack's limits are 100 rows, 20 columns and 10,000 characters in all cells (docs.slack.dev, table block). */
-const limits = { rows: 99, columns: 20, all: 9000 }
+const limits = { rows: 99, columns: 20, all: 9000, note: 200 }
+
+/** A table, and below it the headings of the columns that Slack has no room for. */
+export function tableBlocks(table: Table, language: Language): KnownBlock[] {
+  if (table.columns.length === 0) return []
+  const { columns, rows } = arrangeTable(table)
+  const texts = rows.map((row) => row.map(cellText))
+  const blocks: KnownBlock[] = [tableBlock(columns, texts, language)]
+
+  const hidden = columns.slice(limits.columns)
+  if (hidden.length > 0) {
+    blocks.push(smallText(cutEscaped(`${say('hiddenColumns', [language])} ${hidden.join(', ')}`, limits.note)))
+  }
+  return blocks
+}
 
 /** Rows that do not fit are counted in the last row. Slack refuses empty cells and rows of different lengths. */
-export function tableBlock({ columns, rows }: NonNullable<Message['table']>, language: Language): TableBlock {
+function tableBlock(columns: string[], rows: string[][], language: Language): TableBlock {
   const width = Math.min(columns.length, limits.columns)
   const even = [columns, ...rows].map((row) => Array.from({ length: width }, (_, i) => row[i] ?? ''))
   // A cell can hold a name or a shell line, so it is cut only as far as one row needs to fit.
@@ -25,7 +43,8 @@ export function tableBlock({ columns, rows }: NonNullable<Message['table']>, lan
   }
   const more = even.length - kept.length
   if (more > 0) kept.push(even[0]!.map((_, i) => cell(i === 0 ? andMore(more, language) : '', longestCell)))
-  return { type: 'table', rows: kept }
+  // Slack cuts off what is wider than its column, unless the column wraps.
+  return { type: 'table', rows: kept, column_settings: Array.from({ length: width }, () => ({ is_wrapped: true })) }
 }
 
 /** Only rich text shows times in the reader's zone. */

@@ -1,0 +1,41 @@
+import type { KnownBlock, MrkdwnElement } from '@slack/types'
+import { plainMoments } from '../../core/time.ts'
+import { cutCode, cutEscaped, escapeText, unescapeText } from './text.ts'
+
+const longestLinkLabel = 200
+
+/** `verbatim`: Slack does not turn words of the text into links or mentions. */
+export const mrkdwn = (text: string): MrkdwnElement => ({ type: 'mrkdwn', text, verbatim: true })
+
+export const section = (text: string): KnownBlock => ({ type: 'section', text: mrkdwn(text) })
+
+export const smallText = (text: string): KnownBlock => ({ type: 'context', elements: [mrkdwn(text)] })
+
+/** Room for the text of a whole message: each text is cut to what the ones before it have left. */
+export class TextBudget {
+  /** Slack does not document its limit; 11,000 characters were accepted. */
+  left = 9000
+
+  escaped = (text: string, most: number): string => this.#take(cutEscaped, text, most)
+
+  codeBlock = (text: string, most: number): string =>
+    `\`\`\`${this.#take(cutCode, text.replaceAll('```', "'''"), most)}\`\`\``
+
+  /** A code block of the lines that `choose` keeps. It gets them escaped, so that it counts what Slack counts. */
+  codeLines(lines: readonly string[], most: number, choose: (lines: string[], room: number) => string): string {
+    const escaped = lines.map((line) => escapeText(plainMoments(line)))
+    return this.codeBlock(unescapeText(choose(escaped, Math.min(most, this.left))), most)
+  }
+
+  link(url: string, label: string): string {
+    const link = `<${escapeText(url)}|${cutCode(label.replace(/\s+/g, ' '), longestLinkLabel)}>`
+    this.left -= link.length
+    return link
+  }
+
+  #take(cut: (text: string, most: number) => string, text: string, most: number): string {
+    const kept = cut(text, Math.max(1, Math.min(most, this.left))) || '–'
+    this.left -= kept.length
+    return kept
+  }
+}

@@ -1,0 +1,74 @@
+import type { KnownBlock, MrkdwnElement } from '@slack/types'
+import type { Language } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
+import { plainMoments } from '../../core/time.ts'
+import { andMore, firstLines, isLinkable } from '../cards.ts'
+import { fieldText, markPrefix } from '../marks.ts'
+import { mrkdwn, section, smallText, type TextBudget } from './budget.ts'
+
+/** Slack's limits: docs.slack.dev/reference/block-kit. A value leaves room for its name within 2000 characters. */
+const limits = { textsInBlock: 10, name: 100, value: 1890, shell: 2850 }
+const mostFields = 30
+/** Further fields are left out when less room than this remains. */
+const leastForField = 200
+/** Half of a phone's width holds this many characters in two lines. */
+const longestInColumn = 32
+
+/** Short values stand in two columns, and sentences get the whole width. The order stays. */
+export function fieldBlocks(fields: readonly Field[], language: Language, budget: TextBudget): KnownBlock[] {
+  const blocks: KnownBlock[] = []
+  let columns: MrkdwnElement[] = []
+  let shownCount = 0
+
+  for (const field of fields.slice(0, mostFields)) {
+    if (budget.left < leastForField) break
+    const text = `*${budget.escaped(field.name, limits.name)}*\n${writeValue(field, budget)}`
+    shownCount += 1
+
+    if (!fitsColumn(field)) {
+      blocks.push(section(text))
+      columns = []
+    } else if (columns.length === 0 || columns.length === limits.textsInBlock) {
+      columns = [mrkdwn(text)]
+      blocks.push({ type: 'section', fields: columns })
+    } else {
+      columns.push(mrkdwn(text))
+    }
+  }
+
+  if (shownCount < fields.length) blocks.push(section(andMore(fields.length - shownCount, language)))
+  return blocks
+}
+
+/** Fields of secondary interest, in small type. */
+export function detailBlocks(details: readonly Field[], language: Language, budget: TextBudget): KnownBlock[] {
+  const texts: MrkdwnElement[] = []
+  for (const field of details.slice(0, mostFields)) {
+    if (budget.left < leastForField) break
+    texts.push(mrkdwn(`*${budget.escaped(field.name, limits.name)}* ${writeValue(field, budget)}`))
+  }
+
+  const blocks: KnownBlock[] = []
+  for (let first = 0; first < texts.length; first += limits.textsInBlock) {
+    blocks.push({ type: 'context', elements: texts.slice(first, first + limits.textsInBlock) })
+  }
+  if (texts.length < details.length) blocks.push(smallText(andMore(details.length - texts.length, language)))
+  return blocks
+}
+
+export function shellBlock({ name, value }: Field, language: Language, budget: TextBudget): KnownBlock {
+  const head = budget.escaped(name, limits.name)
+  const lines = budget.codeLines(value.split('\n'), limits.shell, (all, room) => firstLines(all, room, language))
+  return section(`*${head}*\n${lines}`)
+}
+
+function writeValue(field: Field, budget: TextBudget): string {
+  if (isLinkable(field.url)) return markPrefix(field) + budget.link(field.url, field.short ?? field.value)
+  return budget.escaped(fieldText(field), limits.value)
+}
+
+function fitsColumn({ name, value, short }: Field): boolean {
+  const shown = plainMoments(short ?? value)
+  const isSentence = /\s.*[.!?]$/.test(shown.slice(-longestInColumn))
+  return Math.max(shown.length, name.length) <= longestInColumn && !shown.includes('\n') && !isSentence
+}
