@@ -1,7 +1,8 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { fill } from '../src/core/language.ts'
-import { commandButton, optionalField } from '../src/core/message.ts'
+import { asDetail } from '../src/core/marks.ts'
+import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/incidents/affected.ts'
 import { titleOf } from '../src/incidents/incident-card.ts'
@@ -26,7 +27,12 @@ export default defineCommand({
       summary: 'Which nodes and guests are down',
       args: {},
       words: {
-        title: 'Nodes online: {onlineCount} of {nodeCount}. Guests seen running: {runningCount} of {guestCount}',
+        allUp: 'Nothing has failed: {nodeCount} nodes online, {runningCount} of {guestCount} guests running',
+        quorumLost: 'no quorum',
+        offlineCount: '{count} of {nodeCount} nodes down',
+        failedCount: '{count} guests down',
+        unknownCount: '{count} guests in an unknown state',
+        incidentCount: 'no node or guest is down, but {count} incidents are open',
         noQuorum: 'The cluster has no quorum: nothing can be started or changed.',
         nothing: 'No node or guest is known to have failed.',
         nodes: 'Nodes that are off or unreachable',
@@ -42,8 +48,12 @@ export default defineCommand({
       summary: 'Qué nodos y guests están caídos',
       args: {},
       words: {
-        title:
-          'Nodos en línea: {onlineCount} de {nodeCount}. Guests vistos en ejecución: {runningCount} de {guestCount}',
+        allUp: 'Nada ha fallado: {nodeCount} nodos en línea, {runningCount} de {guestCount} guests en ejecución',
+        quorumLost: 'sin quórum',
+        offlineCount: '{count} de {nodeCount} nodos sin respuesta',
+        failedCount: '{count} guests caídos',
+        unknownCount: '{count} guests en estado desconocido',
+        incidentCount: 'ningún nodo ni guest está caído, pero hay {count} incidentes abiertos',
         noQuorum: 'El clúster no tiene quórum: no se puede iniciar ni cambiar nada.',
         nothing: 'No se conoce ninguna falla de un nodo o guest.',
         nodes: 'Nodos apagados o inalcanzables',
@@ -72,18 +82,23 @@ export default defineCommand({
       return lines.join('\n')
     }
     const incidentLines = incidents.map((one) => `${titleOf(one, reader)} (\`incident show ${one.id}\`)`)
+
+    const counts = { nodeCount: nodes.length, runningCount: running.length, guestCount: guests.length }
+    const problems: string[] = []
+    if (!isQuorate) problems.push(say('quorumLost'))
+    if (offline.length > 0) problems.push(say('offlineCount', { ...counts, count: offline.length }))
+    if (failed.length > 0) problems.push(say('failedCount', { count: failed.length }))
+    if (unknown.length > 0) problems.push(say('unknownCount', { count: unknown.length }))
+    if (problems.length === 0 && incidents.length > 0) problems.push(say('incidentCount', { count: incidents.length }))
+    const verdict = problems.join(', ') || say('allUp', counts)
+
     const card = {
-      title: say('title', {
-        onlineCount: nodes.length - offline.length,
-        nodeCount: nodes.length,
-        runningCount: running.length,
-        guestCount: guests.length,
-      }),
+      title: verdict.charAt(0).toUpperCase() + verdict.slice(1),
       fields: [
-        ...optionalField(say('nodes'), offline.join(', ')),
-        ...optionalField(say('failed'), list(failed)),
-        ...optionalField(say('unknown'), list(unknown)),
-        ...optionalField(say('stopped'), list(stopped)),
+        ...tonedField(say('nodes'), offline.join(', '), 'bad'),
+        ...tonedField(say('failed'), list(failed), 'bad'),
+        ...tonedField(say('unknown'), list(unknown), 'unknown'),
+        ...optionalField(say('stopped'), list(stopped)).map(asDetail),
         ...optionalField(say('incidents'), incidentLines.slice(0, mostIncidents).join('\n')),
       ],
       actions: [
@@ -97,6 +112,8 @@ export default defineCommand({
     return answer({ ...card, state: 'ok', text: say('nothing') })
   },
 })
+
+const tonedField = (name: string, value: string, tone: Tone): Field[] => (value === '' ? [] : [{ name, value, tone }])
 
 type Groups = Record<'running' | 'failed' | 'unknown' | 'stopped', ObservedGuest[]>
 

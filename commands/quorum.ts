@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
+import { asDetail } from '../src/core/marks.ts'
 import { reads } from '../src/core/needs.ts'
+import { type Cell, tableOf } from '../src/core/table.ts'
 import { describeQuorum } from '../src/ha/outlook.ts'
 import { qdeviceOf, quorumOf } from '../src/ha/quorum.ts'
 
@@ -68,26 +70,30 @@ export default defineCommand({
       ...(votes.length === 0 ? [say('votesUnread')] : []),
     ]
     const isSafe = quorate && margin !== undefined && margin > 0 && advice.length === 0
-    const rows = members.map(({ name, online, ip }) => [
-      name,
-      online ? nodeStates.online : nodeStates.offline,
-      String(votes.find((voter) => voter.name === name)?.votes ?? (votes.length > 0 ? 0 : 1)),
-      ip ?? '',
-    ])
-    const deviceState = say(qdevice?.isConnected ? 'connected' : 'notConnected')
+    const rows = members
+      .toSorted((a, b) => a.name.localeCompare(b.name))
+      .map(({ name, online, ip }): (string | Cell)[] => [
+        name,
+        online ? { text: nodeStates.online, tone: 'good' } : { text: nodeStates.offline, tone: 'bad' },
+        String(votes.find((voter) => voter.name === name)?.votes ?? (votes.length > 0 ? 0 : 1)),
+        ip ?? '',
+      ])
+    if (qdevice) {
+      const state: Cell = qdevice.isConnected
+        ? { text: say('connected'), tone: 'good' }
+        : { text: say('notConnected'), tone: 'bad' }
+      rows.push(['QDevice', state, String(qdevice.votes), ''])
+    }
     return answer({
       title: describeQuorum(quorum, words),
       state: isSafe ? 'ok' : quorate ? 'warning' : 'failed',
       text: say('explained'),
       fields: [
-        { name: say('cluster'), value: cluster.name },
+        asDetail({ name: say('cluster'), value: cluster.name }),
         ...(offline.length === 0 ? [] : [{ name: say('offline'), value: offline.join(', ') }]),
         ...advice.map((value) => ({ name: shared.warning, value })),
       ],
-      table: {
-        columns: [labels.node, labels.status, say('votes'), 'IP'],
-        rows: [...rows.sort(), ...(qdevice ? [['QDevice', deviceState, String(qdevice.votes), '']] : [])],
-      },
+      table: tableOf([labels.node, labels.status, say('votes'), 'IP'], rows),
     })
   },
 })

@@ -4,24 +4,29 @@ import { isCephType, readCeph } from '../src/ceph/read.ts'
 import { formatSize } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { readResources } from '../src/core/find.ts'
+import { shortJobId } from '../src/core/job-id.ts'
 import { fill, type Values } from '../src/core/language.ts'
-import type { Field, State } from '../src/core/message.ts'
+import { nearlyFullPercent } from '../src/core/marks.ts'
+import type { Field, State, Tone } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import type { Words } from '../src/core/ports.ts'
 import type { Jobs } from '../src/core/services.ts'
-import { formatDuration } from '../src/core/time.ts'
+import { tableOf } from '../src/core/table.ts'
 import { describeQuorum } from '../src/ha/outlook.ts'
 import { qdeviceOf, quorumOf } from '../src/ha/quorum.ts'
 import { readHealthLine } from '../src/health/cards.ts'
-import { describeNodeState, hasStatistics } from '../src/hosts/describe-node.ts'
+import { nodeRow } from '../src/hosts/describe-node.ts'
 import { titleOf } from '../src/incidents/incident-card.ts'
 import { type Reader, readerOf } from '../src/incidents/incident-lines.ts'
 import type { Incident } from '../src/incidents/incidents.ts'
-import type { ClusterStatus, HaEntry, Node, Qdevice, StorageOnNode, Task, Votes } from '../src/proxmox/port.ts'
+import type { ClusterStatus, Guest, HaEntry, Node, Qdevice, StorageOnNode, Task, Votes } from '../src/proxmox/port.ts'
+import { taskTitle } from '../src/proxmox/task-history.ts'
+import { describeTask } from '../src/proxmox/task-titles.ts'
 
-/** Storages fuller than this are named. */
-const nearlyFull = 0.85
+const mostProblemsInTitle = 2
+const mostNodesInTitle = 3
 const mostTasks = 5
+const mostIncidents = 50
 
 /** The whole cluster on one card, in a fixed number of requests. What cannot be read is shown as unknown, never left out. */
 export default defineCommand({
@@ -35,14 +40,29 @@ export default defineCommand({
       summary: 'The cluster on one card: quorum, nodes, high availability, storage, tasks, jobs',
       args: {},
       words: {
-        title: 'Cluster {cluster}',
+        title: 'Cluster {cluster}: {problems}',
+        healthy: 'Cluster {cluster} is healthy: {nodes} nodes, {running} guests running',
+        allOnline: '{count} nodes online',
+        offline: '{nodes} offline',
+        unknownNodes: 'state of {nodes} unknown',
+        manyNodes: '{count} nodes',
+        noQuorum: 'no quorum',
+        quorumUnknown: 'quorum unknown',
+        noMargin: 'one node failure can cost quorum',
+        unknownGuests: 'state of {count} guests unknown',
+        haUnknown: 'state of HA unknown',
+        haErrors: '{count} guests in HA state "error"',
+        haManager: 'the HA manager does not respond',
+        haDisarmed: 'HA is disarmed',
+        storageFull: '{storage} is {percent} % full',
+        openIncidents: '{count} open incidents',
+        incidentsUnknown: 'incidents unknown',
         quorum: 'Quorum',
         lone: 'not in a cluster',
-        cores: '{percent} % of {cores}',
         manager: 'manager on {node}',
         managerOffline: 'its manager was on {node}, which is offline; another node takes over within 2 minutes',
         noManager: 'no manager yet',
-        services: 'guests: {count}',
+        services: '{count} guests',
         errors: 'in state "error": {sids}',
         noHa: 'not used',
         storage: 'Storage',
@@ -51,7 +71,7 @@ export default defineCommand({
         unreadable: '{storage} cannot be read',
         tasks: 'Running tasks',
         noTasks: 'none',
-        task: '{type} {id} on {node}',
+        task: '{task} on {node}',
         jobs: 'Jobs',
         incidents: 'Incidents',
         guests: '{running} of {count} running',
@@ -63,15 +83,30 @@ export default defineCommand({
       summary: 'El clúster en una tarjeta: quórum, nodos, alta disponibilidad, almacenamiento, tareas, trabajos',
       args: {},
       words: {
-        title: 'Clúster {cluster}',
+        title: 'Clúster {cluster}: {problems}',
+        healthy: 'El clúster {cluster} funciona bien: {nodes} nodos, {running} guests en ejecución',
+        allOnline: '{count} nodos en línea',
+        offline: '{nodes} fuera de línea',
+        unknownNodes: 'estado de {nodes} desconocido',
+        manyNodes: '{count} nodos',
+        noQuorum: 'sin quórum',
+        quorumUnknown: 'quórum desconocido',
+        noMargin: 'la falla de un nodo puede costar el quórum',
+        unknownGuests: '{count} guests en estado desconocido',
+        haUnknown: 'estado de HA desconocido',
+        haErrors: '{count} guests en el estado de HA «error»',
+        haManager: 'el gestor de HA no responde',
+        haDisarmed: 'HA está desarmado',
+        storageFull: '{storage} está al {percent} %',
+        openIncidents: '{count} incidentes abiertos',
+        incidentsUnknown: 'incidentes desconocidos',
         quorum: 'Quórum',
         lone: 'no está en un clúster',
-        cores: '{percent} % de {cores}',
         manager: 'gestor en {node}',
         managerOffline:
           'su gestor estaba en {node}, que está fuera de línea; otro nodo toma su lugar en menos de 2 minutos',
         noManager: 'todavía sin gestor',
-        services: 'guests: {count}',
+        services: '{count} guests',
         errors: 'en estado «error»: {sids}',
         noHa: 'no se usa',
         storage: 'Almacenamiento',
@@ -80,7 +115,7 @@ export default defineCommand({
         unreadable: '{storage} no se puede leer',
         tasks: 'Tareas en ejecución',
         noTasks: 'ninguna',
-        task: '{type} {id} en {node}',
+        task: '{task} en {node}',
         jobs: 'Trabajos',
         incidents: 'Incidentes',
         guests: '{running} de {count} en ejecución',
@@ -102,23 +137,24 @@ export default defineCommand({
       proxmox.haStatus({ signal }).catch(unknown),
       proxmox.clusterTasks({ signal }).catch(unknown),
       services.jobs.list({ cluster, live: true, most: mostTasks }).catch(unknown),
-      services.incidents.list({ cluster, live: true, most: mostTasks }).catch(unknown),
+      services.incidents.list({ cluster, live: true, most: mostIncidents }).catch(unknown),
       services.drains.list(cluster),
     ])
     const texts: Texts = { say: say as Texts['say'], words }
     const isOffNode = ({ node }: { node: string }) =>
       nodes.some(({ name, status }) => name === node && !isOnline({ status }))
     const ceph = storages.some(isCephType) ? summarizeCeph(await readCeph(proxmox, { signal }), asker.language) : []
-    const lines = [
-      quorumLine(status, votes, device, texts),
+    const quorum = quorumLine(status, votes, device, texts)
+    const lines: Line[] = [
+      quorum,
       haLine(ha, nodes, texts),
       // Those of a node that is off are not known with it; its line says so.
       storageLine(
         storages.filter((storage) => !isOffNode(storage)),
         texts,
       ),
-      ...ceph,
-      tasksLine(tasks, texts),
+      ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
+      tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
       incidentsLine(incidents, readerOf(services.words, services.access, asker), texts),
       await readHealthLine(services.health, cluster, asker),
@@ -130,28 +166,34 @@ export default defineCommand({
     const counts = { running: running.length, count: real.length, unknownCount }
     const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
     const states: State[] = [...lines.map(({ state }) => state), nodes.every(isOnline) ? 'ok' : 'warning']
+    const state = worst.find((one) => states.includes(one)) ?? 'ok'
+
+    const problems = describeNodeProblems(nodes, texts)
+    const areAllOnline = problems.length === 0
+    if (quorum.state === 'failed') problems.unshift(say('noQuorum'))
+    if (unknownCount > 0) problems.push(say('unknownGuests', { count: unknownCount }))
+    // A narrow quorum goes without saying while a node is offline.
+    const otherLines = areAllOnline && quorum.state !== 'failed' ? lines : lines.filter((line) => line !== quorum)
+    for (const severity of worst)
+      problems.push(...otherLines.filter((line) => line.state === severity).flatMap(({ problem }) => problem ?? []))
+    if (problems.length === 1 && areAllOnline) problems.unshift(say('allOnline', { count: nodes.length }))
+    const title =
+      problems.length === 0
+        ? say('healthy', { cluster, nodes: nodes.length, running: running.length })
+        : say('title', { cluster, problems: problems.slice(0, mostProblemsInTitle).join(', ') })
+
     return answer({
-      title: say('title', { cluster }),
-      state: worst.find((state) => states.includes(state)) ?? 'ok',
+      title,
+      state,
       fields: [
-        ...lines.map(({ name, value }) => ({ name, value })),
+        ...lines.map(fieldOfLine),
         { name: labels.guests, value: say(unknownCount > 0 ? 'guestsUnknown' : 'guests', counts) },
         ...drained.map(({ node }) => ({ name: say('drained'), value: fill(words.hosts.drained, { node }) })),
       ],
-      table: {
-        columns: [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
-        rows: nodes.map((node) =>
-          hasStatistics(node)
-            ? [
-                node.name,
-                describeNodeState(node, drains, words),
-                say('cores', { percent: Math.round(node.cpu * 100), cores: node.cpus }),
-                `${formatSize(node.memory)} / ${formatSize(node.maxMemory)}`,
-                formatDuration(node.uptime),
-              ]
-            : [node.name, describeNodeState(node, drains, words), words.say.unknown, words.say.unknown, ''],
-        ),
-      },
+      table: tableOf(
+        [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
+        nodes.map((node) => nodeRow(node, drains, words)),
+      ),
     })
   },
 })
@@ -163,6 +205,42 @@ interface Texts {
 
 interface Line extends Field {
   state: State
+  /** What the title says of it, if its state is `warning` or `failed`. */
+  problem?: string
+}
+
+const tones: Partial<Record<State, Tone>> = { ok: 'good', warning: 'warning', failed: 'bad' }
+
+function fieldOfLine({ state, problem: _problem, ...field }: Line): Field {
+  const tone = tones[state]
+  return tone === undefined || field.weight === 'detail' ? field : { tone, ...field }
+}
+
+const unknownLine = (name: string, problem: string, { say }: Words): Line => ({
+  name,
+  value: say.unknown,
+  state: 'warning',
+  tone: 'unknown',
+  problem,
+})
+
+/** A list that is of little interest while it is empty. */
+function listLine(name: string, entries: readonly string[], none: string): Line {
+  if (entries.length === 0) return { name, value: none, state: 'info', weight: 'detail' }
+  return { name, value: entries.join('\n'), state: 'info' }
+}
+
+function describeNodeProblems(nodes: readonly Node[], { say }: Texts): string[] {
+  const describe = (status: Node['status'], key: string): string[] => {
+    const names = nodes.filter((node) => node.status === status).map(({ name }) => name)
+    if (names.length === 0) return []
+    return [
+      say(key, {
+        nodes: names.length > mostNodesInTitle ? say('manyNodes', { count: names.length }) : names.join(', '),
+      }),
+    ]
+  }
+  return [...describe('offline', 'offline'), ...describe('unknown', 'unknownNodes')]
 }
 
 const worst = ['failed', 'warning'] as const
@@ -170,21 +248,22 @@ const isOnline = ({ status }: { status: string }) => status === 'online'
 
 function quorumLine(status: ClusterStatus | undefined, votes: Votes[], device: Qdevice, { say, words }: Texts): Line {
   const name = say('quorum')
-  if (!status) return { name, value: words.say.unknown, state: 'warning' }
+  if (!status) return unknownLine(name, say('quorumUnknown'), words)
   const { cluster, members } = status
-  if (!cluster) return { name, value: say('lone'), state: 'ok' }
+  if (!cluster) return { name, value: say('lone'), state: 'ok', weight: 'detail' }
   const quorum = quorumOf({ quorate: cluster.quorate, members, votes, qdevice: qdeviceOf(device, members.length) })
   const state = quorum.quorate ? (quorum.margin ? 'ok' : 'warning') : 'failed'
-  return { name, value: describeQuorum(quorum, words), state }
+  const problem = say(quorum.margin === undefined ? 'quorumUnknown' : 'noMargin')
+  return { name, value: describeQuorum(quorum, words), state, problem }
 }
 
 function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], { say, words }: Texts): Line {
   const name = 'HA'
-  if (!ha) return { name, value: words.say.unknown, state: 'warning' }
+  if (!ha) return unknownLine(name, say('haUnknown'), words)
   const guests = ha.filter(({ type }) => type === 'service')
   const manager = ha.find(({ type }) => type === 'master')
   const fencing = ha.find(({ type }) => type === 'fencing')?.armedState
-  if (guests.length === 0 && !manager) return { name, value: say('noHa'), state: 'ok' }
+  if (guests.length === 0 && !manager) return { name, value: say('noHa'), state: 'ok', weight: 'detail' }
   const inError = guests.filter(({ state, crmState }) => (crmState ?? state) === 'error')
   const isOffline = nodes.some((node) => node.name === manager?.node && node.status === 'offline')
   const isStale = /old timestamp|dead/.test(manager?.status ?? '')
@@ -195,36 +274,57 @@ function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], { say, words 
     ...(inError.length > 0 ? [say('errors', { sids: inError.map(({ sid }) => sid ?? '').join(', ') })] : []),
     ...(fencing === undefined ? [] : [fencing]),
   ]
-  const isBad = inError.length > 0 || isOffline || isStale || fencing?.startsWith('disarm')
-  return { name, value: parts.join(' · '), state: isBad ? 'warning' : 'ok' }
+  const value = parts.join(' · ')
+  if (inError.length > 0) return { name, value, state: 'warning', problem: say('haErrors', { count: inError.length }) }
+  if (isOffline || isStale) return { name, value, state: 'warning', problem: say('haManager') }
+  if (fencing?.startsWith('disarm')) return { name, value, state: 'warning', problem: say('haDisarmed') }
+  return { name, value, state: 'ok' }
 }
 
 function storageLine(storages: StorageOnNode[], { say }: Texts): Line {
+  const name = say('storage')
   const problems = storages.flatMap(({ storage, node, shared, status, used = 0, total = 0 }) => {
-    if (status !== 'available') return say('unreadable', { storage: `${storage} (${node})` })
-    if (total === 0 || used / total < nearlyFull) return []
+    if (status !== 'available') {
+      const text = say('unreadable', { storage: `${storage} (${node})` })
+      return { text, inTitle: text }
+    }
+    if (total === 0 || (used / total) * 100 < nearlyFullPercent) return []
     const percent = Math.round((used / total) * 100)
-    return say('full', { storage: shared ? storage : `${storage} (${node})`, percent, total: formatSize(total) })
+    const values = { storage: shared ? storage : `${storage} (${node})`, percent, total: formatSize(total) }
+    return { text: say('full', values), inTitle: say('storageFull', values) }
   })
-  const value = [...new Set(problems)].join('\n') || say('storageFine', { percent: nearlyFull * 100 })
-  return { name: say('storage'), value, state: problems.length > 0 ? 'warning' : 'ok' }
+
+  const [first] = problems
+  if (!first) return { name, value: say('storageFine', { percent: nearlyFullPercent }), state: 'ok' }
+  const value = [...new Set(problems.map(({ text }) => text))].join('\n')
+  return { name, value, state: 'warning', problem: first.inTitle }
 }
 
-function tasksLine(tasks: Task[] | undefined, { say, words }: Texts): Line {
+function tasksLine(tasks: Task[] | undefined, guests: readonly Guest[], { say, words }: Texts): Line {
   const running = (tasks ?? []).filter(({ endtime }) => endtime === undefined)
-  const lines = running.slice(0, mostTasks).map(({ type, id, node }) => say('task', { type, id, node }))
-  if (running.length > lines.length) lines.push(`+${running.length - lines.length}`)
-  return { name: say('tasks'), value: tasks ? lines.join('\n') || say('noTasks') : words.say.unknown, state: 'ok' }
+  const list = (describe: (task: Task) => string): string[] => {
+    const lines = running.slice(0, mostTasks).map((task) => say('task', { task: describe(task), node: task.node }))
+    if (running.length > lines.length) lines.push(`+${running.length - lines.length}`)
+    return lines
+  }
+
+  const line = listLine(say('tasks'), list(taskTitle), tasks ? say('noTasks') : words.say.unknown)
+  if (running.length > 0) line.short = list((task) => describeTask(task, guests, words)).join('\n')
+  return line
 }
 
 function jobsLine(jobs: Awaited<ReturnType<Jobs['list']>> | undefined, { say, words }: Texts): Line {
-  const value = jobs ? jobs.map(({ id, title }) => `${title} (${id})`).join('\n') || words.say.none : words.say.unknown
-  return { name: say('jobs'), value, state: 'ok' }
+  const entries = jobs?.map(({ id, title }) => `${title} (${id})`) ?? []
+  const line = listLine(say('jobs'), entries, jobs ? words.say.none : words.say.unknown)
+  if (jobs?.length) line.short = jobs.map(({ id, title }) => `${title} (${shortJobId(id)})`).join('\n')
+  return line
 }
 
 function incidentsLine(incidents: Incident[] | undefined, reader: Reader, { say, words }: Texts): Line {
   const name = say('incidents')
-  if (!incidents) return { name, value: words.say.unknown, state: 'warning' }
-  const value = incidents.map((incident) => `${titleOf(incident, reader)} (${incident.id})`).join('\n')
-  return { name, value: value || words.say.none, state: value === '' ? 'ok' : 'warning' }
+  if (!incidents) return unknownLine(name, say('incidentsUnknown'), words)
+  const entries = incidents.slice(0, mostTasks).map((incident) => `${titleOf(incident, reader)} (${incident.id})`)
+  const line = listLine(name, entries, words.say.none)
+  if (incidents.length === 0) return line
+  return { ...line, state: 'warning', problem: say('openIncidents', { count: incidents.length }) }
 }

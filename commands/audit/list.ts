@@ -3,7 +3,8 @@ import { describeEntry } from '../../src/audit/entry-text.ts'
 import { arg } from '../../src/core/args.ts'
 import { readTrail } from '../../src/core/audit.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { moment } from '../../src/core/time.ts'
+import { timeCells } from '../../src/core/marks.ts'
+import { tableOf } from '../../src/core/table.ts'
 
 /** Lists the newest entries of the audit trail, the oldest of them first. */
 export default defineCommand({
@@ -21,7 +22,7 @@ export default defineCommand({
       summary: 'List the newest entries of the audit trail',
       args: { who: 'A person, or an identity such as slack:U1', job: 'Job id', most: 'Number of entries' },
       words: {
-        title: 'Audit trail: {count}',
+        title: 'Audit trail: {count} entries',
         none: 'No entry matches.',
         number: 'No.',
         when: 'When',
@@ -41,7 +42,7 @@ export default defineCommand({
         most: 'Número de entradas',
       },
       words: {
-        title: 'Auditoría: {count}',
+        title: 'Auditoría: {count} entradas',
         none: 'Ninguna entrada coincide.',
         number: 'N.º',
         when: 'Cuándo',
@@ -64,19 +65,22 @@ export default defineCommand({
     const entries = await readTrail({ services, asker, channel }, { ...args, cluster })
     const title = say('title', { count: entries.length })
     if (entries.length === 0) return answer({ title, text: say('none') })
-    const rows = entries.map(({ seq, record }) => {
-      if (!record) return [String(seq), '', '', say('changed'), '', '']
+
+    const times = timeCells(
+      entries.map(({ record }) => (record ? Date.parse(record.at) : 0)),
+      asker,
+      'second',
+    )
+    const rows = entries.map(({ seq, record }, index) => {
+      if (!record) return [String(seq), '', '', { text: say('changed'), tone: 'bad' } as const, '', '']
       const who = record.who?.person ?? record.who?.identity ?? ''
-      const when = moment(Date.parse(record.at), asker, 'second')
-      return [String(seq), when, who, audit.kinds[record.kind], describeEntry(record), record.result ?? '']
+      return [String(seq), times[index]!, who, audit.kinds[record.kind], describeEntry(record), record.result ?? '']
     })
+    const columns = [say('number'), say('when'), say('who'), say('event'), say('about'), say('result')]
     return answer({
       title,
       ...(entries.some(({ record }) => !record) ? { state: 'failed' as const, text: say('broken') } : {}),
-      table: {
-        columns: [say('number'), say('when'), say('who'), say('event'), say('about'), say('result')],
-        rows,
-      },
+      table: tableOf(columns, rows, [say('event'), say('about'), say('who'), say('when')]),
     })
   },
 })

@@ -8,7 +8,9 @@ import { readResources } from '../../src/core/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import { tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
+import { guestTitle } from '../../src/guests/guest.ts'
 import { guestButton } from '../../src/guests/guest-job.ts'
 import { listNames } from '../../src/guests/selection.ts'
 import { storageLabel } from '../../src/storage/volumes.ts'
@@ -41,8 +43,11 @@ export default defineCommand({
       summary: 'List the backups of a guest, or the newest of each',
       args: { guest: 'Name or VMID; for a deleted guest its VMID' },
       words: {
-        ofGuest: 'Backups of {guest}: {count}',
-        ofAll: 'Guests with a backup in {cluster}: {count}',
+        ofGuest: '{count} backups of {guest}, the newest from {time}',
+        onlyDamaged: 'No backup of {guest} has passed verification',
+        noneOfGuest: 'No backup of {guest} was found',
+        ofAll: '{count} of {guestCount} guests in {cluster} with a backup',
+        partly: '{title}; some storages could not be read',
         made: 'Made',
         without: 'No backup found',
         earlier: 'Of deleted guests with the same VMID',
@@ -56,8 +61,11 @@ export default defineCommand({
       summary: 'Listar los respaldos de un guest, o el más reciente de cada uno',
       args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
       words: {
-        ofGuest: 'Respaldos de {guest}: {count}',
-        ofAll: 'Guests con respaldo en {cluster}: {count}',
+        ofGuest: '{count} respaldos de {guest}, el más reciente del {time}',
+        onlyDamaged: 'Ningún respaldo de {guest} pasó la verificación',
+        noneOfGuest: 'No se encontró ningún respaldo de {guest}',
+        ofAll: '{count} de {guestCount} guests de {cluster} con respaldo',
+        partly: '{title}; algunos almacenamientos no se pudieron leer',
         made: 'Creado',
         without: 'Sin respaldo encontrado',
         earlier: 'De guests eliminados con el mismo VMID',
@@ -90,7 +98,19 @@ export default defineCommand({
     const protectedVmids = new Set(sound.map((backup) => backup.vmid))
     const without =
       vmid === undefined ? resources.guests.filter((guest) => !guest.template && !protectedVmids.has(guest.vmid)) : []
-    const title = say(vmid === undefined ? 'ofAll' : 'ofGuest', { cluster, guest: args.guest, count: listed.length })
+    const guest = resources.guests.find((one) => one.vmid === vmid)
+    const describeAll = (): string => {
+      const guestCount = resources.guests.filter(({ template }) => !template).length
+      return say('ofAll', { cluster, count: guestCount - without.length, guestCount })
+    }
+    const describeOne = (): string => {
+      const values = { guest: guest ? guestTitle(guest) : args.guest, count: listed.length }
+      if (sound[0]) return say('ofGuest', { ...values, time: moment(sound[0].madeAt * 1000, asker) })
+      return say(listed.length > 0 ? 'onlyDamaged' : 'noneOfGuest', values)
+    }
+    const verdict = vmid === undefined ? describeAll() : describeOne()
+    const title = unread.length > 0 ? say('partly', { title: verdict }) : verdict
+
     const fields = [
       ...optionalField(say('without'), listNames(without, words)),
       ...optionalField(say('unchecked'), listNames(unchecked, words)),
@@ -102,33 +122,28 @@ export default defineCommand({
       ),
     ]
     const first = sound[0] ?? listed[0]
-    const guest = resources.guests.find((one) => one.vmid === vmid)
     if (!first) return answer({ title, fields, actions: guest ? [guestButton('backup run', guest.vmid, words)] : [] })
     const more = listed.length > mostRows ? `${say('more', { count: mostRows })} ` : ''
     return answer({
       title,
       text: more + say('next', { vmid: first.vmid, id: backupId(first) }),
       fields,
-      table: {
-        columns: [
-          'VMID',
-          words.guests.notes,
-          say('made'),
-          words.labels.size,
-          words.labels.storage,
-          words.guests.backup,
-        ],
-        rows: listed
+      table: tableOf(
+        ['VMID', words.guests.notes, say('made'), words.labels.size, words.labels.storage, words.guests.backup],
+        listed
           .slice(0, mostRows)
           .map((backup) => [
             String(backup.vmid),
-            backup.isDamaged ? `${backup.notes} (${words.backups.damaged})`.trim() : backup.notes,
+            backup.isDamaged
+              ? { text: `${backup.notes} (${words.backups.damaged})`.trim(), tone: 'bad' }
+              : backup.notes,
             moment(backup.madeAt * 1000, asker),
             formatSize(backup.bytes),
             storageLabel(backup.storage),
             backupId(backup),
           ]),
-      },
+        vmid === undefined ? ['VMID', words.guests.notes, say('made')] : [say('made'), words.labels.size],
+      ),
     })
   },
 })

@@ -7,7 +7,8 @@ import { statusTexts } from '../../src/ceph/status-texts.ts'
 import { formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
-import { commandButton, optionalField } from '../../src/core/message.ts'
+import { asDetail, percentOf } from '../../src/core/marks.ts'
+import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { CephOsd } from '../../src/proxmox/replies/ceph.ts'
 import { describeForecast } from '../../src/storage/forecast.ts'
@@ -82,19 +83,26 @@ export default defineCommand({
     const problems = listProblems(reading, asker.language)
     const state = stateOfProblems(problems)
     const title = say('title', { cluster, health: texts.health[state] })
-    const problemFields = problems.map(({ code, cause, next }) => ({
-      name: code,
-      value: say('problem', { cause, next }),
-    }))
+    const problemFields = problems.map(
+      ({ code, cause, next, severity }): Field => ({
+        name: code,
+        value: say('problem', { cause, next }),
+        tone: severity === 'critical' ? 'bad' : 'warning',
+      }),
+    )
     if (reading.state !== 'running')
       return answer({ title, state, text: problemFields.map(({ value }) => value).join('\n') })
 
     const { status } = reading
     const { osds, onlineNodes, storages } = await readDetails(proxmox, status, { signal })
-    const describeUsage = (usedBytes: number, totalBytes: number): string => {
-      if (totalBytes === 0) return unknown
-      const percent = Math.round((usedBytes / totalBytes) * 100)
-      return say('usage', { used: formatSize(usedBytes), total: formatSize(totalBytes), percent })
+    const usageField = (name: string, usedBytes: number, totalBytes: number): Field => {
+      if (totalBytes === 0) return { name, value: unknown }
+      const percent = percentOf(usedBytes, totalBytes)
+      return {
+        name,
+        value: say('usage', { used: formatSize(usedBytes), total: formatSize(totalBytes), percent }),
+        percent,
+      }
     }
     const nameOsd = ({ id, node = unknown }: CephOsd): string => `osd.${id} (${node})`
     const down = osds.filter(({ isUp }) => !isUp)
@@ -111,8 +119,17 @@ export default defineCommand({
         count: status.monitors.length,
       }),
     ]
+    const areAllOsdsUp = status.upOsdCount === status.osdCount
+    const areAllUp = areAllOsdsUp && status.monitors.every(({ isInQuorum }) => isInQuorum)
+    const storageFields = storages.map(({ storage, usedBytes, totalBytes, forecast }): Field => {
+      const name = say('storage', { storage })
+      if (lacksCopies) return { name, value: say('sizeUnknown'), tone: 'unknown' }
+      const field = usageField(name, usedBytes, totalBytes)
+      return { ...field, value: `${field.value}; ${describeForecast(forecast, asker)}` }
+    })
+
     return answer({
-      title,
+      title: areAllOsdsUp ? title : `${title}, ${counts[0]}`,
       state,
       text: status.poolCount === 0 ? say('noPool') : describeRedundancy(status, asker.language),
       fields: [
@@ -120,14 +137,9 @@ export default defineCommand({
         ...optionalField(say('down'), downLines.join('\n')),
         ...optionalField(say('out'), joinNames(osds.filter(({ isUp, isIn }) => isUp && !isIn).map(nameOsd))),
         ...optionalField(say('slow'), slow && say('slowAdvice', { osds: slow })),
-        { name: say('services'), value: counts.join(' · ') },
-        ...storages.map(({ storage, usedBytes, totalBytes, forecast }) => ({
-          name: say('storage', { storage }),
-          value: lacksCopies
-            ? say('sizeUnknown')
-            : `${describeUsage(usedBytes, totalBytes)}; ${describeForecast(forecast, asker)}`,
-        })),
-        { name: say('raw'), value: describeUsage(status.rawUsedBytes, status.rawTotalBytes) },
+        { name: say('services'), value: counts.join(' · '), tone: areAllUp ? 'good' : 'warning' },
+        ...storageFields,
+        asDetail(usageField(say('raw'), status.rawUsedBytes, status.rawTotalBytes)),
       ],
     })
   },

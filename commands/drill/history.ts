@@ -1,11 +1,15 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { shortJobId } from '../../src/core/job-id.ts'
 import { reads } from '../../src/core/needs.ts'
+import { tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
 import { nameFaultTarget } from '../../src/drills/order.ts'
 import { describeProof, groupName, readProvenGroups } from '../../src/drills/overdue.ts'
 import { formatLongestDowntime } from '../../src/drills/report-card.ts'
 import { describeTrend, drillTrend } from '../../src/drills/report-picture.ts'
+
+const resultTones = { passed: 'good', failed: 'bad', stopped: 'warning' } as const
 
 /** The drills of a cluster with their trend, and when each HA group was last tested. */
 export default defineCommand({
@@ -19,7 +23,8 @@ export default defineCommand({
       summary: 'Past drills, their trend, and when each HA group was last tested',
       args: {},
       words: {
-        title: 'Drills: {count}',
+        title: '{count} drills',
+        withNewest: '{title}, the newest {result}',
         none: 'None yet. To plan one: drill plan NODE',
         tested: 'Last tested',
         result: 'Result',
@@ -29,7 +34,8 @@ export default defineCommand({
       summary: 'Simulacros anteriores, su tendencia, y cuándo se probó por última vez cada grupo de HA',
       args: {},
       words: {
-        title: 'Simulacros: {count}',
+        title: '{count} simulacros',
+        withNewest: '{title}, el más reciente: {result}',
         none: 'Ninguno todavía. Para planear uno: drill plan NODO',
         tested: 'Última prueba',
         result: 'Resultado',
@@ -54,22 +60,23 @@ export default defineCommand({
       (group) => `${group.overdue ? '⚠️ ' : ''}${groupName(group, reader)}: ${describeProof(group, reader)}`,
     )
     return answer({
-      title,
+      title: say('withNewest', { title, result: results[reports[0]!.verdict] }),
       ...(trend && url !== undefined ? { image: { alt: describeTrend(trend), url } } : {}),
       fields: [{ name: say('tested'), value: tested?.join('\n') || (tested ? labels.none : texts.unseen) }],
-      table: {
-        columns: [labels.drill, labels.when, labels.node, labels.kind, say('result'), labels.longest],
-        rows: reports
+      table: tableOf(
+        [labels.drill, labels.when, labels.node, labels.kind, say('result'), labels.longest],
+        reports
           .slice(0, 20)
           .map((report) => [
-            report.id,
+            { text: report.id, short: shortJobId(report.id) },
             moment(report.startedAt * 1000, asker),
             nameFaultTarget(report),
             kinds[report.kind as keyof typeof kinds],
-            results[report.verdict],
+            { text: results[report.verdict], tone: resultTones[report.verdict] },
             formatLongestDowntime(report, words),
           ]),
-      },
+        [labels.node, say('result'), labels.longest, labels.when],
+      ),
     })
   },
 })

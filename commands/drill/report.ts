@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { chooseById } from '../../src/core/job.ts'
 import { reportCard, reportFiles } from '../../src/drills/report-card.ts'
 import { describePicture, drillPicture } from '../../src/drills/report-picture.ts'
 
@@ -36,8 +37,8 @@ export default defineCommand({
   ],
   async plan({ args, cluster, services, asker }) {
     const reports = await services.drills.list(cluster)
-    const given = args.drill?.toLowerCase()
-    const report = given === undefined ? reports[0] : reports.find(({ id }) => id.toLowerCase().startsWith(given))
+    const given = args.drill
+    const report = given === undefined ? reports[0] : chooseById(reports, given, 'drill history')
     if (!report && given === undefined) throw new Refused('no-report', { cluster })
     if (!report) throw new Refused('unknown-drill', { given: args.drill ?? '' })
     const words = services.words[asker.language]

@@ -2,7 +2,11 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { readFromNodes } from '../../src/core/find.ts'
 import { fill } from '../../src/core/language.ts'
+import { asDetail } from '../../src/core/marks.ts'
+import type { Tone } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import { type Cell, tableOf } from '../../src/core/table.ts'
+import { haTone } from '../../src/guests/describe-guest.ts'
 import { disarmedState, numberOf, readHa } from '../../src/guests/ha-state.ts'
 import { affinitiesOf, nodeAffinityOf } from '../../src/ha/affinity.ts'
 import { masterSilence, silentAfterSeconds } from '../../src/ha/why-facts.ts'
@@ -12,6 +16,8 @@ const troubled = ['error', 'fence', 'recovery', 'freeze', 'not found', 'clearing
 
 /** States that say what a node is doing, which is unknown while it is offline. */
 const needsNode = ['started', 'starting', 'stopping', 'request_stop', 'migrate', 'relocate']
+
+const managerTones = { works: 'good', idle: 'off', managerOffline: 'warning', silent: 'bad' } as const
 
 /** The state of HA on one card. A node without quorum answers with outdated data, which the card points out. */
 export default defineCommand({
@@ -25,7 +31,15 @@ export default defineCommand({
       summary: 'The state of HA: quorum, manager, fencing, nodes, guests',
       args: {},
       words: {
-        title: 'HA of {cluster}',
+        title: 'HA of {cluster}: {verdict}',
+        unused: 'not in use',
+        counted: '{running} of {count} guests running',
+        countedUnknown: '{running} of {count} guests running, {unknownCount} unknown',
+        noQuorum: 'no quorum',
+        managerSilent: 'the manager does not respond',
+        inError: '{count} guests in state "error"',
+        nodesOffline: '{nodes} offline',
+        disarmed: 'disarmed',
         empty: 'HA manages no guests yet. To begin: ha group create NAME nodes:{nodes}, then: ha add GUEST group:NAME',
         quorum: 'Quorum',
         has: 'quorate, according to {node}',
@@ -46,7 +60,15 @@ export default defineCommand({
       summary: 'El estado de HA: quórum, gestor, fencing, nodos, guests',
       args: {},
       words: {
-        title: 'HA de {cluster}',
+        title: 'HA de {cluster}: {verdict}',
+        unused: 'sin usar',
+        counted: '{running} de {count} guests en ejecución',
+        countedUnknown: '{running} de {count} guests en ejecución, {unknownCount} en estado desconocido',
+        noQuorum: 'sin quórum',
+        managerSilent: 'el gestor no responde',
+        inError: '{count} guests en estado «error»',
+        nodesOffline: '{nodes} fuera de línea',
+        disarmed: 'desarmado',
         empty:
           'HA todavía no administra guests. Para empezar: ha group create NAME nodes:{nodes}, luego: ha add GUEST group:NAME',
         quorum: 'Quórum',
@@ -83,12 +105,15 @@ export default defineCommand({
       proxmox,
       guests.filter(({ vmid, node }) => startedVmids.has(vmid) && !offline.includes(node)),
     )
-    const describeState = (guest: number, node: string, state: string): string => {
+    const describeState = ({ sid = '', node, state = '' }: (typeof entries)[number]): Cell => {
+      const guest = numberOf(sid)
       const status = current.get(guest)?.status
-      if (offline.includes(node) && needsNode.includes(state)) return say('unreachable', { node })
+      const unreachable: Cell = { text: say('unreachable', { node }), tone: 'unknown' }
+      if (offline.includes(node) && needsNode.includes(state)) return unreachable
       if (state !== 'started' || status === 'running')
-        return fill((ha.states as Record<string, string>)[state] ?? state, { guest })
-      return status === undefined ? say('unreachable', { node }) : say('differs', { status: guestStates[status] })
+        return { text: fill((ha.states as Record<string, string>)[state] ?? state, { guest }), tone: haTone(state) }
+      if (status === undefined) return unreachable
+      return { text: say('differs', { status: guestStates[status] }), tone: 'warning' }
     }
     const seconds = masterSilence(entries)
     // `standby` is normal while HA manages no guests. Otherwise it means that the manager is not working.
@@ -113,32 +138,59 @@ export default defineCommand({
       return `${name}: ${state}${mode === undefined ? '' : ` (${mode})`}`
     }
     const affinities = affinitiesOf(site)
-    const describeGuest = ({ sid = '', node, state = '', requestState = '' }: (typeof entries)[number]) => {
+    const describeGuest = (entry: (typeof entries)[number]) => {
+      const { sid = '', node, requestState = '' } = entry
       const guest = numberOf(sid)
       const name = guests.find(({ vmid }) => vmid === guest)?.name
       return [
         name ? `${name} (${sid})` : sid,
         node,
-        describeState(guest, node, state),
+        describeState(entry),
         (ha.wanted as Record<string, string>)[requestState] ?? requestState,
         nodeAffinityOf(affinities, sid)?.name ?? '',
       ]
     }
     const columns = [say('guest'), labels.node, labels.status, ha.labels.wanted, ha.labels.prefers]
+    const table = tableOf(columns, haGuests.map(describeGuest), [say('guest'), labels.status])
+
+    const countOf = (tone: Tone): number => haGuests.filter((entry) => describeState(entry).tone === tone).length
+    const counts = {
+      running: countOf('good'),
+      unknownCount: countOf('unknown'),
+      count: Math.max(haGuests.length, managed.length),
+    }
+    const errorCount = states.filter((state) => state === 'error').length
+    const verdicts: string[] = []
+    if (!quorum?.quorate) verdicts.push(say('noQuorum'))
+    if (offline.length > 0) verdicts.push(say('nodesOffline', { nodes: offline.join(', ') }))
+    else if (managerState === 'silent') verdicts.push(say('managerSilent'))
+    if (disarmedState(site) !== undefined) verdicts.push(say('disarmed'))
+    if (errorCount > 0) verdicts.push(say('inError', { count: errorCount }))
+    if (haGuests.length === 0 && managed.length === 0) verdicts.push(say('unused'))
+    else verdicts.push(say(counts.unknownCount > 0 ? 'countedUnknown' : 'counted', counts))
+
     return answer({
-      title: say('title', { cluster }),
+      title: say('title', { cluster, verdict: verdicts.join(', ') }),
       state: isBad ? 'failed' : isOdd ? 'warning' : managed.length === 0 ? 'info' : 'ok',
       fields: [
         {
           name: say('quorum'),
           value: say(quorum?.quorate ? 'has' : 'lost', { node: quorum?.node ?? shared.unknown }),
+          tone: quorum?.quorate ? 'good' : 'bad',
         },
-        { name: say('manager'), value: master ? say(managerState, { node: master.node, seconds }) : say('noManager') },
+        {
+          name: say('manager'),
+          value: master ? say(managerState, { node: master.node, seconds }) : say('noManager'),
+          tone: master ? managerTones[managerState] : 'off',
+        },
         { name: say('fencing'), value: fill(armed ?? shared.unknown, { mode: fencing?.resourceMode }) },
         { name: ha.labels.nodes, value: site.nodes.map(describeNode).join('\n') },
-        { name: ha.labels.policy, value: options ? (options.shutdownPolicy ?? 'conditional') : shared.unknown },
+        asDetail({
+          name: ha.labels.policy,
+          value: options ? (options.shutdownPolicy ?? 'conditional') : shared.unknown,
+        }),
       ],
-      ...(haGuests.length > 0 ? { table: { columns, rows: haGuests.map(describeGuest) } } : {}),
+      ...(haGuests.length > 0 ? { table } : {}),
       ...(haGuests.length === 0 && managed.length === 0
         ? { text: say('empty', { nodes: site.nodes.map(({ name }) => name).join(',') }) }
         : {}),

@@ -3,6 +3,7 @@ import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findJob, mayChange } from '../../src/core/job.ts'
+import { shortJobId } from '../../src/core/job-id.ts'
 import { shellLine } from '../../src/core/shell.ts'
 
 /** Removes a job from the queue, or stops its Proxmox task. The job's own card then lists what is left behind. */
@@ -46,7 +47,7 @@ export default defineCommand({
     const tasks = job.upids.map((upid) => ({ upid, node: upid.split(':')[1] ?? '', type: upid.split(':')[5] ?? '' }))
     return act({
       title,
-      shows: [{ name: services.words[asker.language].say.job, value: job.id }],
+      shows: [{ name: services.words[asker.language].say.job, value: job.id, short: shortJobId(job.id) }],
       explain: {
         shell: tasks.map(({ upid, node }) => shellLine`pvesh delete /nodes/${node}/tasks/${upid}`),
         clicks: tasks.map(({ type, node }) => say('clickTask', { type, node })),

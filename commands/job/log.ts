@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findJob } from '../../src/core/job.ts'
+import { shortJobId } from '../../src/core/job-id.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 
@@ -29,7 +30,7 @@ export default defineCommand({
     const { say: shared } = services.words[asker.language]
     const job = await findJob({ services, asker, channel }, args.job)
     const log = await services.jobs.log(job.id, args.lines)
-    const title = fill(shared.logTitle, { title: `${job.title} (${job.id})` })
+    const title = fill(shared.logTitle, { title: `${job.title} (${shortJobId(job.id)})` })
     return answer(log.length > 0 ? { title, log } : { title, text: shared.logEmpty })
   },
 })

@@ -3,6 +3,7 @@ import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findJob, mayChange } from '../../src/core/job.ts'
+import { shortJobId } from '../../src/core/job-id.ts'
 
 /** Runs a failed or cancelled job again and shows its progress on the same card. */
 export default defineCommand({
@@ -50,12 +51,12 @@ export default defineCommand({
     const title = say('title', { title: job.title })
     return act({
       title,
-      shows: [{ name: services.words[asker.language].say.job, value: job.id }],
+      shows: [{ name: services.words[asker.language].say.job, value: job.id, short: shortJobId(job.id) }],
       explain: { shell: [], clicks: [] },
       async act() {
         const next = await services.jobs.retry(job.id, asker.identity)
         if (!next) throw new Refused('not-ended', { job: job.id })
-        return { title, text: say('again', { id: next.id }), job: next.id }
+        return { title, text: say('again', { id: shortJobId(next.id) }), job: next.id }
       },
     })
   },

@@ -3,10 +3,13 @@ import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findJob } from '../../src/core/job.ts'
-import type { State } from '../../src/core/message.ts'
+import { shortJobId } from '../../src/core/job-id.ts'
+import { asDetail, jobTones } from '../../src/core/marks.ts'
+import { optionalField, type State } from '../../src/core/message.ts'
 import { errorOf, withCommands } from '../../src/core/refusal.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
 import type { JobView } from '../../src/core/worker.ts'
+import { shownTaskId } from '../../src/proxmox/task-history.ts'
 
 const states: Record<JobView['state'], State> = {
   queued: 'queued',
@@ -76,24 +79,30 @@ export default defineCommand({
       at: moment(job.endedAt, asker),
       duration: formatDuration((job.endedAt - job.createdAt) / 1000),
     }
-    const fields: [name: string, value: string | undefined][] = [
-      [words.say.job, job.id],
-      [words.labels.status, words.jobStates[job.state]],
-      [words.labels.cluster, job.cluster],
-      [words.say.asker, services.access.nameOf(job.requester)],
-      [say('at'), moment(job.createdAt, asker)],
-      [say('took'), ended ? say('tookValue', ended) : undefined],
-      [say('place'), job.position?.toString()],
-      [say('waits'), waits.join('\n')],
-      [say('holds'), held.join(', ')],
-      [say('tasks'), job.upids.join('\n')],
-      [say('log'), job.upids.length > 0 ? `job log ${job.id}` : undefined],
+    const fields = [
+      asDetail({ name: words.say.job, value: job.id, short: shortJobId(job.id) }),
+      { name: words.labels.status, value: words.jobStates[job.state], tone: jobTones[job.state] },
+      asDetail({ name: words.labels.cluster, value: job.cluster }),
+      { name: words.say.asker, value: services.access.nameOf(job.requester) },
+      { name: say('at'), value: moment(job.createdAt, asker) },
+      ...optionalField(say('took'), ended && say('tookValue', ended)),
+      ...optionalField(say('place'), job.position?.toString()),
+      ...optionalField(say('waits'), waits.join('\n')),
+      ...optionalField(say('holds'), held.join(', ')).map(asDetail),
     ]
+    if (job.upids.length > 0) {
+      const shownIds = job.upids.map(shownTaskId).join(', ')
+      fields.push(
+        asDetail({ name: say('tasks'), value: job.upids.join('\n'), short: shownIds }),
+        asDetail({ name: say('log'), value: `job log ${job.id}`, short: `\`job log ${shortJobId(job.id)}\`` }),
+      )
+    }
+
     return answer({
-      title: job.title,
+      title: `${job.title}: ${words.jobStates[job.state]}`,
       // This card is not updated while the job runs; the job's own card is.
       state: states[job.state],
-      fields: fields.flatMap(([name, value]) => (value ? [{ name, value }] : [])),
+      fields,
       ...(job.progress && job.endedAt === undefined ? { progress: job.progress } : {}),
       ...(job.error ? { error: describeError(job.error) } : {}),
     })

@@ -3,8 +3,10 @@ import { arg, formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/find.ts'
 import { fill } from '../../src/core/language.ts'
+import { verdictTones } from '../../src/core/marks.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
+import { tableOf } from '../../src/core/table.ts'
 import {
   checkNodes,
   type Finding,
@@ -81,31 +83,30 @@ export default defineCommand({
       title: only === undefined ? say('title', { cluster, ...counts }) : say('titleOne', { node: only, ...counts }),
       state: counts.fail > 0 ? 'failed' : counts.warn > 0 ? 'warning' : 'ok',
       ...(outside.length === 0 ? {} : { text: say('outside', { names: outside.join(', ') }) }),
-      table: tableOf(findings, outside, services.words[asker.language]),
+      table: topicTable(findings, outside, services.words[asker.language]),
     })
   },
 })
 
 /** One row for each topic: the worst result, what was found, what is required, and what to do. */
-function tableOf(findings: readonly Finding[], outside: readonly string[], { hosts: words, verdicts }: Words) {
+function topicTable(findings: readonly Finding[], outside: readonly string[], { hosts: words, verdicts }: Words) {
   const { labels } = words
   const text = (texts: Record<string, string>, code: string, finding: Finding) =>
     fill(texts[code] ?? code, { ...withSizes(finding.values), node: finding.node })
   const todoOf = ({ node }: Finding) => ({ ...words.todo, ...(outside.includes(node) ? words.todoBeforeJoin : {}) })
+  const resultCell = (verdict: Verdict) => ({ text: verdicts[verdict], tone: verdictTones[verdict] })
   const rowOf = (topic: Topic, own: readonly Finding[]) => [
     words.topics[topic].name,
-    verdicts[worstOf(own.map(({ verdict }) => verdict))],
+    resultCell(worstOf(own.map(({ verdict }) => verdict))),
     lines(own, (one) => text(words.found, one.found, one), words.all),
     `${words.topics[topic].minimum} / ${words.topics[topic].optimal}`,
     lines(own, (one) => (one.todo === undefined ? undefined : text(todoOf(one), one.todo, one)), words.all),
   ]
-  return {
-    columns: [labels.topic, labels.result, labels.found, labels.wanted, labels.todo],
-    rows: topics.flatMap((topic) => {
-      const own = findings.filter((finding) => finding.topic === topic)
-      return own.length === 0 ? [] : [rowOf(topic, own)]
-    }),
-  }
+  const rows = topics.flatMap((topic) => {
+    const own = findings.filter((finding) => finding.topic === topic)
+    return own.length === 0 ? [] : [rowOf(topic, own)]
+  })
+  return tableOf([labels.topic, labels.result, labels.found, labels.wanted, labels.todo], rows)
 }
 
 const byteValues = new Set(['total', 'promised', 'wanted', 'size'])

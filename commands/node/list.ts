@@ -1,10 +1,9 @@
 import { z } from 'zod'
-import { formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { readResources } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { formatDuration } from '../../src/core/time.ts'
-import { describeNodeState, hasStatistics } from '../../src/hosts/describe-node.ts'
+import { tableOf } from '../../src/core/table.ts'
+import { hasStatistics, nodeRow } from '../../src/hosts/describe-node.ts'
 
 /** Lists the nodes with their load. Values of offline nodes are outdated, so they are shown as unknown. */
 export default defineCommand({
@@ -17,44 +16,34 @@ export default defineCommand({
     en: {
       summary: 'List the nodes with their load',
       args: {},
-      words: { title: 'Nodes of {cluster}: {online} of {count} online', cores: '{percent} % of {cores}' },
+      words: { title: 'Nodes of {cluster}: {online} of {count} online' },
     },
     es: {
       summary: 'Listar los nodos con su carga',
       args: {},
-      words: { title: 'Nodos de {cluster}: {online} de {count} en línea', cores: '{percent} % de {cores}' },
+      words: { title: 'Nodos de {cluster}: {online} de {count} en línea' },
     },
   },
   examples: [{ say: 'node list', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
-    const { labels, say: shared } = words
+    const { labels } = words
     const [{ nodes, guests }, drains] = await Promise.all([
       readResources(proxmox, signal),
       services.drains.list(cluster),
     ])
     const online = nodes.filter(({ status }) => status === 'online').length
+    const rows = nodes.map((node) => {
+      const its = guests.filter((guest) => guest.node === node.name && !guest.template)
+      const running = its.filter(({ status }) => status === 'running').length
+      const guestCount = hasStatistics(node) ? `${running} / ${its.length}` : String(its.length)
+      return [...nodeRow(node, drains, words), guestCount]
+    })
+
     return answer({
       title: say('title', { cluster, online, count: nodes.length }),
-      table: {
-        columns: [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, labels.guests],
-        rows: nodes.map((node) => {
-          const its = guests.filter((guest) => guest.node === node.name && !guest.template)
-          const state = describeNodeState(node, drains, words)
-          if (!hasStatistics(node)) {
-            return [node.name, state, shared.unknown, shared.unknown, '', String(its.length)]
-          }
-          const running = its.filter(({ status }) => status === 'running').length
-          return [
-            node.name,
-            state,
-            say('cores', { percent: Math.round(node.cpu * 100), cores: node.cpus }),
-            `${formatSize(node.memory)} / ${formatSize(node.maxMemory)}`,
-            formatDuration(node.uptime),
-            `${running} / ${its.length}`,
-          ]
-        }),
-      },
+      state: online === nodes.length ? 'info' : 'warning',
+      table: tableOf([labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, labels.guests], rows),
     })
   },
 })

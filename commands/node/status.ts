@@ -3,10 +3,13 @@ import { arg, formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/find.ts'
 import { fill } from '../../src/core/language.ts'
+import { asDetail, fieldOf, percentOf, usageCell } from '../../src/core/marks.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
+import { tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
+import { guestStateCell } from '../../src/guests/describe-guest.ts'
 import { describeQuorum } from '../../src/ha/outlook.ts'
 import { quorumOf } from '../../src/ha/quorum.ts'
 import { readVoters } from '../../src/ha/voters.ts'
@@ -30,6 +33,7 @@ export default defineCommand({
       args: { node: 'The node. Default: a list of all' },
       words: {
         title: 'Node {node}: {state}',
+        withGuests: '{title}, {running} of {count} guests running',
         silent:
           'The cluster cannot reach it, so the state of its guests is unknown. Check its power, its network and its console.',
         quorum: 'Quorum',
@@ -44,6 +48,7 @@ export default defineCommand({
       args: { node: 'El nodo. Por defecto: una lista de todos' },
       words: {
         title: 'Nodo {node}: {state}',
+        withGuests: '{title}, {running} de {count} guests en ejecución',
         silent:
           'El clúster no llega a él, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
         quorum: 'Quórum',
@@ -84,9 +89,10 @@ export default defineCommand({
     const rows = guests.map(({ vmid, name }) => [
       String(vmid),
       name,
-      words.guestStates[current.get(vmid)?.status ?? 'unknown'],
+      guestStateCell({ status: current.get(vmid)?.status ?? 'unknown', template: false }, words),
     ])
-    const guestList = rows.length > 0 ? { table: { columns: ['VMID', labels.name, labels.status], rows } } : {}
+    const table = tableOf(['VMID', labels.name, labels.status], rows, [labels.name, labels.status])
+    const guestList = rows.length > 0 ? { table } : {}
     const quorum =
       voters.members.length > 1 ? [{ name: say('quorum'), value: describeQuorum(quorumOf(voters), words) }] : []
     const titleFor = (status: Node['status']): string =>
@@ -110,15 +116,18 @@ export default defineCommand({
     if (drains.some((drain) => drain.node === node)) warnings.push(fill(words.hosts.drained, { node }))
     if (manager?.nodes[node] === 'maintenance') warnings.push(say('maintenance'))
     const isHealthy = voters.quorate && warnings.length === 0 && storages.every(({ status }) => status === 'available')
+    const running = guests.filter(({ vmid }) => current.get(vmid)?.status === 'running').length
+    const areGuestsKnown = guests.length > 0 && guests.every(({ vmid }) => current.has(vmid))
+    const title = titleFor('online')
     return answer({
-      title: titleFor('online'),
+      title: areGuestsKnown ? say('withGuests', { title, running, count: guests.length }) : title,
       state: isHealthy ? 'ok' : 'warning',
       fields: [
         ...warnings.map((value) => ({ name: words.say.warning, value })),
         ...quorum,
         ...describeLoad(listed, words),
-        { name: labels.uptime, value: formatDuration(host.uptime) },
-        { name: say('version'), value: `Proxmox VE ${host.version}, Linux ${host.kernel}` },
+        asDetail({ name: labels.uptime, value: formatDuration(host.uptime) }),
+        asDetail({ name: say('version'), value: `Proxmox VE ${host.version}, Linux ${host.kernel}` }),
         {
           name: labels.storage,
           value: storages.map((storage) => describeStorage(storage, words)).join('\n') || words.say.none,
@@ -131,9 +140,10 @@ export default defineCommand({
 
 function describeLoad(node: Node, { labels, say }: Words): Field[] {
   if (!hasStatistics(node)) return [labels.cpu, labels.memory].map((name) => ({ name, value: say.unknown }))
+  const percent = percentOf(node.cpu, 1)
   return [
-    { name: labels.cpu, value: `${Math.round(node.cpu * 100)} % (${node.cpus} CPU)` },
-    { name: labels.memory, value: `${formatSize(node.memory)} / ${formatSize(node.maxMemory)}` },
+    { name: labels.cpu, value: `${percent} % (${node.cpus} CPU)`, percent },
+    fieldOf(labels.memory, usageCell(node.memory, node.maxMemory)),
   ]
 }
 

@@ -1,8 +1,10 @@
 import { z } from 'zod'
-import { arg, formatSize } from '../../src/core/args.ts'
+import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, seenNow } from '../../src/core/find.ts'
+import { nearlyFullPercent, usageCell } from '../../src/core/marks.ts'
 import { reads } from '../../src/core/needs.ts'
+import { type Cell, tableOf } from '../../src/core/table.ts'
 import { readHa } from '../../src/guests/ha-state.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 import { describeRisk, storageRisks } from '../../src/storage/storage-risks.ts'
@@ -20,7 +22,10 @@ export default defineCommand({
       summary: 'List the storages with their usage and nodes',
       args: { node: 'Only storages of this node' },
       words: {
-        title: 'Storages of {cluster}: {count}',
+        title: '{count} storages in {cluster}',
+        full: '{storage} is {percent} % full',
+        unknown: '{count} not available on every node',
+        fine: 'none above {percent} % full',
         shared: 'Shared',
         nodes: 'Nodes',
         cannotRead: '{node} (unknown)',
@@ -31,7 +36,10 @@ export default defineCommand({
       summary: 'Listar los almacenamientos con su uso y sus nodos',
       args: { node: 'Solo los almacenamientos de este nodo' },
       words: {
-        title: 'Almacenamientos de {cluster}: {count}',
+        title: '{count} almacenamientos en {cluster}',
+        full: '{storage} está al {percent} %',
+        unknown: '{count} sin acceso desde algún nodo',
+        fine: 'ninguno pasa del {percent} %',
         shared: 'Compartido',
         nodes: 'Nodos',
         cannotRead: '{node} (desconocido)',
@@ -58,32 +66,47 @@ export default defineCommand({
       ...(names.length > 0 ? [say('text', { storages: names.join(', ') })] : []),
       ...risks.map((risk) => describeRisk(risk, services.words[asker.language])),
     ]
+    const rows = groups.map((group) => {
+      const [first] = group as [StorageOnNode, ...StorageOnNode[]]
+      const read = group.find(isRead)
+      const nodeNames = group.map((one) => (isRead(one) ? one.node : say('cannotRead', { node: one.node })))
+      return [
+        first.storage,
+        first.type,
+        first.content.join(', '),
+        first.shared ? shared.yes : shared.no,
+        read ? fullness(read) : ({ text: shared.unknown, tone: 'unknown' } satisfies Cell),
+        nodeNames.join(', '),
+      ]
+    })
+
+    const [fullest] = groups
+      .flat()
+      .filter(isRead)
+      .map((storage) => ({ storage: storageLabel(storage), percent: fullness(storage).percent ?? 0 }))
+      .sort((a, b) => b.percent - a.percent)
+    const isNearlyFull = fullest !== undefined && fullest.percent >= nearlyFullPercent
+    const verdicts: string[] = []
+    if (isNearlyFull) verdicts.push(say('full', fullest))
+    if (names.length > 0) verdicts.push(say('unknown', { count: names.length }))
+    if (fullest && verdicts.length === 0) verdicts.push(say('fine', fullest))
+    const title = say('title', { cluster, count: new Set(groups.map(([first]) => first!.storage)).size })
+
     return answer({
-      title: say('title', { cluster, count: new Set(groups.map(([first]) => first!.storage)).size }),
-      state: warnings.length > 0 ? 'warning' : 'info',
+      title: verdicts.length === 0 ? title : `${title}: ${verdicts.join(', ')}`,
+      state: warnings.length > 0 || isNearlyFull ? 'warning' : 'info',
       ...(warnings.length > 0 ? { text: warnings.join('\n') } : {}),
-      table: {
-        columns: [labels.storage, labels.type, labels.content, say('shared'), labels.used, say('nodes')],
-        rows: groups.map((group) => {
-          const [first] = group as [StorageOnNode, ...StorageOnNode[]]
-          const read = group.find(isRead)
-          return [
-            first.storage,
-            first.type,
-            first.content.join(', '),
-            first.shared ? shared.yes : shared.no,
-            read ? fullness(read) : shared.unknown,
-            group.map((one) => (isRead(one) ? one.node : say('cannotRead', { node: one.node }))).join(', '),
-          ]
-        }),
-      },
+      table: tableOf([labels.storage, labels.type, labels.content, say('shared'), labels.used, say('nodes')], rows, [
+        labels.storage,
+        labels.used,
+        say('nodes'),
+      ]),
     })
   },
 })
 
 /** iSCSI targets report no size. */
-const fullness = ({ used, total }: StorageOnNode) =>
-  total === 0 ? '–' : `${formatSize(used!)} / ${formatSize(total!)}`
+const fullness = ({ used, total }: StorageOnNode): Cell => (total === 0 ? { text: '–' } : usageCell(used!, total!))
 
 const isRead = ({ status, used, total }: StorageOnNode) =>
   status === 'available' && used !== undefined && total !== undefined

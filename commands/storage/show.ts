@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { asDetail } from '../../src/core/marks.ts'
 import { reads } from '../../src/core/needs.ts'
 import { readHa } from '../../src/guests/ha-state.ts'
 import { findStorage } from '../../src/storage/find-storage.ts'
@@ -73,11 +74,11 @@ export default defineCommand({
       ...(warnings.length > 0 ? { text: warnings.join('\n') } : {}),
       fields: [
         ...reach.fields,
-        { name: words.labels.content, value: section.content.join(', ') },
-        { name: say('shared'), value: section.shared ? words.say.yes : words.say.no },
+        asDetail({ name: words.labels.content, value: section.content.join(', ') }),
+        asDetail({ name: say('shared'), value: section.shared ? words.say.yes : words.say.no }),
         ...Object.entries(section.options)
           .filter(([name]) => !hiddenOptions.has(name))
-          .map(([name, value]) => ({ name, value })),
+          .map(([name, value]) => asDetail({ name, value })),
         { name: say('users'), value: usersText(users) || say(unread.length > 0 ? 'nobodyKnown' : 'nobody') },
       ],
     })

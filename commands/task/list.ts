@@ -2,11 +2,22 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findNode, readResources } from '../../src/core/find.ts'
-import { optionalField } from '../../src/core/message.ts'
+import { timeCells } from '../../src/core/marks.ts'
+import { optionalField, type Tone } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import { moment } from '../../src/core/time.ts'
+import { tableOf } from '../../src/core/table.ts'
 import type { TaskFilter } from '../../src/proxmox/port.ts'
-import { findTaskVmid, readTasks, shortIdOf, taskResult, taskTitle, taskUser } from '../../src/proxmox/task-history.ts'
+import {
+  findTaskVmid,
+  readTasks,
+  shortIdOf,
+  shownTaskId,
+  taskResult,
+  taskTitle,
+  taskTone,
+  taskUser,
+} from '../../src/proxmox/task-history.ts'
+import { describeTask, guestsAtTimeOf } from '../../src/proxmox/task-titles.ts'
 
 /** Lists the tasks of Proxmox, also those of its web interface, its schedules and HA. `job list` has only Quorum's own work. */
 export default defineCommand({
@@ -35,7 +46,12 @@ export default defineCommand({
         limit: 'How many to show',
       },
       words: {
-        title: 'Newest Proxmox tasks in {cluster}: {count}',
+        title: '{count} recent tasks in {cluster}',
+        failedCount: '{count} failed',
+        warningCount: '{count} with warnings',
+        runningCount: '{count} running',
+        noneFailed: 'none failed',
+        unreadCount: 'those of {count} nodes unknown',
         none: 'No task was found.',
         showLog: 'To read a log: `task log {id}`',
         unread: 'The tasks of {nodes} are unknown: offline or not answering.',
@@ -56,7 +72,12 @@ export default defineCommand({
         limit: 'Cuántas mostrar',
       },
       words: {
-        title: 'Tareas más recientes de Proxmox en {cluster}: {count}',
+        title: '{count} tareas recientes en {cluster}',
+        failedCount: '{count} fallidas',
+        warningCount: '{count} con advertencias',
+        runningCount: '{count} en curso',
+        noneFailed: 'sin fallas',
+        unreadCount: 'faltan las de {count} nodos',
         none: 'No se encontró ninguna tarea.',
         showLog: 'Para leer un registro: `task log {id}`',
         unread: 'Se desconocen las tareas de {nodes}: fuera de línea o sin respuesta.',
@@ -88,27 +109,42 @@ export default defineCommand({
     if (args.running) filter.source = 'active'
     const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { ...filter, errors: args.failed })
     const listed = tasks.slice(0, args.limit)
-    const title = say('title', { cluster, count: listed.length })
+    const countOf = (tone: Tone): number => listed.filter((task) => taskTone(task) === tone).length
+    const counts = [
+      ['failedCount', countOf('bad')],
+      ['warningCount', countOf('warning')],
+      ['runningCount', countOf('busy')],
+      ['unreadCount', unreadNodes.length],
+    ] as const
+    const verdicts = counts.filter(([, count]) => count > 0).map(([key, count]) => say(key, { count }))
+    if (verdicts.length === 0 && listed.length > 0) verdicts.push(say('noneFailed'))
+    const heading = say('title', { cluster, count: listed.length })
+    const title = verdicts.length === 0 ? heading : `${heading}: ${verdicts.join(', ')}`
+
     const fields = optionalField(
       words.say.warning,
       unreadNodes.length > 0 && say('unread', { nodes: unreadNodes.join(', ') }),
     )
     const [newest] = listed
     if (!newest) return answer({ title, fields, text: say('none') })
+
+    const times = timeCells(
+      listed.map(({ starttime }) => starttime * 1000),
+      asker,
+    )
+    const rows = listed.map((task, index) => [
+      { text: shortIdOf(task.upid), short: shownTaskId(task.upid) },
+      times[index]!,
+      { text: taskTitle(task), short: describeTask(task, guestsAtTimeOf(task, tasks, resources.guests), words) },
+      taskUser(task),
+      { text: taskResult(task, words), tone: taskTone(task) },
+    ])
+    const columns = ['ID', say('started'), say('task'), say('user'), say('result')]
     return answer({
       title,
       fields,
-      text: say('showLog', { id: shortIdOf(newest.upid) }),
-      table: {
-        columns: ['ID', say('started'), say('task'), say('user'), say('result')],
-        rows: listed.map((task) => [
-          shortIdOf(task.upid),
-          moment(task.starttime * 1000, asker),
-          taskTitle(task),
-          taskUser(task),
-          taskResult(task, words),
-        ]),
-      },
+      text: say('showLog', { id: shownTaskId(newest.upid) }),
+      table: tableOf(columns, rows, [say('task'), say('result'), say('started')]),
     })
   },
 })

@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode, readResources } from '../../src/core/find.ts'
+import { findNode, guestsCalled, readResources } from '../../src/core/find.ts'
+import { asDetail } from '../../src/core/marks.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { redact } from '../../src/core/redact.ts'
@@ -14,10 +15,12 @@ import {
   isTaskId,
   readTasks,
   shortIdOf,
+  shownTaskId,
   taskResult,
-  taskTitle,
+  taskTone,
   taskUser,
 } from '../../src/proxmox/task-history.ts'
+import { describeTask } from '../../src/proxmox/task-titles.ts'
 
 /** Shows the end of the log of any Proxmox task. */
 export default defineCommand({
@@ -38,7 +41,11 @@ export default defineCommand({
         lines: 'Number of lines, from the end',
       },
       words: {
-        title: 'Task {task} on {node}',
+        title: '{task} on {node}: {result}',
+        good: 'done',
+        warning: 'done, with warnings',
+        bad: 'failed',
+        busy: 'running',
         started: 'Started',
         duration: 'Duration',
         user: 'User',
@@ -59,7 +66,11 @@ export default defineCommand({
         lines: 'Número de líneas, desde el final',
       },
       words: {
-        title: 'Tarea {task} en {node}',
+        title: '{task} en {node}: {result}',
+        good: 'terminó bien',
+        warning: 'terminó con advertencias',
+        bad: 'falló',
+        busy: 'en curso',
         started: 'Inicio',
         duration: 'Duración',
         user: 'Usuario',
@@ -80,21 +91,28 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, say, services, asker, signal }) {
     const words = services.words[asker.language]
-    const task = await chooseTask(proxmox, await readResources(proxmox, signal), args.task)
+    const resources = await readResources(proxmox, signal)
+    const task = await chooseTask(proxmox, resources, args.task)
     const { lines, total } = await readLastLines(proxmox, task, args.lines, signal)
     // A task about many guests, such as startall, ends with OK whatever happened to them.
     const hasFailedParts = task.exit === 'OK' && lines.some((line) => /\bfailed: |^ERROR: /.test(line))
     const hasProblem = hasFailedParts || (task.exit !== undefined && task.exit !== 'OK')
+    const tone = hasFailedParts ? 'warning' : taskTone(task)
+    const results = { good: say('good'), warning: say('warning'), bad: say('bad'), busy: say('busy') }
     return answer({
-      title: say('title', { task: taskTitle(task), node: task.node }),
+      title: say('title', {
+        task: describeTask(task, resources.guests, words),
+        node: task.node,
+        result: results[tone],
+      }),
       state: hasProblem ? 'warning' : 'info',
       fields: [
-        { name: say('result'), value: taskResult(task, words) },
+        { name: say('result'), value: taskResult(task, words), tone },
         ...optionalField(words.say.warning, hasFailedParts && say('failedParts')),
         { name: say('started'), value: moment(task.starttime * 1000, asker, 'second') },
         ...optionalField(say('duration'), task.endtime && formatDuration(task.endtime - task.starttime)),
-        { name: say('user'), value: taskUser(task) },
-        { name: 'ID', value: shortIdOf(task.upid) },
+        asDetail({ name: say('user'), value: taskUser(task) }),
+        asDetail({ name: 'ID', value: shortIdOf(task.upid), short: shownTaskId(task.upid) }),
         ...optionalField(say('lines'), total > lines.length && say('lastLines', { count: lines.length, total })),
       ],
       log: lines.map((line) => redact(line)),
@@ -105,7 +123,8 @@ export default defineCommand({
 async function chooseTask(proxmox: Proxmox, resources: Resources, given: string | undefined): Promise<Task> {
   const { cluster } = proxmox
   if (given === undefined) return findNewestTask(proxmox, resources, {})
-  if (isTaskId(given)) return findTask(proxmox, resources.nodes, given)
+  const isGuestName = guestsCalled(resources.guests, given).length > 0
+  if (isTaskId(given) && !isGuestName) return findTask(proxmox, resources.nodes, given)
   const vmid = findTaskVmid(resources, given, cluster)
   const guest = resources.guests.find((one) => one.vmid === vmid)
   // While its node is offline, an older task from another node would pass for the newest one.

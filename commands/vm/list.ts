@@ -1,12 +1,25 @@
 import { z } from 'zod'
-import { arg, formatSize } from '../../src/core/args.ts'
+import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, readResources } from '../../src/core/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
+import { type Cell, tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
+import { guestMemoryCell, guestStateCell, haTone } from '../../src/guests/describe-guest.ts'
 import { filterText, matchesFilters } from '../../src/guests/selection.ts'
+import type { Guest } from '../../src/proxmox/port.ts'
 
 const mostRows = 500
+const groupsInTitle = [
+  'running',
+  'stoppedVms',
+  'stoppedContainers',
+  'paused',
+  'starting',
+  'unknown',
+  'templates',
+] as const
 
 /** All VMs of a cluster, or all containers as `ct list`, in one request. */
 export default defineCommand({
@@ -32,8 +45,15 @@ export default defineCommand({
         running: 'true: only running ones; false: only stopped ones',
       },
       words: {
-        vms: 'VMs in {cluster}: {count}',
-        containers: 'Containers in {cluster}: {count}',
+        vms: '{count} VMs in {cluster}',
+        containers: '{count} containers in {cluster}',
+        running: '{count} running',
+        stoppedVms: '{count} stopped',
+        stoppedContainers: '{count} stopped',
+        paused: '{count} paused',
+        starting: '{count} starting',
+        unknown: '{count} unknown',
+        templates: '{count} templates',
         noVms: 'There are none. To create one: `vm create NAME`',
         noContainers: 'There are none. To create one: `ct create NAME`',
         more: 'Showing the first {count}. To see fewer, add node:, tag: or pool:.',
@@ -49,8 +69,15 @@ export default defineCommand({
         running: 'true: solo lo que está en ejecución; false: solo lo detenido',
       },
       words: {
-        vms: 'VM en {cluster}: {count}',
-        containers: 'Contenedores en {cluster}: {count}',
+        vms: '{count} VM en {cluster}',
+        containers: '{count} contenedores en {cluster}',
+        running: '{count} en ejecución',
+        stoppedVms: '{count} detenidas',
+        stoppedContainers: '{count} detenidos',
+        paused: '{count} en pausa',
+        starting: '{count} iniciando',
+        unknown: '{count} en estado desconocido',
+        templates: '{count} plantillas',
         noVms: 'No hay ninguna. Para crear una: `vm create NAME`',
         noContainers: 'No hay ninguno. Para crear uno: `ct create NAME`',
         more: 'Se muestran las primeras {count} filas. Para ver menos, agrega node:, tag: o pool:.',
@@ -65,7 +92,8 @@ export default defineCommand({
     { say: 'vm list node:pve9', refuses: 'unknown-node' },
   ],
   async plan({ args, proxmox, cluster, say, services, asker, path, signal }) {
-    const { labels, guestStates } = services.words[asker.language]
+    const words = services.words[asker.language]
+    const { labels } = words
     const { guests, nodes } = await readResources(proxmox, signal)
     const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name
     // Proxmox keeps the last known state of the guests of an offline node.
@@ -83,23 +111,49 @@ export default defineCommand({
       const text = filtered ? say('noMatch', { path }) : say(kind === 'qemu' ? 'noVms' : 'noContainers')
       return answer({ title, text })
     }
+
+    const groups = listed.map(groupOf)
+    const counts = groupsInTitle
+      .map((group) => ({ group, count: groups.filter((one) => one === group).length }))
+      .filter(({ count }) => count > 0)
+      .map(({ group, count }) => say(group, { count }))
     return answer({
-      title,
+      title: `${title}: ${counts.join(', ')}`,
+      state: groups.includes('unknown') ? 'warning' : 'info',
       ...(listed.length > mostRows && { text: say('more', { count: mostRows }) }),
-      table: {
-        columns: ['VMID', labels.name, labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, 'HA'],
-        rows: listed.slice(0, mostRows).map((guest) => [
-          String(guest.vmid),
-          guest.name,
-          guest.node,
-          guest.template ? guestStates.template : guestStates[guest.status],
-          // Proxmox has no sizes yet for a guest that was created seconds ago.
-          guest.cpus === 0 ? '' : String(guest.cpus),
-          guest.maxMemory === 0 ? '' : formatSize(guest.maxMemory),
-          ['stopped', 'unknown'].includes(guest.status) ? '' : formatDuration(guest.uptime),
-          guest.haState ?? '',
-        ]),
-      },
+      table: tableOf(
+        ['VMID', labels.name, labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, 'HA'],
+        listed.slice(0, mostRows).map((guest) => rowOf(guest, words)),
+        [labels.name, labels.status, labels.node],
+      ),
     })
   },
 })
+
+function groupOf({ kind, status, template }: Guest): (typeof groupsInTitle)[number] {
+  if (template) return 'templates'
+  if (status === 'stopped') return kind === 'qemu' ? 'stoppedVms' : 'stoppedContainers'
+  if (status === 'prelaunch') return 'starting'
+  return status === 'suspended' ? 'paused' : status
+}
+
+function rowOf(guest: Guest, words: Words): (string | Cell)[] {
+  return [
+    String(guest.vmid),
+    guest.name,
+    guest.node,
+    guestStateCell(guest, words),
+    // Proxmox has no sizes yet for a guest that was created seconds ago.
+    guest.cpus === 0 ? '' : String(guest.cpus),
+    guestMemoryCell(guest),
+    ['stopped', 'unknown'].includes(guest.status) ? '' : formatDuration(guest.uptime),
+    haCell(guest, words),
+  ]
+}
+
+function haCell({ haState, status }: Guest, words: Words): Cell {
+  if (haState === undefined) return { text: '' }
+  // HA lists a guest as started for minutes after its node has failed.
+  if (haState === 'started' && status === 'unknown') return { text: haState, short: words.say.unknown }
+  return haTone(haState) === 'bad' ? { text: haState, tone: 'bad' } : { text: haState }
+}

@@ -4,21 +4,25 @@ import { readGuestBackups } from '../../src/backups/ownership.ts'
 import { dataUrlOf, draw } from '../../src/charts/draw.ts'
 import { arg, formatSize, MiB } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import type { Values } from '../../src/core/language.ts'
+import { fill, type Values } from '../../src/core/language.ts'
+import { asDetail, fieldOf } from '../../src/core/marks.ts'
 import type { Field } from '../../src/core/message.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
 import type { Drive } from '../../src/guests/config/drives.ts'
 import type { Nic } from '../../src/guests/config/nics.ts'
 import { parseConfig } from '../../src/guests/config/parse.ts'
+import { guestStateCell, haTone, loadOf } from '../../src/guests/describe-guest.ts'
 import { describeDrive } from '../../src/guests/disks.ts'
 import { expiryIn } from '../../src/guests/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/guests/guest.ts'
 import { guestButton } from '../../src/guests/guest-job.ts'
 import { asksAgent } from '../../src/guests/network.ts'
+import { nameOsType } from '../../src/guests/os-types.ts'
 import { listNames } from '../../src/guests/selection.ts'
-import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
+import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
 /** What takes longer is shown as unknown: Proxmox waits 3 s for a guest agent that does not run. */
@@ -40,8 +44,14 @@ export default defineCommand({
       summary: 'Show a VM or container: state, hardware, disks, network',
       args: { guest: 'Name or VMID' },
       words: {
-        cores: 'cores: {cores}',
-        sockets: 'sockets: {sockets}, cores per socket: {cores}',
+        title: '{guest}: {state} on {node}',
+        titleUnknown: '{guest} on {node}: state unknown',
+        stoppedVm: 'stopped',
+        stoppedContainer: 'stopped',
+        cpuUsage: 'CPU usage',
+        memoryUsage: 'Memory usage',
+        cores: '{cores} cores',
+        sockets: '{sockets} sockets with {cores} cores each',
         memory: '{memory}, ballooning down to {least}',
         network: 'Network {key}',
         nic: '{model} on {bridge}, {mac}',
@@ -78,8 +88,14 @@ export default defineCommand({
       summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
       args: { guest: 'Nombre o VMID' },
       words: {
-        cores: 'núcleos: {cores}',
-        sockets: 'sockets: {sockets}, núcleos por socket: {cores}',
+        title: '{guest}: {state} en {node}',
+        titleUnknown: '{guest} en {node}: estado desconocido',
+        stoppedVm: 'detenida',
+        stoppedContainer: 'detenido',
+        cpuUsage: 'Uso de CPU',
+        memoryUsage: 'Uso de memoria',
+        cores: '{cores} núcleos',
+        sockets: '{sockets} sockets con {cores} núcleos cada uno',
         memory: '{memory}, con ballooning hasta {least}',
         network: 'Red {key}',
         nic: '{model} en {bridge}, {mac}',
@@ -120,7 +136,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const all = services.words[asker.language]
-    const { labels, guestStates, say: shared } = all
+    const { labels, say: shared } = all
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, state } = facts
     const isRunning = state.status === 'running'
@@ -142,14 +158,32 @@ export default defineCommand({
     const parsed = parseConfig(config)
     const expiresAt = expiryIn(config.description)
     const words = { say: say as Say, labels }
-    const now = guest.template ? guestStates.template : guestStates[state.status]
-    const up = state.status === 'running' ? `, ${formatDuration(state.uptime)}` : ''
+    const stateCell = guestStateCell({ status: state.status, template: guest.template }, all)
+    const isStopped = state.status === 'stopped' && !guest.template
+    const stoppedText = say(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
+    const named = { guest: guestTitle(guest), node: guest.node, state: isStopped ? stoppedText : stateCell.text }
+    const up = isRunning ? `, ${formatDuration(state.uptime)}` : ''
+    const details: Field[] = [
+      ...hardware({ ...facts, config }, words),
+      ...parsed.nics.map((nic) => nicField(nic, words.say)),
+      ...parsed.drives.map((drive) => driveField(drive, guest.vmid, words.say)),
+      ...parsed.devices.map(({ key }) => ({ name: key, value: config[key]! })),
+      ...optionalField(
+        say('agent'),
+        guest.kind === 'qemu' && say(hasAgent({ guest, config }) ? 'agentOn' : 'agentOff'),
+      ),
+      { name: say('start'), value: parsed.startsOnBoot ? shared.yes : shared.no },
+      ...optionalField(say('protection'), parsed.isProtected && shared.yes),
+      ...optionalField(say('tags'), parsed.tags.join(', ')),
+      ...optionalField(say('pool'), guest.pool),
+    ]
+
     return answer({
-      title: guestTitle(guest),
+      title: say(state.status === 'unknown' ? 'titleUnknown' : 'title', named),
       fields: [
-        { name: labels.status, value: `${now}${up}` },
-        { name: labels.node, value: guest.node },
-        { name: 'HA', value: state.haManaged ? (guest.haState ?? '…') : say('noHa') },
+        fieldOf(labels.status, { ...stateCell, text: `${stateCell.text}${up}` }),
+        asDetail({ name: labels.node, value: guest.node }),
+        haField(facts, words.say),
         ...optionalField(say('lock'), config.lock),
         ...optionalField(
           all.guests.address,
@@ -161,24 +195,15 @@ export default defineCommand({
           name: say('lastBackup'),
           value: backup ? describeBackup(backup, asker) : backups?.unread.length === 0 ? shared.none : shared.unknown,
         },
-        {
+        asDetail({
           name: 'Snapshots',
           value: snapshots ? listNames(snapshots.toReversed(), all) || shared.none : shared.unknown,
-        },
+        }),
         ...optionalField(all.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
         ...optionalField(say('pending'), pending?.map(({ key, next }) => `${key}: ${next ?? shared.none}`).join('\n')),
         ...(isRunning ? [{ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }] : []),
-        ...hardware({ ...facts, config }, words),
-        ...parsed.nics.map((nic) => nicField(nic, words.say)),
-        ...parsed.drives.map((drive) => driveField(drive, guest.vmid, words.say)),
-        ...parsed.devices.map(({ key }) => ({ name: key, value: config[key]! })),
-        ...(guest.kind === 'qemu'
-          ? [{ name: say('agent'), value: say(hasAgent({ guest, config }) ? 'agentOn' : 'agentOff') }]
-          : []),
-        { name: say('start'), value: parsed.startsOnBoot ? shared.yes : shared.no },
-        ...(parsed.isProtected ? [{ name: say('protection'), value: shared.yes }] : []),
-        ...optionalField(say('tags'), parsed.tags.join(', ')),
-        ...optionalField(say('pool'), guest.pool),
+        ...details.map(asDetail),
+        ...(isRunning ? loadFields(guest, words.say, all) : []),
       ],
       ...(picture && { image: { alt: say('picture', { guest: guestTitle(guest) }), url: dataUrlOf(picture) } }),
       actions: actionsFor(facts).map((action) => guestButton(action, guest.vmid, all)),
@@ -219,15 +244,34 @@ const consoleUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webU
 
 type Say = (key: string, values?: Values) => string
 
+function haField({ guest, state }: GuestFacts, say: Say): Field {
+  if (!state.haManaged) return asDetail({ name: 'HA', value: say('noHa') })
+  return { name: 'HA', value: guest.haState ?? '…', tone: haTone(guest.haState ?? 'queued') }
+}
+
+/** From the cluster's list. The guest's own status call measures CPU since the previous call, and first answers 0. */
+function loadFields(guest: Guest, say: Say, words: Words): Field[] {
+  const load = loadOf(guest)
+  if (load === 'unknown')
+    return ['cpuUsage', 'memoryUsage'].map((key) => ({ name: say(key), value: words.say.unknown }))
+
+  const percent = load.cpuPercent
+  return [
+    { name: say('cpuUsage'), value: fill(words.labels.cpuLoad, { percent, cores: guest.cpus }), percent },
+    fieldOf(say('memoryUsage'), load.memory),
+  ]
+}
+
 function hardware(facts: GuestFacts, { say, labels }: { say: Say; labels: Record<'cpu' | 'memory', string> }): Field[] {
   const { config, guest } = facts
   const { memoryMiB, minMemoryMiB } = parseConfig(config)
   const memory = formatSize(memoryMiB * MiB)
   const least = formatSize(minMemoryMiB * MiB)
+  const ostype = config.ostype ?? (guest.kind === 'qemu' ? 'other' : 'unmanaged')
   return [
     { name: labels.cpu, value: describeCores(facts, say) },
     { name: labels.memory, value: least === memory ? memory : say('memory', { memory, least }) },
-    { name: say('system'), value: config.ostype ?? (guest.kind === 'qemu' ? 'other' : 'unmanaged') },
+    { name: say('system'), value: ostype, short: nameOsType(ostype) },
   ]
 }
 

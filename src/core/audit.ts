@@ -1,4 +1,5 @@
 import type { Asker } from './command.ts'
+import { isJobId } from './job-id.ts'
 import { fill } from './language.ts'
 import type { Field, Target } from './message.ts'
 import type { Words } from './ports.ts'
@@ -171,7 +172,7 @@ export async function readTrail(
 
 /** Whether an entry is about this job, and about somebody who requested or approved it. */
 export function matchesEntry({ who, approvals = [], job }: AuditRecord, filter: EntryFilter): boolean {
-  if (filter.job !== undefined && job !== filter.job.trim().replace(/^(?!j-)/i, 'j-')) return false
+  if (filter.job !== undefined && !isJobId(job ?? '', filter.job)) return false
   const name = filter.who?.trim().toLowerCase()
   const people = [...(who ? [who] : []), ...approvals]
   return (

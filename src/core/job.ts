@@ -1,6 +1,7 @@
 import type { Asker } from './command.ts'
 import { Refused } from './errors.ts'
 import type { CardClicks, Click, DispatchServices } from './events.ts'
+import { matchJobId, withJobPrefix } from './job-id.ts'
 import { fill, type Language } from './language.ts'
 import type { Message, Target } from './message.ts'
 import { CardStage } from './outbox.ts'
@@ -22,23 +23,47 @@ export async function visibleJobs({ services, asker, channel }: Seeker, jobs: re
 }
 
 const mostSearched = 100
+const mostNamedIds = 5
 
 /**
- * Finds a job by its id, with or without `j-`, or by the beginning of its id; without any, the newest.
- * @throws Refused `unknown-job`
+ * Finds a job by its id, in full or as cards show it, or by the beginning of its id; without any, the newest.
+ * @throws Refused `unknown-job`, `ambiguous-id`
  */
 export async function findJob(seeker: Seeker, given: string | undefined): Promise<JobView> {
   const { jobs } = seeker.services
-  const id = given?.trim().replace(/^(?!j-)/i, 'j-')
-  const exact = id === undefined ? undefined : await jobs.get(id)
-  const listed = exact ? [exact] : await jobs.list({ most: mostSearched })
-  const visible = await visibleJobs(
-    seeker,
-    listed.filter((job) => id === undefined || job.id.toLowerCase().startsWith(id.toLowerCase())),
-  )
-  const found = id === undefined ? visible.slice(0, 1) : visible
-  if (found.length !== 1) throw new Refused('unknown-job', { given: given ?? '' })
-  return found[0]!
+  if (given === undefined) {
+    const [newest] = await visibleJobs(seeker, await jobs.list({ most: mostSearched }))
+    if (!newest) throw new Refused('unknown-job', { given: '' })
+    return newest
+  }
+
+  const exact = await jobs.get(withJobPrefix(given))
+  const candidates = await visibleJobs(seeker, exact ? [exact] : await listRecentAndLive(jobs))
+  const job = chooseById(candidates, given, 'job list')
+  if (!job) throw new Refused('unknown-job', { given })
+  return job
+}
+
+/** A job that has run for long is in `job list live:true`, however many came after it. */
+async function listRecentAndLive(jobs: Services['jobs']): Promise<JobView[]> {
+  const lists = await Promise.all([jobs.list({ most: mostSearched }), jobs.list({ live: true, most: mostSearched })])
+  return [...new Map(lists.flat().map((job) => [job.id, job])).values()]
+}
+
+/**
+ * The job or drill that `given` means, if there is one.
+ * @param list the command that lists them
+ * @throws Refused `ambiguous-id`
+ */
+export function chooseById<T extends { id: string }>(
+  candidates: readonly T[],
+  given: string,
+  list: string,
+): T | undefined {
+  const matches = matchJobId(candidates, given)
+  if (matches.length <= 1) return matches[0]
+  const ids = matches.slice(0, mostNamedIds).map(({ id }) => id)
+  throw new Refused('ambiguous-id', { given, ids: ids.join(', '), list })
 }
 
 /** @throws Refused `not-allowed` unless the asker is an operator where the job runs */

@@ -5,14 +5,14 @@
 
 /** Their singular lacks the last `s`. */
 const regularPlurals = `
-  backups characters checks chunks clusters commands containers cores days digits disks errors files findings groups
+  backups characters checks chunks clusters commands containers cores days digits disks drills errors files findings groups
   guests hours incidents jobs lessons lines minutes monitors nodes OSDs places points problems rules seconds snapshots
   sockets steps storages students tasks templates times values VMs votes warnings weeks
   abiertos activos advertencias agregados almacenamientos aprobadas archivos caídos comandos concedidos conectadas
   conservados copias cupos desconocidas desconocidos detenidas detenidos días dígitos discos disponibles eliminados
   entradas estudiantes fallas fallidas fallidos filas fragmentos grupos hallazgos hechos horas incidentes líneas listos
-  minutos nodos núcleos ocupados omitidas pasos plantillas posibles problemas puntos recuperados reglas respaldos
-  segundos semanas tareas trabajos votos`
+  minutos nodos núcleos ocupados omitidas pasos plantillas posibles problemas puntos recientes recuperados reglas respaldos
+  segundos semanas simulacros tareas trabajos votos`
 
 const singularOf = new Map<string, string>([
   ...regularPlurals
@@ -42,7 +42,7 @@ const singularOf = new Map<string, string>([
 ])
 
 /** They may stand between a number and the words that agree with it: `1 more HA group`. */
-const invariableWords = new Set(['more', 'open', 'other', 'HA', 'Ceph', 'VM', 'OSD', 'no'])
+const invariableWords = new Set(['more', 'open', 'other', 'recent', 'HA', 'Ceph', 'VM', 'OSD', 'no'])
 
 /** The template with the singular after each place whose value is 1. Values themselves are never changed. */
 export function agreeWithCounts(template: string, values: Readonly<Record<string, unknown>>): string {

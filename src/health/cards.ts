@@ -1,9 +1,10 @@
 import { fill, type Locale } from '../core/language.ts'
+import { asDetail } from '../core/marks.ts'
 import { commandButton, type Field, type Message, optionalField, type State } from '../core/message.ts'
 import { moment, plainMoments } from '../core/time.ts'
 import type { Check } from './check.ts'
 import { checks } from './checks.ts'
-import { describeFinding, showFindings } from './finding-lines.ts'
+import { countedFindings, describeFinding, showFindings } from './finding-lines.ts'
 import type { HealthStore } from './health-store.ts'
 import {
   groupFindings,
@@ -52,10 +53,11 @@ const isComplete = ({ unknowns, guestReadings }: Summary): boolean =>
   unknowns.length === 0 && guestReadings.every(({ readAtMs }) => readAtMs > 0)
 
 /** `3 findings (1 critical)` */
-export function describeCount(summary: Summary, { language }: Locale): string {
-  const words = texts[language]
-  const count = summary.active.length
-  const criticalCount = summary.active.filter(({ kind }) => kind.severity === 'critical').length
+export function describeCount(summary: Summary, locale: Locale): string {
+  const words = texts[locale.language]
+  const counted = countedFindings(summary.active, { ...locale, checkedAtMs: summary.checkedAtMs })
+  const count = counted.length
+  const criticalCount = counted.filter(({ kind }) => kind.severity === 'critical').length
   let findings = fill([words.none, words.one][count] ?? words.many, { count })
   if (criticalCount > 0) findings = fill(words.critical, { findings, count: criticalCount })
   return isComplete(summary) ? findings : fill(words.partlyUnknown, { findings })
@@ -71,16 +73,14 @@ export async function readHealthLine(
   health: HealthStore,
   cluster: string,
   locale: Locale,
-): Promise<Field & { state: State }> {
+): Promise<Field & { state: State; problem?: string }> {
   const words = texts[locale.language]
   const report = await health.report(cluster)
   if (!report) return { name: words.health, value: words.notChecked, state: 'info' }
   const summary = await summarize(health, cluster, report)
-  const value = fill(words.inStatus, {
-    count: describeCount(summary, locale),
-    time: moment(report.checkedAtMs, locale),
-  })
-  return { name: words.health, value, state: stateOf(summary) }
+  const count = describeCount(summary, locale)
+  const value = fill(words.inStatus, { count, time: moment(report.checkedAtMs, locale) })
+  return { name: words.health, value, state: stateOf(summary), problem: fill(words.inStatusTitle, { count }) }
 }
 
 export function healthCard(summary: Summary, locale: Locale): Message {
@@ -96,7 +96,7 @@ export function healthCard(summary: Summary, locale: Locale): Message {
     fields: [
       ...fields,
       ...unknownLines.slice(0, mostUnknownLines).map((value) => ({ name: `❔ ${words.unknown}`, value })),
-      ...optionalField(words.snoozed, describeSnoozed(summary, locale)),
+      ...optionalField(words.snoozed, describeSnoozed(summary, locale)).map(asDetail),
     ],
     actions: actions.slice(0, mostButtons),
   }

@@ -74,13 +74,26 @@ function chooseLines(linesByKind: readonly Line[][]): Line[] {
   return linesByKind.flat().filter((line) => chosen.has(line))
 }
 
+const linesOf = (findings: readonly ListedFinding[], context: LineContext): Line[] =>
+  chooseLines(groupFindings(findings, 'kind').map((ofKind) => linesOfKind(ofKind, context)))
+
+/**
+ * The findings as a title counts them. Those that share a line count once, so that the title agrees with the numbered
+ * lines. If some have no room on the card, each counts, as in the attached file.
+ */
+export function countedFindings(findings: readonly ListedFinding[], context: LineContext): readonly ListedFinding[] {
+  const lines = linesOf(findings, context)
+  const areAllShown = lines.flatMap((line) => line.findings).length === findings.length
+  return areAllShown ? lines.map((line) => line.findings[0]!) : findings
+}
+
 /** Numbered lines with their buttons, and the findings for which there was no room. */
 export function showFindings(
   findings: readonly ListedFinding[],
   context: LineContext,
 ): { fields: Field[]; actions: Action[]; omitted: ListedFinding[] } {
   const { language } = context
-  const lines = chooseLines(groupFindings(findings, 'kind').map((ofKind) => linesOfKind(ofKind, context)))
+  const lines = linesOf(findings, context)
   const fields: Field[] = []
   const actions: Action[] = []
   for (const [index, line] of lines.entries()) {

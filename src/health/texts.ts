@@ -23,6 +23,7 @@ const en = {
   coverage: 'Snapshots, unused disks and HA were checked now for {nowCount} of {count} guests.',
   coverageEarlier: 'Checked earlier: {count}, the oldest on {time}.',
   coverageNever: 'Not checked yet: {count}.',
+  inStatusTitle: 'health check with {count}',
   inStatus: '{count}, as of {time}: `/pve health`',
   notChecked: 'not checked yet: `/pve health`',
   overview:
@@ -70,6 +71,7 @@ export const texts: Bilingual<typeof en> = {
     coverage: 'Snapshots, discos sin usar y HA se comprobaron ahora en {nowCount} de {count} guests.',
     coverageEarlier: 'Comprobados antes: {count}, el más antiguo el {time}.',
     coverageNever: 'Aún sin comprobar: {count}.',
+    inStatusTitle: 'revisión de salud con {count}',
     inStatus: '{count}, al {time}: `/pve health`',
     notChecked: 'aún sin comprobar: `/pve health`',
     overview:

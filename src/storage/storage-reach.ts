@@ -1,5 +1,7 @@
 import { formatSize } from '../core/args.ts'
 import { fill } from '../core/language.ts'
+import { percentOf } from '../core/marks.ts'
+import type { Field } from '../core/message.ts'
 import type { Words } from '../core/ports.ts'
 import type { RunContext, WorkerWords } from '../core/worker.ts'
 import type { Node, Proxmox, StorageConfig, StorageState } from '../proxmox/port.ts'
@@ -16,7 +18,7 @@ const emptyShare = 0.01
 export interface Reach {
   /** `available on 2 of 3 nodes`. */
   summary: string
-  fields: { name: string; value: string }[]
+  fields: Field[]
   /** For nodes that cannot use the storage or have no space left. */
   warnings: string[]
 }
@@ -51,7 +53,7 @@ export async function readReach(
   const allReach = isLimited ? fill(say.onlyReach, { nodes: answers.map(({ node }) => node).join(', ') }) : say.allReach
   return {
     summary: count === answers.length ? allReach : fill(say.someReach, { count, all: answers.length }),
-    fields: answers.map(({ node, state }) => ({ name: node, value: describeState(state, say) })),
+    fields: answers.map(({ node, state }) => nodeField(node, state, say)),
     warnings: answers.flatMap(({ node, state }) => {
       if (!state.active) return [fill(say.warns, { node, storage, line: state.line ?? say.unsaid })]
       return isFull(state) ? [fill(say.full, { node, storage, ...sizes(state) })] : []
@@ -81,6 +83,14 @@ export const readState = (
   proxmox
     .storageState(node, storage)
     .catch((error: unknown) => ({ active: false, line: error instanceof Error ? error.message : String(error) }))
+
+function nodeField(node: string, state: StorageState, words: Words['storage']): Field {
+  const { active, free = 0, total } = state
+  const field: Field = { name: node, value: describeState(state, words), tone: active ? 'good' : 'bad' }
+  if (active && total) field.percent = percentOf(total - free, total)
+  if (active && isFull(state)) field.tone = 'warning'
+  return field
+}
 
 function describeState(state: StorageState, words: Words['storage']): string {
   if (!state.active) return fill(words.inactive, { line: state.line ?? words.unsaid })

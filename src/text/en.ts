@@ -15,6 +15,7 @@ import { errorsEn } from './errors-en.ts'
 
 /** Texts that several commands share. A command's own texts are in its file. */
 export const en = {
+  language: 'en',
   states: {
     info: 'info',
     queued: 'queued',
@@ -42,6 +43,8 @@ export const en = {
   roles: { viewer: 'viewer', operator: 'operator', admin: 'admin' },
   /** Columns and fields that several commands show. */
   labels: {
+    cpuShare: '{percent} % of {cores}',
+    cpuLoad: '{percent} % of {cores} cores',
     name: 'Name',
     node: 'Node',
     status: 'State',
@@ -69,6 +72,41 @@ export const en = {
   /** Results of the checks of `doctor`. */
   verdicts: { pass: 'pass', warn: 'warning', fail: 'FAIL', unknown: 'unknown' },
   nodeStates: { online: 'online', offline: 'offline', unknown: 'unknown' },
+  /** Types of Proxmox tasks. Those of guests are without their `qm` or `vz`. */
+  taskTypes: {
+    start: 'Start {subject}',
+    stop: 'Stop {subject}',
+    shutdown: 'Shut down {subject}',
+    reboot: 'Reboot {subject}',
+    reset: 'Reset {subject}',
+    pause: 'Pause {subject}',
+    suspend: 'Suspend {subject}',
+    resume: 'Resume {subject}',
+    create: 'Create {subject}',
+    destroy: 'Delete {subject}',
+    clone: 'Clone {subject}',
+    config: 'Configure {subject}',
+    migrate: 'Migrate {subject}',
+    qmigrate: 'Migrate {subject}',
+    snapshot: 'Snapshot {subject}',
+    delsnapshot: 'Delete a snapshot of {subject}',
+    rollback: 'Roll back {subject}',
+    restore: 'Restore {subject}',
+    template: 'Make a template of {subject}',
+    move: 'Move a disk of {subject}',
+    resize: 'Resize a disk of {subject}',
+    vzdump: 'Backup {subject}',
+    vncproxy: 'Console {subject}',
+    download: 'Download {subject}',
+    hastart: 'HA: start {subject}',
+    hastop: 'HA: stop {subject}',
+    hamigrate: 'HA: migrate {subject}',
+    startall: 'Start guests',
+    stopall: 'Stop guests',
+    migrateall: 'Migrate guests',
+    aptupdate: 'Look for updates',
+    vncshell: 'Shell',
+  },
   jobStates: {
     queued: 'queued',
     'waiting-for-lock': 'waiting for another job',
@@ -242,6 +280,7 @@ export const en = {
         drain: 'Drained nodes: `node list`',
         snooze: 'Snoozed findings: `health`',
         brief: 'Daily briefs: `brief`',
+        team: 'Roles and the rotation that were set in the chat: `team list`, `oncall rotation`',
         'ha-draft': 'HA rules that have no guests yet: `ha rules`',
       },
     },
@@ -300,6 +339,7 @@ export const en = {
     ...accessErrorsEn,
     ...lessonErrorsEn,
     ...errorsEn,
+    'ambiguous-id': { says: 'Several IDs match "{given}". Use one of them: {ids}', hint: '{list}' },
   },
 } as const
 

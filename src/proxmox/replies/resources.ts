@@ -21,6 +21,10 @@ export interface Guest {
   /** Bytes. */
   maxMemory: number
   cpus: number
+  /** 0..1 of its cores, up to 10 s ago. Absent while Proxmox has no statistics of it. */
+  cpu?: number
+  /** Bytes in use, as old as `cpu`. */
+  memory?: number
   /** Seconds; 0 when stopped. */
   uptime: number
   tags: string[]
@@ -69,18 +73,21 @@ const GuestRow: z.ZodType<Guest> = z
     template: Flag,
     maxmem: Num.default(0),
     maxcpu: Num.default(0),
+    cpu: Num.optional(),
+    mem: Num.optional(),
     uptime: Num.default(0),
     tags: ListText,
     pool: z.string().optional(),
     lock: z.string().optional(),
     hastate: z.string().optional(),
   })
-  .transform(({ type, name, maxmem, maxcpu, hastate, ...row }) =>
+  .transform(({ type, name, mem, maxmem, maxcpu, hastate, ...row }) =>
     present({
       kind: type,
       ...row,
       // Proxmox's own name for a guest without one.
       name: name ?? `${type === 'qemu' ? 'VM' : 'CT'} ${row.vmid}`,
+      memory: mem,
       maxMemory: maxmem,
       cpus: maxcpu,
       haState: hastate,
