@@ -16,7 +16,7 @@ export const errorsEs = translateErrors(errorsEn, {
   'bad-argument': '{arg}: «{given}» no es {wants}.',
   'ambiguous-number': {
     says: '{arg}: {number} es ambiguo: el separador puede indicar miles o decimales.',
-    hint: 'Escribe {arg}:{whole} si son miles, o usa como máximo dos decimales.',
+    hint: 'Escribe {whole} si son miles, o usa como máximo dos decimales.',
   },
   'long-argument': {
     says: '{arg} tiene {length} caracteres; el máximo es {most}. No se cambió nada.',
