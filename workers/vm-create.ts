@@ -3,6 +3,7 @@ import { optionalField } from '../src/core/message.ts'
 import { defineWorker } from '../src/core/worker.ts'
 import { createGuest, describeLeftGuests, hasCreatedGuest } from '../src/guests/create-guest.ts'
 import { scheduleExpiry } from '../src/guests/expiry.ts'
+import { describeMissingStart, readStartedState, startNewGuest } from '../src/guests/first-start.ts'
 import { createNeeds, guestButton, lockGuest } from '../src/guests/guest-job.ts'
 import { chooseBridge } from '../src/guests/network.ts'
 import { driversUrl, presets, vmOptions, wantsDrivers } from '../src/guests/presets.ts'
@@ -35,8 +36,10 @@ export default defineWorker({
     vlan: z.int().optional(),
     /** Seconds, for a temporary VM. */
     lifetime: z.int().optional(),
+    /** Default: it stays stopped. */
+    start: z.boolean().optional(),
   }),
-  needs: createNeeds,
+  needs: [...createNeeds, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   locks: lockGuest,
   hasActed: hasCreatedGuest,
   text: {
@@ -45,6 +48,7 @@ export default defineWorker({
         drivers: 'Look for Windows drivers',
         choose: 'Choose a VMID',
         create: 'Create the VM',
+        start: 'Start it',
         check: 'Check the new VM',
       },
       done: 'VM {vmid} ({name}) created on {node}',
@@ -59,6 +63,7 @@ export default defineWorker({
         drivers: 'Buscar los controladores de Windows',
         choose: 'Elegir un VMID',
         create: 'Crear la VM',
+        start: 'Iniciar',
         check: 'Comprobar la VM nueva',
       },
       done: 'VM {vmid} ({name}) creada en {node}',
@@ -81,6 +86,7 @@ export default defineWorker({
       bridge: payload.bridge ?? chooseBridge(await proxmox.bridges(payload.node)),
     })
     const guest = await createGuest(context, { kind: 'qemu', action: 'create', params })
+    if (payload.start) await startNewGuest(context, guest)
     return step('check', () => check(guest))
 
     async function readStorageType(): Promise<string> {
@@ -98,16 +104,20 @@ export default defineWorker({
       const discs = Object.entries({ ide2: payload.iso, ide0: drivers }).filter(([, disc]) => disc)
       const lines = discs.map(([key]) => `\`/pve vm cdrom ${vmid} eject${discs.length > 1 ? ` drive:${key}` : ''}\``)
       const lacksDrivers = wantsDrivers(payload.preset) && !drivers
+      const state = payload.start ? [await readStartedState(context, guest)] : []
       return {
         values: { name, vmid, node },
         fields: [
+          ...state,
           ...optionalField(say('after'), lines.join(', ')),
           ...(await scheduleExpiry(context, { ...guest, name })),
         ],
-        actions: [guestButton('vm start', vmid, words)],
+        actions: [guestButton(payload.start ? 'vm show' : 'vm start', vmid, words)],
         warnings: lacksDrivers ? [say('noDrivers', { node, vmid, url: driversUrl })] : [],
       }
     }
   },
-  leftovers: describeLeftGuests,
+  async leftovers(context) {
+    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.words)]
+  },
 })

@@ -29,10 +29,11 @@ export default defineCommand({
   aliases: { es: ['crear', 'ejecutar'] },
   args: z.object({
     ...selectionArgs,
-    storage: arg.storage().optional(),
+    storage: arg.storage('backup').optional(),
     mode: arg.choice(['snapshot', 'suspend', 'stop']).prefault('snapshot'),
   }),
   positionals: ['guest'],
+  mainArguments: ['guest', 'storage', 'mode'],
   text: {
     en: {
       summary: 'Back up a VM or container now',

@@ -25,7 +25,7 @@ export default defineCommand({
     guests: arg.tags().optional(),
     at: arg.text({ longest: 128 }).optional(),
     pool: arg.pool().optional(),
-    storage: arg.storage().optional(),
+    storage: arg.storage('backup').optional(),
     keep: arg.integer({ min: 1, max: 1000 }).optional(),
   }),
   positionals: ['guests', 'at'],

@@ -43,6 +43,7 @@ export default defineCommand({
     group: arg.text().optional(),
   }),
   positionals: ['guest'],
+  mainArguments: ['prefer', 'failback', 'state', 'comment'],
   text: {
     en: {
       summary: 'Add a VM or container to HA',

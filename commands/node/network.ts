@@ -42,6 +42,7 @@ export default defineCommand({
     console: arg.boolean().prefault('false'),
   }),
   positionals: ['nodes', 'iface'],
+  mainArguments: ['nodes', 'iface', 'type', 'ports', 'address'],
   text: {
     en: {
       summary: 'Show or change the network interfaces of nodes: bridges, bonds and VLANs',

@@ -64,6 +64,7 @@ export default defineCommand({
     wipe: arg.boolean().optional(),
   }),
   positionals: ['id'],
+  mainArguments: ['server', 'export', 'path', 'content', 'nodes'],
   dependentArguments: ({ type }) => dependentStorageArgs(type),
   text: {
     en: {

@@ -22,7 +22,7 @@ export default defineCommand({
   needs: [reads.storages, reads.nodes],
   args: z.object({
     url: arg.text(),
-    storage: arg.storage().optional(),
+    storage: arg.storage('iso', 'vztmpl', 'import').optional(),
     name: arg.text().optional(),
     checksum: arg.text().optional(),
     node: arg.node().optional(),

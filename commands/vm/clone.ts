@@ -21,12 +21,13 @@ export default defineCommand({
     source: arg.guest(),
     name: arg.name(),
     node: arg.node().optional(),
-    storage: arg.storage().optional(),
+    storage: arg.storage('images', 'rootdir').optional(),
     full: arg.boolean().optional(),
     vmid: arg.vmid().optional(),
     pool: arg.pool().optional(),
   }),
   positionals: ['source', 'name'],
+  mainArguments: ['node', 'storage', 'full'],
   text: {
     en: {
       summary: 'Clone a template, a VM or a container',

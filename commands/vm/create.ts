@@ -27,7 +27,7 @@ import vmCreate from '../../workers/vm-create.ts'
 import vmFromTemplate from '../../workers/vm-from-template.ts'
 
 /** The arguments that cloud-init applies. */
-const imageArgs = ['user', 'key', 'ip', 'gateway', 'dns', 'start'] as const
+const imageArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
 
 /** Creates a VM: from a template or cloud image, with an ISO image to install from, or empty. Everything but the name has a default. */
 export default defineCommand({
@@ -39,18 +39,19 @@ export default defineCommand({
   args: z.object({
     name: arg.name(),
     node: arg.node().optional(),
-    storage: arg.storage().optional(),
+    storage: arg.storage('images').optional(),
     preset: arg.choice(presets).prefault('linux'),
     cores: arg.integer({ min: 1, max: 512 }).optional(),
     memory: arg.size({ bare: 'M' }).optional(),
     disk: arg.disk().optional(),
     iso: arg.iso().optional(),
     image: arg.choice(cloudImageNames).optional(),
-    template: arg.guest().optional(),
+    template: arg.vmTemplate().optional(),
     user: arg.word().optional(),
     ...newGuestArgs,
   }),
   positionals: ['name'],
+  mainArguments: ['template', 'iso', 'memory', 'disk', 'cores', 'image'],
   dependentArguments(values) {
     if ('template' in values) return { required: [], hidden: ['image', 'iso', 'preset'] }
     if ('image' in values) return { required: [], hidden: ['template', 'iso', 'preset'] }
@@ -64,7 +65,7 @@ export default defineCommand({
       args: {
         name: 'Name',
         node: 'Default: the node with the most free memory',
-        storage: 'Storage of its disk. Default: the first shared one',
+        storage: 'Storage of its disk. Default: a shared one, if possible with snapshots',
         preset: 'Hardware for this system. Windows gets drivers, windows-11 also UEFI and a TPM',
         cores: 'CPU cores. Default: 1 (Windows: 2)',
         memory: 'Memory. Default: 2G (Windows: 4G)',
@@ -74,7 +75,7 @@ export default defineCommand({
         template: 'VM template to clone',
         user: 'User that cloud-init creates',
         ...guestsEn.newGuestArgs,
-        start: 'Only with image: or template:. Start it. Default: true. Any other new VM stays stopped',
+        start: 'Start it. Default: only from a template or cloud image',
         ...guestsEn.nicArgs,
       },
       words: {
@@ -142,7 +143,7 @@ export default defineCommand({
       args: {
         name: 'Nombre',
         node: 'Por defecto: el nodo con más memoria libre',
-        storage: 'Almacenamiento de su disco. Por defecto: el primero compartido',
+        storage: 'Almacenamiento de su disco. Por defecto: uno compartido, si es posible con snapshots',
         preset: 'Hardware para este sistema. Windows recibe controladores; windows-11 también UEFI y TPM',
         cores: 'Núcleos de CPU. Por defecto: 1 (Windows: 2)',
         memory: 'Memoria. Por defecto: 2G (Windows: 4G)',
@@ -152,7 +153,7 @@ export default defineCommand({
         template: 'Plantilla de VM que se clona',
         user: 'Usuario que crea cloud-init',
         ...guestsEs.newGuestArgs,
-        start: 'Solo con image: o template:. Iniciar. Por defecto: true. Otra VM nueva queda detenida',
+        start: 'Iniciarla. Por defecto: solo desde una plantilla o imagen cloud',
         ...guestsEs.nicArgs,
       },
       words: {
@@ -268,7 +269,10 @@ export default defineCommand({
     const hasRawTpmFile =
       is11 && prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
     if (hasRawTpmFile) planned.plan.warnings.push(say('rawTpm', { storage }))
-    return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for }), {
+    const shell = [createLine(args.vmid, spec)]
+    if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
+
+    return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
       ...planned.plan,
       shows: [
         ...planned.plan.shows,
@@ -293,7 +297,7 @@ export default defineCommand({
           : []),
       ],
       explain: {
-        shell: [createLine(args.vmid, spec)],
+        shell,
         clicks: [
           say('clickCreate'),
           say('clickGeneral', { node, name: args.name }),

@@ -35,7 +35,7 @@ export default defineCommand({
     guest: arg.guest(),
     node: arg.node().optional(),
     local: arg.boolean().prefault('false'),
-    storage: arg.storage().optional(),
+    storage: arg.storage('images', 'rootdir').optional(),
   }),
   positionals: ['guest', 'node'],
   text: {

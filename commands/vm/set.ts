@@ -14,6 +14,7 @@ export default defineCommand({
   aliases: { es: ['cambiar', 'configurar'] },
   args: z.object({ guest: arg.guest(), ...settingArgs }),
   positionals: ['guest'],
+  mainArguments: ['cores', 'memory', 'name', 'onboot'],
   text: {
     en: {
       summary: 'Change cores, memory, name, tags and other settings',

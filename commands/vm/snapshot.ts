@@ -35,6 +35,7 @@ export default defineCommand({
     description: arg.text({ longest: 255 }).optional(),
   }),
   positionals: ['guest', 'name'],
+  mainArguments: ['description', 'memory', 'keep'],
   text: {
     en: {
       summary: 'Take a snapshot',

@@ -22,7 +22,7 @@ export const restoreArgs = {
   guest: arg.guest(),
   backup: arg.text({ longest: 255 }).optional(),
   node: arg.node().optional(),
-  storage: arg.storage().optional(),
+  storage: arg.storage('images', 'rootdir').optional(),
 }
 type Context = WithWords<never, z.output<z.ZodObject<typeof restoreArgs>> & { overwrite?: boolean }>
 

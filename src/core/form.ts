@@ -4,6 +4,7 @@ import type { Command } from './command.ts'
 import { type Choice, choices } from './complete.ts'
 import { Refused } from './errors.ts'
 import type { DispatchServices } from './events.ts'
+import { findGuest } from './find.ts'
 import { fill, type Language } from './language.ts'
 import type { FormField, Message } from './message.ts'
 import type { Order } from './order.ts'
@@ -12,14 +13,31 @@ import { argumentFaults } from './parse.ts'
 import type { ProxmoxPort } from './ports.ts'
 import { errorOf } from './refusal.ts'
 import { limitToPools, requesterRights } from './rights.ts'
+import { spellKey, spellOption } from './spanish-arguments.ts'
+import { spellLine } from './spell-line.ts'
 
 /** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
 export async function askForArguments(order: Order, missing: string[], services: DispatchServices): Promise<void> {
-  const text = fill(services.words[order.language].say.formText, { command: order.path, missing: missing.join(', ') })
+  const text = describeMissing(order, missing, services)
   const command = services.catalogue.commandAt(order.path)
   // What is missing was not asked for yet, so it is no fault.
   const faults = argumentFaults(order, command).filter(({ code }) => code !== 'missing-argument')
   await askOnCard(waitingFor('form', order, services), await formCard(order, services, { text, faults }), services)
+}
+
+/** The title of a form, with the command in the reader's language. */
+export const formTitle = ({ path, language }: Order, { catalogue }: DispatchServices): string =>
+  spellLine(`/pve ${path}`, language, catalogue)
+
+/** The sentence above a form. */
+export function describeMissing(
+  { path, language }: Order,
+  names: readonly string[],
+  services: DispatchServices,
+): string {
+  const command = spellLine(path, language, services.catalogue)
+  const missing = names.map((name) => spellKey(name, language)).join(', ')
+  return fill(services.words[language].say.formText, { command, missing })
 }
 
 /** The card with the form of an order's command; each fault is shown at its field. */
@@ -36,7 +54,7 @@ export async function formCard(
   const [first, ...others] = faults
   const fault = first && new Refused(first.code, first.values, { others })
   return {
-    title: `/pve ${path}`,
+    title: formTitle(order, services),
     state: 'waiting',
     ...(text === undefined ? {} : { text }),
     form: { id: order.card, fields: await form(command, values, language, proxmox) },
@@ -51,7 +69,13 @@ export async function formCard(
 /** In Slack's selection lists. */
 const longestOption = 75
 
-/** The fields for a command's arguments: required ones first, live lists where the cluster answers, defaults filled in. */
+/** A form begins with this many fields, unless more are required or were typed. */
+const mainFieldCount = 5
+
+/**
+ * The fields for a command's arguments, with live lists where the cluster answers and defaults filled in. Required ones come
+ * first, advanced ones last.
+ */
 export async function form(
   command: Command,
   given: Record<string, string>,
@@ -63,8 +87,8 @@ export async function form(
   const shown = Object.entries(command.args.shape).filter(([name]) => !dependent?.hidden.includes(name))
   const fields = await Promise.all(
     shown.map(async ([name, schema]): Promise<FormField> => {
-      const facts = describeArg(schema as z.ZodType)
-      const live = await selection(facts, proxmox)
+      const facts = await narrowToGuest(describeArg(schema as z.ZodType), given.guest ?? given.source, proxmox)
+      const live = await selection(facts, language, proxmox)
       const options = live?.map(({ value, label }) => ({ value, label }))
       const written = given[name] ?? facts.default
       const value = live?.find(({ typed }) => typed !== undefined && typed === written)?.value ?? written
@@ -82,14 +106,49 @@ export async function form(
       }
     }),
   )
-  return fields.sort((a, b) => Number(b.required) - Number(a.required))
+  return arrangeFields(fields, command, given)
+}
+
+/** A field with a fault is required or has a typed value, so it is never advanced. */
+function arrangeFields(fields: readonly FormField[], command: Command, given: Record<string, string>): FormField[] {
+  const preferred = command.mainArguments ?? command.positionals ?? []
+  const rankOf = ({ name }: FormField): number =>
+    preferred.includes(name) ? preferred.indexOf(name) : preferred.length
+  const ordered = fields.toSorted((a, b) => Number(b.required) - Number(a.required) || rankOf(a) - rankOf(b))
+
+  const isMain = ({ name, required }: FormField, index: number): boolean =>
+    index < mainFieldCount || required || Object.hasOwn(given, name)
+  const advanced = ordered.filter((field, index) => !isMain(field, index))
+  return [...ordered.filter(isMain), ...advanced.map((field) => ({ ...field, isAdvanced: true }))]
+}
+
+/** Once the guest is known, a storage for its disks must take those of a VM, or those of a container. */
+async function narrowToGuest(
+  facts: ArgFacts,
+  typedGuest: string | undefined,
+  proxmox: ProxmoxPort | undefined,
+): Promise<ArgFacts> {
+  const isForAnyDisk = facts.content?.includes('images') && facts.content.includes('rootdir')
+  if (!isForAnyDisk || typedGuest === undefined || !proxmox) return facts
+
+  try {
+    const { kind } = findGuest((await proxmox.resources()).guests, typedGuest, proxmox.cluster)
+    return { ...facts, content: [kind === 'qemu' ? 'images' : 'rootdir'] }
+  } catch {
+    // The plan will say what is wrong with the guest or the cluster.
+    return facts
+  }
 }
 
 const typeOf = (facts: ArgFacts, listed: boolean): FormField['type'] =>
   facts.kind === 'boolean' ? 'boolean' : listed ? 'select' : facts.kind === 'integer' ? 'number' : 'text'
 
-async function selection(facts: ArgFacts, proxmox: ProxmoxPort | undefined): Promise<Choice[] | undefined> {
-  if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: value }))
+async function selection(
+  facts: ArgFacts,
+  language: Language,
+  proxmox: ProxmoxPort | undefined,
+): Promise<Choice[] | undefined> {
+  if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: spellOption(value, language) }))
   const live = await choices(facts, proxmox).catch(() => [])
   // A long list is typed with completion, not scrolled through.
   return live.length > 0 && live.length < 100 ? live : undefined

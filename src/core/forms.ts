@@ -4,8 +4,8 @@ import type { Command } from './command.ts'
 import { type Choice, choices } from './complete.ts'
 import { Refused } from './errors.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
-import { form } from './form.ts'
-import { fill } from './language.ts'
+import { describeMissing, form, formTitle } from './form.ts'
+import type { Language } from './language.ts'
 import type { FormField, Target } from './message.ts'
 import type { Order } from './order.ts'
 import { savePending, waitingFor } from './order-card.ts'
@@ -26,6 +26,8 @@ export interface OpenForm {
   /** Fields whose list is too long to send along: `choices` completes what is typed. */
   completes: string[]
   labels: { submit: string; cancel: string }
+  /** Absent: English. */
+  language?: Language
   /** What sending it does, if it is not `form.submit`. */
   action?: 'note'
 }
@@ -116,16 +118,17 @@ export class Forms {
 
   async #open(order: Order): Promise<OpenForm> {
     const { card, path, cluster, language, values } = order
-    const { say, actions } = this.#services.words[language]
+    const { actions } = this.#services.words[language]
     const command = this.#services.catalogue.commandAt(path)
     const { pools } = await requesterRights(order, this.#services)
     const live = command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
     const fields = await form(command, values, language, live)
     return {
       card,
-      title: `/pve ${path}`,
-      text: fill(say.formText, { command: path, missing: missing(order, command).join(', ') }),
+      title: formTitle(order, this.#services),
+      text: describeMissing(order, missing(order, command), this.#services),
       fields,
+      language,
       completes: fields.filter((field) => field.type === 'text' && isCompleted(command, field)).map(({ name }) => name),
       labels: { submit: actions['form.submit'], cancel: actions['form.cancel'] },
     }

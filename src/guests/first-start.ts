@@ -27,16 +27,25 @@ export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef
 export const waitForAddress = ({ proxmox, until }: WithSteps<never>, guest: GuestRef): Promise<string | undefined> =>
   until(async () => (await readAddresses(proxmox, guest))?.[0], { everyMs: 2000, withinMs: addressWithinMs })
 
+/** Its state as Proxmox shows it now. @throws Refused `stopped-after-start` */
+export async function readStartedState(
+  { proxmox, words }: WithSteps<never> & { words: Words },
+  guest: GuestRef,
+): Promise<Field> {
+  const { status } = await proxmox.guestState(guest)
+  if (status === 'stopped') throw new Refused('stopped-after-start', { vmid: guest.vmid })
+  return { name: words.labels.status, value: words.guestStates[status] }
+}
+
 /** Its state as Proxmox shows it now, its address, and how to log in. @throws Refused `stopped-after-start` */
 export async function describeStartedGuest(
-  { proxmox, words }: WithSteps<never> & { words: Words },
+  context: WithSteps<never> & { words: Words },
   guest: GuestRef,
   { address, user }: { address: string | undefined; user: string | undefined },
 ): Promise<Field[]> {
-  const { status } = await proxmox.guestState(guest)
-  if (status === 'stopped') throw new Refused('stopped-after-start', { vmid: guest.vmid })
+  const { words } = context
   return [
-    { name: words.labels.status, value: words.guestStates[status] },
+    await readStartedState(context, guest),
     { name: words.guests.address, value: address ?? words.say.unknown },
     ...optionalField(words.newGuest.login, address && user && `\`ssh ${quoteForShell(`${user}@${address}`)}\``),
   ]

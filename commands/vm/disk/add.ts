@@ -18,7 +18,7 @@ export default defineCommand({
   args: z.object({
     guest: arg.guest(),
     size: arg.disk(),
-    storage: arg.storage().optional(),
+    storage: arg.storage('images', 'rootdir').optional(),
     path: arg.text({ longest: 255 }).optional(),
   }),
   positionals: ['guest', 'size'],

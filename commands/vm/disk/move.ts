@@ -23,7 +23,7 @@ export default defineCommand({
   args: z.object({
     guest: arg.guest(),
     disk: arg.device().optional(),
-    storage: arg.storage(),
+    storage: arg.storage('images', 'rootdir'),
     format: arg.choice(['raw', 'qcow2']).optional(),
   }),
   positionals: ['guest', 'disk', 'storage'],
