@@ -1,12 +1,14 @@
 import { formatSize } from './args.ts'
 import type { Catalogue } from './catalogue.ts'
 import { Refused, type Unavailable } from './errors.ts'
-import { fill, type Values } from './language.ts'
+import { fill, type Language, spoken, type Values } from './language.ts'
+import { findLinesInProse } from './lines-in-prose.ts'
 import type { Message, MessageError } from './message.ts'
 import { type Action, commandButton } from './message.ts'
 import { assignArguments, convert, missing, tokenize } from './parse.ts'
 import type { Words } from './ports.ts'
 import { fillHint } from './shell.ts'
+import { spellKey, spellOption } from './spanish-arguments.ts'
 
 /**
  * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
@@ -22,7 +24,24 @@ const sentence = (words: Words, own: OwnWords, code: string): Sentence =>
 /** What a kind of argument wants, with its bounds. */
 export function wants(words: Words, values: Values): string {
   const kind = (words.kinds as Record<string, string>)[String(values.kind)] ?? words.kinds.text
-  return fill(kind, values)
+  const options = spellList(values.options, (option) => spellOption(option, languageOf(words)))
+  return fill(kind, { ...values, options })
+}
+
+const languageOf = (words: Words): Language => spoken(words.language) ?? 'en'
+
+const spellList = (list: Values[string], spellItem: (item: string) => string): string | undefined =>
+  list?.toString().split(', ').map(spellItem).join(', ')
+
+/** The values of a refusal that are keys of arguments, by its code. `arg` is one in every refusal. */
+const keyValues: Readonly<Record<string, string>> = { 'unknown-argument': 'known', 'unknown-argument-near': 'near' }
+
+function spellKeys(words: Words, { code, values }: Refused): Values {
+  const spelled = { ...values }
+  for (const name of ['arg', keyValues[code] ?? 'arg']) {
+    if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, languageOf(words)))
+  }
+  return spelled
 }
 
 /** Fills the places of a sentence about an error: what a kind wants, sizes, and `{command}` for the hint. */
@@ -40,9 +59,9 @@ function spell(words: Words, values: Values): Values {
 export function errorOf(words: Words, own: OwnWords, error: Refused | Unavailable, context: Values = {}): MessageError {
   const faults = error instanceof Refused ? [error, ...error.others] : []
   const tell = (fault: Refused) =>
-    fill(sentence(words, own, fault.code).says, spell(words, { ...context, ...fault.values }))
+    fill(sentence(words, own, fault.code).says, spell(words, { ...context, ...spellKeys(words, fault) }))
   const fields = faults.flatMap((fault) => (fault.values.arg === undefined ? [] : [[fault.values.arg, tell(fault)]]))
-  const values = error instanceof Refused ? error.values : { service: error.service }
+  const values = error instanceof Refused ? spellKeys(words, error) : { service: error.service }
   const { says, hint, button } = sentence(words, own, error.code)
   const next = faults.length > 1 && button === undefined ? words.errors['bad-argument'].hint : hint
   const raw = error instanceof Refused ? error.raw : undefined
@@ -78,8 +97,10 @@ export function readHint(written: string): string {
 /** Adds the lines of the next step that do something when they are sent as they are: only these may be offered as buttons. */
 export function withCommands(error: MessageError, catalogue: Catalogue): MessageError {
   const { hint } = error
-  const lines = hint.includes('`') ? [...hint.matchAll(/`([^`\n]+)`/g)].map(([, code]) => code!) : [hint]
-  const commands = lines.filter((line) => isComplete(line, catalogue))
+  const quoted = [...hint.matchAll(/`([^`\n]+)`/g)].map(([, code]) => code!)
+  const inProse = findLinesInProse(hint, catalogue).filter(({ isSetOff }) => isSetOff)
+  const lines = quoted.length > 0 ? quoted : [hint, ...inProse.map(({ line }) => line)]
+  const commands = [...new Set(lines)].filter((line) => isComplete(line, catalogue))
   return { ...error, commands }
 }
 
@@ -89,6 +110,23 @@ export function fixButtons(words: Words, own: OwnWords, { code, commands: [line]
   return button === undefined || line === undefined ? [] : [commandButton(line, button)]
 }
 
+const mostButtons = 3
+
+/**
+ * A button for each command of the next step. The first has the label of the error's text if there is one, the others their line.
+ * @param error with its `commands`
+ */
+export function hintButtons(words: Words, own: OwnWords, { code, hint, commands = [] }: MessageError): Action[] {
+  const { button } = sentence(words, own, code)
+  const firstInHint = /`([^`\n]+)`/.exec(hint)?.[1]
+  return commands.slice(0, mostButtons).map((command, i) => {
+    const line = command.replace(/^\/?pve /, '')
+    // The label belongs to the hint's first line, which is missing here if the reader may not run it.
+    const hasLabel = button !== undefined && i === 0 && (firstInHint ?? command) === command
+    return commandButton(line, hasLabel ? button : line)
+  })
+}
+
 /** A place that the reader must fill: `ADDRESS`, `to:NODE`, `{name}`, `…`. */
 const hasPlaceholder = (line: string): boolean => /…|\{\w+\}|(?:^|[\s:=/])[A-ZÁÉÍÓÚÑ]{2,}\d?(?=$|[\s:=/,])/u.test(line)
 
@@ -96,8 +134,8 @@ const hasPlaceholder = (line: string): boolean => /…|\{\w+\}|(?:^|[\s:=/])[A-Z
 export function isComplete(line: string, catalogue: Catalogue): boolean {
   if (hasPlaceholder(line)) return false
   try {
-    const found = catalogue.find(tokenize(line.replace(/^\/?pve /, '')))
-    if (!found || !('entry' in found)) return false
+    const found = catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))
+    if (!found) return false
     const { command } = found.entry
     const given = assignArguments(found.rest, command)
     if (found.rest.length > 0 && missing(given, command).length === 0) convert(given, command)

@@ -1,14 +1,13 @@
-import type { z } from 'zod'
-import { describeArg } from '../../core/args.ts'
+import { describeArg, findArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
-import { type Choice, choices } from '../../core/complete.ts'
+import type { Choice } from '../../core/choices.ts'
+import { completeValue, type OwnLists } from '../../core/completion-values.ts'
 import { form } from '../../core/form.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { limitToPools, rightsFor } from '../../core/rights.ts'
 import { type Access, holds, type Identity } from '../../core/roles.ts'
-import type { Jobs } from '../../core/services.ts'
 
 interface Options {
   catalogue: Catalogue
@@ -20,7 +19,9 @@ interface Options {
   /** Lists may be a few seconds old. */
   proxmox(cluster: string): ProxmoxPort | undefined
   languageOf(identity: Identity, locales: readonly string[]): Promise<Language>
-  jobs: Pick<Jobs, 'list'>
+  jobs: OwnLists['jobs']
+  hosts?: OwnLists['hosts']
+  incidents?: OwnLists['incidents']
 }
 
 interface Allowed {
@@ -39,13 +40,23 @@ interface Question {
   locales: readonly string[]
 }
 
+interface Typing {
+  argument: string
+  typed: string
+}
+
 /** Helps people to fill in the options of a command, with names from the cluster. */
 export interface ArgumentHelp {
   /** The values of `argument` that contain what is typed so far; none for people who may not run the command there. */
-  complete(ask: Question & { argument: string; typed: string; most: number }): Promise<Choice[]>
+  complete(ask: Question & Typing & { most: number }): Promise<Choice[]>
   /** The fields of a form for the other arguments. Undefined if the command would be refused: its answer says why. */
   missingFields(ask: Question): Promise<FormField[] | undefined>
 }
+
+const named = (typed: string, names: readonly string[]): Choice[] =>
+  names
+    .filter((name) => name.toLowerCase().includes(typed.trim().toLowerCase()))
+    .map((value) => ({ value, label: value }))
 
 export function argumentHelp(ports: Options): ArgumentHelp {
   async function allowed({ identity, target, path, values }: Question): Promise<Allowed | undefined> {
@@ -65,35 +76,33 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     return proxmox && limitToPools(proxmox, pools)
   }
 
-  async function valuesOf(allowed: Allowed, argument: string): Promise<Choice[]> {
+  async function valuesOf(allowed: Allowed, { argument, typed }: Typing): Promise<Choice[]> {
     const { entry, cluster, pools } = allowed
-    const schema = entry.command.args.shape[argument] as z.ZodType | undefined
-    if (!schema) return []
-    const facts = describeArg(schema)
-    if (facts.kind === 'command') return ports.catalogue.entries.map(({ path }) => ({ value: path, label: path }))
-    if (facts.kind !== 'job') return choices(facts, proxmoxOf(allowed))
-    if (pools !== undefined) return []
-    const jobs = await ports.jobs.list({ ...(cluster === undefined ? {} : { cluster }), most: 50 })
-    return jobs.map(({ id, title }) => ({ value: id, label: `${id} ${title}` }))
+    const schema = findArg(entry.command.args, argument)
+    if (schema && describeArg(schema).kind === 'command') {
+      return named(
+        typed,
+        ports.catalogue.entries.map(({ path }) => path),
+      )
+    }
+    const { jobs, hosts = [], incidents = { list: async () => [] } } = ports
+    const lists = pools === undefined ? { jobs, hosts, incidents } : undefined
+    return completeValue(entry, argument, typed, { proxmox: proxmoxOf(allowed), cluster, lists })
   }
 
-  async function allowedClusters(ask: Question): Promise<Choice[]> {
+  async function allowedClusters(ask: Question): Promise<string[]> {
     const found = await Promise.all(ports.clusters.map((cluster) => allowed({ ...ask, values: { cluster } })))
-    return ports.clusters.filter((_, i) => found[i]).map((value) => ({ value, label: value }))
+    return ports.clusters.filter((_, i) => found[i])
   }
 
-  async function allowedValues(ask: Question, argument: string): Promise<Choice[]> {
-    if (argument === 'cluster') return allowedClusters(ask)
+  async function allowedValues(ask: Question & Typing): Promise<Choice[]> {
+    if (ask.argument === 'cluster') return named(ask.typed, await allowedClusters(ask))
     const found = await allowed(ask)
-    return found ? valuesOf(found, argument) : []
+    return found ? valuesOf(found, ask) : []
   }
 
   return {
-    async complete(ask) {
-      const start = ask.typed.trim().toLowerCase()
-      const all = await allowedValues(ask, ask.argument)
-      return all.filter(({ value, label }) => `${value} ${label}`.toLowerCase().includes(start)).slice(0, ask.most)
-    },
+    complete: async (ask) => (await allowedValues(ask)).slice(0, ask.most),
     async missingFields(ask) {
       const found = await allowed(ask)
       if (!found || (found.cluster === undefined && found.entry.command.cluster !== false)) return undefined

@@ -24,7 +24,7 @@ export class SlashSyntax {
   }
 
   rewrite(message: Message): Message {
-    const { text, fields, table, error } = message
+    const { text, fields, table, error, request } = message
     const rewritten = { ...message }
     if (text) rewritten.text = this.#rewriteText(text)
     if (fields)
@@ -34,6 +34,7 @@ export class SlashSyntax {
     if (table)
       rewritten.table = { ...table, rows: table.rows.map((row) => row.map((cell) => this.#rewriteProse(cell))) }
     if (error) rewritten.error = { ...error, hint: this.#rewriteText(this.#rewriteLine(error.hint)) }
+    if (request) rewritten.request = { ...request, line: this.#rewriteLine(request.line) }
     return rewritten
   }
 
