@@ -1,57 +1,86 @@
+import type { Conversation } from './alerts.ts'
 import type { Entry } from './catalogue.ts'
+import { chooseCluster } from './choose-cluster.ts'
 import type { DispatchServices } from './events.ts'
-import type { MessageError, Target } from './message.ts'
-import { type GivenArguments, readArguments, tokenize } from './parse.ts'
-import { withCommands } from './refusal.ts'
+import { dateButtons } from './guest-identity.ts'
+import type { Message } from './message.ts'
+import type { Card } from './outbox.ts'
+import { readArguments, type Token, tokenize } from './parse.ts'
+import type { Words } from './ports.ts'
+import { hintButtons, type OwnWords, withCommands } from './refusal.ts'
 import { placeOf, rightsFor } from './rights.ts'
-import { holds, type Identity } from './roles.ts'
+import { holds } from './roles.ts'
 
-interface Reader {
-  identity: Identity
-  target: Target
-  /** The cluster that the refused line named. */
-  cluster: string | undefined
+interface CommandLine {
+  entry: Entry
+  rest: readonly Token[]
 }
 
-interface Offers {
-  /** Its `commands` are those that this reader can run here. */
-  error: MessageError
-  /** The cluster for the card of the refusal, if the refused line named one that exists. */
-  cluster: string | undefined
-  /** A command may name a guest, so the card needs the time of the cluster. */
-  needsDate: boolean
+interface Refusal {
+  conversation: Conversation
+  /** The refused line, if its command is known. */
+  read: CommandLine | undefined
+  words: Words
+  own: OwnWords
 }
 
-/** Finds the commands in a refusal's hint, without those that would be refused for the reader's role or for a missing cluster. */
-export async function findOffers(error: MessageError, reader: Reader, services: DispatchServices): Promise<Offers> {
-  const { catalogue, clusters } = services
-  const cluster = clusters.names.find((name) => name.toLowerCase() === reader.cluster?.toLowerCase())
+/**
+ * Gives a refusal a button for each command in its hint, except those that would be refused for the reader's role or for a missing
+ * cluster. Returns the parts of its card.
+ */
+export async function withHintButtons(
+  message: Message,
+  { conversation, read, words, own }: Refusal,
+  services: DispatchServices,
+): Promise<Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>> {
+  if (!message.error) return { message }
+  const named = read && argumentsOf(read).cluster
+
   const commands: string[] = []
-  let needsDate = false
-
-  for (const line of withCommands(error, catalogue).commands ?? []) {
-    const { entry, rest } = catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))!
-    const { given } = readArguments(rest, entry.command)
-    if (!(await canRun(entry, given, { ...reader, cluster }, services))) continue
+  const offers: CommandLine[] = []
+  for (const line of withCommands(message.error, services.catalogue).commands ?? []) {
+    const offer = services.catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))!
+    const cluster = await findCluster(argumentsOf(offer).cluster ?? named, conversation, services)
+    if (!(await canRun(offer.entry, cluster, conversation, services))) continue
     commands.push(line)
-    needsDate ||= entry.command.cluster !== false && Object.keys(given.values).length > 0
+    offers.push(offer)
   }
-  return { error: { ...error, commands }, cluster, needsDate }
+
+  const error = { ...message.error, commands }
+  const [first] = offers
+  if (!first) return { message: { ...message, error } }
+
+  const offered = { ...message, error, actions: hintButtons(words, own, error) }
+  const ownCluster = argumentsOf(first).cluster
+  const cluster = await findCluster(ownCluster ?? named, conversation, services)
+  // Only a line with arguments can name a guest, and most refusals need not wait for the cluster's clock.
+  const needsDate = cluster !== undefined && offers.some(mayNameGuest)
+  return {
+    message: offered,
+    // A click adds the card's cluster to the line.
+    cluster: ownCluster === undefined && named !== undefined ? cluster : undefined,
+    seenAtSeconds: needsDate ? await dateButtons(offered, () => services.clusters.get(cluster)) : undefined,
+  }
 }
+
+const argumentsOf = ({ entry, rest }: CommandLine) => readArguments(rest, entry.command).given
+
+const mayNameGuest = ({ entry, rest }: CommandLine): boolean => entry.command.cluster !== false && rest.length > 0
+
+/** The refusal must be shown whatever fails here, if only without its buttons. */
+const findCluster = (named: string | undefined, conversation: Conversation, services: DispatchServices) =>
+  chooseCluster(named, conversation, services).catch(() => undefined)
 
 async function canRun(
   { command }: Entry,
-  given: GivenArguments,
-  { identity, target, cluster: named }: Reader,
-  { access, channels, clusters }: DispatchServices,
+  cluster: string | undefined,
+  { identity, target }: Conversation,
+  { access }: DispatchServices,
 ): Promise<boolean> {
-  const only = clusters.names.length === 1 ? clusters.names[0] : undefined
-  const cluster = given.cluster ?? named ?? channels.clusterOf(target) ?? only
-  if (command.cluster !== false && (cluster === undefined || !clusters.names.includes(cluster))) return false
+  if (command.cluster !== false && cluster === undefined) return false
   if (command.role === 'anyone') return true
 
   const place = placeOf({ ...command, cluster: cluster ?? '' }, target)
-  // The refusal must be shown also while the chat platform does not say who is in a group.
   const rights = await rightsFor(access, command, identity, place).catch(() => undefined)
   return holds(rights?.role, command.role)
 }

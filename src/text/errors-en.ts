@@ -34,7 +34,10 @@ export const errorsEn = {
     says: '{command} needs the role {needs}, and the configuration gives nobody any role here.',
     hint: 'Ask the person who runs Quorum to add a line under `roles:` in quorum.yaml, such as `- { role: operator, who: ["{identity}"] }`, and to restart it.',
   },
-  'wrong-channel': { says: 'Commands do not work in this channel.', hint: 'Write to me directly, or use one of: {channels}' },
+  'wrong-channel': {
+    says: 'Commands do not work in this channel.',
+    hint: 'Write to me directly, or use one of: {channels}',
+  },
   'which-cluster': { says: 'There are several clusters: {clusters}.', hint: '{line} cluster:{first}' },
   'unknown-cluster': { says: 'Unknown cluster: {given}. There are: {clusters}.', hint: 'cluster:{first}' },
   'unknown-guest': { says: 'There is no VM or container "{given}" in {cluster}.', hint: 'vm list' },

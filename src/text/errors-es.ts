@@ -30,7 +30,10 @@ export const errorsEs = translateErrors(errorsEn, {
     says: '{command} necesita el rol {needs}, y la configuración no da ningún rol a nadie aquí.',
     hint: 'Pide a quien administra Quorum que agregue una línea en `roles:` de quorum.yaml, como `- { role: operator, who: ["{identity}"] }`, y que lo reinicie.',
   },
-  'wrong-channel': { says: 'En este canal no se aceptan comandos.', hint: 'Escríbeme por mensaje directo, o usa uno de estos: {channels}' },
+  'wrong-channel': {
+    says: 'En este canal no se aceptan comandos.',
+    hint: 'Escríbeme por mensaje directo, o usa uno de estos: {channels}',
+  },
   'which-cluster': 'Hay varios clústeres: {clusters}.',
   'unknown-cluster': 'Clúster desconocido: {given}. Hay: {clusters}.',
   'unknown-guest': 'No hay ninguna VM ni contenedor «{given}» en {cluster}.',
