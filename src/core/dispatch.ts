@@ -1,4 +1,5 @@
 import { originalCard } from './approvals.ts'
+import { chooseCluster } from './choose-cluster.ts'
 import { commandClicks } from './command-buttons.ts'
 import { decide } from './decisions.ts'
 import { Refused, Unavailable } from './errors.ts'
@@ -101,7 +102,7 @@ export class Dispatch {
 
   /** Answers with a card that says why nothing was done, and writes that to the audit trail. */
   async #answerError(thrown: unknown, attempt: Attempt): Promise<void> {
-    const { catalogue, channels, clusters, outbox, words: allWords } = this.#services
+    const { catalogue, clusters, outbox, words: allWords } = this.#services
     const { identity, target, thread, card, line, action, locale } = attempt
     const error = this.#expectedError(thrown, attempt)
     // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
@@ -121,8 +122,10 @@ export class Dispatch {
     if (error.code === 'internal') message.state = 'failed'
     const inThread = thread === undefined ? {} : { thread }
     // Only a line that could be read has a button, so its arguments can be read again.
-    const cluster = read && fix.length > 0 ? assignArguments(read.rest, read.entry.command).cluster : undefined
-    const proxmox = () => clusters.get(cluster ?? channels.clusterOf(target) ?? clusters.names[0]!)
+    const named = read && fix.length > 0 ? assignArguments(read.rest, read.entry.command).cluster : undefined
+    const cluster =
+      fix.length > 0 ? await chooseCluster(named, attempt, this.#services).catch(() => undefined) : undefined
+    const proxmox = () => clusters.get(cluster ?? clusters.names[0]!)
     await outbox.put({
       key: card,
       target,

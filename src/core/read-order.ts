@@ -1,4 +1,5 @@
 import type { Catalogue, Entry } from './catalogue.ts'
+import { askForCluster, chooseCluster, requireOpenChannel } from './choose-cluster.ts'
 import { Refused } from './errors.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
 import { type Language, type Locale, spoken } from './language.ts'
@@ -20,21 +21,18 @@ import { refuseLongLine } from './tokenize.ts'
  */
 export async function readOrder(said: TypedLine, locale: Locale, services: DispatchServices): Promise<Order> {
   const { identity, target, text, thread } = said
-  requireOpenChannel(target, services)
+  requireOpenChannel(said, services)
   const { entry, rest } = readLine(text, services.catalogue)
   const { command, path } = entry
   const { values, explain, cluster: named } = assignArguments(rest, command)
-  const cluster = chooseCluster(named, target, services) ?? (command.cluster === false ? '' : undefined)
+  const cluster = (await chooseCluster(named, said, services)) ?? (command.cluster === false ? '' : undefined)
   const everything = command.everything === undefined ? {} : { everything: command.everything }
   const place = placeOf({ cluster: cluster ?? '', ...everything }, target)
   const { role, pools } = await rightsFor(services.access, command, identity, place)
   if (pools === undefined) {
     requireRole(role, { command: path, needs: command.role, identity, place, language: locale.language }, services)
   }
-  if (cluster === undefined) {
-    const { names } = services.clusters
-    throw new Refused('which-cluster', { clusters: names.join(', '), first: names[0] ?? '', line: shortTitle(text) })
-  }
+  if (cluster === undefined) throw await askForCluster(shortTitle(text), said, services)
   return {
     card: cardOf(said, services),
     path,
@@ -54,23 +52,6 @@ export async function readOrder(said: TypedLine, locale: Locale, services: Dispa
 /** The key of the card that answers an event; the same when the event is delivered again. */
 export const cardOf = ({ event }: Pick<TypedLine, 'event'>, { hash }: Pick<DispatchServices, 'hash'>): string =>
   `c-${hash(event)}`
-
-/** @throws Refused `wrong-channel` where the configuration takes commands in other channels only; the web chat is open */
-function requireOpenChannel(target: Target, { channels }: DispatchServices): void {
-  const open = channels.taken()
-  if (open === undefined || open.includes(target) || target.startsWith('web:')) return
-  throw new Refused('wrong-channel', { channels: open.join(', ') })
-}
-
-/** The cluster that was typed, else the channel's, else the only one. */
-function chooseCluster(named: string | undefined, target: Target, services: DispatchServices): string | undefined {
-  const { names } = services.clusters
-  if (named === undefined) return services.channels.clusterOf(target) ?? (names.length === 1 ? names[0] : undefined)
-  if (names.includes(named)) return named
-  const alike = names.filter((name) => name.toLowerCase() === named.toLowerCase())
-  if (alike.length === 1) return alike[0]
-  throw new Refused('unknown-cluster', { given: named, clusters: names.join(', '), first: names[0] ?? '' })
-}
 
 /** Language and time zone of a person: what they set, then the configuration, then the platform, then the channel. */
 export async function localeOf(
