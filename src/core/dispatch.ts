@@ -1,20 +1,18 @@
 import { originalCard } from './approvals.ts'
-import { chooseCluster } from './choose-cluster.ts'
 import { commandClicks } from './command-buttons.ts'
 import { decide } from './decisions.ts'
 import { Refused, Unavailable } from './errors.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from './events.ts'
 import { executeOrder } from './execute.ts'
-import { dateButtons } from './guest-identity.ts'
+import { withHintButtons } from './hint-buttons.ts'
 import { jobClicks } from './job.ts'
 import type { Locale } from './language.ts'
 import type { ActionId, Target } from './message.ts'
 import { shortTitle } from './order-card.ts'
 import { CardStage } from './outbox.ts'
-import { assignArguments } from './parse.ts'
 import { cardOf, localeOf, localeOfLine, readOrder, tryReadLine } from './read-order.ts'
 import { redact } from './redact.ts'
-import { fixButtons, refusalMessage, withCommands } from './refusal.ts'
+import { refusalMessage } from './refusal.ts'
 import type { Identity } from './roles.ts'
 import { suggestByName } from './suggest-by-name.ts'
 import { moment } from './time.ts'
@@ -102,7 +100,7 @@ export class Dispatch {
 
   /** Answers with a card that says why nothing was done, and writes that to the audit trail. */
   async #answerError(thrown: unknown, attempt: Attempt): Promise<void> {
-    const { catalogue, clusters, outbox, words: allWords } = this.#services
+    const { catalogue, outbox, words: allWords } = this.#services
     const { identity, target, thread, card, line, action, locale } = attempt
     const error = this.#expectedError(thrown, attempt)
     // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
@@ -116,24 +114,15 @@ export class Dispatch {
     const title = button ?? redact(shortTitle(line))
     const context = { title, command: path ?? '', line: shortTitle(line), identity }
     const message = refusalMessage(words, own, error, context)
-    message.error &&= withCommands(message.error, catalogue)
-    const fix = message.error ? fixButtons(words, own, message.error) : []
-    if (fix.length > 0) message.actions = fix
     if (error.code === 'internal') message.state = 'failed'
-    const inThread = thread === undefined ? {} : { thread }
-    // Only a line that could be read has a button, so its arguments can be read again.
-    const named = read && fix.length > 0 ? assignArguments(read.rest, read.entry.command).cluster : undefined
-    const cluster =
-      fix.length > 0 ? await chooseCluster(named, attempt, this.#services).catch(() => undefined) : undefined
-    const proxmox = () => clusters.get(cluster ?? clusters.names[0]!)
+    if (thread !== undefined) message.thread = thread
+    const conversation = { identity, target, thread }
     await outbox.put({
       key: card,
       target,
-      ...inThread,
-      message: { ...message, ...inThread },
+      ...(thread === undefined ? {} : { thread }),
+      ...(await withHintButtons(message, { conversation, read, words, own }, this.#services)),
       language: locale.language,
-      cluster,
-      seenAtSeconds: await dateButtons(message, proxmox),
       order: CardStage.waiting,
       ...(error instanceof Refused && error.code !== 'internal' ? { onlyTo: identity } : {}),
     })

@@ -171,7 +171,8 @@ export function commandButton(line: string, label: string): Action {
   const readable = runAction(line)
   if (isActionId(readable) && readable.length <= longestActionId) return { id: readable, label, line }
   const checksum = [...line].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) >>> 0, 0)
-  return { id: runAction([...line.split(' ', 2), checksum.toString(36)].join(' ')), label, line }
+  const words = line.split(' ', 2).map((word) => word.replace(/[^\w-]/g, '_').slice(0, 40))
+  return { id: runAction([...words, checksum.toString(36)].join(' ')), label, line }
 }
 
 /** Leaves room for the key of the card in `buttonId`. */
