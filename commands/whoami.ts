@@ -26,7 +26,7 @@ export default defineCommand({
         tz: 'Time zone',
         noCluster: 'none for this channel. Add `cluster:NAME` to a command ({clusters})',
         gives: 'To get a role',
-        givesValue: 'Ask an admin: {admins}',
+        givesValue: 'Ask an admin: {admins}. They can type `team add {identity} operator`',
         givesNobody: 'Add this line under `roles:` in quorum.yaml: - { role: viewer, who: ["{identity}"] }',
       },
     },
@@ -46,7 +46,7 @@ export default defineCommand({
         tz: 'Zona horaria',
         noCluster: 'ninguno para este canal. Agrega `cluster:NAME` a un comando ({clusters})',
         gives: 'Para obtener un rol',
-        givesValue: 'Pídeselo a un administrador: {admins}',
+        givesValue: 'Pídeselo a un administrador: {admins}. Puede escribir `team add {identity} operator`',
         givesNobody: 'Agrega esta línea bajo `roles:` en quorum.yaml: - { role: viewer, who: ["{identity}"] }',
       },
     },
@@ -77,7 +77,9 @@ export default defineCommand({
         {
           name: say('gives'),
           value:
-            admins.length > 0 ? say('givesValue', { admins: admins.join(', ') }) : say('givesNobody', { identity }),
+            admins.length > 0
+              ? say('givesValue', { admins: admins.join(', '), identity })
+              : say('givesNobody', { identity }),
         },
       ],
     })

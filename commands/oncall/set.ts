@@ -3,7 +3,8 @@ import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { moment } from '../../src/core/time.ts'
-import { chainAt, findPerson } from '../../src/incidents/rotation.ts'
+import { chainAt } from '../../src/incidents/rotation.ts'
+import { findInRotation } from '../../src/incidents/typed-rotation.ts'
 
 const hours = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
 
@@ -19,7 +20,7 @@ export default defineCommand({
   text: {
     en: {
       summary: 'Put a person on call from now on',
-      args: { person: 'Name in the rotation', for: 'Duration' },
+      args: { person: 'Mention or name of somebody in the rotation', for: 'Duration' },
       words: {
         title: 'Put {person} on call',
         before: 'On call until now',
@@ -28,12 +29,15 @@ export default defineCommand({
         none: 'nobody',
       },
       refusals: {
-        'not-in-rotation': { says: '{given} is not in the rotation: {people}.', hint: 'oncall set {first}' },
+        'not-in-rotation': {
+          says: '{given} is not in the rotation: {people}. An admin changes it with `oncall rotation`.',
+          hint: '{next}',
+        },
       },
     },
     es: {
       summary: 'Poner a una persona de guardia desde ahora',
-      args: { person: 'Nombre en la rotación', for: 'Duración' },
+      args: { person: 'Mención o nombre de alguien de la rotación', for: 'Duración' },
       words: {
         title: 'Poner a {person} de guardia',
         before: 'De guardia hasta ahora',
@@ -42,7 +46,10 @@ export default defineCommand({
         none: 'nadie',
       },
       refusals: {
-        'not-in-rotation': { says: '{given} no está en la rotación: {people}.', hint: 'oncall set {first}' },
+        'not-in-rotation': {
+          says: '{given} no está en la rotación: {people}. Un administrador la cambia con `oncall rotation`.',
+          hint: '{next}',
+        },
       },
     },
   },
@@ -50,13 +57,15 @@ export default defineCommand({
     { say: 'oncall set luis for:8h', answers: true },
     { say: 'oncall set pedro', refuses: 'not-in-rotation' },
   ],
-  async plan({ args, asker, say, services: { oncall } }) {
+  async plan({ args, asker, channel, say, services }) {
+    const { oncall } = services
     const { plan } = oncall
-    const person = findPerson(args.person, plan)
+    const person = await findInRotation(args.person, channel, services)
     if (person === undefined) {
       const { everyone = [] } = plan.rotation ?? {}
       const people = everyone.join(', ') || say('none')
-      throw new Refused('not-in-rotation', { given: args.person, people, first: everyone[0] ?? 'ana' })
+      const line = everyone[0] === undefined ? 'oncall who' : `oncall set ${everyone[0]}`
+      throw new Refused('not-in-rotation', { given: args.person, people, next: line })
     }
     const from = oncall.now()
     const until = from + hours[args.for] * 3_600_000

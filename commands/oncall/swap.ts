@@ -4,7 +4,8 @@ import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { moment } from '../../src/core/time.ts'
 import type { Turns } from '../../src/incidents/oncall.ts'
-import { findPerson, turnAt } from '../../src/incidents/rotation.ts'
+import { turnAt } from '../../src/incidents/rotation.ts'
+import { findInRotation } from '../../src/incidents/typed-rotation.ts'
 
 /** Swaps the next turns of two people. If one of them is on call now, the other takes over at once. */
 export default defineCommand({
@@ -45,9 +46,11 @@ export default defineCommand({
     { say: 'oncall swap ana luis', answers: true },
     { say: 'oncall swap ana ana', refuses: 'no-such-pair' },
   ],
-  async plan({ args, asker, say, services: { oncall } }) {
+  async plan({ args, asker, channel, say, services }) {
+    const { oncall } = services
     const { plan } = oncall
-    const [one, other] = [findPerson(args.one, plan), findPerson(args.other, plan)]
+    const one = await findInRotation(args.one, channel, services)
+    const other = await findInRotation(args.other, channel, services)
     if (!plan.rotation || one === undefined || other === undefined || one === other) {
       const people = plan.rotation?.everyone.join(', ') ?? ''
       throw new Refused('no-such-pair', { one: args.one, other: args.other, people })

@@ -17,8 +17,7 @@ export default defineCommand({
       words: {
         title: '{person} is on call',
         nobody: 'Nobody is on call',
-        configure:
-          'To configure a rotation, in quorum.yaml: oncall: { rotation: { everyone: [ana, luis], handoff: "mon 09:00" } }',
+        configure: 'An admin sets the rotation with `oncall rotation NAME NAME`.',
         chain: 'Alerted in this order',
         until: 'Turn ends',
         swaps: 'Swaps',
@@ -35,8 +34,7 @@ export default defineCommand({
       words: {
         title: '{person} está de guardia',
         nobody: 'Nadie está de guardia',
-        configure:
-          'Para configurar una rotación, en quorum.yaml: oncall: { rotation: { everyone: [ana, luis], handoff: "mon 09:00" } }',
+        configure: 'Un administrador define la rotación con `oncall rotation NOMBRE NOMBRE`.',
         chain: 'Se alerta en este orden',
         until: 'El turno termina',
         swaps: 'Cambios',

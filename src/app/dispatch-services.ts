@@ -20,6 +20,7 @@ import { openDrills } from './drills.ts'
 import { explainer } from './explain-error.ts'
 import { openOncall } from './oncall.ts'
 import { type Runtime, words } from './runtime.ts'
+import { createAccountSearch } from './team.ts'
 
 /** How long a confirmation or an approval stays open. */
 const decideWithinMs = 15 * 60_000
@@ -48,6 +49,8 @@ export function dispatchServices(parts: {
   return {
     catalogue: runtime.catalogue,
     access: runtime.access,
+    team: runtime.team,
+    searchAccounts: createAccountSearch(config, runtime.log),
     words,
     clusters: readers,
     clusterNames: readers.names,

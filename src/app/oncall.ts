@@ -16,8 +16,8 @@ import { words } from './runtime.ts'
 import { openEventLog } from './watch.ts'
 
 /** Swaps and maintenance windows. */
-export const openOncall = ({ config, queueRedis, prefix, seal, audit, now }: Runtime): OncallStore =>
-  new OncallStore({ redis: queueRedis, prefix, seal, plan: config.oncall, audit: audit.log.append, now })
+export const openOncall = ({ config, queueRedis, prefix, seal, audit, now, team }: Runtime): OncallStore =>
+  new OncallStore({ redis: queueRedis, prefix, seal, plan: config.oncall, team, audit: audit.log.append, now })
 
 const notifyEveryMs = 1000
 
@@ -72,9 +72,10 @@ function personalReader({ config, access, queueRedis, prefix }: Runtime) {
   }
 }
 
-/** A person's accounts on the platforms that are configured. */
+/** A person's accounts on the platforms that are configured. The rotation can also name an account that has no person. */
 export function accountsOf({ chat, people }: Config, person: string): readonly Identity[] {
-  const ids = people.find(({ name }) => name === person)?.ids ?? []
+  const known = people.find(({ name, ids }) => name === person || ids.includes(person))
+  const ids = known?.ids ?? (person.includes(':') ? [person] : [])
   return ids.filter((id) => chat[id.split(':')[0] as keyof typeof chat] !== undefined)
 }
 

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Logger, pino } from 'pino'
+import { Team } from '../access/team.ts'
 import type { Config, Environment } from '../config.ts'
 import { Catalogue } from '../core/catalogue.ts'
 import type { Command, Group } from '../core/command.ts'
@@ -25,9 +26,11 @@ import { Seal } from '../store/seal.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
 import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
+import { postsOf } from './cluster-channels.ts'
 import { openNodes } from './clusters.ts'
 import type { LabLanguage } from './lab-language.ts'
 import { migrateStore, UnreadableRecords } from './store.ts'
+import { openTeamStore, withTeam } from './team.ts'
 
 /** Every text in both languages. */
 export const words = { en, es }
@@ -68,6 +71,7 @@ async function modules(folder: string): Promise<{ path: string; loaded: unknown 
 
 /** What a bot and a worker both need: Redis, the key, stored jobs and cards, and who may do what. */
 export interface Runtime {
+  /** Its people, roles and rotation change with `team` and `oncall rotation`, so read them each time. */
   config: Config
   log: Logger
   seal: Seal
@@ -81,6 +85,7 @@ export interface Runtime {
   nodes: ReadonlyMap<string, KnownNodes>
   catalogue: Catalogue
   access: Access
+  team: Team
   cards: CardStore
   outbox: BullOutbox
   runs: Runs
@@ -131,6 +136,8 @@ export async function openRuntime(options: RuntimeOptions & { name: string }): P
   try {
     // Each lab begins with an empty store of its own.
     if (!options.labTime) await migrateStore(runtime, { key: options.key, dataDir: environment.dataDir })
+    // This read waits for Redis, so that no stored job is refused because its requester's role is not known yet.
+    runtime.team.use(await openTeamStore({ ...runtime, redis: queueRedis }).read())
   } catch (error) {
     await runtime.close()
     throw error
@@ -150,7 +157,12 @@ export function createRuntime(
   const { config, environment } = options
   const { log, catalogue, queueRedis, requestRedis, subscriber } = resources
   const { prefix } = config.redis
-  const access = new Access(config.roles, config.people, options.membership)
+  // The stores need the seal, which reports to the audit trail, which names the people of the team.
+  const team = new Team(config, { read: () => teamReader.read(), update: (change) => teamWriter.update(change) })
+  const access = new Access(config.roles, config.people, options.membership, {
+    team,
+    channelsOf: (cluster) => postsOf(config, cluster),
+  })
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
   const unreadable = new UnreadableRecords()
   const seal = new Seal(options.key, reportBadSignatures({ audit, log }), (purpose, id, value) => {
@@ -159,9 +171,11 @@ export function createRuntime(
     unreadable.report(reading, runtime)
     return undefined
   })
+  const teamReader = openTeamStore({ redis: requestRedis, prefix, seal })
+  const teamWriter = openTeamStore({ redis: queueRedis, prefix, seal })
   const outbox = new BullOutbox(queueRedis, prefix, seal)
   const runtime: Runtime = {
-    config,
+    config: withTeam(config, access, team),
     log,
     seal,
     queueRedis,
@@ -171,6 +185,7 @@ export function createRuntime(
     nodes: openNodes(config, environment.dataDir),
     catalogue,
     access,
+    team,
     cards: new CardStore(queueRedis, prefix, seal),
     outbox,
     runs: new Runs(queueRedis, prefix, seal),

@@ -1,3 +1,4 @@
+import { isDirectMessage } from './direct-messages.ts'
 import type { Target } from './message.ts'
 
 export const roles = ['viewer', 'operator', 'admin'] as const
@@ -16,6 +17,8 @@ export const holds = (held: Role | undefined, needed: Needed): boolean =>
 export interface Place {
   cluster?: string | undefined
   channel: Target
+  /** Who is there. On Discord only this tells a direct message from a channel. */
+  asker?: Identity | undefined
   /** The pools of what is acted on; a grant that is limited to pools must have them all. */
   pools?: readonly (string | undefined)[] | undefined
   /** It is about the whole installation: only a grant without any limit covers it. */
@@ -30,13 +33,28 @@ export interface Grant {
   clusters?: readonly string[] | undefined
   channels?: readonly string[] | undefined
   pools?: readonly string[] | undefined
+  /** Who gave it in the chat. Absent: it is in quorum.yaml. */
+  setBy?: Identity | undefined
 }
+
+export const isUnlimited = ({ clusters, channels, pools }: Grant): boolean => !clusters && !channels && !pools
 
 export interface Person {
   name: string
   ids: readonly Identity[]
   language?: 'en' | 'es' | undefined
   tz?: string | undefined
+  /** One admin alone gave this name in the chat, so it does not prove that this is another human. */
+  isUnverified?: boolean | undefined
+}
+
+/** What admins have added to the configuration with `team add`. */
+export interface ChatTeam {
+  /** Those of the configuration too. */
+  readonly people: readonly Person[]
+  readonly grants: readonly Grant[]
+  /** Reads what other processes have changed. */
+  refresh(): Promise<void>
 }
 
 /** Which groups an identity is in right now, as group identities; asked of the platform and cached by the adapter. */
@@ -45,21 +63,45 @@ export interface Membership {
   groupsOf(identity: Identity): Promise<readonly string[]>
 }
 
+interface AccessOptions {
+  team?: ChatTeam
+  /** The channels for messages about a cluster; without a cluster, those of all. */
+  channelsOf?(cluster: string | undefined): readonly Target[]
+}
+
 /** Who may do what. Deny by default: without a matching grant there is no role. */
 export class Access {
   readonly #grants: readonly Grant[]
   readonly #people: readonly Person[]
   readonly #membership: Membership
+  readonly #team: ChatTeam | undefined
+  readonly #channelsOf: AccessOptions['channelsOf']
 
-  constructor(grants: readonly Grant[], people: readonly Person[], membership: Membership) {
+  constructor(
+    grants: readonly Grant[],
+    people: readonly Person[],
+    membership: Membership,
+    options: AccessOptions = {},
+  ) {
     this.#grants = grants
     this.#people = people
     this.#membership = membership
+    this.#team = options.team
+    this.#channelsOf = options.channelsOf
+  }
+
+  /** As of the last question about a role: each of those reads the team again. */
+  get grants(): readonly Grant[] {
+    return [...this.#grants, ...(this.#team?.grants ?? [])]
+  }
+
+  get people(): readonly Person[] {
+    return this.#team?.people ?? this.#people
   }
 
   /** The human behind an identity, if the configuration knows one. */
   person(identity: Identity): Person | undefined {
-    return this.#people.find(({ ids }) => ids.includes(identity))
+    return this.people.find(({ ids }) => ids.includes(identity))
   }
 
   /** The name in the configuration, else the identity. */
@@ -81,19 +123,52 @@ export class Access {
   areTwoPeople(a: Identity, b: Identity): boolean {
     if (this.samePerson(a, b)) return false
     const isOnePlatform = a.split(':')[0] === b.split(':')[0]
-    return isOnePlatform || (this.person(a) !== undefined && this.person(b) !== undefined)
+    return isOnePlatform || (this.isVerified(a) && this.isVerified(b))
+  }
+
+  /** Whether the configuration, or an approved `team add`, says whose account this is. */
+  isVerified(identity: Identity): boolean {
+    const person = this.person(identity)
+    return person !== undefined && !person.isUnverified
   }
 
   async #namesOf(identity: Identity): Promise<ReadonlySet<string>> {
+    await this.#team?.refresh()
     const names = new Set<string>([identity, ...(await this.#membership.groupsOf(identity))])
     const person = this.person(identity)
     return person ? names.add(person.name) : names
   }
 
+  /**
+   * The grants as they hold at a place. In a direct message, those for the cluster's channels hold too. A grant to everybody in a
+   * channel relies on who can enter that channel, so outside of it only people who are known by name keep it.
+   */
+  #grantsAt({ cluster, channel, asker }: Place): readonly Grant[] {
+    const identity = this.person(channel) ? channel : (asker ?? '')
+    if (!isDirectMessage({ identity, target: channel })) return this.grants
+
+    const clusterChannels = this.#channelsOf?.(cluster) ?? []
+    const isKnown = this.isVerified(identity)
+    const extended = this.grants
+      .filter(({ channels }) => channels?.some((one) => clusterChannels.includes(one)))
+      .map((grant) => ({
+        ...grant,
+        channels: [channel],
+        who: grant.who.filter((who) => isKnown || !who.endsWith(':*')),
+      }))
+    return [...this.grants, ...extended]
+  }
+
+  /** Every grant that reaches `identity`, wherever it holds. */
+  async grantsOf(identity: Identity): Promise<Grant[]> {
+    const names = await this.#namesOf(identity)
+    return this.grants.filter((grant) => grant.who.some((who) => names.has(who)))
+  }
+
   /** The highest role that `identity` holds at `place`. */
   async roleOf(identity: Identity, place: Place): Promise<Role | undefined> {
     const names = await this.#namesOf(identity)
-    const held = this.#grants
+    const held = this.#grantsAt({ ...place, asker: identity })
       .filter((grant) => grant.who.some((who) => names.has(who)) && covers(grant, place))
       .map(({ role }) => role)
     return roles.findLast((role) => held.includes(role))
@@ -108,7 +183,7 @@ export class Access {
   async poolsOf(identity: Identity, place: Place, role: Needed): Promise<string[]> {
     if (!this.knowsPools) return []
     const names = await this.#namesOf(identity)
-    const pools = this.#grants.flatMap((grant) => {
+    const pools = this.#grantsAt({ ...place, asker: identity }).flatMap((grant) => {
       const reaches = holds(grant.role, role) && covers({ ...grant, pools: undefined }, place)
       return reaches && grant.who.some((who) => names.has(who)) ? (grant.pools ?? []) : []
     })
@@ -117,7 +192,9 @@ export class Access {
 
   /** Who holds at least `role` at `place`, as the configuration names them; all of them, or all but one human. */
   whoMay(role: Needed, place: Place, but?: Identity): string[] {
-    const names = this.#grants.filter((grant) => holds(grant.role, role) && covers(grant, place)).flatMap((g) => g.who)
+    const names = this.#grantsAt(place)
+      .filter((grant) => holds(grant.role, role) && covers(grant, place))
+      .flatMap((g) => g.who)
     const person = but === undefined ? undefined : this.person(but)
     const own = new Set([but, person?.name, ...(person?.ids ?? [])])
     return [...new Set(names)].filter((name) => !own.has(name))
@@ -125,7 +202,7 @@ export class Access {
 }
 
 function covers(grant: Grant, place: Place): boolean {
-  if (place.everything) return !grant.clusters && !grant.channels && !grant.pools
+  if (place.everything) return isUnlimited(grant)
   const within = (list: readonly string[] | undefined, value: string | undefined) =>
     list === undefined || (value !== undefined && list.includes(value))
   // A grant limited to clusters still lets its holder ask what concerns no cluster (help, whoami).

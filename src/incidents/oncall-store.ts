@@ -14,20 +14,20 @@ interface Options {
   prefix: string
   seal: Seal
   plan: OncallPlan
+  /** Where the rotation can be set in the chat, its plan counts instead. */
+  team?: { readonly oncall: OncallPlan; refresh(): Promise<void> }
   audit: WriteAudit
   now(): number
 }
 
 /** Swaps and maintenance windows in Redis, sealed: anyone who can write to Redis cannot suppress a page or choose who gets it. */
 export class OncallStore implements Oncall {
-  readonly plan: OncallPlan
   readonly #options: Options
   readonly #swaps: SealedHash<Swap>
   readonly #windows: SealedHash<Window>
 
   constructor(options: Options) {
     this.#options = options
-    this.plan = options.plan
     const { redis, seal, prefix } = options
     const base = `${prefix}:oncall`
     this.#swaps = new SealedHash({ redis, seal, key: `${base}:swap`, kind: 'oncall-swap', purpose: 'oncall-swap' })
@@ -40,12 +40,23 @@ export class OncallStore implements Oncall {
     })
   }
 
+  /** As of the last call of `swaps`, or of the last question about a role. */
+  get plan(): OncallPlan {
+    return this.#options.team?.oncall ?? this.#options.plan
+  }
+
   now(): number {
     return this.#options.now()
   }
 
-  swaps(): Promise<Swap[]> {
-    return this.#all(this.#swaps)
+  async swaps(): Promise<Swap[]> {
+    const { team } = this.#options
+    const [swaps] = await Promise.all([this.#all(this.#swaps), team?.refresh()])
+    if (!team) return swaps
+
+    // Somebody who has left the rotation must get no more alerts.
+    const everyone = this.plan.rotation?.everyone ?? []
+    return swaps.filter(({ person }) => everyone.includes(person))
   }
 
   async addSwap(swap: Omit<Swap, 'id'>): Promise<Swap> {

@@ -22,6 +22,13 @@ export function turnAt(at: number, turns: Turns, tz: string): { person: string; 
   return { person: everyone[index]!, from: start(week), until: start(week + 1) }
 }
 
+/** The same order of turns, shifted so that its first person is on call at `at`. */
+export function startingWith(turns: Turns, at: number, tz: string): Turns {
+  const { everyone } = turns
+  const shift = everyone.length - everyone.indexOf(turnAt(at, turns, tz).person)
+  return { ...turns, everyone: [...everyone.slice(shift), ...everyone.slice(0, shift)] }
+}
+
 /** The name as the configuration writes it; undefined: nobody in the rotation is called so. */
 export const findPerson = (name: string, { rotation }: Pick<OncallPlan, 'rotation'>): string | undefined =>
   rotation?.everyone.find((person) => person.toLowerCase() === name.toLowerCase())

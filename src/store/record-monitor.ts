@@ -16,6 +16,7 @@ export type RecordKind =
   | 'drain'
   | 'snooze'
   | 'brief'
+  | 'team'
 
 export interface RecordState {
   /** Never goes down while only Quorum writes the record. */

@@ -3,6 +3,7 @@
  * without. It checks and never strips, so a new optional field needs no change here. docs/upgrading.md has the rules.
  */
 import { z } from 'zod'
+import { roles } from '../core/roles.ts'
 import { formatMark } from './format.ts'
 import { upgradeIncident, upgradeIncidentCursor } from './format-1/incidents.ts'
 import { upgradePendingOrder } from './format-1/orders.ts'
@@ -136,6 +137,18 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'oncall-pending': record({ page: text, incident: text, person: text, at: number }),
   'oncall-shown': record({ person: text, identity: text }),
   pager: record({ state: text, alerts: number }),
+
+  // People, roles and the rotation that were set in the chat.
+  team: record({
+    members: listOf({
+      name: text,
+      accounts: z.array(text),
+      configuredAccounts: z.array(text),
+      role: z.enum(roles).optional(),
+      by: text,
+    }),
+    rotation: z.object({ turns: z.object({ everyone: z.array(text), handoff: object }), by: text }).optional(),
+  }),
 
   // Drills.
   drill: record({ id: text, node: text, verdict: text, guests: listOf({ sid: text }), timeline: z.array(object) }),

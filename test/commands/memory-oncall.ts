@@ -1,4 +1,18 @@
+import { Team } from '../../src/access/team.ts'
+import type { ConfiguredTeam, TeamRecord } from '../../src/access/team-record.ts'
 import type { Oncall, OncallPlan, Swap, Window } from '../../src/incidents/oncall.ts'
+
+/** What was set with `team` and `oncall rotation`, in memory. */
+export function memoryTeam(configured: ConfiguredTeam): Team {
+  let record: TeamRecord | undefined
+  return new Team(configured, {
+    read: async () => record,
+    async update(change) {
+      record = change(record)
+      return record
+    },
+  })
+}
 
 /** Who is on call, in memory. */
 export class MemoryOncall implements Oncall {

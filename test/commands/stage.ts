@@ -30,7 +30,7 @@ import { addVm, type VmOptions, waitForTask } from './example-cluster.ts'
 import { MemoryDrains } from './memory-drains.ts'
 import { MemoryDrills } from './memory-drills.ts'
 import { MemoryIncidents } from './memory-incidents.ts'
-import { MemoryOncall } from './memory-oncall.ts'
+import { MemoryOncall, memoryTeam } from './memory-oncall.ts'
 
 const catalogue = await loadCatalogue()
 
@@ -158,11 +158,12 @@ export class Stage {
     { role: 'operator', who: ['web:operator', 'ana'] },
     { role: 'viewer', who: ['web:viewer'] },
   ]
-  readonly access = new Access(this.grants, people, { groupsOf: async () => [] })
+  readonly oncall = new MemoryOncall()
+  readonly team = memoryTeam({ people, roles: this.grants, oncall: this.oncall.plan })
+  readonly access = new Access(this.grants, people, { groupsOf: async () => [] }, { team: this.team })
   readonly chain = new Chain(randomBytes(32), 'stage')
   readonly audit = new MemoryLog(this.chain, (identity) => people.find(({ ids }) => ids.includes(identity))?.name)
   readonly trail = new Trail(this.chain, this.audit, () => [])
-  readonly oncall = new MemoryOncall()
   /** The tokens that are known to be Quorum's own. */
   own: string[]
   /** Those of the cluster, and what a story adds. */
@@ -192,6 +193,8 @@ export class Stage {
     this.services = {
       catalogue,
       access: this.access,
+      team: this.team,
+      searchAccounts: async () => [],
       words,
       clusters: { names: ['main'], get: () => this.proxmox },
       clusterNames: ['main'],

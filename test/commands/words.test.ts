@@ -59,6 +59,8 @@ const updateFiles = [
   'src/ceph/loss',
 ]
 
+const teamFiles = ['src/access/team', 'src/access/team-refusals']
+
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
   'commands/ha/groups': ['commands/ha/group/list'],
@@ -80,6 +82,9 @@ const rooms: Record<string, string[]> = {
   'commands/class/export': ['src/classroom/teaching'],
   'commands/class/progress': ['src/classroom/teaching'],
   'commands/class/remove': ['src/classroom/teaching'],
+  'commands/team/add': ['src/access/find-colleague', 'src/access/plan-member', ...teamFiles],
+  'commands/team/remove': ['src/access/find-colleague', ...teamFiles],
+  'commands/oncall/rotation': ['src/access/find-colleague', 'src/incidents/typed-rotation'],
   'commands/vm/set': ['src/guests/settings'],
   'workers/node-power': ['src/ceph/loss'],
   'commands/node/reboot': ['src/ceph/loss'],

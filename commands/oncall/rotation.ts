@@ -1,0 +1,164 @@
+import { z } from 'zod'
+import { personRefusals } from '../../src/access/team-refusals.ts'
+import { arg } from '../../src/core/args.ts'
+import { act, answer, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import type { Field } from '../../src/core/message.ts'
+import { moment } from '../../src/core/time.ts'
+import type { Turns } from '../../src/incidents/oncall.ts'
+import { chainAt, turnAt } from '../../src/incidents/rotation.ts'
+import { describeHandoff, readRotation } from '../../src/incidents/typed-rotation.ts'
+
+/** Shows or sets the weekly rotation. One that is set here counts instead of the one in quorum.yaml. */
+export default defineCommand({
+  aliases: { es: ['rotación', 'turnos'] },
+  role: 'admin',
+  risk: 'changes',
+  cluster: false,
+  everything: true,
+  args: z.object({
+    people: arg.text().optional(),
+    handoff: arg.text({ longest: 60 }).optional(),
+    reset: arg.boolean().optional(),
+  }),
+  positionals: ['people'],
+  text: {
+    en: {
+      summary: 'Show or set the weekly on-call rotation',
+      args: {
+        people: 'Mentions or names, in the order of their turns. The first is on call now',
+        handoff: 'Weekday and time at which the next person takes over. Default: as it is, or mon 09:00',
+        reset: 'Return to the rotation of quorum.yaml',
+      },
+      words: {
+        shown: 'Rotation: {people}',
+        none: 'There is no rotation',
+        howToSet: 'To set it: `oncall rotation NAME NAME`. The first person is on call at once.',
+        set: 'Set the rotation: {people}',
+        backToFile: 'Return to the rotation of quorum.yaml',
+        onCall: 'On call now',
+        next: 'Next',
+        nextValue: '{name}, from {time}',
+        handoff: 'Handoff',
+        source: 'Set by',
+        cannotAct: '{name} can get alerts but cannot acknowledge them. To allow it: `team add {account} operator`',
+      },
+      refusals: {
+        ...personRefusals.en,
+        'not-in-team': {
+          says: '{name} has no role, and alerts go only to the team.',
+          hint: 'team add {account} operator',
+        },
+        'twice-in-rotation': { says: '{name} is named twice. Each person has one turn.', hint: 'oncall rotation' },
+        'no-people': { says: 'The rotation needs at least one person.', hint: 'oncall rotation NAME NAME' },
+        'bad-handoff': {
+          says: 'The handoff is a weekday and a time, not "{given}".',
+          hint: 'oncall rotation handoff:"mon 09:00"',
+        },
+        'reset-alone': { says: 'reset takes neither people nor a handoff.', hint: 'oncall rotation reset:true' },
+      },
+    },
+    es: {
+      summary: 'Mostrar o definir la rotación semanal de guardia',
+      args: {
+        people: 'Menciones o nombres, en el orden de sus turnos. El primero queda de guardia ahora',
+        handoff: 'Día y hora del relevo. Por defecto: el actual, o lunes 09:00',
+        reset: 'Volver a la rotación de quorum.yaml',
+      },
+      words: {
+        shown: 'Rotación: {people}',
+        none: 'No hay rotación',
+        howToSet: 'Para definirla: `oncall rotation NOMBRE NOMBRE`. La primera persona queda de guardia de inmediato.',
+        set: 'Definir la rotación: {people}',
+        backToFile: 'Volver a la rotación de quorum.yaml',
+        onCall: 'De guardia ahora',
+        next: 'Sigue',
+        nextValue: '{name}, desde {time}',
+        handoff: 'Relevo',
+        source: 'Definida por',
+        cannotAct: '{name} puede recibir alertas, pero no reconocerlas. Para permitirlo: `team add {account} operator`',
+      },
+      refusals: {
+        ...personRefusals.es,
+        'not-in-team': {
+          says: '{name} no tiene ningún rol, y las alertas solo van al equipo.',
+          hint: 'team add {account} operator',
+        },
+        'twice-in-rotation': {
+          says: '{name} aparece dos veces. Cada persona tiene un turno.',
+          hint: 'oncall rotation',
+        },
+        'no-people': { says: 'La rotación necesita al menos una persona.', hint: 'oncall rotation NOMBRE NOMBRE' },
+        'bad-handoff': {
+          says: 'El relevo es un día de la semana y una hora, no «{given}».',
+          hint: 'oncall rotation handoff:"lunes 09:00"',
+        },
+        'reset-alone': { says: 'reset no admite personas ni relevo.', hint: 'oncall rotation reset:true' },
+      },
+    },
+  },
+  examples: [
+    { say: 'oncall rotation', answers: true },
+    { say: 'oncall rotation ana web:operator handoff:"fri 17:00"', answers: true },
+    { say: 'oncall rotation ana pedro', refuses: 'not-in-team' },
+  ],
+  async plan({ args, asker, channel, say, services }) {
+    const { access, oncall, team } = services
+    const { tz, rotation: current } = team.oncall
+    const now = oncall.now()
+    const swaps = await oncall.swaps()
+
+    const listPeople = (rotation: Turns): string => chainAt(now, { rotation, tz }, []).join(' → ')
+    const titleOf = (rotation: Turns | undefined): string =>
+      rotation ? say('shown', { people: listPeople(rotation) }) : say('none')
+    const describe = (rotation: Turns | undefined): Field[] => {
+      if (!rotation) return []
+      const ownSwaps = swaps.filter(({ person }) => rotation.everyone.includes(person))
+      const onCallAt = (at: number): string => chainAt(at, { rotation, tz }, ownSwaps)[0]!
+      const { until } = turnAt(now, rotation, tz)
+      return [
+        { name: say('onCall'), value: onCallAt(now) },
+        { name: say('next'), value: say('nextValue', { name: onCallAt(until), time: moment(until, asker) }) },
+        { name: say('handoff'), value: `${describeHandoff(rotation.handoff, asker.language)} (${tz})` },
+      ]
+    }
+
+    const isChange = args.people !== undefined || args.handoff !== undefined
+    if (args.reset && isChange) throw new Refused('reset-alone')
+    if (args.reset) {
+      const shows = describe(team.configuredRotation)
+      return act({
+        title: say('backToFile'),
+        shows,
+        explain: { shell: [], clicks: [] },
+        async act() {
+          await team.resetRotation()
+          return { title: titleOf(team.configuredRotation), fields: shows }
+        },
+      })
+    }
+
+    if (!isChange) {
+      const fields = describe(current)
+      const by = team.chatRotation?.by
+      if (current) fields.push({ name: say('source'), value: by === undefined ? 'quorum.yaml' : access.nameOf(by) })
+      return answer({ title: titleOf(current), text: say('howToSet'), fields })
+    }
+
+    const { turns, viewers } = await readRotation(args, channel, services)
+    const shows = describe(turns)
+    const warnings = viewers.map(({ name, account }) => say('cannotAct', { name, account }))
+    return act({
+      title: say('set', { people: listPeople(turns) }),
+      shows,
+      warnings,
+      explain: { shell: [], clicks: [] },
+      async act() {
+        await team.setRotation(turns, asker.identity)
+
+        const done = { title: titleOf(turns), fields: shows }
+        return warnings.length === 0 ? done : { ...done, state: 'warning', text: warnings.join('\n') }
+      },
+    })
+  },
+})

@@ -1,0 +1,131 @@
+import { z } from 'zod'
+import { findColleague } from '../../src/access/find-colleague.ts'
+import { planMember } from '../../src/access/plan-member.ts'
+import { memberRefusals } from '../../src/access/team-refusals.ts'
+import { arg } from '../../src/core/args.ts'
+import { act, answer, defineCommand } from '../../src/core/command.ts'
+import type { Field } from '../../src/core/message.ts'
+import { holds, roles } from '../../src/core/roles.ts'
+
+/** Gives a person a role on all clusters, or another account. */
+export default defineCommand({
+  aliases: { es: ['agregar', 'añadir'] },
+  role: 'admin',
+  risk: 'changes',
+  cluster: false,
+  everything: true,
+  args: z.object({
+    person: arg.text({ longest: 200 }),
+    role: arg.choice(roles).optional(),
+    name: arg.text({ longest: 64 }).optional(),
+  }),
+  positionals: ['person', 'role'],
+  text: {
+    en: {
+      summary: 'Give a colleague a role, or change it',
+      args: {
+        person: 'A mention, a name, or an identity such as web:luis',
+        role: 'Above viewer it needs an approval. Default: viewer for somebody new',
+        name: 'Name on cards. With the name of a team member, this becomes their second account',
+      },
+      words: {
+        giveRole: 'Give {name} the role {role}',
+        addAccount: 'Add the account {account} to {name}',
+        giveName: 'Name the account {account} {name}',
+        hasRole: '{name} now has the role {role}',
+        hasAccount: '{account} now belongs to {name}',
+        unchanged: '{name} already has the role {role}',
+        unchangedLimited: '{name} already has a limited role in quorum.yaml',
+        accounts: 'Accounts',
+        roleBefore: 'Role until now',
+        approver: '{name} can change things on every cluster and approve the requests of others.',
+        sharesRole: 'Whoever uses {account} acts as {name}, with the same role.',
+        signIn: 'For a link to the web chat, run this where Quorum runs: `quorum web-login {login}`',
+      },
+      refusals: {
+        ...memberRefusals.en,
+        'bad-name': {
+          says: 'A name has only letters, digits, spaces, dots, hyphens and underscores.',
+          hint: 'help team add',
+        },
+        'has-name': { says: '{account} already belongs to {name}.', hint: 'Leave out the name, or see `team list`.' },
+        'name-taken': {
+          says: 'The team already has somebody named {name}, and {account} is not one of their accounts.',
+          hint: 'For the same person: `{add} name:{quoted}`. For somebody else: `{add} name:NAME`',
+        },
+      },
+    },
+    es: {
+      summary: 'Dar un rol a una persona, o cambiarlo',
+      args: {
+        person: 'Una mención, un nombre o una identidad como web:luis',
+        role: 'Por encima de viewer necesita aprobación. Por defecto: viewer para alguien nuevo',
+        name: 'Nombre en las tarjetas. Con el de alguien del equipo, esta será su segunda cuenta',
+      },
+      words: {
+        giveRole: 'Dar a {name} el rol {role}',
+        addAccount: 'Agregar la cuenta {account} a {name}',
+        giveName: 'Poner el nombre {name} a la cuenta {account}',
+        hasRole: '{name} ahora tiene el rol {role}',
+        hasAccount: '{account} ahora es de {name}',
+        unchanged: '{name} ya tiene el rol {role}',
+        unchangedLimited: '{name} ya tiene un rol limitado en quorum.yaml',
+        accounts: 'Cuentas',
+        roleBefore: 'Rol hasta ahora',
+        approver: '{name} podrá hacer cambios en todos los clústeres y aprobar solicitudes de otras personas.',
+        sharesRole: 'Quien use {account} actúa como {name}, con el mismo rol.',
+        signIn: 'Para obtener un enlace al chat web, ejecuta esto donde corre Quorum: `quorum web-login {login}`',
+      },
+      refusals: {
+        ...memberRefusals.es,
+        'bad-name': {
+          says: 'Un nombre solo lleva letras, dígitos, espacios, puntos, guiones y guiones bajos.',
+          hint: 'help team add',
+        },
+        'has-name': { says: '{account} ya es de {name}.', hint: 'Omite el nombre, o revisa `team list`.' },
+        'name-taken': {
+          says: 'En el equipo ya hay alguien con el nombre {name}, y {account} no es una de sus cuentas.',
+          hint: 'Si es la misma persona: `{add} name:{quoted}`. Si es otra: `{add} name:NOMBRE`',
+        },
+      },
+    },
+  },
+  examples: [
+    { say: 'team add web:rosa', answers: true },
+    { say: 'team add web:marta operator', answers: true },
+    { say: 'team add web:admin viewer', refuses: 'granted-in-file' },
+  ],
+  async plan({ args, asker, channel, say, services }) {
+    const colleague = await findColleague(args.person, channel, services)
+    const request = { colleague, role: args.role, name: args.name, by: asker.identity }
+    const { member, before, accounts, roleBefore, roleAfter, kind, needsApproval } = await planMember(request, services)
+    const { account } = colleague
+    const values = { name: member.name, account, role: roleAfter }
+    if (kind === 'unchanged') return answer({ title: say(roleAfter ? 'unchanged' : 'unchangedLimited', values) })
+
+    const shows: Field[] = [{ name: say('accounts'), value: accounts.join(', ') }]
+    if (roleAfter) shows.push({ name: services.words[asker.language].labels.role, value: roleAfter })
+    if (roleBefore && roleBefore !== roleAfter) shows.push({ name: say('roleBefore'), value: roleBefore })
+
+    const warnings: string[] = []
+    if (kind === 'second-account') warnings.push(say('sharesRole', values))
+    if (holds(roleAfter, 'operator') && roleAfter !== roleBefore) warnings.push(say('approver', values))
+
+    const titles = { role: 'giveRole', 'second-account': 'addAccount', name: 'giveName' } as const
+    return act({
+      title: say(titles[kind], values),
+      shows,
+      warnings,
+      explain: { shell: [], clicks: [] },
+      approval: needsApproval ? 'access' : undefined,
+      state: { kind, accounts, roleBefore, roleAfter },
+      async act() {
+        await services.team.saveMember(member, before)
+
+        const done = { title: say(kind === 'role' ? 'hasRole' : 'hasAccount', values), fields: shows }
+        const isNewInWebChat = !colleague.person && account.startsWith('web:')
+        return isNewInWebChat ? { ...done, text: say('signIn', { login: account }) } : done
+      },
+    })
+  },
+})

@@ -1,0 +1,72 @@
+import { z } from 'zod'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Grant, isUnlimited, roles } from '../../src/core/roles.ts'
+
+/** Shows every role, from quorum.yaml and from the chat, the highest first. */
+export default defineCommand({
+  aliases: { es: ['listar', 'lista'] },
+  role: 'admin',
+  risk: 'reads',
+  cluster: false,
+  everything: true,
+  args: z.object({}),
+  text: {
+    en: {
+      summary: 'Show who has which role',
+      args: {},
+      words: {
+        title: 'Team',
+        howToAdd: 'To add a colleague or change a role: `team add NAME operator`',
+        person: 'Person',
+        accounts: 'Accounts',
+        source: 'Set by',
+        limited: '{role}, only in {places}',
+        group: 'a group',
+        noRole: 'none of their own',
+      },
+    },
+    es: {
+      summary: 'Mostrar quién tiene cada rol',
+      args: {},
+      words: {
+        title: 'Equipo',
+        howToAdd: 'Para agregar a alguien o cambiar un rol: `team add NOMBRE operator`',
+        person: 'Persona',
+        accounts: 'Cuentas',
+        source: 'Definido por',
+        limited: '{role}, solo en {places}',
+        group: 'un grupo',
+        noRole: 'ninguno propio',
+      },
+    },
+  },
+  examples: [{ say: 'team list', answers: true }],
+  plan({ asker, say, services: { access, team, words } }) {
+    const describeRole = (grant: Grant): string => {
+      const { role, clusters = [], channels = [], pools = [] } = grant
+      const places = [...clusters, ...channels, ...pools.map((pool) => `pool ${pool}`)].join(', ')
+      return isUnlimited(grant) ? role : say('limited', { role, places })
+    }
+    const describeAccounts = (who: string): string => {
+      const person = access.people.find(({ name }) => name === who)
+      if (person) return person.ids.join(', ')
+      return /:(?:\*|group:|role:)/.test(who) ? say('group') : who
+    }
+
+    const grants = access.grants.toSorted((a, b) => roles.indexOf(b.role) - roles.indexOf(a.role))
+    const rows = grants.flatMap((grant) => {
+      const source = grant.setBy === undefined ? 'quorum.yaml' : access.nameOf(grant.setBy)
+      return grant.who.map((who) => [access.nameOf(who), describeRole(grant), describeAccounts(who), source])
+    })
+
+    const listedNames = new Set(rows.map(([name]) => name))
+    for (const person of access.people.filter(({ name }) => !listedNames.has(name))) {
+      const [member] = team.membersOf(person)
+      const source = member ? access.nameOf(member.by) : 'quorum.yaml'
+      rows.push([person.name, say('noRole'), person.ids.join(', '), source])
+    }
+
+    const columns = [say('person'), words[asker.language].labels.role, say('accounts'), say('source')]
+    return answer({ title: say('title'), text: say('howToAdd'), table: { columns, rows } })
+  },
+})

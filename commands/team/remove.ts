@@ -1,0 +1,109 @@
+import { z } from 'zod'
+import { findColleague, grantsOfAccounts, highestRole, nameOfColleague } from '../../src/access/find-colleague.ts'
+import { grantedInFile, memberRefusals } from '../../src/access/team-refusals.ts'
+import { arg } from '../../src/core/args.ts'
+import { act, defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import type { Field } from '../../src/core/message.ts'
+
+/** Takes back what `team add` has given. It needs no approval, so that a stolen account can be shut out at once. */
+export default defineCommand({
+  aliases: { es: ['quitar', 'eliminar'] },
+  role: 'admin',
+  risk: 'changes',
+  cluster: false,
+  everything: true,
+  args: z.object({ person: arg.text({ longest: 200 }) }),
+  positionals: ['person'],
+  text: {
+    en: {
+      summary: 'Take back a role that was given in the chat',
+      args: { person: 'A mention, a name, or an identity such as web:luis' },
+      words: {
+        title: 'Remove {name} from the team',
+        done: '{name} was removed from the team',
+        doneButKeepsRole: '{name} keeps the role {role} from quorum.yaml',
+        keepsRole: 'Only what was given in the chat is taken back. Change the rest under `roles:` in quorum.yaml.',
+        ordersEnd: 'Their waiting requests and their approvals no longer count.',
+        accounts: 'Accounts',
+        roleBefore: 'Role until now',
+        rotation: 'On-call rotation',
+        nobodyOnCall: 'Nobody is on call now. Set the rotation with `oncall rotation`.',
+        stillOnCall: '{name} is still in the rotation and gets its alerts. Change that with `oncall rotation`.',
+      },
+      refusals: {
+        ...memberRefusals.en,
+        'not-in-team': { says: '{name} has no role.', hint: 'team list' },
+      },
+    },
+    es: {
+      summary: 'Quitar un rol que se dio en el chat',
+      args: { person: 'Una mención, un nombre o una identidad como web:luis' },
+      words: {
+        title: 'Quitar a {name} del equipo',
+        done: '{name} ya no está en el equipo',
+        doneButKeepsRole: '{name} conserva el rol {role} por quorum.yaml',
+        keepsRole: 'Solo se quita lo que se dio en el chat. Cambia el resto en `roles:` de quorum.yaml.',
+        ordersEnd: 'Sus solicitudes pendientes y sus aprobaciones ya no cuentan.',
+        accounts: 'Cuentas',
+        roleBefore: 'Rol hasta ahora',
+        rotation: 'Rotación de guardia',
+        nobodyOnCall: 'Ahora nadie está de guardia. Define la rotación con `oncall rotation`.',
+        stillOnCall: '{name} sigue en la rotación y recibe sus alertas. Cámbialo con `oncall rotation`.',
+      },
+      refusals: {
+        ...memberRefusals.es,
+        'not-in-team': { says: '{name} no tiene ningún rol.', hint: 'team list' },
+      },
+    },
+  },
+  examples: [
+    { say: 'team remove web:pedro', refuses: 'not-in-team' },
+    { say: 'team remove web:operator', refuses: 'granted-in-file' },
+  ],
+  async plan({ args, channel, say, services }) {
+    const { team } = services
+    const colleague = await findColleague(args.person, channel, services)
+    const { person } = colleague
+    const name = nameOfColleague(colleague)
+    const grants = await grantsOfAccounts(person?.ids ?? [colleague.account], services)
+    const fileGrants = grants.filter(({ setBy }) => setBy === undefined)
+    const members = team.membersOf(person)
+
+    if (!person || members.length === 0) {
+      throw fileGrants.length > 0 ? grantedInFile(name, fileGrants) : new Refused('not-in-team', { name })
+    }
+    if (!team.hasAdminBesides(person)) throw new Refused('last-admin', { name })
+
+    const [roleBefore, fileRole] = [highestRole(grants), highestRole(fileGrants)]
+    const shows: Field[] = [{ name: say('accounts'), value: person.ids.join(', ') }]
+    if (roleBefore) shows.push({ name: say('roleBefore'), value: roleBefore })
+    const readRotation = (): readonly string[] => team.oncall.rotation?.everyone ?? []
+
+    return act({
+      title: say('title', { name }),
+      shows,
+      warnings: fileRole ? [say('keepsRole')] : [],
+      explain: { shell: [], clicks: [] },
+      async act() {
+        const wasInRotation = readRotation().some((who) => who === name || person.ids.includes(who))
+        await team.removePerson(person, members)
+        if (fileRole) {
+          const title = say('doneButKeepsRole', { name, role: fileRole })
+          return { title, state: 'warning', text: say('keepsRole'), fields: shows }
+        }
+
+        const fields = [...shows]
+        if (wasInRotation) {
+          const everyone = readRotation()
+          const remaining = everyone.join(' → ') || say('nobodyOnCall')
+          fields.push({
+            name: say('rotation'),
+            value: everyone.includes(name) ? say('stillOnCall', { name }) : remaining,
+          })
+        }
+        return { title: say('done', { name }), text: say('ordersEnd'), fields }
+      },
+    })
+  },
+})

@@ -1,0 +1,70 @@
+import type { ChatAccount } from '../access/find-colleague.ts'
+import type { TeamStore } from '../access/team.ts'
+import type { TeamRecord } from '../access/team-record.ts'
+import { withTimeLimit } from '../chat/time-limit.ts'
+import type { Config } from '../config.ts'
+import type { Access } from '../core/roles.ts'
+import type { Services } from '../core/services.ts'
+import type { OncallPlan } from '../incidents/oncall.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+import { SealedHash } from '../store/sealed-hash.ts'
+
+const searchWithinMs = 5000
+
+export function openTeamStore({ redis, prefix, seal }: { redis: Redis; prefix: string; seal: Seal }): TeamStore {
+  const hash = new SealedHash<TeamRecord>({ redis, seal, key: `${prefix}:team`, kind: 'team', purpose: 'team' })
+  return { read: () => hash.get('team'), update: (change) => hash.update('team', change) }
+}
+
+/** The configuration, whose `people`, `roles` and `oncall` include what was set in the chat whenever they are read. */
+export function withTeam(
+  config: Config,
+  access: Pick<Access, 'people' | 'grants'>,
+  team: { oncall: OncallPlan },
+): Config {
+  return {
+    ...config,
+    get people() {
+      return access.people as Config['people']
+    },
+    get roles() {
+      return access.grants as Config['roles']
+    },
+    get oncall() {
+      return { ...config.oncall, ...team.oncall } as Config['oncall']
+    },
+  }
+}
+
+/** Asks Slack or Discord for accounts. Only the bot has their tokens. */
+export function createAccountSearch(
+  { chat }: Config,
+  log: { warn(about: object, text: string): void },
+): Services['searchAccounts'] {
+  return (platform, nameOrId) =>
+    withTimeLimit(searchWithinMs, searchAccounts(chat, platform, nameOrId)).catch((error: Error) => {
+      log.warn({ platform, error: error.message }, 'an account could not be looked up')
+      return []
+    })
+}
+
+/** The SDKs take long to load, so each is imported only where its platform is connected. */
+async function searchAccounts(
+  { slack, discord }: Config['chat'],
+  platform: string,
+  nameOrId: string,
+): Promise<ChatAccount[]> {
+  if (platform === 'slack' && slack?.botToken) {
+    const { listCandidates } = await import('../chat/slack/setup.ts')
+    return listCandidates({ botToken: slack.botToken, apiUrl: slack.apiUrl }, nameOrId)
+  }
+  if (platform !== 'discord' || !discord?.token) return []
+
+  const { listServers, searchMembers } = await import('../chat/discord/setup.ts')
+  const access = { token: discord.token, apiUrl: discord.apiUrl }
+  const servers = discord.guilds.length > 0 ? discord.guilds : (await listServers(access)).map(({ id }) => id)
+  // A server refuses the ID of somebody who is a member of another one only.
+  const answers = await Promise.allSettled(servers.map((server) => searchMembers(access, server, nameOrId)))
+  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
+}
