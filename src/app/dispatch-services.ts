@@ -54,6 +54,7 @@ export function dispatchServices(parts: {
     words,
     clusters: readers,
     clusterNames: readers.names,
+    isSimulated: parts.environment.labControl !== undefined,
     cardClicks: [drillClicks, incidentClicks, resumeUpdateClicks(runtime.runs)],
     hosts: config.hosts.map(({ name, endpoint }) => ({ name, endpoint })),
     channels: channelsOf(config),

@@ -61,6 +61,8 @@ export interface ChatTeam {
 export interface Membership {
   /** `slack:group:S1`, `discord:role:9`, and `slack:*`, `discord:*`, `web:*` for full members. */
   groupsOf(identity: Identity): Promise<readonly string[]>
+  /** The name that the platform shows for an account, if this process has seen it. Its owner chooses it, so it grants nothing. */
+  nameOf?(identity: Identity): string | undefined
 }
 
 interface AccessOptions {
@@ -104,9 +106,15 @@ export class Access {
     return this.people.find(({ ids }) => ids.includes(identity))
   }
 
-  /** The name in the configuration, else the identity. */
+  /** The name for cards: from the team, else from the platform, else the account itself. */
   nameOf(identity: Identity): string {
-    return this.person(identity)?.name ?? identity
+    return this.person(identity)?.name ?? this.#membership.nameOf?.(identity) ?? identity.replace(/^web:(?=\w)/, '')
+  }
+
+  /** The accounts and groups that an entry of `whoMay` stands for. */
+  accountsOf(who: string): readonly Identity[] {
+    const person = this.people.find(({ name }) => name === who) ?? this.person(who)
+    return person?.ids ?? [who]
   }
 
   /** The same human, or the same identity. Two accounts of one person are one person. */

@@ -61,6 +61,8 @@ export interface Services {
   explainLine(line: string): { code: string; values?: Values } | undefined
   /** The clusters of the configuration. */
   clusterNames: readonly string[]
+  /** The clusters are simulated, in the lab or for a student. Then nobody may make Quorum connect to another host. */
+  isSimulated: boolean
   /**
    * The API tokens that this installation uses on a cluster (`user@realm!name`), as its processes reported them lately.
    * `access`: the one for managing access, if a worker has reported one.

@@ -198,6 +198,7 @@ export class Stage {
       words,
       clusters: { names: ['main'], get: () => this.proxmox },
       clusterNames: ['main'],
+      isSimulated: false,
       cardClicks: [drillClicks, incidentClicks],
       hosts: this.hosts,
       channels: { clusterOf: () => undefined, languageOf: () => undefined, taken: () => undefined, posts: () => [] },
