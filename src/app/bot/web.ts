@@ -21,6 +21,7 @@ import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { explainer } from '../explain-error.ts'
 import { type Runtime, words } from '../runtime.ts'
 import { channelsOf, type Readers, withCompletionCache } from './channels.ts'
+import { ClusterOverviews } from './cluster-overviews.ts'
 
 /** Serves the web chat and delivers cards there. Undefined if it is not configured. */
 export async function openWeb(parts: {
@@ -84,13 +85,15 @@ function portsOf({
   // HTTP requests must fail at once while Redis does not answer, so they use `requestRedis`.
   const channels = new ChannelLog(requestRedis, subscriber, prefix, seal, runtime.now)
   const cards = new CardStore(requestRedis, prefix, seal)
+  const { clusterOf } = channelsOf(config)
+  const overviews = new ClusterOverviews({ clusters: readers, access, clusterOf, now: Date.now })
   return {
     inbox,
     channels,
     listChannels: async () => withConfigured(config, await channels.list()),
     mayRead: async (identity, channel) => {
       const target = `web:${channel}`
-      const place = { cluster: channelsOf(config).clusterOf(target), channel: target }
+      const place = { cluster: clusterOf(target), channel: target }
       const role = await access.roleOf(identity, place)
       return role !== undefined || (await access.poolsOf(identity, place, 'viewer')).length > 0
     },
@@ -101,6 +104,7 @@ function portsOf({
       return stored?.target.startsWith('web:') ? stored.target.slice('web:'.length) : undefined
     },
     complete: completer(runtime, config, readers, new RedisPreferences(requestRedis, prefix, access)),
+    listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
     labWasReset: (locales) => closeAll(incidents, words[spoken(...locales) ?? 'en'].say.labReset),

@@ -10,8 +10,14 @@ const words = { en, es }
 const faults = {
   'sign-in': {
     status: 401,
-    en: ['Nobody is signed in here.', 'Ask for a link: quorum web-login NAME'],
-    es: ['Aquí nadie ha iniciado sesión.', 'Pide un enlace: quorum web-login NAME'],
+    en: [
+      'Nobody is signed in here.',
+      'Ask whoever runs Quorum for a sign-in link. They make it with: quorum web-login NAME',
+    ],
+    es: [
+      'Aquí nadie ha iniciado sesión.',
+      'Pide un enlace de acceso a quien administra Quorum. Se genera con: quorum web-login NAME',
+    ],
   },
   'no-role': {
     status: 403,

@@ -3,10 +3,11 @@ import { bodyLimit } from 'hono/body-limit'
 import { isOurHost, isOurOrigin } from '../../http/origin.ts'
 import { ApiFault, answerError, type FaultPorts } from './api-fault.ts'
 import { type ClassroomPorts, classroomRoutes } from './classroom.ts'
+import { type ClusterPorts, clusterRoute } from './clusters.ts'
 import { type Admit, joinPages } from './join.ts'
 import { type LabPorts, labRoutes } from './lab.ts'
 import { type MessagePorts, messageRoutes } from './messages.ts'
-import { type CourseKind, contentSecurityPolicy, pageAssets } from './page/assets.ts'
+import { type ClusterKind, type CourseKind, contentSecurityPolicy, pageAssets } from './page/assets.ts'
 import { requireSession, type SessionPorts, type Signed } from './session.ts'
 import { signInPages } from './sign-in.ts'
 import { streamRoute } from './stream.ts'
@@ -23,6 +24,7 @@ export type WebPorts = CoursePorts &
   Parameters<typeof streamRoute>[1] &
   SessionPorts &
   LabPorts &
+  ClusterPorts &
   FaultPorts
 
 /** The web chat: its page, its JSON API and its event stream. */
@@ -48,13 +50,22 @@ export function webChat(ports: WebPorts): Hono<Signed> {
   messageRoutes(app, ports)
   streamRoute(app, ports)
   labRoutes(app, ports)
+  clusterRoute(app, ports)
   if (classroom) classroomRoutes(app, classroom)
-  const hasLab = ports.labControl !== undefined || classroom !== undefined
-  for (const [path, { body, type }] of pageAssets({ signIn, hasLab, course: courseKindOf(ports) })) {
+  for (const [path, { body, type }] of pageAssets({
+    signIn,
+    cluster: clusterKindOf(ports),
+    course: courseKindOf(ports),
+  })) {
     const headers = { 'content-type': type, 'content-security-policy': contentSecurityPolicy }
     app.get(path, (c) => c.body(new Uint8Array(body), 200, headers))
   }
   return app
+}
+
+function clusterKindOf({ labControl, listClusters }: LabPorts & ClusterPorts): ClusterKind {
+  if (labControl !== undefined) return 'lab'
+  return listClusters ? 'real' : 'none'
 }
 
 function courseKindOf({ classroom, admit }: CoursePorts): CourseKind {

@@ -21,6 +21,8 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
   app.get('/api/stream', async (c) => {
     const lastSeq = c.req.header('last-event-id')
     const { channel, after } = readQuery(c, requests.list, lastSeq === undefined ? {} : { after: lastSeq })
+    // A browser does not show comments to its page, which needs the heartbeat to notice a dead connection.
+    const heartbeat = c.req.query('heartbeat') === 'event' ? 'event: heartbeat\ndata: \n\n' : ': \n\n'
     const read = async (seq: number) => {
       // Sessions and roles can end while the stream is open.
       if (ports.signIn === 'link') await requireSession(c, ports)
@@ -49,7 +51,7 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
         const timer = setTimeout(wake, changed ? heartbeatMs : retryMs)
         await woken
         clearTimeout(timer)
-        if (!stream.aborted) await stream.write(': \n\n')
+        if (!stream.aborted) await stream.write(heartbeat)
       }
       stopListening()
     })

@@ -33,6 +33,7 @@ export class PageFixture {
   private readonly messages = new Map<string, Listed>()
   private readonly streams = new Set<{ channel: string; stream: SSEStreamingApi }>()
   private seq = 0
+  private messageCount = 0
   private gate = Promise.resolve()
   private openGate = () => {}
   private streamStatus: 200 | 503 = 200
@@ -41,7 +42,7 @@ export class PageFixture {
     this.server = serve({ fetch: app.fetch, hostname: '127.0.0.1', port: 0 }, listening)
   }
 
-  static async start(options: { signIn?: 'none' | 'link' } = {}): Promise<PageFixture> {
+  static async start(options: Parameters<typeof pageAssets>[0] = {}): Promise<PageFixture> {
     const app = new Hono()
     const fixture = await new Promise<PageFixture>((resolve) => {
       const made: PageFixture = new PageFixture(app, () => resolve(made))
@@ -67,7 +68,7 @@ export class PageFixture {
 
   /** Adds a message and answers its id. */
   say(message: Message, from: { author?: string; channel?: string } = {}): string {
-    const id = `m${this.messages.size + 1}`
+    const id = `m${++this.messageCount}`
     this.list({
       id,
       seq: 0,
@@ -101,6 +102,12 @@ export class PageFixture {
     this.gate = Promise.resolve()
   }
 
+  /** Forgets every message and numbers new ones from 1 again, as a lab does that is started again. */
+  forgetMessages(): void {
+    this.messages.clear()
+    this.seq = 0
+  }
+
   /** Cuts every stream and answers new ones with this status. */
   async refuseStreams(status: 200 | 503): Promise<void> {
     this.streamStatus = status
@@ -125,8 +132,8 @@ export class PageFixture {
     return [...newest].map(([name, at]) => ({ name, at }))
   }
 
-  private mountPage(app: Hono, options: { signIn?: 'none' | 'link' }): void {
-    for (const [path, { body, type }] of pageAssets({ ...options, hasLab: true })) {
+  private mountPage(app: Hono, options: Parameters<typeof pageAssets>[0]): void {
+    for (const [path, { body, type }] of pageAssets({ cluster: 'lab', ...options })) {
       const headers = { 'content-type': type, 'content-security-policy': contentSecurityPolicy }
       app.get(path, () => new Response(new Uint8Array(body), { headers }))
     }

@@ -338,6 +338,29 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await page.locator('.card').count()).toBe(3)
   })
 
+  test('after a restart of the lab an open page warns, drops the old cards and shows new answers', async () => {
+    for (const sample of [samples.queued, samples.done, samples.confirm]) fixture.say(sample)
+    const page = await open()
+    await fixture.pause()
+    await page.getByRole('alert').getByText('No connection to Quorum').waitFor()
+    fixture.forgetMessages()
+    fixture.say(samples.stale)
+    fixture.resume()
+    await page.getByText('Messages that the server no longer has were removed').waitFor()
+
+    fixture.say(samples.refusal)
+    await expect
+      .poll(() => page.locator('.card h2').allInnerTexts())
+      .toEqual([samples.stale.title, samples.refusal.title])
+  })
+
+  test('a stream that falls silent without an error is replaced', async () => {
+    const page = await open({}, (fresh) => fresh.clock.install())
+    await page.clock.fastForward(41_000)
+    await expect.poll(() => fixture.resumedFrom).toHaveLength(2)
+    await card(page, fixture.say(samples.done)).waitFor()
+  })
+
   test('a stream that the server refused is opened anew', async () => {
     const page = await open({ expects: /status of 503/ })
     await fixture.refuseStreams(503)
@@ -518,6 +541,8 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     if (first) Object.assign(first, { power: 'off', online: false })
     Object.assign(fixture.lab ?? {}, { quorate: false })
     await node.getByText('powered off').waitFor()
+    expect(await node.getAttribute('class')).toContain('state-failed')
+    expect(await node.innerText()).not.toContain('HA started')
     await node.getByRole('button', { name: 'Power on' }).waitFor()
     await page.getByText('No quorum: the cluster is read-only').waitFor()
     expect(await page.locator('.quorum .votes').textContent()).toBe('2 of 3 votes')
@@ -560,6 +585,17 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await entry(page).fill('status')
     await entry(page).press('Enter')
     await posted('/api/messages').toEqual([{ channel: 'general', text: 'status' }])
+  })
+
+  test('signed out: the page says whom to ask, and offers neither an input line nor a simulated cluster', async () => {
+    await fixture.close()
+    fixture = await PageFixture.start({ signIn: 'link', cluster: 'real' })
+    const error = { code: 'sign-in', says: 'Nobody is signed in here.', hint: '' }
+    const page = await open({ expects: /status of 401/ }, async (fresh) => {
+      await fresh.route('**/api/**', (route) => route.fulfill({ status: 401, json: { error } }))
+    })
+    await page.getByText('Ask whoever runs Quorum for a sign-in link').waitFor()
+    expect(await page.locator('.entry, .cluster, .badge').count()).toBe(0)
   })
 
   test('the chat follows new messages until the person scrolls up, also when one arrives while it scrolls', async () => {

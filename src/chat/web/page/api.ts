@@ -1,3 +1,4 @@
+import type { Language } from '../../../core/language.ts'
 import type { ApiError, Completion, Listed, ListedChannel } from './wire.ts'
 
 /** A request that failed. `status` is 0 and the code `unreachable` if the server did not answer. */
@@ -16,7 +17,7 @@ export class Fault extends Error {
 /** Who types, and the language for the answers. No `user` if people sign in: the session says who it is. */
 export interface Speaker {
   user?: string | undefined
-  language: string
+  language: Language
 }
 
 export function listMessages(channel: string, after: number): Promise<{ messages: Listed[] }> {
@@ -28,7 +29,7 @@ export function listChannels(): Promise<{ channels: ListedChannel[] }> {
 }
 
 export function streamUrl(channel: string): string {
-  return `/api/stream?${new URLSearchParams({ channel })}`
+  return `/api/stream?${new URLSearchParams({ channel, heartbeat: 'event' })}`
 }
 
 /** `thread`: the id of the message that this one answers. */
@@ -63,20 +64,23 @@ export function getMe(): Promise<{ identity?: string }> {
   return request('/api/me')
 }
 
-export function signOut(language: string): Promise<unknown> {
+export function signOut(language: Language): Promise<unknown> {
   return post('/api/sign-out', {}, { language })
 }
 
 /** Reads something that depends on who asks. */
-export function getAs<T>(speaker: Speaker, path: string): Promise<T> {
-  return request(withUser(path, speaker), { headers: { 'accept-language': speaker.language } })
+export function getAs<T>(speaker: Speaker, path: string, signal: AbortSignal | null = null): Promise<T> {
+  return request(withUser(path, speaker), { signal, headers: { 'accept-language': speaker.language } })
 }
 
 export function postAs(speaker: Speaker, path: string, body: object): Promise<unknown> {
   return post(withUser(path, speaker), body, speaker)
 }
 
-const withUser = (path: string, { user }: Speaker): string => (user ? `${path}?${new URLSearchParams({ user })}` : path)
+function withUser(path: string, { user }: Speaker): string {
+  if (!user) return path
+  return `${path}${path.includes('?') ? '&' : '?'}${new URLSearchParams({ user })}`
+}
 
 function post<T>(path: string, body: object, speaker: Speaker): Promise<T> {
   const headers = { 'content-type': 'application/json', 'accept-language': speaker.language }

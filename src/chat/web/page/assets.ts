@@ -13,7 +13,8 @@ interface Asset {
 /** `class`: the server is `quorum class`, which has nothing but the course. */
 export type CourseKind = 'off' | 'on' | 'class'
 
-const labScripts = ['cluster.js', 'node-card.js', 'use-guest-moves.js']
+/** What the panel shows next to a channel that is not part of the course. */
+export type ClusterKind = 'none' | 'lab' | 'real'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const root = packageRoot(here)
@@ -45,14 +46,15 @@ export const contentSecurityPolicy = [
 export function pageAssets({
   signIn = 'none',
   course = 'off',
-  hasLab = false,
+  cluster = 'none',
 }: {
   signIn?: 'none' | 'link'
   course?: CourseKind
-  /** Whether there is a simulated cluster, the lab's or a student's. */
-  hasLab?: boolean
+  cluster?: ClusterKind
 } = {}): Map<string, Asset> {
-  const html = index.replace('<html lang="en">', `<html lang="en" data-sign-in="${signIn}" data-course="${course}">`)
+  const settings = `data-sign-in="${signIn}" data-course="${course}" data-cluster="${cluster}"`
+  const html = index.replace('<html lang="en">', `<html lang="en" ${settings}>`)
+  const hasPanel = cluster !== 'none' || course !== 'off'
   const assets = new Map<string, Asset>([
     ['/', { body: Buffer.from(html), type: 'text/html; charset=utf-8' }],
     ['/page.css', file(join(sources, 'page.css'), 'text/css; charset=utf-8')],
@@ -60,7 +62,8 @@ export function pageAssets({
   ])
   const used = scripts()
     .filter((name) => course !== 'off' || !name.startsWith('course-'))
-    .filter((name) => hasLab || !labScripts.includes(name))
+    .filter((name) => signIn === 'link' || name !== 'session-parts.js')
+    .filter((name) => hasPanel || !name.startsWith('cluster-'))
   for (const name of used) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
   // The page imports it as `../../../core/table.js`, which a browser resolves from `/page/` to this path.
   assets.set('/core/table.js', withoutComments(script(join(root, 'dist/src/core/table.js'))))

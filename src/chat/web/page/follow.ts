@@ -6,12 +6,16 @@ export type Link = 'connecting' | 'live' | 'reconnecting'
 interface Listener {
   /** New messages and new revisions, oldest first. `isFirst`: they were in the channel before. */
   onMessages(messages: Listed[], isFirst: boolean): void
+  /** The server no longer has the messages so far, as after a restart of the lab. Those that it has follow. */
+  onHistoryReplaced(): void
   onLink(link: Link): void
   /** Why the channel cannot be read; undefined once it can. */
   onFault(error: ApiError | undefined): void
 }
 
 const retryMs = { first: 500, most: 8000 }
+/** The server sends a heartbeat every 15 seconds. */
+const longestSilenceMs = 40_000
 
 /**
  * Follows a channel by its event stream, without missing anything: whenever the stream opens, what has changed since the last
@@ -20,17 +24,21 @@ const retryMs = { first: 500, most: 8000 }
  */
 export function follow(channel: string, listener: Listener): { stop(): void; reconnect(): void } {
   let isStopped = false
-  let lastSeq = 0
+  /** The latest change that has arrived. */
+  let newest: Listed | undefined
   let isFirst = true
   /** Events that wait for the messages before them. */
   let waiting: Listed[] | undefined = []
   let waitMs = retryMs.first
   let timer: ReturnType<typeof setTimeout> | undefined
+  let silenceTimer: ReturnType<typeof setTimeout> | undefined
   let source = open()
   document.addEventListener('visibilitychange', reconnect)
 
   function open(): EventSource {
     const opened = new EventSource(streamUrl(channel))
+    expectHeartbeat()
+    for (const type of ['open', 'message', 'heartbeat']) opened.addEventListener(type, expectHeartbeat)
     opened.addEventListener('open', () => void catchUp(opened))
     opened.addEventListener('message', ({ data }) => {
       const message: Listed = JSON.parse(data)
@@ -41,8 +49,18 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
     return opened
   }
 
+  /** A connection can die without an error, for example when a phone changes its network. */
+  function expectHeartbeat(): void {
+    clearTimeout(silenceTimer)
+    silenceTimer = setTimeout(() => {
+      listener.onLink('reconnecting')
+      reconnect()
+    }, longestSilenceMs)
+  }
+
   function reconnect(): void {
     clearTimeout(timer)
+    clearTimeout(silenceTimer)
     source.close()
     if (document.visibilityState === 'visible') source = open()
   }
@@ -50,9 +68,13 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
   async function catchUp(opened: EventSource): Promise<void> {
     waiting ??= []
     try {
-      const { messages } = await listMessages(channel, lastSeq)
+      // The newest known message is read again: a server that lacks it has another history, with other numbers.
+      const known = newest
+      const { messages } = await listMessages(channel, known ? known.seq - 1 : 0)
       if (isStopped || source !== opened) return
-      take([...messages, ...waiting])
+      if (known && !messages.some(({ id, at }) => id === known.id && at === known.at)) return startOver()
+
+      take([...messages, ...(waiting ?? [])])
       waiting = undefined
       waitMs = retryMs.first
       listener.onFault(undefined)
@@ -64,8 +86,16 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
     }
   }
 
+  function startOver(): void {
+    newest = undefined
+    waiting = []
+    isFirst = true
+    listener.onHistoryReplaced()
+    reconnect()
+  }
+
   function take(messages: Listed[]): void {
-    lastSeq = Math.max(lastSeq, ...messages.map((message) => message.seq))
+    for (const message of messages) if (message.seq > (newest?.seq ?? 0)) newest = message
     listener.onMessages(messages, isFirst)
     isFirst = false
   }
@@ -85,6 +115,7 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
 
   function stop(): void {
     isStopped = true
+    clearTimeout(silenceTimer)
     clearTimeout(timer)
     document.removeEventListener('visibilitychange', reconnect)
     source.close()

@@ -16,12 +16,13 @@ import { remember, useSettings } from './settings.ts'
 import { Sidebar } from './sidebar.ts'
 import { findThread, threads } from './timeline.ts'
 import { type Channel, useChannel } from './use-channel.ts'
+import { useClusterPanel } from './use-cluster-panel.ts'
 import { useCourse } from './use-course.ts'
-import { useLab } from './use-lab.ts'
 import { useUnread } from './use-unread.ts'
 import { type Words, wordsOf } from './words.ts'
 
 const signedIn = document.documentElement.dataset.signIn === 'link'
+const sessionParts = signedIn ? await import('./session-parts.ts') : undefined
 
 function App(): VNode {
   const [settings, change] = useSettings()
@@ -37,7 +38,8 @@ function App(): VNode {
   const channels = useUnread(channel, chat.timeline, settings, change).filter(
     ({ name }) => !rooms.some((one) => one.channel === name),
   )
-  const view = useLab(speaker, isPractice ? '/api/classroom/lab' : '/api/lab')
+  const roomKind = isPractice ? 'practice' : 'class'
+  const panel = useClusterPanel(speaker, channel, isPractice || room ? roomKind : 'channel')
   const [drawer, setDrawer] = useState(false)
   const menu = useRef<HTMLButtonElement>(null)
   const closeDrawer = () => {
@@ -79,27 +81,31 @@ function App(): VNode {
     return postMessage(speaker, channel, text, thread?.card.id).then(sent, errorOf)
   }
 
-  const starters = room?.starters ?? (view.lab?.quorate === null ? words.startersAlone : words.starters)
+  const starters = room?.starters ?? (panel.starters ?? words.starters)
+  const { summary } = panel
   // The lab is rendered every second; the messages only when they change.
   const messages = useMemo(() => {
     const shown = route.thread === undefined ? all : thread ? [thread] : []
     return html`<${MessageList} key=${`${channel}/${route.thread}`} threads=${shown} isThread=${route.thread !== undefined}
-      loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} />`
-  }, [route, all, chat.link, chat.firstUnread, starters])
-  const hasLab = (view.link === 'live' || view.link === 'lost') && (isPractice || !room)
-  const tabs = { panel: room?.tab, chat: words.chat, cluster: hasLab && words.cluster }
+      loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} summary=${summary} />`
+  }, [route, all, chat.link, chat.firstUnread, starters, summary])
+  if (sessionParts && chat.fault?.code === 'sign-in') return html`<${sessionParts.SignedOut} language=${language} />`
+
+  const hasCluster = panel.view !== undefined
+  const hasLab = hasCluster && panel.isSimulated
+  const tabs = { panel: room?.tab, chat: words.chat, cluster: hasCluster && words.cluster }
   const tab = route.tab && tabs[route.tab] ? route.tab : 'chat'
   const classes = [
     'app',
     hasLab && 'has-lab',
-    hasLab && settings.cluster && 'with-cluster',
+    hasCluster && settings.cluster && 'with-cluster',
     room && 'with-panel',
     `tab-${tab}`,
   ]
 
   return html`<${PageContext.Provider} value=${page}>
     <div class=${[...classes, drawer && 'drawer'].filter(Boolean).join(' ')}>
-      <${Sidebar} settings=${settings} change=${change} channel=${channel} channels=${channels} course=${course} signedIn=${signedIn} open=${drawer} onClose=${closeDrawer} />
+      <${Sidebar} settings=${settings} change=${change} channel=${channel} channels=${channels} course=${course} session=${sessionParts && html`<${sessionParts.SignedIn} studentName=${course?.name} />`} open=${drawer} onClose=${closeDrawer} />
       <div class="veil" onClick=${closeDrawer}></div>
       <header class="top">
         <button type="button" class="icon-button menu" ref=${menu} aria-label=${words.menu} aria-expanded=${drawer} aria-controls="sidebar" onClick=${() => setDrawer(!drawer)}>
@@ -107,21 +113,21 @@ function App(): VNode {
         </button>
         <${Heading} route=${route} room=${room} words=${words} />
         ${hasLab && html`<span class="badge">${words.simulated}</span>`}
-        ${(hasLab || room) && html`<${Tabs} channel=${channel} names=${tabs} open=${tab} />`}
+        ${(hasCluster || room) && html`<${Tabs} channel=${channel} names=${tabs} open=${tab} />`}
         ${
-          hasLab &&
+          hasCluster &&
           html`<button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => change({ cluster: !settings.cluster })}><${Icon} name="nodes" />${words.cluster}</button>`
         }
       </header>
       <${OpenIncidents} threads=${all} />
-      ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${view.lab} post=${postAndShow} />`}
+      ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} post=${postAndShow} />`}
       <main class="chat" aria-label=${words.chat}>
         ${messages}
         <${LinkLine} chat=${chat} words=${words} />
         <${Composer} key=${channel} draft=${draft} history=${history} onSend=${send}
           ask=${(text: string, signal: AbortSignal) => complete(speaker, channel, text, signal)} />
       </main>
-      ${hasLab && view.Cluster && html`<${view.Cluster} view=${view} />`}
+      ${panel.view}
       <${Announcement} chat=${chat} words=${words} />
     </div>
   <//>`
@@ -153,10 +159,16 @@ function Tabs({ channel, names, open }: { channel: string; names: object; open: 
 }
 
 function LinkLine({ chat, words }: { chat: Channel; words: Words }): VNode | null {
-  if (chat.link === 'live') return null
-  if (chat.fault) return html`<${ErrorPart} error=${chat.fault} alert=${true} />`
-  const says = chat.link === 'connecting' ? words.connecting : words.reconnecting
-  return html`<p class="line-note" role="status"><${Icon} name="running" />${says}</p>`
+  if (chat.link === 'live') {
+    return chat.isHistoryReplaced
+      ? html`<p class="line-note" role="status"><${Icon} name="info" />${words.historyReplaced}</p>`
+      : null
+  }
+  // A server that does not answer is tried again, which the line below says.
+  if (chat.fault && chat.fault.code !== 'unreachable') return html`<${ErrorPart} error=${chat.fault} alert=${true} />`
+  if (chat.link === 'connecting')
+    return html`<p class="line-note" role="status"><${Icon} name="running" />${words.connecting}</p>`
+  return html`<p class="line-note is-warning" role="alert"><${Icon} name="running" />${words.reconnecting}</p>`
 }
 
 /** For screen readers: the newest message or change of state, not every percent. */

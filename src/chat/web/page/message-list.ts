@@ -20,10 +20,12 @@ interface MessageListProps {
   firstUnread: string | undefined
   /** Commands that an empty channel offers. */
   starters: readonly string[]
+  /** What an empty channel says about its cluster. */
+  summary: string
 }
 
 /** The messages, newest at the bottom. It follows new ones as long as the person has not scrolled away. */
-export function MessageList({ threads, isThread, loaded, firstUnread, starters }: MessageListProps): VNode {
+export function MessageList({ threads, isThread, loaded, firstUnread, starters, summary }: MessageListProps): VNode {
   const { words } = usePage()
   const [shown, setShown] = useState(shownAtFirst)
   const { box, content, pinned, toEnd } = useFollowing(isThread)
@@ -37,15 +39,15 @@ export function MessageList({ threads, isThread, loaded, firstUnread, starters }
           thread.card.id === firstUnread && html`<li key="new" class="rule new"><span>${words.newSince}</span></li>`,
           html`<${Thread} key=${thread.card.id} ...${thread} isOpen=${isThread} />`,
         ])}
-        ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${words.noThread}</p></li>` : html`<${Empty} words=${words} starters=${starters} />`)}
+        ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${words.noThread}</p></li>` : html`<${Empty} words=${words} starters=${starters} summary=${summary} />`)}
       </ol>
     </div>
     ${!pinned && html`<button type="button" class="to-end" aria-label=${words.newest} title=${words.newest} onClick=${toEnd}><${Icon} name="down" /></button>`}
   </div>`
 }
 
-function Empty({ words, starters }: { words: Words; starters: readonly string[] }): VNode {
-  return html`<li class="empty"><p>${words.empty}</p>${starters.map((text) => html`<${Command} text=${text} />`)}</li>`
+function Empty({ words, starters, summary }: { words: Words; starters: readonly string[]; summary: string }): VNode {
+  return html`<li class="empty">${summary && html`<p class="summary">${summary}</p>`}<p>${words.empty}</p>${starters.map((text) => html`<${Command} text=${text} />`)}</li>`
 }
 
 /** The date above the first message of a day. */

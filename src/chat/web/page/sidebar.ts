@@ -1,6 +1,5 @@
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { getMe, signOut } from './api.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
@@ -15,15 +14,15 @@ interface SidebarProps {
   channel: string
   channels: readonly ChannelMark[]
   course: Course | undefined
-  /** The session says who types, so there is no choice. */
-  signedIn: boolean
+  /** Where people sign in, this says who types, in place of the choice of a person. */
+  session: VNode | undefined
   /** Whether it is visible on a narrow page. */
   open: boolean
   onClose: () => void
 }
 
 /** Channels, the person, and settings of the page. */
-export function Sidebar({ settings, change, channel, channels, course, signedIn, open, onClose }: SidebarProps): VNode {
+export function Sidebar({ settings, change, channel, channels, course, session, open, onClose }: SidebarProps): VNode {
   const { words } = usePage()
   const aside = useRef<HTMLElement>(null)
   useEffect(() => {
@@ -38,7 +37,7 @@ export function Sidebar({ settings, change, channel, channels, course, signedIn,
     ${courseKind !== 'class' && html`<${Channels} open=${channel} channels=${channels} onClose=${onClose} />`}
     ${course && html`<${course.parts.Links} member=${course} onClose=${onClose} />`}
     <div class="preferences">
-      ${signedIn ? html`<${SignedIn} studentName=${course?.name} />` : html`<${Person} user=${settings.user} onChange=${(user: string) => change({ user })} />`}
+      ${session ?? html`<${Person} user=${settings.user} onChange=${(user: string) => change({ user })} />`}
       <${Segments} label=${words.language} value=${settings.language} onChange=${(language: 'en' | 'es') => change({ language })}
         options=${[{ value: 'en', label: 'English' }, { value: 'es', label: 'Español' }]} />
       <${Segments} label=${words.theme} value=${settings.theme} onChange=${(theme: Theme) => change({ theme })}
@@ -80,26 +79,6 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
       ${name.trim() !== '' && html`<button type="submit" class="button">${words.add}</button>`}
     </form>
   </nav>`
-}
-
-/** Who is signed in, and the button to sign out. */
-function SignedIn({ studentName }: { studentName: string | undefined }): VNode {
-  const { words, language } = usePage()
-  const [name, setName] = useState<string>()
-  // If nobody is signed in, the chat says so.
-  useEffect(() => {
-    getMe().then(
-      ({ identity }) => setName(identity?.replace(/^web:/, '')),
-      () => undefined,
-    )
-  }, [])
-  const leave = () =>
-    signOut(language).then(
-      () => location.reload(),
-      () => undefined,
-    )
-  return html`<p class="signed-in">${name === undefined ? words.signedIn : words.signedInAs(studentName ?? name)}</p>
-    ${name !== undefined && html`<button type="button" class="button" onClick=${leave}>${words.signOut}</button>`}`
 }
 
 const people = ['viewer', 'operator', 'admin', 'student']

@@ -12,6 +12,8 @@ export interface Channel {
   news: Listed | undefined
   /** The id of the first message that was posted while the person did not look. */
   firstUnread: string | undefined
+  /** Whether the server has lost messages that the page showed. It is reset by the next answer. */
+  isHistoryReplaced: boolean
 }
 
 const empty: Channel = {
@@ -20,6 +22,7 @@ const empty: Channel = {
   fault: undefined,
   news: undefined,
   firstUnread: undefined,
+  isHistoryReplaced: false,
 }
 
 /**
@@ -51,9 +54,11 @@ export function useChannel(channel: string, readUntil: string | undefined): Chan
             timeline: merge(before.timeline, messages),
             firstUnread: until === undefined ? before.firstUnread : unread?.id,
             news: news ?? before.news,
+            isHistoryReplaced: before.isHistoryReplaced && !news,
           }
         })
       },
+      onHistoryReplaced: () => set({ ...empty, isHistoryReplaced: true }),
       onLink: (link) => set((before) => ({ ...before, link })),
       onFault: (fault) => set((before) => ({ ...before, fault })),
     })

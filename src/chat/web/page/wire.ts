@@ -46,7 +46,7 @@ export interface LabNode {
   quorate?: boolean
 }
 
-export interface LabGuest {
+interface LabGuest {
   sid: string
   vmid: number
   name: string
@@ -57,7 +57,7 @@ export interface LabGuest {
   ha?: string | { state?: string }
 }
 
-export interface LabStorage {
+interface LabStorage {
   storage: string
   type: string
   shared: boolean
@@ -69,6 +69,42 @@ export interface LabTask {
   upid: string
   status: string
   percent?: number
+}
+
+/** An entry of GET /api/clusters: a real cluster, as far as the person may see it. */
+export type ClusterOverview =
+  | { kind: 'whole'; name: string; quorum: PanelQuorum; nodes: PanelNode[]; tasks: LabTask[] | undefined }
+  | { kind: 'pools'; name: string; pools: string[]; guests: PanelGuests }
+  | { kind: 'unreachable'; name: string }
+
+export interface PanelQuorum {
+  state: 'quorate' | 'lost' | 'standalone' | 'unknown'
+  votes?: { present: number; expected: number }
+}
+
+export interface PanelNode {
+  name: string
+  /** Only a simulation knows why a node is offline. */
+  condition: 'online' | 'offline' | 'unknown' | 'poweredOff' | 'networkCut'
+  votes?: { count: number; isQuorate: boolean }
+  load?: { cpuPercent: number; memoryPercent: number }
+  guests: PanelGuests
+  storages: PanelStorage[]
+}
+
+export interface PanelGuests {
+  shown: PanelGuest[]
+  omittedCount: number
+}
+
+export interface PanelGuest extends Omit<LabGuest, 'type' | 'ha'> {
+  /** The state in the HA manager; undefined if HA does not manage the guest. */
+  ha: string | undefined
+}
+
+export interface PanelStorage extends LabStorage {
+  /** Its node does not report it as available. */
+  isUnknown?: boolean
 }
 
 /** The answer of GET /api/classroom: what the person who asks is in the course. */

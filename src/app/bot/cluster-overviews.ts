@@ -1,0 +1,151 @@
+import { withTimeLimit } from '../../chat/time-limit.ts'
+import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
+import type { Access, Identity } from '../../core/roles.ts'
+import { qdeviceOf, quorumOf } from '../../ha/quorum.ts'
+import { hasStatistics } from '../../hosts/describe-node.ts'
+import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
+
+/** Everybody who asks within this time gets the same answer of Proxmox, or the same failure. */
+const maxAgeMs = 5000
+const readTimeoutMs = 8000
+const mostGuestsPerList = 24
+const mostTasks = 10
+
+interface Snapshot {
+  resources: Resources
+  quorum: PanelQuorum
+  /** Undefined if they could not be read. */
+  tasks: Task[] | undefined
+}
+
+interface OverviewOptions {
+  clusters: { names: readonly string[]; get(name: string): Proxmox }
+  access: Pick<Access, 'roleOf' | 'poolsOf'>
+  /** The cluster that the configuration gives a channel, if any. */
+  clusterOf(target: string): string | undefined
+  now(): number
+}
+
+/** What the web chat's panel shows of real clusters. Proxmox is asked only while somebody with a role looks. */
+export class ClusterOverviews {
+  readonly #options: OverviewOptions
+  readonly #reads = new Map<string, { snapshot: Promise<Snapshot | undefined>; expiresAtMs: number }>()
+
+  constructor(options: OverviewOptions) {
+    this.#options = options
+  }
+
+  /** The channel's cluster, or all clusters if it has none, as far as this person's roles in the channel reach. */
+  async list(identity: Identity, target: string): Promise<ClusterOverview[]> {
+    const ownCluster = this.#options.clusterOf(target)
+    const names = ownCluster === undefined ? this.#options.clusters.names : [ownCluster]
+    const overviews = await Promise.all(names.map((name) => this.#describe(name, identity, target)))
+    return overviews.filter((overview) => overview !== undefined)
+  }
+
+  async #describe(name: string, identity: Identity, target: string): Promise<ClusterOverview | undefined> {
+    const { access } = this.#options
+    const place = { cluster: name, channel: target }
+    const seesWholeCluster = (await access.roleOf(identity, place)) !== undefined
+    const pools = seesWholeCluster ? [] : await access.poolsOf(identity, place, 'viewer')
+    if (!seesWholeCluster && pools.length === 0) return undefined
+
+    const snapshot = await this.#readShared(name)
+    if (!snapshot) return { kind: 'unreachable', name }
+    return seesWholeCluster ? describeWhole(name, snapshot) : describePools(name, snapshot.resources, pools)
+  }
+
+  /** Undefined if the cluster does not answer. */
+  #readShared(name: string): Promise<Snapshot | undefined> {
+    const { clusters, now } = this.#options
+    const known = this.#reads.get(name)
+    if (known && now() < known.expiresAtMs) return known.snapshot
+
+    const snapshot = withTimeLimit(readTimeoutMs, readSnapshot(clusters.get(name))).catch(() => undefined)
+    const read = { snapshot, expiresAtMs: Number.POSITIVE_INFINITY }
+    this.#reads.set(name, read)
+    void snapshot.then(() => {
+      read.expiresAtMs = now() + maxAgeMs
+    })
+    return snapshot
+  }
+}
+
+async function readSnapshot(proxmox: Proxmox): Promise<Snapshot> {
+  const [resources, quorum, tasks] = await Promise.all([
+    proxmox.resources(),
+    readQuorum(proxmox).catch((): PanelQuorum => ({ state: 'unknown' })),
+    proxmox.clusterTasks().catch(() => undefined),
+  ])
+  return { resources, quorum, tasks }
+}
+
+async function readQuorum(proxmox: Proxmox): Promise<PanelQuorum> {
+  const { cluster, members } = await proxmox.clusterStatus()
+  if (!cluster) return { state: 'standalone' }
+
+  const state = cluster.quorate ? 'quorate' : 'lost'
+  const voters = await Promise.all([proxmox.votes(), proxmox.qdevice()]).catch(() => undefined)
+  if (!voters) return { state }
+
+  const [votes, device] = voters
+  const qdevice = qdeviceOf(device, members.length)
+  const { present, expected } = quorumOf({ quorate: cluster.quorate, members, votes, qdevice })
+  return { state, votes: { present, expected } }
+}
+
+function describeWhole(name: string, { resources, quorum, tasks }: Snapshot): ClusterOverview {
+  const nodes = resources.nodes.map((node) => describeNode(node, resources))
+  const runningTasks = tasks
+    ?.filter(({ endtime }) => endtime === undefined)
+    .slice(0, mostTasks)
+    .map(({ upid }) => ({ upid, status: 'running' }))
+  return { kind: 'whole', name, quorum, nodes, tasks: runningTasks }
+}
+
+/** Like the commands, it shows a role that is limited to pools neither nodes nor storages nor tasks. */
+function describePools(name: string, { guests, nodes }: Resources, pools: string[]): ClusterOverview {
+  const ownGuests = guests.filter(({ pool }) => pool !== undefined && pools.includes(pool))
+  return { kind: 'pools', name, pools, guests: listGuests(ownGuests, nodes) }
+}
+
+function describeNode(node: Node, { guests, storages }: Resources): PanelNode {
+  const ownGuests = guests.filter((guest) => guest.node === node.name)
+  const ownStorages = storages.filter((storage) => storage.node === node.name)
+  const described: PanelNode = {
+    name: node.name,
+    condition: node.status,
+    guests: listGuests(ownGuests, [node]),
+    storages: ownStorages.map(({ storage, type, shared, status }) => ({
+      storage,
+      type,
+      shared,
+      isUnknown: node.status !== 'online' || status !== 'available',
+    })),
+  }
+  if (hasStatistics(node)) {
+    described.load = { cpuPercent: node.cpu * 100, memoryPercent: (node.memory / node.maxMemory) * 100 }
+  }
+  return described
+}
+
+/** A long list is cut, and guests that need attention are kept in it. */
+function listGuests(guests: Guest[], nodes: Node[]): PanelGuests {
+  const onlineNodes = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const described = guests.map((guest) => describeGuest(guest, onlineNodes))
+  const byVmid = (a: PanelGuest, b: PanelGuest): number => a.vmid - b.vmid
+  const shown = described
+    .sort((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)) || byVmid(a, b))
+    .slice(0, mostGuestsPerList)
+    .sort(byVmid)
+  return { shown, omittedCount: guests.length - shown.length }
+}
+
+const needsAttention = ({ status, ha }: PanelGuest): boolean => status === 'unknown' || ha === 'error'
+
+function describeGuest(guest: Guest, onlineNodes: ReadonlySet<string>): PanelGuest {
+  const { vmid, kind, name, node, template, haState } = guest
+  // For up to a minute Proxmox lists the guests of a failed node as running.
+  const status = onlineNodes.has(node) ? guest.status : 'unknown'
+  return { sid: `${kind === 'lxc' ? 'ct' : 'vm'}:${vmid}`, vmid, name, node, status, template, ha: haState }
+}

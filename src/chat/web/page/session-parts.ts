@@ -1,0 +1,64 @@
+import type { VNode } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import type { Language } from '../../../core/language.ts'
+import { getMe, signOut } from './api.ts'
+import { html } from './html.ts'
+import { usePage } from './page-context.ts'
+import { courseKind } from './use-course.ts'
+
+const en = {
+  signedIn: 'Signed in by link',
+  signedInAs: (name: string) => `Signed in as ${name}`,
+  signOut: 'Sign out',
+  signedOut: 'You are not signed in',
+  askForLink: 'Ask whoever runs Quorum for a sign-in link, and open it in this browser. It works once, for 10 minutes.',
+  useOtherChat: 'If your team has Quorum in Slack or Discord, you can use it there without a link.',
+  makeLink: 'If you run Quorum, this command on its machine prints a link:',
+  joinAgain: 'Join the class again',
+}
+
+const es: typeof en = {
+  signedIn: 'Sesión iniciada por enlace',
+  signedInAs: (name) => `Sesión iniciada como ${name}`,
+  signOut: 'Cerrar sesión',
+  signedOut: 'No has iniciado sesión',
+  askForLink:
+    'Pide un enlace de acceso a quien administra Quorum y ábrelo en este navegador. Sirve una sola vez, durante 10 minutos.',
+  useOtherChat: 'Si tu equipo tiene Quorum en Slack o Discord, puedes usarlo allí sin enlace.',
+  makeLink: 'Si tú administras Quorum, este comando en su máquina genera un enlace:',
+  joinAgain: 'Entrar otra vez a la clase',
+}
+
+const wordsOf = { en, es }
+
+/** Who is signed in, and the button to sign out. */
+export function SignedIn({ studentName }: { studentName: string | undefined }): VNode {
+  const { language } = usePage()
+  const words = wordsOf[language]
+  const [name, setName] = useState<string>()
+  // If nobody is signed in, the chat says so.
+  useEffect(() => {
+    getMe().then(
+      ({ identity }) => setName(identity?.replace(/^web:/, '')),
+      () => undefined,
+    )
+  }, [])
+  const leave = () =>
+    signOut(language).then(
+      () => location.reload(),
+      () => undefined,
+    )
+  return html`<p class="signed-in">${name === undefined ? words.signedIn : words.signedInAs(studentName ?? name)}</p>
+    ${name !== undefined && html`<button type="button" class="button" onClick=${leave}>${words.signOut}</button>`}`
+}
+
+/** The whole page for somebody without a session. Most such people have no shell, so the command comes last. */
+export function SignedOut({ language }: { language: Language }): VNode {
+  const words = wordsOf[language]
+  const help =
+    courseKind === 'class'
+      ? html`<p><a href="join">${words.joinAgain}</a></p>`
+      : html`<p>${words.askForLink}</p><p>${words.useOtherChat}</p>
+          <p class="for-admins">${words.makeLink} <code>quorum web-login NAME</code></p>`
+  return html`<main class="signed-out"><h1>${words.signedOut}</h1>${help}</main>`
+}
