@@ -4,6 +4,7 @@ import { webCarrier } from '../../chat/web/carrier.ts'
 import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import type { Config, Environment } from '../../config.ts'
 import { complete } from '../../core/complete.ts'
+import type { OwnLists } from '../../core/completion-values.ts'
 import { spoken } from '../../core/language.ts'
 import { limitToPools } from '../../core/rights.ts'
 import { holds } from '../../core/roles.ts'
@@ -29,6 +30,8 @@ export async function openWeb(parts: {
   environment: Environment
   runtime: Runtime
   readers: Readers
+  /** The hosts, jobs and incidents that completion offers. */
+  services?: OwnLists
   inbox: Inbox
   incidents: Incidents
   ends: AuditedJobEnds
@@ -77,6 +80,7 @@ function portsOf({
   environment,
   runtime,
   readers,
+  services,
   inbox,
   incidents,
   ends,
@@ -103,7 +107,7 @@ function portsOf({
       const stored = await cards.get(card)
       return stored?.target.startsWith('web:') ? stored.target.slice('web:'.length) : undefined
     },
-    complete: completer(runtime, config, readers, new RedisPreferences(requestRedis, prefix, access)),
+    complete: completer({ runtime, config, readers, services }),
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
@@ -148,7 +152,18 @@ async function listenFrom(
 }
 
 /** Completes a line with the commands that this person may run, and with names from the cluster. */
-function completer(runtime: Runtime, config: Config, readers: Readers, preferences: RedisPreferences) {
+function completer({
+  runtime,
+  config,
+  readers,
+  services,
+}: {
+  runtime: Runtime
+  config: Config
+  readers: Readers
+  services: OwnLists | undefined
+}) {
+  const preferences = new RedisPreferences(runtime.requestRedis, runtime.prefix, runtime.access)
   const cached = withCompletionCache(readers)
   const channels = channelsOf(config)
   return async (ask: { identity: string; channel: string; text: string; locales: string[] }) => {
@@ -158,9 +173,16 @@ function completer(runtime: Runtime, config: Config, readers: Readers, preferenc
     const pools = holds(role, 'viewer') ? [] : await runtime.access.poolsOf(ask.identity, place, 'viewer')
     const poolRole = await runtime.access.roleOf(ask.identity, { ...place, pools })
     const proxmox = cluster === undefined ? undefined : cached.get(cluster)
-    const language = (await preferences.language(ask.identity)) ?? spoken(...ask.locales) ?? 'en'
+    const language =
+      (await preferences.language(ask.identity)) ??
+      runtime.access.person(ask.identity)?.language ??
+      spoken(...ask.locales) ??
+      channels.languageOf(ask.channel) ??
+      'en'
     return complete(ask.text, runtime.catalogue, {
       language,
+      cluster,
+      lists: holds(role, 'viewer') ? services : undefined,
       proxmox: proxmox && (pools.length > 0 ? limitToPools(proxmox, pools) : proxmox),
       may: ({ command }) => holds(command.pools === undefined ? role : poolRole, command.role),
       most: 20,

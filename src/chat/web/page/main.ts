@@ -81,7 +81,7 @@ function App(): VNode {
     return postMessage(speaker, channel, text, thread?.card.id).then(sent, errorOf)
   }
 
-  const starters = room?.starters ?? (panel.starters ?? words.starters)
+  const starters = room?.starters ?? panel.starters ?? words.starters
   const { summary } = panel
   // The lab is rendered every second; the messages only when they change.
   const messages = useMemo(() => {

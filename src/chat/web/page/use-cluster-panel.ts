@@ -51,5 +51,11 @@ export function useClusterPanel(
     if (clusters.length === 0) return undefined
     return html`<${parts.RealPanel} clusters=${clusters} isOutdated=${real.link === 'lost'} />`
   }
-  return { lab: lab.value, isSimulated: hasLab, summary: parts?.summarize(clusters, speaker.language) ?? '', starters: lab.value && parts?.startersFor(lab.value, speaker.language), view: draw() }
+  return {
+    lab: lab.value,
+    isSimulated: hasLab,
+    summary: parts?.summarize(clusters, speaker.language) ?? '',
+    starters: lab.value && parts?.startersFor(lab.value, speaker.language),
+    view: draw(),
+  }
 }
