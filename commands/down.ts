@@ -27,14 +27,13 @@ export default defineCommand({
       summary: 'Which nodes and guests are down',
       args: {},
       words: {
-        allUp: 'Nothing has failed: {nodeCount} nodes online, {runningCount} of {guestCount} guests running',
+        allUp: 'No failure is known: {nodeCount} nodes online, {runningCount} of {guestCount} guests running',
         quorumLost: 'no quorum',
         offlineCount: '{count} of {nodeCount} nodes down',
         failedCount: '{count} guests down',
         unknownCount: '{count} guests in an unknown state',
         incidentCount: 'no node or guest is down, but {count} incidents are open',
         noQuorum: 'The cluster has no quorum: nothing can be started or changed.',
-        nothing: 'No node or guest is known to have failed.',
         nodes: 'Nodes that are off or unreachable',
         failed: 'Stopped, but should be running',
         unknown: 'State unknown: their node does not answer',
@@ -48,14 +47,13 @@ export default defineCommand({
       summary: 'Qué nodos y guests están caídos',
       args: {},
       words: {
-        allUp: 'Nada ha fallado: {nodeCount} nodos en línea, {runningCount} de {guestCount} guests en ejecución',
+        allUp: 'Sin fallas conocidas: {nodeCount} nodos en línea, {runningCount} de {guestCount} guests en ejecución',
         quorumLost: 'sin quórum',
         offlineCount: '{count} de {nodeCount} nodos sin respuesta',
         failedCount: '{count} guests caídos',
         unknownCount: '{count} guests en estado desconocido',
         incidentCount: 'ningún nodo ni guest está caído, pero hay {count} incidentes abiertos',
         noQuorum: 'El clúster no tiene quórum: no se puede iniciar ni cambiar nada.',
-        nothing: 'No se conoce ninguna falla de un nodo o guest.',
         nodes: 'Nodos apagados o inalcanzables',
         failed: 'Detenidos, pero deberían estar en ejecución',
         unknown: 'Estado desconocido: su nodo no responde',
@@ -109,7 +107,7 @@ export default defineCommand({
     if (!isQuorate) return answer({ ...card, state: 'failed', text: say('noQuorum') })
     if (offline.length > 0 || failed.length > 0) return answer({ ...card, state: 'failed' })
     if (unknown.length > 0 || incidents.length > 0) return answer({ ...card, state: 'warning' })
-    return answer({ ...card, state: 'ok', text: say('nothing') })
+    return answer({ ...card, state: 'ok' })
   },
 })
 

@@ -147,7 +147,8 @@ export default defineCommand({
     const quorum = quorumLine(status, votes, device, texts)
     const lines: Line[] = [
       quorum,
-      haLine(ha, nodes, texts),
+      // Without quorum, a node answers with the last state of HA that it has seen.
+      quorum.state === 'failed' ? { ...haLine(ha, nodes, texts), tone: 'unknown' } : haLine(ha, nodes, texts),
       // Those of a node that is off are not known with it; its line says so.
       storageLine(
         storages.filter((storage) => !isOffNode(storage)),

@@ -1,5 +1,6 @@
 import { cleanUpNoout, listNooutLeftovers } from '../src/ceph/noout.ts'
 import { withCurrentGuests } from '../src/core/current-guests.ts'
+import { asDetail } from '../src/core/marks.ts'
 import { defineWorker, type Outcome, type Worker } from '../src/core/worker.ts'
 import { sidOf } from '../src/guests/ha-state.ts'
 import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../src/hosts/node-presence.ts'
@@ -40,10 +41,21 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
       const work = await findWork(context, node, i + 1)
       const hasWork = work.packages.length > 0 || work.needsReboot || work.wasDrained
       if (hasWork) pending.push(work)
-      await shows([{ name: node, value: say(hasWork ? 'notStarted' : 'upToDate', { count: work.packages.length }) }])
+      const value = say(hasWork ? 'notStarted' : 'upToDate', { count: work.packages.length })
+      await shows([{ name: node, value, tone: hasWork ? 'off' : 'good' }])
     }
     const results: NodeResult[] = []
-    for (const work of pending) results.push(await updateNode(context, work))
+    // This takes the place of the plan's list of steps: each node's own line now says where it stands.
+    const showCount = (): Promise<void> => {
+      const value =
+        pending.length === 0 ? say('upToDate') : say('nodesDone', { done: results.length, count: pending.length })
+      return shows([asDetail({ name: say('nodeByNode'), value })])
+    }
+    await showCount()
+    for (const work of pending) {
+      results.push(await updateNode(context, work))
+      await showCount()
+    }
     return summarize(context, results)
   },
   cleanUp: cleanUpNoout,
@@ -81,10 +93,12 @@ async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeR
   try {
     const nodeUpdate = new NodeUpdate(context, { update, drain, power, undrain }, work)
     const result = await context.step('verify', () => nodeUpdate.run(), context.payload.nodes.indexOf(work.node) + 1)
-    await context.shows([{ name: work.node, value: result.summary }])
+    await context.shows([
+      { name: work.node, value: result.summary, tone: result.warnings.length > 0 ? 'warning' : 'good' },
+    ])
     return result
   } catch (error) {
-    await context.shows([{ name: work.node, value: context.say('stopped') }])
+    await context.shows([{ name: work.node, value: context.say('stopped'), tone: 'bad' }])
     throw error
   }
 }

@@ -22,7 +22,9 @@ export default defineCommand({
       summary: 'What a drill on a node would do and test, and the checks before it',
       args: drillArgumentTexts.en,
       words: {
-        title: 'Drill on {node} ({kind})',
+        title: 'Drill on {node} ({kind}): {verdict}',
+        ready: 'ready to run',
+        blocked: '{count} checks failed',
         passed: 'All checks passed. To run it: drill run {node} kind:{id}',
         unnamed: 'You only have to accept by name what goes down too. To run it: drill run {node} kind:{id}',
         failed: 'Checks failed: {count}. The drill can run when they pass.',
@@ -35,7 +37,9 @@ export default defineCommand({
       summary: 'Qué haría y probaría un simulacro en un nodo, y las comprobaciones previas',
       args: drillArgumentTexts.es,
       words: {
-        title: 'Simulacro en {node} ({kind})',
+        title: 'Simulacro en {node} ({kind}): {verdict}',
+        ready: 'listo para ejecutar',
+        blocked: '{count} comprobaciones fallidas',
         passed: 'Todas las comprobaciones pasaron. Para ejecutarlo: drill run {node} kind:{id}',
         unnamed:
           'Solo falta que aceptes por su nombre lo que también se apaga. Para ejecutarlo: drill run {node} kind:{id}',
@@ -67,10 +71,13 @@ export default defineCommand({
     const hasWarning = checks.some(({ result }) => result === 'warn')
     const rows = impact.predictions.map((prediction) => [
       `${prediction.name} (${prediction.sid})`,
-      describeInDrill(prediction, words).join('. '),
+      prediction.outcome === 'off'
+        ? describeInDrill(prediction, words)[0]
+        : describeInDrill(prediction, words).join('. '),
     ])
+    const verdict = failed.length === 0 ? say('ready') : say('blocked', { count: failed.length })
     return answer({
-      title: say('title', { node: nameFaultTarget(order), kind: texts.kinds[kind] }),
+      title: say('title', { node: nameFaultTarget(order), kind: texts.kinds[kind], verdict }),
       state: failed.length > 0 ? 'failed' : hasWarning ? 'warning' : 'ok',
       text: [
         drill.proves[kind],

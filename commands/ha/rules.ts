@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import { readHa } from '../../src/guests/ha-state.ts'
+import { type Cell, tableOf } from '../../src/core/table.ts'
+import { readHa, sidOf } from '../../src/guests/ha-state.ts'
 import { affinitiesOf, type NodeAffinity, nodesText } from '../../src/ha/affinity.ts'
 import { conflictsOf } from '../../src/ha/conflicts.ts'
 
@@ -18,7 +19,7 @@ export default defineCommand({
       summary: 'List the affinity rules of HA',
       args: {},
       words: {
-        title: 'HA rules of {cluster}',
+        title: 'HA rules of {cluster}: {count}',
         none: 'There are none. To create one: ha prefer NAME pve1:3 pve2:2 pve3:1',
         does: 'Effect',
         prefers: 'prefers {nodes}',
@@ -32,7 +33,7 @@ export default defineCommand({
       summary: 'Listar las reglas de afinidad de HA',
       args: {},
       words: {
-        title: 'Reglas de HA de {cluster}',
+        title: 'Reglas de HA de {cluster}: {count}',
         none: 'No hay ninguna. Para crear una: ha prefer NAME pve1:3 pve2:2 pve3:1',
         does: 'Efecto',
         prefers: 'prefiere {nodes}',
@@ -59,11 +60,19 @@ export default defineCommand({
       ...nodeAffinities.map((one) => ({ ...one, effect: describeNodes(one) })),
       ...resourceAffinities.map((one) => ({ ...one, effect: ha.labels[one.kind] })),
     ]
+    const names = new Map(site.guests.map((guest) => [sidOf(guest), guest.name]))
+    const guestsCell = (sids: readonly string[]): Cell => {
+      if (sids.length === 0) return { text: shared.none }
+      return {
+        text: sids.join(', '),
+        short: sids.map((sid) => (names.has(sid) ? `${names.get(sid)} (${sid})` : sid)).join(', '),
+      }
+    }
     const rows = [
       ...rules.map(({ name, effect, disabled, sids }) => [
         name,
         disabled ? `${effect} (${say('disabled')})` : effect,
-        sids.join(', ') || shared.none,
+        guestsCell(sids),
       ]),
       ...drafts
         .filter((draft) => !rules.some(({ name }) => name === draft.name))
@@ -76,11 +85,11 @@ export default defineCommand({
       ...conflicts.map(({ code, values }) => fill(errors[code].says, values)),
     ]
     return answer({
-      title: say('title', { cluster }),
+      title: say('title', { cluster, count: rows.length }),
       state: warnings.length > 0 ? 'warning' : 'info',
       ...(rows.length === 0 ? { text: say('none') } : {}),
       fields: warnings.map((value) => ({ name: shared.warning, value })),
-      ...(rows.length === 0 ? {} : { table: { columns: [ha.labels.rule, say('does'), labels.guests], rows } }),
+      ...(rows.length === 0 ? {} : { table: tableOf([ha.labels.rule, say('does'), labels.guests], rows) }),
     })
   },
 })

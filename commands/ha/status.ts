@@ -8,6 +8,7 @@ import { reads } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { haTone } from '../../src/guests/describe-guest.ts'
 import { disarmedState, numberOf, readHa } from '../../src/guests/ha-state.ts'
+import { withKnownNames } from '../../src/guests/known-names.ts'
 import { affinitiesOf, nodeAffinityOf } from '../../src/ha/affinity.ts'
 import { masterSilence, silentAfterSeconds } from '../../src/ha/why-facts.ts'
 
@@ -92,7 +93,8 @@ export default defineCommand({
     const { ha, labels, nodeStates, guestStates, say: shared } = services.words[asker.language]
     const site = await readHa(proxmox, signal)
     const options = await proxmox.clusterOptions({ signal }).catch(() => undefined)
-    const { entries, manager, managed, guests } = site
+    const { entries, manager, managed } = site
+    const guests = await withKnownNames(site.guests, services, cluster)
     const entryOf = (type: (typeof entries)[number]['type']) => entries.find((entry) => entry.type === type)
     const [quorum, master, fencing] = [entryOf('quorum'), entryOf('master'), entryOf('fencing')]
     const haGuests = entries.filter(({ type }) => type === 'service')

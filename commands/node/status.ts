@@ -10,6 +10,7 @@ import type { Words } from '../../src/core/ports.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { guestStateCell } from '../../src/guests/describe-guest.ts'
+import { withKnownNames } from '../../src/guests/known-names.ts'
 import { describeQuorum } from '../../src/ha/outlook.ts'
 import { quorumOf } from '../../src/ha/quorum.ts'
 import { readVoters } from '../../src/ha/voters.ts'
@@ -84,7 +85,8 @@ export default defineCommand({
     const host = isOffline
       ? undefined
       : await proxmox.hostStatus(node, { signal, timeoutMs: answerTimeoutMs }).catch(() => undefined)
-    const guests = resources.guests.filter((guest) => guest.node === node && !guest.template)
+    const ownGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
+    const guests = await withKnownNames(ownGuests, services, cluster)
     const current = await readFromNodes(proxmox, host ? guests : [])
     const rows = guests.map(({ vmid, name }) => [
       String(vmid),

@@ -3,6 +3,7 @@ import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findAnyNode } from '../../src/core/find.ts'
+import { asDetail } from '../../src/core/marks.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { numberOf } from '../../src/guests/ha-state.ts'
@@ -48,7 +49,7 @@ export default defineCommand({
         title: 'Update {nodes}',
         moves: 'Guests that migrate and return: {count}',
         drained: 'Is drained. It gets its guests back after the update.',
-        steps: 'One node at a time',
+        steps: updateTexts.en.words.nodeByNode,
         withReboot: 'Check quorum and Ceph, drain, install, reboot for a new kernel, migrate the guests back',
         withoutReboot: 'Check quorum and Ceph, drain, install, migrate the guests back',
         installation: 'Installation',
@@ -76,7 +77,7 @@ export default defineCommand({
         title: 'Actualizar {nodes}',
         moves: 'Guests que migran y vuelven: {count}',
         drained: 'Está vaciado. Sus guests vuelven después de actualizarlo.',
-        steps: 'Un nodo a la vez',
+        steps: updateTexts.es.words.nodeByNode,
         withReboot:
           'Comprobar quórum y Ceph, vaciar, instalar, reiniciar si hay kernel nuevo, traer de vuelta los guests',
         withoutReboot: 'Comprobar quórum y Ceph, vaciar, instalar, traer de vuelta los guests',
@@ -150,9 +151,10 @@ export default defineCommand({
         ...drains.map(({ node, moves }) => ({
           name: node,
           value: say(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
+          tone: 'off' as const,
         })),
         { name: say('steps'), value: say(args.reboot ? 'withReboot' : 'withoutReboot') },
-        { name: say('installation'), value: say(usesRoot ? 'byRoot' : 'byPaste') },
+        asDetail({ name: say('installation'), value: say(usesRoot ? 'byRoot' : 'byPaste') }),
       ],
       warnings,
       explain: {

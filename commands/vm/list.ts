@@ -7,6 +7,7 @@ import type { Words } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { guestMemoryCell, guestStateCell, haTone } from '../../src/guests/describe-guest.ts'
+import { withKnownNames } from '../../src/guests/known-names.ts'
 import { filterText, matchesFilters } from '../../src/guests/selection.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 
@@ -99,7 +100,7 @@ export default defineCommand({
     // Proxmox keeps the last known state of the guests of an offline node.
     const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
     const kind = path.startsWith('ct') ? 'lxc' : 'qemu'
-    const listed = guests
+    const listed = (await withKnownNames(guests, services, cluster))
       .map((guest) => (online.has(guest.node) ? guest : { ...guest, status: 'unknown' as const }))
       .filter((guest) => guest.kind === kind)
       .filter((guest) => matchesFilters(guest, { ...args, node }))

@@ -8,7 +8,7 @@ const regularPlurals = `
   backups characters checks chunks clusters commands containers cores days digits disks drills errors files findings groups
   guests hours incidents jobs lessons lines minutes monitors nodes OSDs places points problems rules seconds snapshots
   sockets steps storages students tasks templates times values VMs votes warnings weeks
-  abiertos activos advertencias agregados almacenamientos aprobadas archivos caídos comandos concedidos conectadas
+  abiertos activos actualizados advertencias agregados almacenamientos aprobadas archivos caídos comandos concedidos conectadas
   conservados copias cupos desconocidas desconocidos detenidas detenidos días dígitos discos disponibles eliminados
   entradas estudiantes fallas fallidas fallidos filas fragmentos grupos hallazgos hechos horas incidentes líneas listos
   minutos nodos núcleos ocupados omitidas pasos plantillas posibles problemas puntos recientes recuperados reglas respaldos
@@ -26,6 +26,9 @@ const singularOf = new Map<string, string>([
     were: 'was',
     have: 'has',
     remain: 'remains',
+    stay: 'stays',
+    hang: 'hangs',
+    move: 'moves',
     caracteres: 'carácter',
     clústeres: 'clúster',
     comprobaciones: 'comprobación',
@@ -36,6 +39,8 @@ const singularOf = new Map<string, string>([
     veces: 'vez',
     están: 'está',
     fallaron: 'falló',
+    pasan: 'pasa',
+    quedan: 'queda',
     son: 'es',
     tienen: 'tiene',
   }),

@@ -116,6 +116,8 @@ export const drillEn = {
   },
   /** The title of a report: `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
   titles: { passed: 'Drill passed', failed: 'Drill failed', stopped: 'Drill stopped' },
+  /** For what stands below a title that has told the result. */
+  headings: { report: 'Drill report: {subject}', timeline: 'Timeline: {subject}' },
   faults: {
     shutdown: 'node {node} shut down',
     migrate: 'node {node} shut down',

@@ -111,6 +111,7 @@ export const drillEs: Same<typeof drillEn> = {
     timeout: 'tardó demasiado',
   },
   titles: { passed: 'Simulacro superado', failed: 'Simulacro fallido', stopped: 'Simulacro detenido' },
+  headings: { report: 'Informe del simulacro: {subject}', timeline: 'Cronología: {subject}' },
   faults: {
     shutdown: 'nodo {node} apagado',
     migrate: 'nodo {node} apagado',

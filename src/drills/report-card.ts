@@ -1,4 +1,6 @@
+import { shortJobId } from '../core/job-id.ts'
 import { fill } from '../core/language.ts'
+import { asDetail } from '../core/marks.ts'
 import type { Field, Message, TextFile } from '../core/message.ts'
 import type { Words } from '../core/ports.ts'
 import { formatDay, formatDuration, moment, plainMoments } from '../core/time.ts'
@@ -22,6 +24,8 @@ const deprecatedComparison = { thesisSeconds: 10, realClusterSeconds: 64 }
 const maxComparedDrills = 5
 
 const states = { passed: 'ok', failed: 'failed', stopped: 'warning' } as const
+
+const badVerdicts: readonly DrillGuest['verdict'][] = ['elsewhere', 'late', 'not-back', 'hit']
 
 /** A HA state is seen up to this much later than it began. */
 const stateDelaySeconds = 20
@@ -87,15 +91,20 @@ function comparisonText(report: DrillReport, history: readonly DrillReport[], re
   return drills.length === 0 ? labels.noEarlierDowntime : fill(labels.compared, { drills: drills.join('; ') })
 }
 
+const subjectOf = (report: DrillReport, words: Words): string =>
+  `${nameFaultTarget(report)} (${words.ha.impact.kinds[report.kind as DrillKind]})`
+
+/** A title without the result: `Timeline: pve1 (graceful shutdown)`. */
+export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, words: Words): string =>
+  fill(words.ha.drill.headings[part], { subject: subjectOf(report, words) })
+
 /** `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
-export function reportTitle(report: DrillReport, words: Words): string {
+function reportTitle(report: DrillReport, words: Words): string {
   const { titles, faults } = words.ha.drill
   const kind = report.kind as DrillKind
   const { node, storage = '' } = report
   const hasFailed = report.lostAt !== undefined
-  const what = hasFailed
-    ? fill(faults[kind], { node, storage })
-    : `${nameFaultTarget(report)} (${words.ha.impact.kinds[kind]})`
+  const what = hasFailed ? fill(faults[kind], { node, storage }) : subjectOf(report, words)
   const detail = titleDetail(report, words)
   return `${titles[report.verdict]}: ${what}${detail === '' ? '' : `, ${detail}`}`
 }
@@ -121,7 +130,8 @@ function titleDetail(report: DrillReport, words: Words): string {
 export function reportOutcome(report: DrillReport, words: Words): Outcome {
   const fields = report.guests.map(({ name, sid, ...guest }): Field => {
     const parts = [words.ha.drill.verdicts[guest.verdict], guest.to ?? '', downtimeText(guest, words)]
-    return { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
+    const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
+    return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
   })
   const warnings = [...(report.stop === undefined ? [] : [report.stop]), ...(report.left ?? [])]
   if (report.verdict === 'failed' && warnings.length === 0) warnings.push(words.ha.drill.details.notAsPredicted)
@@ -135,18 +145,19 @@ export function reportOutcome(report: DrillReport, words: Words): Outcome {
 export function reportCard(report: DrillReport, reader: ReportReader, history: readonly DrillReport[] = []): Message {
   const { words, language, tz } = reader
   const { labels, explanations } = words.ha.drill
+  const incidents = { name: labels.incidents, value: incidentsText(report, words) }
   return {
     title: reportTitle(report, words),
     state: states[report.verdict],
     text: explanations[report.kind as DrillKind],
     fields: [
-      { name: labels.drill, value: report.id },
-      { name: labels.when, value: moment(report.startedAt * 1000, { language, tz }) },
+      asDetail({ name: labels.drill, value: report.id, short: shortJobId(report.id) }),
+      asDetail({ name: labels.when, value: moment(report.startedAt * 1000, { language, tz }) }),
       ...(report.stop === undefined ? [] : [{ name: labels.stopped, value: report.stop }]),
       ...(report.left ?? []).map((value) => ({ name: labels.left, value })),
-      { name: labels.incidents, value: incidentsText(report, words) },
-      ...phasesOfLongest(report).map((value) => ({ name: labels.phases, value })),
-      { name: labels.comparison, value: comparisonText(report, history, reader) },
+      report.answered?.length ? incidents : asDetail(incidents),
+      ...phasesOfLongest(report).map((value) => asDetail({ name: labels.phases, value })),
+      asDetail({ name: labels.comparison, value: comparisonText(report, history, reader) }),
     ],
     table: {
       columns: [labels.guest, labels.predicted, labels.actual, labels.downtime],
@@ -175,7 +186,7 @@ function predictionText({ from, predicted }: DrillGuest, words: Words): string {
 function actualText({ to, end = '', verdict }: DrillGuest, words: Words): string {
   const node = to ?? end
   if (verdict === 'as-predicted') return `${node} ✅`.trim()
-  const isBad = verdict === 'elsewhere' || verdict === 'late' || verdict === 'not-back' || verdict === 'hit'
+  const isBad = badVerdicts.includes(verdict)
   return [node, isBad ? '❌' : '', words.ha.drill.verdicts[verdict]].filter((part) => part !== '').join(' ')
 }
 

@@ -3,7 +3,7 @@ import { formatDay } from '../core/time.ts'
 import type { DrillKind } from '../ha/impact.ts'
 import { nameFaultTarget } from './order.ts'
 import type { DrillGuest, DrillReport } from './report.ts'
-import { formatDowntime, longestDown, type ReportReader, reportTitle } from './report-card.ts'
+import { formatDowntime, longestDown, type ReportReader, reportHeading } from './report-card.ts'
 
 export type Picture = { kind: 'bands'; bands: Bands } | { kind: 'trend'; trend: Trend }
 
@@ -52,7 +52,7 @@ export function drillBands(report: DrillReport, words: Words): Bands {
   const isSudden = kind === 'power' || kind === 'network' || kind === 'storage'
   const [off, on] = storage === undefined ? ['offline', 'online'] : ['inactive', 'active']
   return {
-    title: reportTitle(report, words),
+    title: reportHeading('timeline', report, words),
     ...words.ha.drill.picture,
     to: end,
     rows: [

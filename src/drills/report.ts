@@ -5,7 +5,7 @@ import type { Measurements } from './measure.ts'
 import { nameFaultTarget } from './order.ts'
 import type { Drill } from './prepare.ts'
 import { listRemains } from './remains.ts'
-import { reportCard, reportFiles, reportTitle } from './report-card.ts'
+import { reportCard, reportFiles, reportHeading } from './report-card.ts'
 import { describePicture, drillPicture } from './report-picture.ts'
 import type { Restored } from './restore.ts'
 import type { Verification } from './verify.ts'
@@ -109,10 +109,15 @@ export async function postReport(
   history: readonly DrillReport[] = [],
 ): Promise<void> {
   const reader = { words, language: job.language, tz: drills.tz }
-  await says('report', { ...reportCard(report, reader, history), files: reportFiles(report, reader, history) })
+  const card = { ...reportCard(report, reader, history), files: reportFiles(report, reader, history) }
+  // The job's own card tells the result, unless the job fails because the node or storage is still down.
+  const isStillDown = report.verdict === 'failed' && report.backAt === undefined
+  if (!isStillDown) card.title = reportHeading('report', report, words)
+  await says('report', card)
+
   if (report.guests.every(({ verdict }) => verdict === 'untouched')) return
   const url = await drills.draw(drillPicture(report, words))
-  const title = reportTitle(report, words)
+  const title = reportHeading('timeline', report, words)
   if (url !== undefined) await says('picture', { title, state: 'info', image: { alt: describePicture(report), url } })
 }
 

@@ -79,6 +79,17 @@ export const impactEn = {
   homeAgain: 'fails back to {home} when that is online',
   blocksShutdown: 'keeps {node} from shutting down',
   or: 'or',
+  /** The end of a title. */
+  verdicts: {
+    quorumLost: 'quorum is lost',
+    quorumUnknown: 'quorum is unknown',
+    cephUnsafe: 'Ceph is at risk',
+    down: '{count} guests stay down',
+    waits: '{count} guests are down until it is back',
+    stalls: '{count} guests hang',
+    unknown: 'unknown for {count} guests',
+    moves: '{count} guests move to another node',
+  },
   titles: {
     power: 'If node {node} loses power',
     network: 'If node {node} loses its network',

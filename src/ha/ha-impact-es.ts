@@ -80,6 +80,16 @@ export const impactEs: Same<typeof impactEn> = {
   homeAgain: 'vuelve a {home} cuando esté en línea (failback)',
   blocksShutdown: 'impide que {node} se apague',
   or: 'o',
+  verdicts: {
+    quorumLost: 'se pierde el quórum',
+    quorumUnknown: 'quórum desconocido',
+    cephUnsafe: 'Ceph queda en riesgo',
+    down: '{count} guests quedan caídos',
+    waits: '{count} guests quedan caídos hasta que vuelva',
+    stalls: '{count} guests sin respuesta',
+    unknown: 'desconocido para {count} guests',
+    moves: '{count} guests pasan a otro nodo',
+  },
   titles: {
     power: 'Si el nodo {node} se queda sin energía',
     network: 'Si el nodo {node} se queda sin red',

@@ -3,8 +3,10 @@ import { impactCaveats } from '../ceph/loss-texts.ts'
 import { formatSize } from '../core/args.ts'
 import type { Answer } from '../core/command.ts'
 import { fill, type Language } from '../core/language.ts'
-import type { Field } from '../core/message.ts'
+import { percentOf } from '../core/marks.ts'
+import type { Field, Tone } from '../core/message.ts'
 import type { Words } from '../core/ports.ts'
+import { type Cell, tableOf } from '../core/table.ts'
 import { formatDuration } from '../core/time.ts'
 import { describePrediction, type SiteLook } from '../guests/prediction.ts'
 import { goneWith } from '../storage/storage-cut.ts'
@@ -22,6 +24,7 @@ interface NodeFacts {
   isHaDisarmed: boolean
 }
 
+const mostVerdicts = 2
 const seriousObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'ceph-unsafe']
 
 /** What would happen if a node failed or was shut down. */
@@ -61,8 +64,16 @@ export function nodeImpactCard(
   const unread = [...(look.votes ? [] : ['corosync.conf']), ...(look.options ? [] : ['datacenter.cfg'])]
   const text =
     predictions.length === 0 ? card.nobody : [summary, fill(card.prediction, { node, kind })].filter(Boolean).join('\n')
+
+  const verdicts: string[] = []
+  if (objections.includes('quorum-lost')) verdicts.push(words.ha.impact.verdicts.quorumLost)
+  if (objections.includes('quorum-unknown')) verdicts.push(words.ha.impact.verdicts.quorumUnknown)
+  if (objections.includes('ceph-unsafe')) verdicts.push(words.ha.impact.verdicts.cephUnsafe)
+  // Without quorum or Ceph, guests on other nodes are affected too, so a count of this node's would mislead.
+  if (verdicts.length === 0) verdicts.push(...countOutcomes(predictions, words))
+
   return {
-    title: fill(titles[kind], { node }),
+    title: withVerdicts(fill(titles[kind], { node }), verdicts),
     state: isBad ? 'failed' : isOdd ? 'warning' : 'ok',
     text: isSafeLoss(cephLoss) ? text : impactCaveats[reader.language],
     fields: [
@@ -74,9 +85,9 @@ export function nodeImpactCard(
       ...memory.filter((one) => one.after > one.before).map((one) => memoryField(one, words)),
       ...unread.map((what) => ({ name: words.say.warning, value: fill(card.unread, { what }) })),
     ],
-    ...tableOf([card.guest, card.predicted, card.why], predictions, (prediction) => [
+    ...predictionTable([card.guest, card.predicted, card.why], predictions, (prediction) => [
       titleOf(prediction),
-      ...describePrediction(prediction, words),
+      ...predictionCells(prediction, words),
     ]),
   }
 }
@@ -90,13 +101,51 @@ function describeQuorumAfter({ impact: { before, after }, objections }: NodeStop
 function memoryField({ node, before, after, max }: Impact['memory'][number], words: Words): Field {
   const { memory, memoryIs, over } = words.ha.impact.card
   const values = { before: formatSize(before), after: formatSize(after), max: formatSize(max) }
-  return { name: fill(memory, { node }), value: `${fill(memoryIs, values)}${after > max ? over : ''}` }
+  const field: Field = { name: fill(memory, { node }), value: `${fill(memoryIs, values)}${after > max ? over : ''}` }
+  if (max > 0) field.percent = percentOf(after, max)
+  return field
 }
 
 const titleOf = ({ name, sid }: Prediction) => `${name} (${sid})`
 
-const tableOf = (columns: string[], predictions: readonly Prediction[], row: (of: Prediction) => string[]) =>
-  predictions.length === 0 ? {} : { table: { columns, rows: predictions.map(row) } }
+const outcomeTones: Record<Prediction['outcome'], Tone> = {
+  stays: 'good',
+  migrates: 'good',
+  moves: 'warning',
+  relocates: 'warning',
+  waits: 'bad',
+  down: 'bad',
+  stalls: 'bad',
+  off: 'off',
+  unknown: 'unknown',
+}
+
+function predictionCells(prediction: Prediction, words: Words): [Cell, string] {
+  const [text, why] = describePrediction(prediction, words)
+  return [{ text, tone: outcomeTones[prediction.outcome] }, why]
+}
+
+/** The guest and its prediction lead. They are the first column and the last but one. */
+function predictionTable(
+  columns: string[],
+  predictions: readonly Prediction[],
+  row: (of: Prediction) => (string | Cell)[],
+): Pick<Answer, 'table'> {
+  if (predictions.length === 0) return {}
+  return { table: tableOf(columns, predictions.map(row), [columns[0]!, columns.at(-2)!]) }
+}
+
+/** How many guests each outcome has, the worst first. */
+function countOutcomes(predictions: readonly Prediction[], words: Words): string[] {
+  const outcomes = predictions.map(({ outcome }) => (['migrates', 'relocates'].includes(outcome) ? 'moves' : outcome))
+  return (['down', 'stalls', 'waits', 'unknown', 'moves'] as const).flatMap((outcome) => {
+    const count = outcomes.filter((one) => one === outcome).length
+    return count === 0 ? [] : [fill(words.ha.impact.verdicts[outcome], { count })]
+  })
+}
+
+const withVerdicts = (title: string, verdicts: readonly string[]): string =>
+  verdicts.length === 0 ? title : `${title}: ${verdicts.slice(0, mostVerdicts).join(', ')}`
 
 /** What would happen if a storage failed: for one node, which alone loses it, or for all. */
 export function storageImpactCard(storage: string, node: string | undefined, look: SiteLook, words: Words): Answer {
@@ -106,9 +155,10 @@ export function storageImpactCard(storage: string, node: string | undefined, loo
   const others = gone.slice(1)
   const failsWith = others.length === 0 ? [] : [{ name: card.storageWith, value: others.join(', ') }]
   if (node !== undefined) {
+    const { predictions } = storageImpact(model, { storage, gone, node })
     return {
-      ...describeGuests(storageImpact(model, { storage, gone, node }).predictions, look, words),
-      title: fill(titles.storage, { node, storage }),
+      ...describeGuests(predictions, look, words),
+      title: withVerdicts(fill(titles.storage, { node, storage }), countOutcomes(predictions, words)),
       text: fill(card.storageHolds, { node, storage }),
       fields: failsWith,
     }
@@ -118,7 +168,7 @@ export function storageImpactCard(storage: string, node: string | undefined, loo
   const nodes = look.storages.find((one) => one.storage === storage)?.nodes ?? look.ha.nodes.map(({ name }) => name)
   return {
     ...describeGuests(predictions, look, words),
-    title: fill(card.storageTitle, { storage }),
+    title: withVerdicts(fill(card.storageTitle, { storage }), countOutcomes(predictions, words)),
     text: predictions.length > 0 ? card.storageHint : card.storageNobody,
     fields: [{ name: card.storageSeen, value: nodes.join(', ') }, ...failsWith],
   }
@@ -136,11 +186,11 @@ function describeGuests(
   )
   return {
     state: isAffected ? 'warning' : 'ok',
-    ...tableOf([card.guest, words.labels.node, 'HA', card.predicted, card.why], predictions, (prediction) => [
+    ...predictionTable([card.guest, words.labels.node, 'HA', card.predicted, card.why], predictions, (prediction) => [
       titleOf(prediction),
       prediction.from,
       managed.has(prediction.sid) ? words.say.yes : '',
-      ...describePrediction(prediction, words),
+      ...predictionCells(prediction, words),
     ]),
   }
 }

@@ -44,7 +44,11 @@ async function readBrief(services: DispatchServices, brief: Brief): Promise<Cont
     incidentCount: incidents.length,
   })
   const message = healthCard(summary, brief)
-  message.title = fill(words.titleOfBrief, { cluster, count: describeCount(summary, brief) })
+  const verdicts: string[] = []
+  if (onlineNodes.length < nodes.length)
+    verdicts.push(fill(words.nodesNotOnline, { count: nodes.length - onlineNodes.length }))
+  if (incidents.length > 0) verdicts.push(fill(words.openIncidents, { count: incidents.length }))
+  message.title = fill(words.titleOfBrief, { cluster, count: [...verdicts, describeCount(summary, brief)].join(', ') })
   message.text = `${overview} ${message.text ?? ''}`.trim()
   if (incidents.length > 0 || onlineNodes.length < nodes.length) message.state = 'warning'
   return { message, seenAtSeconds: report.seenAtSeconds }

@@ -1,5 +1,7 @@
 /** The update of one node, from the first check until its guests are back. Each step throws at the first surprise. */
+
 import { Refused } from '../core/errors.ts'
+import type { Tone } from '../core/message.ts'
 import type { JobRequest, Outcome, Worker } from '../core/worker.ts'
 import { readVoters } from '../ha/voters.ts'
 import { describeStay } from '../hosts/move-guests.ts'
@@ -152,7 +154,7 @@ export class NodeUpdate {
     if (payload.usesRoot) {
       await upgradeAsRoot(context, this.#work)
     } else {
-      await this.#show(say('paste', { line: upgradeLine(node) }))
+      await this.#show(say('paste', { line: upgradeLine(node) }), 'warning')
       await upgradeByPaste(context, this.#work)
     }
     return step('kernel', async () => {
@@ -196,7 +198,7 @@ export class NodeUpdate {
 
   async #runJob(phase: Phase, request: JobRequest): Promise<Outcome> {
     const { payload, part, say } = this.#context
-    await this.#show(say(phase))
+    await this.#show(say(phase), 'busy')
     const n = partNumber(payload.nodes, this.#node, phase)
     return part({ n, of: payload.nodes.length * phases.length }, request)
   }
@@ -213,7 +215,7 @@ export class NodeUpdate {
     return result
   }
 
-  #show(state: string): Promise<void> {
-    return this.#context.shows([{ name: this.#node, value: state }])
+  #show(state: string, tone: Tone): Promise<void> {
+    return this.#context.shows([{ name: this.#node, value: state, tone }])
   }
 }

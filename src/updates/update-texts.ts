@@ -19,6 +19,8 @@ export const updateTexts = {
     words: {
       updated: 'Update finished. Nodes updated: {count}',
       nothingToDo: 'No updates to install',
+      nodeByNode: 'One node at a time',
+      nodesDone: '{done} of {count} nodes updated',
       upToDate: 'Up to date',
       notStarted: 'Not started. Updates: {count}',
       check: 'Checking the cluster',
@@ -114,6 +116,8 @@ export const updateTexts = {
     words: {
       updated: 'Actualización terminada. Nodos actualizados: {count}',
       nothingToDo: 'No hay actualizaciones que instalar',
+      nodeByNode: 'Un nodo a la vez',
+      nodesDone: '{done} de {count} nodos actualizados',
       upToDate: 'Al día',
       notStarted: 'Sin empezar. Actualizaciones: {count}',
       check: 'Comprobando el clúster',

@@ -16,7 +16,7 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
   cutNetwork(cluster, cluster.nodes[1]!)
   await cluster.clock.advance(20)
   expect(await stage.say('what is down?', 'viewer')).toMatchObject({
-    title: 'Nodes online: 2 of 3. Guests seen running: 0 of 2',
+    title: '1 of 3 nodes down, 1 guest in an unknown state',
     state: 'failed',
     fields: [
       { name: 'Nodes that are off or unreachable', value: 'pve2' },
@@ -25,7 +25,7 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
     ],
     actions: [{ line: 'why pve2' }],
   })
-  expect((await stage.say('caídos', 'viewer', 'es')).title).toMatch(/^Nodos en línea: 2 de 3/)
+  expect((await stage.say('caídos', 'viewer', 'es')).title).toMatch(/^1 de 3 nodos sin respuesta/)
   const why = await stage.say('why pve2', 'viewer')
   expect(why.text).toBe('mail is down or unreachable: its state is unknown.')
   expect(JSON.stringify(why.fields)).toContain('check its network cable')

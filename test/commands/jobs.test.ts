@@ -32,10 +32,26 @@ afterAll(() => stage.close())
 
 test('a job is found by its id, with and without j-, and by its beginning', async () => {
   for (const given of ['j-abc123', 'abc123', 'j-abc', 'ABC', '']) {
-    expect((await stage.say(`job show ${given}`, 'viewer')).title, given).toBe('Clone debian as web5')
+    expect((await stage.say(`job show ${given}`, 'viewer')).title, given).toBe('Clone debian as web5: running')
   }
   stage.jobs.views.push(view({ id: 'j-abc999' }))
-  expect((await stage.say('job show abc', 'viewer')).error?.code).toBe('unknown-job')
+  expect((await stage.say('job show abc', 'viewer')).error).toMatchObject({
+    code: 'ambiguous-id',
+    says: expect.stringContaining('j-abc123, j-abc999'),
+  })
+})
+
+test('the short ID that the list shows names that job, and not its retry', async () => {
+  const id = 'j-Zk3x9QpLm0Aa7Bb8Cc9D'
+  stage.jobs.views = [view({ id: `${id}-r1` }), view({ id, state: 'failed', endedAt: Date.UTC(2025, 0, 2, 3, 5) })]
+  const { title, table } = await stage.say('job list', 'viewer')
+  expect(title).toBe('2 jobs: 1 not finished, 1 failed')
+  expect(table!.rows.map(([full]) => full)).toEqual([`${id}-r1`, id])
+  expect(table!.marks!.map(([mark]) => mark!.short)).toEqual(['j-Zk3x9Q-r1', 'j-Zk3x9Q'])
+
+  expect((await stage.say('job show j-Zk3x9Q', 'viewer')).fields![0]!.value).toBe(id)
+  await stage.say('job cancel j-Zk3x9Q-r1')
+  expect(stage.jobs.asked).toEqual([`cancel ${id}-r1 by web:operator`])
 })
 
 test('the list shows where each stands, in the zone of the reader', async () => {

@@ -117,11 +117,11 @@ test('the log of a listed task is found by its ID, its UPID and its guest', asyn
   const { table } = await say('task list app1 type:vzdump')
   expect(table?.rows).toMatchObject([[expect.any(String), expect.any(String), 'vzdump 120', 'quorum@pve!bot', 'OK']])
   const task = stage.sim.cluster.nodes[1]!.tasks.find(({ type }) => type === 'vzdump')!
-  for (const id of [table!.rows[0]![0], `task:${task.upid}`, task.upid]) {
+  for (const id of [table!.rows[0]![0], table!.marks![0]![0]!.short, `task:${task.upid}`, task.upid]) {
     const { log, error } = await say(`task log ${id} lines:3`)
     expect(log, JSON.stringify(error)).toEqual(task.lines.slice(-3))
   }
-  expect((await say('task log app1')).title).toBe('Task qmsnapshot 120 on pve2')
+  expect((await say('task log app1')).title).toBe('Snapshot app1 (120) on pve2: done')
   expect((await say('task list failed:true')).table).toBeUndefined()
 })
 

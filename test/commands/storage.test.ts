@@ -40,7 +40,9 @@ describe('storage add', () => {
       'admin',
     )
     const value = 'active, 7.59 TiB of 8 TiB free'
-    expect(card.outcome?.fields).toEqual(['pve1', 'pve2', 'pve3'].map((name) => ({ name, value })))
+    expect(card.outcome?.fields).toEqual(
+      ['pve1', 'pve2', 'pve3'].map((name) => ({ name, value, tone: 'good', percent: 5 })),
+    )
     expect(card.outcome?.warnings).toEqual([])
     expect(sections().get('isos')).toMatchObject({ type: 'nfs', content: ['iso', 'vztmpl'] })
   })

@@ -96,6 +96,8 @@ test('a node that is shut down: its guest restarts on the predicted node, fails 
   for (const kind of ['drill.started', 'drill.ended']) {
     await world.chat.card(({ event }) => event?.kind === kind, kind, 'ops')
   }
+  expect(message.title).toMatch(/^Drill passed/)
+  expect((await world.thread(card)).filter(({ title }) => title.startsWith('Drill passed'))).toEqual([])
   const attached = (await world.thread(card)).flatMap(({ files = [] }) => files.map(({ name }) => name))
   expect(attached).toEqual([expect.stringMatching(/^j-.*\.md$/), expect.stringMatching(/^j-.*\.json$/)])
 })
@@ -295,7 +297,7 @@ test('a storage cut that is impossible or would show nothing is refused with the
   expect((await closed('Storage')).says).toContain('pve1 cannot reach this storage')
   delete box.lostBy
   const plan = await world.answerTo('drill plan pve1 kind:storage storage:Storage', ({ table }) => table !== undefined)
-  expect(plan).toMatchObject({ state: 'warning', title: 'Drill on Storage @ pve1 (storage cut)' })
+  expect(plan).toMatchObject({ state: 'warning', title: 'Drill on Storage @ pve1 (storage cut): ready to run' })
   expect(plan.text).toContain('drill run pve1 kind:storage storage:Storage')
   const form = await world.answerTo('drill run pve1 kind:storage', (message) => message.form !== undefined)
   expect(form.form!.fields.find(({ name }) => name === 'storage')).toMatchObject({ required: true })

@@ -119,7 +119,11 @@ test('in the web chat the picture is in the thread, in `drill report`, and `dril
   )
   expectPicture(bytesOf(again.message.image!.url))
   await bot.say('viewer', 'drill history', 'ops', 'es')
-  const history = await bot.card(({ title }) => title === 'Simulacros: 1', 'the history', 'ops')
+  const history = await bot.card(
+    ({ title }) => title === '1 simulacro, el más reciente: superado',
+    'the history',
+    'ops',
+  )
   expect(history.message.image!.alt).toMatch(/pve1 apagado ordenado: 70 s$/)
   expect(bytesOf(history.message.image!.url).subarray(1, 4).toString()).toBe('PNG')
   const { message } = await bot.card(

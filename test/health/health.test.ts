@@ -108,7 +108,8 @@ describe('findings', () => {
     expect(card.actions![0]).toMatchObject({ label: '2. Back up', line: 'backup run vmids:100,101,102,103' })
     const status = await stage.say('status')
     expect(status.state).toBe('warning')
-    expect(fieldOf(status, 'Health')).toContain('6 findings (1 critical)')
+    expect(fieldOf(status, 'Health')).toContain('3 findings (1 critical)')
+    expect(card.title).toBe('Health of main: 3 findings (1 critical)')
   })
 
   test('a disk that another guest has attached is not unused', async () => {

@@ -1,0 +1,122 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { fill } from '../../src/core/language.ts'
+import { timeCells } from '../../src/core/marks.ts'
+import type { Message } from '../../src/core/message.ts'
+import { arrangeTable } from '../../src/core/table.ts'
+import { plainMoments } from '../../src/core/time.ts'
+import type { Incident } from '../../src/incidents/incidents.ts'
+import { cutNetwork } from '../../src/simulator/power.ts'
+import { Stage } from './stage.ts'
+
+let stage: Stage
+const say = (line: string, language = 'en') => stage.say(line, 'viewer', language)
+const fieldNamed = ({ fields }: Message, wanted: string) => fields?.find(({ name }) => name === wanted)
+
+beforeAll(async () => {
+  stage = await Stage.open()
+  await stage.machine(100, 'web1', { running: true, config: { ostype: 'l26' } })
+  await stage.machine(101, 'db1', { node: 'pve2', running: true })
+  await stage.machine(102, 'spare')
+  stage.sim.cluster.clock.setSpeed(0)
+  await stage.sim.cluster.clock.advance(20)
+})
+
+afterAll(() => stage.close())
+
+describe('while all is well', () => {
+  test.each([
+    ['status', 'en', 'Cluster main is healthy: 3 nodes, 2 guests running'],
+    ['vm list', 'en', '4 VMs in main: 2 running, 1 stopped, 1 template'],
+    ['vm list', 'es', '4 VM en main: 2 en ejecución, 1 detenida, 1 plantilla'],
+    ['vm list node:pve2', 'en', '1 VM in main: 1 running'],
+    ['vm show web1', 'en', 'VM 100 (web1): running on pve1'],
+    ['node status pve1', 'en', 'Node pve1: online, 1 of 2 guests running'],
+    ['ha status', 'en', 'HA of main: not in use'],
+    ['backup list', 'en', '0 of 3 guests in main with a backup'],
+    ['backup list web1', 'en', 'No backup of VM 100 (web1) was found'],
+    ['impact pve2', 'en', 'If node pve2 loses power: 1 guest stays down'],
+    ['task list', 'en', '5 recent tasks in main: none failed'],
+  ])('the title of "%s" (%s) is its verdict', async (line, language, title) => {
+    expect((await say(line, language)).title).toBe(title)
+  })
+
+  test('a list of guests begins with name and state, and its JSON with the VMID', async () => {
+    const { table } = await say('vm list')
+    expect(table!.rows[0]!.slice(0, 6)).toEqual(['100', 'web1', 'pve1', 'running', '1', '64 MiB'])
+    expect(arrangeTable(table!).rows.map((row) => row.slice(0, 2))).toEqual([
+      [{ text: 'web1' }, { text: 'running', tone: 'good' }],
+      [{ text: 'db1' }, { text: 'running', tone: 'good' }],
+      [{ text: 'spare' }, { text: 'stopped', tone: 'off' }],
+      [{ text: 'debian-12-template' }, { text: 'template' }],
+    ])
+  })
+
+  test('a running VM shows its present load, and its hardware as details in plain words', async () => {
+    const card = await say('vm show web1')
+    const { memory, maxMemory } = (await stage.proxmox.resources()).guests[0]!
+    expect(fieldNamed(card, 'Memory usage')?.percent).toBe(Math.round((memory! / maxMemory) * 100))
+    expect(fieldNamed(card, 'CPU usage')?.value).toMatch(/^\d+ % of 1 core$/)
+    expect(fieldNamed(card, 'CPU')).toMatchObject({ value: '1 core', weight: 'detail' })
+    expect(fieldNamed(card, 'OS type')).toMatchObject({ value: 'l26', short: 'Linux' })
+  })
+
+  test('a stopped VM shows no load', async () => {
+    expect(fieldNamed(await say('vm show spare'), 'Memory usage')).toBeUndefined()
+  })
+
+  test('a task is shown by what it does and to which guest', async () => {
+    const [newest] = arrangeTable((await say('task list db1')).table!).rows
+    expect(newest!.slice(0, 2)).toEqual([
+      { text: 'qmstart 101', short: 'Start db1 (101)' },
+      { text: 'OK', tone: 'good' },
+    ])
+  })
+})
+
+describe('six minutes after a node has failed', () => {
+  beforeAll(async () => {
+    cutNetwork(stage.sim.cluster, stage.sim.cluster.nodes[1]!)
+    await stage.sim.cluster.clock.advance(360)
+  })
+
+  test.each([
+    ['status', 'Cluster main: pve2 offline, state of 1 guest unknown'],
+    ['vm list', '4 VMs in main: 1 running, 1 stopped, 1 unknown, 1 template'],
+    ['task list', '3 recent tasks in main: those of 1 node unknown'],
+  ])('the title of "%s" says what is unknown', async (line, title) => {
+    expect((await say(line)).title).toBe(title)
+  })
+
+  test('the node is red and has no bars', async () => {
+    const row = arrangeTable((await say('node list')).table!).rows[1]!
+    expect(row.slice(1, 4)).toEqual([{ text: 'offline', tone: 'bad' }, { text: 'unknown' }, { text: 'unknown' }])
+  })
+
+  test('its guests keep the names that the incident has recorded', async () => {
+    expect((await say('vm list node:pve2')).table!.rows[0]![1]).toBe('VM 101')
+    const affected: Incident['affected'] = [{ guest: 'vm:101', name: 'db1', state: 'down' }]
+    stage.incidents.list = async () => [{ affected } as Incident]
+    for (const line of ['vm list node:pve2', 'node status pve2'])
+      expect((await say(line)).table!.rows[0]![1]).toBe('db1')
+  })
+})
+
+test.each([
+  ['{count} warnings, {total} checks', '1 warning, 2 checks'],
+  ['{count} more HA groups were not tested', '1 more HA group was not tested'],
+  ['{count} pasos no son posibles', '1 paso no es posible'],
+  ['{count} of {total} nodes', '1 of 2 nodes'],
+  ['{count} {name}', '1 warnings'],
+])('"%s" agrees with its numbers, and leaves names alone', (template, text) => {
+  expect(fill(template, { count: 1, total: 2, name: 'warnings' })).toBe(text)
+})
+
+test('rows show their date only when the day changes in the zone of the reader', () => {
+  const times = [4, 6, 7].map((hour) => Date.UTC(2025, 0, 2, hour))
+  const cells = timeCells(times, { language: 'en', tz: 'America/Guayaquil' })
+  expect(cells.map(({ text, short }) => plainMoments(short ?? text))).toEqual([
+    '1 Jan, 23:00 GMT-5',
+    '2 Jan, 01:00 GMT-5',
+    '02:00 GMT-5',
+  ])
+})
