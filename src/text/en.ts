@@ -295,7 +295,8 @@ export const en = {
     signInAsk: 'This link signs this browser in to Quorum as {who}, for 12 hours.',
     signInButton: 'Sign in as {who}',
     linkGone: 'This link no longer works',
-    linkGoneHint: 'A link works once, for ten minutes. Ask whoever runs Quorum for a new one. They make it with: {command}',
+    linkGoneHint:
+      'A link works once, for ten minutes. Ask whoever runs Quorum for a new one. They make it with: {command}',
     slow: 'Too many invalid links were tried. Wait a minute, then open yours again.',
     handOver: 'Enter a secret',
     handOverAsk: 'Quorum needs: {label}',

@@ -290,7 +290,8 @@ export const es: Same<typeof en> = {
     signInAsk: 'Este enlace inicia en este navegador una sesión de Quorum como {who}, por 12 horas.',
     signInButton: 'Iniciar sesión como {who}',
     linkGone: 'Este enlace ya no funciona',
-    linkGoneHint: 'Un enlace sirve una sola vez, durante diez minutos. Pide otro a quien administra Quorum. Se genera con: {command}',
+    linkGoneHint:
+      'Un enlace sirve una sola vez, durante diez minutos. Pide otro a quien administra Quorum. Se genera con: {command}',
     slow: 'Se probaron demasiados enlaces inválidos. Espera un minuto y abre de nuevo el tuyo.',
     handOver: 'Ingresar un secreto',
     handOverAsk: 'Quorum necesita: {label}',

@@ -114,7 +114,7 @@ test('Cancel on the card aborts a drill: the node is restored, and the card says
   expect(inFields(message)).toContain('aborted by web:operator')
   expect(inFields(message)).toContain('This could not be undone: pve1 went down, and with it Win11 (vm:100)')
   expect(pve1.power).toBe('on')
-  const history = await world.answerTo('drill history', ({ title }) => title === 'Drills: 2')
+  const history = await world.answerTo('drill history', ({ title }) => title.startsWith('2 drills, the newest '))
   expect(history.table!.rows.map(([, , node, kind, result]) => [node, kind, result])).toEqual([
     ['pve1', 'graceful shutdown', 'stopped'],
     ['pve1', 'graceful shutdown', 'passed'],

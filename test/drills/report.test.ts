@@ -107,7 +107,7 @@ test('the report says when incidents were acknowledged, and what HA did', () => 
   })
   const crash = reportCard(drill({ kind: 'power' }), { words: words.es, language: 'es', tz: 'UTC' })
   expect(crash.text).toContain('cuando vence el bloqueo de su nodo, a los 120 s')
-  expect(crash.fields).toContainEqual({ name: 'Incidentes no previstos', value: 'ninguno' })
+  expect(crash.fields).toContainEqual({ name: 'Incidentes no previstos', value: 'ninguno', weight: 'detail' })
 })
 
 const english = { words: words.en, language: 'en', tz: 'UTC' } as const
