@@ -109,7 +109,7 @@ export default defineWorker({
     async function askForDisk(): Promise<ChosenDisk> {
       let text = say('swapHow', { size: formatSize(payload.minSizeBytes) })
       if (payload.deviceClass) text += ` ${say('swapClass', { deviceClass: payload.deviceClass.name })}`
-      await says('swap', { title: say('swap', { osdId, node }), state: 'info', text, fields: takeOut })
+      await says('swap', { title: say('swap', { osdId, node }), state: 'waiting', text, fields: takeOut })
       const disk = await waitForNewDisk(context)
       await says('swap', { title: say('found', { node, disk: describeDisk(disk) }), state: 'ok' })
       return disk

@@ -30,5 +30,6 @@ export function createMembership(first: Membership): Membership & { add(source: 
       const groups = await Promise.all(sources.map((source) => source.groupsOf(identity)))
       return groups.flat()
     },
+    nameOf: (identity) => sources.map((source) => source.nameOf?.(identity)).find(Boolean),
   }
 }

@@ -2,11 +2,13 @@ import { approvalClasses, type ChangePlan } from './command.ts'
 import type { DispatchServices } from './events.ts'
 import { fill } from './language.ts'
 import type { Message, Target } from './message.ts'
+import { type ApprovalCard, notifyApprovers } from './notify.ts'
 import type { Order, PendingOrder } from './order.ts'
-import { askOnCard, planFields, showOnCard, waitingFor } from './order-card.ts'
+import { askOnCard, planFields, showChange, waitingFor } from './order-card.ts'
 import { CardStage } from './outbox.ts'
 import { planHash, planOrder } from './planning.ts'
 import type { Words } from './ports.ts'
+import { describeRequest } from './request.ts'
 import { placeOf } from './rights.ts'
 import { moment } from './time.ts'
 
@@ -30,7 +32,7 @@ export async function askToConfirm(
   const hash = planHash(order, plan, services)
   const pending = { ...waitingFor('confirm', order, services, after), plan: hash }
   const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
-  const asker = services.access.nameOf(order.requester)
+  const asker = describeRequest(order).by
   const text = fill(say.confirmText, { asker, minutes: minutesToDecide(services) })
   const question: Message = {
     title: plan.title,
@@ -82,12 +84,16 @@ export async function askForApproval(
   const confirm = { id: 'confirm', label: actions.confirm, style: 'danger', ...agreesTo } as const
   const question = approvalQuestion(pending, order, plan, services)
   const buttons = solo ? [confirm, cancel] : [...question.actions, cancel]
-  await showOnCard(order, { ...question, actions: buttons }, CardStage.waiting, services)
+  await showChange(order, { ...question, actions: buttons }, CardStage.waiting, services)
   if (solo) return
+
+  const cards: ApprovalCard[] = [{ order, title: plan.title }]
   for (const copy of copiesOf(pending, services)) {
     const translated = await planInLanguageOf(copy, order, plan, services)
-    await showOnCard(copy, approvalQuestion(pending, copy, translated, services), CardStage.waiting, services)
+    await showChange(copy, approvalQuestion(pending, copy, translated, services), CardStage.waiting, services)
+    cards.push({ order: copy, title: translated.title })
   }
+  await notifyApprovers(cards, planHash(order, plan, services), services)
 }
 
 function approvalQuestion(pending: PendingOrder, shown: Order, plan: ChangePlan, services: DispatchServices) {
@@ -113,11 +119,12 @@ function approvalText(
   services: DispatchServices,
 ): string {
   const { say } = services.words[shown.language]
-  const asker = services.access.nameOf(order.requester)
+  const asker = describeRequest(order).by
   const minutes = minutesToDecide(services)
   if (solo) return fill(say.soloText, { asker, time: moment(solo.from, shown), minutes })
   const count = approvalsNeeded(order, plan, services) - approvedBy.length
-  const who = possibleApprovers(order, services).join(', ') || say.none
+  const approvers = possibleApprovers(order, services).map((approver) => services.access.nameOf(approver))
+  const who = [...new Set(approvers)].join(', ') || say.none
   const { role } = services.catalogue.commandAt(order.path)
   return fill(say.approveText, { asker, count, role, who, minutes })
 }
@@ -158,7 +165,7 @@ export async function closeCopies(
 ): Promise<void> {
   if (pending.kind !== 'approve' || pending.solo) return
   for (const copy of copiesOf(pending, services)) {
-    await showOnCard(copy, messageIn(services.words[copy.language]), CardStage.decided, services)
+    await showChange(copy, messageIn(services.words[copy.language]), CardStage.decided, services)
   }
 }
 
@@ -171,14 +178,15 @@ export async function announceSolo(
   plan: ChangePlan,
   services: DispatchServices,
 ): Promise<number | undefined> {
-  const { soloMs, now, access, channels, hash, outbox } = services
+  const { soloMs, now, channels, hash, outbox } = services
   if (soloMs === undefined || possibleApprovers(order, services).length > 0) return undefined
   const from = now() + soloMs
+  const request = describeRequest(order)
   for (const target of [order.target, ...otherChannels(order, services)]) {
     const language = channels.languageOf(target) ?? order.language
     const time = moment(from, { language, tz: order.tz })
-    const text = fill(services.words[language].say.soloAnnounced, { asker: access.nameOf(order.requester), time })
-    const message: Message = { title: plan.title, state: 'warning', text }
+    const text = fill(services.words[language].say.soloAnnounced, { asker: request.by, time })
+    const message: Message = { title: plan.title, state: 'warning', text, request }
     const key = `solo-${hash([order.card, version, target])}`
     await outbox.put({ key, target, message, language, order: CardStage.final })
   }

@@ -5,7 +5,7 @@ import type { Language } from './language.ts'
 import type { ActionId } from './message.ts'
 import type { PendingOrder } from './order.ts'
 import { placeOf, requireRole, rightsFor, roleNow } from './rights.ts'
-import type { Role } from './roles.ts'
+import { holds, type Identity, type Role } from './roles.ts'
 
 type Decider = 'requester' | 'requester or admin' | 'anybody' | 'anybody else'
 
@@ -42,7 +42,7 @@ export async function checkDecider(
   requireRole(role, { command: order.path, needs, identity: click.identity, place, language }, services)
   if (decider !== 'anybody else') return
   if (isRequester) {
-    const who = possibleApprovers(order, services).join(', ') || words[order.language].say.none
+    const who = possibleApprovers(order, services).map((one) => access.nameOf(one)).join(', ') || words[order.language].say.none
     throw new Refused('own-approval', { role: needs, who })
   }
   if (!access.areTwoPeople(click.identity, order.requester)) {
@@ -63,4 +63,21 @@ async function roleOfClicker(
   // A form does not say yet where it will act, so any pool of the requester is enough until it is submitted.
   if (kind === 'form' && isRequester) return (await rightsFor(access, command, identity, place)).role
   return roleNow({ identity, needs: command.role, place, within }, access, clusters)
+}
+
+/** The earlier approvals of people who still hold the role, and who have not turned out to be the requester. */
+export async function validApprovals(
+  { order, approvedBy, approvedIn }: PendingOrder,
+  { access, catalogue, clusters }: DispatchServices,
+): Promise<Identity[]> {
+  const { role: needs } = catalogue.commandAt(order.path)
+  const { within, ...elsewhere } = order
+  const valid: Identity[] = []
+
+  for (const identity of approvedBy) {
+    const place = placeOf(elsewhere, approvedIn?.[identity] ?? order.target)
+    const role = await roleNow({ identity, needs, place, within }, access, clusters)
+    if (holds(role, needs) && access.areTwoPeople(identity, order.requester)) valid.push(identity)
+  }
+  return valid
 }

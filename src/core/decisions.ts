@@ -8,7 +8,7 @@ import {
   possibleApprovers,
 } from './approvals.ts'
 import type { ChangePlan } from './command.ts'
-import { checkDecider } from './deciders.ts'
+import { checkDecider, validApprovals } from './deciders.ts'
 import { Refused, refuseAll } from './errors.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { actNow, followPlan, startJob } from './execute.ts'
@@ -16,12 +16,13 @@ import { formCard } from './form.ts'
 import { fill, type Language } from './language.ts'
 import type { Message } from './message.ts'
 import { type Decision, jobIdOf, type Order, type PendingOrder } from './order.ts'
-import { type Agreement, shortTitle, showOnCard } from './order-card.ts'
+import { type Agreement, shortTitle, showChange, showOnCard } from './order-card.ts'
 import { checkWaitingOrder } from './order-guests.ts'
 import { CardStage } from './outbox.ts'
 import { argumentFaults } from './parse.ts'
 import { auditOrder, planForReaders, planOrder } from './planning.ts'
 import type { Words } from './ports.ts'
+import { describeRequest, formatFormLine } from './request.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
 import type { Access, Identity } from './roles.ts'
 import { moment } from './time.ts'
@@ -50,7 +51,7 @@ async function expire(pending: PendingOrder, services: DispatchServices): Promis
   const { order } = pending
   if (await services.pendingOrders.remove(pending)) {
     await auditOrder('expired', order, services)
-    const title = shortTitle(order.line)
+    const title = shortTitle(describeRequest(order).line)
     await closeCards(pending, services, ({ say }) => ({ title, state: 'warning', text: say.expiredText }))
   }
   throw new Refused('expired', { line: order.line })
@@ -64,7 +65,7 @@ async function drop(click: Click, pending: PendingOrder, services: DispatchServi
   await auditOrder(isRejected ? 'rejected' : 'dropped', order, services, { ...clickedBy(click), job: jobIdOf(order) })
   const who = services.access.nameOf(click.identity)
   await closeCards(pending, services, ({ say }) => ({
-    title: fill(isRejected ? say.rejectedTitle : say.droppedTitle, { title: shortTitle(order.line) }),
+    title: fill(isRejected ? say.rejectedTitle : say.droppedTitle, { title: shortTitle(describeRequest(order).line) }),
     state: 'warning',
     text: fill(isRejected ? say.rejectedText : say.droppedText, { who }),
   }))
@@ -79,7 +80,7 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
     await showOnCard(filled, await formCard(filled, services, { faults }), CardStage.waiting, services)
     refuseAll(faults)
   }
-  const order = await locateOrder(filled, services)
+  const order = await locateOrder({ ...filled, formLine: formatFormLine(filled) }, services)
   await followPlan(await planForReaders(order, services), services, pending)
   // Last, so that after a crash the redelivered click finds the form. If a confirmation is asked for, that replaced the form.
   await services.pendingOrders.remove(pending, decisionOf(click, services))
@@ -163,7 +164,7 @@ async function approve(
   services: DispatchServices,
 ): Promise<void> {
   const { order } = pending
-  const approvedBy = onePerPerson(services.access, [...pending.approvedBy, click.identity])
+  const approvedBy = onePerPerson(services.access, [...(await validApprovals(pending, services)), click.identity])
   const approvedIn = { [click.identity]: click.target, ...pending.approvedIn }
   await auditOrder('approved', order, services, { ...clickedBy(click), of: plan, approvals: approvedBy })
   if (approvedBy.length >= approvalsNeeded(order, plan, services)) {
@@ -212,15 +213,15 @@ async function closeCards(
   messageIn: (words: Words) => Message,
 ): Promise<void> {
   const { order } = pending
-  await showOnCard(order, messageIn(services.words[order.language]), CardStage.decided, services)
+  await showChange(order, messageIn(services.words[order.language]), CardStage.decided, services)
   await closeCopies(pending, services, messageIn)
 }
 
 /** A plan has its title in one language only; in the other one the typed line stands for it. */
 const titleOf =
-  (plan: ChangePlan, { language, line }: Order, { words }: DispatchServices) =>
+  (plan: ChangePlan, order: Order, { words }: DispatchServices) =>
   (shown: Words): string =>
-    shown === words[language] ? plan.title : shortTitle(line)
+    shown === words[order.language] ? plan.title : shortTitle(describeRequest(order).line)
 
 const decisionOf = ({ identity }: Click, { now }: DispatchServices): Decision => ({ by: identity, at: now() })
 

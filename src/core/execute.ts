@@ -6,7 +6,7 @@ import { requireSameGuests } from './guest-identity.ts'
 import type { Locale } from './language.ts'
 import type { Message } from './message.ts'
 import { jobIdOf, type Order, type PendingOrder } from './order.ts'
-import { type Agreement, agreementField, explainedCard, planFields, showOnCard } from './order-card.ts'
+import { type Agreement, agreementField, explainedCard, planFields, showChange, showOnCard } from './order-card.ts'
 import { bindToSeenGuests, readPlannedGuests } from './order-guests.ts'
 import { CardStage } from './outbox.ts'
 import { convert, missing } from './parse.ts'
@@ -19,7 +19,8 @@ import { locateOrder } from './rights.ts'
  * on with the plan.
  * @throws Refused
  */
-export async function executeOrder(order: Order, services: DispatchServices): Promise<void> {
+export async function executeOrder(typed: Order, services: DispatchServices): Promise<void> {
+  const order = { ...typed, requesterName: services.access.nameOf(typed.requester) }
   const command = services.catalogue.commandAt(order.path)
   const lacking = missing(order, command)
   if (lacking.length > 0) return askForArguments(order, lacking, services)
@@ -96,7 +97,7 @@ export async function actNow(
     const done = await plan.act(order.card)
     const fields = [...(done.fields ?? []), ...(agreement ? [agreementField(agreement, order, services)] : [])]
     const message = { state: 'ok' as const, ...done, ...(fields.length === 0 ? {} : { fields }) }
-    await showOnCard(order, message, CardStage.decided, services)
+    await showChange(order, message, CardStage.decided, services)
   })
 }
 
@@ -122,7 +123,7 @@ export async function startJob(
   const card: Message = { title, state: 'queued', fields: shows, job: id, actions: [cancel] }
   // The card comes first: after a crash in between, the chat sends the line again and the job is queued then. In the opposite
   // order the card could be missing for good.
-  await showOnCard(order, card, CardStage.queued, services)
+  await showChange(order, card, CardStage.queued, services)
   await services.enqueue({
     ...order,
     id,

@@ -6,6 +6,7 @@ import type { Field, Message } from './message.ts'
 import type { Approved, Order, PendingOrder } from './order.ts'
 import { CardStage, stageOf } from './outbox.ts'
 import type { Words } from './ports.ts'
+import { describeRequest } from './request.ts'
 import type { Services } from './services.ts'
 
 /**
@@ -34,6 +35,10 @@ export async function showOnCard(
     order: stageOf(order, stage),
   })
 }
+
+/** Like `showOnCard`, for the card of a change: it names the person and the line. */
+export const showChange: typeof showOnCard = (order, message, stage, services) =>
+  showOnCard(order, { ...message, request: describeRequest(order) }, stage, services)
 
 /** A line as a title: without line breaks, at most 150 characters. */
 export const shortTitle = (text: string): string => {
@@ -106,7 +111,9 @@ export async function savePending(
 /** Stores an order that waits and shows the question on its card. */
 export async function askOnCard(pending: PendingOrder, question: Message, services: DispatchServices): Promise<void> {
   if (!(await savePending(pending, services))) return
-  const isAsked = await showOnCard(pending.order, question, CardStage.waiting, services)
+  // The line of a form is not complete yet.
+  const show = pending.kind === 'form' ? showOnCard : showChange
+  const isAsked = await show(pending.order, question, CardStage.waiting, services)
   // The card is past this question: people had decided before this line was delivered again.
   if (!isAsked) await services.pendingOrders.remove(pending)
 }

@@ -20,6 +20,8 @@ export interface Order {
   run?: number
   /** The whole line as it was typed. */
   line: string
+  /** The line with the values of its form, once that was sent. */
+  formLine?: string
   /** The person wants to see the plan only. */
   explain?: boolean
   /** '' for commands that concern no cluster. */
@@ -31,6 +33,8 @@ export interface Order {
   /** The guests that it means, from the moment that it waits for people or for a worker. */
   seen?: SeenGuests
   requester: Identity
+  /** For cards. It travels with the order, because only the bot knows the names that a chat platform shows. */
+  requesterName?: string
   /**
    * When the message arrived, in milliseconds. What a job has caused since then may be its own, also if the message is handled,
    * and confirmed, again because Redis has lost what came after it.

@@ -26,6 +26,8 @@ export interface Card {
   student?: Identity
   /** Shown to this person only, where the platform can do that. */
   onlyTo?: Identity
+  /** People and groups that its message notifies when it is posted. Quorum chooses them; no text of a card does. */
+  mentions?: readonly Identity[]
   /** Of a direct message that a job waits for: where the person gave the order, in case they accept no direct messages. */
   origin?: { target: Target; thread?: string | undefined }
 }

@@ -4,6 +4,7 @@ import { type Answer, approvalClasses, type RunPlan } from './command.ts'
 import type { DispatchServices } from './events.ts'
 import { startJob } from './execute.ts'
 import { requireSameGuests } from './guest-identity.ts'
+import { notifyOfChangedPlan } from './notify.ts'
 import type { Order, OrderedJob } from './order.ts'
 import { planFields } from './order-card.ts'
 import { guestsOfJob, pinGuest } from './order-guests.ts'
@@ -43,6 +44,7 @@ export async function replan(
   if (hasChanged && approvalClasses(entry.command, plan).length > 0) {
     await mayGoOn()
     await askAgain(next, plan, services)
+    await notifyOfChangedPlan(next, plan.title, services.outbox)
     return { kind: 'replaced' }
   }
   if (!hasSameLocks(job, plan, services)) {

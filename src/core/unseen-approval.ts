@@ -1,7 +1,7 @@
 import { approvalsNeeded, possibleApprovers } from './approvals.ts'
 import type { DispatchServices } from './events.ts'
 import type { Bilingual } from './language.ts'
-import { showOnCard } from './order-card.ts'
+import { showChange } from './order-card.ts'
 import { CardStage } from './outbox.ts'
 import { auditOrder, planOrder } from './planning.ts'
 
@@ -34,7 +34,7 @@ export async function refuseUnseenApproval(card: string, services: DispatchServi
   if (!plan || plan.kind === 'answer' || approvalsNeeded(order, plan, services) === 0) return false
   if (!(await services.pendingOrders.remove(pending))) return false
   const error = { code, ...words[order.language] }
-  await showOnCard(order, { title: plan.title, state: 'refused', error }, CardStage.decided, services)
+  await showChange(order, { title: plan.title, state: 'refused', error }, CardStage.decided, services)
   await auditOrder('refused', order, services, { result: code })
   return true
 }

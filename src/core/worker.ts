@@ -128,8 +128,11 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
   parallelParts(name: keyof E['steps'] & string, jobs: readonly JobRequest[], atOnce: number): Promise<PartResult[]>
   /** Shows more on the card, such as the VMID once it is chosen. */
   shows(fields: Field[]): Promise<void>
-  /** Says something in the thread of its card; the same name again edits that line. */
-  says(name: string, message: Message): Promise<void>
+  /**
+   * Says something in the thread of its card; the same name again edits that line. A new line in the state `waiting`
+   * notifies the requester, unless it only reminds them.
+   */
+  says(name: string, message: Message, options?: { isReminder: boolean }): Promise<void>
   /** The words shared by all, in the language of the job. */
   words: Words
   say(key: keyof E['words'] & string, values?: Values): string

@@ -101,7 +101,7 @@ async function waitUntilBack({ context, observer }: Drill, isPersonNeeded: boole
       const isHelpNeeded = waited > bootSeconds || (needsPerson && payload.kind !== 'reboot')
       const timesToAsk = isHelpNeeded ? Math.floor(waited / askAgainSeconds) + 1 : 0
       if (timesToAsk > timesAsked) {
-        await askForHelp(context, timesToAsk, needsPerson)
+        await askForHelp(context, timesToAsk, { hasFailed: needsPerson, isReminder: timesAsked > 0 })
         timesAsked = timesToAsk
       }
       if (!isLate && waited > limits.incidentAfterSeconds) {
@@ -152,7 +152,7 @@ export async function undoFaultOnce(context: DrillContext): Promise<boolean> {
 async function askForHelp(
   { payload, job, says, say, drills }: DrillContext,
   times: number,
-  hasFailed: boolean,
+  { hasFailed, isReminder }: { hasFailed: boolean; isReminder: boolean },
 ): Promise<void> {
   const { node, storage } = payload
   await drills.noteHelpAsked(job.id)
@@ -161,5 +161,6 @@ async function askForHelp(
   const { restore: means } = drills.means(node)
   const attempt = hasFailed && means === 'wake' ? 'refused' : means
   const how = storage !== undefined ? say('giveBackText', values) : say(`how-${attempt}`, values)
-  await says(`person.${times}`, { title: say(title, values), state: 'waiting', text: `${how} ${say('personText')}` })
+  const text = `${how} ${say('personText')}`
+  await says(`person.${times}`, { title: say(title, values), state: 'waiting', text }, { isReminder })
 }

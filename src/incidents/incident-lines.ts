@@ -18,7 +18,7 @@ export const readerOf = (words: Record<Language, Words>, access: Access, { langu
   words: words[language],
   language,
   tz,
-  nameOf: (identity) => access.person(identity)?.name ?? identity,
+  nameOf: (identity) => access.nameOf(identity),
 })
 
 /** `VM 100 (web1)`, `CT 101 (dns)`. */

@@ -1,9 +1,10 @@
 import { LostJob } from '../core/errors.ts'
+import { notifyOfResult } from '../core/notify.ts'
 import type { Identity } from '../core/roles.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { cardOf, viewOf } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
-import type { EndState } from './job-state.ts'
+import type { EndState, JobState } from './job-state.ts'
 import type { Run } from './run.ts'
 import type { JobRecord } from './runs.ts'
 
@@ -104,14 +105,32 @@ export async function showState(
   })
   shown.seenAtSeconds = await run.dateButtons(shown.message)
 
+  const put = async (): Promise<void> => {
+    await ports.outbox.put(shown)
+    if (isWorthNotifying(state, record, ports.now(), by)) await notifyOfResult(record, shown.message, ports.outbox)
+  }
+
   const progress = card.progress && { progress: card.progress }
   const view = { ...progress, ...viewOf(state, ports.now()) }
   const { endedAt, ...outcome } = view
   const hasReconnected = watchReconnect(ports.runs.redis)
   // People react to the card at once, so the outcome is stored before it. The end comes last: until then a crash shows the card again.
   if (endedAt !== undefined) await run.setView(outcome)
-  await ports.outbox.put(shown)
+  await put()
   await run.setView(view)
   // Redis may have lost the card and stored the end, after which nobody shows the job again.
-  if (hasReconnected()) await ports.outbox.put(shown)
+  if (hasReconnected()) await put()
+}
+
+/** After this time the requester has probably stopped looking at the card. */
+const longJobMs = 60_000
+
+/** Whether the requester must be told of this state, which the card alone shows only to somebody who is watching. */
+function isWorthNotifying({ name }: JobState, record: JobRecord, nowMs: number, cancelledBy?: Identity): boolean {
+  if (name === 'failed') return true
+  if (name === 'cancelled') return cancelledBy !== record.requester
+
+  // Nobody waits for a job that a schedule has started.
+  const isOrderedByPerson = record.plan !== undefined
+  return (name === 'ok' || name === 'warning') && isOrderedByPerson && nowMs - record.createdAt >= longJobMs
 }

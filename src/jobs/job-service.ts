@@ -57,7 +57,7 @@ export class JobService implements Jobs {
 
   enqueue: Enqueue = async (job) => {
     const { runs } = this.#o
-    const record: JobRecord = { ...job, createdAt: this.#o.now() }
+    const record: JobRecord = { requesterName: this.#o.nameOf(job.requester), ...job, createdAt: this.#o.now() }
     const added = await runs.create(record)
     const stored = (await runs.record(job.id)) ?? record
     const view = await runs.view(job.id)
@@ -237,6 +237,7 @@ export class JobService implements Jobs {
       id: `${firstJobOf(record.id)}-r${run}`,
       run,
       requester: by,
+      requesterName: this.#o.nameOf(by),
       createdAt: this.#o.now(),
     }
     const { cluster, path, target, card } = record

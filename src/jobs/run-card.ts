@@ -1,5 +1,5 @@
 import type { Field, Message, Progress } from '../core/message.ts'
-import { CardStage } from '../core/outbox.ts'
+import { type Card, CardStage } from '../core/outbox.ts'
 import type { WorkerWords } from '../core/worker.ts'
 import type { RunPorts } from './run-options.ts'
 import { type JobRecord, jobCard } from './runs.ts'
@@ -71,10 +71,11 @@ export class RunCard {
   }
 
   /** Shows how far the Proxmox task of a step is. */
-  showTask(step: string, percent: number, log: string[]): void {
+  showTask(step: string, percent: number | undefined, log: string[]): void {
     if (this.#isCounting) return
     const before = this.#progress?.percent
-    this.#progress = this.#progressAt(step, percent)
+    this.#progress = this.#progressAt(step, percent ?? 0)
+    if (percent !== undefined && percent < 100) this.#progress.stepPercent = percent
     this.#log = log.slice(-5)
     if (this.#progress.percent !== before) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
     this.#update()
@@ -101,6 +102,22 @@ export class RunCard {
       else fields[index] = field
     }
     return fields
+  }
+
+  /** See `says` in `RunContext`. */
+  async postInThread(name: string, message: Message, { isReminder = false } = {}): Promise<void> {
+    const { id, card, target, thread = card, language, requester } = this.#record
+    const line: Card = {
+      key: `${card}.${id}.${name}`,
+      target,
+      thread,
+      language,
+      order: this.#ports.now(),
+      message: { ...message, job: id, thread },
+    }
+    if (message.state === 'waiting' && !isReminder) line.mentions = [requester]
+
+    await this.#ports.outbox.put(line)
   }
 
   /** Ends all updates, also one that is still waiting. */

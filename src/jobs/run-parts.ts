@@ -95,7 +95,7 @@ function contextOfPart({ record, contextFor }: Parent, n: number, request: JobRe
     secret: (name, ask) => context.secret(own(name), ask),
     follow: (name, upid) => context.follow(own(name), upid),
     shows: (fields) => context.shows(numbered(n, fields)),
-    says: (name, message) => context.says(own(name), message),
+    says: (name, message, options) => context.says(own(name), message, options),
     say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
   }
 }

@@ -30,7 +30,7 @@ export class RunTasks {
   async follow(step: string, upid: string): Promise<TaskEnd> {
     const { board, card, proxmox, signal } = this.#options
     const end = await board.follow(upid, signal, ({ exit, percent, logTail }) =>
-      card.showTask(step, exit === undefined ? Math.min(percent ?? 0, 99) : 100, logTail),
+      card.showTask(step, exit === undefined ? percent && Math.min(percent, 99) : 100, logTail),
     )
     const { exit, logTail, starttime, endtime } = end
     if (exit === undefined) throw new Refused('task-vanished', { upid })

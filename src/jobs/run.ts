@@ -297,7 +297,7 @@ export class Run {
       part: (place, job) => runPart(parent, place, job),
       parallelParts: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       shows: async (fields) => this.card.addFields(fields),
-      says: (name, message) => this.#postInThread(name, message),
+      says: (name, message, options) => this.card.postInThread(name, message, options),
       words: ports.words[record.language],
       ...ports.services,
       say: this.#say,
@@ -363,19 +363,6 @@ export class Run {
     if (this.#stopCode !== undefined) return { code: this.#stopCode }
     const by = await this.#options.ports.runs.read<Identity>(this.record.id, 'cancel')
     return by === undefined ? undefined : { by }
-  }
-
-  /** The same name again edits the message. */
-  async #postInThread(name: string, message: Message): Promise<void> {
-    const { id, card, target, thread = card, language } = this.record
-    await this.#options.ports.outbox.put({
-      key: `${card}.${id}.${name}`,
-      target,
-      thread,
-      language,
-      order: this.#options.ports.now(),
-      message: { ...message, job: id, thread },
-    })
   }
 }
 

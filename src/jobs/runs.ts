@@ -3,6 +3,7 @@ import type { Message } from '../core/message.ts'
 import type { OrderedJob } from '../core/order.ts'
 import { type Card, stageOf } from '../core/outbox.ts'
 import type { PlannedJob } from '../core/replan.ts'
+import { describeRequest } from '../core/request.ts'
 import type { Identity } from '../core/roles.ts'
 import type { JobView } from '../core/worker.ts'
 import { readLossTime } from '../store/data-loss.ts'
@@ -27,7 +28,7 @@ export const jobCard = (record: JobRecord, order: number, message: Message): Car
   language: record.language,
   cluster: record.cluster,
   order: stageOf(record, order),
-  message: { ...message, job: record.id, ...(record.thread === undefined ? {} : { thread: record.thread }) },
+  message: { ...message, job: record.id, request: describeRequest(record), ...(record.thread === undefined ? {} : { thread: record.thread }) },
 })
 
 /** Stored right before a change is sent to Proxmox, so that a crash after it is noticed. */

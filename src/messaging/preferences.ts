@@ -21,7 +21,9 @@ export class RedisPreferences implements Preferences {
   }
 
   async language(identity: Identity): Promise<Language | undefined> {
-    return spoken((await this.#redis.hget(`${this.#prefix}:languages`, this.#fieldOf(identity))) ?? undefined)
+    // Somebody may have chosen a language before their account got a name.
+    const [ofPerson, ofAccount] = await this.#redis.hmget(`${this.#prefix}:languages`, this.#fieldOf(identity), identity)
+    return spoken(ofPerson ?? ofAccount ?? undefined)
   }
 
   async setLanguage(identity: Identity, language: Language): Promise<void> {

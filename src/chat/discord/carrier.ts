@@ -15,6 +15,7 @@ import { say } from '../words.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
+import { withMentions } from './mentions.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
 import { filesOf, markOf, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
@@ -105,8 +106,9 @@ export class DiscordCarrier {
     }
     const look = this.#o.lookOf(card)
     const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
-    if (person === undefined && !isAnswer(card) && !isAttachment) {
-      // Nobody is waiting for this card, so people first see it as a notification.
+    const isUnexpected = !isAnswer(card) || card.mentions !== undefined
+    if (person === undefined && isUnexpected && !isAttachment) {
+      // Nobody is watching for this card, so people first see it as a notification.
       const pushed = await postAs([{ body: renderPush(card.message, card.key, look) }])
       await this.#redraw(card, parsePlace(pushed))
       return pushed
@@ -165,7 +167,8 @@ export class DiscordCarrier {
   }
 
   async #redraw(card: ShownCard, { channel, message }: Place): Promise<void> {
-    await send(this.#drawingsOf(card), (drawing) =>
+    const drawings = this.#drawingsOf(card).map((drawing) => withMentions(drawing, card.mentions))
+    await send(drawings, (drawing) =>
       this.#o.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
     )
   }
@@ -291,7 +294,8 @@ export class DiscordCarrier {
     const earlier = post.again ? await this.#findPosted(post.card, channel) : undefined
     if (earlier !== undefined) return `${channel}/${earlier}`
     const more = { nonce: post.nonce, enforce_nonce: true, ...(repliesTo ? { message_reference: repliesTo } : {}) }
-    const id = await send(post.drawings, ({ body, ...files }) =>
+    const drawings = post.drawings.map((drawing) => withMentions(drawing, post.card.mentions))
+    const id = await send(drawings, ({ body, ...files }) =>
       this.#o.rest.post(Routes.channelMessages(channel), { body: { ...body, ...more }, ...files }),
     )
     return `${channel}/${id}`

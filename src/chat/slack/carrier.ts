@@ -11,6 +11,7 @@ import { say } from '../words.ts'
 import type { SlackClients } from './clients.ts'
 import { failureOf, isThreadClosed } from './failure.ts'
 import { filesAsText, uploadFiles, uploadsOf } from './files.ts'
+import { withMentions } from './mentions.ts'
 import type { Pace } from './pace.ts'
 import { formatPlace, type Place, parsePlace, targetOf, threadOf } from './place.ts'
 import { type Rendered, render, renderPlain } from './render.ts'
@@ -237,7 +238,7 @@ export class SlackCarrier {
     return channel!.id!
   }
 
-  #render = (card: ShownCard): Rendered => render(card.message, card.key, this.#o.lookOf(card))
+  #render = (card: ShownCard): Rendered => withMentions(render(card.message, card.key, this.#o.lookOf(card)), card.mentions)
 
   /** Sends a card. If Slack refuses its blocks, plain text is sent instead. */
   async #send<T>(
@@ -251,7 +252,7 @@ export class SlackCarrier {
       return await this.#call(kind, method, channel, () => call(this.#render(card)))
     } catch (error) {
       if (failureOf(error).kind !== 'refused') throw error
-      return this.#call(kind, method, channel, () => call(renderPlain(card.message)))
+      return this.#call(kind, method, channel, () => call(withMentions(renderPlain(card.message), card.mentions)))
     }
   }
 
