@@ -15,7 +15,7 @@ import { say } from '../words.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
-import { withMentions } from './mentions.ts'
+import { showMentions, withMentions } from './mentions.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
 import { filesOf, markOf, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
@@ -167,7 +167,7 @@ export class DiscordCarrier {
   }
 
   async #redraw(card: ShownCard, { channel, message }: Place): Promise<void> {
-    const drawings = this.#drawingsOf(card).map((drawing) => withMentions(drawing, card.mentions))
+    const drawings = this.#drawingsOf(card).map((drawing) => showMentions(drawing, card.mentions))
     await send(drawings, (drawing) =>
       this.#o.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
     )

@@ -22,7 +22,7 @@ export function drawingsOf(message: Message, key: string, look: CardLook): Drawi
 }
 
 /** A drawing as an edit. Discord would otherwise keep the earlier content and files of the message. */
-export function asEdit({ body, files = [] }: Drawing): Drawing<object> {
+export function asEdit({ body, files = [] }: Drawing<object>): Drawing<object> {
   const attachments = files.map(({ name }, index) => ({ id: String(index), filename: name }))
   return { body: { ...body, content: null, attachments }, files }
 }
