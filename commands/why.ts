@@ -102,7 +102,8 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
     const reader: Reader = { words, language: asker.language, say: say as Reader['say'] }
-    const site = await readHa(proxmox, signal)
+    const manualPowerNodes = await services.drills.listManualPowerNodes(cluster)
+    const site = { ...(await readHa(proxmox, signal)), manualPowerNodes }
     const given = args.guest.trim().toLowerCase()
     const node = site.nodes.find(({ name }) => name.toLowerCase() === given)?.name
     const incidents = await services.incidents.list({ cluster, live: true, most: 50 }).catch(() => [])
@@ -126,11 +127,13 @@ function sentenceOf(errors: object, code = ''): string | undefined {
   return says === undefined || /\{\w+\}/.test(says) ? undefined : says
 }
 
-function explainNode(site: HaSite, name: string, incidents: readonly Incident[], reader: Reader): Answer {
+type Site = HaSite & { manualPowerNodes: readonly string[] }
+
+function explainNode(site: Site, name: string, incidents: readonly Incident[], reader: Reader): Answer {
   const { say, words } = reader
   const node = outlookNode(site, name)
   const guests = outlookGuestsOfNode(site, node, incidents)
-  const outlook = describeOutlook({ node, guests, ...outlookCluster(site) }, reader)
+  const outlook = describeOutlook({ node, guests, ...outlookCluster(site), manualPowerNodes: site.manualPowerNodes }, reader)
   const isOnline = node.state === 'online'
   const isInMaintenance = site.manager?.nodes[name] === 'maintenance'
   const own = incidents.filter((incident) => incident.node === name)
@@ -160,7 +163,7 @@ function findSubject(site: HaSite, given: string, cluster: string): Subject {
 }
 
 function explainGuest(
-  site: HaSite,
+  site: Site,
   { vmid, title, guest }: Subject,
   facts: WhyFacts,
   incidents: readonly Incident[],
@@ -179,7 +182,7 @@ function explainGuest(
   const startChances = startChancesIn(incidents, facts.sid)
   const outlookOf = (state: typeof node, running?: boolean) =>
     describeOutlook(
-      { node: state, guests: [{ ...outlookGuest(site, guest, running), ...startChances }], ...outlookCluster(site) },
+      { node: state, guests: [{ ...outlookGuest(site, guest, running), ...startChances }], ...outlookCluster(site), manualPowerNodes: site.manualPowerNodes },
       reader,
     )
   const status = facts.guest?.status

@@ -173,7 +173,9 @@ export default defineWorker({
       })
       const now = seenBy === undefined ? say('offAlone') : say('off', { seen: seenBy })
       const warnings = missing.map(({ name, sid }) => say('notRecovered', { name, guest: sid.replace(/^.*:/, '') }))
-      return { values: { node, now }, fields: [{ name: node, value: say('wake', { node }) }], warnings }
+      const needsPerson = (await context.drills.listManualPowerNodes(job.cluster)).includes(node)
+      const how = needsPerson ? fill(context.words.ha.outlook.powerOnByHand, { node }) : say('wake', { node })
+      return { values: { node, now }, fields: [{ name: node, value: how }], warnings }
     }
     await expectOutage(bootsWithinMs)
     const back = await step('back', async () => {

@@ -37,13 +37,14 @@ export default defineWorker({
       done: 'Ajustes del nodo {node} cambiados',
     },
   },
-  async run({ payload: { node, wakeonlan, repository, cephRepositories = [], disable }, proxmox, change }) {
+  async run({ payload: { node, wakeonlan, repository, cephRepositories = [], disable }, proxmox, change, drills, job }) {
     if (wakeonlan) {
       await change('wake', {
         call: `PUT /nodes/${node}/config`,
         isDone: async () => (await proxmox.wakeAddress(node)) === wakeonlan,
         send: () => proxmox.setWakeAddress(node, wakeonlan),
       })
+      await drills.noteWakeAddress(job.cluster, node, wakeonlan)
     }
     const handles = repository ? [repository, ...cephRepositories] : []
     for (const [i, handle] of handles.entries()) {

@@ -29,8 +29,8 @@ export default defineWorker({
       },
       refusals: {
         'no-wake-address': {
-          says: 'Proxmox has no Wake-on-LAN address for {node}. Power it on by hand, or add the address on another node:',
-          hint: "echo 'wakeonlan: AA:BB:CC:DD:EE:FF' >> /etc/pve/nodes/{node}/config",
+          says: 'Proxmox has no Wake-on-LAN address for {node}. Power it on with its power button or its BMC.',
+          hint: 'When it is back, add the address for next time: node set {node} wakeonlan:MAC',
         },
         'power-device': {
           says: 'The power device of {node} failed: {why}',
@@ -53,8 +53,8 @@ export default defineWorker({
       },
       refusals: {
         'no-wake-address': {
-          says: 'Proxmox no tiene la dirección de Wake-on-LAN de {node}. Enciéndelo a mano, o agrega la dirección en otro nodo:',
-          hint: "echo 'wakeonlan: AA:BB:CC:DD:EE:FF' >> /etc/pve/nodes/{node}/config",
+          says: 'Proxmox no tiene la dirección de Wake-on-LAN de {node}. Enciéndelo con su botón o su BMC.',
+          hint: 'Cuando vuelva, agrega la dirección para la próxima vez: node set {node} wakeonlan:MAC',
         },
         'power-device': {
           says: 'El dispositivo de encendido de {node} falló: {why}',

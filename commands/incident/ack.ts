@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
-import { describeState, titleOf } from '../../src/incidents/incident-card.ts'
+import { acknowledgedAnswer, describeState, titleOf } from '../../src/incidents/incident-card.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/incidents/incident-commands.ts'
 import { readerOf } from '../../src/incidents/incident-lines.ts'
 
@@ -55,7 +55,7 @@ export default defineCommand({
       async act(once) {
         const action = { kind: 'ack', by: asker.identity, once, forMs: hours[args.for] * 3_600_000 } as const
         const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return { title: titleOf(changed, reader), text: describeState(changed, reader), incident: changed.id }
+        return acknowledgedAnswer(changed, reader)
       },
     })
   },

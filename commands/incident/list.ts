@@ -1,8 +1,10 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { commandButton, type Tone } from '../../src/core/message.ts'
+import { type Cell, tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
-import { describeState, titleOf } from '../../src/incidents/incident-card.ts'
+import { describeState, stateOf, titleOf } from '../../src/incidents/incident-card.ts'
 import { visibleIncidents } from '../../src/incidents/incident-commands.ts'
 import { readerOf } from '../../src/incidents/incident-lines.ts'
 import type { Incident } from '../../src/incidents/incidents.ts'
@@ -24,6 +26,7 @@ export default defineCommand({
         id: 'Id',
         what: 'Incident',
         began: 'Started',
+        showResolved: 'Show resolved',
       },
     },
     es: {
@@ -35,6 +38,7 @@ export default defineCommand({
         id: 'Id',
         what: 'Incidente',
         began: 'Inicio',
+        showResolved: 'Ver los resueltos',
       },
     },
   },
@@ -44,25 +48,46 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, asker, say, services } = context
-    const incidents = (await visibleIncidents(context, { live: !args.all })).slice(0, args.most)
-    const title = say('title', { count: incidents.length })
-    if (incidents.length === 0) return answer({ title, ...(args.all ? {} : { text: say('none') }) })
+    const newest = await visibleIncidents(context)
+    // An incident may stay open for longer than it is among the newest.
+    const listed = args.all ? newest : await visibleIncidents(context, { live: true })
+    const incidents = listed.slice(0, args.most)
+
+    const card: Answer = { title: say('title', { count: incidents.length }) }
+    const hidesResolved = !args.all && newest.some(({ state }) => state === 'resolved')
+    if (hidesResolved) card.actions = [commandButton('incident list all:true', say('showResolved'))]
+    if (incidents.length === 0) return answer(args.all ? card : { ...card, text: say('none') })
+
     const reader = readerOf(services.words, services.access, asker)
     const { fields } = reader.words.incidents
-    const row = (incident: Incident) => [
-      incident.id,
-      titleOf(incident, reader),
+    const rows = incidents.map((incident): (string | Cell)[] => [
+      { text: incident.id, short: shortId(incident, newest) },
+      { text: titleOf(incident, reader), tone: toneOf(incident) },
       incident.cluster,
       moment(Date.parse(incident.openedAt), asker),
       describeState(incident, reader),
-    ]
+    ])
+    const columns = [say('id'), say('what'), fields.cluster, say('began'), fields.state]
     return answer({
-      title,
+      ...card,
       state: incidents.some(({ state }) => state !== 'resolved') ? 'warning' : 'info',
-      table: {
-        columns: [say('id'), say('what'), fields.cluster, say('began'), fields.state],
-        rows: incidents.map(row),
-      },
+      table: tableOf(columns, rows, [say('what'), fields.state, say('began')]),
     })
   },
 })
+
+const shortIdLength = 'i-4f2a'.length
+
+/** The beginning of the id, if commands find this incident and no other by it. */
+function shortId({ id }: Incident, searched: readonly Incident[]): string {
+  const beginning = id.slice(0, shortIdLength)
+  const found = searched.filter((other) => other.id.startsWith(beginning))
+  return found.length === 1 && found[0]?.id === id ? beginning : id
+}
+
+function toneOf(incident: Incident): Tone {
+  const state = stateOf(incident)
+  if (state === 'ok') return 'good'
+  if (state === 'stale') return 'unknown'
+  return state === 'failed' ? 'bad' : 'warning'
+}

@@ -43,7 +43,7 @@ export default defineCommand({
       async act(once) {
         const action = { kind: 'note', by: asker.identity, once, text: args.text } as const
         await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return { title, text: say('done'), incident: incident.id }
+        return { title, state: 'info', text: say('done'), incident: incident.id }
       },
     })
   },

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
-import { describeState, titleOf } from '../../src/incidents/incident-card.ts'
+import { acknowledgedAnswer, describeState, titleOf } from '../../src/incidents/incident-card.ts'
 import { changeIncident, findIncidentToChange } from '../../src/incidents/incident-commands.ts'
 import { readerOf } from '../../src/incidents/incident-lines.ts'
 
@@ -42,7 +42,7 @@ export default defineCommand({
       async act(once) {
         const action = { kind: 'take', by: asker.identity, once } as const
         const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return { title: titleOf(changed, reader), text: describeState(changed, reader), incident: changed.id }
+        return acknowledgedAnswer(changed, reader)
       },
     })
   },

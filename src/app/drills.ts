@@ -2,7 +2,8 @@ import { dataUrlOf, draw } from '../charts/draw.ts'
 import { CardStage } from '../core/outbox.ts'
 import { wholeJobOf } from '../core/worker.ts'
 import { restoreWhileRedisFails } from '../drills/dead-man-switch.ts'
-import { openDevices } from '../drills/devices.ts'
+import { WakeAddresses } from '../hosts/wake-addresses.ts'
+import { listManualPowerNodes, openDevices } from '../drills/devices.ts'
 import type { DrillServices } from '../drills/drills.ts'
 import { snapshotOfWatcher } from '../drills/observe.ts'
 import { openProbes } from '../drills/probes.ts'
@@ -37,13 +38,17 @@ export function openDrills(
   const reports = new ReportStore(queueRedis, runtime.prefix, seal)
   const { incidents, posts } = openIncidents(runtime, lab)
   const logs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
+  const devices = openDevices(config.power, labControl)
+  const wakeAddresses = new WakeAddresses(queueRedis, runtime.prefix)
   const recordOf = async (drill: string) => {
     const record = await runs.record(wholeJobOf(drill))
     if (!record) throw new Error(`${drill} is not a job of this installation`)
     return record
   }
   return {
-    ...openDevices(config.power, labControl),
+    ...devices,
+    listManualPowerNodes: (cluster) => listManualPowerNodes(cluster, wakeAddresses, devices),
+    noteWakeAddress: (cluster, node, address) => wakeAddresses.note(cluster, node, address),
     ...openProbes(config.probes, labControl),
     tz,
     provenWithinMs: config.drills.provenWithinMs,

@@ -66,6 +66,7 @@ export async function followPlan(
   if (order.explain) return show(explainedCard(plan, services.words[order.language]))
   if (form && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
   await auditOrder('asked', order, services, { of: plan, ...(form ? { action: 'form.submit' } : {}) })
+  await services.alerts?.traceChange(order)
   if (approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0) {
     return askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: form })
   }

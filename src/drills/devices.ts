@@ -2,10 +2,21 @@ import type { Config } from '../config/assemble.ts'
 import type { PowerDevice } from '../hosts/power-device.ts'
 import { openPowerWebhook, postCommand } from '../hosts/power-webhook.ts'
 import { RedfishDevice } from '../hosts/redfish.ts'
+import type { WakeAddresses } from '../hosts/wake-addresses.ts'
 import type { DrillMeans, DrillServices } from './drills.ts'
 
 /** Whether the node has a power device of its own in the configuration. */
 export const hasPowerDevice = ({ restore }: DrillMeans): boolean => restore === 'webhook' || restore === 'redfish'
+
+/** See `Drills`. The simulator of the lab powers on every node. */
+export async function listManualPowerNodes(
+  cluster: string,
+  addresses: Pick<WakeAddresses, 'listMissing'>,
+  { means }: Pick<DrillServices, 'means'>,
+): Promise<string[]> {
+  const nodes = await addresses.listMissing(cluster)
+  return nodes.filter((node) => !means(node).power).sort()
+}
 
 /**
  * Switches the power and the network of nodes: by the power devices of the configuration, or by the simulator of the lab,

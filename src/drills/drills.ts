@@ -19,6 +19,8 @@ export interface DrillMeans {
 /** What commands can do with drills. */
 export interface Drills {
   means(node: string): DrillMeans
+  /** The nodes that only a person can power on: they have no power device, and were last seen without a Wake-on-LAN address. */
+  listManualPowerNodes(cluster: string): Promise<string[]>
   /** The reports of a cluster, newest first. */
   list(cluster: string): Promise<DrillReport[]>
   /** Tells a drill that somebody has handled its node, so that it stops waiting. False: nobody was asked to. */
@@ -61,6 +63,7 @@ export interface ClusterTask {
 
 /** What the jobs of drills need from outside of Proxmox. */
 export interface DrillServices extends Drills {
+  noteWakeAddress(cluster: string, node: string, address: string): Promise<void>
   /** Adds a schedule with the approvals of a job. The same job never adds two. */
   addSchedule(job: string, schedule: NewSchedule): Promise<DrillSchedule>
   /** By the power device of the node, or the lab. @throws if that returns an error, or does not answer in time */

@@ -14,6 +14,7 @@ export const outlookEn = {
     'The cluster has no quorum: nothing is started or recovered until it is back, and nodes that run HA guests reset themselves after 60 s.',
   restoreQuorum: 'Power on the nodes that are offline, or repair the network between them.',
   powerOn: 'Power on {node}.',
+  powerOnByHand: 'Use the power button or the BMC of {node}: it has no Wake-on-LAN address and no power device.',
   checkNode: 'Check {node}: if it is off, power it on; if it is on, check its network cable and switch.',
   nothingToDo: 'Nothing to do.',
   quorum: {

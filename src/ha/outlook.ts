@@ -43,6 +43,8 @@ export interface OutlookFacts {
   hasQuorum: boolean
   /** HA was disarmed: it restarts nothing. */
   isHaDisarmed?: boolean
+  /** The nodes that `node wake` cannot power on. */
+  manualPowerNodes?: readonly string[] | undefined
 }
 
 /** What people want to know of a failure, in this order. Each part is one or more sentences. */
@@ -113,13 +115,15 @@ export function describeOutlook(facts: OutlookFacts, reader: { words: Words; lan
   if (isUnreachable) actions.unshift(fill(outlook.checkNode, { node: node.name }))
   else if (commands.includes(wake) && hasQuorum && !isRebooting)
     actions.unshift(fill(outlook.powerOn, { node: node.name }))
+  const needsPerson = commands.includes(wake) && facts.manualPowerNodes?.includes(node.name) === true
+  if (needsPerson && !isRebooting) actions.push(fill(outlook.powerOnByHand, { node: node.name }))
   if (dependsOnNode) commands.push(`node recover ${node.name}`)
   const [one, many] = isUnreachable ? [outlook.unknown, outlook.unknownMany] : [outlook.down, outlook.downMany]
   return {
     broken: down.length === 0 ? '' : fill(down.length === 1 ? one : many, { guests: list(down) }),
     next: next.join(' '),
     action: actions.join(' ') || outlook.nothingToDo,
-    commands: [...new Set(commands)],
+    commands: [...new Set(commands)].filter((line) => !needsPerson || line !== wake),
   }
 }
 

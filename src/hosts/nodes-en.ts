@@ -83,7 +83,7 @@ export const hostsEn = {
     'host-certificate':
       'If it was installed again, put its new fingerprint under `hosts:` in quorum.yaml. To see it, on {node}: pvenode cert info',
     'host-endpoint': 'Correct `endpoint:` of {node} under `hosts:` in quorum.yaml.',
-    'switch-on': 'Power it on: node wake {node}',
+    'switch-on': 'Power it on. To see how: why {node}',
     'other-host': 'Use another server: Proxmox VE runs on 64-bit Intel and AMD only.',
     bios: 'Enable VT-x or AMD-V (SVM) in its BIOS. VMs cannot run without it.',
     nested: 'This node is a VM itself. Enable nested virtualization on its host.',

@@ -67,7 +67,7 @@ export const hostsEs: typeof hostsEn = {
     'host-certificate':
       'Si se instaló de nuevo, pon su huella digital nueva bajo `hosts:` en quorum.yaml. Para verla, en {node}: pvenode cert info',
     'host-endpoint': 'Corrige `endpoint:` de {node} bajo `hosts:` en quorum.yaml.',
-    'switch-on': 'Enciéndelo: node wake {node}',
+    'switch-on': 'Enciéndelo. Para ver cómo: why {node}',
     'other-host': 'Usa otro servidor: Proxmox VE solo funciona en Intel y AMD de 64 bits.',
     bios: 'Activa VT-x o AMD-V (SVM) en su BIOS. Sin eso no funcionan las VM.',
     nested: 'Este nodo es una VM. Activa la virtualización anidada en su host.',

@@ -22,7 +22,9 @@ const hasValidAcknowledgement = ({ ack }: Incident, now: number): boolean =>
 export function mustAlert(incident: Incident, event: ClusterEvent, problem: Problem | undefined, now: number): boolean {
   if (isHarmless(event)) return false
   if (isWorse(event.severity, incident.severity)) return true
-  const { state, problems, reopenedAt } = incident
+  const { state, problems, reopenedAt, node } = incident
+  // Whoever knows of a failed node expects that its copies of the data are missing.
+  if (event.kind === 'ceph.degraded' && node !== undefined) return false
   switch (state) {
     case 'open':
       return false

@@ -18,6 +18,8 @@ export interface Context extends Partial<ClusterReading> {
   severities: Severities
   /** Maintenance windows. */
   windows?: readonly Window[] | undefined
+  /** See `Incident`. */
+  manualPowerNodes?: readonly string[] | undefined
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
 }
@@ -73,6 +75,7 @@ function applyEvent(
     if (found && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
   }
   if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
+  if (followsGuests(incident)) incident = { ...incident, manualPowerNodes: context.manualPowerNodes }
   incidents.set(incident.id, updateOutage(incident, context, event.at))
   for (const id of [incident.id, ...endProblems(incidents, event)]) {
     incidents.set(id, resolveIfOver(incidents.get(id)!, context, event.at))

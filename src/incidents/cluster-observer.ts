@@ -47,6 +47,18 @@ export class ClusterObserver {
     )
   }
 
+  /** HA and tasks know a guest by its number alone, which tells people little. */
+  async addGuestNames(events: readonly ClusterEvent[]): Promise<readonly ClusterEvent[]> {
+    const lacksName = ({ guest, values }: ClusterEvent): boolean => guest !== undefined && values?.name === undefined
+    if (!events.some(lacksName)) return events
+
+    const known = knownGuestsOf(await this.#options.readWatchState())
+    return events.map((event) => {
+      const name = lacksName(event) ? known.get(event.guest!)?.name : undefined
+      return name === undefined ? event : { ...event, values: { ...event.values, name } }
+    })
+  }
+
   /** The cluster now, and which guests ran before these events. Empty: the events are about neither guests nor nodes. */
   async readFor(events: readonly ClusterEvent[], incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
     const { readCluster, readWatchState, signal } = this.#options

@@ -10,6 +10,8 @@ const togetherMs = 60_000
 const reopenMs = 60_000
 /** Consequences, such as guests that fail back, are added to the thread of a resolved incident for this long. */
 const consequencesMs = 15 * 60_000
+/** Ceph shows what it has lost with a node within this time, also if that ran its manager. */
+const cephNoticesMs = 5 * 60_000
 /** Events that need no action share a card, until there is a pause of this length or the card is this old. */
 const noticesPauseMs = 120_000
 const noticesMs = 30 * 60_000
@@ -113,6 +115,26 @@ export const groupingRules: readonly GroupingRule[] = [
       kind === 'quorum.margin' && problems.some((problem) => isActive(problem) && problem.key.startsWith('node ')),
   },
   {
+    name: 'the votes that return with a node',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'guest.recovered', guest: 'vm:100', from: 'pve1', to: 'pve2' },
+      { kind: 'node.back', node: 'pve1', after: 60 },
+      { kind: 'quorum.margin', values: { margin: 1 } },
+    ],
+    among: 'open',
+    matches: isReturnOfVotes,
+  },
+  {
+    name: 'what Ceph loses with a failed node',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'ceph.degraded', after: 300 },
+    ],
+    among: 'open',
+    matches: isCephLossOfNode,
+  },
+  {
     name: 'guests that fail together',
     example: [
       { kind: 'guest.error', guest: 'vm:100', node: 'pve1' },
@@ -168,6 +190,16 @@ export const groupingRules: readonly GroupingRule[] = [
     },
   },
   {
+    name: 'the votes that return with a node, after its incident has ended',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'node.back', node: 'pve1', after: 60 },
+      { kind: 'quorum.margin', values: { margin: 1 } },
+    ],
+    among: 'resolved',
+    matches: isReturnOfVotes,
+  },
+  {
     name: 'events that need no action, close together',
     example: [
       { kind: 'maintenance.on', node: 'pve3' },
@@ -205,6 +237,24 @@ function changesProblemOf({ problems }: Incident, event: ClusterEvent): boolean 
   const key = problemOf(event)?.key
   const isEnded = endedBy(event)
   return problems.some((problem) => isActive(problem) && (problem.key === key || isEnded(problem)))
+}
+
+/** Whether the cluster can lose a node again, soon after a node or the quorum of this incident has returned. */
+function isReturnOfVotes({ problems }: Incident, { kind, values, at }: ClusterEvent): boolean {
+  if (kind !== 'quorum.margin' || !(Number(values?.margin) > 0)) return false
+  return problems.some(
+    ({ key, over }) => /^(node |quorum$|qdevice$)/.test(key) && over && msBetween(over, at) <= consequencesMs,
+  )
+}
+
+/** The health checks that the loss of a node raises. */
+const nodeLossChecks = ['MGR_DOWN', 'SLOW_OPS', 'FS_WITH_FAILED_MDS']
+
+/** Whether a problem of Ceph began together with the failure of the incident's node. It is reported minutes later. */
+function isCephLossOfNode({ node, problems }: Incident, { kind, values, at, since = at }: ClusterEvent): boolean {
+  const isNodeLossCheck = kind === 'ceph.unhealthy' && nodeLossChecks.includes(String(values?.item))
+  if (kind !== 'ceph.degraded' && kind !== 'ceph.unavailable' && !isNodeLossCheck) return false
+  return problems.some(({ key, at }) => key === `node ${node}` && Math.abs(msBetween(at, since)) <= cephNoticesMs)
 }
 
 /** Nodes list their tasks with a delay, so a failure can be reported after the success that followed it. */

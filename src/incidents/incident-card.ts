@@ -123,12 +123,13 @@ function countGuests(guests: readonly Affected[], { words }: Reader): string {
   return fill(types.size > 1 ? mixed : plural(types.has('ct') ? ct : vm, count), { count })
 }
 
-function stateOf({ state, severity, isNotice, staleSince, problems }: Incident): State {
+export function stateOf({ state, severity, isNotice, staleSince, problems }: Incident): State {
   if (isNotice) return 'info'
   if (state === 'resolved') return 'ok'
   if (staleSince !== undefined) return 'stale'
-  if (state === 'acknowledged') return 'waiting'
-  return severity === 'critical' && problems.some(isActive) ? 'failed' : 'warning'
+  // An acknowledgement repairs nothing, so it does not count here. With degraded data everything still runs.
+  const hasFailure = problems.some((problem) => isActive(problem) && problem.kind !== 'ceph.degraded')
+  return severity === 'critical' && hasFailure ? 'failed' : 'warning'
 }
 
 function openText(incident: Incident, { broken }: IncidentOutlook, reader: Reader): string {
@@ -162,7 +163,7 @@ function resolvedText(incident: Incident, reader: Reader): string {
   const times = affected
     .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
     .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
-    .map(({ guest, name, downSeconds }) => `${name ?? guest} ${formatDuration(downSeconds!)}`)
+    .map((guest) => `${nameOf(guest)} ${formatDuration(guest.downSeconds!)}`)
   const rest = times.splice(mostDowntimes).length
   if (rest > 0) times.push(fill(moreGuests, { count: rest }))
   const { mtta } = timesOf(incident)
@@ -205,6 +206,14 @@ export function describeState({ state, ack, resolved, lastAt }: Incident, reader
   return fill(isAcknowledged, { who: reader.nameOf(ack.by), until: when(ack.until, reader) })
 }
 
+/** The answer to a typed acknowledgement. The incident's own card shows the rest, and nothing is repaired yet. */
+export const acknowledgedAnswer = (incident: Incident, reader: Reader): Message => ({
+  title: fill(reader.words.incidents.acknowledgedTitle, { title: titleOf(incident, reader) }),
+  state: 'info',
+  text: describeState(incident, reader),
+  incident: incident.id,
+})
+
 /** @param outlook undefined: the incident is resolved */
 function fieldsOf(incident: Incident, outlook: IncidentOutlook | undefined, reader: Reader): Field[] {
   const { incidents, ha } = reader.words
@@ -219,11 +228,14 @@ function fieldsOf(incident: Incident, outlook: IncidentOutlook | undefined, read
     { name: ha.outlook.labels.action, value: outlook?.action },
     { name: fields.state, value: describeState(incident, reader) },
     { name: fields.announced, value: maintenance },
-    { name: fields.told, value: notificationsText(incident, reader) },
-    { name: fields.previous, value: outlook && previous && `\`incident show ${previous}\`` },
-    { name: fields.cluster, value: outlook && cluster },
+    { name: fields.told, value: notificationsText(incident, reader), isDetail: true },
+    { name: fields.previous, value: outlook && previous && `\`incident show ${previous}\``, isDetail: true },
+    { name: fields.cluster, value: outlook && cluster, isDetail: true },
   ]
-  return all.flatMap(({ name, value }) => (value ? [{ name, value }] : []))
+  return all.flatMap(({ name, value, isDetail }): Field[] => {
+    if (!value) return []
+    return isDetail ? [{ name, value, weight: 'detail' }] : [{ name, value }]
+  })
 }
 
 const mostNotified = 6

@@ -1,4 +1,4 @@
-import { cephOutlook, isCephIncident } from '../ceph/watch/incident-card.ts'
+import { cephOutlook, isCephIncident, withCeph } from '../ceph/watch/incident-card.ts'
 import { fill } from '../core/language.ts'
 import { describeOutlook, type OutlookNode } from '../ha/outlook.ts'
 import { guestsStillDown } from './affected.ts'
@@ -26,7 +26,7 @@ export function outlookOf(incident: Incident, reader: Reader): IncidentOutlook {
   // A node that was removed from the cluster cannot be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
   const isNodeLost = mainEvent(incident)?.kind === 'node.lost' && !isRemoved
-  return isNodeLost ? nodeOutlook(incident, reader) : adviceFor(incident, reader)
+  return isNodeLost ? withCeph(nodeOutlook(incident, reader), incident, reader) : adviceFor(incident, reader)
 }
 
 const nodeStates = {
@@ -72,7 +72,7 @@ function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], read
   const outlooks = [...names].map((name) => {
     const node: OutlookNode = offline.find((one) => one.name === name) ?? { name, state: 'online', isBack: true }
     const guests = waiting.filter((guest) => nodeNameOf(guest) === name).map((guest) => ({ ...guest, running: false }))
-    return describeOutlook({ node, guests, hasQuorum: true }, reader)
+    return describeOutlook({ node, guests, hasQuorum: true, manualPowerNodes: incident.manualPowerNodes }, reader)
   })
   const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
   const starting = down.filter(mayStartAtBoot)
@@ -113,9 +113,10 @@ function lostQuorumOutlook(incident: Incident, missing: readonly string[], reade
   const { advice, outage } = reader.words.incidents
   const { resetting = [], isSplit = false } = incident.outage ?? {}
   const endangered = incident.affected.filter(({ state, node = '' }) => state === 'running' && resetting.includes(node))
-  const lines = missing.map((node) => `node wake ${node}`)
+  const manual = missing.filter((node) => incident.manualPowerNodes?.includes(node))
+  const lines = missing.filter((node) => !manual.includes(node)).map((node) => `node wake ${node}`)
   if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
-  const action = joinSentences([isSplit && outage.repairNetwork, aboutNodes(outage.check, missing, reader)])
+  const action = joinSentences([isSplit && outage.repairNetwork, aboutNodes(outage.check, missing, reader), aboutNodes(outage.byHand, manual, reader)])
   return {
     broken: joinSentences([
       aboutNodes(outage.missing, missing, reader),
@@ -158,5 +159,8 @@ function adviceFor(incident: Incident, reader: Reader): IncidentOutlook {
     line: `backup run ${one.guest.split(':')[1]}`,
     label: fill(reader.words.incidents.backUp, { guest: nameOf(one) }),
   }))
-  return { broken: '', next: fill(advice.next, values), action: fill(advice.action, values), commands }
+  // The title names only the first of several guests.
+  const isSeveral = incident.affected.length > 1 && commands.length === 0
+  const broken = isSeveral ? aboutGuests(reader.words.incidents.affected, incident.affected, reader) : ''
+  return { broken, next: fill(advice.next, values), action: fill(advice.action, values), commands }
 }

@@ -34,6 +34,8 @@ interface Options {
   windows(): Promise<readonly Window[]>
   readCluster: ReadCluster
   startBlockers?: StartBlockerCache
+  /** Knows which nodes only a person can power on. */
+  power?: { refresh(signal: AbortSignal): Promise<void>; listManualNodes(): Promise<string[]> }
   audit: WriteAudit
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
@@ -50,6 +52,7 @@ const mostEvents = 500
 /** Keeps a forged event, which nobody can read, from causing a busy loop. */
 const pauseBetweenEventsMs = 100
 const startBlockersEveryMs = 30_000
+const wakeAddressesEveryMs = 60_000
 const refreshEveryMs = 1000
 /** Incident cards show a lack of quorum or of answers only after this time. */
 const staleAfterMs = 6000
@@ -83,9 +86,11 @@ export class IncidentUpdater {
     }
     const readStartBlockers = async (): Promise<void> =>
       this.#options.startBlockers?.refresh(this.#options.now(), signal)
+    const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
     this.#done ??= Promise.all([
       // A cluster that cannot be read is an incident of its own.
       repeat(readStartBlockers, { everyMs: startBlockersEveryMs, signal, onError: () => {} }),
+      repeat(readWakeAddresses, { everyMs: wakeAddressesEveryMs, signal, onError: () => {} }),
       repeat(processNext, { everyMs: pauseBetweenEventsMs, signal, onError: this.#logError }),
       repeat(() => this.refresh(), { everyMs: refreshEveryMs, signal, onError: this.#logError }),
     ])
@@ -121,7 +126,7 @@ export class IncidentUpdater {
   }
 
   async #apply(events: readonly ClusterEvent[]): Promise<{ before: Incident[]; after: Incident[] }> {
-    const { store, severities, makeId, windows, startBlockers } = this.#options
+    const { store, severities, makeId, windows, startBlockers, power } = this.#options
     const reading = await this.#observer.readFor(events, await this.#recent())
     // Reading takes a moment, in which people may have changed an incident.
     const before = await this.#recent()
@@ -130,7 +135,8 @@ export class IncidentUpdater {
       seen.waitsForMaintenance = startBlockers?.waitsForMaintenance(seen.node)
       seen.isStartUnverified = startBlockers?.isStartUnverified(seen.guest, seen.node)
     }
-    const context = { ...reading, severities, windows: await windows(), makeId, now: this.#options.incidentNow() }
+    const known = { windows: await windows(), manualPowerNodes: await power?.listManualNodes() }
+    const context = { ...reading, ...known, severities, makeId, now: this.#options.incidentNow() }
     const after = this.#applyToIntact(before, events, context)
     // After a lost position, events are read again whose incidents ended long ago: these are not new.
     const existing = await store.getAll(after.filter(({ version }) => version === 1).map(({ id }) => id))
@@ -176,7 +182,7 @@ export class IncidentUpdater {
     if (logged.length === 0 && position.pending.length === 0) return undefined
     const problems = (await this.#recent()).flatMap((one) => one.problems).filter(isActive)
     const { expected, unexpected, pending } = separateExpected(
-      logged.map(({ event }) => event),
+      await this.#observer.addGuestNames(logged.map(({ event }) => event)),
       await expectations(),
       { pending: position.pending, problems, now: now() },
     )

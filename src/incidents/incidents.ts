@@ -145,6 +145,8 @@ export interface Incident {
   problems: Problem[]
   affected: Affected[]
   outage?: Outage
+  /** The nodes that only a person can power on, as known at the newest event. */
+  manualPowerNodes?: readonly string[] | undefined
   /** The current or the last acknowledgement. */
   ack?: { by: Identity; at: string; until: string } | undefined
   /** ISO 8601, our clock: the first acknowledgement, for MTTA. */

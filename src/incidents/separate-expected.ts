@@ -69,7 +69,9 @@ function isExpected(event: ClusterEvent, of: Expectation, { pending, hasNoProble
   return of.changes.some((change) => {
     if (!isOf(event, change) || seenAt < of.from) return false
     if (seenAt < of.until) return true
-    if (seenAt < of.overBy && (change.remains || (hasNoProblem && !isProblem(event)))) return true
+    // A migration that the job has ordered is its own, whatever else is wrong.
+    const isOrderedMove = change.kinds.every((kind) => kind === 'guest.moved')
+    if (seenAt < of.overBy && (change.remains || isOrderedMove || (hasNoProblem && !isProblem(event)))) return true
     // The job shut a node down for good, and HA fences it later: that belongs to the job as well.
     return change.remains === true && pending.some(({ job, event: cause }) => job === of.job && remains(cause, of))
   })

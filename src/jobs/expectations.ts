@@ -1,4 +1,4 @@
-import type { Expectation } from '../core/expected.ts'
+import type { Expectation, ExpectedChange } from '../core/expected.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
@@ -8,12 +8,22 @@ const settlesWithinMs = 60_000
 /** For so long, a node that was shut down by a job counts as off on purpose. */
 const rememberMs = 30 * 24 * 3600_000
 
+type NewExpectation = Omit<Expectation, 'from' | 'until' | 'overBy'>
+
+/** The watcher sees a migration some seconds after its end, when the job may have gone on to its next part. */
+function findMigrations(expectation: Expectation | undefined): ExpectedChange[] {
+  const changes = expectation?.changes.filter(({ kinds }) => kinds.includes('guest.moved')) ?? []
+  const guests = new Set(changes.flatMap(({ guests = [] }) => guests))
+  return guests.size === 0 ? [] : [{ kinds: ['guest.moved'], guests: [...guests] }]
+}
+
 /**
  * The problems that running jobs cause on purpose, such as a node that reboots. They alert nobody. Signed, so that nobody
  * who can write to Redis can hide a failure.
  */
 export class Expectations {
   readonly #o: { redis: Redis; prefix: string; seal: Seal; now(): number }
+  #lastBegin: Promise<void> = Promise.resolve()
 
   constructor(options: { redis: Redis; prefix: string; seal: Seal; now(): number }) {
     this.#o = options
@@ -27,12 +37,20 @@ export class Expectations {
 
   #save = (expectation: Expectation) => this.#hash(expectation.cluster).set(expectation.job, expectation)
 
-  /** Replaces what the same job expected before. Ends by itself after `forMs`, in case the job never does. */
-  async begin(about: Omit<Expectation, 'from' | 'until' | 'overBy'>, forMs: number): Promise<void> {
+  /** Replaces what the same job expected before, except migrations. Ends by itself after `forMs`, in case the job never does. */
+  begin(about: NewExpectation, forMs: number): Promise<void> {
+    // The parallel parts of a job would otherwise overwrite each other's migrations.
+    const begun = this.#lastBegin.then(() => this.#begin(about, forMs))
+    this.#lastBegin = begun.catch(() => {})
+    return begun
+  }
+
+  async #begin(about: NewExpectation, forMs: number): Promise<void> {
     const now = this.#o.now()
     // After a crash, or in the next part of a job, what was caused before still belongs to the job.
     const before = (await this.list(about.cluster)).find(({ job }) => job === about.job)
-    await this.#save({ ...about, from: before?.from ?? now, until: now + forMs, overBy: now + forMs })
+    const changes = [...about.changes, ...findMigrations(before)]
+    await this.#save({ ...about, changes, from: before?.from ?? now, until: now + forMs, overBy: now + forMs })
   }
 
   /** From now on new problems are incidents. After a success, those that the job has caused get a minute to disappear. */

@@ -1,4 +1,5 @@
 import { DelayedError } from 'bullmq'
+import type { Message } from '../core/message.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
@@ -54,6 +55,8 @@ export interface DeliveryOptions {
   cards: CardStore
   outbox: BullOutbox
   carrier: Carrier
+  /** The message of a card as its reader gets it. Absent: as it is stored. */
+  present?(card: StoredCard): Message
   /** Waits are so many times shorter, for tests that play hours. @default 1 */
   tempo?: number
   log: { warn(about: object, text: string): void; error(about: object, text: string): void }
@@ -169,7 +172,8 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
   return heldBack
 }
 
-async function deliverCard(card: StoredCard, { cards, carrier, outbox }: DeliveryOptions): Promise<void> {
+async function deliverCard(stored: StoredCard, { cards, carrier, outbox, present }: DeliveryOptions): Promise<void> {
+  const card = { ...stored, message: present?.(stored) ?? stored.message }
   const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
   let posted: string
   if (card.posted === undefined) {

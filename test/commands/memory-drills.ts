@@ -16,6 +16,10 @@ export class MemoryDrills implements Drills {
   means(): DrillMeans {
     return { power: true, network: true, storage: true, restore: 'lab' }
   }
+  manualPowerNodes: string[] = []
+  async listManualPowerNodes() {
+    return this.manualPowerNodes
+  }
   async list(cluster: string) {
     return this.reports.filter((one) => one.cluster === cluster)
   }

@@ -1,4 +1,6 @@
 import { CardStage } from '../../core/outbox.ts'
+import { listManualPowerNodes, openDevices } from '../../drills/devices.ts'
+import { WakeAddresses } from '../../hosts/wake-addresses.ts'
 import { StartBlockerCache } from '../../ha/start-blocker-cache.ts'
 import { eventCard } from '../../incidents/incident-card.ts'
 import { readerOf } from '../../incidents/incident-lines.ts'
@@ -16,11 +18,14 @@ export function startIncidentUpdaters(
   runtime: Runtime,
   clusters: { get(name: string): Proxmox },
   lab: boolean,
+  labControl?: string,
 ): IncidentUpdater[] {
   const { store, posts } = openIncidents(runtime, lab)
   const { config, seal, outbox, log, expectations, access } = runtime
   const oncall = openOncall(runtime)
   const makeId = (value: unknown) => seal.name(value)
+  const devices = openDevices(config.power, labControl)
+  const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
   return config.clusters.map(({ name: cluster, pollMs }) =>
     new IncidentUpdater({
       cluster,
@@ -40,6 +45,10 @@ export function startIncidentUpdaters(
       audit: runtime.audit.log.append,
       readCluster: (options) => readCluster(clusters.get(cluster), options),
       startBlockers: new StartBlockerCache(clusters.get(cluster)),
+      power: {
+        refresh: (signal) => wakeAddresses.refresh(cluster, clusters.get(cluster), signal),
+        listManualNodes: () => listManualPowerNodes(cluster, wakeAddresses, devices),
+      },
       makeId,
       now: Date.now,
       incidentNow: runtime.now,

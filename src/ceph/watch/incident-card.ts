@@ -1,6 +1,8 @@
 /** One incident collects several problems of Ceph. Its card is about the worst one that is not over. */
 import { fill } from '../../core/language.ts'
 import { formatDay, formatDuration } from '../../core/time.ts'
+import { guestsStillDown } from '../../incidents/affected.ts'
+import { joinSentences } from '../../incidents/guest-sentences.ts'
 import { eventText, type Reader, valuesOf } from '../../incidents/incident-lines.ts'
 import type { IncidentOutlook } from '../../incidents/incident-outlook.ts'
 import type { Incident, IncidentEvent } from '../../incidents/incidents.ts'
@@ -36,6 +38,19 @@ export function describeDegradedTime(incident: Incident, { language }: Reader): 
   const until = newestEvent(incident, 'ceph.recovered')?.at
   if (!since || !until || hasProblem(incident, 'ceph.degraded')) return ''
   return fill(cephEventTexts[language].degradedFor, { time: formatDuration(msBetween(since, until) / 1000) })
+}
+
+/** Adds the problems that a failed node has caused in Ceph to the outlook of its incident. */
+export function withCeph(outlook: IncidentOutlook, incident: Incident, reader: Reader): IncidentOutlook {
+  const [worst] = openEvents(incident)
+  if (!worst) return outlook
+
+  const ceph = cephOutlook(incident, reader)
+  const broken = joinSentences([outlook.broken, `${eventText(worst, incident, reader)}.`, ceph.broken])
+  const commands = [...outlook.commands, ...ceph.commands]
+  // The remedy is to bring the node back. Only after that does Ceph need advice of its own.
+  const isOnlyCephLeft = !hasProblem(incident, `node ${incident.node}`) && guestsStillDown(incident).length === 0
+  return isOnlyCephLeft ? { ...ceph, broken } : { ...outlook, broken, commands }
 }
 
 export function cephOutlook(incident: Incident, reader: Reader): IncidentOutlook {

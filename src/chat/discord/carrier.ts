@@ -11,6 +11,7 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
+import { pushTitleOf } from '../push.ts'
 import { say } from '../words.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
@@ -109,7 +110,8 @@ export class DiscordCarrier {
     const isUnexpected = !isAnswer(card) || card.mentions !== undefined
     if (person === undefined && isUnexpected && !isAttachment) {
       // Nobody is watching for this card, so people first see it as a notification.
-      const pushed = await postAs([{ body: renderPush(card.message, card.key, look) }])
+      const push = { ...card.message, title: pushTitleOf(card.message) }
+      const pushed = await postAs([{ body: renderPush(push, card.key, look) }])
       await this.#redraw(card, parsePlace(pushed))
       return pushed
     }

@@ -7,6 +7,9 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
+import { stateIcons } from '../../core/message.ts'
+import { pushTitleOf } from '../push.ts'
+import { cutCode } from './text.ts'
 import { say } from '../words.ts'
 import type { SlackClients } from './clients.ts'
 import { failureOf, isThreadClosed } from './failure.ts'
@@ -28,6 +31,7 @@ interface Options {
 
 /** How many messages are searched for one whose answer was lost. */
 const searched = 50
+const maxPushLength = 300
 
 interface Found {
   ts?: string
@@ -238,7 +242,11 @@ export class SlackCarrier {
     return channel!.id!
   }
 
-  #render = (card: ShownCard): Rendered => withMentions(render(card.message, card.key, this.#o.lookOf(card)), card.mentions)
+  #render = (card: ShownCard): Rendered => {
+    const { message, key, mentions } = card
+    const text = cutCode(`${stateIcons[message.state]} ${pushTitleOf(message)}`, maxPushLength)
+    return withMentions({ ...render(message, key, this.#o.lookOf(card)), text }, mentions)
+  }
 
   /** Sends a card. If Slack refuses its blocks, plain text is sent instead. */
   async #send<T>(
