@@ -133,7 +133,10 @@ function explainNode(site: Site, name: string, incidents: readonly Incident[], r
   const { say, words } = reader
   const node = outlookNode(site, name)
   const guests = outlookGuestsOfNode(site, node, incidents)
-  const outlook = describeOutlook({ node, guests, ...outlookCluster(site), manualPowerNodes: site.manualPowerNodes }, reader)
+  const outlook = describeOutlook(
+    { node, guests, ...outlookCluster(site), manualPowerNodes: site.manualPowerNodes },
+    reader,
+  )
   const isOnline = node.state === 'online'
   const isInMaintenance = site.manager?.nodes[name] === 'maintenance'
   const own = incidents.filter((incident) => incident.node === name)
@@ -182,7 +185,12 @@ function explainGuest(
   const startChances = startChancesIn(incidents, facts.sid)
   const outlookOf = (state: typeof node, running?: boolean) =>
     describeOutlook(
-      { node: state, guests: [{ ...outlookGuest(site, guest, running), ...startChances }], ...outlookCluster(site), manualPowerNodes: site.manualPowerNodes },
+      {
+        node: state,
+        guests: [{ ...outlookGuest(site, guest, running), ...startChances }],
+        ...outlookCluster(site),
+        manualPowerNodes: site.manualPowerNodes,
+      },
       reader,
     )
   const status = facts.guest?.status

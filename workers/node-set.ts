@@ -37,7 +37,13 @@ export default defineWorker({
       done: 'Ajustes del nodo {node} cambiados',
     },
   },
-  async run({ payload: { node, wakeonlan, repository, cephRepositories = [], disable }, proxmox, change, drills, job }) {
+  async run({
+    payload: { node, wakeonlan, repository, cephRepositories = [], disable },
+    proxmox,
+    change,
+    drills,
+    job,
+  }) {
     if (wakeonlan) {
       await change('wake', {
         call: `PUT /nodes/${node}/config`,

@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
-import { moment } from '../../src/core/time.ts'
+import { timeCells } from '../../src/core/marks.ts'
+import { type Cell, tableOf } from '../../src/core/table.ts'
 import { incidentCard } from '../../src/incidents/incident-card.ts'
 import { findIncident } from '../../src/incidents/incident-commands.ts'
 import { entryText, readerOf } from '../../src/incidents/incident-lines.ts'
@@ -36,11 +37,13 @@ export default defineCommand({
     const reader = readerOf(services.words, services.access, asker)
     const { time, event, omitted } = reader.words.incidents.timeline
     const { actions: _, event: __, ...card } = incidentCard(incident, reader)
-    const rows = incident.timeline.map((entry) => [
-      moment(Date.parse(entry.at), asker, 'second'),
+    const timesMs = incident.timeline.map(({ at }) => Date.parse(at))
+    const times = timeCells(timesMs, asker, 'second')
+    const rows: (string | Cell)[][] = incident.timeline.map((entry, i) => [
+      times[i]!,
       entryText(entry, incident, reader),
     ])
     if (incident.left) rows.push(['', fill(omitted, { count: incident.left })])
-    return answer({ ...card, table: { columns: [time, event], rows } })
+    return answer({ ...card, table: tableOf([time, event], rows) })
   },
 })

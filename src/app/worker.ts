@@ -180,7 +180,7 @@ export async function runWorker(
     auditedEnds,
   })
   const readers = openReaders(runtime)
-  const keepers = startIncidentUpdaters(runtime, readers, options.lab === true)
+  const keepers = startIncidentUpdaters(runtime, readers, options.lab === true, options.environment.labControl)
   const watchers = startWatchers(runtime, config, readers)
   const drillTimes = startScheduleManager(runtime, {
     ...options,

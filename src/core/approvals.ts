@@ -133,7 +133,7 @@ function approvalText(
  * The order as it is shown in the cluster's other channels, in each channel's language. The key depends on the plan: when
  * the plan changes, people get a new card, and the old one stays as it was closed.
  */
-function copiesOf({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
+export function copiesOf({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
   const { thread: _, ...shared } = order
   return otherChannels(order, services).map((target) => ({
     ...shared,

@@ -42,7 +42,10 @@ export async function checkDecider(
   requireRole(role, { command: order.path, needs, identity: click.identity, place, language }, services)
   if (decider !== 'anybody else') return
   if (isRequester) {
-    const who = possibleApprovers(order, services).map((one) => access.nameOf(one)).join(', ') || words[order.language].say.none
+    const who =
+      possibleApprovers(order, services)
+        .map((one) => access.nameOf(one))
+        .join(', ') || words[order.language].say.none
     throw new Refused('own-approval', { role: needs, who })
   }
   if (!access.areTwoPeople(click.identity, order.requester)) {

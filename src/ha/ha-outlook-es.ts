@@ -16,7 +16,8 @@ export const outlookEs: Same<typeof outlookEn> = {
     'El clúster no tiene quórum: nada se inicia ni se recupera hasta que vuelva, y los nodos con guests en HA se reinician solos a los 60 s.',
   restoreQuorum: 'Enciende los nodos que están fuera de línea, o repara la red entre ellos.',
   powerOn: 'Enciende {node}.',
-  powerOnByHand: 'Usa el botón de encendido o el BMC de {node}: no tiene dirección de Wake-on-LAN ni dispositivo de encendido.',
+  powerOnByHand:
+    'Usa el botón de encendido o el BMC de {node}: no tiene dirección de Wake-on-LAN ni dispositivo de encendido.',
   checkNode: 'Revisa {node}: si está apagado, enciéndelo; si está encendido, revisa su cable de red y el switch.',
   nothingToDo: 'Nada que hacer.',
   quorum: {

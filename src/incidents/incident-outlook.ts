@@ -116,7 +116,11 @@ function lostQuorumOutlook(incident: Incident, missing: readonly string[], reade
   const manual = missing.filter((node) => incident.manualPowerNodes?.includes(node))
   const lines = missing.filter((node) => !manual.includes(node)).map((node) => `node wake ${node}`)
   if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
-  const action = joinSentences([isSplit && outage.repairNetwork, aboutNodes(outage.check, missing, reader), aboutNodes(outage.byHand, manual, reader)])
+  const action = joinSentences([
+    isSplit && outage.repairNetwork,
+    aboutNodes(outage.check, missing, reader),
+    aboutNodes(outage.byHand, manual, reader),
+  ])
   return {
     broken: joinSentences([
       aboutNodes(outage.missing, missing, reader),

@@ -69,7 +69,9 @@ export function cardOf(state: ShownState, about: About): Card {
     case 'failed': {
       const error = explainError(state.error, about)
       // Retry and Log are on the card already.
-      const fix = fixButtons(words, refusalsOf(about), error).filter(({ line = '' }) => !/^job (?:retry|log) /.test(line))
+      const fix = fixButtons(words, refusalsOf(about), error).filter(
+        ({ line = '' }) => !/^job (?:retry|log) /.test(line),
+      )
       return show(CardStage.final, 'failed', {
         fields: [...card.fields(), ...taskWarnings, left],
         error,

@@ -28,7 +28,12 @@ export const jobCard = (record: JobRecord, order: number, message: Message): Car
   language: record.language,
   cluster: record.cluster,
   order: stageOf(record, order),
-  message: { ...message, job: record.id, request: describeRequest(record), ...(record.thread === undefined ? {} : { thread: record.thread }) },
+  message: {
+    ...message,
+    job: record.id,
+    request: describeRequest(record),
+    ...(record.thread === undefined ? {} : { thread: record.thread }),
+  },
 })
 
 /** Stored right before a change is sent to Proxmox, so that a crash after it is noticed. */

@@ -22,7 +22,11 @@ export class RedisPreferences implements Preferences {
 
   async language(identity: Identity): Promise<Language | undefined> {
     // Somebody may have chosen a language before their account got a name.
-    const [ofPerson, ofAccount] = await this.#redis.hmget(`${this.#prefix}:languages`, this.#fieldOf(identity), identity)
+    const [ofPerson, ofAccount] = await this.#redis.hmget(
+      `${this.#prefix}:languages`,
+      this.#fieldOf(identity),
+      identity,
+    )
     return spoken(ofPerson ?? ofAccount ?? undefined)
   }
 

@@ -56,7 +56,8 @@ test('a node that is off degrades data until it is back, which a shutdown has an
   lab.apply('powerOn', 'pve3')
   await lab.pass(240)
   expect(kinds()).toEqual(['ceph.degraded', 'ceph.recovered'])
-  expect(card()).toMatchObject({ state: 'ok', text: expect.stringMatching(/^Data was degraded for \d+ min/) })
+  expect(lab.incidents).toHaveLength(1)
+  expect(lab.card()).toMatchObject({ state: 'ok', text: expect.stringMatching(/^Data was degraded for \d+ min/) })
 
   const changes = changesOf({ node: 'pve3', kind: 'shutdown', predictions: [] } as unknown as Impact, {
     staysOff: true,

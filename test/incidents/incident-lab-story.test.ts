@@ -140,7 +140,7 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   await killed.restart()
   await forBoth((chat, i) =>
     chat.card(
-      ({ incident, state, thread }) => incident === ids[i] && state === 'waiting' && !thread,
+      ({ incident, actions, thread }) => incident === ids[i] && actions?.at(-1)?.id === 'run.incident.take' && !thread,
       'the acknowledgement in the other channel',
       'guardia',
     ),

@@ -216,7 +216,7 @@ describe('people', () => {
     }
     for (const key of keysOf(id)) {
       const { message } = (await installation.cards.get(key))!
-      expect(message.state).toBe('waiting')
+      expect(message.state).toBe('failed')
       expect(message.fields?.find(({ name }) => /Status|Estado/.test(name))?.value).toContain(
         access.person(holder)?.name ?? holder,
       )
@@ -275,7 +275,7 @@ describe('people', () => {
     await expect(killed.act(id, { kind: 'ack', by: 'web:ana' }, {})).rejects.toThrow('killed')
     installation.now += 10_000
     await updater.refresh()
-    expect((await installation.cards.get(keysOf(id)[0]!))!.message.state).toBe('waiting')
+    expect((await installation.cards.get(keysOf(id)[0]!))!.message.state).toBe('failed')
   })
 
   test('changes are listed in order, each incident once; a notification is recorded once', async () => {

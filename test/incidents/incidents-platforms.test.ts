@@ -110,7 +110,7 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
   await slack.until(() => read(slack.messages(dm)[0]).includes('reconocido por ana'))
   await slack.until(() => read(cardOf(onSlack.ts)).includes('reconocido por ana'))
   const acked = await bot.card(
-    ({ incident, state, thread }) => incident === id && state === 'waiting' && !thread,
+    ({ incident, actions, thread }) => incident === id && actions?.at(-1)?.id === 'run.incident.take' && !thread,
     'the acknowledgement',
     'ops',
   )

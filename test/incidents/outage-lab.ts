@@ -64,6 +64,7 @@ export class OutageLab {
   #watched: Comparison | undefined
   #worker: { poller: ClusterPoller; updater: IncidentUpdater }
   afterPoll = () => {}
+  manualPowerNodes: string[] = []
 
   static async start(options: Options): Promise<OutageLab> {
     const lab = new OutageLab(options)
@@ -130,6 +131,11 @@ export class OutageLab {
     return [...this.#incidents.values()].filter(({ isNotice }) => !isNotice)
   }
 
+  /** Everything that has a top-level message: incidents and notices. */
+  get allCards(): Incident[] {
+    return [...this.#incidents.values()]
+  }
+
   card(incident = this.incidents[0]!, language: Language = 'en'): Message {
     const message = incidentCard(incident, { words: { en, es }[language], language, tz: 'UTC', nameOf: String })
     return withPlainTimes({ message }).message
@@ -168,6 +174,7 @@ export class OutageLab {
       windows: async () => [],
       readCluster: (options) => readCluster(this.#proxmox, options),
       startBlockers: this.#startBlockers,
+      power: { refresh: async () => {}, listManualNodes: async () => this.manualPowerNodes },
       audit: async () => {},
       makeId: (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex'),
       now: this.now,

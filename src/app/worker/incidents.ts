@@ -1,7 +1,7 @@
 import { CardStage } from '../../core/outbox.ts'
 import { listManualPowerNodes, openDevices } from '../../drills/devices.ts'
-import { WakeAddresses } from '../../hosts/wake-addresses.ts'
 import { StartBlockerCache } from '../../ha/start-blocker-cache.ts'
+import { WakeAddresses } from '../../hosts/wake-addresses.ts'
 import { eventCard } from '../../incidents/incident-card.ts'
 import { readerOf } from '../../incidents/incident-lines.ts'
 import { IncidentUpdater } from '../../incidents/incident-updater.ts'

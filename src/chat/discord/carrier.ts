@@ -170,9 +170,7 @@ export class DiscordCarrier {
 
   async #redraw(card: ShownCard, { channel, message }: Place): Promise<void> {
     const drawings = this.#drawingsOf(card).map((drawing) => showMentions(drawing, card.mentions))
-    await send(drawings, (drawing) =>
-      this.#o.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
-    )
+    await send(drawings, (drawing) => this.#o.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)))
   }
 
   async #delete({ channel, message }: Place): Promise<void> {

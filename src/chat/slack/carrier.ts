@@ -1,3 +1,4 @@
+import { stateIcons } from '../../core/message.ts'
 import {
   type DeliveryErrors,
   type FindRequester,
@@ -7,9 +8,7 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { stateIcons } from '../../core/message.ts'
 import { pushTitleOf } from '../push.ts'
-import { cutCode } from './text.ts'
 import { say } from '../words.ts'
 import type { SlackClients } from './clients.ts'
 import { failureOf, isThreadClosed } from './failure.ts'
@@ -18,6 +17,7 @@ import { withMentions } from './mentions.ts'
 import type { Pace } from './pace.ts'
 import { formatPlace, type Place, parsePlace, targetOf, threadOf } from './place.ts'
 import { type Rendered, render, renderPlain } from './render.ts'
+import { cutCode } from './text.ts'
 
 interface Options {
   clients: Pick<SlackClients, 'final' | 'edits' | 'health' | 'responses'>
