@@ -17,12 +17,12 @@ export default defineCommand({
     en: {
       summary: 'Add a note to the timeline of an incident',
       args: { incident: 'Id. Default: the only open incident', text: 'The note' },
-      words: { title: 'Note: {title}', done: 'Added to its timeline.' },
+      words: { title: 'Note: {title}', done: 'Note added to incident {id}' },
     },
     es: {
       summary: 'Agregar una nota a la historia de un incidente',
       args: { incident: 'Id. Por defecto: el único incidente abierto', text: 'La nota' },
-      words: { title: 'Nota: {title}', done: 'Se agregó a su historia.' },
+      words: { title: 'Nota: {title}', done: 'Nota agregada al incidente {id}' },
     },
   },
   examples: [
@@ -43,7 +43,7 @@ export default defineCommand({
       async act(once) {
         const action = { kind: 'note', by: asker.identity, once, text: args.text } as const
         await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return { title, state: 'info', text: say('done'), incident: incident.id }
+        return { title: say('done', { id: incident.id }), incident: incident.id }
       },
     })
   },

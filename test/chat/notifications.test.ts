@@ -1,5 +1,6 @@
 /** Who is notified and who is named, through the real bot and worker and both platforms. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { forbidden } from '../../src/simulator/fault.ts'
 import { Chat, Crew } from '../crew.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
@@ -54,6 +55,14 @@ afterAll(async () => {
 const eva = { user: 'eva', channel: 'ops' }
 const waitMs = 20_000
 
+/** A thread has the id of its message, once something was posted there. */
+function threadOf({ id }: { id: string }): ReturnType<DiscordStandIn['messages']> {
+  const isOpen = discord
+    .calls('create_message')
+    .some(({ params, outcome }) => params.channel_id === id && outcome === 'ok')
+  return isOpen ? discord.messages(id) : []
+}
+
 /** The new messages in Slack that mention anybody, and contain a text. */
 const slackMentions = (text: string): string[] =>
   slack
@@ -86,7 +95,7 @@ test('each approver is mentioned once on one platform, also if the confirmation 
   slack.dropAfterProcessing('chat.postMessage')
   await slack.redeliver(await slack.click({ user: 'eva', target: card, actionId: 'confirm:' }))
   const copy = await discord.until(() => discord.messages('ops').find((one) => textOf(one).includes('victim')), waitMs)
-  const note = await discord.until(() => discord.messages(copy.id).find((one) => one.content === ''), waitMs)
+  const note = await discord.until(() => threadOf(copy).find((one) => one.content === ''), waitMs)
   await slack.click({ user: 'luis', target: card, actionId: 'approve:' })
   await slack.until(() => card.text.startsWith('✅'), waitMs)
 
@@ -101,18 +110,18 @@ test('each approver is mentioned once on one platform, also if the confirmation 
 test('a failed job mentions its requester in Discord', async () => {
   crew.sim.cluster.intercept = async ({ method, path }, carryOut) => {
     if (method !== 'POST' || !path.endsWith('/qemu')) return carryOut()
-    return { ...(await carryOut()), status: 403, data: null }
+    throw forbidden('/vms, VM.Allocate')
   }
   await discord.slash('vm create', { name: 'doomed', disk: '1G' }, { user: 'mia', channel: 'ops' })
-  const card = await discord.until(() => discord.messages('ops').find((one) => /❌.*doomed/.test(textOf(one))), waitMs)
-  const note = await discord.until(() => discord.messages(card.id)[0], waitMs)
+  const card = await discord.until(() => discord.messages('ops').find((one) => /❌.*doomed/s.test(textOf(one))), waitMs)
+  const note = await discord.until(() => threadOf(card)[0], waitMs)
   delete crew.sim.cluster.intercept
 
   expect([card.pings, note.pings]).toEqual([[], [`<@${discord.users.mia}>`]])
 })
 
 test('what somebody types into a line that cards show mentions nobody', async () => {
-  await slack.slash('/pve', `vm snapshot formed one description:"&lt;!channel&gt; &lt;@${slack.users.ana}&gt;"`, eva)
+  await slack.slash('/pve', `vm snapshot formed one note:"&lt;!channel&gt; &lt;@${slack.users.ana}&gt;"`, eva)
   const card = await cardWith(slack, 'ops', 'vm snapshot formed one')
   await slack.until(() => card.text.startsWith('✅'), waitMs)
 

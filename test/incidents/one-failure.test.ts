@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { pushTitleOf } from '../../src/chat/push.ts'
+import { pushTitleOf } from '../../src/core/push.ts'
 import { fillPool } from '../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../src/simulator/ceph/scenario.ts'
 import { OutageLab } from './outage-lab.ts'

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { ChannelType, MessageFlags, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
+import { pushTitleOf } from '../../core/push.ts'
 import {
   type DeliveryErrors,
   type FindRequester,
@@ -11,7 +12,6 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { pushTitleOf } from '../push.ts'
 import { say } from '../words.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'

@@ -1,4 +1,5 @@
 import { stateIcons } from '../../core/message.ts'
+import { pushTitleOf } from '../../core/push.ts'
 import {
   type DeliveryErrors,
   type FindRequester,
@@ -8,7 +9,6 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { pushTitleOf } from '../push.ts'
 import { say } from '../words.ts'
 import type { SlackClients } from './clients.ts'
 import { failureOf, isThreadClosed } from './failure.ts'

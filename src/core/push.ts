@@ -1,4 +1,4 @@
-import type { Message } from '../core/message.ts'
+import type { Message } from './message.ts'
 
 /** The line of a push notification. An alert's text names the guests that its title only counts; the platform cuts the rest. */
 export function pushTitleOf({ title, text, incident, thread }: Message): string {
