@@ -111,6 +111,12 @@ export async function findWaitingPerson(
   return identity?.startsWith(`${platform}:`) ? identity.slice(platform.length + 1) : undefined
 }
 
+/** Makes links of the channels that Quorum itself names in a refusal. In any other text they stay text. */
+export function linkChannels(escapedText: string, error: Message['error']): string {
+  if (error?.code !== 'wrong-channel') return escapedText
+  return escapedText.replace(/\b(?:slack:([CDG][A-Z0-9]+)|discord:(\d+))/g, '<#$1$2>')
+}
+
 /** Puts a sentence before the text of a message, where it is never cut off. */
 export const withNote = (message: Message, note: string): Message => ({
   ...message,
@@ -118,8 +124,8 @@ export const withNote = (message: Message, note: string): Message => ({
 })
 
 /** `████░░░░ 42 % · 3/6`, its bar as code so that all characters are equally wide. */
-export function progressText({ percent = 0, step, of }: Progress): string {
-  const shown = Math.max(0, Math.min(100, Math.round(percent)))
+export function progressText({ percent = 0, stepPercent = percent, step, of }: Progress): string {
+  const shown = Math.max(0, Math.min(100, Math.round(stepPercent)))
   const full = Math.round(shown / 5)
   return `\`${'█'.repeat(full)}${'░'.repeat(20 - full)}\` ${shown} % · ${step}/${of}`
 }

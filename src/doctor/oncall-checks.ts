@@ -23,7 +23,7 @@ function rotationCheck(people: OncallLook['people'], say: Say): Found {
   const names = (all: OncallLook['people']) => ({ names: all.map(({ name }) => name).join(', ') })
   const [first, ...others] = people.filter(({ isReached }) => !isReached)
   if (people.length === 0) {
-    return result('warn', what, say('oncallNobody'), '# oncall: { rotation: { everyone: [ana, luis] } }')
+    return result('warn', what, say('oncallNobody'), '# /pve oncall rotation ana luis')
   }
   if (!first) return result('pass', what, say('oncallPass', names(people)))
   const next = `# people: [{ name: ${first.name}, ids: ["slack:U1"] }]`

@@ -13,6 +13,7 @@ test.each([
   ['<http://a.example/b.iso|the installer>', 'http://a.example/b.iso'],
   ['server:<http://nas.example.com|NAS.example.com>', 'server:NAS.example.com'],
   ['<mailto:ana@example.com|ana@example.com>', 'ana@example.com'],
+  ['see <#C0123|ops>', 'see #ops'],
   ['<tel:192168100200|192.168.100.200>', '192.168.100.200'],
 ])('the link %s of Slack was typed as %s', (sent, typed) => expect(readTyped(sent)).toBe(typed))
 

@@ -17,7 +17,16 @@ import {
   type State,
   stateIcons,
 } from '../../core/message.ts'
-import { andMore, type CardLook, excerptFor, firstLines, isLinkable, isShellField, progressText } from '../cards.ts'
+import {
+  andMore,
+  type CardLook,
+  excerptFor,
+  firstLines,
+  isLinkable,
+  isShellField,
+  linkChannels,
+  progressText,
+} from '../cards.ts'
 import { fieldText, forInlineCode, isDetail, markPrefix, plainValues } from '../marks.ts'
 import { say } from '../words.ts'
 import { alignedLines, tableText } from './table.ts'
@@ -86,7 +95,9 @@ export function renderShort(message: Message, card: string, to: string | undefin
   const { title, state, error, text } = message
   const whom = to === undefined ? '' : `<@${to}> `
   const lines = [`${whom}${stateIcons[state]} ${escaped(title, 200)}`, error?.says, error?.hint ?? text]
-  const all = lines.flatMap((line, i) => (line === undefined ? [] : i === 0 ? line : escaped(line, 500)))
+  const all = lines.flatMap((line, i) =>
+    line === undefined ? [] : i === 0 ? line : linkChannels(escaped(line, 500), error),
+  )
   // A card for one person stands in a channel here, so it says no more than it must.
   if (to === undefined) {
     const values = plainValues(message).join('\n')
@@ -164,7 +175,7 @@ function textsOf(message: Message, language: Language): { parts: string[]; isTab
   add(() => `**${stateIcons[message.state]} ${escaped(message.title, limits.title)}**`)
   short(error?.says, limits.says)
   if (error?.raw) add((room) => block(error.raw!, Math.min(limits.raw, room)))
-  short(error && `→ ${error.hint}`, limits.hint)
+  if (error) add((room) => linkChannels(escaped(`→ ${error.hint}`, Math.min(limits.hint, room)), error))
   short(message.text, limits.text)
   if (progress) add(() => `${progressText(progress)} ${escaped(progress.label ?? '', limits.label)}`.trimEnd())
   const mainFields = fields.filter((field) => !isDetail(field))

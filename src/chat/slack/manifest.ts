@@ -32,21 +32,21 @@ export function manifest(options: { publicUrl?: string | undefined; socketMode: 
       background_color: '#1f2937',
     },
     features: {
-      app_home: { home_tab_enabled: false, messages_tab_enabled: true, messages_tab_read_only_enabled: false },
+      app_home: { home_tab_enabled: true, messages_tab_enabled: true, messages_tab_read_only_enabled: false },
       bot_user: { display_name: 'Quorum', always_online: true },
       slash_commands: [
         {
           command: '/pve',
           description: 'Proxmox VE: VMs, storage, high availability',
           usage_hint: 'help | vm create name:web1 | status',
-          should_escape: false,
+          should_escape: true,
           ...slashUrl,
         },
       ],
     },
     oauth_config: { scopes: { bot: botScopes } },
     settings: {
-      event_subscriptions: { ...url, bot_events: ['app_mention', 'message.im'] },
+      event_subscriptions: { ...url, bot_events: ['app_home_opened', 'app_mention', 'message.im'] },
       interactivity: { is_enabled: true, ...url, ...menuUrl },
       org_deploy_enabled: false,
       socket_mode_enabled: socketMode,

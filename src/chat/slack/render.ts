@@ -1,7 +1,7 @@
 import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, type Message, type Requested, stateIcons } from '../../core/message.ts'
-import { type CardLook, excerptFor, isShellField, progressText } from '../cards.ts'
+import { type CardLook, excerptFor, isShellField, linkChannels, progressText } from '../cards.ts'
 import { forInlineCode, isDetail, plainValues } from '../marks.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
 import { detailBlocks, fieldBlocks, shellBlock } from './fields.ts'
@@ -68,7 +68,7 @@ export function renderPlain(message: Message): Rendered {
   const foot = request ? `\n${writePlainRequest(request)}` : ''
 
   for (let most = limits.section; ; most = Math.floor(most * 0.8)) {
-    const whole = cutEscaped(body, most) + foot
+    const whole = linkChannels(cutEscaped(body, most), error) + foot
     if (Buffer.byteLength(whole) <= longestPlainBytes) return { text: whole, blocks: [] }
   }
 }
@@ -96,7 +96,7 @@ function errorBlocks(error: Message['error'], budget: TextBudget): KnownBlock[] 
   return [
     section(budget.escaped(error.says, limits.section)),
     ...(error.raw ? [section(budget.codeBlock(error.raw, 1500))] : []),
-    section(`→ ${budget.escaped(error.hint, 1000)}`),
+    section(`→ ${linkChannels(budget.escaped(error.hint, 1000), error)}`),
   ]
 }
 

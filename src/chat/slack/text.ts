@@ -83,6 +83,7 @@ function typedLink(url: string, label: string): string {
 /** The text as the person typed it: Slack escapes it and turns addresses into `<http://…|…>`. */
 export function readTyped(text: string): string {
   const unlinked = text
+    .replace(/<#[A-Z0-9]+\|([^<>]+)>/g, '#$1')
     .replace(/<(?:mailto|tel):[^|<>]*\|([^<>]*)>/g, '$1')
     .replace(/<(https?:\/\/[^|<>]*)\|([^<>]*)>/g, (_, url: string, label: string) => typedLink(url, label))
     .replace(/<((?:https?:\/\/|mailto:)[^<>]*)>/g, '$1')
