@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { drawingsOf } from '../../src/chat/discord/drawings.ts'
+import { modal } from '../../src/chat/discord/modal.ts'
 import { render as forDiscord, renderShort } from '../../src/chat/discord/render.ts'
 import { render as forSlack, renderPlain } from '../../src/chat/slack/render.ts'
 import type { Message } from '../../src/core/message.ts'
@@ -114,4 +115,18 @@ describe('in Discord', () => {
     expect(shortFor(undefined)).toMatch(/State: 🟢 running.*\n-# Ana/s)
     expect(shortFor('42')).toBe('<@42> ℹ️ Card')
   })
+})
+
+test('Discord’s dialog has the five fields that are not advanced', () => {
+  const formFields = [...'abcdefg'].map((name, index) => ({
+    name,
+    label: name,
+    type: 'text' as const,
+    required: name === 'a',
+    isAdvanced: index >= 5,
+  }))
+
+  expect(modal('Form', 'form.submit:c-1', formFields).components).toMatchObject(
+    [...'abcde'].map((label) => ({ label })),
+  )
 })

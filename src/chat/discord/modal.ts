@@ -12,7 +12,7 @@ const mostFields = 5
 const mostOptions = 25
 const limits = { title: 45, label: 45, description: 100, option: 100, value: 2000 }
 
-/** A form as a dialog of Discord. It has room for five fields, so a longer form shows only required ones. */
+/** A form as a dialog of Discord. It has room for five fields, so a longer form leaves out the advanced ones. */
 export function modal(
   title: string,
   customId: string,
@@ -29,10 +29,11 @@ export function modal(
 function shownFields(fields: readonly FormField[]): FormField[] {
   const all = fields.filter(({ type }) => type !== 'secret')
   if (all.length <= mostFields) return all
-  const empty = ({ value }: FormField) => Number(value === undefined || value === '')
+
+  const urgencyOf = ({ required, value }: FormField): number => (required ? 1 + Number(!value) : 0)
   return all
-    .filter(({ required }) => required)
-    .sort((a, b) => empty(b) - empty(a))
+    .filter(({ required, isAdvanced }) => required || !isAdvanced)
+    .sort((a, b) => urgencyOf(b) - urgencyOf(a))
     .slice(0, mostFields)
 }
 

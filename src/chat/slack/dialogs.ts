@@ -1,4 +1,5 @@
-import type { App } from '@slack/bolt'
+import type { App, BlockAction } from '@slack/bolt'
+import type { ModalView } from '@slack/types'
 import type { OpenForm } from '../../core/forms.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { say } from '../words.ts'
@@ -7,11 +8,16 @@ import type { ListenPorts } from './listen.ts'
 import {
   fieldAction,
   formCallback,
+  hasMoreOptions,
   modal,
+  moreOptions,
   noteCallback,
+  type OpenView,
   readMetadata,
   selectOptions,
   submittedValues,
+  withAllFields,
+  withNote,
 } from './modal.ts'
 import { identityOf } from './place.ts'
 import { cut } from './text.ts'
@@ -43,9 +49,26 @@ export async function openDialog(
   }
 }
 
-/** What people do in dialogs: send, close, and type into fields that complete themselves. */
+async function expandDialog(view: OpenView, user: string, ports: ListenPorts): Promise<ModalView> {
+  const about = readMetadata(view.private_metadata)
+  try {
+    const form = about && (await ports.forms.reopen({ ...about, identity: identityOf(user) }))
+    if (form) return withAllFields(view, form)
+    return withNote(view, say('formClosed', await ports.membership.localesOf(user)))
+  } catch (error) {
+    ports.log.warn({ error: (error as Error).message }, 'the advanced fields of a form could not be read')
+    return withNote(view, say('noMoreOptions', await ports.membership.localesOf(user)))
+  }
+}
+
+/** What people do in dialogs: ask for more options, send, close, and type into fields that complete themselves. */
 export function listenToDialogs(app: App, ports: ListenPorts): void {
   const { inbox, forms, membership, log } = ports
+  // Every click is acknowledged by `listenToButtons`.
+  app.action<BlockAction>(moreOptions, async ({ body: { view, user } }) => {
+    if (!view) return
+    await ports.interactive.views.update({ view_id: view.id, view: await expandDialog(view, user.id, ports) })
+  })
   app.view({ callback_id: /.*/, type: 'view_submission' }, async ({ ack, body, view }) => {
     const isNote = view.callback_id === noteCallback
     const about = isNote || view.callback_id === formCallback ? readMetadata(view.private_metadata) : undefined
@@ -57,8 +80,15 @@ export function listenToDialogs(app: App, ports: ListenPorts): void {
       .filter(([name]) => name in values)
       .map(([name, text]) => [name, cut(text, longestFieldError)])
     if (errors.length > 0) return ack({ response_action: 'errors', errors: Object.fromEntries(errors) })
-    const locales = await membership.localesOf(body.user.id)
+
     const identity = identityOf(body.user.id)
+    // One value can make an advanced field necessary, such as the server for the type of a storage.
+    if (Object.keys(faults).length > 0 && hasMoreOptions(view)) {
+      const form = await withTimeLimit(findWithinMs, forms.reopen({ ...about, identity })).catch(() => undefined)
+      if (form) return ack({ response_action: 'update', view: withAllFields(view, form, faults) })
+    }
+
+    const locales = await membership.localesOf(body.user.id)
     const action = isNote ? 'note' : 'form.submit'
     try {
       await inbox.clicked({ event: `slack:${view.id}`, identity, ...about, action, values, locales })

@@ -1,6 +1,10 @@
-import type { InputBlock, ModalView, PlainTextOption } from '@slack/types'
+import type { ViewOutput } from '@slack/bolt'
+import type { InputBlock, KnownBlock, ModalView, PlainTextOption } from '@slack/types'
 import type { OpenForm } from '../../core/forms.ts'
+import { fill } from '../../core/language.ts'
 import type { FormField } from '../../core/message.ts'
+import { say } from '../words.ts'
+import { section } from './budget.ts'
 import { cutEscaped, plainText } from './text.ts'
 
 /** Slack's limits (docs.slack.dev/reference/views and /block-kit), except `fields`: no command has more arguments. */
@@ -8,6 +12,7 @@ const limits = {
   title: 24,
   button: 24,
   label: 150,
+  hint: 300,
   option: 75,
   value: 150,
   options: 100,
@@ -20,10 +25,24 @@ export const noteCallback = 'note'
 /** The `action_id` of a field is this and its name. */
 export const fieldAction = 'field.'
 
-/** A form as a dialog of Slack. `private_metadata` has its card and the card's channel. */
+/** The `block_id` and the `action_id` of the button that shows the advanced fields. */
+export const moreOptions = 'more-options'
+const noteBlock = 'more-options-note'
+
+// Secrets are entered elsewhere, because Slack could read them here.
+const askedFields = ({ fields }: OpenForm): FormField[] =>
+  fields.filter(({ type }) => type !== 'secret').slice(0, limits.fields)
+
+/** A form as a dialog of Slack, with a button for its advanced fields. `private_metadata` has its card and the card's channel. */
 export function modal(form: OpenForm, target: string): ModalView {
-  // Secrets are entered elsewhere, because Slack could read them here.
-  const fields = form.fields.filter(({ type }) => type !== 'secret').slice(0, limits.fields)
+  const fields = askedFields(form)
+  const mainFields = fields.filter(({ isAdvanced }) => !isAdvanced)
+  const blocks = [
+    section(cutEscaped(form.text, limits.text) || '–'),
+    ...mainFields.map((field) => inputBlock(field, form.completes.includes(field.name))),
+  ]
+  if (mainFields.length < fields.length) blocks.push(moreButton(fields.length - mainFields.length, form))
+
   return {
     type: 'modal',
     callback_id: form.action === 'note' ? noteCallback : formCallback,
@@ -32,12 +51,55 @@ export function modal(form: OpenForm, target: string): ModalView {
     title: plainText(form.title, limits.title),
     submit: plainText(form.labels.submit, limits.button),
     close: plainText(form.labels.cancel, limits.button),
-    blocks: [
-      { type: 'section', text: { type: 'mrkdwn', text: cutEscaped(form.text, limits.text) || '–', verbatim: true } },
-      ...fields.map((field) => inputBlock(field, form.completes.includes(field.name))),
-    ],
+    blocks,
   }
 }
+
+function moreButton(count: number, { language = 'en' }: OpenForm): KnownBlock {
+  const text = plainText(fill(say('moreOptions', [language]), { count }), limits.option)
+  return { type: 'actions', block_id: moreOptions, elements: [{ type: 'button', action_id: moreOptions, text }] }
+}
+
+/** A dialog as Slack hands it back with a click. */
+export type OpenView = Pick<ViewOutput, 'callback_id' | 'private_metadata' | 'title' | 'submit' | 'close' | 'blocks'>
+
+export const hasMoreOptions = ({ blocks }: OpenView): boolean => blocks.some(({ block_id }) => block_id === moreOptions)
+
+/**
+ * The dialog with every field of its form. Slack keeps what was typed into inputs whose ids stay, so those are left as they are.
+ * @param faults what is wrong with new fields, by name
+ */
+export function withAllFields(view: OpenView, form: OpenForm, faults: Record<string, string> = {}): ModalView {
+  const blocks = view.blocks.filter(({ block_id }) => block_id !== moreOptions && block_id !== noteBlock)
+  const added = askedFields(form).filter(({ name }) => !blocks.some(({ block_id }) => block_id === name))
+
+  // A field with a fault comes first, so that nobody has to scroll to it.
+  const hasFault = ({ name }: FormField): number => Number(name in faults)
+  for (const field of added.toSorted((a, b) => hasFault(b) - hasFault(a))) {
+    const block = inputBlock(field, form.completes.includes(field.name))
+    const fault = faults[field.name]
+    if (fault !== undefined) block.hint = plainText(`⚠️ ${fault}`, limits.hint)
+    blocks.push(block)
+  }
+  return withBlocks(view, blocks)
+}
+
+/** The dialog with a sentence at its end, in place of an earlier one. */
+export function withNote(view: OpenView, note: string): ModalView {
+  const blocks = view.blocks.filter(({ block_id }) => block_id !== noteBlock)
+  return withBlocks(view, [...blocks, { ...section(`⚠️ ${note}`), block_id: noteBlock }])
+}
+
+const withBlocks = (view: OpenView, blocks: ModalView['blocks']): ModalView => ({
+  type: 'modal',
+  callback_id: view.callback_id,
+  private_metadata: view.private_metadata,
+  notify_on_close: true,
+  title: view.title,
+  submit: plainText(view.submit?.text ?? '', limits.button),
+  close: plainText(view.close?.text ?? '', limits.button),
+  blocks,
+})
 
 function inputBlock(field: FormField, hasSuggestions: boolean): InputBlock {
   return {

@@ -41,6 +41,15 @@ async function open(more: object = {}, withWorker = true) {
 
 const ops = { channel: 'ops' }
 
+const fieldsOf = (user: string): string[] =>
+  slack.view(user)!.blocks.flatMap(({ type, block_id }) => (type === 'input' ? block_id! : []))
+
+async function showAllFields(user: string) {
+  const view = await slack.until(() => slack.view(user))
+  await slack.click({ user, target: view, actionId: 'more-options' })
+  return slack.until(() => slack.view(user) !== view && slack.view(user))
+}
+
 describe('a command that lacks something', () => {
   test('opens a modal with live lists at once; filled in, it runs on the same card', async () => {
     await open()
@@ -48,7 +57,9 @@ describe('a command that lacks something', () => {
     expect(elapsedMs).toBeLessThan(3000)
     const view = await slack.until(() => slack.view('luis'))
     expect(view.title).toBe('/pve vm create')
-    const kinds = Object.fromEntries(elementsOf(view).map(({ actionId, element }) => [actionId, element.type]))
+    const kinds = Object.fromEntries(
+      elementsOf(await showAllFields('luis')).map(({ actionId, element }) => [actionId, element.type]),
+    )
     expect(kinds).toMatchObject({
       'field.name': 'plain_text_input',
       'field.node': 'static_select',
@@ -68,11 +79,41 @@ describe('a command that lacks something', () => {
     expect(slack.violations).toEqual([])
   })
 
+  test('begins with five fields; the others follow a click, and nothing typed is lost', async () => {
+    await open({ people: [{ name: 'ana', ids: [`slack:${slack.users.ana}`], language: 'es' }] }, false)
+    await slack.slash('/pve', 'vm create', { user: 'ana', ...ops })
+    const view = await slack.until(() => slack.view('ana'))
+    const first = fieldsOf('ana')
+    expect(first).toHaveLength(5)
+    const hiddenCount = Number(/Más opciones \((\d+)\)/.exec(read(view))?.[1])
+
+    slack.fill({ user: 'ana', values: { name: 'typed-first' } })
+    expect(read(await showAllFields('ana'))).not.toContain('Más opciones')
+    expect(fieldsOf('ana').slice(0, 5)).toEqual(first)
+    expect(fieldsOf('ana')).toHaveLength(5 + hiddenCount)
+
+    await slack.submit({ user: 'ana', values: { node: 'pve3' } })
+    expect(read(await cardWith(slack, 'ops', 'typed-first'))).toContain('pve3')
+    expect(slack.violations).toEqual([])
+  })
+
+  test('shows an advanced field when another value makes it necessary', async () => {
+    await open({ roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`] }] }, false)
+    await slack.slash('/pve', 'storage add', { user: 'luis', ...ops })
+    await slack.until(() => slack.view('luis'))
+    expect(fieldsOf('luis')).not.toContain('pool')
+
+    await slack.submit({ user: 'luis', values: { id: 'fast', type: 'zfspool' } })
+    expect(fieldsOf('luis')[5]).toBe('pool')
+    expect(slack.view('luis')!.blocks.find(({ block_id }) => block_id === 'pool')).toHaveProperty('hint')
+    expect(slack.violations).toEqual([])
+  })
+
   test('closing the modal drops the command, in the language of the one who typed it', async () => {
     await open()
     await slack.slash('/pve', 'vm create', { user: 'ana', ...ops })
     await slack.until(() => slack.view('ana'))
-    await cardWith(slack, 'ops', 'vm create')
+    await cardWith(slack, 'ops', 'vm crear')
     await slack.closeView('ana')
     await cardWith(slack, 'ops', 'Cancelad')
     expect(slack.violations).toEqual([])
@@ -107,6 +148,16 @@ describe('a command that lacks something', () => {
     await slack.until(() => slack.view('luis'))
     expect(slack.violations).toEqual([])
   })
+})
+
+test('the line that a hint suggests is a button, also on a card that one person sees', async () => {
+  await open({}, false)
+  await slack.slash('/pve', 'vm show nothing-like-it', { user: 'luis', ...ops })
+  const refusal = await slack.until(() => slack.ephemerals('luis')[0])
+
+  await slack.click({ user: 'luis', target: refusal, actionId: 'run.vm.list' })
+  await cardWith(slack, 'ops', 'debian-12-template')
+  expect(slack.violations).toEqual([])
 })
 
 describe('decisions', () => {

@@ -52,7 +52,8 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   const deliverer = createDeliverer(() => carrier, transcript, options.ackWithinMs ?? 3000)
   const parts = { workspace, transcript, triggers, responseUrls, deliver: deliverer.deliver, now }
   const front = { ...parts, faults, socketMode, record, usergroups, scopes, strictScopes, appToken, publicUrl }
-  const webApi = createWebApi({ ...front, closures, tokenExpiresInSeconds: options.tokenExpiresInSeconds })
+  const { tokenExpiresInSeconds, unsupportedBlocks = [] } = options
+  const webApi = createWebApi({ ...front, closures, tokenExpiresInSeconds, unsupportedBlocks })
 
   async function respondTo(id: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { status, body } = await responseUrls.handle(id, readArgs(await text(request), 'json'))
@@ -88,6 +89,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     else socketMode.upgrade(request, socket, head)
   })
 
+  const person = createPerson(parts)
   const idsOf = (named: ReadonlyMap<string, { id: string }>) =>
     Object.fromEntries([...named].map(([name, { id }]) => [name, id]))
   return {
@@ -100,7 +102,13 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     users: idsOf(workspace.users),
     channels: idsOf(workspace.channels),
     usergroups,
-    ...createPerson(parts),
+    ...person,
+    home: (user) => views.home(workspace.user(user).id),
+    async openHome(user, tab = 'home') {
+      const { id } = workspace.user(user)
+      const { channel } = await workspace.call('conversations.open', { users: id })
+      return person.event({ type: 'app_home_opened', user: id, channel: (channel as { id: string }).id, tab })
+    },
     ...createModal(parts, views, act),
     ...faults,
     ...closures,

@@ -9,6 +9,8 @@ import type { View, Views } from './views.ts'
 export interface Modal {
   /** The modal this person has in front. */
   view(user: string): View | undefined
+  /** Types into the modal in front without submitting it. `values` by block_id. */
+  fill(at: { user: string; values: Record<string, FieldValue> }): void
   /**
    * Fills in the modal in front and submits it. `values` by block_id or action_id. `errors` is what the bot held
    * against it (the modal stays open then). Throws where the person's client would not let them submit.
@@ -54,9 +56,11 @@ export function createModal(parts: PersonParts, views: Views, act: (method: stri
 
   const modal: Modal = {
     view: (user) => views.top(workspace.user(user).id),
+    fill: ({ user, values }) => void Object.assign(front(user).typed, values),
     async submit({ user, values = {} }) {
       const view = front(user)
-      const raw = { ...view.raw, state: { values: formState(view.blocks, values) } }
+      const raw = { ...view.raw, state: { values: formState(view.blocks, { ...view.typed, ...values }) } }
+      Object.assign(view.typed, values)
       const trigger = { trigger_id: await triggers.issue(view.user, view.id), response_urls: [] }
       const payload = { type: 'view_submission', ...envelopeOf(parts, user), ...trigger, view: raw }
       const delivery = await deliver('interactive', payload)

@@ -46,6 +46,7 @@ export function createRecorder(transcript: Transcript, views: Views, triggers: T
     },
     'views.open': (args, answer) => views.open(triggers.ownerOf(string(args.trigger_id)), fields(answer.view)),
     'views.push': (args, answer) => views.push(triggers.ownerOf(string(args.trigger_id)), fields(answer.view)),
+    'views.publish': (args, answer) => views.publish(string(args.user_id), fields(answer.view)),
     'views.update': (_, answer) => views.replace(fields(answer.view)),
   }
   return (method, args, answer) => {

@@ -1,10 +1,12 @@
 import type { StandInUsergroup } from './answers.ts'
 import type { ClosureControls } from './closures.ts'
+import type { Delivery } from './delivery.ts'
 import type { FaultControls } from './faults.ts'
 import type { Modal } from './modal.ts'
 import type { Person } from './person.ts'
 import type { SocketModeControls } from './socket-mode.ts'
 import type { ApiCall, EphemeralMessage, SlackMessage } from './transcript.ts'
+import type { View } from './views.ts'
 import type { StandInChannel, StandInUser } from './workspace.ts'
 
 /** The bot scopes of the app's manifest, as the stand-in grants them unless told otherwise. */
@@ -26,6 +28,8 @@ export interface SlackStandInOptions {
   ackWithinMs?: number
   /** The app has token rotation: `auth.test` gives this as `expires_in`. */
   tokenExpiresInSeconds?: number
+  /** Types of block that `blocks.validate` refuses. */
+  unsupportedBlocks?: string[]
 }
 
 /**
@@ -49,6 +53,10 @@ export interface SlackStandIn extends Person, Modal, FaultControls, ClosureContr
   deliverTo(url: string | undefined): void
   /** The top-level messages of a channel (name or id), each with its replies, oldest first. */
   messages(channel: string): SlackMessage[]
+  /** Somebody opens a tab of the app. */
+  openHome(user: string, tab?: 'home' | 'messages'): Promise<Delivery>
+  /** The Home tab as it was last published for this person. */
+  home(user: string): View | undefined
   /** Somebody deletes a message of the bot. */
   deleteMessage(message: SlackMessage): Promise<void>
   /** What this person alone was shown, oldest first. */

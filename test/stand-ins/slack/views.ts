@@ -1,4 +1,5 @@
 import { type Block, blockList, type Fields, fields, string } from './fields.ts'
+import type { FieldValue } from './form-values.ts'
 
 /** A modal as its owner has it open. */
 export interface View {
@@ -10,6 +11,8 @@ export interface View {
   blocks: Block[]
   /** All of it, as the Web API gave it. */
   raw: Fields
+  /** What its owner has typed or picked so far, by block_id. */
+  typed: Record<string, FieldValue>
 }
 
 function readView(user: string, raw: Fields): View {
@@ -22,7 +25,17 @@ function readView(user: string, raw: Fields): View {
     callbackId: string(raw.callback_id),
     blocks: blockList(raw.blocks),
     raw,
+    typed: {},
   }
+}
+
+/** Slack keeps what is in an input only if its block_id and its action_id stay (docs.slack.dev/surfaces/modals). */
+function updatedView(before: View, raw: Fields): View {
+  const view = readView(before.user, raw)
+  const actionIn = ({ blocks }: View, blockId: string) =>
+    fields(blocks.find(({ block_id }) => block_id === blockId)?.element).action_id
+  const kept = Object.entries(before.typed).filter(([blockId]) => actionIn(view, blockId) === actionIn(before, blockId))
+  return { ...view, typed: Object.fromEntries(kept) }
 }
 
 /** Each person's stack of open modals. */
@@ -33,10 +46,14 @@ export interface Views {
   replace(raw: Fields): void
   pop(user: string): void
   clear(user: string): void
+  /** The Home tab as it was last published for this person. */
+  home(user: string): View | undefined
+  publish(user: string, raw: Fields): void
 }
 
 export function createViews(changed: () => void): Views {
   const stacks = new Map<string, View[]>()
+  const homes = new Map<string, View>()
   function set(user: string, stack: View[]): void {
     stacks.set(user, stack)
     changed()
@@ -50,10 +67,12 @@ export function createViews(changed: () => void): Views {
       for (const [user, stack] of stacks)
         set(
           user,
-          stack.map((view) => (view.id === raw.id ? readView(user, raw) : view)),
+          stack.map((view) => (view.id === raw.id ? updatedView(view, raw) : view)),
         )
     },
     pop: (user) => set(user, stackOf(user).slice(0, -1)),
     clear: (user) => set(user, []),
+    home: (user) => homes.get(user),
+    publish: (user, raw) => void homes.set(user, readView(user, raw)),
   }
 }

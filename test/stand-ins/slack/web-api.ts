@@ -9,6 +9,7 @@ import type { Recorder } from './recorder.ts'
 import type { SocketMode } from './socket-mode.ts'
 import type { ApiCall, Transcript } from './transcript.ts'
 import type { Triggers } from './triggers.ts'
+import { validationAnswer } from './validate.ts'
 import { BOT_TOKEN, type Workspace } from './workspace.ts'
 
 export interface WebApiParts {
@@ -23,6 +24,7 @@ export interface WebApiParts {
   scopes: string[]
   strictScopes: boolean
   appToken: string
+  unsupportedBlocks: readonly string[]
   tokenExpiresInSeconds: number | undefined
   publicUrl: () => string
   now: () => number
@@ -36,7 +38,7 @@ interface Reply {
 type Outcome = Reply | 'hang' | 'drop'
 
 /** Arguments that travel as JSON text inside a form. */
-const NESTED = ['blocks', 'attachments', 'metadata', 'view', 'files']
+const NESTED = ['blocks', 'attachments', 'metadata', 'view', 'files', 'message']
 
 export function readArgs(body: string, type: string): Fields {
   if (type.includes('json')) return fields(JSON.parse(body || '{}'))
@@ -90,11 +92,19 @@ export function createWebApi(parts: WebApiParts) {
     return usergroupAnswer(method, args, parts.usergroups, (name) => workspace.user(name).id)
   }
 
+  function permalink(channel: string, ts: string): Fields {
+    if (!transcript.find(channel, ts)) return { ok: false, error: 'message_not_found' }
+    const link = `https://${workspace.teamDomain}.slack.com/archives/${channel}/p${ts.replace('.', '')}`
+    return { ok: true, channel, permalink: link }
+  }
+
   async function perform(method: string, args: Fields, token: string): Promise<Fields> {
     const expected = method === 'apps.connections.open' ? parts.appToken : BOT_TOKEN
     if (token !== expected) return { ok: false, error: token === '' ? 'not_authed' : 'invalid_auth' }
     if (method === 'apps.connections.open') return parts.socketMode.open()
     if (method.startsWith('usergroups.')) return usergroups(method, args)
+    if (method === 'blocks.validate') return validationAnswer(args, parts.unsupportedBlocks)
+    if (method === 'chat.getPermalink') return permalink(String(args.channel), String(args.message_ts))
     const closed = parts.closures.findRefusal(method, args)
     if (closed !== undefined) return { ok: false, error: closed }
     const refused = refusal(method, args)
