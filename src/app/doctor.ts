@@ -5,6 +5,7 @@ import { dirname } from 'node:path'
 import { type Config, type Env, type Environment, lookAtKey } from '../config.ts'
 import type { Catalogue } from '../core/catalogue.ts'
 import type { ProxmoxAccessPort } from '../core/ports.ts'
+import type { ValidateCards } from '../doctor/card-checks.ts'
 import type { ChatLooks } from '../doctor/chat-checks.ts'
 import { createDoctor, type WatchedCluster } from '../doctor/doctor.ts'
 import type { InstallationLook } from '../doctor/installation-checks.ts'
@@ -63,10 +64,18 @@ export function openDoctor(parts: {
     redis: { at: environment.redis, look: () => lookAtRedis(parts.redis) },
     clusters,
     chat,
+    validateCards: slackCardValidator(config),
     ...networkOf(environment),
     now: Date.now,
   })
   return { ...doctor, close: async () => void (await Promise.all(clusters.map((cluster) => cluster.close()))) }
+}
+
+/** Undefined without Slack. Its SDK is slow to load, so it is loaded only for the check. */
+export function slackCardValidator({ chat }: Pick<Config, 'chat'>): ValidateCards | undefined {
+  const { botToken, apiUrl } = chat.slack ?? {}
+  if (!botToken) return undefined
+  return async () => (await import('../chat/slack/validate.ts')).validateCards({ botToken, apiUrl })
 }
 
 /** Checks a cluster with the tokens of this process. For tokens that only workers have, it reads what they reported. */

@@ -6,6 +6,7 @@ import type { CertificateLook } from '../proxmox/certificate.ts'
 import type { ClusterStatus, Proxmox } from '../proxmox/port.ts'
 import type { KeyFit } from '../store/key-fit.ts'
 import type { RedisLook } from '../store/redis-look.ts'
+import { cardChecks, type ValidateCards } from './card-checks.ts'
 import { type ChatLooks, chatChecks } from './chat-checks.ts'
 import {
   clockCheck,
@@ -42,6 +43,8 @@ export interface DoctorPorts extends Locations {
   redis: Locations['redis'] & { look(): Promise<RedisLook> }
   clusters: readonly WatchedCluster[]
   chat: ChatLooks
+  /** Absent without Slack. */
+  validateCards?: ValidateCards | undefined
   /** Left out by a running bot, which has checked its key at the start. */
   keyFit?(): Promise<KeyFit | 'unknown'>
   now(): number
@@ -56,10 +59,11 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       const say = speaker(language)
       const wanted = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
       const isLocal = await isRedisLocal(ports)
-      const [keyFit, redis, chat, examined] = await Promise.all([
+      const [keyFit, redis, chat, cards, examined] = await Promise.all([
         ports.keyFit?.(),
         redisChecks(ports.redis.at, isLocal, ports.redis.look, say),
         chatChecks(ports.chat, say),
+        cardChecks(ports.validateCards, say),
         Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal }, say))),
       ])
       const look = ports.installation()
@@ -69,7 +73,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         ...placed({ area: 'installation' }, installation),
         ...placed({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', say)]),
         ...placed({ area: 'installation' }, await locationChecks(ports, sites, say)),
-        ...placed({ area: 'chat' }, chat),
+        ...placed({ area: 'chat' }, [...chat, ...cards]),
         ...examined.flatMap(({ checks }) => checks),
       ]
     },

@@ -3,6 +3,7 @@ import { App, HTTPReceiver } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { callWithinMs, clientOptions, type SlackAccess, type SlackClients, sdkLogger } from './clients.ts'
+import { listenToHome, type ReadHome } from './home.ts'
 import { type ListenPorts, listen } from './listen.ts'
 import { openSocket } from './sockets.ts'
 
@@ -28,6 +29,7 @@ export async function connectSlack(
       appToken?: Secret | undefined
       signingSecret?: Secret | undefined
       clients: SlackClients
+      readHome?: ReadHome
     },
 ): Promise<SlackConnection> {
   const { log, clients, appToken, apiUrl, signingSecret } = options
@@ -51,6 +53,7 @@ export async function connectSlack(
   })
   for (const { receiver } of sockets.slice(1)) receiver.init(app)
   listen(app, { ...options, ...clients })
+  if (options.readHome) listenToHome(app, options.readHome, clients, log)
   app.error(async (error) => log.error({ error: error.message }, 'Slack'))
   const connecting = [membership.askSelf(), ...sockets.map((socket) => socket.keepConnected())]
   await withTimeLimit(startWithinMs, Promise.allSettled(connecting)).catch(() => {})

@@ -1,0 +1,177 @@
+import type { App, BlockAction } from '@slack/bolt'
+import type { HomeView, KnownBlock, SectionBlock } from '@slack/types'
+import { fill, type Language } from '../../core/language.ts'
+import { type Message, stateIcons, type Table } from '../../core/message.ts'
+import type { Identity } from '../../core/roles.ts'
+import { arrangeTable, type Cell } from '../../core/table.ts'
+import { AnswerCache } from '../answer-cache.ts'
+import { andMore, type CardLook, isShellField, type Log } from '../cards.ts'
+import { cellText, isDetail, labelledCells, writeFirst } from '../marks.ts'
+import { say } from '../words.ts'
+import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
+import type { SlackClients } from './clients.ts'
+import { detailBlocks, fieldBlocks } from './fields.ts'
+import { identityOf, parsePlace } from './place.ts'
+import { cutEscaped, plainText } from './text.ts'
+
+/** Something to look at or to decide. It is done on its card, where the whole plan or incident is shown. */
+export interface HomeEntry {
+  message: Pick<Message, 'title' | 'state' | 'text'>
+  /** Where its card is in Slack, if it has one there. */
+  posted?: string | undefined
+}
+
+/** What one person may see. */
+export interface HomeContent {
+  /** The answer of `status` for each cluster. */
+  clusters: { name: string; status: Message }[]
+  waiting: HomeEntry[]
+  /** Absent where the person's role does not show incidents. */
+  incidents?: HomeEntry[] | undefined
+}
+
+export interface HomePage {
+  look: CardLook
+  /** When its oldest part was read, as a `moment`. */
+  updated: string
+  content: HomeContent | 'no-role' | 'unreadable'
+}
+
+export type ReadHome = (person: { identity: Identity; locales: string[] }) => Promise<HomePage>
+
+/** A view has at most 100 blocks: docs.slack.dev/reference/views. */
+const limits = {
+  blocks: 100,
+  clusters: 20,
+  entries: 10,
+  header: 150,
+  title: 250,
+  text: 1000,
+  section: 3000,
+  button: 75,
+}
+const refreshAction = 'home-refresh'
+const linkFreshMs = 60 * 60_000
+
+/** @param links the addresses of cards, by where they are posted */
+export function homeView({ look, updated, content }: HomePage, links: ReadonlyMap<string, string>): HomeView {
+  const { language, simulated } = look
+  const refresh = plainText(say('refresh', [language]), limits.button)
+  const foot: KnownBlock[] = [
+    smallText(cutEscaped(fill(say('updated', [language]), { time: updated }), limits.text)),
+    { type: 'actions', elements: [{ type: 'button', action_id: refreshAction, text: refresh }] },
+  ]
+  if (simulated !== undefined) foot.push(smallText(`*${simulated}*`))
+
+  if (typeof content === 'string') {
+    const reason = say(content === 'no-role' ? 'homeNoRole' : 'homeUnreadable', [language])
+    return { type: 'home', blocks: [section(reason), ...foot] }
+  }
+
+  const clusters = content.clusters.slice(0, limits.clusters)
+  const blocks = clusters.map(({ name, status }) => verdictBlock(name, status, content.clusters.length))
+  if (clusters.length < content.clusters.length) {
+    blocks.push(section(andMore(content.clusters.length - clusters.length, language)))
+  }
+
+  blocks.push(header(say('waitsForYou', [language])), ...entryBlocks(content.waiting, links, language))
+  if (content.incidents) {
+    blocks.push(header(say('openIncidents', [language])), ...entryBlocks(content.incidents, links, language))
+  }
+
+  const budget = new TextBudget()
+  for (const { name, status } of clusters) {
+    const details = clusterBlocks(name, status, language, budget)
+    if (blocks.length + details.length + foot.length <= limits.blocks) blocks.push(...details)
+  }
+  return { type: 'home', blocks: [...blocks, ...foot] }
+}
+
+const header = (text: string): KnownBlock => ({ type: 'header', text: plainText(text, limits.header) })
+
+function summaryBlock({ title, state, text }: HomeEntry['message']): SectionBlock {
+  const head = `*${cutEscaped(`${stateIcons[state]} ${title.replaceAll('*', '∗')}`, limits.title)}*`
+  return { type: 'section', text: mrkdwn(text ? `${head}\n${cutEscaped(text, limits.text)}` : head) }
+}
+
+function verdictBlock(name: string, { title, state, error }: Message, clusterCount: number): KnownBlock {
+  const needsName = clusterCount > 1 && !title.includes(name)
+  return summaryBlock({ title: needsName ? `${name}: ${title}` : title, state, text: error?.says ?? '' })
+}
+
+function entryBlocks(entries: HomeEntry[], links: ReadonlyMap<string, string>, language: Language): KnownBlock[] {
+  if (entries.length === 0) return [section(say('none', [language]))]
+
+  const blocks: KnownBlock[] = entries.slice(0, limits.entries).map(({ message, posted = '' }, index) => {
+    const block = summaryBlock(message)
+    const url = links.get(posted)
+    const text = plainText(say('open', [language]), limits.button)
+    if (url !== undefined) block.accessory = { type: 'button', action_id: `home-open-${index}`, text, url }
+    return block
+  })
+  if (blocks.length < entries.length) blocks.push(section(andMore(entries.length - blocks.length, language)))
+  return blocks
+}
+
+function clusterBlocks(name: string, status: Message, language: Language, budget: TextBudget): KnownBlock[] {
+  const fields = (status.fields ?? []).filter((field) => !isShellField(field))
+  const mainFields = fields.filter((field) => !isDetail(field))
+
+  const blocks = status.text ? [section(budget.escaped(status.text, limits.section))] : []
+  blocks.push(...fieldBlocks(mainFields, language, budget))
+  if (status.table?.rows.length) blocks.push(rowsBlock(status.table, language))
+  blocks.push(...detailBlocks(fields.filter(isDetail), language, budget))
+
+  return blocks.length === 0 ? [] : [header(fill(say('clusterNamed', [language]), { name })), ...blocks]
+}
+
+/** A table as lines, which wrap on a phone. */
+function rowsBlock(table: Table, language: Language): KnownBlock {
+  const { columns, rows } = arrangeTable(table)
+  const writeRow = ([first, ...others]: Cell[]): string => {
+    const values = labelledCells(columns.slice(1), others).join(' · ')
+    return `*${cutEscaped(first ? cellText(first) : '–', limits.title)}*\n${cutEscaped(values, limits.text)}`
+  }
+  return section(writeFirst(rows, writeRow, limits.section, language).text)
+}
+
+/** Publishes a person's Home tab whenever they open or refresh it. An app without that tab never gets the event. */
+export function listenToHome(
+  app: App,
+  readHome: ReadHome,
+  { final, health, membership }: SlackClients,
+  log: Log,
+): void {
+  const onError = ({ message }: Error) => log.warn({ error: message }, 'Slack gives no link to a card')
+  const knownLinks = new AnswerCache<string | undefined>({ freshMs: linkFreshMs, now: Date.now, onError })
+
+  async function askForLink(posted: string): Promise<string | undefined> {
+    const { channel, ts, isPrivate } = parsePlace(posted)
+    return isPrivate ? undefined : (await final.chat.getPermalink({ channel, message_ts: ts })).permalink
+  }
+
+  async function findLinks({ content }: HomePage): Promise<Map<string, string>> {
+    const links = new Map<string, string>()
+    if (typeof content === 'string') return links
+
+    const shown = [content.waiting, content.incidents ?? []].flatMap((entries) => entries.slice(0, limits.entries))
+    const asking = shown.map(async ({ posted }) => {
+      const url = posted && (await knownLinks.get(posted, () => askForLink(posted)))
+      if (url) links.set(posted, url)
+    })
+    await Promise.all(asking)
+    return links
+  }
+
+  async function publish(user: string): Promise<void> {
+    const page = await readHome({ identity: identityOf(user), locales: await membership.localesOf(user) })
+    const view = homeView(page, await findLinks(page))
+    await health.watch('views.publish', undefined, () => final.views.publish({ user_id: user, view }))
+  }
+
+  app.event('app_home_opened', async ({ event }) => {
+    if (event.tab === 'home') await publish(event.user)
+  })
+  // Every click is acknowledged by `listenToButtons`.
+  app.action<BlockAction>(refreshAction, ({ body }) => publish(body.user.id))
+}

@@ -1,0 +1,125 @@
+/** Asks Slack whether it accepts what Quorum draws. `blocks.validate` needs no scope and posts nothing. */
+import { webApi } from '@slack/bolt'
+import type { OpenForm } from '../../core/forms.ts'
+import type { Message } from '../../core/message.ts'
+import type { Secret } from '../../core/secret.ts'
+import { tableOf } from '../../core/table.ts'
+import { moment } from '../../core/time.ts'
+import { clientOptions } from './clients.ts'
+import { homeView } from './home.ts'
+import { modal } from './modal.ts'
+import { render } from './render.ts'
+
+const withinMs = 5000
+const mostReasons = 3
+/** With any other error Slack has not looked at the blocks. */
+const refusalCodes = ['invalid_blocks', 'invalid_message', 'invalid_view']
+
+type Kind = keyof ReturnType<typeof drawSamples>
+
+interface Validation {
+  kind: Kind
+  outcome: 'accepted' | 'refused' | 'unchecked'
+  /** Slack's own words; empty if it accepts. */
+  reason: string
+}
+
+/** One of each kind of card and view. Together they have every block and element that Quorum uses. */
+function drawSamples() {
+  const look = { language: 'en', simulated: 'SAMPLE' } as const
+  const time = moment(Date.now(), { language: 'en', tz: 'UTC' })
+  const card = (parts: Partial<Message>) => ({
+    message: { blocks: render({ title: 'Sample', state: 'info', ...parts }, 'c-sample', look).blocks },
+  })
+
+  const status: Message = {
+    title: 'Sample',
+    state: 'ok',
+    fields: [
+      { name: 'Memory', value: '50 %', tone: 'good', percent: 50 },
+      { name: 'Next step', value: `Nothing to do until ${time}.` },
+      { name: 'Console', value: 'Open', url: 'https://example.com/' },
+      { name: 'Job', value: 'j-sample', weight: 'detail' },
+    ],
+  }
+  const table = tableOf(['Node', 'Since'], [[{ text: 'pve1', tone: 'good' }, time]])
+  const options = [{ value: 'pve1', label: 'pve1' }]
+  const form: OpenForm = {
+    card: 'c-sample',
+    title: 'Sample',
+    text: 'Sample',
+    fields: [
+      { name: 'name', label: 'Name', type: 'text', required: true, value: 'web1' },
+      { name: 'node', label: 'Node', type: 'select', required: false, options, value: 'pve1' },
+      { name: 'guest', label: 'Guest', type: 'text', required: false, value: 'web1' },
+      { name: 'start', label: 'Start', type: 'boolean', required: false, value: 'true' },
+      { name: 'cores', label: 'Cores', type: 'number', required: false, isAdvanced: true },
+    ],
+    completes: ['guest'],
+    labels: { submit: 'Send', cancel: 'Cancel' },
+  }
+  const content = {
+    clusters: [{ name: 'sample', status: { ...status, table } }],
+    waiting: [{ message: status, posted: 'sample' }],
+    incidents: [],
+  }
+
+  return {
+    answer: card(status),
+    table: card({ table }),
+    job: card({
+      state: 'running',
+      progress: { step: 1, of: 2, percent: 50, label: 'Sample' },
+      log: ['TASK OK'],
+      request: { by: 'Ana', line: 'vm start web1' },
+    }),
+    decision: card({
+      state: 'waiting',
+      actions: [
+        { id: 'approve', label: 'Approve', style: 'danger' },
+        { id: 'ack', label: 'Acknowledge', style: 'primary' },
+        { id: 'cancel', label: 'Cancel' },
+      ],
+    }),
+    error: card({ state: 'failed', error: { code: 'sample', says: 'Sample', hint: '`status`', raw: 'TASK ERROR' } }),
+    picture: card({ image: { alt: 'Sample', url: 'https://example.com/sample.png' } }),
+    form: { view: modal(form, 'slack:sample') },
+    home: { view: homeView({ look, updated: time, content }, new Map([['sample', 'https://example.com/']])) },
+  }
+}
+
+/** The calls follow each other, because Slack does not publish their rate limit. After one without a verdict, none is made. */
+export async function validateCards(access: { botToken: Secret; apiUrl?: string | undefined }): Promise<Validation[]> {
+  const options = { ...clientOptions(access.apiUrl, withinMs), logLevel: webApi.LogLevel.ERROR }
+  const client = new webApi.WebClient(access.botToken.reveal(), options)
+  const validations: Validation[] = []
+
+  for (const [kind, sample] of Object.entries(drawSamples())) {
+    const last = validations.at(-1)
+    const verdict = last?.outcome === 'unchecked' ? last : await validate(client, sample)
+    validations.push({ ...verdict, kind: kind as Kind })
+  }
+  return validations
+}
+
+async function validate(
+  client: webApi.WebClient,
+  sample: NonNullable<webApi.BlocksValidateArguments>,
+): Promise<Omit<Validation, 'kind'>> {
+  try {
+    const answer = await client.blocks.validate(sample)
+    return answer.errors?.length
+      ? { outcome: 'refused', reason: reasonOf(answer) }
+      : { outcome: 'accepted', reason: '' }
+  } catch (error) {
+    const { data, message } = error as Error & { data?: webApi.BlocksValidateResponse }
+    if (data && refusalCodes.includes(data.error ?? '')) return { outcome: 'refused', reason: reasonOf(data) }
+    return { outcome: 'unchecked', reason: data?.error ?? message }
+  }
+}
+
+function reasonOf({ error = '', errors = [], response_metadata }: webApi.BlocksValidateResponse): string {
+  const details = errors.map(({ pointer, message, code }) => [pointer, message ?? code].filter(Boolean).join(': '))
+  const reasons = details.length > 0 ? details : (response_metadata?.messages ?? [])
+  return reasons.slice(0, mostReasons).join('; ') || error
+}
