@@ -131,7 +131,7 @@ export default defineCommand({
     const { when, notice, window, tz = asker.tz } = args
     const words = services.words[asker.language]
     if (args.node === undefined || when === undefined) {
-      const nameOf = (identity: string) => services.access.person(identity)?.name ?? identity
+      const nameOf = (identity: string) => services.access.nameOf(identity)
       return answer(schedulesCard(await services.drills.schedules(context.cluster), { ...asker, words, nameOf }))
     }
     const { order, plan, otherNode, storages } = await planTypedDrill({ ...args, node: args.node }, context)
