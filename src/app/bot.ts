@@ -1,7 +1,9 @@
 import { join } from 'node:path'
 import type { Config, Environment } from '../config.ts'
 import { Forms } from '../core/forms.ts'
+import type { Message } from '../core/message.ts'
 import type { Membership } from '../core/roles.ts'
+import { spellMessage } from '../core/spell-message.ts'
 import { RightsBoard } from '../doctor/rights-board.ts'
 import { HostMeasurer } from '../hosts/host-looks.ts'
 import { answerMembership } from '../hosts/membership-facts.ts'
@@ -9,10 +11,12 @@ import { openRootChecks } from '../hosts/root-access.ts'
 import { probeCarrier } from '../incidents/heartbeat.ts'
 import { type Carrier, startDelivery } from '../messaging/delivery.ts'
 import { Inbox, startInbox } from '../messaging/inbox.ts'
+import type { StoredCard } from '../messaging/outbox.ts'
 import { RedisPreferences } from '../messaging/preferences.ts'
 import { openVolumeLists } from '../storage/volume-lists.ts'
 import { ready } from '../store/redis.ts'
 import { keepAudit, readEnds } from './audit.ts'
+import { openAlerts } from './bot/alerts.ts'
 import { withCompletionCache } from './bot/channels.ts'
 import { discordPermissions, openDiscord, openDiscordMembership } from './bot/discord.ts'
 import { openHttpServer } from './bot/http-server.ts'
@@ -91,7 +95,7 @@ export async function startBot(options: {
   const schedules = openDrillSchedules(runtime)
   const { incidents, posts } = openIncidents(runtime, lab)
   const doctor = openDoctor({
-    config,
+    config: runtime.config,
     nodes: runtime.nodes,
     environment,
     catalogue,
@@ -133,6 +137,9 @@ export async function startBot(options: {
     ends,
     lab,
   })
+  const { alerts, withTraces } = openAlerts(runtime, services)
+  services.alerts = alerts
+
   const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
   const router = await openRouter({ runtime, services, environment, key, folder }, membership)
   const { registry } = router
@@ -150,7 +157,12 @@ export async function startBot(options: {
 
   const deliver = (carrier: Carrier) => {
     const { cards, outbox } = runtime
-    const worker = startDelivery({ ...queues, cards, outbox, carrier, tempo, log })
+    // Discord writes commands in its own syntax, which is English.
+    const present = ({ message, language, target }: StoredCard): Message =>
+      carrier.platform === 'discord'
+        ? message
+        : spellMessage(message, language ?? services.channels.languageOf(target) ?? 'en', catalogue)
+    const worker = startDelivery({ ...queues, cards, outbox, carrier: withTraces(carrier), present, tempo, log })
     closers.push(() => worker.close(true))
   }
   if (config.heartbeat) deliver(probeCarrier)
@@ -166,6 +178,7 @@ export async function startBot(options: {
     lab,
     registry,
     classKeys,
+    services,
   })
   if (web) closers.push(web.close)
   const cached = withCompletionCache(readers)
@@ -174,7 +187,7 @@ export async function startBot(options: {
   const chat = { services, config, inbox, runtime, deliver, forms, note, lab, router }
   const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))
   if (slack) closers.push(() => slack.close())
-  const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, jobs, known: discordAccess }))
+  const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, known: discordAccess }))
   if (discord) closers.push(() => discord.close())
 
   const logs = new Map(

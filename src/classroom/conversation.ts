@@ -1,10 +1,11 @@
-/** Which cluster a line means depends on where it is typed: a student's private conversation is always the simulated one. */
+/** Which cluster a line means depends on where it is typed: a student's private conversation is the simulated one. */
 import { createHash } from 'node:crypto'
+import { isDirectMessage } from '../core/direct-messages.ts'
 import type { TypedLine } from '../core/events.ts'
 import type { Target } from '../core/message.ts'
 import type { Identity } from '../core/roles.ts'
 
-export type Speaker = Pick<TypedLine, 'identity' | 'target' | 'isDirect'>
+export type Speaker = Pick<TypedLine, 'identity' | 'target' | 'thread' | 'isDirect'>
 
 const webPrefix = 'web:learn.'
 
@@ -23,4 +24,4 @@ export function conversationOf(identity: Identity): Target {
 export const isCourseChannel = (target: Target): boolean => target.startsWith(webPrefix)
 
 export const isInOwnConversation = ({ identity, target, isDirect = false }: Speaker): boolean =>
-  isDirect || target.startsWith('slack:D') || target === conversationOf(identity)
+  isDirect || isDirectMessage({ identity, target }) || target === conversationOf(identity)

@@ -13,7 +13,7 @@ const en = {
   },
   'direct-is-practice': {
     says: 'This conversation is now your practice cluster',
-    hint: 'Nothing that you type here reaches a real cluster. Its cards are marked SIMULATED. For a real cluster, use a channel.',
+    hint: 'What you type here stays in it, and its cards are marked SIMULATED. Only the buttons and the thread of a real alert reach a real cluster. For anything else there, use a channel.',
   },
   'course-off': {
     says: 'The course is switched off, so nothing was done',
@@ -72,7 +72,7 @@ const texts: Bilingual<typeof en> = {
     },
     'direct-is-practice': {
       says: 'Esta conversación ahora es tu clúster de práctica',
-      hint: 'Nada de lo que escribas aquí llega a un clúster real. Sus tarjetas llevan la marca SIMULADO. Para un clúster real, usa un canal.',
+      hint: 'Lo que escribas aquí se queda en él, y sus tarjetas llevan la marca SIMULADO. Solo los botones y el hilo de una alerta real llegan a un clúster real. Para todo lo demás, usa un canal.',
     },
     'course-off': {
       says: 'El curso está desactivado, así que no se hizo nada',

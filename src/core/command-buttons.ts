@@ -4,6 +4,7 @@ import { readVmidEvents } from './guest-history.ts'
 import type { Order } from './order.ts'
 import { bindToSeenGuests, readNamedVmids } from './order-guests.ts'
 import { readOrder } from './read-order.ts'
+import { spellLine } from './spell-line.ts'
 
 /** Runs the command of a button as if the person who clicked had typed it. The line is taken from the signed card. */
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
@@ -15,7 +16,8 @@ export const commandClicks: CardClicks = async (clicked, locale, services) => {
   // A message that only one person sees cannot have a thread.
   const thread = card.thread ?? (card.onlyTo === undefined ? card.key : undefined)
   const { event, at = services.now(), identity, target, locales } = clicked
-  const typed = { event, at, identity, target, locales, text: `/pve ${line}`, ...(thread && { thread }) }
+  const text = `/pve ${spellLine(line, locale.language, services.catalogue)}`
+  const typed = { event, at, identity, target, locales, text, ...(thread && { thread }) }
   return {
     line,
     isRepeatable: true,

@@ -20,7 +20,7 @@ export interface TypedLine {
   target: Target
   /** The card in whose thread it was typed. */
   thread?: string
-  /** It was typed in a direct message, on a platform whose targets do not show that. */
+  /** Set by earlier releases for a direct message in Discord, whose target did not show that. */
   isDirect?: boolean
   text: string
   /** Language tags of this person on the platform (`es-EC`), the preferred one first. */

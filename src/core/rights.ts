@@ -38,7 +38,7 @@ export function requireRole(
   { access, words }: Pick<Services, 'access' | 'words'>,
 ): void {
   if (holds(held, needs)) return
-  const who = access.whoMay(needs, place)
+  const who = access.whoMay(needs, { ...place, asker: identity })
   if (who.length === 0) throw new Refused('no-roles', { command, needs, identity })
   throw new Refused('not-allowed', { command, needs, have: held ?? words[language].say.none, who: who.join(', ') })
 }

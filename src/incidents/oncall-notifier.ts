@@ -8,6 +8,7 @@ import { incidentCard, titleOf } from './incident-card.ts'
 import type { Reader } from './incident-lines.ts'
 import type { Incident, Incidents } from './incidents.ts'
 import type { Oncall } from './oncall.ts'
+import { addPageCard, keepPagesSeconds, type PageCard, readPageCards } from './page-cards.ts'
 import { type OncallContext, type Page, pagesDue, readOncallContext } from './paging.ts'
 import type { Post } from './post-incident.ts'
 
@@ -29,11 +30,6 @@ interface Options {
   log: { error(about: object, text: string): void }
 }
 
-interface Recipient {
-  person: string
-  identity: Identity
-}
-
 /** A direct message that the platform has not accepted yet. */
 interface PendingPage {
   incident: string
@@ -50,7 +46,6 @@ interface PendingPage {
 /** The next account is tried if the platform of the previous one has not accepted the message within this time. */
 const acceptedWithinMs = 30_000
 const giveUpAfterMs = 24 * 3600_000
-const keepSeconds = 30 * 24 * 3600
 /** Direct messages about a resolved incident are updated for this long. */
 const updateResolvedForMs = 24 * 3600_000
 const mostChanges = 200
@@ -112,14 +107,10 @@ export class OncallNotifier {
 
   /** Direct messages show the same card as the channels, so they change with the incident. */
   async #updateMessages(incident: Incident): Promise<void> {
-    const { redis, seal } = this.#options
-    for (const [key, sealed] of Object.entries(await redis.hgetall(this.#key(`shown:${incident.id}`)))) {
-      const recipient = seal.unwrap<Recipient>('oncall-shown', key, sealed)
-      if (recipient) await this.#putMessage(key, recipient, incident)
-    }
+    for (const card of await readPageCards(incident.id, this.#options)) await this.#putMessage(card, incident)
   }
 
-  async #putMessage(key: string, { person, identity }: Recipient, incident: Incident): Promise<void> {
+  async #putMessage({ key, person, identity }: PageCard, incident: Incident): Promise<void> {
     const { readerOf, outbox } = this.#options
     const reader = await readerOf(person, identity)
     const message = incidentCard(incident, reader)
@@ -135,7 +126,7 @@ export class OncallNotifier {
     if (incident?.state !== 'open') return
     if (person === undefined) await this.#notifyChannels(page, incident)
     else await this.#tryNextAccount({ incident: id, page, person, at: oncall.now(), tried: 0 }, incident)
-    await redis.multi().sadd(sent, page).expire(sent, keepSeconds).exec()
+    await redis.multi().sadd(sent, page).expire(sent, keepPagesSeconds).exec()
   }
 
   async #notifyChannels(page: string, incident: Incident): Promise<void> {
@@ -149,15 +140,13 @@ export class OncallNotifier {
   }
 
   async #tryNextAccount(pending: PendingPage, incident: Incident): Promise<void> {
-    const { redis, seal, accountsOf } = this.#options
+    const { accountsOf } = this.#options
     const { person, page, tried } = pending
     const identity = accountsOf(person)[tried]
     if (identity === undefined) return this.#recordFailure(pending)
-    const key = keyOf(page, identity)
-    const shown = this.#key(`shown:${incident.id}`)
-    await redis.hset(shown, key, seal.wrap('oncall-shown', key, { person, identity } satisfies Recipient))
-    await redis.expire(shown, keepSeconds)
-    await this.#putMessage(key, { person, identity }, incident)
+    const card = { key: keyOf(page, identity), person, identity }
+    await addPageCard(incident.id, card, this.#options)
+    await this.#putMessage(card, incident)
     await this.#storePending({ ...pending, tried: tried + 1 })
   }
 

@@ -1,8 +1,8 @@
 import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
 import type { Config } from '../../config.ts'
+import type { DispatchServices } from '../../core/events.ts'
 import { spoken } from '../../core/language.ts'
-import type { Jobs } from '../../core/services.ts'
 import type { NoteForm } from '../../incidents/incident-clicks.ts'
 import { type Carrier, deliveryErrors } from '../../messaging/delivery.ts'
 import type { Inbox } from '../../messaging/inbox.ts'
@@ -11,7 +11,7 @@ import { pause } from '../../store/pause.ts'
 import { routeArgumentHelp } from '../classroom/dialogs.ts'
 import type { Router } from '../classroom/router.ts'
 import type { Runtime } from '../runtime.ts'
-import { cardLookOf, channelsOf, type Readers, withCompletionCache } from './channels.ts'
+import { cardLookOf, type Readers, withCompletionCache } from './channels.ts'
 import { reportingUndelivered } from './undelivered.ts'
 
 type Discord = NonNullable<Awaited<ReturnType<typeof openDiscordMembership>>>
@@ -42,7 +42,7 @@ interface Parts {
   runtime: Runtime
   readers: Readers
   preferences: RedisPreferences
-  jobs: Pick<Jobs, 'list'>
+  services: DispatchServices
   deliver: (carrier: Carrier) => void
   note: NoteForm
   lab: boolean
@@ -93,20 +93,16 @@ export async function openDiscord(
 }
 
 async function connect(parts: Parts): Promise<DiscordConnection> {
-  const { config, inbox, runtime, readers, preferences, jobs, known, note } = parts
+  const { inbox, runtime, readers, preferences, known, note } = parts
   const { connectDiscord } = await import('../../chat/discord/discord.ts')
   const { catalogue, access, seal, cards, log } = runtime
   const cached = withCompletionCache(readers)
   const clusters = readers.names
   const help = argumentHelp({
-    ...channelsOf(config),
-    catalogue,
-    clusters,
-    access,
+    ...parts.services,
     proxmox: (cluster) => cached.get(cluster),
     languageOf: async (identity, locales) =>
       (await preferences.language(identity)) ?? access.person(identity)?.language ?? spoken(...locales) ?? 'en',
-    jobs,
   })
   return connectDiscord({
     ...known.access,
@@ -114,7 +110,6 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     inbox,
     catalogue,
     clusters,
-    hasCourse: config.classroom !== undefined,
     argumentHelp: routeArgumentHelp(help, parts.router),
     card: (key) => cards.get(key),
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,

@@ -51,9 +51,6 @@ export function routeArgumentHelp(help: ArgumentHelp, router: Router): ArgumentH
     if (!own) return undefined
     return argumentHelp({
       ...own,
-      clusters: own.clusterNames,
-      clusterOf: own.channels.clusterOf,
-      taken: () => undefined,
       proxmox: own.clusters.get,
       languageOf: async (identity) => (await own.preferences.language(identity)) ?? 'en',
     })

@@ -33,8 +33,13 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   const classInbox = new Inbox(runtime.queueRedis, classPrefixOf(host), runtime.seal)
   const hosting = await hostClass(host, registry)
 
-  const isPractice = async (speaker: Speaker): Promise<boolean> =>
-    isCourseChannel(speaker.target) || (isInOwnConversation(speaker) && registry.isEnrolled(speaker.identity))
+  async function isPractice(speaker: Speaker): Promise<boolean> {
+    if (isCourseChannel(speaker.target)) return true
+    if (!isInOwnConversation(speaker) || !(await registry.isEnrolled(speaker.identity))) return false
+
+    const isInThreadOfRealAlert = (await services.alerts?.clusterOfThread(speaker)) !== undefined
+    return !isInThreadOfRealAlert
+  }
 
   /** `quorum class` has no cluster but those of its students. */
   function needsMissingCluster(line: string): boolean {

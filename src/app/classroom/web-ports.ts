@@ -27,7 +27,13 @@ export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { cl
       if (!lab) return []
       const language = (await lab.services.preferences.language(ask.identity)) ?? 'en'
       const proxmox = lab.student.cluster.proxmox()
-      return complete(ask.text, lab.services.catalogue, { language, proxmox, may: () => true, most: 20 })
+      return complete(ask.text, lab.services.catalogue, {
+        language,
+        proxmox,
+        lists: lab.services,
+        may: () => true,
+        most: 20,
+      })
     },
   }
 }

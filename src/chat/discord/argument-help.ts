@@ -1,27 +1,20 @@
 import { describeArg, findArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
 import type { Choice } from '../../core/choices.ts'
+import { type Addressing, chooseCluster, takesCommands } from '../../core/choose-cluster.ts'
 import { completeValue, type OwnLists } from '../../core/completion-values.ts'
 import { form } from '../../core/form.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { limitToPools, rightsFor } from '../../core/rights.ts'
-import { type Access, holds, type Identity } from '../../core/roles.ts'
+import { holds, type Identity } from '../../core/roles.ts'
 
-interface Options {
+interface Options extends Addressing, OwnLists {
   catalogue: Catalogue
-  access: Pick<Access, 'roleOf' | 'poolsOf'>
-  clusters: readonly string[]
-  clusterOf(target: Target): string | undefined
-  /** The channels that take commands; undefined: all. */
-  taken(): readonly Target[] | undefined
   /** Lists may be a few seconds old. */
   proxmox(cluster: string): ProxmoxPort | undefined
   languageOf(identity: Identity, locales: readonly string[]): Promise<Language>
-  jobs: OwnLists['jobs']
-  hosts?: OwnLists['hosts']
-  incidents?: OwnLists['incidents']
 }
 
 interface Allowed {
@@ -61,11 +54,10 @@ const named = (typed: string, names: readonly string[]): Choice[] =>
 export function argumentHelp(ports: Options): ArgumentHelp {
   async function allowed({ identity, target, path, values }: Question): Promise<Allowed | undefined> {
     const entry = ports.catalogue.get(path)
-    const taken = ports.taken()
-    if (!entry || (taken && !taken.includes(target))) return undefined
-    const only = ports.clusters.length === 1 ? ports.clusters[0] : undefined
-    const cluster = values.cluster ?? ports.clusterOf(target) ?? only
-    if (cluster !== undefined && !ports.clusters.includes(cluster)) return undefined
+    if (!entry || !takesCommands({ identity, target }, ports)) return undefined
+    if (values.cluster !== undefined && !ports.clusterNames.includes(values.cluster)) return undefined
+
+    const cluster = await chooseCluster(values.cluster, { identity, target }, ports)
     const { role, pools } = await rightsFor(ports.access, entry.command, identity, { cluster, channel: target })
     return holds(role, entry.command.role) ? { entry, cluster, pools } : undefined
   }
@@ -76,7 +68,18 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     return proxmox && limitToPools(proxmox, pools)
   }
 
-  async function valuesOf(allowed: Allowed, { argument, typed }: Typing): Promise<Choice[]> {
+  /** A line without a cluster lists the jobs and incidents of all, so those of the asker's clusters are picked. */
+  function listsOf(clusters: readonly string[]): OwnLists {
+    const isVisible = ({ cluster }: { cluster: string }): boolean => clusters.includes(cluster)
+    return {
+      hosts: ports.hosts,
+      jobs: { list: async (filter) => (await ports.jobs.list(filter)).filter(isVisible) },
+      incidents: { list: async (filter) => (await ports.incidents.list(filter)).filter(isVisible) },
+    }
+  }
+
+  async function valuesOf(allowed: Allowed, ask: Question & Typing): Promise<Choice[]> {
+    const { argument, typed } = ask
     const { entry, cluster, pools } = allowed
     const schema = findArg(entry.command.args, argument)
     if (schema && describeArg(schema).kind === 'command') {
@@ -85,14 +88,13 @@ export function argumentHelp(ports: Options): ArgumentHelp {
         ports.catalogue.entries.map(({ path }) => path),
       )
     }
-    const { jobs, hosts = [], incidents = { list: async () => [] } } = ports
-    const lists = pools === undefined ? { jobs, hosts, incidents } : undefined
+    const lists = pools === undefined ? listsOf(await allowedClusters(ask)) : undefined
     return completeValue(entry, argument, typed, { proxmox: proxmoxOf(allowed), cluster, lists })
   }
 
   async function allowedClusters(ask: Question): Promise<string[]> {
-    const found = await Promise.all(ports.clusters.map((cluster) => allowed({ ...ask, values: { cluster } })))
-    return ports.clusters.filter((_, i) => found[i])
+    const found = await Promise.all(ports.clusterNames.map((cluster) => allowed({ ...ask, values: { cluster } })))
+    return ports.clusterNames.filter((_, i) => found[i])
   }
 
   async function allowedValues(ask: Question & Typing): Promise<Choice[]> {

@@ -2,7 +2,7 @@ import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'disco
 import { missing } from '../../core/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
-import { lineOf, pathOf } from './line.ts'
+import { freeText, lineOf, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal } from './modal.ts'
 import { cut, plain } from './text.ts'
@@ -47,9 +47,11 @@ export async function takeCommand(interaction: ChatInputCommandInteraction, port
   const entry = ports.catalogue.get(path)
   const isIncomplete = entry !== undefined && !('more' in values) && missing({ values }, entry.command).length > 0
   if (isIncomplete && (await openForm(interaction, ports, path, values))) return
+
   const event = eventOf(interaction)
+  const text = path === freeText.command ? (values[freeText.option] ?? 'help') : lineOf(path, values)
   await acknowledgeAndStore(interaction, ports.cardOf.said(event), ports, () =>
-    ports.inbox.said(typedLineOf(interaction, lineOf(path, values))),
+    ports.inbox.said(typedLineOf(interaction, text)),
   )
 }
 

@@ -6,11 +6,12 @@ import {
   type RESTPostAPIChatInputApplicationCommandsJSONBody,
 } from 'discord.js'
 import type { z } from 'zod'
-import { type ArgFacts, type ArgKind, describeArg } from '../../core/args.ts'
+import { type ArgFacts, describeArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
+import { isCompleted } from '../../core/completion-values.ts'
 import type { Language } from '../../core/language.ts'
-import { groupByWord, type SlashCommand, slashCommands, splitArguments, wordAt } from './layout.ts'
-import { formerSubcommand } from './line.ts'
+import { groupByWord, type SlashCommand, slashCommands, slashNameOf, splitArguments, wordAt } from './layout.ts'
+import { formerSubcommand, freeText } from './line.ts'
 import { cut } from './text.ts'
 
 export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
@@ -22,22 +23,10 @@ const longestDescription = 100
 /** Descriptions of options are shortened to the first of these lengths with which a command is within that limit. */
 const descriptionLengths = [longestDescription, 80, 70, 60, 50, 45, 40, 35, 30, 25, 20, 15, 10, 5]
 
-/** Arguments that are completed while one types. */
-const completedKinds = new Set<ArgKind>([
-  'guest',
-  'node',
-  'storage',
-  'iso',
-  'pool',
-  'tag',
-  'template',
-  'job',
-  'command',
-])
-
 const common = {
   explain: { en: 'Only show plan', es: 'Solo ver el plan' },
   cluster: { en: 'Cluster', es: 'Clúster' },
+  formerName: { en: 'Former name of', es: 'Nombre anterior de' },
 }
 
 /** The options that select several guests are repeated in many subcommands, so long texts would crowd out all others. */
@@ -56,24 +45,39 @@ type Words = Readonly<Record<Language, string>>
  * commands, and Quorum's roles decide who may run them.
  */
 export function definitions(catalogue: Catalogue, clusters: readonly string[] = []): Definition[] {
-  return slashCommands(catalogue).map((command) =>
-    fitted((most) => definitionOf(command, most, { catalogue, clusters })),
-  )
+  const commands = slashCommands(catalogue)
+  return commands.map((command) => fitted((most) => definitionOf(command, most, { catalogue, clusters, commands })))
+}
+
+export function freeTextDefinition(): Definition {
+  const summary = { en: 'Say what you want in your own words', es: 'Di lo que quieres con tus palabras' }
+  const examples = { en: 'Such as: start web1', es: 'Por ejemplo: inicia web1' }
+  const line = { type: OptionType.String as const, ...described(freeText.option, examples), required: true }
+  return definition(freeText.command, summary, [line])
 }
 
 interface Context {
   catalogue: Catalogue
   clusters: readonly string[]
+  commands: readonly SlashCommand[]
 }
 
-function definitionOf({ name, word, entries }: SlashCommand, most: number, context: Context): Definition {
+function definitionOf({ name, word, entries, isFormer }: SlashCommand, most: number, context: Context): Definition {
   const [only] = entries
   if (entries.length === 1 && only?.path === word)
     return definition(name, summaryOf(only), optionsOf(only, most, context))
-  const options = groupByWord(entries, 1).map(([child, inside]) => subcommandOrGroup(child, inside, most, context))
+
+  const depth = word.split(' ').length
+  const makeSubcommand = isFormer ? formerNameOf : subcommand
+  const options = groupByWord(entries, depth).map(([child, inside]) => {
+    if (wordAt(inside[0]!, depth + 1) === '') return makeSubcommand(child, inside[0]!, most, context)
+
+    const below = inside.map((entry) => makeSubcommand(wordAt(entry, depth + 1), entry, most, context))
+    return subcommandGroup(child, below)
+  })
   for (const entry of entries) {
     const formerName = formerSubcommand(entry.path)
-    if (formerName) options.push(subcommand(formerName, entry, most, context))
+    if (formerName) options.push(formerNameOf(formerName, entry, most, context))
   }
   return definition(name, groupWords(word, context.catalogue), options)
 }
@@ -114,10 +118,7 @@ const definition = (name: string, words: Words, options: NonNullable<Definition[
 })
 
 /** `vm disk add` is the subcommand `add` in the group `disk`, which counts as one of the 25 options of `/vm`. */
-function subcommandOrGroup(name: string, entries: readonly Entry[], most: number, context: Context) {
-  const [only] = entries
-  if (entries.length === 1 && only && wordAt(only, 2) === '') return subcommand(name, only, most, context)
-  const options = entries.map((entry) => subcommand(wordAt(entry, 2), entry, most, context))
+function subcommandGroup(name: string, options: APIApplicationCommandSubcommandOption[]) {
   // Discord requires a description of the group, but lists only those of its subcommands.
   return { type: OptionType.SubcommandGroup as const, name, description: name, options }
 }
@@ -125,6 +126,18 @@ function subcommandOrGroup(name: string, entries: readonly Entry[], most: number
 function subcommand(name: string, entry: Entry, most: number, context: Context): APIApplicationCommandSubcommandOption {
   const options = optionsOf(entry, most, context)
   return { type: OptionType.Subcommand, ...described(name, summaryOf(entry)), options }
+}
+
+/** Says which name is the current one, so that a newcomer does not look for a difference between the two. */
+function formerNameOf(
+  name: string,
+  entry: Entry,
+  most: number,
+  context: Context,
+): APIApplicationCommandSubcommandOption {
+  const current = slashNameOf(entry, context.commands)
+  const words = { en: `${common.formerName.en} ${current}`, es: `${common.formerName.es} ${current}` }
+  return { type: OptionType.Subcommand, ...described(name, words), options: optionsOf(entry, most, context) }
 }
 
 function optionsOf(entry: Entry, most: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
@@ -167,7 +180,7 @@ function option(facts: ArgFacts, about: ReturnType<typeof described>): APIApplic
     }
   }
   const text = { type: OptionType.String as const, ...about, max_length: longest }
-  if (completedKinds.has(kind) || options.length > mostChoices) return { ...text, autocomplete: true }
+  if (isCompleted(about.name, facts) || options.length > mostChoices) return { ...text, autocomplete: true }
   if (kind !== 'choice') return text
   return { type: OptionType.String, ...about, choices: options.map((value) => ({ name: value, value })) }
 }

@@ -3,7 +3,7 @@ import type { Catalogue } from '../../core/catalogue.ts'
 import type { Secret } from '../../core/secret.ts'
 import type { DeliveryErrors, FindRequester, Log, LookOf } from '../cards.ts'
 import { DiscordCarrier } from './carrier.ts'
-import { definitions } from './definitions.ts'
+import { definitions, freeTextDefinition } from './definitions.ts'
 import { InteractionTokens } from './interaction-tokens.ts'
 import { type ListenPorts, takeInteraction } from './listen.ts'
 import { DiscordMembership, type MembershipOptions } from './membership.ts'
@@ -16,8 +16,6 @@ interface Access {
   guilds: readonly string[]
   /** Ends in `/api`; absent: Discord's own. */
   apiUrl?: string | undefined
-  /** Students type in direct messages, so the commands are offered there too. */
-  hasCourse?: boolean
 }
 
 export interface DiscordOptions extends Access, Omit<ListenPorts, 'tokens' | 'log'> {
@@ -94,10 +92,10 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
 export async function registerDiscord(
   options: Access & { catalogue: Catalogue; clusters: readonly string[]; log: Pick<Log, 'info' | 'error'> },
 ): Promise<{ changed: string[]; failed: string[] }> {
-  const { guilds, log, hasCourse = false } = options
+  const { guilds, log } = options
   try {
-    const commands = definitions(options.catalogue, options.clusters)
-    return await register({ rest: restOf(options), guilds, commands, log, inDirectMessages: hasCourse })
+    const commands = [...definitions(options.catalogue, options.clusters), freeTextDefinition()]
+    return await register({ rest: restOf(options), guilds, commands, log })
   } catch (error) {
     log.error({ error: (error as Error).message }, 'the commands could not be registered with Discord')
     return { changed: [], failed: guilds.length > 0 ? [...guilds] : ['everywhere'] }

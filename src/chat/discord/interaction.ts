@@ -21,12 +21,12 @@ export const localesOf = ({ locale, guildLocale }: Interaction): string[] => [
 
 export const eventOf = ({ id }: Interaction): string => `discord:${id}`
 
-/** Who and where. A thread counts as its channel, whose roles and settings apply. */
-export function askerOf(interaction: Interaction) {
-  const { channel, channelId, user } = interaction
+/** Who and where. A thread counts as its channel, whose roles and settings apply. The target of a direct message is its person. */
+export function askerOf(interaction: Interaction): Pick<TypedLine, 'identity' | 'target' | 'locales'> {
+  const { channel, channelId, guildId, user } = interaction
+  const identity = `discord:${user.id}`
   const place = channel?.isThread() ? (channel.parentId ?? channelId) : channelId
-  const asker = { identity: `discord:${user.id}`, target: `discord:${place}`, locales: localesOf(interaction) }
-  return interaction.guildId === null ? { ...asker, isDirect: true } : asker
+  return { identity, target: guildId === null ? identity : `discord:${place}`, locales: localesOf(interaction) }
 }
 
 /** A command as the inbox stores it. One from a thread is answered in that thread. */

@@ -1,26 +1,30 @@
 import type { z } from 'zod'
 import { describeArg } from '../../core/args.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
-import { partName } from './line.ts'
 
 /** Discord's limit for the subcommands of a command, and for the options of a subcommand. */
 const mostOptions = 25
 
-/** These subcommands of `/vm` and `/ct` keep their place when a new one makes the group continue as `/vm-2`. */
+/** These subcommands of `/vm` keep their place. They fill it, so any other one is a command of its own: `/vm-replicate`. */
 const establishedWords: ReadonlySet<string> = new Set(
   `cdrom clone create delete delsnapshot device disk keep list migrate nic reboot reset resume rollback set show shutdown
   snapshot snapshots start stop suspend template unlock`.split(/\s+/),
 )
 
-/** Discord has no aliases, so a renamed group is registered under its former name too. */
-const formerNames: ReadonlyMap<string, string> = new Map([['node', 'host']])
+/** Discord has no aliases, so what a release has registered under another name is registered there too. */
+const formerCommands = [
+  { name: 'host', word: 'node', holds: 'node' },
+  { name: 'vm-2', word: 'vm', holds: 'vm replicate' },
+]
 
 /** A slash command, with the commands of the catalogue that are below it. */
 export interface SlashCommand {
   name: string
-  /** The first word of their paths. */
+  /** The beginning of their paths that the name stands for. */
   word: string
   entries: Entry[]
+  /** It only keeps a former name working. */
+  isFormer?: boolean
 }
 
 export const wordAt = ({ path }: Entry, index: number): string => path.split(' ')[index] ?? ''
@@ -33,21 +37,29 @@ export function groupByWord(entries: readonly Entry[], index: number): [word: st
 /** Distributes the catalogue over slash commands. Current names come before former ones. */
 export function slashCommands(catalogue: Catalogue): SlashCommand[] {
   const current = groupByWord(catalogue.entries, 0).flatMap(([word, entries]) => splitGroup(word, entries))
-  const former = current.flatMap((command) => {
-    const name = formerNames.get(command.name)
-    return name === undefined ? [] : [{ ...command, name }]
+  const former = formerCommands.map(({ name, word, holds }): SlashCommand => {
+    const entries = catalogue.entries.filter(({ path }) => `${path} `.startsWith(`${holds} `))
+    return { name, word, entries, isFormer: true }
   })
-  return [...current, ...former]
+  return [...current, ...former.filter(({ entries }) => entries.length > 0)]
 }
 
+/** A subcommand for which its group has no room is named after both, so that Discord lists it when either word is typed. */
 function splitGroup(word: string, entries: Entry[]): SlashCommand[] {
-  const subcommands = groupByWord(entries, 1)
-    .map(([name]) => name)
-    .sort((a, b) => Number(establishedWords.has(b)) - Number(establishedWords.has(a)))
-  return Array.from({ length: Math.ceil(subcommands.length / mostOptions) }, (_, part) => {
-    const names = subcommands.slice(part * mostOptions, (part + 1) * mostOptions)
-    return { name: partName(word, part), word, entries: entries.filter((entry) => names.includes(wordAt(entry, 1))) }
+  const subcommands = groupByWord(entries, 1).sort(
+    ([a], [b]) => Number(establishedWords.has(b)) - Number(establishedWords.has(a)),
+  )
+  const beside = subcommands.slice(mostOptions).map(([child, inside]): SlashCommand => {
+    return { name: `${word}-${child}`, word: `${word} ${child}`, entries: inside }
   })
+  const inGroup = entries.filter((entry) => !beside.some((command) => command.entries.includes(entry)))
+  return [{ name: word, word, entries: inGroup }, ...beside]
+}
+
+/** What people type for a command of the catalogue, such as `/vm disk add` or `/vm-replicate`. */
+export function slashNameOf(entry: Entry, commands: readonly SlashCommand[]): string {
+  const { name, word } = commands.find(({ entries }) => entries.includes(entry))!
+  return `/${name}${entry.path.slice(word.length)}`
 }
 
 /**

@@ -13,12 +13,12 @@ export function lineOf(path: string, values: Readonly<Record<string, string>>): 
   return [`/${path}`, ...given.map(([name, value]) => (name === 'more' ? value : `${name}:${quoted(value)}`))].join(' ')
 }
 
+/** `/pve line:…` takes a line as the other chats do: in one's own words, in Spanish, or without the names of options. */
+export const freeText = { command: 'pve', option: 'line' }
+
 /** Adds the values of a form to a line. */
 export const completedLine = (line: string, values: Readonly<Record<string, string>>): string =>
   line + lineOf('', values).slice(1)
-
-/** A group with more commands than Discord allows continues as `vm-2`. */
-export const partName = (group: string, part: number): string => (part === 0 ? group : `${group}-${part + 1}`)
 
 /** The subcommands `/access realm add` and its siblings are also registered under their former names, such as `realm-add`. */
 export const formerSubcommand = (path: string): string | undefined =>
@@ -26,7 +26,7 @@ export const formerSubcommand = (path: string): string | undefined =>
 
 /** The path of a slash command from its name, subcommand group and subcommand: the inverse of `definitions`. */
 export const pathOf = (command: string, ...below: (string | null)[]): string =>
-  [command.replace(/-\d+$/, ''), ...below]
+  [command.replace(/^vm-2$/, 'vm').replace('-', ' '), ...below]
     .filter(Boolean)
     .join(' ')
     .replace(/^access realm-/, 'access realm ')

@@ -6,21 +6,19 @@ export interface Registration {
   /** Empty: all servers that the bot is in. */
   guilds: readonly string[]
   commands: readonly Definition[]
-  inDirectMessages?: boolean
   log: { info(about: object, text: string): void; error(about: object, text: string): void }
 }
 
 /** The commands that belong to no single server. Only these can be offered in direct messages. */
-function globalCommands({ guilds, commands, inDirectMessages }: Registration): object[] {
-  const contexts: InteractionContextType[] = []
-  if (guilds.length === 0) contexts.push(InteractionContextType.Guild)
-  if (inDirectMessages) contexts.push(InteractionContextType.BotDM)
-  return contexts.length === 0 ? [] : commands.map((command) => ({ ...command, contexts, integration_types: [0] }))
+function globalCommands({ guilds, commands }: Registration): object[] {
+  const { Guild, BotDM } = InteractionContextType
+  const contexts = guilds.length === 0 ? [Guild, BotDM] : [BotDM]
+  return commands.map((command) => ({ ...command, contexts, integration_types: [0] }))
 }
 
 /**
  * Registers the commands in each place where they have changed, since Discord accepts only 200 new ones a day. With `guilds`,
- * commands for all servers are removed, or people would see each command twice. Returns the places by the id of the server.
+ * the global commands are for direct messages only, or people would see each command twice. Returns the places by the id of the server.
  */
 export async function register(registration: Registration): Promise<{ changed: string[]; failed: string[] }> {
   const { rest, guilds, commands, log } = registration

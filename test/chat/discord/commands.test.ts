@@ -59,11 +59,15 @@ interface Option {
   options?: Option[] | undefined
 }
 
-/** The paths of everything that can be typed. Types 1 and 2 are subcommands and their groups. */
-function pathsOf({ name, options = [] }: Option): string[] {
-  const below = options.filter(({ type }) => type === 1 || type === 2).flatMap(pathsOf)
-  return below.length === 0 ? [name] : below.map((rest) => pathOf(name, rest))
+/** The names of everything that can be typed. Types 1 and 2 are subcommands and their groups. */
+function typedNamesOf({ name, options = [] }: Option): string[] {
+  const below = options.filter(({ type }) => type === 1 || type === 2).flatMap(typedNamesOf)
+  return below.length === 0 ? [name] : below.map((rest) => `${name} ${rest}`)
 }
+
+/** The paths of the catalogue that a slash command stands for. */
+const pathsOf = (command: Option): string[] =>
+  typedNamesOf(command).map((typed) => pathOf(command.name, ...typed.split(' ').slice(1)))
 
 describe('definitions', () => {
   test('of the whole catalogue are what Discord takes, in English and Spanish', () => {
@@ -101,17 +105,14 @@ describe('definitions', () => {
     expect(problemsOf(made)).toEqual([])
   })
 
-  test('keep within 8,000 characters and 25 subcommands, with shorter words and a second command', () => {
-    const names = Array.from({ length: 40 }, (_, i) => `vm do-something-${String(i).padStart(2, '0')}`)
-    const large = withCommands(names)
-    const made = definitions(large)
-    expect(made.map(({ name, options }) => [name, options?.length])).toEqual([
-      ['vm', 25],
-      ['vm-2', 15],
-    ])
+  test('keep within 8,000 characters and 25 subcommands, with shorter words and commands beside the group', () => {
+    const names = Array.from({ length: 26 }, (_, i) => `vm do-something-${String(i).padStart(2, '0')}`)
+    const paths = [...names, 'vm usb add', 'vm usb remove']
+    const made = definitions(withCommands(paths))
+    expect(made.map(({ name }) => name)).toEqual(['vm', 'vm-do-something-25', 'vm-usb'])
+    expect(made.flatMap(pathsOf)).toEqual(paths)
     expect(problemsOf(made)).toEqual([])
     expect(Math.max(...made.map(characters))).toBeGreaterThan(4000)
-    expect(pathOf('vm-2', 'do-something-30')).toBe('vm do-something-30')
     expect(pathOf('help', null)).toBe('help')
   })
 })
@@ -130,25 +131,29 @@ describe('registration', () => {
     const discord = await server()
     const commands = definitions(catalogue)
     const about = { rest: restOf(discord), guilds: [discord.guildId], log }
-    expect((await register({ ...about, commands })).changed).toEqual([discord.guildId])
+    expect((await register({ ...about, commands })).changed).toEqual(['everywhere', discord.guildId])
     expect(await register({ ...about, commands })).toEqual({ changed: [], failed: [] })
     expect(await register({ ...about, commands: [...commands].reverse() })).toEqual({ changed: [], failed: [] })
     const [first, ...rest] = commands
     const translated = { ...first!, description_localizations: { 'es-ES': 'Otra cosa', 'es-419': 'Otra cosa' } }
-    expect((await register({ ...about, commands: [translated, ...rest] })).changed).toEqual([discord.guildId])
+    expect((await register({ ...about, commands: [translated, ...rest] })).changed).toEqual([
+      'everywhere',
+      discord.guildId,
+    ])
     expect(discord.calls('bulk_set_guild_application_commands')).toHaveLength(2)
     expect(discord.violations).toEqual([])
   })
 
-  test('for every server, until servers are named', async () => {
+  test('for every server until servers are named, and always for direct messages', async () => {
     const discord = await server()
     const commands = definitions(catalogue)
     const about = { rest: restOf(discord), commands, log }
     expect((await register({ ...about, guilds: [] })).changed).toEqual(['everywhere'])
     expect((await register({ ...about, guilds: [] })).changed).toEqual([])
-    expect(discord.commands()[0]).toMatchObject({ contexts: [0], integration_types: [0] })
+    expect(discord.commands()[0]).toMatchObject({ contexts: [0, 1], integration_types: [0] })
     expect((await register({ ...about, guilds: [discord.guildId, '1'] })).failed).toEqual(['1'])
-    expect(discord.commands()).toHaveLength(commands.length)
+    const contexts = discord.commands().map((command) => command.guild_id ?? command.contexts)
+    expect(contexts).toEqual([...commands.map(() => discord.guildId), ...commands.map(() => [1])])
     expect(discord.violations).toEqual([])
   })
 })

@@ -40,6 +40,16 @@ describe('what people do', () => {
     isClean(discord)
   })
 
+  test("/pve takes a line in one's own words, also in a direct message, whose target is its person", async () => {
+    const { discord, said } = await adapter()
+    const ana = `discord:${discord.users.ana}`
+    discord.openDirectMessages('ana')
+    await discord.slash('pve', { line: 'inicia "web 1"' }, { user: 'ana', channel: 'dm-ana' })
+    await discord.until(() => said.length === 1)
+    expect(said[0]).toMatchObject({ identity: ana, target: ana, text: 'inicia "web 1"' })
+    isClean(discord)
+  })
+
   test('a command of three words arrives with its options, and they are completed', async () => {
     const commands = new Map([['vm disk add', catalogue.commandAt('vm start')]])
     const { discord, said } = await adapter({}, new Catalogue({ commands, groups: new Map(), workers: new Map() }))

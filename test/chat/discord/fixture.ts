@@ -117,13 +117,14 @@ export async function connect(
     log,
     argumentHelp: argumentHelp({
       catalogue: commands,
-      clusters: ['main'],
+      clusterNames: ['main'],
       access: rights,
-      clusterOf: () => undefined,
-      taken: () => undefined,
+      channels: { clusterOf: () => undefined, taken: () => undefined },
       proxmox: () => (cluster.hangs ? silent : proxmox),
       languageOf: async (_, locales) => (locales[0]?.startsWith('es') ? 'es' : 'en'),
       jobs: { list: async () => [] },
+      incidents: { list: async () => [] },
+      hosts: [],
     }),
   })
   onTestFinished(() => connection.close())

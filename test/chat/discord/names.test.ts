@@ -45,7 +45,19 @@ test('every released command and option keeps its name, also when a group outgro
       expect(namesOf(path, commands), path).toEqual(expect.arrayContaining(names.split(' ').filter(Boolean)))
     expect(namesOf('host drain', commands)).toEqual(namesOf('node drain', commands))
   }
-  expect(suggested('vm aaa web1', new SlashSyntax(grown))).toBe('/vm-2 aaa guest:web1')
+  expect(suggested('vm aaa web1', new SlashSyntax(grown))).toBe('/vm-aaa guest:web1')
+})
+
+test('a command for which /vm has no room is named after both words, and its former names point to the current one', () => {
+  const descriptionOf = (path: string) => findCommand(registered, path).leaf.description
+  expect(descriptionOf('vm-replicate')).toBe(catalogue.commandAt('vm replicate').text.en.summary)
+  expect(suggested('vm replicate web1')).toBe('/vm-replicate guest:web1')
+  expect(namesOf('vm-2 replicate')).toEqual(namesOf('vm-replicate'))
+  expect(['vm-2 replicate', 'host drain', 'access realm-add'].map(descriptionOf)).toEqual([
+    'Former name of /vm-replicate',
+    'Former name of /node drain',
+    'Former name of /access realm add',
+  ])
 })
 
 test('arguments beyond 25 options share one, and cluster and explain stay', () => {
@@ -73,7 +85,7 @@ test('every example is shown with a registered command and its options', () => {
   )) {
     const [path = '', ...options] = suggested(`/pve ${say}`, syntax)
       .slice(1)
-      .split(/ (?!pve\d)(?=[a-z][\w-]*:)/)
+      .split(/ (?!pve\d|web:)(?=[a-z][\w-]*:)/)
     expect(namesOf(path), say).toEqual(expect.arrayContaining(options.map((option) => option.split(':')[0])))
   }
 })

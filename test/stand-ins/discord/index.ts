@@ -7,7 +7,7 @@ import { createCommands } from './commands-api.ts'
 import { createGateway } from './gateway.ts'
 import { botJson, createGuild, EVERY_PERMISSION, type Guild, isTopLevel } from './guild.ts'
 import { createInteractions } from './interactions.ts'
-import { createMessagesApi } from './messages-api.ts'
+import { createMessagesApi, openDirectChannel } from './messages-api.ts'
 import { createPerson } from './person.ts'
 import type { Handler } from './request.ts'
 import { createRest } from './rest.ts'
@@ -101,6 +101,7 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
     deleteMessage: transcript.remove,
     deleteChannel: (channel) => void guild.channels.delete(guild.channel(channel).name),
     closeThread: (thread, closed) => void Object.assign(guild.channel(thread), { closed }),
+    openDirectMessages: (user) => void openDirectChannel(guild.user(user), guild, newId),
     setRoles: (user, roles) => void Object.assign(guild.user(user), { roles }),
     calls: (operation) => transcript.calls.filter((call) => operation === undefined || call.operation === operation),
     until: transcript.until,

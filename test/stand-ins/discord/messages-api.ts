@@ -1,6 +1,6 @@
 import { type Fields, fields, string } from '../slack/fields.ts'
 import { ApiError } from './api-error.ts'
-import { botJson, type Channel, type Guild } from './guild.ts'
+import { botJson, type Channel, type Guild, type User } from './guild.ts'
 import { messageProblems } from './message-rules.ts'
 import type { Handler } from './request.ts'
 import type { Operation } from './routes.ts'
@@ -115,9 +115,7 @@ export function createMessagesApi(parts: MessagesApiParts) {
     const id = string(fields(body).recipient_id)
     const user = [...guild.users.values()].find((one) => one.id === id)
     if (!user) throw new ApiError(50033)
-    const name = `dm-${user.name}`
-    const lacks = user.takesDms === false ? (['send'] as const) : []
-    const dm = guild.channels.get(name) ?? guild.open({ id: parts.newId(), name, type: 1, lacks })
+    const dm = openDirectChannel(user, guild, parts.newId)
     return { ...guild.channelJson(dm), recipients: [guild.userJson(user)] }
   }
 
@@ -136,4 +134,11 @@ export function createMessagesApi(parts: MessagesApiParts) {
     delete_message: ({ params }) => void transcript.remove(messageOf(params)),
     get_channel: ({ params }) => guild.channelJson(channelOf(params)),
   } satisfies Partial<Record<Operation, Handler>>
+}
+
+/** The channel of a person's direct messages with the bot, `dm-NAME`. Either of the two can open it. */
+export function openDirectChannel(user: User, guild: Guild, newId: () => string): Channel {
+  const name = `dm-${user.name}`
+  const lacks = user.takesDms === false ? (['send'] as const) : []
+  return guild.channels.get(name) ?? guild.open({ id: newId(), name, type: 1, lacks })
 }

@@ -41,6 +41,9 @@ export interface PersonParts {
   dispatch: (payload: Fields) => void
 }
 
+const directChannelType = 1
+const Context = { guild: 0, botDirectMessage: 1 }
+
 /** One field as it is submitted: what was typed, else what it was filled with. */
 function submitted(field: Fields, typed: string | undefined): Fields {
   const { type, id, custom_id } = field
@@ -82,12 +85,22 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
     return interactions.deliver({ type, user, channel, message }, payload)
   }
 
+  /** A server's own commands are not offered in direct messages, and a global one only in its `contexts`. */
+  function offeredAt({ channel }: Place): Fields[] {
+    const isDirect = guild.channel(channel).type === directChannelType
+    const context = isDirect ? Context.botDirectMessage : Context.guild
+    return registered().filter(({ guild_id, contexts }) => {
+      if (guild_id !== undefined) return !isDirect
+      return !Array.isArray(contexts) || contexts.includes(context)
+    })
+  }
+
   return {
     redeliver: ({ payload }) => dispatch(payload),
     modal: (user) => interactions.modals.get(guild.user(user).id),
-    slash: async (path, values, at) => send(Interaction.command, at, commandData(registered(), path, values)),
+    slash: async (path, values, at) => send(Interaction.command, at, commandData(offeredAt(at), path, values)),
     async autocomplete(path, values, focused, at) {
-      const delivery = await send(Interaction.autocomplete, at, commandData(registered(), path, values, focused))
+      const delivery = await send(Interaction.autocomplete, at, commandData(offeredAt(at), path, values, focused))
       const { choices } = fields(fields(delivery.response).data)
       return { ...delivery, choices: list(choices) as { name: string; value: string | number }[] }
     },

@@ -53,6 +53,8 @@ export interface DiscordStandIn extends Person, FaultControls, GatewayControls {
   deleteChannel(channel: string): void
   /** The thread is archived, as after a time without messages, or a moderator locks it. */
   closeThread(thread: string, how: 'archived' | 'locked'): void
+  /** A person opens their direct messages with the bot, the channel `dm-NAME`. */
+  openDirectMessages(user: string): void
   /** Gives a person these roles (names), in place of those they had. */
   setRoles(user: string, roles: string[]): void
   /** Every call, of one operation if named, oldest first. */

@@ -1,0 +1,62 @@
+import * as discord from '../../chat/discord/place.ts'
+import * as slack from '../../chat/slack/place.ts'
+import type { Alerts } from '../../core/alerts.ts'
+import type { DispatchServices } from '../../core/events.ts'
+import { AlertThreads } from '../../incidents/alert-threads.ts'
+import { ChangeTraces } from '../../incidents/change-traces.ts'
+import { readPageCards } from '../../incidents/page-cards.ts'
+import type { Carrier } from '../../messaging/delivery.ts'
+import { platformOf, type StoredCard } from '../../messaging/outbox.ts'
+import type { Runtime } from '../runtime.ts'
+
+interface OpenAlerts {
+  alerts: Alerts
+  /** Makes a carrier update the traces of a card before it delivers the card. */
+  withTraces(carrier: Carrier): Carrier
+}
+
+/** Connects the conversations about alerts to their incidents. */
+export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAlerts {
+  const { cards, queueRedis: redis, prefix, seal, now } = runtime
+  const threads = new AlertThreads({
+    incidents: services.incidents,
+    pageCards: (incident) => readPageCards(incident, { redis, prefix, seal }),
+    threadBelow: async (key) => threadBelow(await cards.get(key)),
+    now,
+  })
+  const traces = new ChangeTraces({ ...services, threads })
+
+  return {
+    alerts: {
+      clusterOfThread: async (conversation) => (await threads.incidentOfThread(conversation))?.cluster,
+      clustersAlerting: async (speaker) => [
+        ...new Set((await threads.alerting(speaker)).map(({ cluster }) => cluster)),
+      ],
+      traceChange: (order) => traces.begin(order),
+    },
+    withTraces(carrier: Carrier): Carrier {
+      const post = carrier.post.bind(carrier)
+      const edit = carrier.edit.bind(carrier)
+      return Object.assign(carrier, {
+        post: (...call: Parameters<typeof post>) => traces.follow(call[0]).then(() => post(...call)),
+        edit: (...call: Parameters<typeof edit>) => traces.follow(call[0]).then((): unknown => edit(...call)),
+      })
+    },
+  }
+}
+
+/** In the web chat a thread is named by the key of its card, so nothing needs to be looked up there. */
+function threadBelow(card: StoredCard | undefined): string | undefined {
+  if (card?.posted === undefined) return undefined
+
+  switch (platformOf(card.target)) {
+    case 'slack': {
+      const { channel, ts } = slack.parsePlace(card.posted)
+      return slack.threadKey(channel, ts)
+    }
+    case 'discord':
+      return discord.threadKey(discord.parsePlace(card.posted).message)
+    default:
+      return undefined
+  }
+}

@@ -1,0 +1,146 @@
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { type Chat, openDiscord, openSlack } from './chats.ts'
+import { Site, waitFor } from './site.ts'
+
+const timeout = 240_000
+const platforms = [
+  { platform: 'Slack', open: openSlack },
+  { platform: 'Discord', open: openDiscord },
+]
+
+async function openSite(open: () => Promise<Chat>, clusters: string[]): Promise<Site> {
+  const site = new Site(await open())
+  onTestFinished(() => site.close())
+  for (const cluster of clusters) await site.setUp(cluster)
+  return site
+}
+
+const incidentThread = (chat: Chat, channel: string) => () =>
+  chat
+    .channel(channel)
+    .find(({ text }) => /Node pve2/.test(text))
+    ?.thread() ?? []
+
+/** Somebody without a role is refused, and is told no name of a cluster, a node or a guest. */
+async function expectNothingFor(stranger: string, site: Site): Promise<void> {
+  for (const line of ['status', 'vm start 103', 'incident list', 'incident ack', 'job list']) {
+    await site.ask(stranger, line, /⛔.*needs the role/s)
+  }
+  await site.ask(stranger, 'whoami', /You are/)
+  await site.ask(stranger, 'hello', /Hello|Hi\b/)
+  const shown = site.chat.direct(stranger).map(({ text }) => text)
+  expect(shown.join('\n')).not.toMatch(/\b(?:main|east|pve\d|db1|old1|i-[0-9a-f]{4,})\b/)
+}
+
+describe.for(platforms)('$platform', ({ platform, open }) => {
+  test('after quorum setup, one person handles a failed node from the direct message', { timeout }, async () => {
+    const site = await openSite(open, ['main'])
+    const { chat } = site
+    const alert = (fits: RegExp) => waitFor(() => chat.direct('ana').slice(0, 1), fits)
+    const press = async (button: string, fits: RegExp) => {
+      const offering = await alert(new RegExp(`\\[[^\\]]*${button}\\]`))
+      return site.answerTo('ana', () => offering.press('ana', button), fits)
+    }
+    const thread = incidentThread(chat, 'ops')
+    await site.start()
+
+    site.failNode('main')
+    await alert(/Node pve2 offline/)
+    await expectNothingFor('mallory', site)
+    expect(site.tasks('main')).toEqual([])
+
+    await chat.type('ana', 'ack')
+    await alert(/acknowledged by ana/i)
+    await site.ask('ana', 'status', /pve2/)
+    await press('If pve2 stays down', /1\. /)
+    await press('Power on pve2', /✅.*pve2/)
+    await press('Start db1', /✅.*db1/)
+    await alert(/resolved/i)
+
+    await waitFor(thread, /ana acknowledged|acknowledged by ana/i)
+    await waitFor(thread, /✅.*ana, in a direct message: node wake pve2.*Done: .*pve2/s)
+    await waitFor(thread, /✅.*ana, in a direct message: vm start 102.*Done: .*db1/s)
+    expect(thread().filter(({ text }) => text.includes('in a direct message'))).toHaveLength(2)
+    expect(site.tasks('main')).toEqual(['qmstart 102'])
+
+    const elsewhere = await site.answerTo('ana', () => chat.type('ana', 'status', 'random'), /⛔/)
+    expect(elsewhere.text).toContain(chat.link('ops'))
+    expect(elsewhere.text).not.toContain(chat.target('ops'))
+    expect(chat.violations).toEqual([])
+  })
+
+  test('with two clusters, direct messages have the roles of the channels of each', { timeout }, async () => {
+    const site = await openSite(open, ['main', 'east'])
+    const { chat } = site
+    const thread = incidentThread(chat, 'branch')
+    await site.start({
+      channels: [
+        { cluster: 'main', post: [chat.target('ops')] },
+        { cluster: 'east', post: [chat.target('branch')] },
+      ],
+      roles: [
+        { role: 'operator', who: ['ana', chat.group], channels: [chat.target('branch')] },
+        { role: 'viewer', who: ['ana'], channels: [chat.target('ops')] },
+        { role: 'admin', who: [chat.identity('mallory')], channels: [chat.target('random')] },
+      ],
+    })
+
+    await site.ask('ana', 'vm list', /several clusters: main, east/)
+    await site.ask('ana', 'vm start 103 cluster:main', /needs the role operator/)
+    await site.ask('luis', 'vm list cluster:main', /needs the role viewer/)
+
+    site.failNode('east')
+    await waitFor(() => chat.direct('ana'), /Node pve2 offline/)
+    await expectNothingFor('mallory', site)
+
+    // Ana is being alerted about east, and Luis has a role in no other cluster.
+    await site.ask('ana', 'vm start 103', /✅.*old1/)
+    await site.ask('luis', 'vm shutdown 103', /✅.*old1/)
+    await waitFor(thread, /luis, in a direct message: .*vm shutdown.*Done: /s)
+
+    const question = await site.answerTo('ana', () => chat.fillIn('ana', 'vm delete', { guest: '103' }), /\[Confirm\]/)
+    await question.press('ana', 'Confirm')
+    const approval = await waitFor(() => chat.channel('branch'), /old1.*\[Approve\]/s)
+    await waitFor(thread, /ana, in a direct message: .*vm delete guest:103.*Waiting: /s)
+    await approval.press('luis', 'Approve')
+    await waitFor(() => chat.direct('ana'), /✅.*old1.*deleted/)
+    await waitFor(thread, /ana, in a direct message: .*vm delete guest:103.*Done: /s)
+
+    expect(site.tasks('east').sort()).toEqual(['qmdestroy 103', 'qmshutdown 103', 'qmstart 103'])
+    expect(site.tasks('main')).toEqual([])
+    expect(chat.channel('ops').filter(({ text }) => text.includes('old1'))).toEqual([])
+    expect(chat.violations).toEqual([])
+  })
+
+  test("an alert's buttons and thread mean its cluster, also for a student", { timeout }, async () => {
+    const site = await openSite(open, ['main', 'east'])
+    const { chat } = site
+    const thread = incidentThread(chat, 'ops')
+    await site.start({ classroom: { students: ['ana'] } })
+    await site.ask('ana', 'learn start', /Why converge/)
+
+    site.failNode('east')
+    const alert = await waitFor(() => chat.direct('ana'), /Node pve2 offline.*\[[^\]]*Power on pve2\]/s)
+    expect(alert.text).not.toContain('SIMULATED')
+    expect((await site.ask('ana', 'vm list', /web1/)).text).toContain('SIMULATED')
+
+    // Both clusters share this channel.
+    const inChannel = await waitFor(() => chat.channel('ops'), /Node pve2 offline/)
+    await waitFor(thread, /./)
+    await inChannel.reply('ana', 'vm start 103')
+    await waitFor(thread, /✅.*old1/)
+    expect(site.tasks('east')).toEqual(['qmstart 103'])
+
+    if (platform === 'Slack') {
+      const stopped = await site.answerTo('ana', () => alert.reply('ana', 'vm shutdown 103'), /✅.*old1/)
+      expect(stopped.text).not.toContain('SIMULATED')
+      await waitFor(thread, /ana, in a direct message: vm shutdown 103.*Done: /s)
+    }
+
+    const woken = await site.answerTo('ana', () => alert.press('ana', 'Power on pve2'), /✅.*pve2/)
+    expect(woken.text).not.toContain('SIMULATED')
+    expect(site.clusters.get('east')!.cluster.nodes[1]!.power).toBe('on')
+    expect(site.tasks('main')).toEqual([])
+    expect(chat.violations).toEqual([])
+  })
+})
