@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import { verdictTones } from '../src/core/marks.ts'
 import type { State } from '../src/core/message.ts'
+import { tableOf } from '../src/core/table.ts'
 import { type Check, problemsFirst, type Verdict, worstOf } from '../src/doctor/port.ts'
 
 /** More do not fit into a card; `quorum doctor --all` in a shell prints all of them. */
@@ -64,14 +66,14 @@ export default defineCommand({
     return answer({
       title: say(worst, { fail: count('fail'), warn: count('warn'), unknown: count('unknown') }),
       state: states[worst],
-      table: {
-        columns: [say('check'), labels.status, say('found')],
-        rows: checks.map(({ cluster, what, verdict, found }) => [
+      table: tableOf(
+        [say('check'), labels.status, say('found')],
+        checks.map(({ cluster, what, verdict, found }) => [
           cluster === undefined ? what : `${cluster}: ${what}`,
-          verdicts[verdict],
+          { text: verdicts[verdict], tone: verdictTones[verdict] },
           found,
         ]),
-      },
+      ),
       fields: [
         ...wanting
           .slice(0, mostNext)

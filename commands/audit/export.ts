@@ -27,7 +27,7 @@ export default defineCommand({
         job: 'Job id',
         most: 'Number of entries',
       },
-      words: { title: 'Audit trail: the newest {count} entries', none: 'No entry matches.', changed: 'MODIFIED' },
+      words: { title: 'Audit trail: {count} recent entries', none: 'No entry matches.', changed: 'MODIFIED' },
     },
     es: {
       summary: 'Exportar las entradas más recientes de la auditoría en Markdown o JSON',
@@ -38,7 +38,7 @@ export default defineCommand({
         most: 'Número de entradas',
       },
       words: {
-        title: 'Auditoría: las {count} entradas más recientes',
+        title: 'Auditoría: {count} entradas recientes',
         none: 'Ninguna entrada coincide.',
         changed: 'MODIFICADA',
       },

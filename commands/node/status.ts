@@ -100,14 +100,16 @@ export default defineCommand({
     const titleFor = (status: Node['status']): string =>
       say('title', { node, state: describeNodeState({ ...listed, status }, drains, words) })
     if (!host) {
-      const buttons = [
-        commandButton(`node wake ${node}`, say('wake', { node })),
-        commandButton(`node recover ${node}`, say('recover')),
-      ]
+      const needsPerson = isOffline && (await services.drills.listManualPowerNodes(cluster)).includes(node)
+      const buttons = [commandButton(`node recover ${node}`, say('recover'))]
+      const sentences = [say('silent')]
+      if (needsPerson) sentences.push(fill(words.ha.outlook.powerOnByHand, { node }))
+      else buttons.unshift(commandButton(`node wake ${node}`, say('wake', { node })))
+
       return answer({
         title: titleFor(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
-        text: say('silent'),
+        text: sentences.join(' '),
         fields: quorum,
         actions: isOffline ? buttons : [],
         ...guestList,

@@ -31,7 +31,7 @@ export default defineCommand({
         content: 'Only this content type',
       },
       words: {
-        title: '{storage}: {count} files and disks',
+        title: '{storage}: {count} volumes',
         all: 'All storages',
         volume: 'Volume',
         empty: 'This storage is empty.',
@@ -47,7 +47,7 @@ export default defineCommand({
         content: 'Solo este tipo de contenido',
       },
       words: {
-        title: '{storage}: {count} archivos y discos',
+        title: '{storage}: {count} volúmenes',
         all: 'Todos los almacenamientos',
         volume: 'Volumen',
         empty: 'Está vacío.',

@@ -7,7 +7,7 @@
 const regularPlurals = `
   backups characters checks chunks clusters commands containers cores days digits disks drills errors files findings groups
   guests hours incidents jobs lessons lines minutes monitors nodes OSDs places points problems rules seconds snapshots
-  sockets steps storages students tasks templates times values VMs votes warnings weeks
+  sockets steps storages students tasks templates times values VMs volumes votes warnings weeks
   abiertos activos actualizados advertencias agregados almacenamientos aprobadas archivos caídos comandos concedidos conectadas
   conservados copias cupos desconocidas desconocidos detenidas detenidos días dígitos discos disponibles eliminados
   entradas estudiantes fallas fallidas fallidos filas fragmentos grupos hallazgos hechos horas incidentes líneas listos
@@ -37,6 +37,7 @@ const singularOf = new Map<string, string>([
     lecciones: 'lección',
     monitores: 'monitor',
     veces: 'vez',
+    volúmenes: 'volumen',
     están: 'está',
     fallaron: 'falló',
     pasan: 'pasa',

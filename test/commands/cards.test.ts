@@ -92,6 +92,13 @@ describe('six minutes after a node has failed', () => {
     expect(row.slice(1, 4)).toEqual([{ text: 'offline', tone: 'bad' }, { text: 'unknown' }, { text: 'unknown' }])
   })
 
+  test('"Power on" is offered only where Quorum can do it', async () => {
+    const lines = async () => (await say('node status pve2')).actions!.map(({ line }) => line)
+    expect(await lines()).toEqual(['node wake pve2', 'node recover pve2'])
+    stage.drills.manualPowerNodes = ['pve2']
+    expect(await lines()).toEqual(['node recover pve2'])
+  })
+
   test('its guests keep the names that the incident has recorded', async () => {
     expect((await say('vm list node:pve2')).table!.rows[0]![1]).toBe('VM 101')
     const affected: Incident['affected'] = [{ guest: 'vm:101', name: 'db1', state: 'down' }]

@@ -101,7 +101,7 @@ test('a drill schedule: approved once, announced, cancelled, skipped when it wou
     await world.chat.click('viewer', asks.id, 'reject')
     await world.chat.card(({ error }) => error?.code === 'not-allowed', 'that a viewer cannot cancel it', 'ops')
     await world.chat.click('operator', asks.id, 'reject')
-    await outcome(first, /cancelled by web:operator/)
+    await outcome(first, /cancelled by operator/)
     await at(first, id)
 
     await at(second - notice, id)
@@ -145,7 +145,7 @@ test('a drill schedule: approved once, announced, cancelled, skipped when it wou
     await runtime.queueRedis.hset('drills:drill-schedules:main', id, sealed)
     await at(fourth - notice, id)
     await at(fourth, id)
-    await outcome(fourth, /cancelled by web:operator/)
+    await outcome(fourth, /cancelled by operator/)
     expect(world.crew.sim.cluster.nodes[0]!.power).toBe('on')
   } finally {
     await close()

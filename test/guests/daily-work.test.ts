@@ -180,7 +180,7 @@ describe.concurrent('settings', { timeout: 120_000 }, () => {
     expect(card.image?.url).toMatch(/^data:image\/png;base64,iVBOR/)
     expect(fieldOf(card, 'IP address')).toMatch(/^172\.16\.1\.\d+$/)
     expect(fieldOf(card, 'Last backup')).toContain('NASAccess')
-    expect([fieldOf(card, 'CPU'), fieldOf(card, 'After a reboot')]).toEqual(['cores: 1', 'cores: 3'])
+    expect([fieldOf(card, 'CPU'), fieldOf(card, 'After a reboot')]).toEqual(['1 core', 'cores: 3'])
     expect(card.fields?.find(({ url }) => url)?.url).toContain(`/#v1:0:=qemu%2F${guest('shown').vmid}`)
     expect((await channel.press(card, 'Shut down', 'viewer')).error?.code).toBe('not-allowed')
     expect((await channel.press(card, 'Snapshot')).form?.fields.filter(({ required }) => required)).toMatchObject([

@@ -43,7 +43,7 @@ describe('a drained node', () => {
     await advance(20)
     expect((await done(stage, 'node undrain PVE1')).outcome?.warnings).toEqual([])
     expect([...node('pve1').processes.keys()].sort()).toEqual([100, 101, 102])
-    expect((await stage.say('node status pve1')).title).toBe('Node pve1: online')
+    expect((await stage.say('node status pve1')).title).toBe('Node pve1: online, 3 of 3 guests running')
     expect((await stage.say('node undrain pve1')).error?.code).toBe('not-drained')
   })
 

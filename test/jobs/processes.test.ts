@@ -75,7 +75,7 @@ describe('worker processes', () => {
     )
     crew.sim.cluster.clock.setSpeed(1)
     const { message } = await bot.card(({ state }) => state === 'warning', 'the end', 'general', 25_000)
-    expect(message).toMatchObject({ title: expect.stringContaining('Cancelled'), text: 'Stopped by web:operator.' })
+    expect(message).toMatchObject({ title: expect.stringContaining('Cancelled'), text: 'Stopped by operator.' })
     const left = message.fields?.find(({ name }) => name === 'Left on the cluster')?.value
     expect(endsOf(crew, 'qmclone')).toEqual([expect.stringContaining('interrupted by signal')])
     const machines = await guests(crew, 'dropped.test')
