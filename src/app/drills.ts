@@ -51,6 +51,7 @@ export function openDrills(
     noteWakeAddress: (cluster, node, address) => wakeAddresses.note(cluster, node, address),
     ...openProbes(config.probes, labControl),
     tz,
+    nameOf: (identity) => runtime.access.nameOf(identity),
     provenWithinMs: config.drills.provenWithinMs,
     // The clock of the simulator may be fast; a real cluster is asked less than once a second.
     polling: labControl === undefined ? { everyMs: 1050, hasRealClock: true } : { everyMs: 150, hasRealClock: false },

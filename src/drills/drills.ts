@@ -83,6 +83,8 @@ export interface DrillServices extends Drills {
   saveReport(report: DrillReport): Promise<void>
   /** The time zone of reports that are saved as files. */
   readonly tz: string
+  /** The name of a person, as cards show it. */
+  nameOf(identity: Identity): string
   /** Calls `restore` again and again while Redis does not answer, until the drill has ended. Returns at once. */
   restoreWithoutRedis(about: { cluster: string; node: string; drill: string }, restore: () => Promise<void>): void
   /** Posts the start or end of a drill in its thread and in the other channels of the cluster. `at`: seconds. */

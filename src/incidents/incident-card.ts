@@ -226,7 +226,7 @@ function fieldsOf(incident: Incident, outlook: IncidentOutlook | undefined, read
     { name: fields.failedBackups, value: describeFailedBackups(incident, reader) },
     { name: ha.outlook.labels.next, value: outlook?.next },
     { name: ha.outlook.labels.action, value: outlook?.action },
-    { name: fields.state, value: describeState(incident, reader) },
+    { name: fields.state, value: describeState(incident, reader), isDetail: incident.state === 'open' },
     { name: fields.announced, value: maintenance },
     { name: fields.told, value: notificationsText(incident, reader), isDetail: true },
     { name: fields.previous, value: outlook && previous && `\`incident show ${previous}\``, isDetail: true },

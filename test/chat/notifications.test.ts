@@ -104,7 +104,7 @@ test('each approver is mentioned once on one platform, also if the confirmation 
   ])
   expect(note.pings).toEqual([`<@${discord.users.mia}>`, `<@&${discord.roles.ops}>`])
   expect([copy.pings, discord.messages(copy.id).length]).toEqual([[], 1])
-  expect(textOf(copy)).toContain('vm delete victim')
+  expect(textOf(copy)).toContain('eva: `/vm delete guest:victim`')
 })
 
 test('a failed job mentions its requester in Discord', async () => {
@@ -121,8 +121,8 @@ test('a failed job mentions its requester in Discord', async () => {
 })
 
 test('what somebody types into a line that cards show mentions nobody', async () => {
-  await slack.slash('/pve', `vm snapshot formed one note:"&lt;!channel&gt; &lt;@${slack.users.ana}&gt;"`, eva)
-  const card = await cardWith(slack, 'ops', 'vm snapshot formed one')
+  await slack.slash('/pve', `oncall maintenance pve1 for:1h why:"&lt;!channel&gt; &lt;@${slack.users.ana}&gt;"`, eva)
+  const card = await cardWith(slack, 'ops', 'oncall maintenance pve1')
   await slack.until(() => card.text.startsWith('✅'), waitMs)
 
   expect(JSON.stringify(card)).not.toMatch(/<!channel>|<@/)

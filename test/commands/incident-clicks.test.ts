@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { arrangeTable } from '../../src/core/table.ts'
 import { Stage } from './stage.ts'
 
 let stage: Stage
@@ -62,6 +63,28 @@ test('a note needs no id while one incident alone is open', async () => {
   stage.incidents.begin('i-only1', { kind: 'node.lost', node: 'pve1' })
   expect(await stage.say('incident note the switch in rack 2 was off')).toMatchObject({ state: 'ok' })
   expect((await stage.incidents.get('i-only1'))!.timeline.at(-1)!.act!.text).toBe('the switch in rack 2 was off')
+})
+
+test('after a typed ack neither the answer nor the incident looks as if all were well', async () => {
+  stage.incidents.begin('i-ack001', { kind: 'node.lost', node: 'pve3' })
+
+  expect(await stage.say('incident ack i-ack001', 'admin')).toMatchObject({
+    state: 'info',
+    title: 'Acknowledged, not resolved: Node pve3 offline',
+    request: { by: 'admin', line: 'incident ack i-ack001' },
+  })
+  expect((await stage.say('incident show i-ack001')).state).toBe('failed')
+})
+
+test('the list offers the resolved incidents, and its short ids are accepted', async () => {
+  stage.incidents.begin('i-zq7a11', { kind: 'node.lost', node: 'pve1' })
+  const { table, actions } = await stage.say('incident list')
+  const { columns, rows } = arrangeTable(table!)
+  const row = rows.find((cells) => cells.some(({ text }) => text === 'i-zq7a11'))!
+
+  expect([columns[0], row[0]?.tone]).toEqual(['Incident', 'bad'])
+  expect(actions?.map(({ line }) => line)).toEqual(['incident list all:true'])
+  expect((await stage.say(`incident show ${row[columns.indexOf('Id')]?.short}`)).incident).toBe('i-zq7a11')
 })
 
 test('a colleague takes over an acknowledged incident, by command or by button', async () => {

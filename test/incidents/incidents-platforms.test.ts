@@ -9,9 +9,10 @@ import { startIncidentUpdaters } from '../../src/app/worker/incidents.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { ClusterEvent, EventKind } from '../../src/ha/event.ts'
 import { newState } from '../../src/ha/watch/state.ts'
+import { WakeAddresses } from '../../src/hosts/wake-addresses.ts'
 import { severityOf } from '../../src/incidents/severity.ts'
 import { cardWith, read, workspace } from '../chat/slack/crew.ts'
-import { Crew } from '../crew.ts'
+import { Crew, until } from '../crew.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
 
@@ -71,6 +72,8 @@ async function startIncidentWorker(prefix: string) {
   const runtime = await openRuntime({ config, environment, key, name: 'worker', membership: localMembership(true) })
   const updaters = startIncidentUpdaters(runtime, openWriters(runtime), false)
   const oncall = startOncall(runtime, openIncidents(runtime, false))
+  const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
+  await until(async () => (await wakeAddresses.listMissing('main')).includes('pve1'), 'the address of pve1 to be read')
   const log = openEventLog(runtime, 'main')
   const report = async (kind: EventKind, more: Partial<ClusterEvent>) => {
     const at = new Date(Date.UTC(2026, 0, 1)).toISOString()
@@ -114,12 +117,8 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
     'the acknowledgement',
     'ops',
   )
-  expect(acked.message.actions?.map((action) => action.id)).toEqual([
-    'run.node.wake.pve1',
-    'note',
-    'resolve',
-    'run.incident.take',
-  ])
+  expect(acked.message.actions?.map((action) => action.id)).toEqual(['note', 'resolve', 'run.incident.take'])
+  expect(JSON.stringify(acked.message.fields)).toContain('Use the power button or the BMC of pve1')
 
   expect(await bot.click('luis', web.id, 'ack')).toBe(202)
   const late = await bot.card(({ error }) => error?.code === 'already-acknowledged', 'who was first', 'ops')
