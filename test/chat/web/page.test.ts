@@ -487,6 +487,13 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(Math.max(...rightEdges)).toBeLessThan(390)
   })
 
+  test('a time on the day of its card is shown without the date', async () => {
+    const page = await open()
+    const text = `down since ${moment(Date.now(), { language: 'en', tz: 'UTC' })}`
+    const said = card(page, fixture.say({ title: 'Node pve2 offline', state: 'failed', text })).locator('.text')
+    expect(await said.textContent()).toMatch(/^down since \d+:\d\d\s[AP]M$/)
+  })
+
   test('a report is attached: a preview unfolds, and the file can be saved', async () => {
     const page = await open()
     const text = '# Drill passed\n\n| VM | downtime |'

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
+import { ClusterIcon, type ClusterIconName } from './cluster-icons.ts'
 import { useClusterWords } from './cluster-words.ts'
 import { html } from './html.ts'
-import { Icon, type IconName } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { Segments } from './sidebar.ts'
 import type { Lab, LabNode, PanelNode, PanelQuorum } from './wire.ts'
@@ -42,9 +42,9 @@ function conditionOf({ power, network, online }: LabNode): PanelNode['condition'
 /** Cuts and restores the power and the network of a simulated node. */
 export function Switches({ node, changeLab }: { node: LabNode; changeLab: ChangeLab }): VNode {
   const words = useClusterWords()
-  const button = (icon: IconName, label: string, change: object) =>
+  const button = (icon: ClusterIconName, label: string, change: object) =>
     html`<button type="button" class="button small" aria-label="${node.name}: ${label}"
-      onClick=${() => changeLab(`nodes/${encodeURIComponent(node.name)}`, change)}><${Icon} name=${icon} />${label}</button>`
+      onClick=${() => changeLab(`nodes/${encodeURIComponent(node.name)}`, change)}><${ClusterIcon} name=${icon} />${label}</button>`
   return html`<div class="switches">
     ${node.power === 'on' ? button('power', words.cutPower, { power: 'off' }) : button('power', words.powerOn, { power: 'on' })}
     ${node.network === 'up' ? button('network', words.cutNetwork, { network: 'cut' }) : button('network', words.mendNetwork, { network: 'up' })}

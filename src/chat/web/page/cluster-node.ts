@@ -1,13 +1,13 @@
 import type { ComponentChildren, VNode } from 'preact'
 import { Meter, percentText } from './bar.ts'
+import { ClusterIcon, type ClusterIconName } from './cluster-icons.ts'
 import { useClusterWords } from './cluster-words.ts'
 import { html } from './html.ts'
-import { Icon, type IconName } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { Command } from './rich-text.ts'
 import type { PanelGuest, PanelGuests, PanelNode, PanelStorage } from './wire.ts'
 
-const conditionIcons: Record<PanelNode['condition'], IconName> = {
+const conditionIcons: Record<PanelNode['condition'], ClusterIconName> = {
   online: 'ok',
   unknown: 'warning',
   offline: 'failed',
@@ -21,7 +21,7 @@ export function NodeCard({ node, children }: { node: PanelNode; children?: Compo
   const { name, condition, votes, load, guests, storages } = node
   const icon = conditionIcons[condition]
   return html`<article class="node state-${icon}" data-node=${name} aria-label=${name}>
-    <header><h2>${name}</h2><span class="condition"><${Icon} name=${icon} />${words.conditions[condition]}</span></header>
+    <header><h2>${name}</h2><span class="condition"><${ClusterIcon} name=${icon} />${words.conditions[condition]}</span></header>
     ${votes && html`<p class="votes">${words.votes(votes.count)} · ${votes.isQuorate ? words.quorate : words.notQuorate}</p>`}
     ${load && html`<div class="load"><${Load} name="CPU" percent=${load.cpuPercent} /><${Load} name=${words.memory} percent=${load.memoryPercent} /></div>`}
     <${GuestList} guests=${guests} isNodeOnline=${condition === 'online'} />
@@ -45,7 +45,7 @@ export function GuestList({ guests, isNodeOnline = true }: { guests: PanelGuests
   </ul>`
 }
 
-const guestIcons: Record<string, IconName> = {
+const guestIcons: Record<string, ClusterIconName> = {
   running: 'play',
   template: 'template',
   paused: 'pause',
@@ -64,7 +64,7 @@ function Guest({ guest, isNodeOnline }: { guest: PanelGuest; isNodeOnline: boole
   const notes = [isInDoubt && says, haText].filter(Boolean)
 
   return html`<li class="guest guest-${status}" data-sid=${sid} data-on=${node} title="${sid} ${name}: ${says}">
-    <${Icon} name=${guestIcons[status] ?? 'stop'} /><span class="vmid">${vmid}</span><span class="guest-name">${name}</span>
+    <${ClusterIcon} name=${guestIcons[status] ?? 'stop'} /><span class="vmid">${vmid}</span><span class="guest-name">${name}</span>
     ${!isInDoubt && html`<span class="unseen">${says}</span>`}
     ${notes.length > 0 && html`<span class="ha ha-${ha}">${notes.join(' · ')}</span>`}
   </li>`
@@ -75,6 +75,6 @@ function Storage({ storage: { storage, type, shared, isUnknown } }: { storage: P
   const kindIcon = shared ? 'shared' : 'disk'
   const notes = [shared && words.shared, isUnknown && words.unknown].filter(Boolean)
   return html`<li title="${storage}: ${[type, ...notes].join(', ')}">
-    <${Icon} name=${isUnknown ? 'unknown' : kindIcon} /><span>${storage}</span><span class="unseen">${notes.join(', ')}</span>
+    <${ClusterIcon} name=${isUnknown ? 'unknown' : kindIcon} /><span>${storage}</span><span class="unseen">${notes.join(', ')}</span>
   </li>`
 }

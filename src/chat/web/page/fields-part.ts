@@ -4,7 +4,9 @@ import { html } from './html.ts'
 import { MarkedValue } from './marked-value.ts'
 import { RichText } from './rich-text.ts'
 
-/** Short values are side by side, longer ones are two columns wide, and sentences have a line of their own. */
+const longestInRow = 50
+
+/** Short values are side by side, and sentences have a line of their own. */
 export function FieldsPart({
   fields,
   kind = 'fields',
@@ -17,17 +19,12 @@ export function FieldsPart({
 }
 
 function FieldRow({ field }: { field: Field }): VNode {
-  const { name, value, url } = field
+  const { name, value, url, short = value } = field
+  const isLong = short.length > longestInRow || short.includes('\n')
   const body = url?.startsWith('https://')
     ? html`<a href=${url} target="_blank">${value}</a>`
     : RichText({ text: value })
-  return html`<div class=${widthOf(field)}>
+  return html`<div class=${isLong ? 'long' : ''}>
     <dt>${name}</dt><dd><${MarkedValue} mark=${field} name=${name} text=${value}>${body}<//></dd>
   </div>`
-}
-
-function widthOf({ name, value, short = value }: Field): 'long' | 'wide' | '' {
-  const length = Math.max(name.length, short.length)
-  if (length > 50 || short.includes('\n')) return 'long'
-  return length > 22 ? 'wide' : ''
 }

@@ -12,10 +12,20 @@ export const withLocalTimes = (timeline: Timeline, language: string): Timeline =
   new Map([...timeline].map(([id, listed]) => [id, localized(listed, language)]))
 
 function localized(listed: Listed, language: string): Listed {
-  if (!listed.times) return listed
-  let json = JSON.stringify(listed.message)
-  for (const { text, at, style } of listed.times) {
-    json = json.replaceAll(text, new Date(at).toLocaleString(language, formats[style]))
+  const { times, message } = listed
+  if (!times) return listed
+  const postedOn = new Date(listed.at ?? '').toDateString()
+
+  function convert(part: object, dates: 'all' | 'otherDays'): object {
+    let json = JSON.stringify(part)
+    for (const { text, at, style } of times!) {
+      const date = new Date(at)
+      const omitsDate = dates === 'otherDays' && style === 'minute' && date.toDateString() === postedOn
+      json = json.replaceAll(text, date.toLocaleString(language, formats[omitsDate ? 'time' : style]))
+    }
+    return JSON.parse(json)
   }
-  return { ...listed, message: JSON.parse(json) }
+  // The channel shows the day of a card above it. Tables and files are read by themselves, so they keep their dates.
+  const { text, fields, ...rest } = message
+  return { ...listed, message: { ...message, ...convert(rest, 'all'), ...convert({ text, fields }, 'otherDays') } }
 }

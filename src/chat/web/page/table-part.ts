@@ -19,7 +19,7 @@ const shownText = ({ short, text }: Cell): string => short ?? text
 /** A table shows every column. Where they do not fit side by side, each row becomes a block with the headings in it. */
 export function TablePart({ table, showsAllRows = false }: { table: Table; showsAllRows?: boolean }): VNode {
   const { words } = usePage()
-  const box = useStacking()
+  const box = useLayout()
   const [isUnfolded, setUnfolded] = useState(showsAllRows)
   const { columns, rows } = arrangeTable(table)
   const kinds = columns.map((_, column) => (isNumeric(rows, column) ? 'number' : ''))
@@ -48,14 +48,11 @@ export function TablePart({ table, showsAllRows = false }: { table: Table; shows
 }
 
 /** Measures the table, because its room depends on the panels next to the chat and its width on its content. */
-function useStacking(): RefObject<HTMLDivElement | null> {
+function useLayout(): RefObject<HTMLDivElement | null> {
   const box = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
     const element = box.current!
-    const arrange = (): void => {
-      element.removeAttribute('data-stacked')
-      element.toggleAttribute('data-stacked', element.scrollWidth > element.clientWidth)
-    }
+    const arrange = (): void => chooseLayout(element)
     arrange()
 
     // A change of size inside the observer's callback would be reported as a loop.
@@ -65,6 +62,16 @@ function useStacking(): RefObject<HTMLDivElement | null> {
     return () => sizes.disconnect()
   }, [])
   return box
+}
+
+/** Cells on one line each if they fit, else wrapped cells or stacked rows, whichever is shorter and hides nothing. */
+function chooseLayout(box: HTMLElement): void {
+  const measureHeight = (layout: 'plain' | 'wrapped' | 'stacked'): number => {
+    box.dataset.layout = layout
+    return box.scrollWidth > box.clientWidth ? Number.POSITIVE_INFINITY : box.offsetHeight
+  }
+  if (Number.isFinite(measureHeight('plain'))) return
+  if (measureHeight('wrapped') < measureHeight('stacked')) box.dataset.layout = 'wrapped'
 }
 
 /** Columns of numbers, with or without a unit, are aligned to the right. Bars stay aligned to the left. */
