@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
-import { findTerm, terms } from '../src/lessons/glossary.ts'
+import { closestTerms, findTerm, terms } from '../src/lessons/glossary.ts'
 
 export default defineCommand({
   aliases: { es: ['glosario'] },
@@ -17,7 +17,7 @@ export default defineCommand({
       args: { term: 'Term. Default: all' },
       words: { title: 'Glossary', term: 'Term', meaning: 'Meaning', more: 'Try: `/pve {command}`' },
       refusals: {
-        'unknown-term': { says: 'Unknown term: "{given}". Known: {terms}.', hint: 'help' },
+        'unknown-term': { says: 'Unknown term: "{given}".', hint: 'See {lines}' },
       },
     },
     es: {
@@ -25,7 +25,7 @@ export default defineCommand({
       args: { term: 'Término. Por defecto: todos' },
       words: { title: 'Glosario', term: 'Término', meaning: 'Significado', more: 'Prueba: `/pve {command}`' },
       refusals: {
-        'unknown-term': { says: 'Término desconocido: «{given}». Conocidos: {terms}.', hint: 'help' },
+        'unknown-term': { says: 'Término desconocido: «{given}».', hint: 'Mira {lines}' },
       },
     },
   },
@@ -46,8 +46,11 @@ export default defineCommand({
       })
     }
     const found = findTerm(args.term)
-    const names = all.map(({ name }) => name).join(', ')
-    if (!found) throw new Refused('unknown-term', { given: args.term.slice(0, 80), terms: names })
+    if (!found) {
+      const closest = closestTerms(args.term).map((term) => `\`glossary ${term[language].name.toLowerCase()}\``)
+      throw new Refused('unknown-term', { given: args.term.slice(0, 80), lines: closest.join(', ') || '`glossary`' })
+    }
+
     const { name, means } = found[language]
     return answer({ title: name, text: `${means}\n${say('more', { command: found.command })}` })
   },

@@ -31,12 +31,11 @@ export default defineCommand({
     },
     es: {
       summary: 'Saludar; muestra por dónde empezar',
-      args: { to: 'Lo que dijiste: hello (hola) o thanks (gracias)' },
+      args: { to: 'Lo que dijiste: hola o gracias' },
       words: {
         hello: 'Hola{name}. Administro Proxmox desde el chat.',
         thanks: 'De nada{name}.',
-        tryCluster:
-          'Prueba: `/pve status` · `/pve vm list` · `/pve vm create` · `/pve help`. También entiendo español: `estado`, `vm crear`, `ayuda`.',
+        tryCluster: 'Prueba: `/pve status` · `/pve vm list` · `/pve vm create` · `/pve help`',
         tryHosts: 'Prueba: `/pve node check` · `/pve cluster create` · `/pve help`',
         cluster: 'Clúster {cluster}: {online} de {nodes} nodos en línea, {running} VM y contenedores en ejecución.',
         host: '{node} todavía no está en un clúster.',

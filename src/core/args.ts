@@ -47,7 +47,7 @@ interface ArgMeta {
   /** Of a storage: only those that take one of these content types are offered. */
   content?: readonly string[]
   /** Of a guest: only these are offered. */
-  only?: 'vm-templates'
+  only?: 'vm-templates' | 'no-templates'
 }
 
 const longestText = 2000

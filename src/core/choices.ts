@@ -41,6 +41,7 @@ export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined)
   for (const { name } of guests) uses.set(name.toLowerCase(), (uses.get(name.toLowerCase()) ?? 0) + 1)
   return guests
     .filter(({ kind, template }) => facts.only !== 'vm-templates' || (kind === 'qemu' && template))
+    .filter(({ template }) => facts.only !== 'no-templates' || !template)
     .toSorted((a, b) => a.vmid - b.vmid)
     .map(({ vmid, name, node, status }) => ({
       value: String(vmid),

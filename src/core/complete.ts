@@ -5,7 +5,7 @@ import { byNeed } from './everyday.ts'
 import type { Language } from './language.ts'
 import { readArguments, type Token } from './parse.ts'
 import { plain } from './plain.ts'
-import { readSpanishKey, spellKey, spellOption } from './spanish-arguments.ts'
+import { readSpanishKey, spellDescription, spellKey, spellOption } from './spanish-arguments.ts'
 import { spellPath } from './spell-line.ts'
 
 export { type Choice, choices } from './choices.ts'
@@ -66,7 +66,12 @@ async function completeArgument(
     .filter((name) => [name, spellKey(name, ask.language)].some((word) => plain(word).startsWith(plain(typed))))
     .map((name) => {
       const label = `${spellKey(name, ask.language)}:`
-      return { value: label, label, note: text[ask.language].args[name] ?? '' }
+      const description = text[ask.language].args[name] ?? ''
+      return {
+        value: label,
+        label,
+        note: spellDescription({ name, schema: args.shape[name] }, description, ask.language),
+      }
     })
   return [...values, ...names]
 }

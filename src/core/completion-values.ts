@@ -54,7 +54,7 @@ export async function completeValue(
   const last = items.pop()!
   const listed = items.map((item) => item.replace(/:\d+$/, ''))
   const before = items.map((item) => `${item},`).join('')
-  return containing(last, await choices({ ...facts, kind }, sources.proxmox))
+  return containing(last, await choices({ ...facts, kind, only: 'no-templates' }, sources.proxmox))
     .filter(({ value, typed = value }) => !listed.includes(value) && !listed.includes(typed))
     .map(({ value, label, typed = value }) => ({ value: before + value, label: before + label, typed: before + typed }))
 }

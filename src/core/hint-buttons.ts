@@ -58,7 +58,7 @@ export async function withHintButtons(
   return {
     message: offered,
     // A click adds the card's cluster to the line.
-    cluster: ownCluster === undefined && named !== undefined ? cluster : undefined,
+    cluster: ownCluster === undefined ? cluster : undefined,
     seenAtSeconds: needsDate ? await dateButtons(offered, () => services.clusters.get(cluster)) : undefined,
   }
 }

@@ -25,7 +25,7 @@ export function findLinesInProse(row: string, catalogue: Catalogue): LineInProse
   for (const { 0: word, index: start } of row.matchAll(wordPattern)) {
     if (start < end) continue
     const before = row.slice(0, start)
-    const isAnnounced = /(?:^|[:.] |\/pve |\bcomando )$/.test(before)
+    const isAnnounced = /(?:^|[:.] |\/pve |\bcomando |, o )$/.test(before)
     const isSingleWordCommand = isAnnounced && catalogue.get(word)?.path === word && !ordinaryWords.includes(word)
     if (!catalogue.groups.has(word) && !isSingleWordCommand) continue
 

@@ -4,6 +4,9 @@ import type { Catalogue, Entry } from './catalogue.ts'
 import type { Language } from './language.ts'
 import { fill } from './language.ts'
 import type { Words } from './ports.ts'
+import { wants } from './refusal.ts'
+import { spellKey } from './spanish-arguments.ts'
+import { spellLine } from './spell-line.ts'
 
 const headings = {
   en: {
@@ -62,17 +65,21 @@ function commandSection(entry: Entry, catalogue: Catalogue, language: Language, 
   if (file !== path) return [`## ${path}`, `${text.summary}: [${file}](#${file.replaceAll(' ', '-')}).`].join('\n\n')
   const rows = Object.entries(command.args.shape).map(([name, schema]) => {
     const found = describeArg(schema as z.ZodType)
-    const wanted = fill((words.kinds as Record<string, string>)[found.kind] ?? '', {
+    const wanted = wants(words, {
+      kind: found.kind,
       min: found.min,
       max: found.max,
       options: found.options?.join(', '),
     })
     const fallback = found.required ? required : (found.default ?? '')
     const labels = text.args as Record<string, string>
-    return `| \`${name}\` | ${wanted} | ${fallback} | ${labels[name] ?? ''} |`
+    const keys = [...new Set([spellKey(name, language), name])].map((key) => `\`${key}\``)
+    return `| ${keys.join(', ')} | ${wanted} | ${fallback} | ${labels[name] ?? ''} |`
   })
   if (rows.length > 0) parts.push([`| ${columns.join(' | ')} |`, '|---|---|---|---|', ...rows].join('\n'))
-  const lines = command.examples.filter(({ refuses }) => refuses === undefined).map(({ say }) => `/pve ${say}`)
+  const lines = command.examples
+    .filter(({ refuses }) => refuses === undefined)
+    .map(({ say }) => `/pve ${spellLine(say, language, catalogue)}`)
   if (lines.length > 0) parts.push(['```', ...lines, '```'].join('\n'))
   return parts.join('\n\n')
 }

@@ -37,6 +37,11 @@ export function spellValue(argument: Argument, value: string, language: Language
   return mapItems(value, (item) => (fixedValuesOf(argument).includes(item) ? spellOption(item, language) : item))
 }
 
+/** The Spanish description of an argument, with Spanish words for the values that it names. Discord shows it with the English ones. */
+export function spellDescription(argument: Argument, description: string, language: Language): string {
+  return description.replace(/(?<![\p{L}:-])[a-z-]{3,}(?![\p{L}-])/gu, (word) => spellValue(argument, word, language))
+}
+
 const fixedValuesOf = ({ name, schema }: Argument): readonly string[] =>
   describeArg(schema).options ?? keywords.get(name) ?? []
 

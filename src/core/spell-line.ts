@@ -60,11 +60,10 @@ function spellCommand(line: string, language: Language, catalogue: Catalogue): s
 }
 
 function spellHelpTopic(typedArguments: string, language: Language, catalogue: Catalogue): string {
-  const topic = typedArguments.trim()
-  if (topic === '') return ''
-  if (topic === 'all') return ` ${spellOption(topic, language)}`
-  if (catalogue.groups.has(topic)) return ` ${spellGroup(topic, language, catalogue)}`
-  return ` ${spellCommand(topic, language, catalogue)}`
+  const [, topic = '', all] = /^\s*(.*?)\s*(\ball)?$/s.exec(typedArguments)!
+  const spell = catalogue.groups.has(topic) ? spellGroup : spellCommand
+  const words = [spell(topic, language, catalogue), all && spellOption(all, language)]
+  return words.map((word) => (word ? ` ${word}` : '')).join('')
 }
 
 function spellArguments(text: string, { command }: Entry, language: Language): string {

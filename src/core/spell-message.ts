@@ -10,10 +10,16 @@ import { spellLine } from './spell-line.ts'
 /** Code, quoted input and YAML. Splitting at this leaves the prose at the even indexes. */
 const quotedPattern = /(```[\s\S]*?```|`[^`\n]+`|«[^»\n]*»|\{ [^\n]*\})/
 /** `wipe:true` in a sentence. A volume such as `backup:iso/a.iso` or `backup:vm-100-disk-0` is no argument. */
-const pairPattern = /(?<=^|[\s(])([a-z]+\d?):(?!(?:iso|vztmpl|backup|import|snippets|\d+)\/|(?:vm|base|subvol)-\d)([^\s.,;)]+)/g
+const pairPattern =
+  /(?<=^|[\s(])([a-z]+\d?):(?!(?:iso|vztmpl|backup|import|snippets|\d+)\/|(?:vm|base|subvol)-\d)([^\s.,;)]+)/g
 /** A key without a value follows one of these words: `Omite disk:`, `con image: o template:`. */
-const keyPattern = /(?<=(?:\b(?:agrega|omite|con|sin|ni|o|y|en|pero|para|lleva)|:,) )[a-z]+\d?(?=:(?:[\s.,]|$))/gi
-const placeholders: Readonly<Record<string, string>> = { NAME: 'NOMBRE', NODE: 'NODO', ADDRESS: 'DIRECCIÓN' }
+const keyPattern = /(?<=(?:\b(?:agrega|omite|con|sin|ni|o|y|en|pero|para|lleva)|:,|;) )[a-z]+\d?(?=:(?:[\s.,]|$))/gi
+const placeholders: Readonly<Record<string, string>> = {
+  NAME: 'NOMBRE',
+  NODE: 'NODO',
+  ADDRESS: 'DIRECCIÓN',
+  SIZE: 'TAMAÑO',
+}
 
 /**
  * Writes the commands and keys that a card offers in its reader's language. Cards are made and stored with English commands, so
@@ -41,7 +47,10 @@ class Speller {
     if (error) spelled.error = this.#spellError(error)
     if (actions) spelled.actions = actions.map((action) => this.#spellAction(action))
     if (form) {
-      spelled.form = { ...form, fields: form.fields.map((field) => ({ ...field, label: this.#spellText(field.label) })) }
+      spelled.form = {
+        ...form,
+        fields: form.fields.map((field) => ({ ...field, label: this.#spellText(field.label) })),
+      }
     }
     return spelled
   }
@@ -85,16 +94,19 @@ class Speller {
   }
 
   #spellText(text: string): string {
+    const isAboutYaml = /\.yaml|\bplano\b/.test(text)
     return text
       .split(quotedPattern)
-      .map((part, i) => (i % 2 === 0 ? this.#spellProse(part) : this.#spellCode(part)))
+      .map((part, i) => (i % 2 === 0 ? this.#spellProse(part) : this.#spellCode(part, { isAboutYaml })))
       .join('')
   }
 
-  #spellCode(quoted: string): string {
+  #spellCode(quoted: string, { isAboutYaml }: { isAboutYaml: boolean }): string {
     const code = /^`([^`]+)`$/.exec(quoted)?.[1]
     if (code === undefined) return quoted
     if (code === '--explain') return `\`--${spellKey('explain', this.#language)}\``
+    const key = /^([a-z]+):$/.exec(code)?.[1]
+    if (key !== undefined && !isAboutYaml) return `\`${spellKey(key, this.#language)}:\``
     const isPair = /^[a-z]+\d?:\S+$/.test(code)
     return `\`${isPair ? this.#spellKeys(code) : this.#spellOffered(code)}\``
   }
@@ -129,6 +141,9 @@ class Speller {
   }
 
   #spellOffered(line: string): string {
+    // It is offered to people who do not read Spanish.
+    if (line.endsWith('language en')) return line
+
     const spelled = this.#spellLine(line)
     if (spelled === line) return line
     return spelled.replace(/(?<=[\s:])[A-Z]+(?=\s|$)/g, (word) => placeholders[word] ?? word)

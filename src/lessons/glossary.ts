@@ -1,3 +1,4 @@
+import { closestMatches } from '../core/closest-matches.ts'
 import type { Language } from '../core/language.ts'
 import { plain } from '../core/plain.ts'
 import { clusterTerms } from './terms/cluster.ts'
@@ -25,4 +26,15 @@ export function findTerm(typed: string): Term | undefined {
   const isNamed = ({ name, also = [] }: Explained) =>
     [name, ...also].some((one) => [plain(one), `${plain(one)}s`, `${plain(one)}es`].includes(wanted))
   return terms.find((term) => isNamed(term.en) || isNamed(term.es))
+}
+
+const mostClosest = 3
+
+/** The terms with a name that is like the typed text, or like one of its longer words. */
+export function closestTerms(typed: string): Term[] {
+  const names = terms.flatMap(({ en, es }) => [en, es]).flatMap(({ name, also = [] }) => [name, ...also].map(plain))
+  const text = plain(typed.trim()).slice(0, 80)
+  const parts = [text, ...text.split(/\s+/).filter((word) => word.length > 4 || findTerm(word))]
+  const closest = parts.flatMap((part) => closestMatches(part, names)).flatMap((name) => findTerm(name) ?? [])
+  return [...new Set(closest)].slice(0, mostClosest)
 }

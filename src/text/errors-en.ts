@@ -32,7 +32,7 @@ export const errorsEn = {
   },
   'no-roles': {
     says: '{command} needs the role {needs}, and the configuration gives nobody any role here.',
-    hint: 'Ask the person who runs Quorum to add a line under `roles:` in quorum.yaml, such as `- { role: operator, who: ["{identity}"] }`, and to restart it.',
+    hint: 'An admin can give you the role: `team add {identity} {needs}`. The first admin is named under `roles:` in quorum.yaml, such as `- { role: admin, who: ["{identity}"] }`.',
   },
   'wrong-channel': {
     says: 'Commands do not work in this channel.',
@@ -82,7 +82,7 @@ export const errorsEn = {
   },
   'perhaps-one-person': {
     says: 'Quorum cannot tell whether two people have agreed, because it does not know whose account this is: {accounts}.',
-    hint: 'Add the account under `people:` in quorum.yaml: - { name: NAME, ids: ["{first}"] }',
+    hint: 'An admin can name its owner with `team add {first} ROLE name:NAME`, or under `people:` in quorum.yaml: - { name: NAME, ids: ["{first}"] }',
   },
   'solo-too-early': {
     says: 'Nobody else can approve this, so you must confirm it a second time, at {time} or later.',

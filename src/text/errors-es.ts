@@ -16,7 +16,7 @@ export const errorsEs = translateErrors(errorsEn, {
   'bad-argument': '{arg}: «{given}» no es {wants}.',
   'ambiguous-number': {
     says: '{arg}: {number} es ambiguo: el separador puede indicar miles o decimales.',
-    hint: 'Escribe {whole} si son miles, o usa como máximo dos decimales.',
+    hint: 'Escribe {whole} en {arg} si son miles, o usa como máximo dos decimales.',
   },
   'long-argument': {
     says: '{arg} tiene {length} caracteres; el máximo es {most}. No se cambió nada.',
@@ -28,7 +28,7 @@ export const errorsEs = translateErrors(errorsEn, {
   'outside-pools': 'Tu rol vale solo en los pools {pools}, no en «{given}».',
   'no-roles': {
     says: '{command} necesita el rol {needs}, y la configuración no da ningún rol a nadie aquí.',
-    hint: 'Pide a quien administra Quorum que agregue una línea en `roles:` de quorum.yaml, como `- { role: operator, who: ["{identity}"] }`, y que lo reinicie.',
+    hint: 'Un administrador puede darte el rol: `team add {identity} {needs}`. El primer administrador se define en `roles:` de quorum.yaml, como `- { role: admin, who: ["{identity}"] }`.',
   },
   'wrong-channel': {
     says: 'En este canal no se aceptan comandos.',
@@ -70,7 +70,7 @@ export const errorsEs = translateErrors(errorsEn, {
   },
   'perhaps-one-person': {
     says: 'Quorum no puede saber si son dos personas las que están de acuerdo, porque no conoce de quién es esta cuenta: {accounts}.',
-    hint: 'Agrega la cuenta bajo `people:` en quorum.yaml: - { name: NAME, ids: ["{first}"] }',
+    hint: 'Un administrador puede indicar de quién es con `team add {first} ROL name:NOMBRE`, o bajo `people:` en quorum.yaml: - { name: NAME, ids: ["{first}"] }',
   },
   'solo-too-early': {
     says: 'Nadie más puede aprobar esto, así que tienes que confirmarlo por segunda vez, desde {time}.',

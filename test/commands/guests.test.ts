@@ -430,7 +430,7 @@ describe('what is shown', () => {
   test('what needs a role is not told to people without one; help and whoami are', async () => {
     expect((await stage.say('vm show web1', 'nobody')).error?.code).toBe('not-allowed')
     expect((await stage.say('whoami', 'nobody')).title).toBe('You are web:nobody')
-    const help = await stage.say('help', 'nobody')
+    const help = await stage.say('help all', 'nobody')
     expect(help.table?.rows.map(([command]) => command)).toEqual([
       'class',
       'glossary',

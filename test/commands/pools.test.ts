@@ -65,7 +65,7 @@ test('lists show only what the pools hold; what concerns no guest is out of reac
   for (const line of ['status', 'storage list', 'node list', 'audit list', 'doctor']) {
     expect(await code(line, 'pat')).toBe('not-allowed')
   }
-  const help = await stage.say('help', 'pat')
+  const help = await stage.say('help all', 'pat')
   expect(help.fields?.[0]?.value).toContain('web')
   expect(help.table?.rows.find(([group]) => group === 'vm')?.[1]).toContain('create')
   expect(help.table?.rows.map(([group]) => group)).not.toContain('storage')

@@ -1,0 +1,110 @@
+import type { Entry } from '../catalogue.ts'
+import type { Answer } from '../command.ts'
+import { byNeed } from '../everyday.ts'
+import { commandButton, type Field } from '../message.ts'
+import { holds, roles } from '../roles.ts'
+import { type Extent, holdersOf, isDiscord, may, otherNames, poolLine, type Reader, typed } from './reader.ts'
+
+/** The first page shows the first few of these that its reader may run. */
+const firstCommands = ['status', 'vm list', 'vm create', 'incident list', 'whoami', 'glossary', 'language']
+const firstPageRows = 4
+const groupRows = 4
+
+/** The everyday commands, and the topics under which all others are found. */
+export function firstPage(reader: Reader): Answer & { text: string } {
+  const { say, language, services, role } = reader
+  const open = services.catalogue.entries.filter((entry) => may(entry, reader))
+  const rows = firstCommands
+    .flatMap((path) => open.filter((entry) => entry.path === path))
+    .slice(0, firstPageRows)
+    .map(({ path, command }) => [typed(path, reader), command.text[language].summary])
+
+  const fields = poolFields(reader)
+  const hasRole = role !== undefined || fields.length > 0
+  if (!hasRole) {
+    const name = say('needs', { role: services.words[language].roles.viewer })
+    fields.push({ name, value: say('holders', { commands: say('clusterCommands'), who: holdersOf('viewer', reader) }) })
+  }
+  const groups = [...new Set(open.flatMap(({ group }) => group ?? []))].sort(byNeed)
+  fields.push({ name: say('topics'), value: groups.map((group) => typed(group, reader)).join(', '), weight: 'detail' })
+
+  return {
+    title: say('title'),
+    text: say(isDiscord(reader) ? 'plainWordsInDiscord' : 'plainWords'),
+    table: { columns: [say('command'), say('about')], rows },
+    fields,
+    actions: [commandButton('help all', say('allCommands'))],
+  }
+}
+
+/** One row for each group, the most used first. Commands that need another role are listed below, with who has it. */
+export function allCommands(reader: Reader): Answer {
+  const { say, language, services } = reader
+  const { catalogue } = services
+  const open = catalogue.entries.filter((entry) => may(entry, reader))
+  const names = [...new Set(open.map(({ group, path }) => group ?? path))].sort(byNeed)
+  const rows = names.map((name) => [
+    typed(name, reader),
+    catalogue.get(name)?.command.text[language].summary ??
+      `${summaryOf(name, reader)} (${verbsOf(inGroup(open, name), reader)})`,
+  ])
+
+  const table = { columns: [say('command'), say('about')], rows }
+  return { title: say('title'), text: say('text'), table, fields: [...poolFields(reader), ...closedFields(reader)] }
+}
+
+function closedFields(reader: Reader): Field[] {
+  const { say, language, services } = reader
+  return roles.flatMap((needed) => {
+    const closed = services.catalogue.entries.filter((entry) => entry.command.role === needed && !may(entry, reader))
+    if (closed.length === 0) return []
+
+    const commands = closed.map(({ path }) => typed(path, reader)).join(', ')
+    const value = say('holders', { commands, who: holdersOf(needed, reader) })
+    return { name: say('needs', { role: services.words[language].roles[needed] }), value }
+  })
+}
+
+function poolFields(reader: Reader): Field[] {
+  const limited = [...reader.inPools].findLast(([needed, pools]) => !holds(reader.role, needed) && pools.length > 0)
+  return limited ? [{ name: reader.say('pools'), value: poolLine(...limited, reader) }] : []
+}
+
+export function aboutGroup(group: string, extent: Extent, reader: Reader): Answer {
+  const { say, language, services } = reader
+  const { labels, roles: roleNames } = services.words[language]
+  const name = typed(group, reader)
+  const entries = inGroup(services.catalogue.entries, group)
+  const openFirst = entries.toSorted((a, b) => Number(may(b, reader)) - Number(may(a, reader)))
+  const shown = extent === 'whole' ? entries : openFirst.slice(0, groupRows)
+  const others = entries.filter((entry) => !shown.includes(entry))
+
+  const fields: Field[] = []
+  if (others.length > 0) fields.push({ name: say('moreCommands'), value: verbsOf(others, reader), weight: 'detail' })
+  const aliases = otherNames(services.catalogue.groups.get(group)?.aliases, name, reader)
+  if (aliases.length > 0) fields.push({ name: say('also'), value: aliases.join(', '), weight: 'detail' })
+
+  const rows = shown.map(({ path, command }) => [
+    typed(path, reader),
+    command.text[language].summary,
+    command.role === 'anyone' ? say('anyone') : roleNames[command.role],
+  ])
+  const card: Answer = {
+    title: `${name}: ${summaryOf(group, reader)}`,
+    text: say('details', { command: shown[0]?.path ?? group }),
+    fields,
+    table: { columns: [say('command'), say('about'), labels.role], rows },
+  }
+  if (others.length > 0)
+    card.actions = [commandButton(`help ${group} all`, say('allOfGroup', { count: entries.length }))]
+  return card
+}
+
+const summaryOf = (group: string, { services, language }: Reader): string =>
+  services.catalogue.groups.get(group)?.text[language].summary ?? ''
+
+const inGroup = (entries: readonly Entry[], group: string): Entry[] =>
+  entries.filter((entry) => entry.group === group).sort((a, b) => byNeed(a.path, b.path))
+
+const verbsOf = (entries: readonly Entry[], reader: Reader): string =>
+  entries.map(({ path }) => typed(path, reader).replace(/^\S+ /, '')).join(', ')

@@ -1,0 +1,117 @@
+import { afterAll, describe, expect, test } from 'vitest'
+import { withHintButtons } from '../../src/core/hint-buttons.ts'
+import type { Message } from '../../src/core/message.ts'
+import { spellMessage } from '../../src/core/spell-message.ts'
+import { catalogue, Stage, words } from './stage.ts'
+
+const stage = await Stage.open()
+afterAll(() => stage.close())
+
+const firstColumn = ({ table }: Message): string[] => table?.rows.map(([first]) => first!) ?? []
+const linesOf = ({ actions = [] }: Message): (string | undefined)[] => actions.map(({ line }) => line)
+const sayInSpanish = async (line: string): Promise<Message> => spellMessage(await stage.say(line), 'es', catalogue)
+
+describe('help', () => {
+  test('begins with plain words and four everyday commands', async () => {
+    const help = await stage.say('help')
+
+    expect(help.text).toContain('plain words')
+    expect(help.table?.columns).toEqual(['Command', 'Description'])
+    expect(firstColumn(help)).toEqual(['status', 'vm list', 'vm create', 'incident list'])
+    expect(linesOf(help)).toEqual(['help all'])
+  })
+
+  test('tells a person without a role whom to ask', async () => {
+    const help = await stage.say('help', 'nobody')
+
+    expect(firstColumn(help)).toEqual(['whoami', 'glossary', 'language'])
+    expect(help.fields?.[0]?.value).toContain('ask: ')
+  })
+
+  test('help all has every group and every command outside one', async () => {
+    const names = new Set(catalogue.entries.map(({ group, path }) => group ?? path))
+    expect(new Set(firstColumn(await stage.say('help all', 'admin')))).toEqual(names)
+  })
+
+  test('a large group shows four commands, names the others, and has a button for all', async () => {
+    const help = await stage.say('help vm')
+
+    expect(firstColumn(help)).toEqual(['vm list', 'vm create', 'vm start', 'vm shutdown'])
+    expect(help.fields?.[0]?.value).toContain('disk resize')
+    const all = await stage.say(linesOf(help)[0]!)
+    expect(firstColumn(all)).toHaveLength(catalogue.entries.filter(({ group }) => group === 'vm').length)
+  })
+
+  test('a command with many arguments names them, and has a button for their descriptions', async () => {
+    const help = await stage.say('help vm create')
+
+    expect(help.fields?.[0]?.value).toBe('/pve vm create NAME')
+    expect(help.fields?.at(-1)?.value).toContain('memory')
+    const all = await stage.say(linesOf(help)[0]!)
+    expect(firstColumn(all)).toEqual(Object.keys(catalogue.commandAt('vm create').args.shape))
+  })
+
+  test('an English reader sees no Spanish names', async () => {
+    expect(JSON.stringify(await stage.say('help node all'))).not.toContain('nodo')
+    expect(JSON.stringify(await stage.say('help vm show all'))).not.toContain('mostrar')
+  })
+
+  test('a Spanish reader sees Spanish commands and keys', async () => {
+    const help = await sayInSpanish('ayuda')
+
+    expect(firstColumn(help)).toEqual(['estado', 'vm listar', 'vm crear', 'incidente listar'])
+    expect(linesOf(help)).toEqual(['ayuda todos'])
+    expect(firstColumn(await sayInSpanish('ayuda vm cambiar todos'))).toContain('memoria')
+  })
+})
+
+describe('an unknown term', () => {
+  test('offers the closest ones', async () => {
+    const card = await stage.say('glossary fensing')
+
+    expect(card.error?.says).toBe('Unknown term: "fensing".')
+    expect(linesOf(card)).toEqual(['glossary fencing'])
+  })
+
+  test('offers the glossary if none is close', async () => {
+    expect(linesOf(await stage.say('glossary xyzzy'))).toEqual(['glossary'])
+  })
+})
+
+describe('the hint of a refusal', () => {
+  test.each([
+    ['vm show nothing-like-it', ['vm list']],
+    ['vm set web1 memory:much', ['help vm set']],
+    ['vm set web1 memry:2G', ['help vm set']],
+    ['vm list cluster:elsewhere', []],
+  ])('%s has the buttons %j', async (line, lines) => expect(linesOf(await stage.say(line))).toEqual(lines))
+
+  test('is in Spanish for a Spanish reader, with the same code and action id', async () => {
+    const card = await sayInSpanish('vm cambiar web1 memoria:mucha')
+
+    expect(card.error).toMatchObject({ code: 'bad-argument', hint: 'ayuda vm cambiar', commands: ['ayuda vm cambiar'] })
+    expect(card.error?.fields?.memory).toMatch(/^memoria: «mucha»/)
+    expect(card.actions).toEqual([{ id: 'run.help.vm.set', label: 'ayuda vm cambiar', line: 'ayuda vm cambiar' }])
+  })
+
+  test('offers no command that needs a role which its reader lacks', async () => {
+    const refusal: Message = {
+      title: '',
+      state: 'refused',
+      error: { code: 'x', says: '', hint: '`vm start 100`, `vm list`' },
+    }
+    const offer = (identity: string) => {
+      const about = {
+        conversation: { identity, target: 'web:general' },
+        read: undefined,
+        words: words.en,
+        own: undefined,
+      }
+      return withHintButtons(refusal, about, stage.services)
+    }
+
+    expect(linesOf((await offer('web:operator')).message)).toEqual(['vm start 100', 'vm list'])
+    expect(linesOf((await offer('web:viewer')).message)).toEqual(['vm list'])
+    expect(linesOf((await offer('web:nobody')).message)).toEqual([])
+  })
+})

@@ -1,0 +1,65 @@
+import { afterAll, describe, expect, test } from 'vitest'
+import { complete } from '../../src/core/complete.ts'
+import { completeValue, type OwnLists } from '../../src/core/completion-values.ts'
+import type { Language } from '../../src/core/language.ts'
+import type { Incident } from '../../src/incidents/incidents.ts'
+import { catalogue, Stage } from '../commands/stage.ts'
+
+const stage = await Stage.open()
+await stage.machine(100, 'web1')
+await stage.machine(101, 'db1')
+afterAll(() => stage.close())
+
+const incidents = [
+  { id: 'i-open', subject: 'node pve2', state: 'open' },
+  { id: 'i-over', subject: 'quorum', state: 'resolved' },
+] as Incident[]
+const lists: OwnLists = {
+  hosts: [...stage.hosts, { name: 'pve9', endpoint: 'https://pve9.example:8006' }],
+  jobs: stage.jobs,
+  incidents: { list: async ({ live }) => incidents.filter(({ state }) => !live || state !== 'resolved') },
+}
+const sources = { proxmox: stage.proxmox, cluster: 'main', lists }
+
+async function linesFor(line: string, language: Language = 'en'): Promise<string[]> {
+  const offered = await complete(line, catalogue, { ...sources, language, may: () => true, most: 20 })
+  return offered.map(({ value }) => value)
+}
+
+describe('completion of values', () => {
+  test.each([
+    ['cluster join pv', ['cluster join pve9 ']],
+    ['ha group create web pve1:2,pv', ['ha group create web pve1:2,pve2 ', 'ha group create web pve1:2,pve3 ']],
+    ['ha group create web pve1 guests:web1,', ['ha group create web pve1 guests:web1,db1 ']],
+    ['drill run pve1 accept:we', ['drill run pve1 accept:web1 ']],
+    ['incident ack i-', ['incident ack i-open ']],
+    ['incident show i-', ['incident show i-open ', 'incident show i-over ']],
+  ])('%s', async (line, expected) => expect(await linesFor(line)).toEqual(expected))
+
+  test('Discord gets the whole list as the value of an option', async () => {
+    const offered = await completeValue(catalogue.get('drill run')!, 'accept', '100,d', sources)
+    expect(offered.map(({ value }) => value)).toEqual(['100,101'])
+  })
+
+  test('hosts are not shown to somebody who may not run the command', async () => {
+    const ask = { ...sources, language: 'en' as const, may: () => false, most: 20 }
+    expect(await complete('cluster join pv', catalogue, ask)).toEqual([])
+  })
+})
+
+describe('completion for a Spanish reader', () => {
+  test('begins with Spanish commands', async () => {
+    expect((await linesFor('/', 'es')).slice(0, 3)).toEqual(['/estado ', '/vm listar ', '/vm crear '])
+  })
+
+  test.each([
+    ['ha grupo cr', ['ha grupo crear ']],
+    ['vm crear web nu', ['vm crear web núcleos:']],
+    ['nodo red pve1 vmbr1 tipo:pu', ['nodo red pve1 vmbr1 tipo:puente ']],
+    ['vm crear web nodo:pve2', ['vm crear web nodo:pve2 ']],
+  ])('%s', async (line, expected) => expect(await linesFor(line, 'es')).toEqual(expected))
+
+  test('a key that was typed in Spanish is not offered again', async () => {
+    expect(await linesFor('vm crear web memoria:2G mem', 'es')).toEqual([])
+  })
+})

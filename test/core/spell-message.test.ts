@@ -1,0 +1,71 @@
+import { describe, expect, test } from 'vitest'
+import { loadCatalogue, words } from '../../src/app/runtime.ts'
+import { Refused } from '../../src/core/errors.ts'
+import type { Message } from '../../src/core/message.ts'
+import { errorOf, withCommands } from '../../src/core/refusal.ts'
+import { spellMessage } from '../../src/core/spell-message.ts'
+
+const catalogue = await loadCatalogue()
+const spell = (parts: Partial<Message>): Message =>
+  spellMessage({ title: '', state: 'info', ...parts }, 'es', catalogue)
+
+describe('a card for a Spanish reader', () => {
+  test.each([
+    ['Prueba: `/pve status` · `vm list`', 'Prueba: `/pve estado` · `vm listar`'],
+    ['Enciéndelo: node wake pve2. Mira: why 100', 'Enciéndelo: nodo encender pve2. Mira: porqué 100'],
+    ['Nada se mueve hasta vm resume y después sigue.', 'Nada se mueve hasta vm reanudar y después sigue.'],
+    ['Para crear una: ha group create NAME nodes:pve1', 'Para crear una: ha grupo crear NOMBRE nodos:pve1'],
+    ['Agrega wipe:yes, o prueba sin disk: y memory:.', 'Agrega borrar:sí, o prueba sin disco: y memoria:.'],
+  ])('%s becomes %s', (text, spanish) => expect(spell({ text }).text).toBe(spanish))
+
+  test.each([
+    'En un nodo: pvecm status',
+    'Mira: quorum audit verify',
+    'Proxmox informa: cluster join failed',
+    'Enlace: down',
+    'Volumen backup:iso/a.iso',
+    'No existe «vm start web1».',
+    'Agrega bajo `people:` en quorum.yaml: - { name: ana, role: viewer }',
+    '```\nceph status\n```',
+    'For English: `language en`',
+  ])('%s stays as it is', (text) => expect(spell({ text }).text).toBe(text))
+
+  test('what somebody typed stays in the title and in a table', () => {
+    const typed = { title: 'vm start web1', table: { columns: ['Línea'], rows: [['/pve vm start web1']] } }
+    expect(spell(typed)).toMatchObject(typed)
+  })
+
+  test('no hint of a refusal offers an English command, and each command is found in its hint', () => {
+    const ownRefusals = catalogue.entries.map(({ command }) => command.text.es.refusals ?? {})
+    const values = {
+      vmid: 100,
+      guest: 100,
+      node: 'pve1',
+      job: 'j-1',
+      storage: 'nas',
+      incident: 'i-1',
+      command: 'vm start',
+    }
+
+    for (const refusals of [words.es.errors, ...new Set(ownRefusals)]) {
+      for (const code of Object.keys(refusals)) {
+        const english = withCommands(errorOf(words.es, refusals, new Refused(code, values)), catalogue)
+        const { hint, commands = [] } = spell({ error: english }).error!
+        for (const line of commands) {
+          expect(hint, code).toContain(line)
+          expect(spell({ text: `\`${line}\`` }).text, code).toBe(`\`${line}\``)
+        }
+      }
+    }
+  })
+
+  test('a refusal names keys and options in Spanish', () => {
+    const tell = (code: string, values: Record<string, string>) =>
+      errorOf(words.es, undefined, new Refused(code, values)).says
+
+    expect(tell('unknown-argument-near', { command: 'x', given: 'memria', near: 'memory' })).toContain('decir memoria?')
+    expect(tell('bad-argument', { arg: 'type', given: 'x', kind: 'choice', options: 'bridge, bond' })).toMatch(
+      /^tipo: .*puente, bond/,
+    )
+  })
+})
