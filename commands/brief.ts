@@ -47,6 +47,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(|send me a|schedule a) daily (report|summary|brief|digest) (|{time})', '(summary|report) every morning'],
+    es: ['mándame el reporte diario {time}'],
+  },
   examples: [
     { say: 'brief 08:00', answers: true },
     { say: 'brief mon..fri 07:30', answers: true },

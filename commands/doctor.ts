@@ -51,6 +51,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(diagnose|diagnostics|selftest)', 'check (the installation|your setup|the tokens)'],
+    es: ['diagnosticar'],
+  },
   examples: [
     { say: 'doctor', answers: true },
     { say: 'doctor show:all', answers: true },

@@ -64,6 +64,16 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(what is|is anything|which vms are|which nodes are|which servers are) (down|broken)',
+      'down (vms|nodes|servers)',
+      'what is (wrong|failing)',
+      'outage',
+      '(something|everything) is down',
+    ],
+    es: ['qué está caído', 'qué se cayó'],
+  },
   examples: [{ say: 'down', answers: true }],
   async plan({ proxmox, cluster, asker, say, services, signal }) {
     const reader = readerOf(services.words, services.access, asker)

@@ -1,8 +1,16 @@
 import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
-import { answer, defineCommand } from '../src/core/command.ts'
+import { answer, defineCommand, type Phrase } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
+import type { Language } from '../src/core/language.ts'
 import { closestTerms, findTerm, terms } from '../src/lessons/glossary.ts'
+
+/** A question for each name of each term, so that "what is web" is left to other commands. */
+function questionsAbout(language: Language, question: string): Phrase[] {
+  return terms.flatMap(({ [language]: { name, also = [] } }) =>
+    [name, ...also].map((word): Phrase => [`${question} ${word}`, `term:${name.replaceAll(' ', '_')}`]),
+  )
+}
 
 export default defineCommand({
   aliases: { es: ['glosario'] },
@@ -28,6 +36,14 @@ export default defineCommand({
         'unknown-term': { says: 'Término desconocido: «{given}».', hint: 'Mira {lines}' },
       },
     },
+  },
+  phrases: {
+    en: [
+      ...questionsAbout('en', 'what is'),
+      ['what are snapshots', 'term:snapshot'],
+      ['what are backups', 'term:backup'],
+    ],
+    es: questionsAbout('es', 'qué es'),
   },
   examples: [
     { say: 'glossary', answers: true },

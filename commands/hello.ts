@@ -42,6 +42,13 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(hello|hi there|hi quorum|who are you|where do I start|ping|test|are you there)',
+      ['(thanks|thank you)', 'to:thanks'],
+    ],
+    es: ['(hola|buenos días|quién eres|no sé qué hacer)', ['gracias', 'to:thanks']],
+  },
   examples: [
     { say: 'hello', answers: true },
     { say: 'hola', answers: true },

@@ -64,6 +64,16 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(what happens if|what if|if) {node} (|fails|dies|crashes|goes down)',
+      ['what if {node} (shuts down|stops|is off)', 'kind:shutdown'],
+      ['(can I|is it safe to) shut down {node}', 'kind:shutdown'],
+      ['(what if I|can I) reboot {node}', 'kind:reboot'],
+      '(can we survive losing|impact of losing|can we lose) {node}',
+    ],
+    es: ['qué pasa si se cae {node}', ['qué pasa si apago {node}', 'kind:shutdown']],
+  },
   examples: [
     { say: 'impact pve1', answers: true },
     { say: 'impact pve1 kind:migrate', answers: true },

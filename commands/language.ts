@@ -33,6 +33,17 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      ['(|speak|switch to|answer in) english', 'language:en'],
+      ['(|speak|switch to|answer in) spanish', 'language:es'],
+      'change language',
+    ],
+    es: [
+      ['(|habla en|háblame en|hablas|responde en|cambia a) español', 'language:es'],
+      ['(|habla en|háblame en|responde en|cambia a) inglés', 'language:en'],
+    ],
+  },
   examples: [
     { say: 'language', answers: true },
     { say: 'language es', answers: true },

@@ -50,6 +50,15 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(do we have|we lost|is the cluster) quorum',
+      'pvecm (|status)',
+      'how many nodes can (we lose|fail)',
+      '(qdevice|split brain)',
+    ],
+    es: ['tenemos quórum', 'cuántos nodos podemos perder'],
+  },
   examples: [{ say: 'quorum', answers: true }],
   async plan({ proxmox, say, services, asker, signal }) {
     const words = services.words[asker.language]

@@ -60,6 +60,10 @@ export default defineCommand({
       refusals: { 'no-such-finding': { says: 'La última comprobación no tuvo ese hallazgo.', hint: 'health {check}' } },
     },
   },
+  phrases: {
+    en: ['(snooze|hide|ignore) the (warning|findings)', ['(snooze|hide|ignore) the backup warning', 'check:backups']],
+    es: ['ocultar las advertencias'],
+  },
   examples: [
     { say: 'snooze backups web1 for:30d', answers: true },
     { say: 'snooze backups end:true', answers: true },

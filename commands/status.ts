@@ -124,6 +124,13 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      "(status|overview|what's going on|cluster|cluster status|cluster info|pvesh get resources)",
+      '(is everything ok|how is everything|how is the cluster|all good)',
+    ],
+    es: ['(todo bien|cómo está todo|qué pasa|estado del clúster)'],
+  },
   examples: [{ say: 'status', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]

@@ -51,6 +51,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(who am I|what are my permissions|what role do I have|am I admin)'],
+    es: ['(quién soy|qué rol tengo)'],
+  },
   examples: [{ say: 'whoami', answers: true }],
   async plan({ asker, cluster, channel, say, services }) {
     const { labels, roles: names } = services.words[asker.language]

@@ -94,6 +94,19 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'why {guest}',
+      '(|why is) {guest} (down|slow|failing)',
+      '(why is|why did) {guest} (stopped|off|reboot)',
+      'why is {guest} not',
+      '(fix|troubleshoot|debug) {guest}',
+      ['why {node}', 'guest:{node}'],
+      ['(|why is) {node} (down|slow|failing)', 'guest:{node}'],
+      ['(why is|why did) {node} (stopped|off|reboot)', 'guest:{node}'],
+    ],
+    es: ['se cayó {guest}', 'por qué no arranca {guest}', ['qué le pasa a {node}', 'guest:{node}']],
+  },
   examples: [
     { say: 'why web1', answers: true },
     { say: 'why vm:100', answers: true },

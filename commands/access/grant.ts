@@ -107,6 +107,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(give|grant) proxmox (access|permissions)'],
+    es: ['dar (acceso|permisos) en proxmox'],
+  },
   examples: [
     { say: 'access grant ana@pve role:PVEVMUser path:/pool/web', plans: 'access-change' },
     { say: 'access grant ana@pve may:power path:vm:100', plans: 'access-change' },

@@ -48,6 +48,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['who has access', 'proxmox (permissions|users)', 'pveum', 'acl'],
+    es: ['quién tiene acceso'],
+  },
   examples: [
     { say: 'access list', answers: true },
     { say: 'access list ana@pve path:/pool/web', answers: true },

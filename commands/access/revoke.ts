@@ -68,6 +68,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(revoke|remove) proxmox (access|permissions)'],
+    es: ['revocar acceso en proxmox'],
+  },
   examples: [
     { say: 'access revoke ana@pve path:/vms/101', plans: 'access-change' },
     { say: 'access revoke ana@pve path:/vms/101 role:PVEVMAdmin', refuses: 'access-not-there' },

@@ -44,6 +44,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['export the audit log'],
+    es: ['exportar la auditoría'],
+  },
   examples: [
     { say: 'audit export', answers: true },
     { say: 'audit export json most:10', answers: true },

@@ -55,6 +55,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['audit (|log|trail)', 'who (did what|changed what)', 'change (log|history)', 'who did'],
+    es: ['auditoría', 'quién hizo qué'],
+  },
   examples: [
     { say: 'audit list', answers: true },
     { say: 'audit list who:ana most:5', answers: true },

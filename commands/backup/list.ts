@@ -76,6 +76,19 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'backups (|of {guest})',
+      '(list|show|check) backup (|{guest})',
+      'when (|was the backup) backup {guest}',
+      'when backup',
+      'do we have any backups',
+      'backup (done|ok) {guest}',
+      'backup (done|ok|status)',
+      'was {guest} backup',
+    ],
+    es: ['respaldos (|de {guest})', 'cuándo fue el respaldo de {guest}'],
+  },
   examples: [
     { say: 'backup list', answers: true },
     { say: 'backup list app1', answers: true },

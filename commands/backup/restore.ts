@@ -105,6 +105,16 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      "restore {guest} (|from backup|from backups|from yesterday|from yesterday's backup)",
+      '(recover|get|bring back) {guest} from backup',
+      'restore (|a) (backup|vm)',
+      'restore a vm from backup',
+      'undelete {guest}',
+    ],
+    es: ['restaurar {guest} del respaldo', 'recuperar {guest} del respaldo de ayer'],
+  },
   examples: [
     { say: 'backup restore app1', plans: 'backup-restore' },
     { say: 'backup restore app1 overwrite:true', plans: 'backup-overwrite' },

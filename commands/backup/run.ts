@@ -70,6 +70,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(|run a|make a|start a|create a|new) backup {guest}',
+      'back up (|everything on|the vms on) {node}',
+      'back up a vm',
+    ],
+    es: ['respaldar {guest}', 'hazme un respaldo de {guest}'],
+  },
   examples: [
     { say: 'backup run web1', plans: 'backup-run' },
     { say: 'backup run tag:lab storage:NASAccess', plans: 'guest-bulk' },

@@ -102,6 +102,20 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'schedule (|a daily|a weekly) (backup|backups) (|{guest})',
+      '(|set up|create a) (daily|weekly) (backup|backups) (|{guest})',
+      'back up {guest} {time}',
+      'set up backups',
+      ['(schedule|schedule daily|daily|weekly|set up daily) (backup|backups) of all vms', 'guests:all'],
+      ['back up everything (daily|weekly|{time})', 'guests:all'],
+      'show (backup|backups) (schedule|jobs)?',
+      'when do backups run?',
+      'scheduled backups?',
+    ],
+    es: ['programar un respaldo diario de {guest}', ['respaldar todo cada noche', 'guests:all']],
+  },
   examples: [
     { say: 'backup schedule', answers: true },
     { say: 'backup schedule all 02:30', plans: 'backup-schedule' },

@@ -37,6 +37,10 @@ export default defineCommand({
       refusals: { 'unknown-backup-job': { says: 'No hay un trabajo de respaldo «{given}».', hint: 'backup schedule' } },
     },
   },
+  phrases: {
+    en: ['(delete|cancel|stop|disable) (the backup schedule|the nightly backup)'],
+    es: ['eliminar el respaldo diario'],
+  },
   examples: [
     { say: 'backup unschedule nightly', plans: 'backup-unschedule' },
     { say: 'backup unschedule other', refuses: 'unknown-backup-job' },

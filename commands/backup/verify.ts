@@ -75,6 +75,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(test|verify) the (backup|backups|restore) {guest}'],
+    es: ['probar el respaldo de {guest}'],
+  },
   examples: [
     { say: 'backup verify app1', plans: 'backup-verify' },
     { say: 'backup verify web1', refuses: 'no-backup' },

@@ -51,6 +51,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['apply a blueprint'],
+    es: ['aplicar un plano'],
+  },
   examples: [
     { say: 'blueprint apply lab', plans: 'blueprint-apply' },
     { say: 'blueprint apply lab until:storage', answers: true },

@@ -46,6 +46,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['export (|the cluster) (|config) as yaml', 'export the cluster'],
+    es: ['exportar el clúster'],
+  },
   examples: [{ say: 'blueprint export', answers: true }],
   async plan({ proxmox, cluster, say, services, signal }) {
     const { blueprint, omitted } = exportBlueprint(await readClusterFacts(proxmox, undefined, signal))

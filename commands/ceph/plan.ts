@@ -68,6 +68,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['is ceph (suitable|recommended)'],
+    es: ['ceph es adecuado'],
+  },
   examples: [
     { say: 'ceph plan', answers: true },
     { say: 'ceph plan nodes:pve1,pve2', answers: true },

@@ -84,6 +84,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(set up|create|enable|add) ceph', '(add|create) an osd', 'add a disk to ceph'],
+    es: ['instalar ceph'],
+  },
   examples: [
     { say: 'ceph setup', plans: 'ceph-setup' },
     { say: 'ceph setup vms nodes:pve1,pve2', refuses: 'ceph-few-nodes' },

@@ -68,6 +68,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['ceph (|health|space|df|usage|ok|problem|storage|disks|osd|osd tree|pools|slow)', 'osd (|tree|down|space)'],
+    es: ['cómo está ceph', 'espacio en ceph'],
+  },
   examples: [{ say: 'ceph status', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const texts = statusTexts[asker.language]

@@ -86,6 +86,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(create|make|set up|new|start a new) cluster', 'pvecm create'],
+    es: ['crear un clúster'],
+  },
   examples: [
     { say: 'cluster create pvecluster first:pve1', refuses: 'own-cluster' },
     { say: 'cluster create name-that-is-too-long first:pve1', refuses: 'long-name' },

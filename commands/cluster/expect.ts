@@ -53,6 +53,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['pvecm expected', '(force|restore|fix|recover) quorum'],
+    es: ['forzar el quórum'],
+  },
   examples: [{ say: 'cluster expect', refuses: 'has-quorum' }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     // Both wait for the dead nodes, and the last node may reset itself a minute after it lost them.

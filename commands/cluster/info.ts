@@ -47,6 +47,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['pvecm (info|links)', 'cluster (fingerprint|links|members)', 'join info'],
+    es: ['huella del clúster'],
+  },
   examples: [{ say: 'cluster info', answers: true }],
   async plan({ proxmox, say, services, asker, signal }) {
     const { labels, nodeStates, say: shared } = services.words[asker.language]

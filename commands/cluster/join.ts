@@ -95,6 +95,18 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(add|join|add a new|add another) (node|server) (|to the cluster)',
+      '(add|join) {name} to the cluster',
+      '(add|join) {address}',
+      'join {name}',
+      'pvecm add',
+      ['(add|join) (|node) {node}', 'host:{node}'],
+      '(grow|expand) the cluster',
+    ],
+    es: ['(agregar|unir) un nodo al clúster'],
+  },
   examples: [
     { say: 'cluster join pve2', answers: true },
     { say: 'cluster join pve9', refuses: 'unknown-host' },

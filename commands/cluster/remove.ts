@@ -68,6 +68,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(remove|remove from the cluster) {node}',
+      'remove a (|dead|broken) node (|from the cluster)',
+      '(|pvecm) delnode {node}',
+    ],
+    es: ['(quitar|sacar) {node} del clúster', 'sacar un nodo del clúster'],
+  },
   examples: [
     { say: 'cluster remove pve3 unplugged:yes', refuses: 'leave-online' },
     { say: 'cluster remove pve3 unplugged:yes replication:delete', refuses: 'leave-online' },

@@ -78,6 +78,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(create|make a|make a new|new|add a|set up a|i need a|i need a new|start a new) container', 'docker run'],
+    es: ['(crear|nuevo|necesito un) contenedor'],
+  },
   examples: [
     { say: 'ct create proxy1', plans: 'guest-provision' },
     { say: 'ct create wiki ubuntu-24.04 memory:1G ip:10.0.0.8/24 gateway:10.0.0.1 for:3d', plans: 'guest-provision' },

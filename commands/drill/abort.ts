@@ -35,6 +35,10 @@ export default defineCommand({
       refusals: { 'no-drill': { says: 'En {cluster} no hay ningún simulacro en ejecución.', hint: 'drill history' } },
     },
   },
+  phrases: {
+    en: ['(abort|stop|end) the (drill|failover test|test)'],
+    es: ['(abortar|detener) el simulacro'],
+  },
   examples: [{ say: 'drill abort', refuses: 'no-drill' }],
   async plan({ cluster, say, services, asker }) {
     const running = await findRunningDrill(services, cluster)

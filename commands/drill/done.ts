@@ -43,6 +43,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['finish the drill'],
+    es: ['simulacro listo'],
+  },
   examples: [{ say: 'drill done', refuses: 'no-drill' }],
   async plan({ cluster, say, services, asker }) {
     const running = await findRunningDrill(services, cluster)

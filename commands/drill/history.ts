@@ -42,6 +42,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(|past|list) drills', 'when (|did we) (test failover|drill|test ha)', '(was|did) failover tested'],
+    es: ['simulacros', 'cuándo fue el último simulacro'],
+  },
   examples: [{ say: 'drill history', answers: true }],
   async plan({ cluster, proxmox, say, services, asker, signal }) {
     const words = services.words[asker.language]

@@ -14,6 +14,10 @@ export default defineCommand({
     en: { summary: 'HA groups and rules that no drill has tested for long', args: {} },
     es: { summary: 'Grupos y reglas de HA que ningún simulacro probó hace tiempo', args: {} },
   },
+  phrases: {
+    en: ['(overdue|untested) drills'],
+    es: ['simulacros vencidos'],
+  },
   examples: [{ say: 'drill overdue', answers: true }],
   async plan({ proxmox, cluster, services, asker, signal }) {
     const { drills, words } = services

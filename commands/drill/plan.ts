@@ -50,6 +50,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(plan|preview) a (drill|failover test) {node}', 'what would a drill {node}'],
+    es: ['planear un simulacro {node}'],
+  },
   examples: [
     { say: 'drill plan pve1', answers: true },
     { say: 'drill plan pve1 kind:power accept:web1', answers: true },

@@ -31,6 +31,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['drill (report|result|status)', 'did the drill (|pass)', 'failover test result'],
+    es: ['resultado del simulacro'],
+  },
   examples: [
     { say: 'drill report', refuses: 'no-report' },
     { say: 'drill report j-0000', refuses: 'unknown-drill' },

@@ -67,6 +67,18 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(|run a|start a|make a) drill {node}',
+      '(run a|start a|make a) drill',
+      '(|run a) test (failover|ha|shutdown|ha failover|node shutdown) {node}',
+      '(shut down|kill|stop) {node} to (test|see if ha works)',
+      'test {node} (|down|crash|failing)',
+      'test a node (down|crash)',
+      '(fail over|crash test) {node}',
+    ],
+    es: ['(hacer un simulacro en|probar la alta disponibilidad con) {node}', 'simular la caída de {node}'],
+  },
   examples: [
     { say: 'drill run pve1 kind:shutdown accept:web1', plans: 'drill' },
     { say: 'drill run pve1 kind:shutdown', refuses: 'checks-failed' },

@@ -114,6 +114,15 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'schedule a (drill|failover test) {node}',
+      '(monthly|daily) drill {node}',
+      'show drill schedule?',
+      '(next drill|scheduled drills)?',
+    ],
+    es: ['programar un simulacro {node}'],
+  },
   examples: [
     { say: 'drill schedule pve1 every month first tuesday 10:00 accept:web1', plans: 'drill-schedule' },
     {

@@ -42,6 +42,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['skip the (|next) drill'],
+    es: ['saltar el próximo simulacro'],
+  },
   examples: [{ say: 'drill skip zz0000', refuses: 'no-schedule' }],
   async plan({ args, cluster, say, services, asker }) {
     const schedule = await findSchedule(services, { cluster, given: args.schedule, path: 'drill skip' })

@@ -102,6 +102,18 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(add|put|make) {guest} (to|in) ha',
+      '(enable|turn on|set up) ha for {guest}',
+      'protect {guest} with ha',
+      'protect {guest}',
+      '(set up|enable) failover for {guest}',
+      '{guest} needs ha',
+      'add a vm to ha',
+    ],
+    es: ['(agregar|poner) {guest} en alta disponibilidad'],
+  },
   examples: [
     { say: 'ha add web1 restart:1 relocate:1 anyway:true', plans: 'ha-config' },
     { say: 'ha add web1 group:ha-rule anyway:true', plans: 'ha-config' },

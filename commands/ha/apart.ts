@@ -20,6 +20,10 @@ export default haRuleCommand(haConfig, {
         'HA migra los que comparten un nodo, en caliente si es posible. Con muy pocos nodos en línea, uno queda detenido.',
     },
   },
+  phrases: {
+    en: ['keep {guest} (apart|separate|on different nodes)', '(separate|anti-affinity) {guest}'],
+    es: ['separar {guest}', '{guest} en nodos distintos'],
+  },
   examples: [
     { say: 'ha apart ha1 ha2', plans: 'ha-config' },
     { say: 'ha apart ha1', refuses: 'ha-needs-two' },

@@ -47,6 +47,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(arm|rearm|resume|turn on) ha'],
+    es: ['activar ha'],
+  },
   examples: [{ say: 'ha arm', refuses: 'is-armed' }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const { ha } = services.words[asker.language]

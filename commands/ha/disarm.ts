@@ -54,6 +54,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(disarm|pause|turn off|stop) ha', 'disable fencing'],
+    es: ['desactivar ha'],
+  },
   examples: [
     { say: 'ha disarm', plans: 'ha-arm' },
     { say: 'ha disarm mode:ignore', plans: 'ha-arm' },

@@ -5,5 +5,9 @@ import list from './group/list.ts'
 export default {
   ...list,
   aliases: { es: ['grupos'] },
+  phrases: {
+    en: ['(|ha) groups', 'ha-manager groupconfig'],
+    es: ['grupos de ha'],
+  },
   examples: [{ say: 'ha groups', answers: true }],
 } satisfies Command

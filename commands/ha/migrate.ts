@@ -19,6 +19,10 @@ export default haMoveCommand(haMove, {
       ct: 'Los contenedores no migran en caliente: se detiene y luego se inicia en {node}.',
     },
   },
+  phrases: {
+    en: ['ha-manager migrate {guest} {node}'],
+    es: ['migrar {guest} con ha a {node}'],
+  },
   examples: [
     { say: 'ha migrate ha1 pve2', plans: 'ha-move' },
     { say: 'ha migrate ha1 pve1', refuses: 'ha-already-there' },

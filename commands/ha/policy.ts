@@ -43,6 +43,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(shutdown|ha shutdown) policy?'],
+    es: ['política de apagado?'],
+  },
   examples: [
     { say: 'ha policy', answers: true },
     { say: 'ha policy migrate', plans: 'ha-policy' },

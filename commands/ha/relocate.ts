@@ -21,6 +21,10 @@ export default haMoveCommand(haMove, {
       ct: 'Se detiene y luego se inicia en {node}.',
     },
   },
+  phrases: {
+    en: ['(|ha-manager) relocate {guest} {node}'],
+    es: ['reubicar {guest} en {node}'],
+  },
   examples: [
     { say: 'ha relocate ha1 pve2', plans: 'ha-move' },
     { say: 'ha relocate ha1 pve1', refuses: 'ha-already-there' },

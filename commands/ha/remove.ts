@@ -44,6 +44,15 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(remove|take) {guest} (from|out of) ha',
+      '(disable|turn off|stop) ha for {guest}',
+      'unprotect {guest}',
+      'remove a vm from ha',
+    ],
+    es: ['(quitar|sacar) {guest} de ha'],
+  },
   examples: [
     { say: 'ha remove ha1', plans: 'ha-config' },
     { say: 'ha remove web1', refuses: 'ha-not-under' },

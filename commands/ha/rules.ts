@@ -44,6 +44,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(|ha|affinity) rules', 'affinity'],
+    es: ['reglas de ha'],
+  },
   examples: [{ say: 'ha rules', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const { ha, labels, errors, say: shared } = services.words[asker.language]

@@ -79,6 +79,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      ['(|make) {guest} prefer {node}', 'prefer:{node}'],
+      ['keep {guest} on {node}', 'prefer:{node}'],
+      ['(clear|fix|reset) the ha error of {guest}', 'state:disabled'],
+    ],
+    es: [['que {guest} prefiera {node}', 'prefer:{node}']],
+  },
   examples: [
     { say: 'ha set ha1 restart:3', plans: 'ha-config' },
     { say: 'ha set ha1 group:ha-rule', plans: 'ha-config' },

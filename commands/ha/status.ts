@@ -88,6 +88,16 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'ha (|ok|health|running|vms|resources|master|services)',
+      'which vms are (in ha|protected)',
+      '(fencing|watchdog|failover) status',
+      '(move|put) (the vms|everything) back',
+      'failback',
+    ],
+    es: ['alta disponibilidad', 'regresar las máquinas a su nodo original', 'qué máquinas tienen ha'],
+  },
   examples: [{ say: 'ha status', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const { ha, labels, nodeStates, guestStates, say: shared } = services.words[asker.language]

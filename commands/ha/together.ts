@@ -19,6 +19,10 @@ export default haRuleCommand(haConfig, {
       effect: 'HA los migra ahora a un mismo nodo, en caliente si es posible. Desde entonces siempre migran juntos.',
     },
   },
+  phrases: {
+    en: ['keep {guest} (together|on the same node)'],
+    es: ['mantener {guest} juntas'],
+  },
   examples: [
     { say: 'ha together ha1 ha2', plans: 'ha-config' },
     { say: 'ha together ha1', refuses: 'ha-needs-two' },

@@ -36,6 +36,15 @@ export default defineCommand({
       words: { title: 'Reconocer: {title}', for: 'Duración' },
     },
   },
+  phrases: {
+    en: [
+      "(ack|got it|I'm on it|looking into it) (|the alert|{incident})",
+      '(mute|stop) the alerts',
+      '(stop paging|snooze|shut up)',
+      'take the incident',
+    ],
+    es: ['(enterado|yo me encargo|estoy en eso)', 'silenciar las alertas'],
+  },
   examples: [
     { say: 'incident ack', refuses: 'which-incident' },
     { say: 'incident ack i-4f2a9c for:4h', answers: true },

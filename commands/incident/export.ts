@@ -32,6 +32,10 @@ export default defineCommand({
       words: { title: 'Exportación del incidente {incident}' },
     },
   },
+  phrases: {
+    en: ['(postmortem|post mortem|incident report)'],
+    es: ['informe del incidente'],
+  },
   examples: [
     { say: 'incident export i-4f2a9c', answers: true },
     { say: 'incident export i-4f2a9c json', answers: true },

@@ -25,6 +25,10 @@ export default defineCommand({
       words: { title: 'Nota: {title}', done: 'Nota agregada al incidente {id}' },
     },
   },
+  phrases: {
+    en: [['(|add a|incident|add an incident) note {text}', 'text:{text}']],
+    es: [['anota {text}', 'text:{text}']],
+  },
   examples: [
     { say: 'incident note i-4f2a9c the switch in rack 2 was off', answers: true },
     { say: 'incident note i-4f2a9c', asks: true },

@@ -26,6 +26,16 @@ export default defineCommand({
       words: { title: 'Resolver: {title}' },
     },
   },
+  phrases: {
+    en: [
+      '(resolve|close|end) the incident',
+      'resolve {incident}',
+      "(it's fixed|false alarm) (|, close the incident)",
+      '(resolve|close) it',
+      '(mark|set) (|the incident) resolved',
+    ],
+    es: ['(cierra el incidente|ya quedó|falsa alarma)'],
+  },
   examples: [
     { say: 'incident resolve i-77b1e0 the disk was replaced', answers: true },
     { say: 'incident resolve i-0ver00', refuses: 'incident-over' },

@@ -26,6 +26,10 @@ export default defineCommand({
       args: { incident: 'Id. Por defecto: el incidente abierto más reciente' },
     },
   },
+  phrases: {
+    en: ['{incident}', '(why|what is) (this alert|was I paged)', 'incident (details|timeline)'],
+    es: ['por qué me llegó esta alerta'],
+  },
   examples: [
     { say: 'incident show', answers: true },
     { say: 'incident show i-4f2a9c', answers: true },

@@ -26,6 +26,10 @@ export default defineCommand({
       words: { title: 'Asumir: {title}' },
     },
   },
+  phrases: {
+    en: ['take over (|the incident)'],
+    es: ['asumir el incidente'],
+  },
   examples: [
     { say: 'incident take i-4f2a9c', answers: true },
     { say: 'incident take i-0ver00', refuses: 'incident-over' },

@@ -37,6 +37,15 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'cancel {job}',
+      '(cancel|stop|kill) the (job|task)',
+      'cancel',
+      '(cancel|stop) the (backup|migration|download|clone|update)',
+    ],
+    es: ['cancela el trabajo'],
+  },
   examples: [{ say: 'job cancel j-4f2a9c', refuses: 'unknown-job' }],
   async plan({ args, channel, asker, say, services, path }) {
     const seeker = { services, asker, channel }

@@ -51,6 +51,16 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'jobs',
+      ['(running|pending) jobs', 'live:true'],
+      '(is it done|progress|are you done)',
+      '(migration|backup|clone|download|restore|update) (progress|running)',
+      '(migration|clone|download|restore) status',
+    ],
+    es: ['(trabajos|ya terminó|cuánto falta)', 'cómo va la migración'],
+  },
   examples: [
     { say: 'job list', answers: true },
     { say: 'job list live:true', answers: true },

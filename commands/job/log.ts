@@ -25,6 +25,10 @@ export default defineCommand({
       args: { job: 'Id del trabajo. Por defecto: el más reciente', lines: 'Número de líneas' },
     },
   },
+  phrases: {
+    en: ['job (log|output)', 'log {job}'],
+    es: ['registro del trabajo'],
+  },
   examples: [{ say: 'job log j-4f2a9c', refuses: 'unknown-job' }],
   async plan({ args, channel, asker, services }) {
     const { say: shared } = services.words[asker.language]

@@ -41,6 +41,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['retry (|the job|the failed job|{job})'],
+    es: ['reintenta el trabajo'],
+  },
   examples: [{ say: 'job retry j-4f2a9c', refuses: 'unknown-job' }],
   async plan({ args, channel, asker, say, services, path }) {
     const seeker = { services, asker, channel }

@@ -63,6 +63,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['{job}', 'why did (it|the job) fail', 'job (status|failed)'],
+    es: ['por qué falló el trabajo'],
+  },
   examples: [
     { say: 'job show j-4f2a9c', refuses: 'unknown-job' },
     { say: 'job show', refuses: 'unknown-job' },

@@ -54,6 +54,7 @@ export default defineCommand({
       },
     },
   },
+  phrases: { en: ['the answer of the lesson'], es: ['respuesta de la lección'], isChange: true },
   examples: [{ say: 'learn answer b', refuses: 'course-off' }],
   plan({ args, asker: { language }, say, services }) {
     const student = requireStudent(services)

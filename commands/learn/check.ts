@@ -32,6 +32,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['check my (exercise|answer|homework)', 'did I pass the exercise'],
+    es: ['revisa mi ejercicio'],
+  },
   examples: [{ say: 'learn check', refuses: 'course-off' }],
   plan({ asker: { language }, say, services }) {
     const student = requireStudent(services)

@@ -40,6 +40,11 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['cut {node} in the lesson'],
+    es: ['cortar {node} en la lección'],
+    isChange: true,
+  },
   examples: [
     { say: 'learn cut pve3', refuses: 'course-off' },
     { say: 'learn cut pve3 network', refuses: 'course-off' },

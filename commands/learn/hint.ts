@@ -28,6 +28,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(|give me a|another) hint', 'stuck on the lesson'],
+    es: ['(|dame una|otra) pista'],
+  },
   examples: [{ say: 'learn hint', refuses: 'course-off' }],
   plan({ asker: { language }, say, services }) {
     const student = requireStudent(services)

@@ -48,6 +48,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(next|continue the) lesson'],
+    es: ['siguiente lección'],
+  },
   examples: [{ say: 'learn next', refuses: 'course-off' }],
   plan(context) {
     const { say, services } = context

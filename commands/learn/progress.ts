@@ -41,6 +41,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(list|my progress in the) lessons', 'my (score|grade)'],
+    es: ['lista de lecciones'],
+  },
   examples: [{ say: 'learn progress', refuses: 'course-off' }],
   plan({ asker: { language }, say, services }) {
     const progress = requireStudent(services).progress()

@@ -23,6 +23,11 @@ export default defineCommand({
       words: { title: 'Restablecer tu clúster', done: 'Tu clúster volvió al inicio de la lección {number}' },
     },
   },
+  phrases: {
+    en: ['(reset|restart) the lesson'],
+    es: ['reiniciar la lección'],
+    isChange: true,
+  },
   examples: [{ say: 'learn reset', refuses: 'course-off' }],
   plan({ asker: { language }, say, services }) {
     const student = requireStudent(services)

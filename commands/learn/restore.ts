@@ -34,6 +34,11 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['reconnect {node} in the lesson'],
+    es: ['reconectar {node} en la lección'],
+    isChange: true,
+  },
   examples: [{ say: 'learn restore pve3', refuses: 'course-off' }],
   plan({ args, say, services }) {
     const { cluster } = requireStudent(services)

@@ -30,6 +30,11 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(lesson|simulation) speed'],
+    es: ['velocidad de la lección'],
+    isChange: true,
+  },
   examples: [{ say: 'learn speed 10', refuses: 'course-off' }],
   plan({ args: { speed }, say, services }) {
     const { cluster } = requireStudent(services)

@@ -22,6 +22,10 @@ export default defineCommand({
       args: { lesson: 'Número. Otra lección reemplaza tu clúster simulado. Por defecto: la abierta' },
     },
   },
+  phrases: {
+    en: ['(tutorial|teach me|I want to learn proxmox|start the course)', 'lesson {number}'],
+    es: ['(quiero aprender|empezar el curso|enséñame)', 'lección {number}'],
+  },
   examples: [
     { say: 'learn start', refuses: 'course-off' },
     { say: 'learn start 1', refuses: 'course-off' },

@@ -47,6 +47,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(check|verify) the (requirements|hardware) (|{node})', 'requirements'],
+    es: ['revisar los requisitos'],
+  },
   examples: [
     { say: 'node check', answers: true },
     { say: 'node check pve1', answers: true },

@@ -78,6 +78,17 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'drain {node}',
+      '(move|get|take) (everything|the vms|all vms) (off|from|out of) {node}',
+      'put {node} in maintenance (|mode)',
+      '(drain|empty) a node',
+      'node-maintenance enable {node}',
+      'prepare {node} for maintenance',
+    ],
+    es: ['vaciar {node}', '(sacar|mover) todo de {node}', 'poner {node} en mantenimiento'],
+  },
   examples: [
     { say: 'node drain pve3', plans: 'node-drain' },
     { say: 'node drain pve1 local:true', plans: 'node-drain' },

@@ -24,6 +24,18 @@ export default defineCommand({
       words: { title: 'Nodos de {cluster}: {online} de {count} en línea' },
     },
   },
+  phrases: {
+    en: [
+      '(nodes|servers|pvecm nodes|uptime|load|versions)',
+      '(nodes|servers) (online|busy|ok|uptime|version)',
+      '(memory|cpu) (|usage|free)',
+      '(nodes|servers) (memory|cpu) (|free|usage)',
+      '(which node has the most free|how much free) (memory|cpu)',
+      'do we have room for another vm',
+      '(proxmox|cluster) (version|capacity)',
+    ],
+    es: ['(nodos|servidores)', 'qué nodo tiene más memoria libre'],
+  },
   examples: [{ say: 'node list', answers: true }],
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]

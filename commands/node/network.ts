@@ -122,6 +122,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['show the network (|of {node})?', 'show {node} (vlans|nics)?', 'create a (bridge|vlan)'],
+    es: ['red de {node}?'],
+  },
   examples: [
     { say: 'node network', answers: true },
     { say: 'node network pve3 vmbr1 type:bridge ports:eno2', plans: 'node-network' },

@@ -139,6 +139,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['install proxmox on a (new|) (node|server)', 'unattended install'],
+    es: ['instalar proxmox en un servidor nuevo'],
+  },
   examples: [
     { say: 'node prepare pve4', answers: true },
     { say: 'node prepare pve4 open:30m mailto:admin@lab.test', answers: true },

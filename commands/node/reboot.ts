@@ -8,4 +8,8 @@ export default nodePowerCommand(nodePower, 'reboot', {
     en: 'Reboot a node; shows first what happens to its guests',
     es: 'Reiniciar un nodo; muestra antes qué pasará con sus guests',
   },
+  phrases: {
+    en: ['reboot {node}', 'reboot a node'],
+    es: ['reiniciar {node}'],
+  },
 })

@@ -73,6 +73,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(recover|fix) {node}',
+      'what do I do if {node} stays dead',
+      "{node} (is dead for good|won't come back for good)",
+    ],
+    es: ['recuperar {node}'],
+  },
   examples: [
     { say: 'node recover pve3', answers: true },
     { say: 'node recover pve9', refuses: 'unknown-node' },

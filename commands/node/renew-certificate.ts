@@ -46,6 +46,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['renew the certificate (|of {node})'],
+    es: ['renovar el certificado de {node}'],
+  },
   examples: [
     { say: 'node renew-certificate pve2', plans: 'certificate-renew' },
     { say: 'node renew-certificate pve1', refuses: 'no-acme' },

@@ -102,6 +102,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['rescue (|the vms of) {node}'],
+    es: ['rescatar las máquinas de {node}'],
+  },
   examples: [{ say: 'node rescue pve1', refuses: 'rescue-online' }],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const [site, status, drains] = await Promise.all([

@@ -8,4 +8,8 @@ export default nodePowerCommand(nodePower, 'shutdown', {
     en: 'Shut down a node; shows first what happens to its guests',
     es: 'Apagar un nodo; muestra antes qué pasará con sus guests',
   },
+  phrases: {
+    en: ['(shut down|stop) {node}', '{node} off', '(shut down|stop) a node'],
+    es: ['apagar {node}'],
+  },
 })

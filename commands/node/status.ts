@@ -60,6 +60,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '{node}',
+      '{node} (up|ok|health|load|memory|cpu|free memory|version|uptime|ip|temperature|disks)',
+      'how long has {node} been up',
+    ],
+    es: ['cómo está {node}', 'cuánta memoria tiene {node}'],
+  },
   examples: [
     { say: 'node status pve1', answers: true },
     { say: 'node status', answers: true },

@@ -33,6 +33,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(sync|fix|set) the clock of {node}'],
+    es: ['sincronizar la hora de {node}'],
+  },
   examples: [{ say: 'node sync-time pve3', plans: 'node-sync-time' }],
   async plan({ args, proxmox, cluster, say, signal }) {
     const node = findNode((await proxmox.resources({ signal })).nodes, args.node, cluster).name

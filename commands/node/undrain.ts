@@ -65,6 +65,21 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'undrain {node}',
+      'node-maintenance disable {node}',
+      '(end|exit|stop|finish|disable|remove from|take out of) maintenance (|mode) {node}',
+      '(move|put|return) (the vms|everything) back to {node}',
+      '{node} is back in service',
+      'failback {node}',
+    ],
+    es: [
+      'reactivar {node}',
+      '(regresar|devolver) las máquinas a {node}',
+      '(sacar de|terminar el) mantenimiento {node}',
+    ],
+  },
   examples: [{ say: 'node undrain pve3', refuses: 'not-drained' }],
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]

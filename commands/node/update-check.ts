@@ -35,6 +35,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(|any|check for|pending|node) updates (|{node})?', 'apt update?', 'is there anything to update?'],
+    es: ['hay actualizaciones pendientes?'],
+  },
   examples: [
     { say: 'node update-check', plans: 'node-updates' },
     { say: 'node update-check pve1', plans: 'node-updates' },

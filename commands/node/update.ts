@@ -95,6 +95,14 @@ export default defineCommand({
       refusals: { ...updateTexts.es.refusals, ...repositoryRefusals },
     },
   },
+  phrases: {
+    en: [
+      '(update|install updates on|apply updates to) (|the nodes|the servers|the cluster|everything|{node})',
+      '(run|make) updates',
+      'apt upgrade',
+    ],
+    es: ['actualizar (los nodos|{node})'],
+  },
   examples: [
     { say: 'node update local:true', plans: 'node-update' },
     { say: 'node update pve3', plans: 'node-update' },

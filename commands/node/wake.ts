@@ -60,6 +60,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(power on|wake up) {node}', 'power on a node'],
+    es: ['encender {node}'],
+  },
   examples: [{ say: 'node wake pve3', refuses: 'host-is-on' }],
   async plan({ args, proxmox, cluster, say, services, signal }) {
     const { nodes } = await readResources(proxmox, signal)

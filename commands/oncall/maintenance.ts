@@ -80,6 +80,16 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'mute (|the alerts of) {node}',
+      '(|start a) maintenance window (|{node})',
+      '{node} maintenance {duration}',
+      'maintenance {duration}',
+      'show maintenance (|windows)?',
+    ],
+    es: ['silenciar {node}', 'ventana de mantenimiento {node}'],
+  },
   examples: [
     { say: 'oncall maintenance pve1 for:2h', answers: true },
     { say: 'oncall maintenance pve1 why:"new memory"', answers: true },

@@ -97,6 +97,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['show the (|on call) rotation?', 'on call schedule?', '(set|create|set up) the (|on call) rotation'],
+    es: ['ver la rotación de guardias?'],
+  },
   examples: [
     { say: 'oncall rotation', answers: true },
     { say: 'oncall rotation ana web:operator handoff:"fri 17:00"', answers: true },

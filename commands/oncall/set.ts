@@ -53,6 +53,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [['(put|make|set) {person} on call', 'person:{person}']],
+    es: [['poner a {person} de guardia', 'person:{person}']],
+  },
   examples: [
     { say: 'oncall set luis for:8h', answers: true },
     { say: 'oncall set pedro', refuses: 'not-in-rotation' },

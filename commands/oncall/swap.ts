@@ -42,6 +42,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [['(swap|change) the shifts of {person} and {person}', 'one:{person} other:{person}'], 'swap shifts'],
+    es: [['cambiar el turno de {person} con {person}', 'one:{person} other:{person}']],
+  },
   examples: [
     { say: 'oncall swap ana luis', answers: true },
     { say: 'oncall swap ana ana', refuses: 'no-such-pair' },

@@ -46,6 +46,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(|who is|who is next) on call', 'who (gets paged|do I call)'],
+    es: ['quién está de guardia'],
+  },
   examples: [{ say: 'oncall who', answers: true }],
   async plan({ asker, say, services: { oncall } }) {
     const { plan } = oncall

@@ -201,6 +201,16 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(add|attach|mount|create|set up|new) (storage|nas)',
+      ['(add|attach|mount|set up) (nfs|nfs share|nfs storage)', 'type:nfs'],
+      ['(add|attach|mount|set up) (smb|cifs|samba) (|share)', 'type:cifs'],
+      ['(add|attach|set up) iscsi', 'type:iscsi'],
+      ['(add|attach|set up) (pbs|backup server)', 'type:pbs'],
+    ],
+    es: ['agregar almacenamiento'],
+  },
   examples: [
     {
       say: 'storage add isos type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso,vztmpl',

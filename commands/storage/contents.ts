@@ -56,6 +56,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      ['(isos|which isos do we have|isos on {storage})', 'content:iso'],
+      '(contents of|list|what is on|what is stored on|what is in) {storage}',
+      'storage (contents|list {storage})',
+    ],
+    es: [['qué isos hay', 'content:iso'], 'qué hay en {storage}'],
+  },
   examples: [
     { say: 'storage contents', answers: true },
     { say: 'storage contents NASAccess content:iso', answers: true },

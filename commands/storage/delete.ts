@@ -73,6 +73,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['delete {iso}', 'delete an iso'],
+    es: ['borrar {iso}'],
+  },
   examples: [
     { say: 'storage delete NASAccess:iso/ubuntu-24.04.iso', plans: 'storage-delete' },
     { say: 'storage delete NASAccess:iso/ubuntu-24.04.is', refuses: 'no-volume-near' },

@@ -115,6 +115,15 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(download|get|add) {url}',
+      '(download|add|get a new|I need a new) iso',
+      'download (|a) (debian|ubuntu|windows) (|iso)',
+      'download a (|container) template',
+    ],
+    es: ['descargar {url}', '(descargar|subir|bajar) una iso'],
+  },
   examples: [
     {
       say: 'storage download https://cdimage.debian.org/debian-13.iso checksum:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef',

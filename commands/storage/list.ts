@@ -47,6 +47,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['storage (|space|usage|pools|health)', '(disk|storage) (full|space|usage)', '(space|disks)'],
+    es: ['(almacenamiento|disco lleno|cuánto espacio queda)'],
+  },
   examples: [
     { say: 'storage list', answers: true },
     { say: 'storage list node:pve1', answers: true },

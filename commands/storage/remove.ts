@@ -48,6 +48,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(remove|detach) the storage {storage}'],
+    es: ['quitar el almacenamiento {storage}'],
+  },
   examples: [
     { say: 'storage remove NASAccess', plans: 'storage-remove' },
     { say: 'storage remove NASAcess', refuses: 'no-storage-near' },

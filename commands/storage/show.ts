@@ -48,6 +48,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['{storage}', '(how full is|space on|usage of) {storage}'],
+    es: ['cuánto espacio queda en {storage}'],
+  },
   examples: [
     { say: 'storage show NASAccess', answers: true },
     { say: 'storage show local-lvm', answers: true },

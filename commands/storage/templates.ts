@@ -46,6 +46,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(container templates|pveam|pveam available)'],
+    es: ['plantillas de contenedor'],
+  },
   examples: [
     { say: 'storage templates', answers: true },
     { say: 'storage templates debian node:pve1', answers: true },

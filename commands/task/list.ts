@@ -88,6 +88,18 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'tasks (|of {guest}|on {node})',
+      '(logs|history) (|of {guest}|of {node})',
+      '(what happened to|who did|did|did something happen to) ({guest}|{node})',
+      'who ({guest}|{node})',
+      ['(what failed|failed tasks|error logs)', 'failed:true'],
+      'what is the cluster doing tasks',
+      'who (deleted|stopped|rebooted|migrated) a vm',
+    ],
+    es: ['(tareas|historial)', 'quién apagó {guest}'],
+  },
   examples: [
     { say: 'task list', answers: true },
     { say: 'task list web1', answers: true },

@@ -85,6 +85,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['task (log|output)'],
+    es: ['registro de la tarea'],
+  },
   examples: [
     { say: 'task log web1', answers: true },
     { say: 'task log pve1-6b2e238d-107b', refuses: 'unknown-task' },

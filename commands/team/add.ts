@@ -90,6 +90,23 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      ['(add|invite) {person} to the team', 'person:{person}'],
+      '(add|invite) a (|new) colleague',
+      '(give|add) (|a colleague) (access|permissions)',
+      ['give {person} (access|permissions)', 'person:{person}'],
+      ['(make|add|give) {person} (admin|administrator)', 'person:{person} role:admin'],
+      ['(make|add|give) {person} operator', 'person:{person} role:operator'],
+      ['(make|add|give) {person} (viewer|read only)', 'person:{person} role:viewer'],
+    ],
+    es: [
+      ['agregar a {person} al equipo', 'person:{person}'],
+      'dar permisos a un compañero',
+      ['(hacer|agregar) a {person} administrador', 'person:{person} role:admin'],
+      ['(hacer|agregar) a {person} operador', 'person:{person} role:operator'],
+    ],
+  },
   examples: [
     { say: 'team add web:rosa', answers: true },
     { say: 'team add web:marta operator', answers: true },

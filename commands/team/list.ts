@@ -40,6 +40,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(team|admins|operators|roles)', 'who (is on the team|is admin|can approve|has access to this bot)'],
+    es: ['quién está en el equipo'],
+  },
   examples: [{ say: 'team list', answers: true }],
   plan({ asker, say, services: { access, team, words } }) {
     const describeRole = (grant: Grant): string => {

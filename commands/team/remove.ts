@@ -57,6 +57,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      ['remove {person} from the team', 'person:{person}'],
+      ['(revoke|remove) the (access|permissions) of {person}', 'person:{person}'],
+      'remove a colleague',
+    ],
+    es: [['(quitar|sacar) a {person} del equipo', 'person:{person}']],
+  },
   examples: [
     { say: 'team remove web:pedro', refuses: 'not-in-team' },
     { say: 'team remove web:operator', refuses: 'granted-in-file' },

@@ -118,6 +118,18 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(mount|attach|put|add) {iso} in {guest}',
+      '(mount|attach) an iso (|{guest})',
+      [
+        '(eject|eject the cd of|eject the iso of|remove the iso of|remove the cd of|detach the iso of) {guest}',
+        'disc:eject',
+      ],
+      ['eject the (iso|cd)', 'disc:eject'],
+    ],
+    es: ['montar {iso} en {guest}', ['(expulsar|sacar) la iso de {guest}', 'disc:eject']],
+  },
   examples: [
     { say: 'vm cdrom web1 debian-12.iso', plans: 'vm-cdrom' },
     { say: 'vm cdrom db1 eject', answers: true },

@@ -94,6 +94,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(|make a|create a) clone {guest}', 'clone a (vm|template)'],
+    es: ['(clonar|hacer una copia de) {guest}'],
+  },
   examples: [
     { say: 'vm clone debian-12-template name:web5', plans: 'vm-clone' },
     { say: 'vm clone debian-12-template web6 full:true storage:Storage', plans: 'vm-clone' },

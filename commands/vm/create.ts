@@ -220,6 +220,16 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(create|make a|make a new|new|add a|set up a|I need a|I need a new|I need another|start a new) (vm|server)',
+      '(create|set up) {system}',
+      'create {name}',
+      '(create|new vm) from {template}',
+      '(create|set up) from {iso}',
+    ],
+    es: ['(crear una|nueva|necesito una) máquina', 'sacar una máquina de la plantilla'],
+  },
   examples: [
     { say: 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G', plans: 'vm-create' },
     { say: 'vm create web2', plans: 'vm-create' },

@@ -84,6 +84,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['delete {guest}', 'delete a vm'],
+    es: ['eliminar {guest}'],
+  },
   examples: [
     { say: 'vm delete db1', plans: 'guest-delete' },
     { say: 'vm delete web1', refuses: 'is-running' },

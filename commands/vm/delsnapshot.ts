@@ -47,6 +47,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['delete the (|old) (snapshot|snapshots) of {guest}', 'delsnapshot {guest}'],
+    es: ['borrar el snapshot de {guest}'],
+  },
   examples: [
     { say: 'vm delsnapshot app1 clean', plans: 'snapshot-delete' },
     { say: 'vm delsnapshot tag:lab name:clean', plans: 'guest-bulk' },

@@ -54,6 +54,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(expire|expiry of) {guest}'],
+    es: ['vencimiento de {guest}'],
+  },
   examples: [
     { say: 'vm keep app1 snapshot:clean for:2w', plans: 'guest-keep' },
     { say: 'vm keep web1 for:3d', plans: 'guest-keep' },

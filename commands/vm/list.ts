@@ -86,6 +86,19 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(vms|list|list everything|docker ps|kubectl get pods|get all|templates)',
+      '(vms|list the vms|what is running) on {node}',
+      'what does {node} have',
+      ['(running vms|what is running)', 'running:true'],
+      ['(stopped vms|vms that are off|what is stopped)', 'running:false'],
+      'which vm (uses the most cpu|uses the most memory)',
+      'vm (ips|top)',
+      'my vm is gone',
+    ],
+    es: ['(máquinas|plantillas)', ['máquinas apagadas', 'running:false'], 'qué corre en {node}'],
+  },
   examples: [
     { say: 'vm list', answers: true },
     { say: 'vm list node:pve1 running:true', answers: true },

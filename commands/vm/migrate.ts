@@ -195,6 +195,15 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(migrate|put|switch|fail over) {guest} to {node}',
+      'move {guest} (|off|to another node)',
+      'move a vm (|to another node)',
+      '{guest} to {node}',
+    ],
+    es: ['(migrar|pasar) {guest} a {node}'],
+  },
   examples: [
     { say: 'vm migrate db1', plans: 'guest-migrate' },
     { say: 'vm migrate web1 pve2 local:true', plans: 'guest-migrate' },

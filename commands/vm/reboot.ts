@@ -26,6 +26,10 @@ export default powerCommand(guestPower, {
       click: 'Clic en la flecha junto a «Shutdown», arriba a la derecha, luego en «Reboot», y confirma',
     },
   },
+  phrases: {
+    en: ['reboot {guest}'],
+    es: ['reiniciar {guest}'],
+  },
   examples: [
     { say: 'vm reboot web1', plans: 'guest-power' },
     { say: 'vm reboot tag:lab', plans: 'guest-bulk' },

@@ -61,6 +61,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['replicate {guest}', 'pvesr run'],
+    es: ['replicar {guest}'],
+  },
   examples: [
     { say: 'vm replicate app1', plans: 'guest-replicate' },
     { say: 'vm replicate web1 pve2', refuses: 'no-replication' },

@@ -23,6 +23,10 @@ export default powerCommand(guestPower, {
       click: 'Clic en la flecha junto a «Shutdown», arriba a la derecha, luego en «Reset», y confirma',
     },
   },
+  phrases: {
+    en: ['(reset|hard reset|force reboot) {guest}'],
+    es: ['resetear {guest}'],
+  },
   examples: [
     { say: 'vm reset web1', plans: 'guest-power' },
     { say: 'vm reset db1', refuses: 'not-running' },

@@ -22,6 +22,10 @@ export default powerCommand(guestPower, {
       click: 'Clic en «Resume», arriba a la derecha',
     },
   },
+  phrases: {
+    en: ['(resume|continue) {guest}'],
+    es: ['reanudar {guest}'],
+  },
   examples: [
     { say: 'vm resume web1', refuses: 'already-running' },
     { say: 'vm resume db1', refuses: 'not-running' },

@@ -58,6 +58,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'roll back {guest} (|to the snapshot|to yesterday)',
+      '(restore|roll back|return to|go back to) the snapshot of {guest}',
+      'roll back a vm',
+    ],
+    es: ['revertir {guest} al último snapshot'],
+  },
   examples: [
     { say: 'vm rollback app1 clean', plans: 'snapshot-rollback' },
     { say: 'vm rollback app1 other', refuses: 'unknown-snapshot' },

@@ -107,6 +107,26 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(|give|set|add|make|put|increase) {guest} ({memory}|{cores})',
+      '(set|increase|add|give more|needs more|upgrade) the (memory|cores) of {guest}',
+      '(set|edit) {guest}',
+      ['(rename|change the name of) {guest} to {name}', 'name:{name}'],
+      'rename a vm',
+      ['(|make|set|enable) {guest} start on boot', 'onboot:true'],
+      ['start {guest} automatically', 'onboot:true'],
+      ['disable autostart of {guest}', 'onboot:false'],
+      ['protect {guest} from deletion', 'protection:true'],
+      ['tag {guest} {name}', 'tags:{name}'],
+      ['enable the (|guest) agent of {guest}', 'agent:true'],
+    ],
+    es: [
+      '(ponle|subir) {memory} a {guest}',
+      ['cambia el nombre de {guest} a {name}', 'name:{name}'],
+      ['que {guest} arranque sola (|al prender el nodo)', 'onboot:true'],
+    ],
+  },
   examples: [
     { say: 'vm set web1 memory:4G cores:2', plans: 'guest-config' },
     { say: 'vm set db1 name:db2 tags:lab,sql onboot:true boot:scsi0,net0', plans: 'guest-config' },

@@ -129,6 +129,13 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '{guest}',
+      '(where is|is running|ip of|memory of|cores of|disks of|disk space of|load of|uptime of|network of|ok|stopped|ha of|protected|vnc|ssh|os of|connect to|open) {guest}',
+    ],
+    es: ['(dónde corre|cuánta memoria tiene|está encendida) {guest}'],
+  },
   examples: [
     { say: 'vm show web1', answers: true },
     { say: 'vm show 9000', answers: true },

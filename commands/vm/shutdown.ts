@@ -31,6 +31,10 @@ export default powerCommand(guestPower, {
       click: 'Clic en «Shutdown», arriba a la derecha, y confirma',
     },
   },
+  phrases: {
+    en: ['(shut down|stop) {guest}', '{guest} off', '(shut down|stop) (|all) the vms on {node}'],
+    es: ['apagar {guest}'],
+  },
   examples: [
     { say: 'vm shutdown web1', plans: 'guest-power' },
     { say: 'vm shutdown node:pve1', plans: 'guest-bulk' },

@@ -78,6 +78,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(|take a|create a|new|save a) snapshot of {guest}'],
+    es: ['(sacar|tomar) una instantánea de {guest}'],
+  },
   examples: [
     { say: 'vm snapshot web1 before-upgrade memory:true keep:7d', plans: 'snapshot-create' },
     { say: 'vm snapshot tag:lab name:before-upgrade', plans: 'guest-bulk' },

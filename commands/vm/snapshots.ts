@@ -40,6 +40,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(snapshots|list snapshot|which snapshot) of {guest}'],
+    es: ['instantáneas de {guest}'],
+  },
   examples: [{ say: 'vm snapshots app1', answers: true }],
   async plan(context) {
     const { args, proxmox, cluster, say, services, asker, signal } = context

@@ -24,6 +24,10 @@ export default powerCommand(guestPower, {
       click: 'Clic en «Start», arriba a la derecha',
     },
   },
+  phrases: {
+    en: ['(start|run) {guest}', 'start (|all) the vms on {node}', '(bring back|start back) {guest}'],
+    es: ['(encender|levantar) {guest}'],
+  },
   examples: [
     { say: 'vm start db1', plans: 'guest-power' },
     { say: 'vm start tag:lab', plans: 'guest-bulk' },

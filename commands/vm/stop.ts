@@ -26,6 +26,10 @@ export default powerCommand(guestPower, {
       click: 'Clic en la flecha junto a «Shutdown», arriba a la derecha, luego en «Stop», y confirma',
     },
   },
+  phrases: {
+    en: ['(stop|kill|qm stop|force stop|force shutdown|force off) {guest}', 'kill a vm'],
+    es: ['(matar|apagar a la fuerza) {guest}'],
+  },
   examples: [
     { say: 'vm stop web1', plans: 'guest-power' },
     { say: 'vm stop tag:lab limit:1', plans: 'guest-bulk' },

@@ -24,6 +24,10 @@ export default powerCommand(guestPower, {
       click: 'Clic en la flecha junto a «Shutdown», arriba a la derecha, luego en «Pause», y confirma',
     },
   },
+  phrases: {
+    en: ['pause {guest}'],
+    es: ['pausar {guest}'],
+  },
   examples: [
     { say: 'vm suspend web1', plans: 'guest-power' },
     { say: 'vm suspend db1', refuses: 'not-running' },

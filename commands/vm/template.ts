@@ -47,6 +47,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(turn|create|set) {guest} into a template', 'make a template'],
+    es: ['convertir {guest} en plantilla'],
+  },
   examples: [
     { say: 'vm template db1', plans: 'guest-template' },
     { say: 'vm template web1', refuses: 'must-be-stopped' },

@@ -63,6 +63,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(unlock|remove the lock of|clear the lock of) {guest}'],
+    es: ['desbloquear {guest}'],
+  },
   examples: [{ say: 'vm unlock web1', answers: true }],
   async plan(context) {
     const { args, proxmox, cluster, say, signal } = context

@@ -1,5 +1,5 @@
 /** Edits (insert, delete, replace, swap of neighbours) that turn `a` into `b`: optimal string alignment. */
-function distance(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)]
   for (let i = 1; i <= a.length; i++) {
     const row = [i]
@@ -23,7 +23,7 @@ export function closestMatches(typed: string, candidates: Iterable<string>, most
     .map((candidate) => {
       const other = candidate.toLowerCase()
       const isPart = (word.length >= 2 && other.startsWith(word)) || (word.length >= 4 && other.includes(word))
-      return { candidate, d: isPart ? 0.5 : distance(word, other.slice(0, 64)) }
+      return { candidate, d: isPart ? 0.5 : editDistance(word, other.slice(0, 64)) }
     })
     .filter(({ d }) => d <= allowed)
     .sort((a, b) => a.d - b.d)

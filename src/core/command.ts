@@ -34,6 +34,20 @@ export interface Example {
   asks?: true
 }
 
+/**
+ * How people ask for a command when they do not know its name. `(a|b)` is either word, and `{guest}` is a place for a value of
+ * that kind (`ThingKind`). A phrase that ends with `?` is also understood in a question. A pair gives the arguments that the
+ * phrase implies. Word order, articles and synonyms are the resolver's job, and each phrase is a test.
+ */
+export type Phrase = string | readonly [phrase: string, args: string]
+
+export interface Phrases {
+  en: readonly Phrase[]
+  es: readonly Phrase[]
+  /** Although its risk is `reads`, the command changes something of the person's own, so it waits for a click. */
+  isChange?: true
+}
+
 /** What a command answers with instead of a job. The state is `info` unless said. */
 export type Answer = Partial<Message> & { title: string }
 
@@ -182,6 +196,7 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
   dependentArguments?(values: Readonly<Record<string, string>>): DependentArguments<keyof z.output<S> & string>
   text: Bilingual<E>
   examples: readonly Example[]
+  phrases?: Phrases
   /** A read-only look at the cluster: answers, throws `Refused`, or returns the job. Chat wants it well within 3 s. */
   plan(context: PlanContext<z.output<S>, E>): Promise<Plan> | Plan
 }

@@ -49,6 +49,9 @@ export interface MessageError {
   raw?: string
 }
 
+/** The code of a card that offers the commands which an inexact line may mean. */
+export const offerCode = 'unknown-command-near'
+
 /** `waiting`: for a confirmation, an approval or a person. `stale`: what it shows could not be read again. */
 export type State = 'info' | 'queued' | 'running' | 'waiting' | 'ok' | 'warning' | 'failed' | 'refused' | 'stale'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { arg } from '../core/args.ts'
-import { type Aliases, type Command, defineCommand, type Example, run } from '../core/command.ts'
+import { type Aliases, type Command, defineCommand, type Example, type Phrases, run } from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
 import { findNode } from '../core/find.ts'
 import { type Bilingual, fill } from '../core/language.ts'
@@ -39,9 +39,15 @@ interface MoveText {
  */
 export function haMoveCommand(
   worker: { job(order: MoveOrder): JobRequest },
-  definition: { how: MoveOrder['how']; aliases: Aliases; text: Bilingual<MoveText>; examples: readonly Example[] },
+  definition: {
+    how: MoveOrder['how']
+    aliases: Aliases
+    text: Bilingual<MoveText>
+    phrases: Phrases
+    examples: readonly Example[]
+  },
 ): Command {
-  const { how, aliases, text, examples } = definition
+  const { how, aliases, text, phrases, examples } = definition
   return defineCommand({
     aliases,
     role: 'operator',
@@ -50,6 +56,7 @@ export function haMoveCommand(
     args: z.object({ guest: arg.guest(), node: arg.node() }),
     positionals: ['guest', 'node'],
     text: { en: withShared(text.en, en), es: withShared(text.es, es) },
+    phrases,
     examples,
     async plan({ args, proxmox, cluster, say, services, asker, signal }) {
       const { ha, labels } = services.words[asker.language]

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { arg } from '../core/args.ts'
-import { type Aliases, type Command, defineCommand, type Example, run } from '../core/command.ts'
+import { type Aliases, type Command, defineCommand, type Example, type Phrases, run } from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
 import { type Bilingual, fill } from '../core/language.ts'
 import { reads } from '../core/needs.ts'
@@ -25,9 +25,15 @@ interface RuleText {
  */
 export function haRuleCommand(
   worker: { job(order: { changes: HaChange[] }): JobRequest },
-  definition: { kind: Kind; aliases: Aliases; text: Bilingual<RuleText>; examples: readonly Example[] },
+  definition: {
+    kind: Kind
+    aliases: Aliases
+    text: Bilingual<RuleText>
+    phrases: Phrases
+    examples: readonly Example[]
+  },
 ): Command {
-  const { kind, aliases, text, examples } = definition
+  const { kind, aliases, text, phrases, examples } = definition
   return defineCommand({
     aliases,
     role: 'operator',
@@ -36,6 +42,7 @@ export function haRuleCommand(
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
     positionals: ['guests'],
     text: { en: withShared(text.en, en), es: withShared(text.es, es) },
+    phrases,
     examples,
     async plan({ args, proxmox, cluster, say, services, asker, signal }) {
       const words = services.words[asker.language]

@@ -1,6 +1,14 @@
 import { z } from 'zod'
 import { arg } from '../core/args.ts'
-import { type Aliases, type Command, defineCommand, type Example, type Risk, run } from '../core/command.ts'
+import {
+  type Aliases,
+  type Command,
+  defineCommand,
+  type Example,
+  type Phrases,
+  type Risk,
+  run,
+} from '../core/command.ts'
 import { Refused } from '../core/errors.ts'
 import type { Bilingual } from '../core/language.ts'
 import { fill } from '../core/language.ts'
@@ -68,6 +76,7 @@ interface PowerCommand {
   bulk?: Parameters<typeof runOnSelection>[2]
   args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }
   text: Bilingual<PowerText>
+  phrases: Phrases
   examples: readonly Example[]
 }
 

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
 import { lossRefusals } from '../ceph/loss-texts.ts'
 import { arg } from '../core/args.ts'
-import { type Aliases, type Command, defineCommand, run } from '../core/command.ts'
+import { type Aliases, type Command, defineCommand, type Phrases, run } from '../core/command.ts'
 import { findNode, readResources } from '../core/find.ts'
 import { fill, type Language } from '../core/language.ts'
 import { reads } from '../core/needs.ts'
@@ -24,7 +24,7 @@ const listGuests = (guests: readonly { name: string; sid: string }[]): string =>
 export function nodePowerCommand(
   worker: { job(order: { node: string; action: Action; lone: boolean }): JobRequest },
   action: Action,
-  { aliases, summary }: { aliases: Aliases; summary: Record<Language, string> },
+  { aliases, phrases, summary }: { aliases: Aliases; phrases: Phrases; summary: Record<Language, string> },
 ): Command {
   return defineCommand({
     aliases,
@@ -37,6 +37,7 @@ export function nodePowerCommand(
       en: { summary: summary.en, args: { node: 'The node' }, refusals: lossRefusals.en },
       es: { summary: summary.es, args: { node: 'El nodo' }, refusals: lossRefusals.es },
     },
+    phrases,
     examples: [
       { say: `node ${action} pve3`, plans: 'node-power' },
       { say: `node ${action} pve9`, refuses: 'unknown-node' },

@@ -118,6 +118,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(add|connect|set up) (ldap|active directory)'],
+    es: ['(agregar|conectar) directorio activo'],
+  },
   examples: [
     {
       say: 'access realm add school type:ad server:dc1.lab.test domain:lab.test bind:cn=reader,dc=lab,dc=test',

@@ -39,6 +39,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['realms', 'ldap'],
+    es: ['dominios de autenticación'],
+  },
   examples: [{ say: 'access realm list', answers: true }],
   async plan({ proxmox, say, services, asker, signal }) {
     const { labels } = services.words[asker.language]

@@ -63,6 +63,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['sync (ldap|users|active directory)'],
+    es: ['sincronizar usuarios'],
+  },
   examples: [
     { say: 'access realm sync campus', refuses: 'realm-look-first' },
     { say: 'access realm sync campus seen:1k2j3h4g5f', plans: 'realm-sync' },

@@ -77,6 +77,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(replace|swap|change|fix) (|a failed|a dead|a broken) (osd|ceph disk)',
+      '(replace|swap) (|a failed|a dead|a broken) disk',
+      '(replace|swap) {osd}',
+    ],
+    es: ['cambiar un disco dañado de ceph'],
+  },
   examples: [
     { say: 'ceph osd replace 2', refuses: 'ceph-no-osds' },
     { say: 'ceph osd replace osd.2 disk:sdc', refuses: 'ceph-no-osds' },

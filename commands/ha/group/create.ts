@@ -64,6 +64,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(create|make a|new|add a|set up a) (ha group|ha rule)'],
+    es: ['crear un grupo de ha'],
+  },
   examples: [
     { say: 'ha group create web nodes:pve1:2,pve2:1 guests:ha1 nofailback:true', plans: 'ha-config' },
     { say: 'ha group create databases pve2 pve3 restricted:true', answers: true },

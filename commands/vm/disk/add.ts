@@ -52,6 +52,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(add|attach|create|new|another|needs another) disk (|{size}) to {guest}',
+      'give {guest} (another|a new) disk {size}',
+      'add a disk to a vm',
+    ],
+    es: ['agregar un disco de {size} a {guest}'],
+  },
   examples: [
     { say: 'vm disk add web1 50G', plans: 'guest-config' },
     { say: 'ct disk add dns1 8G path:/srv/data', plans: 'guest-config' },

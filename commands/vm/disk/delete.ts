@@ -58,6 +58,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['delete the (disk|unused disk) of {guest}'],
+    es: ['borrar el disco de {guest}'],
+  },
   examples: [
     { say: 'vm disk delete db1 unused0', plans: 'disk-delete' },
     { say: 'vm disk delete db1 scsi0', refuses: 'disk-attached' },

@@ -64,6 +64,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['detach (the disk of|{device}) {guest}'],
+    es: ['desconectar el disco de {guest}'],
+  },
   examples: [
     { say: 'vm disk detach db1 scsi0', plans: 'guest-config' },
     { say: 'vm disk detach db1 scsi7', refuses: 'which-disk' },

@@ -83,6 +83,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      'move the (disk|storage) of {guest} to {storage}',
+      'move {guest} to {storage}',
+      '(move-disk|move_disk) {guest}',
+    ],
+    es: ['mover el disco de {guest} a {storage}'],
+  },
   examples: [
     { say: 'vm disk move web1 scsi0 storage:Storage', plans: 'disk-move' },
     { say: 'vm disk move web1 storage:local-lvm', refuses: 'same-storage' },

@@ -63,6 +63,19 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(resize|set|make) the disk of {guest} {size}',
+      'resize {guest} {size}',
+      'resize the (disk|space|storage) of {guest}',
+      '(give|needs|add) more (space|disk space|storage) {guest}',
+      '(give|needs) more disk {guest}',
+      '(add|give|needs) {size} of (space|disk space) to {guest}',
+      'give {guest} {size} of disk',
+      'resize {guest} {device} {size}',
+    ],
+    es: ['agrandar el disco de {guest}', '{guest} necesita más espacio'],
+  },
   examples: [
     { say: 'vm disk resize web1 scsi0 64G', plans: 'disk-resize' },
     { say: 'vm disk resize web1 +10G', plans: 'disk-resize' },

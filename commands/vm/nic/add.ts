@@ -34,6 +34,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['(add|another|new|attach) (nic|network) to {guest}'],
+    es: ['agregar una tarjeta de red a {guest}'],
+  },
   examples: [
     { say: 'vm nic add web1 vmbr0 vlan:20', plans: 'guest-config' },
     { say: 'vm nic add web1 vmbr9', refuses: 'unknown-bridge' },

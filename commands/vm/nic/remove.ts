@@ -35,6 +35,10 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: ['remove the nic of {guest}'],
+    es: ['quitar la tarjeta de red de {guest}'],
+  },
   examples: [
     { say: 'vm nic remove db1 net0', plans: 'guest-config' },
     { say: 'vm nic remove db1 net5', refuses: 'which-nic' },

@@ -47,6 +47,14 @@ export default defineCommand({
       },
     },
   },
+  phrases: {
+    en: [
+      '(put|move|set) {guest} on vlan {number}',
+      'change the (network|nic|vlan|ip) of {guest}',
+      ['disconnect the network of {guest}', 'connected:false'],
+    ],
+    es: ['cambiar la vlan de {guest}'],
+  },
   examples: [
     { say: 'vm nic set web1 net0 vlan:30', plans: 'guest-config' },
     { say: 'ct nic set dns1 ip:10.0.0.53/24 gateway:10.0.0.1', plans: 'guest-config' },
