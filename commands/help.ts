@@ -61,9 +61,6 @@ export default defineCommand({
         poolsWhere: 'can use it if {args} is in those pools',
         inPools: 'only in the pools {pools}: {role}',
       },
-      refusals: {
-        'unknown-command-near': { says: 'Unknown command: {given}. Did you mean {near}?', hint: 'help {first}' },
-      },
     },
     es: {
       summary: 'Mostrar los comandos, o cómo usar uno de ellos',
@@ -107,20 +104,18 @@ export default defineCommand({
         poolsWhere: 'pueden usarlo si {args} está en esos pools',
         inPools: 'solo en los pools {pools}: {role}',
       },
-      refusals: {
-        'unknown-command-near': {
-          says: 'Comando desconocido: {given}. ¿Quisiste decir {near}?',
-          hint: 'help {first}',
-        },
-      },
     },
+  },
+  phrases: {
+    en: ['(help|commands|I need help|what can you do|how does this work)'],
+    es: ['(ayuda|comandos|qué puedes hacer)'],
   },
   examples: [
     { say: 'help', answers: true },
     { say: 'help vm create', answers: true },
     { say: 'help vm', answers: true },
     { say: 'help all', answers: true },
-    { say: 'help vm creat', refuses: 'unknown-command-near' },
+    { say: 'help xyzzy', refuses: 'unknown-command' },
   ],
   async plan({ args, asker, cluster, channel, say, services }) {
     const place = { cluster: cluster || undefined, channel }
@@ -138,12 +133,8 @@ export default defineCommand({
     const typed = asked.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(typed)?.name
     if (group !== undefined) return answer(aboutGroup(group, extent, reader))
-    const found = services.catalogue.find(asked)
-    if (found && 'entry' in found) return answer(aboutCommand(found.entry, extent, reader))
-
-    const near = found?.near ?? []
-    const given = typed.slice(0, 80)
-    if (near.length === 0) throw new Refused('unknown-command', { given })
-    throw new Refused('unknown-command-near', { given, near: near.join(', '), first: near[0] })
+    const found = services.catalogue.findExact(asked)
+    if (!found) throw new Refused('unknown-command', { given: typed.slice(0, 80) })
+    return answer(aboutCommand(found.entry, extent, reader))
   },
 })

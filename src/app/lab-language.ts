@@ -2,7 +2,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import type { Dispatch } from '../core/dispatch.ts'
 import type { DispatchServices } from '../core/events.ts'
 import { type Language, spoken } from '../core/language.ts'
-import { tryReadLine } from '../core/read-order.ts'
+import { languageOfLine } from '../core/read-order.ts'
 
 type Handler = Pick<Dispatch, 'say' | 'click'>
 
@@ -37,7 +37,7 @@ export class LabLanguage {
       say: async (said) => {
         this.noteBrowser(said.locales)
         await handler.say(said)
-        const language = (await preferences.language(said.identity)) ?? tryReadLine(said.text, catalogue)?.language
+        const language = (await preferences.language(said.identity)) ?? languageOfLine(said.text, catalogue)
         if (language) this.#write(language)
       },
     }

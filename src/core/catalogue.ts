@@ -4,7 +4,6 @@ import type { Token } from './parse.ts'
 import { cleanName, withoutPunctuation } from './pasted.ts'
 import { plain } from './plain.ts'
 import { spanishMiddleWords } from './spanish-words.ts'
-import { suggestCommands } from './suggest.ts'
 import type { Worker } from './worker.ts'
 
 export interface Entry {
@@ -26,8 +25,12 @@ export interface Spelling {
   language?: Language
 }
 
-/** What a line begins with: a command, or what might have been meant. */
-export type Found = { entry: Entry; rest: readonly Token[]; language?: Language } | { unknown: string; near: string[] }
+/** The command that a line begins with, and what is left of the line. */
+export interface Found {
+  entry: Entry
+  rest: readonly Token[]
+  language?: Language
+}
 
 /** All commands and workers by name, which is the path of their file. */
 export class Catalogue {
@@ -110,16 +113,8 @@ export class Catalogue {
     return name
   }
 
-  /** The command that a line begins with, and what is left of the line; or what might have been meant. */
-  find(tokens: readonly Token[]): Found | undefined {
-    if (tokens.length === 0) return undefined
-    const exact = this.findExact(tokens)
-    if (exact) return exact
-    return suggestCommands(tokens, this)
-  }
-
   /** The command that a line begins with, by its own words or an alias, and what is left of the line. */
-  findExact(tokens: readonly Token[]): Extract<Found, { entry: Entry }> | undefined {
+  findExact(tokens: readonly Token[]): Found | undefined {
     for (const count of [3, 2, 1]) {
       if (tokens.length < count) continue
       const typed = tokens.slice(0, count).map(({ text }) => text)

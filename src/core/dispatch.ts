@@ -4,17 +4,24 @@ import { decide } from './decisions.ts'
 import { Refused, Unavailable } from './errors.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from './events.ts'
 import { executeOrder } from './execute.ts'
+import { dateButtons } from './guest-identity.ts'
 import { withHintButtons } from './hint-buttons.ts'
 import { jobClicks } from './job.ts'
 import type { Locale } from './language.ts'
+import { fill } from './language.ts'
 import type { ActionId, Target } from './message.ts'
+import { type Action, offerCode } from './message.ts'
 import { shortTitle } from './order-card.ts'
+import type { Card } from './outbox.ts'
 import { CardStage } from './outbox.ts'
 import { cardOf, localeOf, localeOfLine, readOrder, tryReadLine } from './read-order.ts'
 import { redact } from './redact.ts'
 import { refusalMessage } from './refusal.ts'
+import { detectLanguage } from './resolver/interpret.ts'
+import { findAnsweredButton, offerClicks, rememberCard } from './resolver/replies.ts'
+import { answerGroup, mayBeSentence, type Resolution, resolveLine } from './resolver/resolve-line.ts'
+import { resolverTexts } from './resolver/texts.ts'
 import type { Identity } from './roles.ts'
-import { suggestByName } from './suggest-by-name.ts'
 import { moment } from './time.ts'
 
 /** What somebody typed or clicked, and where they get the answer if it fails. */
@@ -29,6 +36,11 @@ interface Attempt {
   action?: ActionId
   locale: Locale
 }
+
+type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'onlyTo'>
+
+/** What the resolver adds to the refusal of a line that it has not understood. */
+type Addition = Omit<Extract<Resolution, { kind: 'unresolved' }>, 'kind'>
 
 /** Takes what people type and click. Every event is answered, if only by a card that says why nothing was done. */
 export class Dispatch {
@@ -46,10 +58,55 @@ export class Dispatch {
     const card = cardOf(said, services)
     const attempt = { identity, target, ...(thread === undefined ? {} : { thread }), card, line, locale }
     try {
-      await executeOrder(await readOrder(said, locale, services), services)
+      const answered = await findAnsweredButton(said, services)
+      if (answered) return await this.#clickFor(said, answered, attempt)
+
+      rememberCard(said, card, services)
+      const order = await readOrder(said, locale, services)
+      if (tryReadLine(line, services.catalogue)?.isGroupAlone) await answerGroup(order, said, services)
+      else await executeOrder(order, services)
     } catch (thrown) {
-      await this.#answerError(await suggestByName(thrown, said, services), attempt)
+      if (mayBeSentence(thrown)) await this.#resolve(said, thrown, attempt)
+      else await this.#answerError(thrown, attempt)
     }
+  }
+
+  /** Takes a typed "yes" or "no" as a click. */
+  async #clickFor(said: TypedLine, { card, button }: { card: Card; button: Action }, attempt: Attempt): Promise<void> {
+    const clicked: Click = { ...said, card: card.key, action: button.id }
+    if (button.plan !== undefined) clicked.plan = button.plan
+
+    const click = await this.#findClick(clicked, attempt.locale)
+    if (!click) throw new Refused('nothing-waits')
+    attempt.line = click.line
+    await click.take()
+
+    // The command of an offer has answered with its own card, but a decision only changes the question's card.
+    if (button.line !== undefined) return rememberCard(said, attempt.card, this.#services)
+    const { confirmed, cancelled } = resolverTexts[attempt.locale.language]
+    const title = fill(button.id === 'confirm' ? confirmed : cancelled, { title: redact(shortTitle(click.line)) })
+    await this.#answer(attempt, { message: { title, state: 'info' }, onlyTo: said.identity })
+  }
+
+  /** Answers a line that is no exact command. */
+  async #resolve(said: TypedLine, refusal: Refused, typed: Attempt): Promise<void> {
+    const services = this.#services
+    // A Spanish sentence may begin with an English command: `status de web`.
+    const isSpanish = detectLanguage(said.text, services.catalogue) === 'es'
+    const attempt: Attempt = isSpanish ? { ...typed, locale: { ...typed.locale, language: 'es' } } : typed
+
+    const resolution = await resolveLine(said, attempt.locale, refusal, services).catch(
+      (error): Resolution => ({ kind: 'failed', line: said.text, error }),
+    )
+    if (resolution.kind === 'unresolved') return this.#answerError(refusal, attempt, resolution)
+    if (resolution.kind === 'failed') return this.#answerError(resolution.error, { ...attempt, line: resolution.line })
+    if (resolution.kind === 'answered') return
+
+    const { message, cluster } = resolution
+    await this.#auditRefusal(attempt, undefined, offerCode)
+    const seenAtSeconds =
+      cluster === undefined ? undefined : await dateButtons(message, () => services.clusters.get(cluster))
+    await this.#answer(attempt, { message, cluster, seenAtSeconds, onlyTo: said.identity })
   }
 
   /** Takes a click on a card. Of several clicks the first counts; the others get a card that says who was faster. */
@@ -60,7 +117,11 @@ export class Dispatch {
     const attempt: Attempt = { identity, target, thread, card, line: action, action, locale }
     try {
       const click = await this.#findClick(clicked, locale)
+      const answerKey = cardOf(clicked, this.#services)
+      // The button of an offer is removed by its click, which may be delivered again.
+      if (!click && (await this.#services.outbox.find(answerKey))) return
       if (!click) throw await this.#tooLate(originalCard(clicked.card), locale)
+      if (action.startsWith('run.')) rememberCard(clicked, answerKey, this.#services)
       attempt.line = click.line
       const about = { card, who: identity, target, line: click.line, action }
       if (click.isRepeatable) await click.take()
@@ -84,7 +145,7 @@ export class Dispatch {
         take: () => decide(onOriginal, pending, locale.language, services),
       }
     }
-    for (const find of [...services.cardClicks, commandClicks]) {
+    for (const find of [...services.cardClicks, offerClicks, commandClicks]) {
       const click = await find(clicked, locale, services)
       if (click) return click
     }
@@ -99,9 +160,9 @@ export class Dispatch {
   }
 
   /** Answers with a card that says why nothing was done, and writes that to the audit trail. */
-  async #answerError(thrown: unknown, attempt: Attempt): Promise<void> {
-    const { catalogue, outbox, words: allWords } = this.#services
-    const { identity, target, thread, card, line, action, locale } = attempt
+  async #answerError(thrown: unknown, attempt: Attempt, { remark, buttons = [] }: Addition = {}): Promise<void> {
+    const { catalogue, words: allWords } = this.#services
+    const { identity, target, thread, line, action, locale } = attempt
     const error = this.#expectedError(thrown, attempt)
     // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
     if (error.code === 'redis-gone' || error.code === 'audit-gone') throw error
@@ -115,17 +176,22 @@ export class Dispatch {
     const context = { title, command: path ?? '', line: shortTitle(line), identity }
     const message = refusalMessage(words, own, error, context)
     if (error.code === 'internal') message.state = 'failed'
-    if (thread !== undefined) message.thread = thread
+    if (remark) message.text = remark
+
     const conversation = { identity, target, thread }
-    await outbox.put({
-      key: card,
-      target,
-      ...(thread === undefined ? {} : { thread }),
-      ...(await withHintButtons(message, { conversation, read, words, own }, this.#services)),
-      language: locale.language,
-      order: CardStage.waiting,
-      ...(error instanceof Refused && error.code !== 'internal' ? { onlyTo: identity } : {}),
-    })
+    const answer: Answer = await withHintButtons(message, { conversation, read, words, own }, this.#services)
+    if (buttons.length > 0) answer.message.actions = [...buttons, ...(answer.message.actions ?? [])]
+    if (error instanceof Refused && error.code !== 'internal') answer.onlyTo = identity
+    await this.#answer(attempt, answer)
+  }
+
+  async #answer({ card: key, target, thread, locale }: Attempt, answer: Answer): Promise<void> {
+    const card: Card = { ...answer, key, target, language: locale.language, order: CardStage.waiting }
+    if (thread !== undefined) {
+      card.thread = thread
+      card.message = { ...answer.message, thread }
+    }
+    await this.#services.outbox.put(card)
   }
 
   /** An error that has a text for people. Any other is a bug: it is logged, and the card has the id to find it in the log. */

@@ -8,11 +8,9 @@ import type { Order } from './order.ts'
 import { shortTitle } from './order-card.ts'
 import { assignArguments, type Token, tokenize } from './parse.ts'
 import { unwrapLine } from './pasted.ts'
-import { questionIn } from './questions.ts'
-import { isComplete } from './refusal.ts'
+import { detectLanguage, interpret } from './resolver/interpret.ts'
 import { placeOf, requireRole, rightsFor } from './rights.ts'
 import type { Identity } from './roles.ts'
-import { beginsInSpanish, suggestCommands, withoutFillers } from './suggest.ts'
 import { refuseLongLine } from './tokenize.ts'
 
 /**
@@ -67,9 +65,22 @@ export async function localeOf(
 /** How to answer a line: in the language that it is written in, if its words tell, else in the person's. */
 export async function localeOfLine(said: TypedLine, services: DispatchServices): Promise<Locale> {
   const locale = await localeOf(said, services)
-  const read = tryReadLine(said.text, services.catalogue)
-  if (read) return { ...locale, language: read.language ?? locale.language }
-  return beginsInSpanish(said.text, services.catalogue) ? { ...locale, language: 'es' } : locale
+  return { ...locale, language: languageOfLine(said.text, services.catalogue) ?? locale.language }
+}
+
+/** Undefined if the words of the line do not tell, as those of an English command do not. */
+export function languageOfLine(text: string, catalogue: Catalogue): Language | undefined {
+  const read = tryReadLine(text, catalogue)
+  return read ? read.language : detectLanguage(unwrapLine(text), catalogue)
+}
+
+/** The command that a line orders, or that it most likely means whatever the names in the cluster are. */
+export function guessCommand(text: string, catalogue: Catalogue): Entry | undefined {
+  const read = tryReadLine(text, catalogue)
+  if (read) return read.entry
+
+  const { verdict, readings } = interpret(unwrapLine(text), catalogue)
+  return verdict === 'sure' ? readings[0]?.entry : undefined
 }
 
 /** The command of a line and what is left for its arguments. */
@@ -77,26 +88,32 @@ export interface ReadLine {
   entry: Entry
   rest: readonly Token[]
   /** The language that the line is written in, where its words tell. */
-  language?: Language
+  language?: Language | undefined
+  /** The line is only the name of a group. */
+  isGroupAlone?: true
 }
 
 /**
- * Finds the command that a line orders. A greeting or a plain question is read as the command that answers it, a group
- * alone as `help GROUP`.
- * @throws Refused `empty`, `unknown-command`, `unknown-command-near`, `unknown-command-in-group`
+ * Finds the command that a line orders exactly. A group alone is read as `help GROUP`.
+ * @throws Refused `empty`, `unknown-command`, `unknown-command-in-group`
  */
 export function readLine(text: string, catalogue: Catalogue): ReadLine {
   refuseLongLine(text)
   const tokens = tokenize(unwrapLine(text).replace(/^\/(?=\S)/, ''))
-  const question = questionIn(tokens.map((token) => token.text).join(' '))
-  const found = catalogue.find(question ? tokenize(question.line) : tokens)
-  if (!found) throw new Refused('empty')
-  if ('entry' in found) return question ? { ...found, language: question.language } : found
+  const [first, second] = tokens
+  if (!first) throw new Refused('empty')
+
+  const found = catalogue.findExact(tokens)
+  if (found) return found
+
+  const group = catalogue.groupNamed(first.text)
+  if (!group) throw new Refused('unknown-command', { given: first.text.slice(0, 80) })
+
   const help = catalogue.get('help')
-  const group = tokens.length === 1 ? catalogue.groupNamed(found.unknown) : undefined
-  if (help && group) return { entry: help, rest: tokens, ...(group.language ? { language: group.language } : {}) }
-  const essential = withoutFillers(tokens)
-  throw unknownCommand(suggestCommands(essential, catalogue), essential, catalogue)
+  if (help && !second) return { entry: help, rest: tokens, language: group.language, isGroupAlone: true }
+
+  const given = `${first.text} ${second?.text ?? ''}`.trim().slice(0, 80)
+  throw new Refused('unknown-command-in-group', { given, group: group.name })
 }
 
 /** `readLine`, but undefined for a line that cannot be read. */
@@ -107,26 +124,4 @@ export function tryReadLine(text: string, catalogue: Catalogue): ReadLine | unde
     if (error instanceof Refused) return undefined
     throw error
   }
-}
-
-/** Suggests the closest command, followed by the arguments that were typed if that command takes them. */
-function unknownCommand(
-  found: { unknown: string; near: string[] },
-  tokens: readonly Token[],
-  catalogue: Catalogue,
-): Refused {
-  const given = found.unknown.slice(0, 80)
-  const [first] = found.near
-  if (first === undefined) {
-    const group = catalogue.groupNamed(tokens[0]!.text)?.name
-    if (group === undefined) return new Refused('unknown-command', { given })
-    const verbs = catalogue.entries
-      .filter((entry) => entry.group === group)
-      .map(({ path }) => path.slice(group.length + 1))
-    return new Refused('unknown-command-in-group', { given, group, verbs: verbs.join(', ') })
-  }
-  const rest = tokens.slice(found.unknown.split(' ').length).map(({ text }) => (/\s/.test(text) ? `"${text}"` : text))
-  const whole = [first, ...rest].join(' ')
-  const isTaken = rest.length > 0 && whole.length <= 150 && isComplete(whole, catalogue)
-  return new Refused('unknown-command-near', { given, near: found.near.join(', '), first: isTaken ? whole : first })
 }

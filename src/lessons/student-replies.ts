@@ -1,5 +1,3 @@
-import { normalizeQuestion } from '../core/questions.ts'
-
 /** Words that are about the lesson only if a student says them. Elsewhere they must not enroll anybody. */
 const studentReplies: readonly { pattern: RegExp; line: string }[] = [
   { pattern: /^(?:(?:i(?: a)?m )?done|check|finished)$/i, line: 'learn check' },
@@ -30,7 +28,16 @@ const longestReply = 60
 /** The command for a short reply such as "listo" or "b". Any other line is returned as it is. */
 export function expandReply(text: string): string {
   if (text.length > longestReply) return text
-  const said = normalizeQuestion(text.replace(/^\/pve\s+/, ''))
+  const said = normalizeReply(text.replace(/^\/pve\s+/, ''))
   const reply = studentReplies.find(({ pattern }) => pattern.test(said))
   return reply ? said.replace(reply.pattern, reply.line) : text
 }
+
+/** A line without accents, punctuation and repeated spaces. */
+const normalizeReply = (text: string): string =>
+  text
+    .normalize('NFD')
+    .replace(/\p{Diacritic}/gu, '')
+    .replace(/(?<![¿?¡!.,;:'’])[¿?¡!.,;:'’]+(?=\s|$)|(?<=^|\s)[¿¡]+|['’]/gu, '')
+    .trim()
+    .replace(/\s+/g, ' ')

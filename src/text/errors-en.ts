@@ -5,7 +5,7 @@ export const errorsEn = {
   'open-quote': { says: 'The quote {quote} is not closed.', hint: 'Close or remove it.' },
   'unknown-command': { says: 'Unknown command: {given}', hint: 'help' },
   'unknown-command-near': { says: 'Unknown command: {given}. Did you mean {near}?', hint: '{first}' },
-  'unknown-command-in-group': { says: 'Unknown command: {given}. {group} has: {verbs}', hint: 'help {group}' },
+  'unknown-command-in-group': { says: 'Unknown command: {given}', hint: 'help {group}' },
   'unknown-argument': { says: '{command} has no argument {given}. It takes: {known}', hint: 'help {command}' },
   'unknown-argument-near': { says: '{command} has no argument {given}. Did you mean {near}?', hint: 'help {command}' },
   twice: { says: 'The argument {arg} is given twice.', hint: 'Give it once.' },

@@ -7,7 +7,7 @@ export const errorsEs = translateErrors(errorsEn, {
   'open-quote': { says: 'La comilla {quote} no está cerrada.', hint: 'Ciérrala o quítala.' },
   'unknown-command': 'Comando desconocido: {given}',
   'unknown-command-near': 'Comando desconocido: {given}. ¿Quisiste decir {near}?',
-  'unknown-command-in-group': 'Comando desconocido: {given}. {group} tiene: {verbs}',
+  'unknown-command-in-group': 'Comando desconocido: {given}',
   'unknown-argument': '{command} no tiene el argumento {given}. Acepta: {known}',
   'unknown-argument-near': '{command} no tiene el argumento {given}. ¿Quisiste decir {near}?',
   twice: { says: 'El argumento {arg} está repetido.', hint: 'Escríbelo una sola vez.' },

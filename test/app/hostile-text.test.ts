@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseSync, Visitor } from 'oxc-parser'
 import { expect, test } from 'vitest'
-import { questionIn } from '../../src/core/questions.ts'
+import { loadCatalogue } from '../../src/app/runtime.ts'
 import { redact } from '../../src/core/redact.ts'
+import { interpret } from '../../src/core/resolver/interpret.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -76,6 +77,10 @@ test('no pattern keeps the process busy, whatever somebody writes', () => {
   expect(slow.map(({ place }) => place)).toEqual(matchesNames)
 })
 
-test('secrets are found and questions understood without delay', () => {
-  expect([slowest(redact), slowest(questionIn)].filter((ms) => ms > mostMs)).toEqual([])
+test('secrets are found and questions understood without delay', async () => {
+  const catalogue = await loadCatalogue()
+  const understand = (text: string) => interpret(text, catalogue)
+  understand('hello')
+
+  expect([slowest(redact), slowest(understand)].filter((ms) => ms > mostMs)).toEqual([])
 })

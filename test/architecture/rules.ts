@@ -24,7 +24,7 @@ const sharedByChats = ['cards', 'marks', 'answer-cache', 'time-limit', 'words'].
 
 /** From the outside to the inside: app → commands → workers → subjects → jobs → messaging → store and proxmox → core. */
 export const layers: readonly Layer[] = [
-  { name: 'core', files: /^src\/core\//, may: ['HERE/', 'src/text/', 'zod'] },
+  { name: 'core', files: /^src\/core\//, may: ['HERE/', 'src/text/', 'zod', 'minisearch'] },
   { name: 'texts', files: /^src\/text\//, may: ['HERE/', 'src/core/', ...subjects] },
   { name: 'store', files: /^src\/store\//, may: ['HERE/', 'src/core/', 'src/config/', 'node:', '*'] },
   { name: 'messaging', files: /^src\/messaging\//, may: ['HERE/', 'src/store/', 'src/core/', 'node:', '*'] },

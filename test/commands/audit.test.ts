@@ -70,12 +70,12 @@ test('what only reads leaves nothing; what is refused leaves the line and the co
   await stage.say('vm stop web1 --explain')
   expect(written()).toEqual([])
   await stage.say('vm stop web1', 'viewer')
-  await stage.say('vm strat web1', 'ana')
+  await stage.say('vm rebot web1', 'ana')
   // No command at all: perhaps a password that the bot has asked for elsewhere.
   await stage.say('hunter2', 'ana')
   expect(written().map(({ kind, line, result }) => [kind, line, result])).toEqual([
     ['refused', 'vm stop web1', 'not-allowed'],
-    ['refused', 'vm strat web1', 'unknown-command-near'],
+    ['refused', 'vm rebot web1', 'unknown-command-near'],
     ['refused', '[secret]', 'unknown-command'],
   ])
 })

@@ -3,16 +3,13 @@ import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
 import { complete } from '../../src/core/complete.ts'
-import type { Refused } from '../../src/core/errors.ts'
 import { tokenize } from '../../src/core/parse.ts'
 import { plain } from '../../src/core/plain.ts'
-import { questionIn } from '../../src/core/questions.ts'
 import { readLine } from '../../src/core/read-order.ts'
 import { Access, holds, roles } from '../../src/core/roles.ts'
-import { elsewhere, wordsLike } from '../../src/core/suggest.ts'
 
 const catalogue = await loadCatalogue()
-const find = (line: string) => catalogue.find(tokenize(line))
+const find = (line: string) => catalogue.findExact(tokenize(line))
 
 describe('near', () => {
   test.each([
@@ -63,7 +60,7 @@ describe('find', () => {
   ])('%s is %s', (line, path, language) => {
     const found = find(line)
     expect(found).toMatchObject({ entry: { path } })
-    expect(found && 'entry' in found && found.language).toBe(language)
+    expect(found?.language).toBe(language)
   })
 
   test('no word stands for two things', () => {
@@ -73,108 +70,26 @@ describe('find', () => {
     expect(words.filter((word, i) => words.indexOf(word) !== i)).toEqual([])
   })
 
-  test.each([
-    ['vm creat', ['vm create']],
-    ['vmcreate', ['vm create']],
-    ['create vm', ['vm create']],
-    ['list vms', ['vm list']],
-    ['start web1', ['vm start']],
-    ['vm info web1', ['vm show']],
-    ['vm remove web1', ['vm delete']],
-    ['vm crar', ['vm create']],
-    ['vm sta', ['vm start']],
-    ['strage list', ['storage list']],
-    ['stats', ['status']],
-    ['vm mover web1', ['vm migrate']],
-    ['vm resize web1', ['vm disk resize']],
-    ['vm backup web1', ['backup run']],
-    ['vm quitar web1', ['vm delete']],
-    ['ct reset', []],
-    ['backup delete', []],
-    ['xyzzy plugh', []],
-  ])('%s may mean %j', (line, close) => expect(find(line)).toEqual({ unknown: expect.any(String), near: close }))
-
   test('nothing is nothing', () => expect(find('  ')).toBeUndefined())
-
-  test('a word that other groups have leads only to commands of the same meaning', () => {
-    const lastWord = (path: string) => path.split(' ').at(-1)!
-    const verbs = new Set(catalogue.entries.filter(({ group }) => group).map(({ path }) => lastWord(path)))
-    for (const line of [...catalogue.groups.keys()].flatMap((group) => [...verbs].map((verb) => `${group} ${verb}`))) {
-      const found = find(line)
-      if (!found || 'entry' in found) continue
-      const others = found.near.filter((path) => !wordsLike(lastWord(line)).includes(lastWord(path)))
-      expect(
-        others.filter((path) => path !== elsewhere[line]),
-        line,
-      ).toEqual([])
-    }
-  })
-
-  test('nothing is suggested that risks more than the closest command', () => {
-    expect(find('vm re web1')).toMatchObject({ near: ['vm replicate', 'vm resume'] })
-    expect(find('vm sto web1')).toMatchObject({ near: ['vm stop'] })
-  })
-
-  test('never throws, and suggests only what exists', () => {
-    const paths = catalogue.entries.map(({ path }) => path)
-    const known = [...paths, ...catalogue.groups.keys()]
-    const word = fc.oneof(fc.constantFrom(...paths.flatMap((path) => path.split(' '))), fc.string({ maxLength: 10 }))
-    fc.assert(
-      fc.property(fc.array(word, { maxLength: 4 }), (texts) => {
-        const found = catalogue.find(texts.map((text) => ({ text, quoted: false, endsQuoted: false })))
-        if (found && 'unknown' in found) for (const close of found.near) expect(known).toContain(close)
-      }),
-    )
-  })
 })
 
 describe('readLine', () => {
-  const line = (text: string) => {
-    const { entry, rest, language } = readLine(text, catalogue)
-    expect(entry.command.risk).toBe('reads')
-    return [[entry.path, ...rest.map((token) => token.text)].join(' '), language]
-  }
-
   test.each([
-    ['hola', 'hello', 'es'],
-    ['¡Hola, Quorum!', 'hello', 'es'],
-    ['Buenos días', 'hello', 'es'],
-    ['good morning', 'hello', 'en'],
-    ['gracias', 'hello thanks', 'es'],
     ['ayuda', 'help', 'es'],
-    ['help me', 'help', 'en'],
-    ['what can you do?', 'help', 'en'],
-    ['¿Qué puedes hacer?', 'help', 'es'],
-    ['/pve ¿qué es un clúster?', 'glossary cluster', 'es'],
-    ['what is a virtual machine', 'glossary virtual machine', 'en'],
-    ['¿Todo bien?', 'status', 'es'],
-    ['why is web1 down?', 'why web1', 'en'],
-    ['¿por qué está apagada web1?', 'why web1', 'es'],
-    ['por qué no arranca web1', 'why web1', 'es'],
     ['vm', 'help vm', undefined],
     ['nodo', 'help nodo', 'es'],
     ['/vm list', 'vm list', undefined],
-  ])('%s is read as %s', (text, expected, language) => expect(line(text)).toEqual([expected, language]))
-
-  test('a command line is never taken for a question, and a question only reads', () => {
-    for (const { path, command } of catalogue.entries) {
-      const questions = command.examples.flatMap(({ say }) => questionIn(say)?.line ?? [])
-      expect([...new Set(questions)], path).toEqual(path === 'help' || path === 'hello' ? [path] : [])
-    }
+  ])('%s is read as %s', (text, expected, language) => {
+    const read = readLine(text, catalogue)
+    expect([read.entry.path, ...read.rest.map((token) => token.text)].join(' ')).toBe(expected)
+    expect(read.language).toBe(language)
   })
 
   test.each([
-    ['ct reset web1', 'unknown-command-in-group', undefined],
-    ['vm strat web1', 'unknown-command-near', 'vm start web1'],
-    ['vm lst name:web1 cores:2', 'unknown-command-near', 'vm list'],
-    ['xyzzy', 'unknown-command', undefined],
-  ])('%s is refused: %s', (text, code, first) => {
-    expect(() => line(text)).toThrow(expect.objectContaining({ code, values: expect.objectContaining({}) }))
-    try {
-      line(text)
-    } catch (error) {
-      expect((error as Refused).values.first).toBe(first)
-    }
+    ['ct reset web1', 'unknown-command-in-group'],
+    ['xyzzy', 'unknown-command'],
+  ])('%s is refused: %s', (text, code) => {
+    expect(() => readLine(text, catalogue)).toThrow(expect.objectContaining({ code }))
   })
 })
 

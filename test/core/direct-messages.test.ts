@@ -8,7 +8,9 @@ const people = [{ name: 'ana', ids: ['slack:UANA', 'discord:42', 'web:ana'] }]
 const membership = { groupsOf: async () => ['slack:*'] }
 
 const accessWith = (...grants: Grant[]): Access =>
-  new Access(grants, people, membership, { channelsOf: (cluster) => (cluster ? channelsByCluster[cluster]! : allChannels) })
+  new Access(grants, people, membership, {
+    channelsOf: (cluster) => (cluster ? channelsByCluster[cluster]! : allChannels),
+  })
 
 const inMain = { role: 'operator', who: ['ana'], channels: ['slack:CMAIN'] } as const
 

@@ -109,8 +109,8 @@ export function linesIn({ text, isHint }: Pick<Text, 'text' | 'isHint'>, catalog
     const line = tail!.slice(0, tail!.search(endOfLine)).trim()
     const isFirst = start === 0
     const isSaid = /: ?$|\/pve $/.test(before!) || (isFirst && isHint)
-    const known = catalogue.find(words(line))
-    if (isSaid || (known && 'entry' in known)) found.push({ line, whole: isSaid })
+    const known = catalogue.findExact(words(line))
+    if (isSaid || known) found.push({ line, whole: isSaid })
     from = start + tail!.split(' ')[0]!.length
   }
   if (isHint && new RegExp(`^(?:${alone.join('|')})(?: |$)`).test(rest) && !/[.!]$/.test(rest)) {
@@ -132,11 +132,11 @@ export function faultOf({ line, whole }: Suggested, catalogue: Catalogue): strin
   const tokens = tokenize(line)
   const [first, second] = tokens
   if (first?.text === 'quorum' && second && shell.has(second.text)) return undefined
-  const found = catalogue.find(tokens)
-  if (!found) return 'is empty'
-  if ('unknown' in found) {
+  if (!first) return 'is empty'
+  const found = catalogue.findExact(tokens)
+  if (!found) {
     if (tokens[1]?.text.includes('{') || tokens.length === 1) return undefined
-    return `there is no command ${found.unknown}`
+    return `there is no command ${first.text} ${second?.text}`
   }
   return whole ? faultOfWhole(found) : faultOfNamed(found)
 }

@@ -3,11 +3,11 @@ import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
 import type { Language, Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { CardStage } from '../../core/outbox.ts'
-import { cardOf, localeOf, localeOfLine, tryReadLine } from '../../core/read-order.ts'
+import { cardOf, guessCommand, localeOf, localeOfLine } from '../../core/read-order.ts'
 
 /** The first word of the command that a line orders, in English. Empty if it orders none. */
 export const groupOf = (line: string, { catalogue }: DispatchServices): string =>
-  tryReadLine(line, catalogue)?.entry.path.split(' ')[0] ?? ''
+  guessCommand(line, catalogue)?.path.split(' ')[0] ?? ''
 
 /** Answers a line where it was typed, to its author alone. */
 export async function answerLine(

@@ -3,7 +3,7 @@ import { conversationOf, isCourseChannel, isInOwnConversation, type Speaker } fr
 import { originalCard } from '../../core/approvals.ts'
 import { Dispatch } from '../../core/dispatch.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
-import { tryReadLine } from '../../core/read-order.ts'
+import { guessCommand } from '../../core/read-order.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { Inbox } from '../../messaging/inbox.ts'
 import { groupOf, refuse } from './answers.ts'
@@ -44,8 +44,8 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   /** `quorum class` has no cluster but those of its students. */
   function needsMissingCluster(line: string): boolean {
     if (services.clusterNames.length > 0) return false
-    const read = tryReadLine(line, services.catalogue)
-    return read !== undefined && read.entry.command.cluster !== false
+    const entry = guessCommand(line, services.catalogue)
+    return entry !== undefined && entry.command.cluster !== false
   }
 
   const isClassLine = (line: string): boolean =>

@@ -1,0 +1,362 @@
+/** Takes the arguments of a command out of a sentence. */
+import type { z } from 'zod'
+import { type ArgKind, describeArg } from '../args.ts'
+import type { Command } from '../command.ts'
+import { parseDurationMs } from '../values/duration.ts'
+import { parseSize } from '../values/size.ts'
+import { isGrammar, type Lexicon } from './lexicon.ts'
+import type { Pattern } from './phrase-index.ts'
+import { isAddition, totalOf } from './quantities.ts'
+import type { Sentence } from './sentence.ts'
+import type { Inventory, NamedGuest, ThingKind } from './things.ts'
+import { isVague } from './weights.ts'
+import type { Word } from './words.ts'
+
+/** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
+const thingsByName: Readonly<Record<string, readonly ThingKind[]>> = {
+  host: ['address'],
+  volume: ['iso'],
+  url: ['url'],
+  osd: ['osd', 'number'],
+  cores: ['cores'],
+  memory: ['memory', 'size'],
+  size: ['disk', 'size'],
+  nic: ['device'],
+  device: ['device'],
+  at: ['time'],
+  when: ['time'],
+  guests: ['guest'],
+  nodes: ['node'],
+  ...Object.fromEntries(['limit', 'most', 'lines', 'lesson', 'speed'].map((name) => [name, ['number']])),
+}
+
+const thingsByKind: Partial<Record<ArgKind, readonly ThingKind[]>> = {
+  guest: ['guest', 'template'],
+  node: ['node'],
+  storage: ['storage'],
+  iso: ['iso'],
+  job: ['job'],
+  incident: ['incident'],
+  disk: ['disk', 'size'],
+  template: ['system'],
+}
+
+/** The arguments that take all things of their kind, and what separates them. */
+const listSeparators: Readonly<Record<string, string>> = { guests: ',', nodes: ',', at: ' ', when: ' ' }
+
+/** A size of which the sentence does not say what it measures is a disk from here on. */
+const smallestLikelyDiskBytes = 20 * 1024 ** 3
+
+export interface FillContext {
+  sentence: Sentence
+  lexicon: Lexicon
+  inventory: Inventory
+}
+
+/** The arguments of one reading. Each word is taken at most once. */
+export class ArgumentFiller {
+  readonly values: Record<string, string> = {}
+  /** The places of the pattern that the sentence has no value for. */
+  readonly emptyPlaces: Set<string>
+  /** The guest that the command is about. */
+  guest: NamedGuest | undefined
+  readonly #pattern: Pattern
+  readonly #command: Command
+  readonly #context: FillContext
+  readonly #words: readonly Word[]
+  readonly #used: Set<Word>
+
+  /**
+   * @param words those that may become arguments
+   * @param used the words that are accounted for; the arguments' words are added
+   */
+  constructor(pattern: Pattern, context: FillContext, words: readonly Word[], used: Set<Word>) {
+    this.#pattern = pattern
+    this.#command = pattern.entry.command
+    this.#context = context
+    this.#words = words
+    this.#used = used
+    this.emptyPlaces = new Set(pattern.places)
+  }
+
+  fill(): void {
+    for (const pair of this.#pattern.args.split(' ').filter(Boolean)) this.#fillImplied(pair)
+
+    // Guests come first, since sizes and nodes are read in the light of the guest.
+    const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
+    const isGuest = ([, schema]: [string, z.ZodType]): number => Number(describeArg(schema).kind === 'guest')
+
+    for (const [name, schema] of schemas.sort((a, b) => isGuest(b) - isGuest(a))) {
+      if (name in this.values) continue
+      const value = this.#findValue(name, schema)
+      if (value !== undefined) this.values[name] = value
+    }
+
+    this.#fillNewName()
+  }
+
+  /** Makes a word the guest or the node of the command, although the cluster has nothing of that name. */
+  fillPlace(place: string, word: Word): void {
+    const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
+    const [name] = schemas.find(([one, schema]) => describeArg(schema).kind === place && !(one in this.values)) ?? []
+    if (name !== undefined) this.values[name] = this.#takeText(word, place)
+  }
+
+  #unused(fits: (word: Word) => boolean): Word[] {
+    return this.#words.filter((word) => !this.#used.has(word) && fits(word))
+  }
+
+  /** Things of these kinds. One that is only a name comes before one that is also a word, such as a guest called `test`. */
+  #things(kinds: readonly string[]): Word[] {
+    const words = this.#unused(({ thing }) => thing !== undefined && kinds.includes(thing.kind))
+    const rankOf = (word: Word): number => kinds.indexOf(word.thing!.kind) + (word.term === 'value' ? 0 : kinds.length)
+    return words.sort((a, b) => rankOf(a) - rankOf(b))
+  }
+
+  #take(word: Word, place: string | undefined = word.thing?.kind): string {
+    this.#used.add(word)
+    this.emptyPlaces.delete(place ?? '')
+    this.guest ??= word.thing?.guest
+    return word.thing?.value ?? word.text
+  }
+
+  #before(word: Word): Word | undefined {
+    return this.#words[this.#words.indexOf(word) - 1]
+  }
+
+  /** `content:iso`, or with a place, `guest:{node}`. */
+  #fillImplied(pair: string): void {
+    const [name = '', value = ''] = pair.split(/:(.*)/)
+    const place = /^\{(\w+)\}$/.exec(value)?.[1]
+    const found = place === undefined ? value.replaceAll('_', ' ') : this.#takePlace(place)
+    if (found !== undefined) this.values[name] = found
+  }
+
+  #takePlace(place: string): string | undefined {
+    if (place === 'text') return this.#takeRest()
+    if (place === 'name') {
+      const word = this.#findNewName() ?? this.#unused((one) => isUnknown(one) || this.#endsAsName(one)).at(-1)
+      return word && this.#takeText(word, place)
+    }
+
+    const [word] = place === 'person' ? this.#unused(mayBePerson) : this.#things([place])
+    return word && (place === 'person' ? this.#takeText(word, place) : this.#take(word))
+  }
+
+  /** In "rename files to backup", the last word is a name, whatever it means elsewhere. */
+  #endsAsName(word: Word): boolean {
+    return (
+      word === this.#words.at(-1) && !word.thing && !isGrammar(word.term) && isGrammar(this.#before(word)?.term ?? '')
+    )
+  }
+
+  #takeText(word: Word, place: string): string {
+    this.#used.add(word)
+    this.emptyPlaces.delete(place)
+    return word.text
+  }
+
+  /** Free text is everything after the words of the phrase, as it was typed. */
+  #takeRest(): string | undefined {
+    const { words, text } = this.#context.sentence
+    const last = words.findLast((word) => this.#used.has(word))
+    const rest = words.slice(last ? words.indexOf(last) + 1 : 0)
+    if (rest.length === 0) return undefined
+
+    for (const word of rest) this.#takeText(word, 'text')
+    return text.slice(last?.endIndex).trim()
+  }
+
+  #findValue(name: string, schema: z.ZodType): string | undefined {
+    const { kind, options } = describeArg(schema)
+    if (kind === 'boolean') return this.#findFlag(name)
+    if (name === 'for') return this.#findDuration(options)
+    // The options of these are everyday verbs: "stop the backup" is no backup with `mode:stop`.
+    if (name === 'mode' || name === 'state') return undefined
+    if (kind === 'choice') return this.#findChoice(options ?? [])
+    if (kind === 'vmid') return this.#findNewVmid()
+    if (kind === 'guest') return this.#findGuest(name)
+    if (kind === 'node') return this.#findNode()
+    if (name === 'vmids') return this.#findMoreGuests()
+
+    const kinds = name === 'disk' && kind === 'word' ? ['device'] : (thingsByName[name] ?? thingsByKind[kind])
+    const words = kinds ? this.#things(kinds) : this.#unused((word) => this.#isValueOf(name, word))
+    const separator = listSeparators[name]
+    if (separator && words.length > 0) return this.#takeList(words, separator)
+
+    const word = words.find((one) => this.#isLikely(name, one))
+    return word && this.#takeAmount(name, word)
+  }
+
+  #takeList(words: readonly Word[], separator: string): string {
+    // A weekday stands before its time of day.
+    const isTimeOfDay = ({ thing }: Word): number => Number(thing?.kind === 'time' && /\d/.test(thing.value))
+    const ordered = words.toSorted((a, b) => isTimeOfDay(a) - isTimeOfDay(b))
+    return ordered.map((word) => this.#take(word)).join(separator)
+  }
+
+  /** "keep 4", "vlan 20". */
+  #isValueOf(name: string, word: Word): boolean {
+    const label = this.#before(word)
+    if (word.thing?.kind !== 'number' || !label || label.term !== this.#context.lexicon.find(name)?.term) return false
+
+    this.#used.add(label)
+    return true
+  }
+
+  #isLikely(name: string, { thing }: Word): boolean {
+    const isAlternativeToDisk = name === 'memory' && thing?.kind === 'size' && 'disk' in this.#command.args.shape
+    if (!isAlternativeToDisk) return true
+    return (parseSize(thing.value, 'G') ?? 0) < smallestLikelyDiskBytes || this.#things(['disk']).length > 0
+  }
+
+  #takeAmount(name: string, word: Word): string {
+    const { words } = this.#context.sentence
+    const value = this.#take(word)
+    this.emptyPlaces.delete(name === 'disk' ? 'size' : name)
+
+    const isOfExistingGuest = 'guest' in this.values
+    if (this.guest && isOfExistingGuest && (name === 'memory' || name === 'cores'))
+      return totalOf(words, word, this.guest)
+
+    const takesAddition = describeArg(this.#command.args.shape[name] as z.ZodType).kind === 'newSize'
+    const amount = value.replace(/^\+/, '')
+    return takesAddition && isAddition(words, word) ? `+${amount}` : amount
+  }
+
+  /** A filter of a list is named by its word: "failed tasks". A flag of a change is too important to be guessed. */
+  #findFlag(name: string): string | undefined {
+    if (this.#command.risk !== 'reads') return undefined
+
+    const [word] = this.#unused(({ term }) => term === this.#context.lexicon.find(name)?.term)
+    if (word) this.#used.add(word)
+    return word && 'true'
+  }
+
+  /** Where only some durations are allowed, the shortest one that is long enough. */
+  #findDuration(options: readonly string[] | undefined): string | undefined {
+    const [word] = this.#things(['duration'])
+    if (!word) return undefined
+
+    const value = this.#take(word)
+    const isLongEnough = (option: string): boolean => parseDurationMs(option)! >= parseDurationMs(value)!
+    return options ? (options.find(isLongEnough) ?? options.at(-1)) : value
+  }
+
+  #findChoice(options: readonly string[]): string | undefined {
+    for (const word of this.#unused(({ term }) => !isGrammar(term) && term !== 'unknown')) {
+      const isMeant = (option: string): boolean =>
+        word.thing?.kind === 'system'
+          ? option.startsWith(`${word.text.toLowerCase()}-`)
+          : this.#context.lexicon.find(option)?.term === word.term
+
+      const version = this.#words[this.#words.indexOf(word) + 1]?.text ?? ''
+      const meant = options.filter(isMeant)
+      if (meant.length === 0) continue
+
+      this.#used.add(word)
+      return meant.find((option) => option.endsWith(`-${version}`)) ?? meant[0]
+    }
+    return undefined
+  }
+
+  /** As in `qm clone 9000 200`. */
+  #findNewVmid(): string | undefined {
+    const [word] = this.#things(['number']).filter((one) => one.text.length >= 3 && this.#followsUsedWord(one))
+    return word && this.#take(word)
+  }
+
+  #followsUsedWord(word: Word): boolean {
+    const before = this.#before(word)
+    return before !== undefined && before.clause === word.clause && (this.#used.has(before) || before.term === 'vm')
+  }
+
+  #findGuest(name: string): string | undefined {
+    const [word] = this.#things(name === 'template' ? ['template'] : ['guest', 'template'])
+    if (word) {
+      this.emptyPlaces.delete('guest')
+      return this.#take(word)
+    }
+    return name === 'guest' ? undefined : this.#findTemplateOfSystem()
+  }
+
+  /** "the debian template" is the only template whose name begins so. */
+  #findTemplateOfSystem(): string | undefined {
+    const [word] = this.#things(['system'])
+    if (!word || this.#words.some(({ term }) => term === 'iso')) return undefined
+
+    const isOfSystem = ({ template, name }: NamedGuest): boolean =>
+      template && name.toLowerCase().startsWith(word.text.toLowerCase())
+    const [only, second] = this.#context.inventory.guests.filter(isOfSystem)
+    if (!only || second) return undefined
+
+    this.#used.add(word)
+    this.emptyPlaces.delete('guest')
+    return only.name
+  }
+
+  #findNode(): string | undefined {
+    // In "restart web on pve1" and "move web from pve1", the node only says where the guest is.
+    for (const word of this.#things(['node'])) {
+      const before = this.#before(word)
+      const isOrigin = /^(?:from|off|of|del?|desde)$/i.test(before?.text ?? '')
+      const isLocation = word.thing?.value === this.guest?.node && before?.term === 'filler'
+      if ('guest' in this.values && (isOrigin || isLocation)) this.#used.add(word)
+    }
+
+    // For a command on many guests, a node means all guests on it. Only a phrase can say so.
+    if ('vmids' in this.#command.args.shape && !this.emptyPlaces.has('node')) return undefined
+
+    const nodes = this.#things(['node'])
+    const word = nodes.find((one) => this.#before(one)?.term === 'to') ?? nodes[0]
+    return word && this.#take(word)
+  }
+
+  /** "restart web and db" is one command on both. */
+  #findMoreGuests(): string | undefined {
+    const first = this.guest
+    const isListed = (word: Word): boolean => this.#before(word)?.term === 'and' || !!this.#before(word)?.thing?.guest
+    const others = this.#things(['guest']).filter((word) => word.term === 'value' && isListed(word))
+    if (!first || others.length === 0) return undefined
+
+    for (const word of others) this.#used.add(word)
+    delete this.values.guest
+    return [first, ...others.map(({ thing }) => thing!.guest!)].map(({ vmid }) => vmid).join(',')
+  }
+
+  /** The name of a new guest, snapshot or host. A name that can be given by position is the subject of its command. */
+  #fillNewName(): void {
+    const name = this.#command.positionals?.find((one) => ['name', 'host'].includes(one) && !(one in this.values))
+    const word = name === undefined ? undefined : this.#findNewName()
+    if (name === undefined || !word) return
+
+    const isValid = (this.#command.args.shape[name] as z.ZodType).safeParse(word.text).success
+    if (isValid) this.values[name] = this.#takeText(word, 'name')
+  }
+
+  #findNewName(): Word | undefined {
+    const isAnnounced = (word: Word): boolean =>
+      ['called', 'name'].includes(this.#before(word)?.term ?? '') && !isGrammar(word.term)
+    const isSnapshotName = (word: Word): boolean =>
+      this.#before(word)?.term === 'snapshot' && !word.thing && !isGrammar(word.term) && !isVague(word.term)
+    // "create vm test" ends with a word that has a meaning elsewhere.
+    const isLastNoun = (word: Word): boolean =>
+      word === this.#words.at(-1) && this.#before(word)?.term === 'vm' && !isGrammar(word.term) && !isVague(word.term)
+    const isTakenName = ({ thing }: Word): boolean =>
+      thing?.kind === 'guest' && !this.guest && !('guest' in this.#command.args.shape)
+
+    return [
+      ...this.#unused(isAnnounced),
+      ...this.#unused((word) => isUnknown(word) && /[\d-]/.test(word.text)),
+      ...this.#unused((word) => (isUnknown(word) || isTakenName(word)) && this.#followsUsedWord(word)),
+      ...this.#unused((word) => isUnknown(word) && this.#before(word)?.term === 'to'),
+      ...this.#unused((word) => isLastNoun(word) && !word.thing),
+      ...this.#unused(isSnapshotName),
+    ][0]
+  }
+}
+
+/** A corrected word may be no slip at all, but a name that the cluster does not have yet. */
+export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unknown' || isCorrected === true
+
+const mayBePerson = (word: Word): boolean => isUnknown(word) || word.thing?.kind === 'person'

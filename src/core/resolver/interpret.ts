@@ -1,0 +1,197 @@
+/** Finds the commands that a sentence may mean. It reads no cluster and changes nothing. See docs/architecture.md. */
+import type { Catalogue, Entry } from '../catalogue.ts'
+import type { Risk } from '../command.ts'
+import { byNeed } from '../everyday.ts'
+import type { Language } from '../language.ts'
+import { isUnknown } from './fill-arguments.ts'
+import { isGrammar } from './lexicon.ts'
+import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
+import { emptyInventory, indexOf } from './phrase-index.ts'
+import { languageOf, readSentence, type Sentence } from './sentence.ts'
+import type { Inventory } from './things.ts'
+import { isVague } from './weights.ts'
+import type { Word } from './words.ts'
+import { writeLine } from './write-line.ts'
+
+/** One thing that a sentence may mean. */
+export interface Reading {
+  entry: Entry
+  /** The exact command, in English. */
+  line: string
+  isChange: boolean
+  /** It names an address, which its plan might contact. */
+  hasAddress: boolean
+  /** Its guest or node is not in the cluster as it was typed. */
+  hasInexactName: boolean
+  /** From 0 to 1. */
+  score: number
+}
+
+/** `sure`: the first reading is meant. `unsure`: one of them may be. `refrain`: it speaks of a change and asks for none. */
+type Verdict = 'sure' | 'unsure' | 'refrain' | 'nothing'
+
+export interface Interpretation {
+  verdict: Verdict
+  /** At most three, the likeliest first. */
+  readings: Reading[]
+}
+
+const mostReadings = 3
+
+const leastScores = {
+  /** From here on a read is answered at once. */
+  sure: 0.55,
+  /** The same in a sentence with a negation or a condition. */
+  sureDespiteDoubt: 0.7,
+  /** From here on a read gets a button. */
+  possible: 0.34,
+}
+
+/** The more a change can harm, the more of the sentence it must account for. */
+const leastScoreOfChange: Record<Risk, number> = { reads: 0.6, changes: 0.58, endangers: 0.62, destroys: 0.74 }
+
+/** How far behind the first reading another one is still offered. A second change must fit as well as the first. */
+const margins = { read: 0.15, change: 0.005 }
+
+/** @param inventory what the person may see of the cluster. Absent: it could not be read. */
+export function interpret(text: string, catalogue: Catalogue, inventory?: Inventory): Interpretation {
+  const index = indexOf(catalogue)
+  const { lexicon } = index
+  const names = inventory ?? emptyInventory
+  const sentence = readSentence(text, lexicon, names)
+  const context = { sentence, lexicon, inventory: names, catalogue, index, areNamesKnown: inventory !== undefined }
+
+  const matches = index
+    .search(sentence.words.flatMap(queryOf))
+    .flatMap((pattern) => matchPattern(pattern, context) ?? [])
+    .filter((match) => isPlausible(match, sentence))
+    .sort(byLikelihood)
+
+  const [likeliest] = matches
+  // "How do I see the nodes" is best answered with the nodes, but `help nodes` asks for the help.
+  const needsHelp = likeliest && (isChange(likeliest) || /^\s*(?:help|ayuda)\b(?! me\b)/i.test(text))
+  if (sentence.isHowTo && needsHelp && likeliest.entry.path !== 'help') return explainHow(likeliest, context)
+
+  const allowed = matches.filter((match) => !isChange(match) || isRequested(match, context))
+  const readings = selectReadings(allowed.map(readingOf))
+  return { verdict: judge(readings[0], matches, allowed, sentence), readings }
+}
+
+/** @param first the likeliest of the `allowed` matches */
+function judge(first: Reading | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
+  const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
+  const leastScore = sentence.isDoubtful && !asksWhatIf ? leastScores.sureDespiteDoubt : leastScores.sure
+  if (first && (first.isChange || first.score >= leastScore)) return 'sure'
+
+  // In "do not stop db", a button for db would be no answer.
+  const speaksOfChange = sentence.isDoubtful && sentence.words.some(({ form }) => form !== undefined)
+  if (speaksOfChange || matches[0] !== allowed[0]) return 'refrain'
+  return first ? 'unsure' : 'nothing'
+}
+
+/** The language of a line that is no exact command, where its words tell. */
+export const detectLanguage = (text: string, catalogue: Catalogue): Language | undefined =>
+  languageOf(readSentence(text, indexOf(catalogue).lexicon, emptyInventory))
+
+function queryOf({ term, form, thing }: Word): string[] {
+  const query = [term]
+  if (term === 'container') query.push('vm')
+  if (form === 'past') query.push('past')
+  if (thing) query.push(`{${thing.kind}}`)
+  if (thing?.kind === 'template') query.push('{guest}')
+  if (thing?.kind === 'size') query.push('{memory}')
+  if (thing?.kind === 'disk') query.push('{size}')
+  if (thing?.kind === 'pair') query.push(`{${thing.value.split(/[:=]/)[0]}}`)
+  return query
+}
+
+const isChange = ({ entry: { command } }: Match): boolean =>
+  command.risk !== 'reads' || command.phrases?.isChange === true
+
+function isPlausible(match: Match, sentence: Sentence): boolean {
+  const { score, entry, used } = match
+  // Among unknown words, a corrected or vague one most likely belongs to another subject: "a good movie".
+  const isGuess = [...used].every(
+    (word) => isUnknown(word) || (!word.thing && (isVague(word.term) || isGrammar(word.term))),
+  )
+  if (isGuess && leftOver(match, sentence).some(({ term }) => term === 'unknown')) return false
+
+  // Whatever is said about a guest or a node, its card may help.
+  if (match.keywords.length === 0 && !isChange(match) && !isGuess) return true
+
+  return score >= (isChange(match) ? leastScoreOfChange[entry.command.risk] : leastScores.possible)
+}
+
+const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
+
+/** Of two readings that fit equally, the one with more of the sentence's words, then the one that risks less. */
+function byLikelihood(a: Match, b: Match): number {
+  const riskOf = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
+  const lead = b.score - a.score || b.used.size - a.used.size
+  return lead || riskOf(a) - riskOf(b) || byNeed(a.entry.path, b.entry.path)
+}
+
+/** Words that ask to see something. */
+const lookingTerms = ['list', 'show', 'status', 'check']
+
+/** These give the reason for a change: "restart web it hangs". */
+const harmlessTerms = ['unknown', 'vm', 'node', 'trouble', 'down', 'failed', 'stopped', 'load', 'force', 'ack', 'help']
+
+/** Whether the sentence asks for this change, now, with everything that it names. */
+function isRequested(match: Match, { sentence, index }: MatchContext): boolean {
+  const { pattern, entry, keywords, used, asides } = match
+  if (sentence.isDoubtful) return false
+
+  // Such a phrase is a question itself, and its command answers it: "any updates?"
+  const isQuestion = pattern.text.endsWith('?')
+  const telling = keywords.length > 0 ? keywords : [...used].filter(({ thing }) => !thing?.guest)
+  const [first] = sentence.words.filter((word) => telling.includes(word))
+  const verbs = keywords.filter(({ form }) => form !== undefined)
+  const isOrdered = (verbs.length > 0 ? verbs : [first]).some((word) => word && sentence.requested.has(word))
+  if (!isQuestion && !isOrdered) return false
+
+  if (hasMistypedName(match) && entry.command.risk === 'destroys') return false
+
+  const related = index.termsOf(pattern.entry)
+  const forbids = ({ term, thing, isCorrected }: Word): boolean => {
+    if (term === 'past' || term === 'later') return !related.has(term)
+    if (lookingTerms.includes(term)) return !isQuestion && !isCorrected
+    if (isCorrected) return false
+    // A change never drops a name, a size or a time that was typed.
+    if (term === 'value') return thing?.kind !== 'number' && thing?.kind !== 'system'
+    if (term === 'cluster') return !related.has(term) && ![...used].some((word) => word.thing)
+    // Any other known word asks for something else: "stop the backup of web" does not stop web.
+    return !isGrammar(term) && !isVague(term) && !harmlessTerms.includes(term) && !related.has(term)
+  }
+  return !leftOver(match, sentence).some((word) => !asides.has(word) && forbids(word))
+}
+
+const hasMistypedName = ({ used }: Match): boolean => [...used].some(({ thing, isCorrected }) => thing && isCorrected)
+
+function readingOf(match: Match): Reading {
+  const { entry, values, score } = match
+  const hasAddress = [values.host, values.url].some((value) => /[.:]/.test(value ?? ''))
+  const hasInexactName = match.hasGuessedName || hasMistypedName(match)
+  return { entry, line: writeLine(entry, values), isChange: isChange(match), hasAddress, hasInexactName, score }
+}
+
+/** The first reading and those that are nearly as good, each command once. */
+function selectReadings(readings: readonly Reading[]): Reading[] {
+  const [first] = readings
+  const isClose = ({ isChange, score }: Reading): boolean =>
+    first !== undefined && first.score - score <= (isChange ? margins.change : margins.read)
+  const isBestOfCommand = (reading: Reading): boolean =>
+    readings.find(({ entry }) => entry === reading.entry) === reading
+
+  return readings.filter((reading) => isClose(reading) && isBestOfCommand(reading)).slice(0, mostReadings)
+}
+
+/** "How do I …" is answered with the command's help, and the command itself is one click away. */
+function explainHow(match: Match, { catalogue, sentence }: MatchContext): Interpretation {
+  const change = readingOf(match)
+  const help = catalogue.get('help')
+  if (!help) return { verdict: 'nothing', readings: [] }
+
+  const explanation = { ...change, entry: help, line: `help ${change.entry.path}`, isChange: false }
+  return { verdict: 'sure', readings: sentence.isDoubtful ? [explanation] : [explanation, change] }
+}

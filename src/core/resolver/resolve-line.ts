@@ -1,0 +1,186 @@
+/** Answers a line that is no exact command: a read at once, and a change with a button. See docs/architecture.md. */
+import type { Entry } from '../catalogue.ts'
+import type { Answer } from '../command.ts'
+import { Refused } from '../errors.ts'
+import type { DispatchServices, TypedLine } from '../events.ts'
+import { executeOrder, followPlan } from '../execute.ts'
+import { fill, type Locale } from '../language.ts'
+import { type Action, commandButton, type Message } from '../message.ts'
+import type { Order } from '../order.ts'
+import { unwrapLine } from '../pasted.ts'
+import { planOrder, withProgress } from '../planning.ts'
+import { tryReadLine } from '../read-order.ts'
+import { redact } from '../redact.ts'
+import { locateOrder } from '../rights.ts'
+import { buttonOf, type Offer, offerCard, withButtons, withExactLine } from './cards.ts'
+import { type Interpretation, interpret, type Reading } from './interpret.ts'
+import { type Asking, orderOf, type Preview, preview, readInventory } from './preview.ts'
+import { resolverTexts } from './texts.ts'
+
+export type Resolution =
+  | { kind: 'answered' }
+  /** The card has buttons for these commands, which mean the guests of this cluster. */
+  | { kind: 'offer'; message: Message; cluster: string | undefined }
+  /** The line was understood as `line`, which failed. */
+  | { kind: 'failed'; line: string; error: unknown }
+  /** The refusal of the typed line stands. `remark` and `buttons` are added to its card. */
+  | { kind: 'unresolved'; remark?: string; buttons?: Action[] }
+
+/** Refusals that may only mean that the line is a sentence, such as `why is web down`. */
+const misreadPattern = /^(?:unknown-(?:command|guest|node)|left-over|bad-argument|open-quote)/
+
+export const mayBeSentence = (error: unknown): error is Refused =>
+  error instanceof Refused && misreadPattern.test(error.code)
+
+const explainPattern = /(?:^|\s)(?:(?:--|—|–)expl(?:ain|icar)|expl(?:ain|icar)[:=](?:true|yes|s[ií]))[.,]?(?=\s|$)/i
+const clusterPattern = /(?:^|\s)(?:--|—|–)?cl[uú]ster[:=](\w[\w.+-]*)|(?:^|\s)(?:--|—|–)cl[uú]ster\s+(\w[\w.+-]*)/i
+
+/** A line that begins with a command is only read as another one if nearly all of its words fit that. */
+const leastScoreAgainstCommand = 0.8
+
+/** @param refusal why the line could not be taken as it was typed */
+export async function resolveLine(
+  said: TypedLine,
+  locale: Locale,
+  refusal: Refused,
+  services: DispatchServices,
+): Promise<Resolution> {
+  const typed = unwrapLine(said.text).replace(/^\/(?=\S)/, '')
+  const [, pairedCluster, optionCluster] = clusterPattern.exec(typed) ?? []
+  const cluster = pairedCluster ?? optionCluster
+  const asking = { said, locale, services, clusterArgument: cluster === undefined ? '' : ` cluster:${cluster}` }
+
+  const sentence = typed.replace(explainPattern, ' ').replace(clusterPattern, ' ')
+  const interpretation = interpret(sentence, services.catalogue, await readInventory(asking))
+  const typedCommand = tryReadLine(said.text, services.catalogue)?.entry
+  const readings = selectReadings(interpretation, typedCommand, refusal)
+
+  const [first] = readings
+  if (!first) return typedCommand ? { kind: 'unresolved' } : explainUnresolved(interpretation, asking)
+
+  try {
+    const isSure = interpretation.verdict === 'sure'
+    // Explaining changes nothing, except for the commands that do their work while they plan.
+    const isExplained = explainPattern.test(typed) && !first.entry.command.phrases?.isChange
+    if (isSure && first.isChange && isExplained) return await explain(first, asking)
+    if (isSure && !first.isChange) return await answerRead(first, readings.slice(1), asking)
+
+    const previews = await Promise.all(readings.map((reading) => preview(reading, asking)))
+    return await offer(previews, interpretation, asking)
+  } catch (error) {
+    // The typed command knows best what is wrong with its own arguments.
+    if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
+    return { kind: 'failed', line: first.line + asking.clusterArgument, error }
+  }
+}
+
+/** The readings that may be shown in place of the refusal. */
+function selectReadings(
+  { verdict, readings }: Interpretation,
+  typedCommand: Entry | undefined,
+  refusal: Refused,
+): Reading[] {
+  // A line is stored with its button, so one with a secret is not offered.
+  const harmless = readings.filter(({ line }) => redact(line) === line)
+  const [first] = harmless
+  if (verdict === 'refrain' || !first) return []
+  if (!typedCommand) return harmless
+
+  // `vm start wbe` is an exact command with a wrong name, and its refusal names the closest ones.
+  const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
+  if (isAboutName && first.entry.file === typedCommand.file && first.hasInexactName) return []
+  return verdict === 'sure' && first.score >= leastScoreAgainstCommand ? harmless : []
+}
+
+async function explain({ line }: Reading, asking: Asking): Promise<Resolution> {
+  const order = await orderOf(`${line} --explain`, asking)
+  await executeOrder(order, asking.services)
+  return { kind: 'answered' }
+}
+
+async function answerRead(reading: Reading, others: readonly Reading[], asking: Asking): Promise<Resolution> {
+  const { services } = asking
+  const order = await locateOrder(await orderOf(reading.line, asking), services)
+
+  const [plan, offers] = await withProgress(order, services, () =>
+    Promise.all([planOrder(order, services), previewOthers(others, asking)]),
+  )
+  if (plan.kind !== 'answer') throw new Error(`${reading.line} is a read, but planned a change`)
+
+  // Nobody needs to learn the command for a greeting.
+  const isSmallTalk = reading.entry.path === 'hello'
+  return show(order, isSmallTalk ? plan.answer : withExactLine(plan.answer, order.line, offers, order.language), asking)
+}
+
+/** The answer is shown also if the other readings cannot be checked. */
+async function previewOthers(readings: readonly Reading[], asking: Asking): Promise<Offer[]> {
+  const previews = await Promise.all(readings.map((reading) => preview(reading, asking).catch(() => undefined)))
+  return previews.filter(isOffer)
+}
+
+const isOffer = (one: Preview | undefined): one is Offer => one !== undefined && one.kind !== 'refused'
+
+async function show(order: Order, answer: Answer, { services }: Asking): Promise<Resolution> {
+  await followPlan({ order, plan: { kind: 'answer', answer } }, services)
+  return { kind: 'answered' }
+}
+
+async function offer(
+  previews: readonly Preview[],
+  interpretation: Interpretation,
+  asking: Asking,
+): Promise<Resolution> {
+  const [first] = previews
+  const isSure = interpretation.verdict === 'sure'
+  const offers = previews.filter(isOffer)
+
+  // Another command is no answer to somebody whose own request cannot be met.
+  if (isSure && first?.kind === 'refused') throw first.error
+  // Some commands that can change something only list it when they get no arguments.
+  if (isSure && first?.kind === 'answer') {
+    return show(
+      first.order,
+      withExactLine(first.answer, first.order.line, offers.slice(1), first.order.language),
+      asking,
+    )
+  }
+
+  if (offers.length === 0) return explainUnresolved(interpretation, asking)
+  const message = offerCard(offers, asking.clusterArgument, asking.locale.language)
+  return { kind: 'offer', message, cluster: offers.find(({ order }) => order.cluster !== '')?.order.cluster }
+}
+
+/** An unknown line during an outage is most likely about it. */
+async function explainUnresolved({ verdict, readings }: Interpretation, asking: Asking): Promise<Resolution> {
+  const texts = resolverTexts[asking.locale.language]
+  const remarks = verdict === 'refrain' ? [texts.noRequest] : []
+  const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), asking)).map(buttonOf) : []
+
+  const [id, title] = await readOpenIncident(asking)
+  if (id !== undefined && title !== undefined) {
+    remarks.push(fill(texts.openIncident, { title }))
+    buttons.push(commandButton(`incident show ${id}`, texts.showIncident))
+  }
+
+  return { kind: 'unresolved', remark: remarks.join('\n'), buttons }
+}
+
+/** The first row of `incident list`, which begins with the ID and the title. Empty if the person may see none. */
+async function readOpenIncident(asking: Asking): Promise<string[]> {
+  try {
+    const plan = await planOrder(await orderOf('incident list', asking), asking.services)
+    return (plan.kind === 'answer' && plan.answer.table?.rows[0]) || []
+  } catch {
+    return []
+  }
+}
+
+/** A group alone is answered with its help. What the word may mean besides, such as `storage list`, gets a button there. */
+export async function answerGroup(order: Order, said: TypedLine, services: DispatchServices): Promise<void> {
+  const asking = { said, locale: { language: order.language, tz: order.tz }, services, clusterArgument: '' }
+  const { readings } = interpret(unwrapLine(said.text), services.catalogue)
+  const others = readings.filter(({ entry, isChange }) => entry.path !== 'help' && !isChange)
+
+  const [plan, offers] = await Promise.all([planOrder(order, services), previewOthers(others, asking)])
+  if (plan.kind === 'answer') await show(order, withButtons(plan.answer, offers), asking)
+}

@@ -1,0 +1,180 @@
+/** Recognizes the values in a sentence: the names of the cluster, sizes, times and IDs. */
+import { editDistance } from '../closest-matches.ts'
+import { parseDurationMs } from '../values/duration.ts'
+import { parseSize } from '../values/size.ts'
+import { normalizeTimes, weekdays } from '../values/times.ts'
+
+export type ThingKind =
+  | 'guest'
+  | 'template'
+  | 'node'
+  | 'storage'
+  | 'iso'
+  | 'url'
+  | 'address'
+  /** An operating system, such as `debian`. */
+  | 'system'
+  /** A size of which the sentence does not say what it measures. */
+  | 'size'
+  | 'memory'
+  | 'disk'
+  | 'cores'
+  | 'number'
+  | 'duration'
+  | 'time'
+  | 'device'
+  | 'osd'
+  | 'job'
+  | 'incident'
+  | 'person'
+  /** `key:value`, as in an exact line. */
+  | 'pair'
+
+export interface NamedGuest {
+  vmid: number
+  name: string
+  kind: 'qemu' | 'lxc'
+  node: string
+  template: boolean
+  maxMemory: number
+  cpus: number
+}
+
+export interface Thing {
+  kind: ThingKind
+  /** As it stands in an exact line. */
+  value: string
+  guest?: NamedGuest
+}
+
+/** What a person may see of a cluster. */
+export interface Inventory {
+  guests: readonly NamedGuest[]
+  nodes: readonly { name: string }[]
+  storages: readonly { storage: string }[]
+}
+
+/**
+ * The guest, node or storage with this name. A line has few words, so searching the lists is faster than indexing them.
+ * @param word in lower case
+ */
+export function findNamed(word: string, { guests, nodes, storages }: Inventory): Thing | undefined {
+  const isCalled = (name: string): boolean => name.length === word.length && name.toLowerCase() === word
+
+  const node = nodes.find(({ name }) => isCalled(name))
+  if (node) return { kind: 'node', value: node.name }
+
+  const guest = guests.find(({ name, vmid }) => isCalled(name) || vmid === Number(word))
+  if (guest) return guestThing(guest, isCalled(guest.name) ? guest.name : word)
+
+  const storage = storages.find((one) => isCalled(one.storage))
+  return storage && { kind: 'storage', value: storage.storage }
+}
+
+export const guestThing = (guest: NamedGuest, value: string): Thing => ({
+  kind: guest.template ? 'template' : 'guest',
+  value,
+  guest,
+})
+
+/** In a shorter name, only swapped letters count as a slip: `file` is a word, not a mistyped `files`. */
+const shortestNameWithAnySlip = 5
+
+/** The only guest or node whose name is one slip away. Digits must be right, because `web1` and `web2` are different guests. */
+export function findMistypedName(word: string, inventory: Inventory): Thing | undefined {
+  const digitsOf = (text: string): string => text.replace(/\D/g, '')
+  const sorted = (text: string): string => [...text].sort().join('')
+
+  const isOneSlipAway = (name: string): boolean => {
+    if (Math.abs(name.length - word.length) > 1 || name[0]?.toLowerCase() !== word[0]) return false
+    if (digitsOf(name) !== digitsOf(word) || editDistance(name.toLowerCase(), word) !== 1) return false
+    return word.length >= shortestNameWithAnySlip || sorted(name.toLowerCase()) === sorted(word)
+  }
+
+  const [only, second] = [...inventory.nodes, ...inventory.guests].filter(({ name }) => isOneSlipAway(name))
+  return only && !second ? findNamed(only.name.toLowerCase(), inventory) : undefined
+}
+
+const shapes: readonly (readonly [ThingKind, RegExp])[] = [
+  ['url', /^https?:\/\/\S+$/i],
+  ['iso', /^\S+\.iso$/i],
+  ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?$/],
+  ['osd', /^osd\.\d+$/i],
+  ['device', /^(?:(?:scsi|virtio|sata|ide|net|unused|mp|usb|hostpci)\d+|rootfs)$/i],
+  ['job', /^j-[\w-]+$/i],
+  ['incident', /^i-[a-z\d]+$/i],
+  ['person', /^(?:<@[^\s>]+>|@[\w.-]+)$/],
+  ['system', /^(?:debian|ubuntu|alpine|almalinux|rocky|fedora|centos|windows)$/i],
+  ['pair', /^\p{L}[\p{L}\d-]*[:=]\S/u],
+]
+
+/** A value that is recognized by its shape alone. */
+export function findByShape(text: string): Thing | undefined {
+  const [kind] = shapes.find(([, shape]) => shape.test(text)) ?? []
+  return kind && { kind, value: text }
+}
+
+const numberWords: Readonly<Record<string, string>> = {
+  ...{ a: '1', an: '1', one: '1', two: '2', three: '3', four: '4', six: '6', eight: '8', ten: '10', half: '0.5' },
+  ...{ un: '1', una: '1', dos: '2', tres: '3', cuatro: '4', seis: '6', ocho: '8', diez: '10', media: '0.5' },
+}
+
+/** Alone, these are articles. */
+const articles = ['a', 'an', 'one', 'half', 'un', 'una', 'media']
+
+/**
+ * The size, duration, time or number at the start of these words, and how many words it has.
+ * @param words in lower case and without accents
+ */
+export function findQuantity(words: readonly string[]): { thing: Thing; length: number } | undefined {
+  const [first = '', second = '', third = ''] = words
+
+  const hour = /^(?:at|a las?) ([01]?\d|2[0-3])$/.exec(
+    `${first} ${second} ${third}`.trim().replace(/^(at \d+) .*/, '$1'),
+  )
+  if (hour && !/^[ap]m$/.test(words[first === 'at' ? 2 : 3] ?? '')) {
+    return { thing: { kind: 'time', value: normalizeTimes(`${hour[1]}:00`) }, length: first === 'at' ? 2 : 3 }
+  }
+
+  const amount = Object.hasOwn(numberWords, first) ? numberWords[first]! : first
+  // In "a second disk", the second word is no unit.
+  const withUnit =
+    !/^se[cg]/.test(second) && /^\+?[\d.,]+$/.test(amount) && /^[a-z]+$/.test(second)
+      ? measure(`${amount} ${second}`)
+      : undefined
+  if (withUnit) return { thing: withUnit, length: 2 }
+
+  const alone = articles.includes(first) ? undefined : measure(amount)
+  return alone && { thing: alone, length: 1 }
+}
+
+function measure(text: string): Thing | undefined {
+  if (/^\d{1,9}$/.test(text)) return { kind: 'number', value: text }
+
+  const cores = /^(\d{1,3})(?:v?cpus?|cores?|c)$/.exec(text)
+  if (cores) return { kind: 'cores', value: cores[1]! }
+
+  // `30m` is a time in a sentence, and `512m` a size.
+  const isMinutes = /^\d{1,2} ?m$/.test(text)
+  const bytes = isMinutes || !/[a-z]$/.test(text) ? undefined : parseSize(text.replace(/^\+/, ''), 'G')
+  if (bytes !== undefined) return { kind: 'size', value: (text.startsWith('+') ? '+' : '') + writeSize(bytes) }
+
+  const durationMs = parseDurationMs(text)
+  if (durationMs !== undefined) return { kind: 'duration', value: writeDuration(durationMs) }
+
+  const time = normalizeTimes(text)
+  return /^\d\d:\d\d$/.test(time) || weekdays.includes(time) ? { kind: 'time', value: time } : undefined
+}
+
+/** `8G`, in the largest unit that needs no fraction. */
+export function writeSize(bytes: number): string {
+  const megabytes = Math.round(bytes / 1024 ** 2)
+  if (megabytes % 1024 ** 2 === 0 && megabytes > 0) return `${megabytes / 1024 ** 2}T`
+  return megabytes % 1024 === 0 ? `${megabytes / 1024}G` : `${megabytes}M`
+}
+
+function writeDuration(durationMs: number): string {
+  const minutes = Math.round(durationMs / 60_000)
+  if (minutes % 1440 === 0) return `${minutes / 1440}d`
+  return minutes % 60 === 0 ? `${minutes / 60}h` : `${minutes}m`
+}

@@ -1,0 +1,43 @@
+/** How much each word says about the command that a sentence means. */
+import type { Word } from './words.ts'
+
+const silentTerms = new Set(['filler', 'please', 'be', 'subject', 'because', 'called', 'to', 'and', 'howto'])
+
+/** These fit many commands. */
+const vagueTerms = new Set([
+  ...['list', 'show', 'status', 'get', 'check', 'what', 'whatis', 'howmany', 'where', 'when', 'fine', 'pending'],
+  ...[
+    'make',
+    'put',
+    'run',
+    'need',
+    'all',
+    'more',
+    'another',
+    'new',
+    'tool',
+    'cluster',
+    'server',
+    'gracefully',
+    'hello',
+    'thanks',
+  ],
+])
+
+export const isSilent = (term: string): boolean => silentTerms.has(term)
+
+export const isVague = (term: string): boolean => vagueTerms.has(term)
+
+const weights = { silent: 0, vague: 0.25, past: 0.5, unknown: 0.6, term: 1, name: 1.2 }
+
+/** The weight of a word that a reading accounts for. */
+export const weightWhenUsed = ({ thing }: Word): number => (thing ? weights.name : weights.term)
+
+/** The weight of a word that a reading does not account for. */
+export function weightWhenLeft({ term, form, thing, isCorrected }: Word): number {
+  if (isSilent(term)) return weights.silent
+  if (term === 'unknown' || isCorrected) return weights.unknown
+  if (isVague(term) || thing?.kind === 'number' || thing?.kind === 'system') return weights.vague
+  if (term === 'past' || form === 'past') return weights.past
+  return term === 'value' ? weights.name : weights.term
+}

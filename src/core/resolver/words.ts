@@ -1,0 +1,168 @@
+/** Splits a sentence into words, and finds what each of them means. */
+import { cleanName } from '../pasted.ts'
+import { plain } from '../plain.ts'
+import type { Lexicon, Meaning } from './lexicon.ts'
+import { findByShape, findMistypedName, findNamed, findQuantity, type Inventory, type Thing } from './things.ts'
+
+/**
+ * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest
+ * that is called `backup` has a term and a thing.
+ */
+export interface Word extends Meaning {
+  /** As it was typed, without punctuation. */
+  text: string
+  thing?: Thing
+  /** Its term or its thing was found by correcting a slip, so it may be something else. */
+  isCorrected?: true
+  /** Punctuation and words such as "because" begin the next clause. */
+  clause: number
+  /** Where the rest of the sentence begins, in characters. */
+  endIndex: number
+}
+
+interface Piece {
+  text: string
+  /** In lower case, without accents and apostrophes. */
+  key: string
+  endsClause: boolean
+  endIndex: number
+}
+
+/** A longer text is no request. The limit also bounds the time that a line takes. */
+const mostWords = 60
+const longestWord = 300
+const longestExpression = 5
+/** In "turn the web vm off", three words stand between the verb and its particle. */
+const widestGap = 3
+
+/** No words are returned for a text that is too long to be a request. */
+export function readWords(sentence: string, lexicon: Lexicon, inventory: Inventory): Word[] {
+  const unread = split(sentence).flatMap((piece) => separate(piece, lexicon, inventory))
+  const words: Word[] = []
+  let clause = 0
+
+  while (unread.length > 0) {
+    const { length, ...found } = readNext(unread, lexicon, inventory)
+    const pieces = unread.splice(0, length)
+    const last = pieces.at(-1)!
+
+    if (found.term === 'because') clause += 1
+    words.push({ ...found, text: pieces.map(({ text }) => text).join(' '), clause, endIndex: last.endIndex })
+    if (last.endsClause) clause += 1
+  }
+
+  return words
+}
+
+function split(sentence: string): Piece[] {
+  const matches = [...sentence.matchAll(/(?:[^\s"]*"[^"]*")|\S+/g)]
+  if (matches.length > mostWords || matches.some(([text]) => text.length > longestWord)) return []
+
+  return matches.flatMap(({ 0: typed, index }) => {
+    const [, bare = '', punctuation = ''] = /^[¿¡(`'“‘«]*(.*?)([?!.,;:…)`'”’»]*)$/su.exec(cleanName(typed)) ?? []
+    const text = bare.replace(/^"(.*)"$/s, '$1')
+    const piece = { text, key: plain(text).replace(/['’]/g, ''), endIndex: index + typed.length }
+    return /[\p{L}\d&]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
+  })
+}
+
+/** Puts back the space that is missing in `vmlist`. */
+function separate(piece: Piece, lexicon: Lexicon, inventory: Inventory): Piece[] {
+  const [, group, verb] = /^(vm|ct|node|ha|ceph|job|task)([a-z]{3,})$/.exec(piece.key) ?? []
+  if (group === undefined || verb === undefined || !lexicon.find(verb)) return [piece]
+  if (lexicon.find(piece.key) || findName(piece, inventory)) return [piece]
+
+  return [
+    { ...piece, text: group, key: group, endsClause: false },
+    { ...piece, text: verb, key: verb },
+  ]
+}
+
+type Found = Omit<Word, 'text' | 'clause' | 'endIndex'> & { length: number }
+
+/** What the first of the unread pieces begins. A verb's particle is taken out of `unread`, wherever it stands. */
+function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Found {
+  const clauseEnd = unread.findIndex(({ endsClause }) => endsClause)
+  const keys = unread.slice(0, clauseEnd === -1 ? undefined : clauseEnd + 1).map(({ key }) => key)
+  const first = unread[0]!
+
+  const named = findName(first, inventory)
+  const quantity = findQuantity(keys)
+  if (quantity && (!named || quantity.length > 1)) return { term: 'value', ...quantity }
+
+  for (let length = Math.min(longestExpression, keys.length); length > 1; length--) {
+    const [verb, ...rest] = keys.slice(0, length)
+    const meaning = lexicon.find([verb, ...rest].join(' ')) ?? lexicon.find([verb, '…', ...rest].join(' '))
+    if (meaning) return { ...meaning, length }
+  }
+
+  const separable = named ? undefined : takeParticle(unread, keys, lexicon)
+  if (separable) return { ...separable, length: 1 }
+
+  const option = readOption(unread, inventory)
+  if (option) return option
+
+  return { ...readSingle(first, named, lexicon, inventory), length: 1 }
+}
+
+/** Also finds `vm:100`, `vm/web`, `#100` and "web's". */
+function findName({ text }: Piece, inventory: Inventory): Thing | undefined {
+  const name = text.toLowerCase().replace(/^(?:(?:vm|ct|node|pod|deployment)[:/]|#)|['’]s$/g, '')
+  return findNamed(name, inventory) ?? findNamed(name.replace(/^vm(?=\d+$)/, ''), inventory)
+}
+
+/** Before a name, "on" and "off" are prepositions: "switch the bridge on pve1". */
+const isPreposition = (word: string | undefined, next: string | undefined, lexicon: Lexicon): boolean =>
+  (word === 'on' || word === 'off') && next !== undefined && lexicon.find(next) === undefined
+
+/** Reads "turn web off" as "turn off web". */
+function takeParticle(unread: Piece[], keys: readonly string[], lexicon: Lexicon): Meaning | undefined {
+  for (let index = 2; index <= widestGap + 1 && index < keys.length; index++) {
+    for (const length of [2, 1]) {
+      const meaning = lexicon.find([keys[0], '…', ...keys.slice(index, index + length)].join(' '))
+      if (!meaning || isPreposition(keys[index + length - 1], keys[index + length], lexicon)) continue
+
+      const particle = unread.splice(index, length).at(-1)!
+      unread[index - 1]!.endsClause = particle.endsClause
+      return meaning
+    }
+  }
+  return undefined
+}
+
+/** Reads `--memory 4096` as `memory:4096`. An option without a value is a word like any other. */
+function readOption([first, second]: readonly Piece[], inventory: Inventory): Found | undefined {
+  const [, key, attached] = /^--?([a-z][\w-]+)(?:=(.+))?$/i.exec(first?.text ?? '') ?? []
+  if (key === undefined) return undefined
+  if (attached !== undefined) return { term: 'value', thing: { kind: 'pair', value: `${key}:${attached}` }, length: 1 }
+
+  const isTarget =
+    second !== undefined && findName(second, inventory)?.guest !== undefined && !/^\d+$/.test(second.text)
+  if (second === undefined || second.text.startsWith('-') || isTarget) return undefined
+  return { term: 'value', thing: { kind: 'pair', value: `${key}:${second.text}` }, length: 2 }
+}
+
+function readSingle(
+  piece: Piece,
+  named: Thing | undefined,
+  lexicon: Lexicon,
+  inventory: Inventory,
+): Omit<Found, 'length'> {
+  const isOption = piece.key.startsWith('-')
+  const meaning = lexicon.find(piece.key.replace(/^-+/, ''))
+  // `--online` and `-a` say how, not what.
+  if (isOption) return { term: meaning?.term === 'force' ? 'force' : 'filler' }
+
+  // A name with a digit or a hyphen, such as `local-lvm`, is not meant as a word.
+  if (named)
+    return /[\d-]/.test(piece.key) ? { term: 'value', thing: named } : { term: 'value', ...meaning, thing: named }
+  const shaped = findByShape(piece.text)
+  if (shaped) return { term: 'value', thing: shaped }
+  if (meaning) return meaning
+
+  const mistypedName = findMistypedName(piece.key, inventory)
+  if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
+
+  const corrected = lexicon.correct(piece.key)
+  return corrected ? { ...corrected, isCorrected: true } : { term: 'unknown' }
+}

@@ -1,0 +1,115 @@
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { Stage } from '../../commands/stage.ts'
+
+let stage: Stage
+
+beforeAll(async () => {
+  stage = await Stage.open({ scenario: 'ceph' })
+})
+afterAll(() => stage.close())
+beforeEach(() => {
+  stage.enqueued.length = 0
+})
+
+const linesOf = (card: { actions?: { line?: string }[] }) => card.actions?.flatMap(({ line }) => line ?? []) ?? []
+
+test('a read is answered at once, with its exact line', async () => {
+  const exact = await stage.say('vm snapshots db')
+  const card = await stage.say('does db have snapshots?')
+
+  expect(card.title).toBe(exact.title)
+  expect(card.text).toContain('`/pve vm snapshots db`')
+})
+
+test('a change is shown as its line, and runs only after a click', async () => {
+  const card = await stage.say('give web 3gb of ram')
+  expect(card.error).toMatchObject({ code: 'unknown-command-near', hint: 'vm set web memory:3G' })
+  expect(stage.enqueued).toEqual([])
+
+  await stage.click(card.key, card.actions![0]!.id)
+  expect(stage.enqueued).toMatchObject([{ path: 'vm set', values: { guest: 'web', memory: '3G' } }])
+})
+
+test('a second tap on an offer does not add the space again', async () => {
+  const card = await stage.say('grow the disk of web by 10gb')
+  await stage.click(card.key, card.actions![0]!.id)
+  const { reply } = await stage.click(card.key, card.actions![0]!.id)
+
+  expect(stage.enqueued).toHaveLength(1)
+  expect(reply?.state).toBe('refused')
+})
+
+test('--explain works after a sentence, and changes nothing', async () => {
+  const exact = await stage.say('vm set web cores:3 --explain')
+  const card = await stage.say('give web 3 cores --explain')
+
+  expect([card.title, card.fields]).toEqual([exact.title, exact.fields])
+  expect(stage.enqueued).toEqual([])
+})
+
+test.each([
+  ['start web', 'operator', 'already-running'],
+  ['restart web', 'viewer', 'not-allowed'],
+  ['restart vm wiki', 'operator', 'unknown-guest'],
+])('"%s" of the %s is not offered, since it would fail: %s', async (typed, who, code) => {
+  const card = await stage.say(typed, who)
+
+  expect(card.error?.code).toBe(code)
+  expect(linesOf(card)).not.toContain(card.title)
+})
+
+test('somebody without a role learns no name of the cluster', async () => {
+  const cards = [await stage.say('web', 'stranger'), await stage.say('nothere', 'stranger')]
+
+  expect(cards.map(({ error }) => error?.code)).toEqual(['unknown-command', 'unknown-command'])
+  expect((await stage.say('restart wbe', 'stranger')).title).toBe('vm reboot wbe')
+})
+
+test('two commands that fit equally are both offered', async () => {
+  expect(linesOf(await stage.say('stop web'))).toEqual(['vm shutdown web', 'vm stop web'])
+})
+
+test('a negation says that nothing was changed', async () => {
+  const card = await stage.say('dont stop db')
+
+  expect(card.text).toContain('Nothing was changed')
+  expect(linesOf(card)).toEqual(['vm show db', 'help'])
+})
+
+test('a group alone shows its help, with a button for its list', async () => {
+  const card = await stage.say('storage')
+
+  expect(card.title).toBe((await stage.say('help storage')).title)
+  expect(linesOf(card)).toContain('storage list')
+})
+
+test('an exact command with a wrong name keeps its own refusal', async () => {
+  expect((await stage.say('vm reboot wbe')).error?.code).toBe('unknown-guest-near')
+})
+
+test('"sí" takes an offer, and then confirms its plan', async () => {
+  await stage.say('reinicia web')
+  const question = await stage.say('sí')
+  expect(question.state).toBe('waiting')
+  expect(stage.enqueued).toEqual([])
+
+  await stage.say('sí')
+  expect(stage.enqueued).toMatchObject([{ path: 'vm reboot', isConfirmed: true }])
+})
+
+test('"no" cancels the plan that waits', async () => {
+  const question = await stage.say('vm reboot web')
+  await stage.say('no')
+
+  expect(await stage.services.pendingOrders.find(question.key)).toBeUndefined()
+  expect(stage.enqueued).toEqual([])
+})
+
+test('"yes" confirms neither the plan of a colleague nor an earlier one', async () => {
+  await stage.say('vm reboot web', 'admin')
+  await stage.say('vm reboot db')
+  await stage.say('status')
+  await stage.say('yes')
+
+  expect(stage.enqueued).toEqual([])
+})

@@ -1,0 +1,77 @@
+/** Types labelled lines into the real dispatch. A line is served if its answer or one of its buttons is a command that was meant. */
+import { readFileSync } from 'node:fs'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Message } from '../../../src/core/message.ts'
+import { readArguments } from '../../../src/core/parse.ts'
+import { tryReadLine } from '../../../src/core/read-order.ts'
+import { catalogue, Stage } from '../../commands/stage.ts'
+
+let stage: Stage
+
+beforeAll(async () => {
+  stage = await Stage.open({ scenario: 'ceph' })
+})
+afterAll(() => stage.close())
+
+function parse(line: string) {
+  const read = tryReadLine(line, catalogue)
+  if (!read || read.isGroupAlone) return undefined
+  const { given, faults } = readArguments(read.rest, read.entry.command)
+  return faults.length === 0 ? { ...read.entry, values: given.values } : undefined
+}
+
+/** The line may have more arguments than its label. */
+function isMeant(line: string, labels: string[]): boolean {
+  const order = parse(line)
+  return labels.map(parse).some((label) => {
+    const hasValue = ([name, value]: [string, string]) => order?.values[name]?.toLowerCase() === value.toLowerCase()
+    return label !== undefined && label.path === order?.path && Object.entries(label.values).every(hasValue)
+  })
+}
+
+/** The line that the card answers: the one it teaches, the one that it refuses, or the typed one. */
+function answeredLine(typed: string, card: Message): string {
+  const taught = /`\/pve ([^`]+)`$/.exec(card.text ?? '')?.[1]
+  if (/^(?:Hi|Hola)\b/.test(card.title)) return 'hello'
+  if (/^(?:Command|Comando):/m.test(card.text ?? '') && taught) return taught
+  if (/^(?:unknown-command|left-over|bad-argument)/.test(card.error?.code ?? '')) return ''
+  return card.error ? card.title : typed
+}
+
+async function play(file: string) {
+  const rows = readFileSync(`test/core/resolver/${file}`, 'utf8').split('\n')
+  const cases = rows
+    .filter((row) => row !== '' && !row.startsWith('#'))
+    .map((row) => row.split('\t') as [string, string])
+  const unserved: string[] = []
+  const wrongChanges: string[] = []
+
+  for (const [typed, meant] of cases) {
+    stage.forgetLanguages()
+    stage.enqueued.length = 0
+    const card = await stage.say(typed, 'admin')
+    const labels = meant.split(' | ')
+
+    const buttons = card.actions?.flatMap(({ line }) => line ?? []) ?? []
+    const offered = card.error?.code === 'unknown-command-near' ? buttons : []
+    const changes = [...offered, ...stage.enqueued.map(({ line }) => line)].filter(
+      (line) => parse(line)?.command.risk !== 'reads',
+    )
+    wrongChanges.push(...changes.filter((line) => !isMeant(line, labels)).map((line) => `${typed}: ${line}`))
+
+    const lines = [answeredLine(typed, card), ...buttons]
+    const isServed = meant === 'none' ? changes.length === 0 : lines.some((line) => isMeant(line, labels))
+    if (!isServed) unserved.push(`${typed}: ${card.title} [${buttons}]`)
+  }
+
+  console.log(`${file}: ${cases.length - unserved.length} of ${cases.length} served`, unserved)
+  return { servedShare: 1 - unserved.length / cases.length, wrongChanges }
+}
+
+test.each(['tuned.tsv'])('85 %% of the lines in %s are served, and none offers a wrong change', async (file) => {
+  const { servedShare, wrongChanges } = await play(file)
+
+  expect(wrongChanges).toEqual([])
+  expect(servedShare).toBeGreaterThanOrEqual(0.85)
+  expect(stage.reported).toEqual([])
+})

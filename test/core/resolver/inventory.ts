@@ -1,0 +1,24 @@
+import type { Inventory, NamedGuest } from '../../../src/core/resolver/things.ts'
+
+const guest = (vmid: number, name: string, node: string, more: Partial<NamedGuest> = {}): NamedGuest => ({
+  vmid,
+  name,
+  node,
+  kind: 'qemu',
+  template: false,
+  maxMemory: 2 * 1024 ** 3,
+  cpus: 2,
+  ...more,
+})
+
+export const inventory: Inventory = {
+  guests: [
+    guest(100, 'web', 'pve1'),
+    guest(101, 'db', 'pve2'),
+    guest(102, 'files', 'pve3'),
+    guest(200, 'dns', 'pve1', { kind: 'lxc' }),
+    guest(9000, 'debian-12-template', 'pve1', { template: true }),
+  ],
+  nodes: [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3' }],
+  storages: [{ storage: 'vms' }, { storage: 'local' }, { storage: 'nas1' }],
+}
