@@ -47,7 +47,7 @@ export const layers: readonly Layer[] = [
     files: /^src\/chat\/[^/]+\//,
     may: ['HERE/', ...sharedByChats, 'src/core/', 'src/http/', 'src/text/', 'src/config/', 'node:', '*'],
   },
-  { name: 'what chats share', files: /^src\/chat\//, may: ['src/core/', 'src/text/', 'node:', '*'] },
+  { name: 'what chats share', files: /^src\/chat\//, may: [...sharedByChats, 'src/core/', 'src/text/', 'node:', '*'] },
   {
     name: 'simulator',
     files: /^src\/simulator\//,

@@ -30,10 +30,13 @@ function shownFields(fields: readonly FormField[]): FormField[] {
   const all = fields.filter(({ type }) => type !== 'secret')
   if (all.length <= mostFields) return all
 
-  const urgencyOf = ({ required, value }: FormField): number => (required ? 1 + Number(!value) : 0)
-  return all
-    .filter(({ required, isAdvanced }) => required || !isAdvanced)
-    .sort((a, b) => urgencyOf(b) - urgencyOf(a))
+  const main = all.filter(({ isAdvanced }) => !isAdvanced)
+  if (main.length <= mostFields) return main
+
+  const empty = ({ value }: FormField) => Number(value === undefined || value === '')
+  return main
+    .filter(({ required }) => required)
+    .sort((a, b) => empty(b) - empty(a))
     .slice(0, mostFields)
 }
 

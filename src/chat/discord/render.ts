@@ -180,9 +180,11 @@ function textsOf(message: Message, language: Language): { parts: string[]; isTab
   if (progress) add(() => `${progressText(progress)} ${escaped(progress.label ?? '', limits.label)}`.trimEnd())
   const mainFields = fields.filter((field) => !isDetail(field))
   add((room) => fieldLines(mainFields, fieldLine, room, language))
-  const shownTable = table && tableText(table, left, language)
+  // Details follow the table, but a long table must not take their room.
+  const details = fieldLines(fields.filter(isDetail), detailLine, table ? left / 2 : left, language)
+  const shownTable = table && tableText(table, left - details.length, language)
   if (shownTable) add(() => shownTable.text)
-  add((room) => fieldLines(fields.filter(isDetail), detailLine, room, language))
+  add(() => details)
   if (log?.length) add((room) => block(excerptFor(message)(log.map(plain), room - codeOverhead, language), room))
   if (message.image && !pictureOf(message) && !isPublic(message.image.url)) short(message.image.alt, limits.label)
   if (request !== '') parts.push(request)

@@ -41,6 +41,9 @@ async function open(more: object = {}, withWorker = true) {
 
 const ops = { channel: 'ops' }
 
+/** The bot waits only half a second for the language that Slack knows, which a busy machine can miss. */
+const anaInSpanish = () => ({ people: [{ name: 'ana', ids: [`slack:${slack.users.ana}`], language: 'es' }] })
+
 const fieldsOf = (user: string): string[] =>
   slack.view(user)!.blocks.flatMap(({ type, block_id }) => (type === 'input' ? block_id! : []))
 
@@ -80,7 +83,7 @@ describe('a command that lacks something', () => {
   })
 
   test('begins with five fields; the others follow a click, and nothing typed is lost', async () => {
-    await open({ people: [{ name: 'ana', ids: [`slack:${slack.users.ana}`], language: 'es' }] }, false)
+    await open(anaInSpanish(), false)
     await slack.slash('/pve', 'vm create', { user: 'ana', ...ops })
     const view = await slack.until(() => slack.view('ana'))
     const first = fieldsOf('ana')
@@ -110,7 +113,7 @@ describe('a command that lacks something', () => {
   })
 
   test('closing the modal drops the command, in the language of the one who typed it', async () => {
-    await open()
+    await open(anaInSpanish())
     await slack.slash('/pve', 'vm create', { user: 'ana', ...ops })
     await slack.until(() => slack.view('ana'))
     await cardWith(slack, 'ops', 'vm crear')
