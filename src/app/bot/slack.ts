@@ -7,6 +7,7 @@ import type { Inbox } from '../../messaging/inbox.ts'
 import type { DialogForms } from '../classroom/dialogs.ts'
 import type { Runtime } from '../runtime.ts'
 import { cardLookOf } from './channels.ts'
+import { HomeReader } from './home.ts'
 import { reportingUndelivered } from './undelivered.ts'
 
 /**
@@ -50,13 +51,25 @@ export async function openSlack(parts: {
     said: (event: string) => `c-${seal.name(event)}`,
     clicked: (event: string) => `r-${seal.name(event)}`,
   }
-  const slack = await connectSlack({ ...access, botToken: botToken!, clients, inbox, forms, note, cardOf, log })
+  const lookOf = cardLookOf(config, lab)
+  const readHome = new HomeReader(parts.services, runtime, lookOf).read
+  const slack = await connectSlack({
+    ...access,
+    botToken: botToken!,
+    clients,
+    inbox,
+    forms,
+    note,
+    cardOf,
+    readHome,
+    log,
+  })
   const pace = new Pace(() => Date.now() * tempo)
   const carrier = new SlackCarrier({
     clients,
     pace,
     errors: deliveryErrors,
-    lookOf: cardLookOf(config, lab),
+    lookOf,
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     refuseUnseenApproval: (card) => refuseUnseenApproval(card, parts.services),
   })

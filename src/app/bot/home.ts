@@ -1,0 +1,215 @@
+/** What a person sees in Slack's Home tab. They have the rights that they have in a direct message. */
+import { AnswerCache } from '../../chat/answer-cache.ts'
+import type { LookOf } from '../../chat/cards.ts'
+import type { HomeContent, HomeEntry, ReadHome } from '../../chat/slack/home.ts'
+import { withTimeLimit } from '../../chat/time-limit.ts'
+import { say } from '../../chat/words.ts'
+import { copiesOf } from '../../core/approvals.ts'
+import { knownClusters } from '../../core/choose-cluster.ts'
+import { checkDecider } from '../../core/deciders.ts'
+import { isDirectMessage } from '../../core/direct-messages.ts'
+import { Refused, Unavailable } from '../../core/errors.ts'
+import type { Click, DispatchServices } from '../../core/events.ts'
+import { fill, type Locale } from '../../core/language.ts'
+import type { Message, Target } from '../../core/message.ts'
+import type { Order, PendingOrder } from '../../core/order.ts'
+import { shortTitle } from '../../core/order-card.ts'
+import { planOrder } from '../../core/planning.ts'
+import { localeOf, readOrder } from '../../core/read-order.ts'
+import { redact } from '../../core/redact.ts'
+import { refusalMessage } from '../../core/refusal.ts'
+import { requesterRights } from '../../core/rights.ts'
+import { holds, type Identity } from '../../core/roles.ts'
+import { moment } from '../../core/time.ts'
+import { describeState, titleOf } from '../../incidents/incident-card.ts'
+import { readerOf } from '../../incidents/incident-lines.ts'
+import { cardKey } from '../../incidents/post-incident.ts'
+import { withCache } from '../../proxmox/cache.ts'
+import { scanKeys } from '../../store/scan.ts'
+import type { Runtime } from '../runtime.ts'
+
+/** However many people open the tab, a cluster is read this often for each language and role. */
+const statusFreshMs = 15_000
+/** A cluster that does not answer must not hold back the incident about it. */
+const statusWithinMs = 5000
+const mostIncidents = 100
+
+interface Person extends Locale {
+  identity: Identity
+}
+
+interface Status {
+  message: Message
+  readAt: number
+}
+
+const isInSlack = (target: Target): boolean => target.startsWith('slack:')
+
+/** Undefined if the work is refused. */
+async function unlessRefused<T>(work: Promise<T>): Promise<T | undefined> {
+  try {
+    return await work
+  } catch (error) {
+    if (error instanceof Refused) return undefined
+    throw error
+  }
+}
+
+export class HomeReader {
+  readonly #services: DispatchServices
+  /** For roles that are limited to pools, which are checked against the cluster. */
+  readonly #cachedServices: DispatchServices
+  readonly #runtime: Runtime
+  readonly #lookOf: LookOf
+  readonly #statuses: AnswerCache<Status>
+
+  constructor(services: DispatchServices, runtime: Runtime, lookOf: LookOf) {
+    const { clusters, now, report } = services
+    const caching = { maxAgeMs: statusFreshMs, staleAfterMs: statusWithinMs, now }
+    const cached = new Map(clusters.names.map((name) => [name, withCache(clusters.get(name), caching)]))
+
+    this.#services = services
+    this.#cachedServices = { ...services, clusters: { names: clusters.names, get: (name) => cached.get(name)! } }
+    this.#runtime = runtime
+    this.#lookOf = lookOf
+    this.#statuses = new AnswerCache({
+      freshMs: statusFreshMs,
+      now,
+      onError: (error) => report(error, { view: 'home' }),
+    })
+  }
+
+  read: ReadHome = async ({ identity, locales }) => {
+    const services = this.#services
+    const locale = await localeOf({ identity, target: identity, locales }, services)
+    const look = this.#lookOf({ target: identity, language: locale.language })
+    const updated = moment(services.now(), locale)
+
+    try {
+      const clusters = await knownClusters({ identity, target: identity }, services)
+      if (clusters.length === 0) return { look, updated, content: 'no-role' }
+
+      const { content, readAt } = await this.#readContent(clusters, { identity, ...locale })
+      return { look, updated: moment(readAt, locale), content }
+    } catch (error) {
+      services.report(error, { view: 'home' })
+      return { look, updated, content: 'unreadable' }
+    }
+  }
+
+  async #readContent(names: readonly string[], person: Person): Promise<{ content: HomeContent; readAt: number }> {
+    const statuses = await Promise.all(names.map((name) => this.#readStatus(name, person)))
+    const clusters = names.flatMap((name, index) => (statuses[index] ? { name, status: statuses[index].message } : []))
+    const readAt = Math.min(this.#services.now(), ...statuses.flatMap((status) => status?.readAt ?? []))
+
+    const content: HomeContent = { clusters, waiting: await this.#readWaiting(person) }
+    if (clusters.length > 0) content.incidents = await this.#readIncidents(clusters, person)
+    return { content, readAt }
+  }
+
+  /** The answer of `status`. Undefined if this person may not ask for it. */
+  async #readStatus(cluster: string, { identity, ...locale }: Person): Promise<Status | undefined> {
+    const services = this.#services
+    const said = { event: 'home', identity, target: identity, text: `status cluster:${cluster}`, locales: [] }
+    const order = await unlessRefused(readOrder(said, locale, services))
+    if (!order) return undefined
+
+    const rights = await requesterRights(order, services)
+    const key = JSON.stringify([cluster, locale, rights])
+    const reading = this.#statuses.get(key, () => this.#askStatus(order))
+    const status = await withTimeLimit(statusWithinMs, reading).catch(() => undefined)
+    const title = fill(say('clusterSilent', [locale.language]), { name: cluster })
+    return status ?? { message: { title, state: 'stale' }, readAt: services.now() }
+  }
+
+  /** A failure is an answer too, so that it is remembered like one. */
+  async #askStatus(order: Order): Promise<Status> {
+    const services = this.#services
+    const readAt = services.now()
+    try {
+      const plan = await planOrder(order, services)
+      if (plan.kind !== 'answer') throw new Error(`${order.path} has planned a change`)
+      return { message: { state: 'info', ...plan.answer }, readAt }
+    } catch (thrown) {
+      const isExpected = thrown instanceof Refused || thrown instanceof Unavailable
+      const known = isExpected ? thrown : services.explain(thrown)
+      const error = known ?? new Refused('internal', { incident: services.report(thrown, { view: 'home' }) })
+      const title = fill(say('clusterUnreadable', [order.language]), { name: order.cluster })
+      const context = { title, command: order.path, line: order.line }
+      return { message: refusalMessage(services.words[order.language], undefined, error, context), readAt }
+    }
+  }
+
+  async #readIncidents(clusters: HomeContent['clusters'], person: Person): Promise<HomeEntry[]> {
+    const { incidents, words, access, channels } = this.#services
+    const reader = readerOf(words, access, person)
+    const entries: HomeEntry[] = []
+
+    for (const { name: cluster } of clusters) {
+      const channel = await findAsync(channels.posts(cluster).filter(isInSlack), async (channel) =>
+        holds(await access.roleOf(person.identity, { cluster, channel }), 'viewer'),
+      )
+      for (const incident of await incidents.list({ cluster, live: true, most: mostIncidents })) {
+        const card = channel === undefined ? undefined : await this.#runtime.cards.get(cardKey(incident.id, channel))
+        const text = [cluster, describeState(incident, reader), moment(Date.parse(incident.openedAt), person)]
+        const state = card?.message.state ?? 'warning'
+        entries.push({
+          message: { title: titleOf(incident, reader), state, text: text.join(' · ') },
+          posted: card?.posted,
+        })
+      }
+    }
+    return entries
+  }
+
+  /** The confirmations and approvals that this person can give, the most urgent first. */
+  async #readWaiting(person: Person): Promise<HomeEntry[]> {
+    const { requestRedis, prefix } = this.#runtime
+    const { pendingOrders, catalogue, now } = this.#services
+    const open: PendingOrder[] = []
+
+    for await (const { id } of scanKeys(requestRedis, `${prefix}:pending:`, 'hash')) {
+      const pending = await pendingOrders.find(id)
+      if (!pending || pending.kind === 'form' || pending.expiresAt < now()) continue
+      if (catalogue.get(pending.order.path)) open.push(pending)
+    }
+
+    open.sort((a, b) => a.expiresAt - b.expiresAt)
+    const entries = await Promise.all(open.map((pending) => this.#describeWaiting(pending, person)))
+    return entries.filter((entry) => entry !== undefined)
+  }
+
+  /** Undefined if the order does not wait for this person. */
+  async #describeWaiting(pending: PendingOrder, person: Person): Promise<HomeEntry | undefined> {
+    const { access } = this.#services
+    const { order, kind, solo, approvedBy, expiresAt } = pending
+    const { identity, language } = person
+    const action = kind === 'approve' && !solo ? 'approve' : 'confirm'
+    if (approvedBy.some((approver) => access.samePerson(approver, identity))) return undefined
+
+    const mayDecideIn = async (target: Target): Promise<boolean> => {
+      const click: Click = { event: 'home', identity, target, card: order.card, action, locales: [] }
+      const checking = checkDecider(click, pending, language, this.#cachedServices)
+      return (await unlessRefused(checking.then(() => true))) === true
+    }
+    const isReachable = ({ target, requester }: Order): boolean =>
+      isInSlack(target) && (requester === identity || !isDirectMessage({ identity: requester, target }))
+
+    const shownOrders = action === 'approve' ? [order, ...copiesOf(pending, this.#services)] : [order]
+    const inSlack = await findAsync(shownOrders.filter(isReachable), ({ target }) => mayDecideIn(target))
+    if (!inSlack && !(await mayDecideIn(identity))) return undefined
+
+    const card = await this.#runtime.cards.get((inSlack ?? order).card)
+    // A plan has its title in one language only.
+    const title = card?.language === language ? card.message.title : redact(shortTitle(order.line))
+    const values = { who: card?.message.request?.by ?? access.nameOf(order.requester), time: moment(expiresAt, person) }
+    const sentences = [fill(say(action === 'approve' ? 'awaitsApproval' : 'awaitsConfirmation', [language]), values)]
+    if (!inSlack) sentences.push(say('cardElsewhere', [language]))
+    return { message: { title, state: 'waiting', text: sentences.join(' ') }, posted: inSlack && card?.posted }
+  }
+}
+
+async function findAsync<T>(items: readonly T[], isWanted: (item: T) => Promise<boolean>): Promise<T | undefined> {
+  for (const item of items) if (await isWanted(item)) return item
+  return undefined
+}
