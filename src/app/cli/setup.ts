@@ -28,6 +28,7 @@ export function configure(command: Command): void {
     .optionsGroup('Chat:')
     .addOption(new Option('--chat <platform>', 'by default the one whose token is given').choices(platforms))
     .option('--admin <person>', 'name or ID of the admin')
+    .option('--colleague <person...>', 'an operator, who shares on-call; NAME:viewer or NAME:admin for another role')
     .option('--channel <channel>', 'name, link or ID of the channel for alerts and commands')
     .addOption(new Option('--slack-bot-token <token>', 'xoxb-…').env('SLACK_BOT_TOKEN'))
     .addOption(new Option('--slack-app-token <token>', 'xapp-…').env('SLACK_APP_TOKEN'))

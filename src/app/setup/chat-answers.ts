@@ -1,6 +1,7 @@
 import { apiUrl } from '../../config/network-kinds.ts'
 import type { Config } from '../../config.ts'
 import { closestMatches } from '../../core/closest-matches.ts'
+import type { Role } from '../../core/roles.ts'
 import type { ChatRights } from '../../doctor/chat-checks.ts'
 import { UserError } from '../cli/user-error.ts'
 import type { Platform, SetupContext } from './context.ts'
@@ -13,6 +14,10 @@ export interface Named {
   names: string[]
 }
 
+export interface Colleague extends Named {
+  role: Role
+}
+
 /** A chat whose tokens, admin and channel have been tested. */
 export interface ChatAnswers {
   platform: Platform
@@ -21,6 +26,7 @@ export interface ChatAnswers {
   /** The keys that are, each with its variable in quorum.env. */
   secrets: { key: string; variable: string; value: string }[]
   admin: Named
+  colleagues: Colleague[]
   channelId: string
 }
 
@@ -61,7 +67,7 @@ export function channelQuestion(platform: Platform, { flags, say, installation }
   return { message: say('channel'), flag: '--channel', answer: flags.channel, suggestion: firstIdOn(platform, targets) }
 }
 
-export const isFullAdminGrant = ({ role, clusters, channels, pools }: Config['roles'][number]): boolean =>
+const isFullAdminGrant = ({ role, clusters, channels, pools }: Config['roles'][number]): boolean =>
   role === 'admin' && !clusters && !channels && !pools
 
 /** Skips groups, such as `slack:*` and `discord:role:1`. */

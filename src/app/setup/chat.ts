@@ -1,6 +1,7 @@
 import { identity } from '../../config/people-kinds.ts'
 import { UserError } from '../cli/user-error.ts'
-import { adminQuestion, type ChatAnswers, readNameOrId } from './chat-answers.ts'
+import type { ChatAnswers } from './chat-answers.ts'
+import { askForPeople } from './colleagues.ts'
 import { type Platform, platforms, type SetupContext } from './context.ts'
 
 /** The SDK of a platform takes long to load, so only the chosen one is imported. */
@@ -23,7 +24,7 @@ async function choosePlatform({ flags, dialog, say, installation }: SetupContext
   if (flags.discordToken) return 'discord'
   const { chat, channels } = installation.config
   const configured = platforms.find((platform) => chat[platform])
-  const isComplete = configured && channels.length > 0 && !flags.admin && !flags.channel
+  const isComplete = configured && channels.length > 0 && !flags.admin && !flags.colleague && !flags.channel
   const first = isComplete ? 'keep' : (configured ?? 'slack')
   const labels = { keep: say('chatKeep'), slack: 'Slack', discord: 'Discord', web: say('chatWeb') }
   const others = platforms.filter((platform) => platform !== first).map((value) => ({ value, label: labels[value] }))
@@ -31,11 +32,10 @@ async function choosePlatform({ flags, dialog, say, installation }: SetupContext
 }
 
 async function askForWebChat(context: SetupContext): Promise<ChatAnswers> {
-  const { dialog, say } = context
-  const admin = await dialog.ask(adminQuestion('web', context), async (typed) => {
-    const name = readNameOrId(typed)
+  const { say } = context
+  const people = await askForPeople('web', context, async (name) => {
     if (!identity.safeParse(`web:${name}`).success) throw new UserError(say('nameMalformed'))
     return { id: name, names: [name] }
   })
-  return { platform: 'web', settings: { signIn: 'link' }, secrets: [], admin, channelId: 'general' }
+  return { platform: 'web', settings: { signIn: 'link' }, secrets: [], ...people, channelId: 'general' }
 }

@@ -28,6 +28,7 @@ export interface SetupFlags {
   discordServer?: string
   discordApiUrl?: string
   admin?: string
+  colleague?: string[]
   channel?: string
 }
 

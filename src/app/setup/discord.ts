@@ -2,7 +2,6 @@ import { type Access, inviteLink, lookAtPermissions } from '../../chat/discord/p
 import { listServers, listTextChannels, postText, searchMembers } from '../../chat/discord/setup.ts'
 import { Secret } from '../../core/secret.ts'
 import {
-  adminQuestion,
   type ChatAnswers,
   channelQuestion,
   findByNameOrId,
@@ -11,6 +10,7 @@ import {
   readNameOrId,
   requireAllGranted,
 } from './chat-answers.ts'
+import { askForPeople } from './colleagues.ts'
 import { readToken, refuseWith, type SetupContext } from './context.ts'
 
 export async function askForDiscord(context: SetupContext): Promise<ChatAnswers> {
@@ -19,8 +19,7 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   const server = await askForServer(access, context)
   dialog.success(say('discordConnected', { server: server.names[0] }))
 
-  const admin = await dialog.ask(adminQuestion('discord', context), async (typed) => {
-    const nameOrId = readNameOrId(typed)
+  const people = await askForPeople('discord', context, async (nameOrId) => {
     return findByNameOrId(
       nameOrId,
       await searchMembers(access, server.id, nameOrId).catch(refuseWith(say, 'memberUnread')),
@@ -39,7 +38,7 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   const servesEveryServer = saved?.token && saved.guilds.length === 0
   const guilds = servesEveryServer ? [] : [...new Set([...(saved?.guilds ?? []), server.id])]
   const secrets = [{ key: 'token', variable: 'DISCORD_TOKEN', value: access.token.reveal() }]
-  return { platform: 'discord', settings: { guilds, apiUrl: access.apiUrl }, secrets, admin, channelId }
+  return { platform: 'discord', settings: { guilds, apiUrl: access.apiUrl }, secrets, ...people, channelId }
 }
 
 function askForToken({ flags, dialog, say, installation }: SetupContext): Promise<Access> {

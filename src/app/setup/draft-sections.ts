@@ -3,9 +3,10 @@ import { dirname, join } from 'node:path'
 import { readEnvFile } from '../../config/env-file.ts'
 import { loadKey, lookAtKey, readEnvironment } from '../../config.ts'
 import { Secret } from '../../core/secret.ts'
-import { type ChatAnswers, isFullAdminGrant } from './chat-answers.ts'
-import { findFreeName, type SetupContext } from './context.ts'
+import type { ChatAnswers } from './chat-answers.ts'
+import type { SetupContext } from './context.ts'
 import type { Draft } from './draft.ts'
+import { draftTeam } from './draft-team.ts'
 import type { ClusterNodes } from './nodes.ts'
 import type { Tokens } from './proxmox-access.ts'
 import type { Trust } from './trust.ts'
@@ -61,48 +62,7 @@ export function draftChat(draft: Draft, chat: ChatAnswers, clusterName: string, 
     ({ cluster = clusterName, post }) => cluster === clusterName && post.includes(target),
   )
   if (!isListed) draft.append(['channels'], { post: [target], language: context.flags.language })
-  draftAdmin(draft, chat, context)
-}
-
-/** The first admin is also on call, so that a failure reaches a person and not only a channel. */
-function draftAdmin(draft: Draft, chat: ChatAnswers, context: SetupContext): void {
-  const admins = context.installation.config.roles.filter(isFullAdminGrant).flatMap(({ who }) => who)
-  const name = draftPerson(draft, chat, admins, context)
-  const isAdmin = admins.includes(name) || admins.includes(`${chat.platform}:${chat.admin.id}`)
-  if (!isAdmin) draft.append(['roles'], { role: 'admin', who: [name] })
-  if (!draft.has(['oncall', 'rotation'])) draft.set(['oncall', 'rotation'], { everyone: [name] })
-}
-
-/** Returns the name of the admin under `people`. */
-function draftPerson(
-  draft: Draft,
-  { platform, admin }: ChatAnswers,
-  admins: string[],
-  { installation, flags }: SetupContext,
-): string {
-  const { people } = installation.config
-  const account = `${platform}:${admin.id}`
-  const listed = people.find(({ ids }) => ids.includes(account))
-  if (listed) return listed.name
-  const wanted =
-    admin.names[0]
-      ?.slice(0, 50)
-      .match(/[\p{L}\p{N}]+/gu)
-      ?.join('.') ?? 'admin'
-  // As two people, an admin with accounts in two chats could approve their own requests.
-  const sameAdmin = people.find(
-    ({ name, ids }) => name === wanted && admins.includes(name) && !ids.some((id) => id.startsWith(platform)),
-  )
-  if (sameAdmin) {
-    draft.append(['people', people.indexOf(sameAdmin), 'ids'], account)
-    return sameAdmin.name
-  }
-  const name = findFreeName(
-    wanted,
-    people.map((person) => person.name),
-  )
-  draft.append(['people'], { name, ids: [account], language: flags.language })
-  return name
+  draftTeam(draft, chat, context)
 }
 
 /** What only a new quorum.yaml gets. Without `solo`, its only admin could never delete a VM. */

@@ -18,7 +18,10 @@ export interface Installation {
   shellEnv: Env
   /** The variables of both. */
   env: Env
-  config: Pick<Config, 'clusters' | 'channels' | 'people' | 'roles'> & { chat: Partial<Config['chat']> }
+  config: Pick<Config, 'clusters' | 'channels' | 'people' | 'roles'> & {
+    chat: Partial<Config['chat']>
+    oncall: Partial<Config['oncall']>
+  }
 }
 
 const limitBytes = 1024 * 1024
@@ -45,7 +48,7 @@ export function readText(path: string): string {
 }
 
 function readConfig(text: string, path: string, env: Env): Installation['config'] {
-  if (text.trim() === '') return { clusters: [], channels: [], people: [], roles: [], chat: {} }
+  if (text.trim() === '') return { clusters: [], channels: [], people: [], roles: [], chat: {}, oncall: {} }
   // A file that was written for the lab has no cluster yet.
   const hasClusters = 'clusters' in Object(readSource(text).source?.data)
   return loadConfig({ role: hasClusters ? 'tool' : 'lab', env, path })

@@ -59,10 +59,7 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
   draftCluster(draft, cluster, await chooseTrust(cluster, node, access.auth, context), context)
 
   const chat = await askForChat(context)
-  if (chat !== 'keep') {
-    draftChat(draft, chat, cluster.name, context)
-    dialog.info(say('planAdmin', { name: chat.admin.names[0], id: chat.admin.id }))
-  }
+  if (chat !== 'keep') draftChat(draft, chat, cluster.name, context)
   if (installation.configText.trim() === '') draftFirstSettings(draft, context)
   await dialog.confirmChanges(say(access.method === 'login' ? 'confirmAccountAndFiles' : 'confirmFiles'))
   return { context, cluster, node, access, chat, draft }
@@ -118,6 +115,11 @@ function reportResult({ context: { dialog, say, installation }, chat, draft }: P
   for (const [name, value] of Object.entries(draft.variables)) {
     // The key of the shell is the one that was saved, though perhaps in another encoding.
     if (name !== 'QUORUM_KEY' && (shellEnv[name] ?? value) !== value) dialog.warn(say('shadowed', { name }))
+  }
+  if (chat !== 'keep') {
+    const signInLines = chat.colleagues.map(({ id }) => `quorum web-login ${id}`).join('\n')
+    if (chat.platform === 'web' && signInLines) dialog.info(say('colleaguesSignIn', { lines: signInLines }))
+    dialog.info(say('teamLater'))
   }
   dialog.finish(chat === 'keep' ? say('keepNext') : say(`${chat.platform}Next`, { name: chat.admin.id }))
 }

@@ -4,7 +4,6 @@ import { listCandidates, postText, type SlackWorkspace } from '../../chat/slack/
 import { Secret } from '../../core/secret.ts'
 import { UserError } from '../cli/user-error.ts'
 import {
-  adminQuestion,
   type ChatAnswers,
   channelQuestion,
   findByNameOrId,
@@ -12,6 +11,7 @@ import {
   readNameOrId,
   requireAllGranted,
 } from './chat-answers.ts'
+import { askForPeople } from './colleagues.ts'
 import { readToken, refuseWith, type SetupContext } from './context.ts'
 import type { Say } from './texts.ts'
 
@@ -29,8 +29,7 @@ export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
   }
   dialog.success(say('slackConnected'))
 
-  const admin = await dialog.ask(adminQuestion('slack', context), async (typed) => {
-    const nameOrId = readNameOrId(typed)
+  const people = await askForPeople('slack', context, async (nameOrId) => {
     return findByNameOrId(
       nameOrId,
       await listCandidates(workspace, nameOrId).catch(refuseWith(say, 'memberUnread')),
@@ -42,7 +41,7 @@ export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
     postText(workspace, readNameOrId(typed), say('testMessage')).catch(refuseWith(say, 'slackPostFailed')),
   )
   dialog.success(say('testMessageSent'))
-  return { platform: 'slack', settings: { apiUrl: workspace.apiUrl }, secrets, admin, channelId }
+  return { platform: 'slack', settings: { apiUrl: workspace.apiUrl }, secrets, ...people, channelId }
 }
 
 function askForBotToken({ flags, dialog, say, installation }: SetupContext): Promise<SlackWorkspace> {

@@ -89,8 +89,19 @@ const en = {
   discordPostFailed:
     'The test message failed ({why}). Let the bot view the channel and send messages: Edit Channel → Permissions.',
   webAdmin: 'Who is the admin? A name to sign in with',
+  colleaguesToo:
+    'Any colleagues? Add them after commas: ana, luis, eva:viewer\nWithout a role they are operators, and share on-call',
+  colleague: 'Name or ID of a colleague, such as luis or eva:viewer',
+  roleUnknown: 'Unknown role: {typed}. Write viewer, operator or admin.',
 
   planAdmin: 'Admin: {name} ({id})',
+  planColleague: 'Colleague: {name} ({id}), {role}',
+  planRotation: 'On call in weekly turns: {names}',
+  rotationKept: 'The on-call rotation stays as it is. To change it, type in the chat: oncall rotation',
+  namesake:
+    '{name} counts as another person than {other}. If they are the same, put both accounts under one name in people:.',
+  colleaguesSignIn: 'Once Quorum runs, these print the sign-in links of your colleagues:\n{lines}',
+  teamLater: 'To add colleagues later, type in the chat: team add NAME operator',
   confirmAccountAndFiles:
     'Set up the role Quorum, the user quorum@pve and two tokens on Proxmox, and save the configuration?',
   confirmFiles: 'Save the configuration?',
@@ -110,7 +121,7 @@ const en = {
 
   clustersComment: 'The secrets are in quorum.env. Every setting is explained in examples/quorum.yaml.',
   channelsComment: 'Alerts are posted in these channels, and commands work only there.',
-  rolesComment: 'viewer, operator or admin. Nobody else can use Quorum.',
+  rolesComment: 'viewer, operator or admin. Admins add more people in the chat: team add',
   oncallComment: 'The person on call gets a direct message about each critical incident.',
   approvalsComment: 'While nobody else could approve a deletion or a drill, you confirm it twice, this far apart.',
 }
@@ -207,8 +218,19 @@ const es: Same<typeof en> = {
   discordPostFailed:
     'El mensaje de prueba falló ({why}). Permite que el bot vea el canal y envíe mensajes: Editar canal → Permisos.',
   webAdmin: '¿Quién es admin? Un nombre para iniciar sesión',
+  colleaguesToo:
+    '¿Hay colegas? Agrégalos con comas: ana, luis, eva:viewer\nSin un rol son operator y comparten la guardia',
+  colleague: 'Nombre o ID de un colega, como luis o eva:viewer',
+  roleUnknown: 'Rol desconocido: {typed}. Escribe viewer, operator o admin.',
 
   planAdmin: 'Admin: {name} ({id})',
+  planColleague: 'Colega: {name} ({id}), {role}',
+  planRotation: 'De guardia por turnos semanales: {names}',
+  rotationKept: 'La rotación de guardia no cambia. Para cambiarla, escribe en el chat: guardia rotación',
+  namesake:
+    '{name} cuenta como una persona distinta de {other}. Si es la misma, pon ambas cuentas bajo un solo nombre en people:.',
+  colleaguesSignIn: 'Con Quorum en ejecución, estas líneas muestran los enlaces de acceso de tus colegas:\n{lines}',
+  teamLater: 'Para agregar colegas después, escribe en el chat: equipo agregar NOMBRE operator',
   confirmAccountAndFiles:
     '¿Preparar en Proxmox el rol Quorum, el usuario quorum@pve y dos tokens, y guardar la configuración?',
   confirmFiles: '¿Guardar la configuración?',
@@ -229,7 +251,7 @@ const es: Same<typeof en> = {
 
   clustersComment: 'Los secretos están en quorum.env. Cada ajuste se explica en examples/quorum.yaml.',
   channelsComment: 'Las alertas se publican en estos canales, y los comandos solo funcionan ahí.',
-  rolesComment: 'viewer, operator o admin. Nadie más puede usar Quorum.',
+  rolesComment: 'viewer, operator o admin. Los admins agregan más personas en el chat: team add',
   oncallComment: 'La persona de guardia recibe un mensaje directo por cada incidente crítico.',
   approvalsComment:
     'Mientras nadie más pueda aprobar un borrado o un simulacro, lo confirmas dos veces con esta espera.',

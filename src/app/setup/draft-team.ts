@@ -1,0 +1,76 @@
+import { holds, isUnlimited, type Role } from '../../core/roles.ts'
+import type { ChatAnswers, Colleague } from './chat-answers.ts'
+import { findFreeName, type Platform, type SetupContext } from './context.ts'
+import type { Draft } from './draft.ts'
+
+/** Writes the admin and the colleagues into `people`, `roles` and the rotation. */
+export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAnswers, context: SetupContext): void {
+  const { dialog, say, installation } = context
+  const takenNames = installation.config.people.map(({ name }) => name)
+  const responders: string[] = []
+
+  for (const member of [{ ...admin, role: 'admin' as const }, ...colleagues]) {
+    const name = draftPerson(draft, { platform, member, takenNames }, context)
+    const hasRole = holdersOf(member.role, context).some((who) => who === name || who === `${platform}:${member.id}`)
+    if (!hasRole) draft.append(['roles'], { role: member.role, who: [name] })
+    if (holds(member.role, 'operator')) responders.push(name)
+
+    const values = { name: member.names[0], id: member.id, role: member.role }
+    dialog.info(say(member.id === admin.id ? 'planAdmin' : 'planColleague', values))
+  }
+
+  draftRotation(draft, responders, context)
+}
+
+/** Whoever can acknowledge an incident is on call in turn, so that a failure reaches a person and not only a channel. */
+function draftRotation(draft: Draft, responders: string[], { dialog, say, installation }: SetupContext): void {
+  const current = installation.config.oncall.rotation?.everyone ?? []
+  const hasColleagues = responders.length > 1
+  if (current.length > 0 && !hasColleagues) return
+
+  const everyone = [...new Set([...current, ...responders])]
+  if (everyone.length === current.length) return
+  // Another person would shift every turn of a rotation that people already rely on.
+  if (current.length > 1) {
+    dialog.info(say('rotationKept'))
+    return
+  }
+
+  draft.set(['oncall', 'rotation', 'everyone'], everyone)
+  if (hasColleagues) dialog.info(say('planRotation', { names: everyone.join(', ') }))
+}
+
+const holdersOf = (role: Role, { installation }: SetupContext): string[] =>
+  installation.config.roles.filter((grant) => holds(grant.role, role) && isUnlimited(grant)).flatMap(({ who }) => who)
+
+/** Returns the name under `people`, and adds a new one to `takenNames`. */
+function draftPerson(
+  draft: Draft,
+  { platform, member, takenNames }: { platform: Platform; member: Colleague; takenNames: string[] },
+  context: SetupContext,
+): string {
+  const { installation, flags, dialog, say } = context
+  const { people, roles } = installation.config
+  const account = `${platform}:${member.id}`
+  const listed = people.find(({ ids }) => ids.includes(account))
+  if (listed) return listed.name
+
+  const words = member.names[0]?.slice(0, 50).match(/[\p{L}\p{N}]+/gu)
+  const wanted = words?.join('.') ?? member.role
+  const namesake = people.find(({ name, ids }) => name === wanted && !ids.some((id) => id.startsWith(platform)))
+  const namesakeRoles = roles
+    .filter((grant) => isUnlimited(grant) && grant.who.includes(wanted))
+    .map(({ role }) => role)
+  const hasSameRole = namesakeRoles.includes(member.role) && namesakeRoles.every((role) => holds(member.role, role))
+  // As two people, somebody with accounts in two chats could approve their own requests.
+  if (namesake && hasSameRole) {
+    draft.append(['people', people.indexOf(namesake), 'ids'], account)
+    return namesake.name
+  }
+
+  const name = findFreeName(wanted, takenNames)
+  if (namesake) dialog.warn(say('namesake', { name, other: namesake.name }))
+  takenNames.push(name)
+  draft.append(['people'], { name, ids: [account], language: flags.language })
+  return name
+}
