@@ -29,20 +29,23 @@ import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
 import { postsOf } from './cluster-channels.ts'
 import { openNodes } from './clusters.ts'
 import type { LabLanguage } from './lab-language.ts'
+import { readableLogLine } from './log-lines.ts'
 import { migrateStore, UnreadableRecords } from './store.ts'
 import { openTeamStore, withTeam } from './team.ts'
 
 /** Every text in both languages. */
 export const words = { en, es }
 
-/** JSON lines on stdout. Known secret fields are removed, also from errors. */
+/** JSON lines on stdout, or readable ones if that is a terminal. Known secret fields are removed, also from errors. */
 export function openLog(environment: Environment, name: string): Logger {
-  return pino({
+  const options = {
     name,
     level: environment.logLevel,
     redact: { paths: ['*.secret', '*.password', '*.token', '*.authorization', '*.cookie'], censor: '[secret]' },
     serializers: { err: pino.stdSerializers.err },
-  })
+  }
+  if (!process.stdout.isTTY) return pino(options)
+  return pino(options, { write: (json) => void process.stdout.write(readableLogLine(json)) })
 }
 
 /** Loads every file of commands/ and workers/. The path is the name: commands/vm/create.ts is `vm create`. */
@@ -175,7 +178,7 @@ export function createRuntime(
   const teamWriter = openTeamStore({ redis: queueRedis, prefix, seal })
   const outbox = new BullOutbox(queueRedis, prefix, seal)
   const runtime: Runtime = {
-    config: withTeam(config, access, team),
+    config: withTeam(config, team),
     log,
     seal,
     queueRedis,

@@ -1,11 +1,9 @@
 import type { ChatAccount } from '../access/find-colleague.ts'
-import type { TeamStore } from '../access/team.ts'
+import type { Team, TeamStore } from '../access/team.ts'
 import type { TeamRecord } from '../access/team-record.ts'
 import { withTimeLimit } from '../chat/time-limit.ts'
 import type { Config } from '../config.ts'
-import type { Access } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
-import type { OncallPlan } from '../incidents/oncall.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
@@ -18,18 +16,14 @@ export function openTeamStore({ redis, prefix, seal }: { redis: Redis; prefix: s
 }
 
 /** The configuration, whose `people`, `roles` and `oncall` include what was set in the chat whenever they are read. */
-export function withTeam(
-  config: Config,
-  access: Pick<Access, 'people' | 'grants'>,
-  team: { oncall: OncallPlan },
-): Config {
+export function withTeam(config: Config, team: Team): Config {
   return {
     ...config,
     get people() {
-      return access.people as Config['people']
+      return team.people as Config['people']
     },
     get roles() {
-      return access.grants as Config['roles']
+      return [...config.roles, ...team.grants] as Config['roles']
     },
     get oncall() {
       return { ...config.oncall, ...team.oncall } as Config['oncall']
