@@ -16,6 +16,8 @@ export interface LabSettings {
   /** Used only by the worker. */
   rootPassword: string
   control: string
+  /** Of the page where people enter secrets; the worker needs it for its links. */
+  linkPort: number
   redisUrl: string | undefined
   prefix: string
   /** The JSON log of bot and worker goes here, so that the terminal stays readable. */

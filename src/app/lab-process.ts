@@ -8,6 +8,9 @@ import { LabTime } from './lab-time.ts'
 import { labRoles, localMembership } from './membership.ts'
 import { startWorker } from './worker.ts'
 
+/** The lab's own roles have one admin, whom nobody could approve. */
+const labSoloMs = 5000
+
 /** Runs the bot or the worker of the lab with the settings that `quorum lab` sends. Ends when `quorum lab` ends. */
 export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): Promise<void> }> {
   const settings = await new Promise<LabSettings & ClockMessage>((resolve) =>
@@ -38,19 +41,23 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
 }
 
 /** The configuration file if there is one, with the simulated cluster in place of the configured ones. */
-function labConfig(role: 'bot' | 'worker', { cluster, hosts, rootPassword, prefix }: LabSettings): Config {
+function labConfig(role: 'bot' | 'worker', { cluster, hosts, rootPassword, prefix, linkPort }: LabSettings): Config {
   const file = loadConfig({ role: 'lab' })
   const token = ({ id, secret }: { id: string; secret: string }) => ({ id, secret: new Secret(secret) })
   const { endpoints, act, read, access, ca } = cluster
   const password = role === 'worker' ? new Secret(rootPassword) : undefined
   const tokens = role === 'worker' ? { act: token(act), access: token(access) } : { read: token(read) }
+  const hasOwnRoles = file.roles.length > 0
+  // The web chat takes requests only for its own address and the public one, so a configured one stays.
+  const publicUrl = file.http.publicUrl ?? `http://127.0.0.1:${linkPort}`
   return {
     ...file,
     clusters: [{ name: 'lab', endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000 }],
     hosts: hosts.map((host) => ({ ...host, password, tls: { ca } })),
     channels: file.channels.map((channel) => ({ ...channel, cluster: 'lab' })),
-    roles: file.roles.length > 0 ? file.roles : labRoles,
+    roles: hasOwnRoles ? file.roles : labRoles,
+    approvals: hasOwnRoles ? file.approvals : { ...file.approvals, soloMs: file.approvals.soloMs ?? labSoloMs },
     redis: { prefix },
-    http: { ...file.http, listen: { host: '127.0.0.1', port: 0 } },
+    http: { ...file.http, listen: { host: '127.0.0.1', port: linkPort }, publicUrl },
   }
 }

@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { loadConfig, readEnvironment } from '../config.ts'
 import { nextUpdates } from '../simulator/model/packages.ts'
@@ -42,6 +44,7 @@ export async function runLab(options: {
     rootPassword: sim.root.password,
     logFile,
     control: sim.control,
+    linkPort: await findFreePort(),
     redisUrl: redis?.url,
     // Each lab starts with a new cluster, so what an earlier lab stored in Redis must not be read.
     prefix: `${config.redis.prefix}-lab-${randomUUID().slice(0, 8)}`,
@@ -54,7 +57,7 @@ export async function runLab(options: {
     for (const child of [bot, worker]) child.sendClock()
   })
   const [chatUrl] = await Promise.all([bot.ready, worker.ready])
-  printWelcome(options.print, sim, chatUrl, logFile)
+  printWelcome(options, sim, chatUrl, logFile)
   const stopWatching = options.isWatching
     ? onBuild(() => {
         options.print('New build: restarting the bot and the worker.')
@@ -71,21 +74,34 @@ export async function runLab(options: {
   }
 }
 
+async function findFreePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  await once(server.close(), 'close')
+  return port
+}
+
 const isClustered = ({ cluster }: RunningSim): boolean => cluster.nodes.some(({ config }) => config.corosync)
 
+function suggestFirstLine(sim: RunningSim, { scenario }: SimOptions): string {
+  // The blueprint creates the cluster itself, and refuses one with another name.
+  if (scenario === 'azuay') return 'blueprint plan azuay'
+  return isClustered(sim) ? 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G' : 'cluster create office'
+}
+
 function printWelcome(
-  print: (line: string) => void,
+  options: { simulator: SimOptions; print: (line: string) => void },
   sim: RunningSim,
   chatUrl: string | undefined,
   logFile: string,
 ): void {
-  const firstCommand = isClustered(sim)
-    ? 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G'
-    : 'cluster create office'
+  const { print } = options
   print(`Quorum lab is ready: a SIMULATED Proxmox VE ${sim.cluster.pve.full} cluster.`)
   print(`  Open     ${chatUrl}`)
-  print(`  Type     /pve ${firstCommand}`)
+  print(`  Type     /pve ${suggestFirstLine(sim, options.simulator)}`)
   print(`  Nodes    ${sim.endpoints.join('  ')}`)
+  print(`  Root     ${sim.root.password}  (root's password on the simulated nodes)`)
   print(`  Control  ${sim.control}`)
   print(`  Log      ${logFile}`)
   print('  Stop     Ctrl-C')
