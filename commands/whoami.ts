@@ -1,5 +1,7 @@
 import { z } from 'zod'
+import { knownClusters } from '../src/core/choose-cluster.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import type { Field } from '../src/core/message.ts'
 import { holds, roles } from '../src/core/roles.ts'
 
 /** Shows the asker's identity and role, also to people without a role. */
@@ -68,6 +70,15 @@ export default defineCommand({
       const pools = limited[i]!.filter((pool) => !limited[i + 1]?.includes(pool))
       return holds(asker.role, role) || pools.length === 0 ? [] : [`${names[role]}: ${pools.join(', ')}`]
     })
+    const clusters = await knownClusters({ identity, target: channel }, services)
+    const clusterFields: Field[] = []
+    if (cluster || clusters.length > 0) {
+      clusterFields.push({
+        name: labels.cluster,
+        value: cluster || say('noCluster', { clusters: clusters.join(', ') }),
+      })
+    }
+
     return answer({
       title: person ? say('titleKnown', { person: person.name, identity }) : say('title', { identity }),
       fields: [
@@ -75,7 +86,7 @@ export default defineCommand({
         { name: say('person'), value: person?.name ?? say('nobody') },
         { name: labels.role, value: role === undefined ? say('noRole') : names[role] },
         ...(inPools.length > 0 ? [{ name: say('inPools'), value: inPools.join('\n') }] : []),
-        { name: labels.cluster, value: cluster || say('noCluster', { clusters: services.clusterNames.join(', ') }) },
+        ...clusterFields,
         { name: say('language'), value: say('languageValue', { language }) },
         { name: say('tz'), value: tz },
         {

@@ -22,7 +22,12 @@ afterAll(() => Promise.all([sim.close(), slack.close(), discord.close()]))
 const standIns = { slackApiUrl: slack.apiUrl, discordApiUrl: discord.apiUrl }
 const onSlack = { slackBotToken: slack.botToken, slackAppToken: slack.appToken, admin: 'ana', channel: 'ops' }
 const onDiscord = { chat: 'discord', discordToken: discord.token, channel: 'ops' }
-const login = { node: [sim.endpoints[0]!], fingerprint: sim.fingerprints, tokenId: sim.token.id, tokenSecret: sim.token.secret }
+const login = {
+  node: [sim.endpoints[0]!],
+  fingerprint: sim.fingerprints,
+  tokenId: sim.token.id,
+  tokenSecret: sim.token.secret,
+}
 
 /** An empty folder. */
 function openSite() {
@@ -83,4 +88,3 @@ describe('colleagues', () => {
     expect(site.config().oncall.rotation?.everyone).toEqual(['ana', 'luis'])
   })
 })
-

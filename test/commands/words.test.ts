@@ -85,6 +85,7 @@ const rooms: Record<string, string[]> = {
   'commands/team/add': ['src/access/find-colleague', 'src/access/plan-member', ...teamFiles],
   'commands/team/remove': ['src/access/find-colleague', ...teamFiles],
   'commands/oncall/rotation': ['src/access/find-colleague', 'src/incidents/typed-rotation'],
+  'commands/help': ['src/core/help/reader', 'src/core/help/lists', 'src/core/help/about-command'],
   'commands/vm/set': ['src/guests/settings'],
   'workers/node-power': ['src/ceph/loss'],
   'commands/node/reboot': ['src/ceph/loss'],

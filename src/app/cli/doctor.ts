@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Command } from 'commander'
+import { Team } from '../../access/team.ts'
 import { ConfigFaults, type Env, loadConfig, loadKey, lookAtKey, readEnvironment } from '../../config.ts'
 import type { Language } from '../../core/language.ts'
 import type { ChatLooks } from '../../doctor/chat-checks.ts'
@@ -13,8 +14,9 @@ import { connect, type Redis } from '../../store/redis.ts'
 import { lookAtRedis } from '../../store/redis-look.ts'
 import { Seal } from '../../store/seal.ts'
 import { discordPermissions } from '../bot/discord.ts'
-import { connectTimeoutMs, lookAtInstallation, network, watchCluster } from '../doctor.ts'
+import { connectTimeoutMs, lookAtInstallation, network, slackCardValidator, watchCluster } from '../doctor.ts'
 import { loadCatalogue, words } from '../runtime.ts'
+import { openTeamStore, withTeam } from '../team.ts'
 import { languageOption } from './terminal-language.ts'
 
 const examineWithinMs = 30_000
@@ -62,15 +64,20 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
   const key = read && findKey(read.environment.dataDir, env)
   const board = redis && key && read && new RightsBoard(redis, read.config.redis.prefix, new Seal(key))
   const clusters = read ? read.config.clusters.map((cluster) => watchCluster(cluster, read.config, board)) : []
+  const teamStore =
+    redis && key && read && openTeamStore({ redis, prefix: read.config.redis.prefix, seal: new Seal(key) })
+  const team = read && teamStore && new Team(read.config, teamStore)
+  await team?.refresh()
   const doctor = createDoctor({
     catalogue: await loadCatalogue(),
     installation: () =>
       read
-        ? lookAtInstallation(read.config, read.environment, { isBot: false, env })
+        ? lookAtInstallation(team ? withTeam(read.config, team) : read.config, read.environment, { isBot: false, env })
         : { faults: config instanceof ConfigFaults ? config.faults : [] },
     redis: { at, look: () => (noRedis ? Promise.reject(noRedis) : lookAtRedis(redis!)) },
     clusters,
     chat: chatLooks(read?.config.chat ?? {}),
+    validateCards: read && slackCardValidator(read.config),
     async keyFit() {
       if (!redis || noRedis || !read) return 'unknown'
       // Without a key the next start would create one, which opens stored data no better than a random one.

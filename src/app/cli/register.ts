@@ -108,7 +108,7 @@ function readConfig(): Config | undefined {
  * `isOptional`: a missing token is no error, because a release phase runs this on every deployment.
  */
 async function registerDiscord(say: Words, { isOptional }: { isOptional: boolean }): Promise<boolean> {
-  const { chat, clusters, classroom } = loadConfig({ role: 'tool' })
+  const { chat, clusters } = loadConfig({ role: 'tool' })
   const { token, guilds = [], apiUrl } = chat.discord ?? {}
   if (!token) {
     if (!isOptional) console.error(say.noToken)
@@ -133,7 +133,6 @@ async function registerDiscord(say: Words, { isOptional }: { isOptional: boolean
     token,
     guilds: present,
     apiUrl,
-    hasCourse: classroom !== undefined,
     clusters: clusters.map(({ name }) => name),
   })
 }

@@ -8,11 +8,14 @@ export function configure(command: Command): void {
   command.action(async (name: string) => {
     const { openRedis } = await import('./open-redis.ts')
     const { WebSignIn } = await import('../../access/web-sign-in.ts')
+    const { buildRoster } = await import('../../access/team-record.ts')
+    const { openTeamStore } = await import('../team.ts')
     const { config, redis, seal } = await openRedis()
     try {
-      const identity = webIdentity(name, config.people)
-      const [address, ...others] = chatAddresses(config.chat.web, config.http.publicUrl)
       const { prefix } = config.redis
+      const team = await openTeamStore({ redis, prefix, seal }).read()
+      const identity = webIdentity(name, buildRoster(config.people, team?.members ?? []).people)
+      const [address, ...others] = chatAddresses(config.chat.web, config.http.publicUrl)
       const signIn = new WebSignIn({ redis, prefix, seal, now: Date.now, random: randomBytes })
       const path = `/sign-in?link=${await signIn.issue(identity)}`
       console.log(`${address}${path}`)
@@ -33,7 +36,10 @@ function webIdentity(name: string, people: readonly Person[]): string {
   if (person) {
     const own = person.ids.find((id) => id.startsWith('web:'))
     if (own) return own
-    throw new UserError(`${name} has no web identity: add "web:${name.replaceAll(' ', '.')}" to the ids under people:.`)
+    const account = `web:${name.replaceAll(' ', '.')}`
+    throw new UserError(
+      `${name} has no web identity: add "${account}" to the ids under people:. Or type in the chat: team add ${account} name:"${name}"`,
+    )
   }
   const bare = name.replace(/^web:/, '')
   if (/^[\p{L}\p{N}._@-]{1,64}$/u.test(bare)) return `web:${bare}`
