@@ -7,7 +7,7 @@ import type { Message } from './message.ts'
 import type { Card } from './outbox.ts'
 import { readArguments, type Token, tokenize } from './parse.ts'
 import type { Words } from './ports.ts'
-import { hintButtons, type OwnWords, withCommands } from './refusal.ts'
+import { fixButtons, type OwnWords, withCommands } from './refusal.ts'
 import { placeOf, rightsFor } from './rights.ts'
 import { holds } from './roles.ts'
 
@@ -50,7 +50,7 @@ export async function withHintButtons(
   const [first] = offers
   if (!first) return { message: { ...message, error } }
 
-  const offered = { ...message, error, actions: hintButtons(words, own, error) }
+  const offered = { ...message, error, actions: fixButtons(words, own, error) }
   const ownCluster = argumentsOf(first).cluster
   const cluster = await findCluster(ownCluster ?? named, conversation, services)
   // Only a line with arguments can name a guest, and most refusals need not wait for the cluster's clock.

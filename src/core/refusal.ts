@@ -104,19 +104,13 @@ export function withCommands(error: MessageError, catalogue: Catalogue): Message
   return { ...error, commands }
 }
 
-/** The next step as a button, if the text of the error has a label for one. @param error with its `commands` */
-export function fixButtons(words: Words, own: OwnWords, { code, commands: [line] = [] }: MessageError): Action[] {
-  const { button } = sentence(words, own, code)
-  return button === undefined || line === undefined ? [] : [commandButton(line, button)]
-}
-
 const mostButtons = 3
 
 /**
  * A button for each command of the next step. The first has the label of the error's text if there is one, the others their line.
  * @param error with its `commands`
  */
-export function hintButtons(words: Words, own: OwnWords, { code, hint, commands = [] }: MessageError): Action[] {
+export function fixButtons(words: Words, own: OwnWords, { code, hint, commands = [] }: MessageError): Action[] {
   const { button } = sentence(words, own, code)
   const firstInHint = /`([^`\n]+)`/.exec(hint)?.[1]
   return commands.slice(0, mostButtons).map((command, i) => {

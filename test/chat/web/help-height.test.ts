@@ -1,0 +1,32 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { spellMessage } from '../../../src/core/spell-message.ts'
+import { catalogue, Stage } from '../../commands/stage.ts'
+import { hasBrowser, startBrowser } from './browser.ts'
+import { PageFixture } from './page-fixture.ts'
+
+const screenHeightPx = 700
+const topics = ['', 'vm', 'node', 'ha', 'vm create', 'vm start', 'storage add', 'drill schedule']
+
+test.skipIf(!hasBrowser)('help fits the screen of a phone in both languages', async () => {
+  const [stage, fixture, browser] = await Promise.all([Stage.open(), PageFixture.start(), startBrowser()])
+  onTestFinished(async () => {
+    await browser.close()
+    await Promise.all([stage.close(), fixture.close()])
+  })
+
+  const linesById = new Map<string, string>()
+  for (const language of ['en', 'es'] as const) {
+    for (const topic of topics) {
+      const card = await stage.say(`help ${topic}`, 'admin', language)
+      linesById.set(fixture.say(spellMessage(card, language, catalogue)), `help ${topic} (${language})`)
+    }
+  }
+  const page = await browser.newPage({ viewport: { width: 390, height: 844 }, reducedMotion: 'reduce' })
+  await page.goto(fixture.url)
+
+  for (const [id, line] of linesById) {
+    const box = await page.locator(`[data-id="${id}"]`).boundingBox()
+    console.log('PX', line, box?.height); await page.locator(`[data-id="${id}"]`).screenshot({ path: `/tmp/sp-${id}.png` })
+    expect.soft(box?.height, line).toBeLessThanOrEqual(screenHeightPx)
+  }
+})
