@@ -98,7 +98,7 @@ export function readHint(written: string): string {
 export function withCommands(error: MessageError, catalogue: Catalogue): MessageError {
   const { hint } = error
   const quoted = [...hint.matchAll(/`([^`\n]+)`/g)].map(([, code]) => code!)
-  const inProse = findLinesInProse(hint, catalogue).filter(({ isSetOff }) => isSetOff)
+  const inProse = findLinesInProse(hint, 'hint', catalogue).filter(({ isSetOff }) => isSetOff)
   const lines = quoted.length > 0 ? quoted : [hint, ...inProse.map(({ line }) => line)]
   const commands = [...new Set(lines)].filter((line) => isComplete(line, catalogue))
   return { ...error, commands }

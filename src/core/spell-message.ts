@@ -1,7 +1,7 @@
 import { describeArg, findArg } from './args.ts'
 import type { Catalogue } from './catalogue.ts'
 import type { Language } from './language.ts'
-import { findLinesInProse } from './lines-in-prose.ts'
+import { findLinesInProse, type ProseKind } from './lines-in-prose.ts'
 import type { Action, Field, Message, MessageError } from './message.ts'
 import { isShellLine } from './shell.ts'
 import { spellKey, spellValue } from './spanish-arguments.ts'
@@ -67,7 +67,11 @@ class Speller {
 
   #spellError(error: MessageError): MessageError {
     const { says, hint, commands, fields } = error
-    const spelled = { ...error, says: this.#spellSentence(says), hint: this.#spellHint(error) ?? this.#spellText(hint) }
+    const spelled = {
+      ...error,
+      says: this.#spellSentence(says),
+      hint: this.#spellHint(error) ?? this.#spellText(hint, 'hint'),
+    }
     if (commands) spelled.commands = commands.map((line) => this.#spellLine(line))
     if (fields) {
       spelled.fields = Object.fromEntries(Object.entries(fields).map(([key, text]) => [key, this.#spellSentence(text)]))
@@ -83,8 +87,8 @@ class Speller {
   /** A refusal often begins with the command or the key that it is about. */
   #spellSentence(says: string): string {
     return this.#spellText(says)
-      .replace(/^[a-z]+(?= (?:no|necesita) )/gm, (word) => this.#spellLine(word))
-      .replace(/^[a-z]+(?=: )/gm, (key) => spellKey(key, this.#language))
+      .replace(/^[a-z]+(?= (?:no acepta|no tiene el argumento|necesita el rol) )/gm, (word) => this.#spellLine(word))
+      .replace(/^[a-z]+(?=: (?:indica|es para|solo es|nombra) )/gm, (key) => spellKey(key, this.#language))
   }
 
   #spellAction(action: Action): Action {
@@ -93,11 +97,11 @@ class Speller {
     return { ...action, line, label: action.label === action.line ? line : action.label }
   }
 
-  #spellText(text: string): string {
+  #spellText(text: string, kind: ProseKind = 'text'): string {
     const isAboutYaml = /\.yaml|\bplano\b/.test(text)
     return text
       .split(quotedPattern)
-      .map((part, i) => (i % 2 === 0 ? this.#spellProse(part) : this.#spellCode(part, { isAboutYaml })))
+      .map((part, i) => (i % 2 === 0 ? this.#spellProse(part, kind) : this.#spellCode(part, { isAboutYaml })))
       .join('')
   }
 
@@ -111,12 +115,12 @@ class Speller {
     return `\`${isPair ? this.#spellKeys(code) : this.#spellOffered(code)}\``
   }
 
-  #spellProse(prose: string): string {
+  #spellProse(prose: string, kind: ProseKind): string {
     const spellRow = (row: string): string => {
       if (isShellLine(row)) return row
       let spelled = ''
       let from = 0
-      for (const { line, start } of findLinesInProse(row, this.#catalogue)) {
+      for (const { line, start } of findLinesInProse(row, kind, this.#catalogue)) {
         spelled += this.#spellKeys(row.slice(from, start)) + this.#spellOffered(line)
         from = start + line.length
       }

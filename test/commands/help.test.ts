@@ -5,6 +5,7 @@ import { spellMessage } from '../../src/core/spell-message.ts'
 import { catalogue, Stage, words } from './stage.ts'
 
 const stage = await Stage.open()
+await stage.machine(100, 'web1')
 afterAll(() => stage.close())
 
 const firstColumn = ({ table }: Message): string[] => table?.rows.map(([first]) => first!) ?? []
@@ -12,12 +13,12 @@ const linesOf = ({ actions = [] }: Message): (string | undefined)[] => actions.m
 const sayInSpanish = async (line: string): Promise<Message> => spellMessage(await stage.say(line), 'es', catalogue)
 
 describe('help', () => {
-  test('begins with plain words and four everyday commands', async () => {
+  test('begins with plain words and the everyday commands', async () => {
     const help = await stage.say('help')
 
     expect(help.text).toContain('plain words')
     expect(help.table?.columns).toEqual(['Command', 'Description'])
-    expect(firstColumn(help)).toEqual(['status', 'vm list', 'vm create', 'incident list'])
+    expect(firstColumn(help)).toEqual(['status', 'vm list', 'vm create', 'vm start', 'backup run', 'incident list'])
     expect(linesOf(help)).toEqual(['help all'])
   })
 
@@ -33,10 +34,10 @@ describe('help', () => {
     expect(new Set(firstColumn(await stage.say('help all', 'admin')))).toEqual(names)
   })
 
-  test('a large group shows four commands, names the others, and has a button for all', async () => {
+  test('a large group shows five commands, names the others, and has a button for all', async () => {
     const help = await stage.say('help vm')
 
-    expect(firstColumn(help)).toEqual(['vm list', 'vm create', 'vm start', 'vm shutdown'])
+    expect(firstColumn(help)).toEqual(['vm list', 'vm create', 'vm start', 'vm shutdown', 'vm show'])
     expect(help.fields?.[0]?.value).toContain('disk resize')
     const all = await stage.say(linesOf(help)[0]!)
     expect(firstColumn(all)).toHaveLength(catalogue.entries.filter(({ group }) => group === 'vm').length)
@@ -51,6 +52,20 @@ describe('help', () => {
     expect(firstColumn(all)).toEqual(Object.keys(catalogue.commandAt('vm create').args.shape))
   })
 
+  test('the plain words that it suggests work, in both languages', async () => {
+    for (const language of ['en', 'es']) {
+      const { text = '' } = await stage.say('help', 'operator', language)
+      const [question, order] = [...text.matchAll(/[“«](.+?)[”»]/g)].map(([, words]) => words!)
+
+      expect((await stage.say(question!)).error, question).toBeUndefined()
+      expect(linesOf(await stage.say(order!))[0], order).toMatch(/^vm (?:start|iniciar) web1/)
+    }
+  })
+
+  test('is in Spanish for a Spanish reader who types the English word', async () => {
+    expect((await stage.say('help', 'operator', 'es')).title).toBe('Comandos')
+  })
+
   test('an English reader sees no Spanish names', async () => {
     expect(JSON.stringify(await stage.say('help node all'))).not.toContain('nodo')
     expect(JSON.stringify(await stage.say('help vm show all'))).not.toContain('mostrar')
@@ -59,7 +74,14 @@ describe('help', () => {
   test('a Spanish reader sees Spanish commands and keys', async () => {
     const help = await sayInSpanish('ayuda')
 
-    expect(firstColumn(help)).toEqual(['estado', 'vm listar', 'vm crear', 'incidente listar'])
+    expect(firstColumn(help)).toEqual([
+      'estado',
+      'vm listar',
+      'vm crear',
+      'vm iniciar',
+      'respaldo crear',
+      'incidente listar',
+    ])
     expect(linesOf(help)).toEqual(['ayuda todos'])
     expect(firstColumn(await sayInSpanish('ayuda vm cambiar todos'))).toContain('memoria')
   })

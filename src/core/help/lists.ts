@@ -6,9 +6,19 @@ import { holds, roles } from '../roles.ts'
 import { type Extent, holdersOf, isDiscord, may, otherNames, poolLine, type Reader, typed } from './reader.ts'
 
 /** The first page shows the first few of these that its reader may run. */
-const firstCommands = ['status', 'vm list', 'vm create', 'incident list', 'whoami', 'glossary', 'language']
-const firstPageRows = 4
-const groupRows = 4
+const firstCommands = [
+  'status',
+  'vm list',
+  'vm create',
+  'vm start',
+  'backup run',
+  'incident list',
+  'whoami',
+  'glossary',
+  'language',
+]
+const firstPageRows = 6
+const groupRows = 5
 
 /** The everyday commands, and the topics under which all others are found. */
 export function firstPage(reader: Reader): Answer & { text: string } {

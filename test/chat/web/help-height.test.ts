@@ -26,7 +26,6 @@ test.skipIf(!hasBrowser)('help fits the screen of a phone in both languages', as
 
   for (const [id, line] of linesById) {
     const box = await page.locator(`[data-id="${id}"]`).boundingBox()
-    console.log('PX', line, box?.height); await page.locator(`[data-id="${id}"]`).screenshot({ path: `/tmp/sp-${id}.png` })
     expect.soft(box?.height, line).toBeLessThanOrEqual(screenHeightPx)
   }
 })
