@@ -136,7 +136,10 @@ const doubleClickMs = 2000
 function isDoubleClickOnNextButton({ timeline }: Incident, { identity, action, event }: Click, now: number): boolean {
   const last = timeline.findLast(({ act }) => act?.by === identity)
   if (last?.act?.kind !== 'ack' || action === 'ack' || last.act.once === event) return false
-  return now - Date.parse(last.at) < doubleClickMs
+
+  // A typed acknowledgement has the key of the card that answered it.
+  const wasTyped = last.act.once?.startsWith('c-') === true
+  return !wasTyped && now - Date.parse(last.at) < doubleClickMs
 }
 
 type NoteClick = Pick<Click, 'card' | 'identity' | 'target' | 'locales'>

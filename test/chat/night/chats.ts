@@ -37,6 +37,8 @@ export interface Chat {
   type(user: string, line: string, channel?: string): Promise<unknown>
   /** Sends a command without arguments in the direct messages, and fills in the form that opens. */
   fillIn(user: string, command: string, values: Record<string, string>): Promise<void>
+  /** The guests that are offered in the direct messages. Slack completes nothing while a command is typed. */
+  completeGuest?(user: string): Promise<unknown[]>
   violations: readonly string[]
   close(): Promise<void>
 }
@@ -135,6 +137,10 @@ export async function openDiscord(): Promise<Chat> {
       await discord.slash(command, blank, { user, channel: `dm-${user}` })
       await until(() => discord.modal(user), 'the form')
       await discord.submitModal({ user, values })
+    },
+    async completeGuest(user) {
+      const { choices } = await discord.autocomplete('vm start', { guest: '' }, 'guest', { user, channel: `dm-${user}` })
+      return choices.map(({ value }) => value)
     },
     violations: discord.violations,
     close: discord.close,

@@ -28,6 +28,8 @@ async function expectNothingFor(stranger: string, site: Site): Promise<void> {
   }
   await site.ask(stranger, 'whoami', /You are/)
   await site.ask(stranger, 'hello', /Hello|Hi\b/)
+  if (site.chat.completeGuest) expect(await site.chat.completeGuest(stranger)).toEqual([])
+
   const shown = site.chat.direct(stranger).map(({ text }) => text)
   expect(shown.join('\n')).not.toMatch(/\b(?:main|east|pve\d|db1|old1|i-[0-9a-f]{4,})\b/)
 }
@@ -94,8 +96,9 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     await expectNothingFor('mallory', site)
 
     // Ana is being alerted about east, and Luis has a role in no other cluster.
+    if (chat.completeGuest) expect(await chat.completeGuest('ana')).toContain('103')
     await site.ask('ana', 'vm start 103', /✅.*old1/)
-    await site.ask('luis', 'vm shutdown 103', /✅.*old1/)
+    await (await site.ask('luis', 'vm shutdown 103', /\[Confirm\]/)).press('luis', 'Confirm')
     await waitFor(thread, /luis, in a direct message: .*vm shutdown.*Done: /s)
 
     const question = await site.answerTo('ana', () => chat.fillIn('ana', 'vm delete', { guest: '103' }), /\[Confirm\]/)
@@ -132,9 +135,10 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     expect(site.tasks('east')).toEqual(['qmstart 103'])
 
     if (platform === 'Slack') {
-      const stopped = await site.answerTo('ana', () => alert.reply('ana', 'vm shutdown 103'), /✅.*old1/)
-      expect(stopped.text).not.toContain('SIMULATED')
+      const question = await site.answerTo('ana', () => alert.reply('ana', 'vm shutdown 103'), /\[Confirm\]/)
+      await question.press('ana', 'Confirm')
       await waitFor(thread, /ana, in a direct message: vm shutdown 103.*Done: /s)
+      expect(site.tasks('east')).toContain('qmshutdown 103')
     }
 
     const woken = await site.answerTo('ana', () => alert.press('ana', 'Power on pve2'), /✅.*pve2/)

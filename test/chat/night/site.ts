@@ -106,7 +106,7 @@ export class Site {
 export async function waitFor(list: () => Shown[], fits: RegExp): Promise<Shown> {
   const whole = ({ text, buttons }: Shown): string => `${text}\n${buttons.map((label) => `[${label}]`).join(' ')}`
   try {
-    return await until(() => list().find((shown) => fits.test(whole(shown))), String(fits), 60_000)
+    return await until(() => list().find((shown) => fits.test(whole(shown))), String(fits), 40_000)
   } catch (error) {
     throw new Error(`${(error as Error).message}; the messages are:\n${list().map(whole).join('\n---\n')}`)
   }
