@@ -34,10 +34,13 @@ import { moment } from './time.ts'
  */
 export async function decide(
   click: Click,
-  pending: PendingOrder,
+  stored: PendingOrder,
   language: Language,
   services: DispatchServices,
 ): Promise<void> {
+  // A form that opened as a dialog was stored without the name, and so was an order of an earlier release.
+  const order = { requesterName: services.access.nameOf(stored.order.requester), ...stored.order }
+  const pending = { ...stored, order }
   if (!services.catalogue.get(pending.order.path)) throw new Refused('nothing-waits')
   if (pending.expiresAt < services.now()) return expire(pending, services)
   await checkDecider(click, pending, language, services)
