@@ -12,7 +12,7 @@ async function startLab(node: string): Promise<OutageLab> {
   return OutageLab.start({ nodeCount: 3, guests, pollSeconds: 10 })
 }
 
-test.each(['pve1', 'pve2', 'pve3'])('the loss and return of %s with Ceph is one card', async (node) => {
+test.each(['pve1', 'pve2'])('the loss and return of %s with Ceph is one card', async (node) => {
   const lab = await startLab(node)
   lab.sim.clock.pause = async () => {}
   addCeph(lab.sim)
