@@ -72,7 +72,7 @@ channels:
     post: ["slack:C0123", "discord:456", "web:general"]
     language: es                            # en or es: of cards that concern everybody there
 
-# --- Who may do what: nobody, unless it stands here ----------------------------------------------------------------
+# --- Who may do what: nobody by default ----------------------------------------------------------------------------
 
 # The accounts of one human: approvals, acknowledgements and on-call turns count people, not accounts.
 people:
@@ -85,6 +85,7 @@ people:
 
 # viewer < operator < admin. `who`: names from people, slack:U…, slack:group:S…, discord:NUMBER, discord:role:NUMBER,
 # web:NAME; slack:* (full members of the workspace), discord:* (members of the guilds above), web:*.
+# Admins add more people in the chat with `team add`, which cannot remove or lower these roles.
 roles:
   - { role: admin, who: [ana, "discord:role:9"] }
   - { role: operator, who: ["slack:group:S1"], clusters: [main], channels: ["slack:C0123"], pools: [web] }
@@ -95,14 +96,14 @@ approvals:
   drill: 1                                  # switching a node off on purpose
   destroys: 1                               # what cannot be undone: delete, rollback, restore over a guest
   endangers: 0                              # shutdown, reboot, network, join…: the asker confirms alone
-  access: 1                                 # Proxmox users, groups and rights
+  access: 1                                 # Proxmox users and rights; operators and admins by `team add`
   solo: off                                 # 5m: a team of one confirms twice, five minutes apart
 
 # --- When something breaks ---------------------------------------------------------------------------------------
 
 oncall:
   tz: America/Guayaquil                     # of handoff and quiet
-  rotation: { everyone: [ana, luis], handoff: "mon 09:00" }
+  rotation: { everyone: [ana, luis], handoff: "mon 09:00" }   # `oncall rotation` sets another one in the chat
   quiet: "22:00-07:00"                      # holds warnings until morning, never a critical
   policy:                                   # who is told, how long after it began, until somebody acknowledges
     critical:                               # channel; person (on call now); next (in the rotation); pager

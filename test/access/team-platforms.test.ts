@@ -47,7 +47,8 @@ test('in Slack, a mention names the person in a command, in a message, and where
   await slack.directMessage({ user: 'luis', text: `team remove <@${eva}>` })
   await cardWith(slack, await slack.dm('luis'), 'eva was removed')
 
-  expect(JSON.stringify(slack.messages('ops'))).not.toMatch(
+  const cards = slack.messages('ops').filter(({ user }) => user !== slack.users.luis)
+  expect(JSON.stringify(cards)).not.toMatch(
     new RegExp(`<@(?:${ana}|${eva})|"user_id":"(?:${ana}|${eva})`),
   )
 })
@@ -67,7 +68,9 @@ test('in Discord, a mention in an option names the person', async () => {
   await discord.slash('oncall rotation', { people: `<@${rosa}> <@${pedro}>` }, at)
   await shown('Rotation: rosa → pedro')
 
-  expect(discord.messages('ops').map(textOf).join('\n')).not.toMatch(/(?<!\\)<@/)
+  // The typed line is shown as code, where Discord reads no mention.
+  const outsideOfCode = discord.messages('ops').map((card) => textOf(card).replace(/`[^`]*`/g, ''))
+  expect(outsideOfCode.join('\n')).not.toContain('<@')
 })
 
 test('a running worker follows the team and the rotation, which also survive a restart and a restore', async () => {

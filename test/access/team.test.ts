@@ -54,7 +54,7 @@ describe('team add', () => {
 
     await stage.click(key, 'approve', 'boss')
     expect(await roleOf('web:rosa')).toBe('operator')
-    expect((await stage.say('audit list', 'admin')).table?.rows.join('\n')).toMatch(/boss.*team add rosa operator/)
+    expect((await stage.say('audit list', 'admin')).table?.rows.join('\n')).toMatch(/admin,requested,Give rosa the role operator.*boss,approved,Give rosa the role operator/s)
   })
 
   test('the only admin confirms twice where approvals.solo allows it', async () => {
@@ -176,6 +176,7 @@ describe('oncall rotation', () => {
   })
 
   test('another handoff does not change who is on call', async () => {
+    await stage.say('oncall rotation ana operator admin', 'admin')
     const before = chain()
     for (const handoff of ['tue', '"sun 23:30"', 'fri 17:00']) {
       await stage.say(`oncall rotation handoff:${handoff}`, 'admin')

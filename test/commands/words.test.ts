@@ -86,6 +86,7 @@ const rooms: Record<string, string[]> = {
   'commands/team/remove': ['src/access/find-colleague', ...teamFiles],
   'commands/oncall/rotation': ['src/access/find-colleague', 'src/incidents/typed-rotation'],
   'commands/help': ['src/core/help/reader', 'src/core/help/lists', 'src/core/help/about-command'],
+  'workers/cluster-join-address': ['workers/cluster-join', 'src/hosts/joined-node', 'src/hosts/start-join'],
   'commands/vm/set': ['src/guests/settings'],
   'workers/node-power': ['src/ceph/loss'],
   'commands/node/reboot': ['src/ceph/loss'],
