@@ -70,7 +70,7 @@ export default defineCommand({
     es: {
       summary: 'Listar los trabajos de respaldo, o programar uno',
       args: {
-        guests: 'Nombres o VMID con comas, o all',
+        guests: 'Nombres o VMID con comas, o todos',
         at: 'En la zona horaria de los nodos: 02:30, sat 22:00, mon..fri 21:00',
         pool: 'Todos los guests de este pool',
         storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',
@@ -80,7 +80,7 @@ export default defineCommand({
         title: 'Programar respaldos en {storage}: {at}',
         click: 'Datacenter, «Backup», «Add»',
         list: 'Trabajos de respaldo: {count}',
-        add: 'Para agregar uno: `/pve backup schedule all 02:30`',
+        add: 'Para agregar uno: `/pve backup schedule todos 02:30`',
         schedule: 'Horario',
         everyHour: '{at}: el minuto {minute} de CADA hora. Para la hora del día, escribe {minute}:00.',
         all: 'todos',

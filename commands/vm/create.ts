@@ -279,8 +279,7 @@ export default defineCommand({
     const hasRawTpmFile =
       is11 && prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
     if (hasRawTpmFile) planned.plan.warnings.push(say('rawTpm', { storage }))
-    const shell = [createLine(args.vmid, spec)]
-    if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
+    const shellStart = args.start ? [`qm start ${args.vmid ?? 'VMID'}`] : []
 
     return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
       ...planned.plan,
@@ -307,7 +306,7 @@ export default defineCommand({
           : []),
       ],
       explain: {
-        shell,
+        shell: [createLine(args.vmid, spec), ...shellStart],
         clicks: [
           say('clickCreate'),
           say('clickGeneral', { node, name: args.name }),

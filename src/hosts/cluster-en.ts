@@ -1,8 +1,11 @@
+import { joinAddressErrorsEn } from './join-address-texts.ts'
+
 /** Errors of the `cluster` commands, of `node network`, and of their workers. */
 export const clusterErrorsEn = {
+  ...joinAddressErrorsEn,
   'unknown-host': {
-    says: 'Unknown host: "{given}". Hosts in quorum.yaml: {hosts}.',
-    hint: 'hosts: [{ name: {given}, endpoint: https://ADDRESS:8006 }]   # in quorum.yaml, then restart bot and worker',
+    says: 'Unknown host: "{given}". Hosts in quorum.yaml: {hosts}. Any other host joins by its address, such as 10.0.0.4.',
+    hint: 'cluster join ADDRESS',
   },
   'root-password': {
     says: 'Wrong root password for {place}. Nothing was changed.',

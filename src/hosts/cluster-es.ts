@@ -1,10 +1,12 @@
 import { translateErrors } from '../text/translate.ts'
 import { clusterErrorsEn } from './cluster-en.ts'
+import { joinAddressErrorsEs } from './join-address-texts.ts'
 
 export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
+  ...joinAddressErrorsEs,
   'unknown-host': {
-    says: 'Equipo desconocido: «{given}». Equipos en quorum.yaml: {hosts}.',
-    hint: 'hosts: [{ name: {given}, endpoint: https://ADDRESS:8006 }]   # en quorum.yaml; luego reinicia bot y worker',
+    says: 'Equipo desconocido: «{given}». Equipos en quorum.yaml: {hosts}. Cualquier otro se une por su dirección, como 10.0.0.4.',
+    hint: 'cluster join DIRECCIÓN',
   },
   'root-password': {
     says: 'Contraseña de root incorrecta para {place}. No se cambió nada.',

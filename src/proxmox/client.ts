@@ -30,6 +30,8 @@ export interface ProxmoxOptions {
   endpoints: readonly string[]
   /** Further nodes that the cluster has named; shared by all clients of the cluster. */
   nodes?: KnownNodes | undefined
+  /** The node to ask first, unless a call names another. */
+  prefer?: string
   auth: Auth
   tls?: TlsTrust
   /** Milliseconds. @default Date.now */
@@ -56,7 +58,7 @@ export const createProxmox = (options: ProxmoxOptions): Proxmox & Closes => star
 /** A client that can also change guests, HA, nodes and storages. */
 export function createProxmoxWriter(options: ProxmoxOptions): ProxmoxWriter & Closes {
   const { client, reads } = start(options)
-  return { ...reads, ...writesOf(client) }
+  return { ...reads, ...writesOf(client), ...connectionOf(options) }
 }
 
 /** A client that can also change permissions, but nothing else. */
@@ -71,11 +73,20 @@ export function createProxmoxRoot(options: ProxmoxOptions): ProxmoxRoot {
   return {
     ...reads,
     ...writesOf(client),
+    ...connectionOf(options),
     ...rootWrites(client),
     ...cephRootWrites(client),
     logIn: (o) => logIn(reads, o),
   }
 }
+
+const connectionOf = (options: ProxmoxOptions): Pick<ProxmoxWriter, 'openAsRoot' | 'isPinned'> => ({
+  openAsRoot: (node, password) => createProxmoxRoot({ ...options, prefer: node, auth: { root: { password } } }),
+  isPinned(endpoint) {
+    const hasPins = (options.tls?.fingerprints ?? []).length > 0
+    return hasPins && options.endpoints.map(endpointOrigin).includes(endpoint)
+  },
+})
 
 const writesOf = (client: Client) => ({
   ...backupWrites(client),
@@ -102,7 +113,7 @@ async function logIn(reads: Proxmox, o?: CallOptions): ReturnType<ProxmoxRoot['l
 
 function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Closes } {
   const now = options.now ?? Date.now
-  const endpoints = new Endpoints(options.endpoints, now, options.nodes ? { nodes: options.nodes } : {})
+  const endpoints = new Endpoints(options.endpoints, now, { nodes: options.nodes, prefer: options.prefer })
   const engine = new Engine({
     cluster: options.cluster,
     endpoints,

@@ -36,13 +36,19 @@ export class Endpoints {
   readonly #pauseMs: number
   readonly #nodes: KnownNodes
   readonly #failedUntil = new Map<string, number>()
+  readonly #preferredNode: string | undefined
   #answeredLast: string | undefined
 
-  /** `now` in milliseconds. An endpoint that failed is asked last for `pauseMs`. */
-  constructor(addresses: readonly string[], now: () => number, o: { pauseMs?: number; nodes?: KnownNodes } = {}) {
+  /** `now` in milliseconds. An endpoint that failed is asked last for `pauseMs`. `prefer`: the node to ask first by default. */
+  constructor(
+    addresses: readonly string[],
+    now: () => number,
+    o: { pauseMs?: number; nodes?: KnownNodes | undefined; prefer?: string | undefined } = {},
+  ) {
     this.#configured = [...new Set(addresses.map(endpointOrigin))]
     if (this.#configured.length === 0) throw new TypeError('a cluster needs at least one endpoint')
     this.#now = now
+    this.#preferredNode = o.prefer
     this.#pauseMs = o.pauseMs ?? 10_000
     this.#nodes = o.nodes ?? new KnownNodes()
   }
@@ -60,10 +66,11 @@ export class Endpoints {
   /** All origins in the order in which to ask them. Avoided ones are last, then those that failed recently. */
   order(preference: Preference = {}): string[] {
     if (preference.only !== undefined) return [preference.only]
+    const { prefer = this.#preferredNode } = preference
     const rank = (origin: string): number[] => [
       preference.avoid?.some((node) => this.#isOf(origin, node)) ? 1 : 0,
       (this.#failedUntil.get(origin) ?? 0) > this.#now() ? 1 : 0,
-      preference.prefer !== undefined && this.#isOf(origin, preference.prefer) ? 0 : 1,
+      prefer !== undefined && this.#isOf(origin, prefer) ? 0 : 1,
       this.#isOutsideQuorum(origin) ? 1 : 0,
       this.#nodes.silentOrigins.has(origin) ? 1 : 0,
       origin === this.#answeredLast ? 0 : 1,

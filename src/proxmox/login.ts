@@ -1,12 +1,15 @@
+import { z } from 'zod'
 import { Secret } from '../core/secret.ts'
 import { readAnswer } from './answer.ts'
 import { removeSecrets, TicketReply } from './credentials.ts'
 import { startDeadline } from './deadline.ts'
 import { Endpoints } from './endpoints.ts'
+import { BadReply, PveError } from './errors.ts'
+import type { Answer } from './exchange.ts'
 import { encodeParams } from './params.ts'
 import { parseReply } from './replies/parse.ts'
 import type { TlsTrust } from './tls.ts'
-import { createTransport } from './transport.ts'
+import { createTransport, type Outgoing } from './transport.ts'
 
 /** One node, and how its certificate is verified. */
 export interface TrustedNode {
@@ -41,33 +44,57 @@ export function sendSecondFactor(
   })
 }
 
+const RealmTypes = z.array(z.object({ type: z.string() }))
+
+/**
+ * Asks for the realms, as the login page does, without any credentials. Only Proxmox VE has one of the type `pve`.
+ * @throws CertificateMismatch, Unreachable
+ */
+export async function isProxmoxVe(node: TrustedNode): Promise<boolean> {
+  const call = { method: 'GET', path: '/access/domains' } as const
+  const answer = await sendWithoutSession(node, { ...call, headers: {}, repeatable: true })
+
+  try {
+    const realms = RealmTypes.safeParse(readAnswer(call, answer, (text) => text).data)
+    return realms.success && realms.data.some(({ type }) => type === 'pve')
+  } catch (error) {
+    if (error instanceof PveError || error instanceof BadReply) return false
+    throw error
+  }
+}
+
 function factorKindOf(code: string): 'totp' | 'recovery' | 'yubico' {
   if (/^\d+$/.test(code)) return 'totp'
   return code.includes('-') ? 'recovery' : 'yubico'
 }
 
 async function requestTicket(
-  { endpoint, tls }: TrustedNode,
+  node: TrustedNode,
   params: { username: string; password: string; 'tfa-challenge'?: string },
 ): Promise<LoginResult> {
-  const endpoints = new Endpoints([endpoint], Date.now)
-  const transport = createTransport({ cluster: endpoint, endpoints, tls, connectTimeoutMs: loginTimeoutMs })
-  const deadline = startDeadline(loginTimeoutMs)
   const call = { method: 'POST', path: '/access/ticket' } as const
-  const request = {
+  const answer = await sendWithoutSession(node, {
     ...call,
-    url: `/api2/json${call.path}`,
     headers: { 'content-type': 'application/x-www-form-urlencoded' },
     // Version 7 uses challenges only with new-format, which later versions ignore.
     body: encodeParams({ ...params, 'new-format': true }),
     repeatable: false,
-    isSlow: false,
-  }
+  })
+
+  const reply = readAnswer(call, answer, (text) => removeSecrets(text, [params.password]))
+  const { ticket, NeedTFA } = parseReply(TicketReply, reply)
+  return { ticket: new Secret(ticket), needsSecondFactor: NeedTFA || ticket.startsWith('PVE:!tfa!') }
+}
+
+async function sendWithoutSession(
+  { endpoint, tls }: TrustedNode,
+  request: Omit<Outgoing, 'url' | 'isSlow'>,
+): Promise<Answer> {
+  const endpoints = new Endpoints([endpoint], Date.now)
+  const transport = createTransport({ cluster: endpoint, endpoints, tls, connectTimeoutMs: loginTimeoutMs })
+  const deadline = startDeadline(loginTimeoutMs)
   try {
-    const answer = await transport.send(request, deadline)
-    const reply = readAnswer(call, answer, (text) => removeSecrets(text, [params.password]))
-    const { ticket, NeedTFA } = parseReply(TicketReply, reply)
-    return { ticket: new Secret(ticket), needsSecondFactor: NeedTFA || ticket.startsWith('PVE:!tfa!') }
+    return await transport.send({ ...request, url: `/api2/json${request.path}`, isSlow: false }, deadline)
   } finally {
     deadline.end()
     await transport.close()

@@ -104,9 +104,14 @@ export interface ProxmoxWriter
     ReturnType<typeof healthWrites>,
     ReturnType<typeof hostWrites>,
     ReturnType<typeof storageWrites>,
-    ReturnType<typeof taskWrites> {}
+    ReturnType<typeof taskWrites> {
+  /** Another client of this cluster, with root's password of a node, which a person has entered. The caller closes it. */
+  openAsRoot(node: string, password: Secret): ProxmoxRoot
+  /** Whether `https://HOST:PORT` is a configured endpoint, and must show one of the configured fingerprints. */
+  isPinned(endpoint: string): boolean
+}
 
-/** Acts as root@pam, with a ticket. Only a worker started with `--root` has the password for it. */
+/** Acts as root@pam, with a ticket. Only a worker started with `--root` has a stored password for it. */
 export interface ProxmoxRoot extends ProxmoxWriter, ReturnType<typeof rootWrites>, ReturnType<typeof cephRootWrites> {
   /** Whether the password is right; other failures are thrown. */
   logIn(o?: CallOptions): Promise<'in' | 'wrong-password' | 'second-factor'>

@@ -102,6 +102,8 @@ const outsideOfChat: Record<string, string[]> = {
     'join-link-found',
     'join-clock',
     'join-hosts-file',
+    'join-local-address',
+    'join-no-answer',
     'chrony',
   ],
   'the cluster services that the API depends on have failed on that node': [
@@ -132,6 +134,10 @@ const outsideOfChat: Record<string, string[]> = {
     'host-certificate',
     'root-untrusted',
     'join-fingerprint',
+    'join-foreign-certificate',
+    'join-other-fingerprint',
+    'join-certificate-changed',
+    'commands/cluster/join.ts compare',
     'unproven',
   ],
   "Quorum's own tokens and configuration": [

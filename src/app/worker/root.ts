@@ -28,7 +28,7 @@ export function openRoot(
   function requireHost(name: string) {
     const host = findHost(name)
     if (host) return host
-    throw new Refused('unknown-host', { given: name, hosts: hosts.map((one) => one.name).join(', ') })
+    throw new Refused('unknown-host', { given: name, hosts: hosts.map((one) => one.name).join(', ') || '-' })
   }
 
   /** Read again each time, because the join may have ended a moment ago, in another process. */
@@ -54,7 +54,9 @@ export function openRoot(
     const usesClusterPassword = host?.password === undefined && cluster?.root?.password !== undefined
     if (cluster && (!host || usesClusterPassword)) {
       const { name, endpoints } = cluster
-      return { cluster: name, endpoints, nodes: nodes.get(name), tls: trustOf(cluster) }
+      const connection = { cluster: name, endpoints, nodes: nodes.get(name), tls: trustOf(cluster) }
+      // Without a stored password, a person has entered the one of this very node.
+      return password(place) === undefined ? { ...connection, prefer: place.host } : connection
     }
 
     const { endpoint, tls } = requireHost(place.host)
