@@ -48,7 +48,10 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(|send me a|schedule a) daily (report|summary|brief|digest) (|{time})', '(summary|report) every morning'],
+    en: [
+      '(|send me a|schedule a) daily (report|summary|brief|digest) (|{time})',
+      '(summary|report|health report) every morning',
+    ],
     es: ['mándame el reporte diario {time}'],
   },
   examples: [

@@ -67,7 +67,7 @@ export default defineCommand({
   phrases: {
     en: [
       '(what is|is anything|which vms are|which nodes are|which servers are) (down|broken)',
-      'down (vms|nodes|servers)',
+      'down (|vms|nodes|servers)',
       'what is (wrong|failing)',
       'outage',
       '(something|everything) is down',

@@ -97,6 +97,7 @@ export default defineCommand({
   phrases: {
     en: [
       'why {guest}',
+      'why did {guest} move',
       '(|why is) {guest} (down|slow|failing)',
       '(why is|why did) {guest} (stopped|off|reboot)',
       'why is {guest} not',

@@ -57,7 +57,7 @@ export default defineCommand({
       ['(running|pending) jobs', 'live:true'],
       '(is it done|progress|are you done)',
       '(migration|backup|clone|download|restore|update) (progress|running)',
-      '(migration|clone|download|restore) status',
+      '(migration|clone|download|restore) (status|failed|stuck)',
     ],
     es: ['(trabajos|ya terminó|cuánto falta)', 'cómo va la migración'],
   },

@@ -26,12 +26,12 @@ export default defineCommand({
   },
   phrases: {
     en: [
-      '(nodes|servers|pvecm nodes|uptime|load|versions)',
+      '(nodes|servers|pvecm nodes|who is in the cluster|uptime|load|versions)',
       '(nodes|servers) (online|busy|ok|uptime|version)',
       '(memory|cpu) (|usage|free)',
       '(nodes|servers) (memory|cpu) (|free|usage)',
       '(which node has the most free|how much free) (memory|cpu)',
-      'do we have room for another vm',
+      '(do we have room for|can we fit) (another vm|more vms)',
       '(proxmox|cluster) (version|capacity)',
     ],
     es: ['(nodos|servidores)', 'qué nodo tiene más memoria libre'],

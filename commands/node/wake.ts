@@ -35,6 +35,10 @@ export default defineCommand({
       },
       refusals: {
         'host-is-on': { says: 'Node {node} is already online.', hint: 'node list' },
+        'power-on-by-hand': {
+          says: '{node} has no Wake-on-LAN address and no power device. Use its power button or its BMC.',
+          hint: 'why {node}',
+        },
         'nobody-wakes': {
           says: 'No other node is online to send the Wake-on-LAN packet to {node}.',
           hint: 'node list',
@@ -53,6 +57,10 @@ export default defineCommand({
       },
       refusals: {
         'host-is-on': { says: 'El nodo {node} ya está en línea.', hint: 'node list' },
+        'power-on-by-hand': {
+          says: '{node} no tiene dirección de Wake-on-LAN ni dispositivo de encendido. Usa su botón o su BMC.',
+          hint: 'why {node}',
+        },
         'nobody-wakes': {
           says: 'No hay otro nodo en línea que envíe el paquete Wake-on-LAN a {node}.',
           hint: 'node list',
@@ -75,8 +83,11 @@ export default defineCommand({
     const means = services.drills.means(node)
     const plan = { title: say('title', { node }), node: by }
     if (!hasPowerDevice(means)) {
+      // An address may have been added in a shell since the node was last read.
+      const isManual = (await services.drills.listManualPowerNodes(cluster)).includes(node)
       return run(nodeWake.job({ node }), {
         ...plan,
+        obstacle: isManual ? new Refused('power-on-by-hand', { node }) : undefined,
         shows: [{ name: say('by'), value: by }],
         explain: { shell: [`pvesh create /nodes/${node}/wakeonlan   # ${by}`], clicks: [say('click', { node })] },
       })

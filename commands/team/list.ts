@@ -42,7 +42,7 @@ export default defineCommand({
   },
   phrases: {
     en: ['(team|admins|operators|roles)', 'who (is on the team|is admin|can approve|has access to this bot)'],
-    es: ['quién está en el equipo'],
+    es: ['quién está en el equipo', 'quiénes pueden usar el bot'],
   },
   examples: [{ say: 'team list', answers: true }],
   plan({ asker, say, services: { access, team, words } }) {

@@ -90,7 +90,6 @@ export default defineCommand({
     en: [
       '(vms|list|list everything|docker ps|kubectl get pods|get all|templates)',
       '(vms|list the vms|what is running) on {node}',
-      'what does {node} have',
       ['(running vms|what is running)', 'running:true'],
       ['(stopped vms|vms that are off|what is stopped)', 'running:false'],
       'which vm (uses the most cpu|uses the most memory)',

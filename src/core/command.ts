@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import type { Refused } from './errors.ts'
 import type { Bilingual, Language, Same, Values } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { Need } from './needs.ts'
@@ -82,6 +83,8 @@ export interface RunPlan {
   approval?: 'access' | undefined
   /** What this plan asks of its requester beyond its command's role. */
   role?: Role
+  /** Why it will most likely fail. Typed exactly it is tried anyway, but it is never offered. */
+  obstacle?: Refused | undefined
   /** Planned again, it would add once more what it has added, such as 10 GiB to a disk. Its job cannot be retried. */
   isCumulative?: boolean | undefined
 }

@@ -19,6 +19,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'many-creates': () => import('./many-creates.ts'),
   'daily-work': () => import('./daily-work.ts'),
   'idle-worker': () => import('./idle-worker.ts'),
+  resolver: () => import('./resolver.ts'),
   start: () => import('./start.ts'),
   'lab-idle': () => import('./lab-idle.ts'),
   'lab-start': () => import('./lab-start.ts'),

@@ -10,7 +10,7 @@ import { emptyInventory, indexOf } from './phrase-index.ts'
 import { languageOf, readSentence, type Sentence } from './sentence.ts'
 import type { Inventory } from './things.ts'
 import { isVague } from './weights.ts'
-import type { Word } from './words.ts'
+import { isTooLong, type Word } from './words.ts'
 import { writeLine } from './write-line.ts'
 
 /** One thing that a sentence may mean. */
@@ -55,6 +55,8 @@ const margins = { read: 0.15, change: 0.005 }
 
 /** @param inventory what the person may see of the cluster. Absent: it could not be read. */
 export function interpret(text: string, catalogue: Catalogue, inventory?: Inventory): Interpretation {
+  if (isTooLong(text)) return { verdict: 'nothing', readings: [] }
+
   const index = indexOf(catalogue)
   const { lexicon } = index
   const names = inventory ?? emptyInventory
@@ -91,7 +93,7 @@ function judge(first: Reading | undefined, matches: Match[], allowed: Match[], s
 
 /** The language of a line that is no exact command, where its words tell. */
 export const detectLanguage = (text: string, catalogue: Catalogue): Language | undefined =>
-  languageOf(readSentence(text, indexOf(catalogue).lexicon, emptyInventory))
+  isTooLong(text) ? undefined : languageOf(readSentence(text, indexOf(catalogue).lexicon, emptyInventory))
 
 function queryOf({ term, form, thing }: Word): string[] {
   const query = [term]

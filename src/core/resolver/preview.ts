@@ -64,6 +64,7 @@ export async function preview(reading: Reading, asking: Asking): Promise<Preview
     const located = await locateOrder(order, services)
     const plan = await planOrder(located, services)
     if (plan.kind === 'answer') return { reading, kind: 'answer', order: located, answer: plan.answer }
+    if (plan.kind === 'run' && plan.obstacle) throw plan.obstacle
     return { reading, kind: 'ready', order, title: plan.title }
   } catch (thrown) {
     const error = thrown instanceof Refused ? thrown : services.explain(thrown)

@@ -35,8 +35,8 @@ export const mayBeSentence = (error: unknown): error is Refused =>
 const explainPattern = /(?:^|\s)(?:(?:--|—|–)expl(?:ain|icar)|expl(?:ain|icar)[:=](?:true|yes|s[ií]))[.,]?(?=\s|$)/i
 const clusterPattern = /(?:^|\s)(?:--|—|–)?cl[uú]ster[:=](\w[\w.+-]*)|(?:^|\s)(?:--|—|–)cl[uú]ster\s+(\w[\w.+-]*)/i
 
-/** A line that begins with a command is only read as another one if nearly all of its words fit that. */
-const leastScoreAgainstCommand = 0.8
+/** `vm list prod` is not read as `vm list`: a typed command keeps its refusal unless nearly all of the words fit. */
+const leastScoreForTypedCommand = 0.8
 
 /** @param refusal why the line could not be taken as it was typed */
 export async function resolveLine(
@@ -89,7 +89,9 @@ function selectReadings(
   // `vm start wbe` is an exact command with a wrong name, and its refusal names the closest ones.
   const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
   if (isAboutName && first.entry.file === typedCommand.file && first.hasInexactName) return []
-  return verdict === 'sure' && first.score >= leastScoreAgainstCommand ? harmless : []
+
+  const dropsWords = first.line === typedCommand.path && first.score < leastScoreForTypedCommand
+  return verdict === 'sure' && !dropsWords ? harmless : []
 }
 
 async function explain({ line }: Reading, asking: Asking): Promise<Resolution> {
@@ -105,7 +107,12 @@ async function answerRead(reading: Reading, others: readonly Reading[], asking: 
   const [plan, offers] = await withProgress(order, services, () =>
     Promise.all([planOrder(order, services), previewOthers(others, asking)]),
   )
-  if (plan.kind !== 'answer') throw new Error(`${reading.line} is a read, but planned a change`)
+
+  // `language` stores the person's own choice.
+  if (plan.kind !== 'answer') {
+    await followPlan({ order, plan }, services)
+    return { kind: 'answered' }
+  }
 
   // Nobody needs to learn the command for a greeting.
   const isSmallTalk = reading.entry.path === 'hello'

@@ -85,13 +85,20 @@ export function findMistypedName(word: string, inventory: Inventory): Thing | un
   const digitsOf = (text: string): string => text.replace(/\D/g, '')
   const sorted = (text: string): string => [...text].sort().join('')
 
-  const isOneSlipAway = (name: string): boolean => {
-    if (Math.abs(name.length - word.length) > 1 || name[0]?.toLowerCase() !== word[0]) return false
-    if (digitsOf(name) !== digitsOf(word) || editDistance(name.toLowerCase(), word) !== 1) return false
-    return word.length >= shortestNameWithAnySlip || sorted(name.toLowerCase()) === sorted(word)
+  const digits = digitsOf(word)
+
+  const isOneSlipAway = ({ name }: { name: string }): boolean => {
+    if (Math.abs(name.length - word.length) > 1) return false
+
+    // One slip leaves the start or the end of a name as it is, which rules out most of 10,000 names quickly.
+    const known = name.toLowerCase()
+    const isSimilar = known[1] === word[1] || known.at(-1) === word.at(-1) || word.length === 3
+    if (known[0] !== word[0] || !isSimilar || digitsOf(known) !== digits) return false
+
+    return editDistance(known, word) === 1 && (word.length >= shortestNameWithAnySlip || sorted(known) === sorted(word))
   }
 
-  const [only, second] = [...inventory.nodes, ...inventory.guests].filter(({ name }) => isOneSlipAway(name))
+  const [only, second] = [...inventory.nodes.filter(isOneSlipAway), ...inventory.guests.filter(isOneSlipAway)]
   return only && !second ? findNamed(only.name.toLowerCase(), inventory) : undefined
 }
 

@@ -35,7 +35,13 @@ const longestExpression = 5
 /** In "turn the web vm off", three words stand between the verb and its particle. */
 const widestGap = 3
 
-/** No words are returned for a text that is too long to be a request. */
+const piecesOf = (sentence: string): RegExpExecArray[] => [...sentence.matchAll(/[^\s"]{0,300}"[^"]*"|\S+/g)]
+
+export function isTooLong(sentence: string): boolean {
+  const pieces = sentence.split(/\s+/).filter(Boolean)
+  return pieces.length > mostWords || pieces.some(({ length }) => length > longestWord)
+}
+
 export function readWords(sentence: string, lexicon: Lexicon, inventory: Inventory): Word[] {
   const unread = split(sentence).flatMap((piece) => separate(piece, lexicon, inventory))
   const words: Word[] = []
@@ -46,6 +52,10 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
     const pieces = unread.splice(0, length)
     const last = pieces.at(-1)!
 
+    // After a name, the Spanish "que" gives a reason. At the start, "para" is the order to stop and no preposition.
+    if (last.key === 'que' && length === 1 && words.at(-1)?.term === 'value') found.term = 'because'
+    if (last.key === 'para' && words.length === 0) Object.assign(found, lexicon.find('parar'))
+
     if (found.term === 'because') clause += 1
     words.push({ ...found, text: pieces.map(({ text }) => text).join(' '), clause, endIndex: last.endIndex })
     if (last.endsClause) clause += 1
@@ -55,10 +65,7 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
 }
 
 function split(sentence: string): Piece[] {
-  const matches = [...sentence.matchAll(/(?:[^\s"]*"[^"]*")|\S+/g)]
-  if (matches.length > mostWords || matches.some(([text]) => text.length > longestWord)) return []
-
-  return matches.flatMap(({ 0: typed, index }) => {
+  return piecesOf(sentence).flatMap(({ 0: typed, index }) => {
     const [, bare = '', punctuation = ''] = /^[¿¡(`'“‘«]*(.*?)([?!.,;:…)`'”’»]*)$/su.exec(cleanName(typed)) ?? []
     const text = bare.replace(/^"(.*)"$/s, '$1')
     const piece = { text, key: plain(text).replace(/['’]/g, ''), endIndex: index + typed.length }

@@ -20,13 +20,15 @@ function parse(line: string) {
   return faults.length === 0 ? { ...read.entry, values: given.values } : undefined
 }
 
-/** The line may have more arguments than its label. */
+/** The line may have more arguments than its label, and `4096` is the same memory as `4G`. */
 function isMeant(line: string, labels: string[]): boolean {
   const order = parse(line)
-  return labels.map(parse).some((label) => {
-    const hasValue = ([name, value]: [string, string]) => order?.values[name]?.toLowerCase() === value.toLowerCase()
-    return label !== undefined && label.path === order?.path && Object.entries(label.values).every(hasValue)
-  })
+  if (!order) return false
+
+  const meaningOf = (name: string, value = '') =>
+    JSON.stringify(order.command.args.shape[name]?.safeParse(value).data ?? value).toLowerCase().replaceAll(' ', ',')
+  const hasValue = ([name, value]: [string, string]) => meaningOf(name, order.values[name]) === meaningOf(name, value)
+  return labels.map(parse).some((label) => label?.path === order.path && Object.entries(label.values).every(hasValue))
 }
 
 /** The line that the card answers: the one it teaches, the one that it refuses, or the typed one. */
@@ -68,10 +70,14 @@ async function play(file: string) {
   return { servedShare: 1 - unserved.length / cases.length, wrongChanges }
 }
 
-test.each(['tuned.tsv'])('85 %% of the lines in %s are served, and none offers a wrong change', async (file) => {
-  const { servedShare, wrongChanges } = await play(file)
+test.each(['tuned.tsv', 'held-out.tsv'])(
+  'of the lines in %s, 85 in 100 are served, and none offers a wrong change',
+  async (file) => {
+    const { servedShare, wrongChanges } = await play(file)
 
-  expect(wrongChanges).toEqual([])
-  expect(servedShare).toBeGreaterThanOrEqual(0.85)
-  expect(stage.reported).toEqual([])
-})
+    expect(wrongChanges).toEqual([])
+    expect(servedShare).toBeGreaterThanOrEqual(0.85)
+    expect(stage.reported).toEqual([])
+  },
+  300_000,
+)

@@ -1,0 +1,75 @@
+import { readFileSync } from 'node:fs'
+import { loadCatalogue } from '../../src/app/runtime.ts'
+import { languageOfLine } from '../../src/core/read-order.ts'
+import { interpret } from '../../src/core/resolver/interpret.ts'
+import { inventory as small } from '../core/resolver/inventory.ts'
+import { type Figure, percentiles, round } from './figures.ts'
+
+const guestCount = 10_000
+const prefixes = ['web', 'db', 'app', 'mail', 'student-vm', 'backup', 'test', 'runner']
+
+const moreGuests = Array.from({ length: guestCount - small.guests.length }, (_, i) => ({
+  ...small.guests[0]!,
+  vmid: 10_000 + i,
+  name: `${prefixes[i % prefixes.length]}${i}`,
+}))
+const inventory = { ...small, guests: [...small.guests, ...moreGuests] }
+
+const letters = (count: number) =>
+  Array.from({ length: count }, () => String.fromCharCode(97 + Math.floor(Math.random() * 26))).join('')
+
+/** Many short words are refused by their count, so the slow cases are 60 words that resemble names or commands. */
+function nonsense(): string[] {
+  const padded = (word: () => string) => Array.from({ length: 60 }, word).join(' ').padEnd(4000)
+  return [
+    letters(4000),
+    Array.from({ length: 666 }, () => letters(5)).join(' '),
+    padded(() => letters(65)),
+    padded(() => `we${letters(4)}`),
+    padded(() => letters(8)),
+    padded(
+      () => ['restart', 'web', 'vm', 'backup', 'show', '4G', 'disk', 'pve1', 'add'][Math.floor(Math.random() * 9)]!,
+    ),
+  ]
+}
+
+/** From the typed text to the ranked commands. Reading the names and planning are requests to Proxmox, as for any command. */
+export async function measure(): Promise<Figure[]> {
+  const catalogue = await loadCatalogue()
+  const timeMs = (line: string) => {
+    const startMs = performance.now()
+    languageOfLine(line, catalogue)
+    interpret(line, catalogue, inventory)
+    return performance.now() - startMs
+  }
+
+  const firstLineMs = round(timeMs('restart web'))
+  const rows = readFileSync('test/core/resolver/tuned.tsv', 'utf8').split('\n')
+  const lines = rows.filter((row) => row.includes('\t')).map((row) => row.split('\t')[0]!)
+  const measured = percentiles(lines.map(timeMs))
+
+  const nonsenseMs = Array.from({ length: 10 }, nonsense).flat().map(timeMs)
+  const slowestMs = round(Math.max(...nonsenseMs))
+
+  return [
+    {
+      name: 'resolver',
+      what: `from an inexact line to its commands, with ${guestCount} guests`,
+      unit: 'ms',
+      samples: lines.length,
+      measured,
+      target: 'p95 < 20 ms',
+      holds: measured.p95 < 20,
+      details: { firstLineMs },
+    },
+    {
+      name: 'resolver-nonsense',
+      what: 'the same for 4,000 characters of nonsense',
+      unit: 'ms',
+      samples: nonsenseMs.length,
+      measured: { ...percentiles(nonsenseMs), max: slowestMs },
+      target: 'max < 100 ms',
+      holds: slowestMs < 100,
+    },
+  ]
+}
