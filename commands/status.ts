@@ -286,7 +286,8 @@ function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], { say, words 
   if (inError.length > 0) return { name, value, state: 'warning', problem: say('haErrors', { count: inError.length }) }
   if (isOffline || isStale) return { name, value, state: 'warning', problem: say('haManager') }
   if (fencing?.startsWith('disarm')) return { name, value, state: 'warning', problem: say('haDisarmed') }
-  return { name, value, state: 'ok' }
+  // Fencing is armed whenever all is well, so people are not told.
+  return { name, value, short: parts.filter((part) => part !== 'armed').join(' · '), state: 'ok' }
 }
 
 function storageLine(storages: StorageOnNode[], { say }: Texts): Line {
@@ -334,5 +335,9 @@ function incidentsLine(incidents: Incident[] | undefined, reader: Reader, { say,
   const entries = incidents.slice(0, mostTasks).map((incident) => `${titleOf(incident, reader)} (${incident.id})`)
   const line = listLine(name, entries, words.say.none)
   if (incidents.length === 0) return line
-  return { ...line, state: 'warning', problem: say('openIncidents', { count: incidents.length }) }
+  const short = incidents
+    .slice(0, mostTasks)
+    .map((incident) => titleOf(incident, reader))
+    .join('\n')
+  return { ...line, short, state: 'warning', problem: say('openIncidents', { count: incidents.length }) }
 }

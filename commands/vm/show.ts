@@ -208,7 +208,9 @@ export default defineCommand({
         }),
         ...optionalField(all.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
         ...optionalField(say('pending'), pending?.map(({ key, next }) => `${key}: ${next ?? shared.none}`).join('\n')),
-        ...(isRunning ? [{ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }] : []),
+        ...(isRunning
+          ? [asDetail({ name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) })]
+          : []),
         ...details.map(asDetail),
         ...(isRunning ? loadFields(guest, words.say, all) : []),
       ],

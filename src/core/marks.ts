@@ -12,11 +12,12 @@ export const nearlyFullPercent = 85
 /** `total` must be above 0. A VM can report more memory than it has, so the result is at most 100. */
 export const percentOf = (used: number, total: number): number => Math.min(100, Math.round((used / total) * 100))
 
-/** `3G / 16G`, with a bar. */
-export const usageCell = (usedBytes: number, totalBytes: number): Cell => ({
-  text: `${formatSize(usedBytes)} / ${formatSize(totalBytes)}`,
-  percent: percentOf(usedBytes, totalBytes),
-})
+/** `3 GiB / 16 GiB`, with a bar. People see a unit only once: `3 / 16 GiB`. */
+export function usageCell(usedBytes: number, totalBytes: number): Cell {
+  const text = `${formatSize(usedBytes)} / ${formatSize(totalBytes)}`
+  const short = text.replace(/^(\S+) (\S+) \/ (\S+) \2$/, '$1 / $3 $2')
+  return { text, short, percent: percentOf(usedBytes, totalBytes) }
+}
 
 export const fieldOf = (name: string, { text, ...mark }: Cell): Field => ({ name, value: text, ...mark })
 

@@ -6,7 +6,7 @@ import type { DrillGuest, DrillResult } from './report.ts'
 
 /** What a person has to know or do after a drill. Empty: everything is as before. */
 export function listRemains(
-  { context: { say, words }, baseline: { impact, managed } }: Drill,
+  { context: { say, words, drills }, baseline: { impact, managed } }: Drill,
   guests: readonly DrillGuest[],
   { measurements, restored, verification }: DrillResult,
 ): string[] {
@@ -31,7 +31,7 @@ export function listRemains(
       lines.push(say('stillCut', { node, storage }))
     }
   }
-  if (restored.by !== undefined) lines.push(say('handled', { by: restored.by, node }))
+  if (restored.by !== undefined) lines.push(say('handled', { by: drills.nameOf(restored.by), node }))
   if (others.length > 0) lines.push(say('unsettled', { what: others.join(', ') }))
   const isStopped = (sid: string) => !managed.includes(sid) && verification.ends[sid] === undefined
   return [...lines, ...others.filter(isStopped).map((sid) => startLine(sid, say))]

@@ -141,7 +141,11 @@ function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<Dr
     startedAt: baseline.at,
     endedAt: verification.at,
     verdict: judgeDrill(result, guests),
-    stop: stop && fill(context.words.ha.drill.stops[stop.code], { about: stop.about }),
+    stop:
+      stop &&
+      fill(context.words.ha.drill.stops[stop.code], {
+        about: stop.code === 'aborted' ? context.drills.nameOf(stop.about) : stop.about,
+      }),
     left: listRemains(drill, guests, result),
     guests,
     settled,

@@ -15,7 +15,7 @@ const statusTones: Record<Guest['status'], Tone> = {
 }
 
 export function guestStateCell({ status, template }: Pick<Guest, 'status' | 'template'>, { guestStates }: Words): Cell {
-  if (template) return { text: guestStates.template }
+  if (template) return { text: guestStates.template, tone: 'off' }
   return { text: guestStates[status], tone: statusTones[status] }
 }
 
@@ -39,5 +39,5 @@ export function guestMemoryCell(guest: Guest): Cell {
   // Proxmox has no sizes yet for a guest that was created seconds ago.
   const text = guest.maxMemory === 0 ? '' : formatSize(guest.maxMemory)
   const load = loadOf(guest)
-  return load === 'unknown' ? { text } : { ...load.memory, text, short: load.memory.text }
+  return load === 'unknown' ? { text } : { ...load.memory, text }
 }

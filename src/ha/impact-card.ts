@@ -108,7 +108,7 @@ function memoryField({ node, before, after, max }: Impact['memory'][number], wor
 
 const titleOf = ({ name, sid }: Prediction) => `${name} (${sid})`
 
-const outcomeTones: Record<Prediction['outcome'], Tone> = {
+export const outcomeTones: Record<Prediction['outcome'], Tone> = {
   stays: 'good',
   migrates: 'good',
   moves: 'warning',

@@ -16,12 +16,11 @@ export function describeNodeState({ name, status }: Node, drains: readonly Drain
 /** Whether the load of a node is current. An online node has none in its first seconds, or while its `pvestatd` hangs. */
 export const hasStatistics = ({ status, maxMemory }: Node): boolean => status === 'online' && maxMemory > 0
 
-export const nodeTones: Record<Node['status'], Tone> = { online: 'good', offline: 'bad', unknown: 'unknown' }
+const nodeTones: Record<Node['status'], Tone> = { online: 'good', offline: 'bad', unknown: 'unknown' }
 
-export function nodeCpuCell({ cpu, cpus }: Node, { labels }: Words): Cell {
+function nodeCpuCell({ cpu, cpus }: Node, { labels }: Words): Cell {
   const percent = percentOf(cpu, 1)
-  const values = { percent, cores: cpus }
-  return { text: fill(labels.cpuShare, values), short: fill(labels.cpuLoad, values), percent }
+  return { text: fill(labels.cpuShare, { percent, cores: cpus }), short: `${percent} %`, percent }
 }
 
 /** Name, state, CPU, memory and uptime. The last values of an offline node are outdated, so they are shown as unknown. */

@@ -5,11 +5,15 @@ import { arg } from '../core/args.ts'
 import { type Aliases, type Command, defineCommand, type Phrases, run } from '../core/command.ts'
 import { findNode, readResources } from '../core/find.ts'
 import { fill, type Language } from '../core/language.ts'
+import { asDetail } from '../core/marks.ts'
+import type { Field } from '../core/message.ts'
 import { reads } from '../core/needs.ts'
 import type { JobRequest } from '../core/worker.ts'
 import { hasPowerDevice } from '../drills/devices.ts'
 import { describePrediction } from '../guests/prediction.ts'
+import { outcomeTones } from '../ha/impact-card.ts'
 import { hasNoTarget, readNodeStop } from '../ha/node-stop.ts'
+import { describeQuorum } from '../ha/outlook.ts'
 import { hasLoweredVotes } from '../ha/quorum-outcome.ts'
 
 type Action = 'shutdown' | 'reboot'
@@ -68,14 +72,23 @@ export function nodePowerCommand(
         look.ha.guests.some((guest) => sid.endsWith(`:${guest.vmid}`) && guest.status !== 'stopped')
       const stopped = predictions.filter(({ sid }) => !managed.has(sid) && isRunning(sid))
       const votes = { before: before.present, after: after.present, needed: after.needed, expected: after.expected }
+      const votesField: Field = { name: power.votes, value: fill(power.votesLowered, votes), tone: 'warning' }
+      if (!hasLoweredVotes(before)) {
+        votesField.value = fill(power.votesAre, votes)
+        votesField.short = describeQuorum(after, words)
+        if (!after.quorate) votesField.tone = 'bad'
+        else if (after.margin) votesField.tone = 'good'
+      }
       const quorum = [
-        { name: power.votes, value: fill(hasLoweredVotes(before) ? power.votesLowered : power.votesAre, votes) },
-        { name: power.policy, value: `${policy}: ${words.ha.policies[policy][action]}` },
+        votesField,
+        asDetail({ name: power.policy, value: `${policy}: ${words.ha.policies[policy][action]}` }),
       ]
       const outcomes = predictions.flatMap((prediction) => {
         const [then, why] = describePrediction(prediction, words)
         const name = `${prediction.name} (${prediction.sid})`
-        return managed.has(prediction.sid) ? [{ name, value: `${then} (${why})` }] : []
+        return managed.has(prediction.sid)
+          ? [{ name, value: `${then} (${why})`, tone: outcomeTones[prediction.outcome] }]
+          : []
       })
       const stranded = { node, guests: listGuests(predictions.filter(hasNoTarget)) }
       const strandedText = predictions.some(({ blocksShutdown }) => blocksShutdown) ? power.hangs : power.noTarget

@@ -47,7 +47,7 @@ describe('while all is well', () => {
       [{ text: 'web1' }, { text: 'running', tone: 'good' }],
       [{ text: 'db1' }, { text: 'running', tone: 'good' }],
       [{ text: 'spare' }, { text: 'stopped', tone: 'off' }],
-      [{ text: 'debian-12-template' }, { text: 'template' }],
+      [{ text: 'debian-12-template' }, { text: 'template', tone: 'off' }],
     ])
   })
 

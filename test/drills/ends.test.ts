@@ -35,7 +35,7 @@ test('a HA guest with a local disk: the drill is refused with what to do first, 
   expect(JSON.stringify(plan)).toContain('rooted (vm:107)')
   for (const [language, says] of [
     ['en', 'First: vm cdrom GUEST eject, or use a shared storage (rooted (vm:107))'],
-    ['es', 'Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido (rooted (vm:107))'],
+    ['es', 'Primero: vm cdrom GUEST expulsar, o usa un almacenamiento compartido (rooted (vm:107))'],
   ] as const) {
     const { error } = await world.answerTo('drill run pve1', isRefused, 'operator', language)
     expect(error?.says).toContain(says)
@@ -87,7 +87,7 @@ test('drill done ends the waiting for a node, and the report says who ended it',
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'failed', error: { code: 'never-back' } })
   const report = (await world.thread(card)).find(({ table }) => table !== undefined)!
-  expect(inFields(report)).toContain('web:operator handled pve1')
+  expect(inFields(report)).toContain('operator handled pve1')
   expect(inFields(report)).toContain('node wake pve1')
   expect(report.table!.rows[0]!.slice(2, 3)).toEqual(['pve2 ✅'])
   world.device.isDeaf = false
