@@ -3,6 +3,7 @@ import { assignArguments } from '../../../src/core/parse.ts'
 import { readLine } from '../../../src/core/read-order.ts'
 import { buttonsIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { DiscordMessage } from '../../stand-ins/discord/transcript.ts'
+import { fields, string } from '../../stand-ins/slack/fields.ts'
 import { elementsOf } from '../../stand-ins/slack/index.ts'
 import type { EphemeralMessage, SlackMessage } from '../../stand-ins/slack/transcript.ts'
 import { until } from '../../until.ts'
@@ -57,7 +58,7 @@ export async function openSlack(): Promise<Chat> {
     return {
       id: `${message.kind} ${ts}`,
       text: `${message.text}\n${read(message)}`,
-      buttons: elementsOf(message).map(({ element }) => read({ blocks: [element] })),
+      buttons: elementsOf(message).map(({ element }) => string(fields(element.text).text)),
       press: (user, actionId) => slack.click({ user, target: message, actionId }),
       reply(user, text) {
         if (!channel.startsWith('D')) return slack.mention({ user, channel, text, threadTs: ts })

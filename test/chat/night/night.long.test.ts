@@ -18,7 +18,7 @@ async function openSite(open: () => Promise<Chat>, clusters: string[]): Promise<
 const incidentThread = (chat: Chat, channel: string) => () =>
   chat
     .channel(channel)
-    .find(({ text }) => /Node pve2/.test(text))
+    .find(({ text }) => text.includes('pve2'))
     ?.thread() ?? []
 
 /** Somebody without a role is refused, and is told no name of a cluster, a node or a guest. */

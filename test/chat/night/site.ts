@@ -58,6 +58,8 @@ export class Site {
       environment: { ...readEnvironment(env), redis: parseRedisUrl(redis.url) },
       key: Buffer.from(variables.QUORUM_KEY!, 'hex'),
       membership: localMembership(false),
+      // Incidents wait for a minute to pass on the cluster, whose clock runs faster here.
+      labTime: () => Math.round(this.clusters.get('main')!.cluster.clock.now() * 1000),
     }
 
     const unwatched = new Set(this.clusters.keys())
