@@ -79,6 +79,12 @@ test('somebody without a role learns nothing about the cluster, also after other
   expect(text).not.toMatch(/main|pve|incident/i)
 })
 
+test('a role that is limited to a pool shows neither the cluster nor its incidents', async () => {
+  await startBot({ roles: [{ role: 'operator', who: [`slack:${slack.users.luis}`], pools: ['web'] }] })
+
+  expect(read(await openHome('luis'))).toMatch(/^Waiting for you None Updated/)
+})
+
 test('a confirmation waits for its requester, then the approval for the other operator', async () => {
   const { prefix, config } = await startBot()
   const worker = await inProcessWorker(crew, prefix, config)
@@ -153,6 +159,13 @@ test('the Messages tab publishes nothing, so an app without a Home tab works as 
   await openHome('eva')
 
   expect(slack.calls('views.publish')).toHaveLength(1)
+})
+
+test('`doctor` has Slack check the tab and the cards', async () => {
+  await startBot({ roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`] }] })
+  await slack.slash('/pve', 'doctor', { user: 'luis', channel: 'ops' })
+
+  expect(read(await cardWith(slack, 'ops', 'Slack: cards'))).toContain('Slack accepts all 8 kinds')
 })
 
 test('the worst of cards in 30 clusters stay within every limit', () => {
