@@ -1,5 +1,6 @@
 import type { Locale } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
+import type { Identity } from '../core/roles.ts'
 import type { Installation } from '../messaging/remote-answers.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
@@ -9,6 +10,8 @@ import type { Report, Snoozes } from './report.ts'
 export interface Brief extends Locale {
   cluster: string
   target: Target
+  /** Set if it goes to this person's direct messages, which it does only while they have a role. */
+  reader?: Identity | undefined
   /** As it was typed. */
   when: string
   cronPattern: string

@@ -1,6 +1,6 @@
 import type { SetupFlags } from '../../../src/app/setup/context.ts'
 import { assignArguments } from '../../../src/core/parse.ts'
-import { readLine } from '../../../src/core/read-order.ts'
+import { tryReadLine } from '../../../src/core/read-order.ts'
 import { buttonsIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { DiscordMessage } from '../../stand-ins/discord/transcript.ts'
 import { fields, string } from '../../stand-ins/slack/fields.ts'
@@ -109,7 +109,10 @@ export async function openDiscord(): Promise<Chat> {
       .some(({ params, outcome }) => params.message_id === id && outcome === 'ok')
 
   function slash(user: string, line: string, channel: string): Promise<unknown> {
-    const { entry, rest } = readLine(line, catalogue)
+    const exact = tryReadLine(line, catalogue)
+    if (!exact) return discord.slash('pve', { line }, { user, channel })
+
+    const { entry, rest } = exact
     const { values, cluster } = assignArguments(rest, entry.command)
     return discord.slash(entry.path, cluster === undefined ? values : { ...values, cluster }, { user, channel })
   }
