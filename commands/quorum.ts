@@ -55,6 +55,7 @@ export default defineCommand({
       '(do we have|we lost|is the cluster) quorum',
       'pvecm (|status)',
       'how many nodes can (we lose|fail)',
+      'can we survive a node (failure|down)',
       '(qdevice|split brain)',
     ],
     es: ['tenemos quórum', 'cuántos nodos podemos perder'],

@@ -127,7 +127,7 @@ export default defineCommand({
   phrases: {
     en: [
       "(status|overview|what's going on|cluster|cluster status|cluster info|pvesh get resources)",
-      '(is everything ok|how is everything|how is the cluster|all good)',
+      '(is everything ok|is everything running|what should I do|how is everything|how is the cluster|all good)',
     ],
     es: ['(todo bien|cómo está todo|qué pasa|estado del clúster)'],
   },

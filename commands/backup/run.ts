@@ -74,7 +74,7 @@ export default defineCommand({
     en: [
       '(|run a|make a|start a|create a|new) backup {guest}',
       'back up (|everything on|the vms on) {node}',
-      'back up a vm',
+      'back up (a vm|everything)',
     ],
     es: ['respaldar {guest}', 'hazme un respaldo de {guest}'],
   },

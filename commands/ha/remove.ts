@@ -46,7 +46,8 @@ export default defineCommand({
   },
   phrases: {
     en: [
-      '(remove|take) {guest} (from|out of) ha',
+      'remove {guest} from ha',
+      'take {guest} out of ha',
       '(disable|turn off|stop) ha for {guest}',
       'unprotect {guest}',
       'remove a vm from ha',

@@ -83,6 +83,8 @@ export default defineCommand({
       'drain {node}',
       '(move|get|take) (everything|the vms|all vms) (off|from|out of) {node}',
       'put {node} in maintenance (|mode)',
+      'maintenance mode {node}',
+      'take {node} down for maintenance',
       '(drain|empty) a node',
       'node-maintenance enable {node}',
       'prepare {node} for maintenance',

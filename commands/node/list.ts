@@ -27,7 +27,7 @@ export default defineCommand({
   phrases: {
     en: [
       '(nodes|servers|pvecm nodes|who is in the cluster|uptime|load|versions)',
-      '(nodes|servers) (online|busy|ok|uptime|version)',
+      '(nodes|servers) (status|online|busy|ok|uptime|version)',
       '(memory|cpu) (|usage|free)',
       '(nodes|servers) (memory|cpu) (|free|usage)',
       '(which node has the most free|how much free) (memory|cpu)',

@@ -36,7 +36,7 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(|any|check for|pending|node) updates (|{node})?', 'apt update?', 'is there anything to update?'],
+    en: ['(|any|check for|pending|node) updates (|{node})?', 'apt update?'],
     es: ['hay actualizaciones pendientes?'],
   },
   examples: [

@@ -69,7 +69,7 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(power on|wake up) {node}', 'power on a node'],
+    en: ['(power on|wake up) {node}', 'bring {node} back', 'power on a node'],
     es: ['encender {node}'],
   },
   examples: [{ say: 'node wake pve3', refuses: 'host-is-on' }],

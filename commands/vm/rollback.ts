@@ -61,7 +61,7 @@ export default defineCommand({
   phrases: {
     en: [
       'roll back {guest} (|to the snapshot|to yesterday)',
-      '(restore|roll back|return to|go back to) the snapshot of {guest}',
+      '(restore|roll back|return to|go back to) the (|last) snapshot of {guest}',
       'roll back a vm',
     ],
     es: ['revertir {guest} al último snapshot'],

@@ -110,7 +110,7 @@ export default defineCommand({
   phrases: {
     en: [
       '(|give|set|add|make|put|increase) {guest} ({memory}|{cores})',
-      '(set|increase|add|give more|needs more|upgrade) the (memory|cores) of {guest}',
+      '(set|increase|add|more|give more|needs more|upgrade) the (memory|cores) of {guest}',
       '(set|edit) {guest}',
       ['(rename|change the name of) {guest} to {name}', 'name:{name}'],
       'rename a vm',

@@ -67,6 +67,7 @@ export default defineCommand({
     en: [
       '(resize|set|make) the disk of {guest} {size}',
       'resize {guest} {size}',
+      'add {disk} to {guest}',
       'resize the (disk|space|storage) of {guest}',
       '(give|needs|add) more (space|disk space|storage) {guest}',
       '(give|needs) more disk {guest}',

@@ -6,7 +6,7 @@ import { parseDurationMs } from '../values/duration.ts'
 import { parseSize } from '../values/size.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
 import type { Pattern } from './phrase-index.ts'
-import { isAddition, totalOf } from './quantities.ts'
+import { isAddition, smallestLikelyDiskBytes, totalOf } from './quantities.ts'
 import type { Sentence } from './sentence.ts'
 import type { Inventory, NamedGuest, ThingKind } from './things.ts'
 import { isVague } from './weights.ts'
@@ -43,9 +43,6 @@ const thingsByKind: Partial<Record<ArgKind, readonly ThingKind[]>> = {
 
 /** The arguments that take all things of their kind, and what separates them. */
 const listSeparators: Readonly<Record<string, string>> = { guests: ',', nodes: ',', at: ' ', when: ' ' }
-
-/** A size of which the sentence does not say what it measures is a disk from here on. */
-const smallestLikelyDiskBytes = 20 * 1024 ** 3
 
 export interface FillContext {
   sentence: Sentence

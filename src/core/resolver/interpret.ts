@@ -75,7 +75,7 @@ export function interpret(text: string, catalogue: Catalogue, inventory?: Invent
   if (sentence.isHowTo && needsHelp && likeliest.entry.path !== 'help') return explainHow(likeliest, context)
 
   const allowed = matches.filter((match) => !isChange(match) || isRequested(match, context))
-  const readings = selectReadings(allowed.map(readingOf))
+  const readings = selectMatches(allowed).map(readingOf)
   return { verdict: judge(readings[0], matches, allowed, sentence), readings }
 }
 
@@ -118,10 +118,22 @@ function isPlausible(match: Match, sentence: Sentence): boolean {
   )
   if (isGuess && leftOver(match, sentence).some(({ term }) => term === 'unknown')) return false
 
+  if (isChange(match) && isLoneVerb(match, sentence)) return false
+
   // Whatever is said about a guest or a node, its card may help.
   if (match.keywords.length === 0 && !isChange(match) && !isGuess) return true
 
   return score >= (isChange(match) ? leastScoreOfChange[entry.command.risk] : leastScores.possible)
+}
+
+/** A verb is everyday language unless something ties it to the cluster: "create a ticket", "stop it". Alone, it asks for its form. */
+function isLoneVerb({ keywords, used, emptyPlaces, hasGuessedName }: Match, { words }: Sentence): boolean {
+  const [verb, second] = keywords
+  if (!verb?.form || second || hasGuessedName || ['snapshot', 'backup'].includes(verb.term)) return false
+
+  const objects = [...used].filter((word) => word !== verb)
+  if (objects.length > 0) return objects.every((word) => isUnknown(word) && !word.thing && !/[\d-]/.test(word.text))
+  return emptyPlaces.length > 0 && words.some(({ term }) => term === 'filler')
 }
 
 const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
@@ -177,15 +189,18 @@ function readingOf(match: Match): Reading {
   return { entry, line: writeLine(entry, values), isChange: isChange(match), hasAddress, hasInexactName, score }
 }
 
-/** The first reading and those that are nearly as good, each command once. */
-function selectReadings(readings: readonly Reading[]): Reading[] {
-  const [first] = readings
-  const isClose = ({ isChange, score }: Reading): boolean =>
-    first !== undefined && first.score - score <= (isChange ? margins.change : margins.read)
-  const isBestOfCommand = (reading: Reading): boolean =>
-    readings.find(({ entry }) => entry === reading.entry) === reading
+/** The first match and those that are nearly as good, each command once. */
+function selectMatches(matches: readonly Match[]): Match[] {
+  const [first] = matches
+  if (!first) return []
 
-  return readings.filter((reading) => isClose(reading) && isBestOfCommand(reading)).slice(0, mostReadings)
+  const isClose = (match: Match): boolean => {
+    const lag = first.score - match.score
+    return isChange(match) ? lag <= margins.change && match.used.size >= first.used.size : lag <= margins.read
+  }
+  const isBestOfCommand = (match: Match): boolean => matches.find(({ entry }) => entry === match.entry) === match
+
+  return matches.filter((match) => isClose(match) && isBestOfCommand(match)).slice(0, mostReadings)
 }
 
 /** "How do I …" is answered with the command's help, and the command itself is one click away. */

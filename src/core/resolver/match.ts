@@ -27,6 +27,8 @@ export interface Match {
   used: Set<Word>
   /** Words of other clauses, which give a reason: "drain pve3, it needs a new fan". */
   asides: Set<Word>
+  /** The places of the phrase that the sentence has no value for. */
+  emptyPlaces: string[]
   /** Its guest or node is a word that the cluster has no name for. */
   hasGuessedName: boolean
   /** From 0 to 1: how much of the sentence the phrase accounts for, less what the sentence lacks. */
@@ -87,13 +89,17 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   filler.fill()
   const hasGuessedName = keywords.length > 0 && guessName(filler, available, used, context)
 
+  // "Reboot a node" leaves the place empty on purpose, and the command's form asks for it.
+  const announced = sentence.words.filter(({ term }) => filler.emptyPlaces.has(term === 'vm' ? 'guest' : term))
+  for (const word of announced.filter(({ term }) => term === 'vm' || term === 'node')) used.add(word)
+
   const emptyPlaces = [...filler.emptyPlaces]
   const hasOnlyVagueWords = keywords.every(({ term }) => isVague(term))
   if (used.size === 0 || (hasOnlyVagueWords && emptyPlaces.length > 0)) return undefined
 
   const entry = chooseEntry(pattern, filler, context)
-  const match = { pattern, entry, values: filler.values, keywords, used, asides, hasGuessedName }
-  const score = coverageOf(match, context) * completenessOf(match, emptyPlaces, sentence)
+  const match = { pattern, entry, values: filler.values, keywords, used, asides, hasGuessedName, emptyPlaces }
+  const score = coverageOf(match, context) * completenessOf(match, sentence)
   return { ...match, score: score * factors.missingOptionalTerm ** lacking.length }
 }
 
@@ -197,8 +203,8 @@ function coverageOf(match: Parts, { sentence, index }: MatchContext): number {
   return usedWeight / (usedWeight + leftWeight)
 }
 
-function completenessOf(match: Parts, emptyPlaces: string[], { isHowTo }: Sentence): number {
-  const { entry, values, used, keywords, hasGuessedName } = match
+function completenessOf(match: Parts, { isHowTo }: Sentence): number {
+  const { entry, values, used, keywords, hasGuessedName, emptyPlaces } = match
   let factor = hasGuessedName ? factors.guessedName : 1
 
   // A question about how to do something names no guest.
@@ -209,7 +215,8 @@ function completenessOf(match: Parts, emptyPlaces: string[], { isHowTo }: Senten
 
   const isRead = entry.command.risk === 'reads' && !entry.command.phrases?.isChange
   if (isRead && isHowTo) factor *= factors.readAsHowTo
-  if (isRead && missing({ values }, entry.command).length > 0) factor *= factors.incompleteRead
+  const isIncomplete = emptyPlaces.length > 0 || missing({ values }, entry.command).length > 0
+  if (isRead && isIncomplete) factor *= factors.incompleteRead
 
   const isWordAsStorage = (word: Word): boolean =>
     word.thing?.kind === 'storage' && word.term !== 'value' && !keywords.includes(word)

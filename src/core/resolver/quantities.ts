@@ -31,6 +31,20 @@ export function labelQuantities(words: readonly Word[]): void {
 
     amount.thing = { kind, value: size ? amount.thing.value : memoryOfNumber(Number(amount.thing.value)) }
   }
+
+  labelLargeAddition(words)
+}
+
+/** From here on, a size of which the sentence does not say what it measures is more likely a disk than memory. */
+export const smallestLikelyDiskBytes = 20 * 1024 ** 3
+
+function labelLargeAddition(words: readonly Word[]): void {
+  if (!words.some(({ term }) => term === 'add')) return
+
+  for (const word of words) {
+    const isLarge = word.thing?.kind === 'size' && parseSize(word.thing.value, 'G')! >= smallestLikelyDiskBytes
+    if (word.thing && isLarge) word.thing = { kind: 'disk', value: word.thing.value }
+  }
 }
 
 const memoryOfNumber = (count: number): string =>

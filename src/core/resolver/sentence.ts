@@ -20,6 +20,7 @@ const questionTerms = ['what', 'whatis', 'howmany', 'where', 'when', 'who', 'why
 
 export function readSentence(text: string, lexicon: Lexicon, inventory: Inventory): Sentence {
   const words = readWords(text, lexicon, inventory)
+  labelNodeNumbers(words, inventory)
   labelQuantities(words)
 
   const opening = words.find(({ term }) => !['filler', 'hello', 'please', 'and', 'need', 'subject'].includes(term))
@@ -39,6 +40,16 @@ export function readSentence(text: string, lexicon: Lexicon, inventory: Inventor
     isHowTo: words.some(({ term }) => term === 'howto'),
     isDoubtful: words.some(({ term }) => term === 'not' || term === 'if'),
     requested: findRequested(words),
+  }
+}
+
+/** "node 2" is the only node whose name ends with that number. */
+function labelNodeNumbers(words: readonly Word[], { nodes }: Inventory): void {
+  for (const [index, word] of words.entries()) {
+    if (word.thing?.kind !== 'number' || words[index - 1]?.term !== 'node') continue
+
+    const [only, second] = nodes.filter(({ name }) => Number(/\d{1,9}$/.exec(name)?.[0]) === Number(word.thing?.value))
+    if (only && !second) word.thing = { kind: 'node', value: only.name }
   }
 }
 

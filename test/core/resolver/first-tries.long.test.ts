@@ -26,7 +26,9 @@ function isMeant(line: string, labels: string[]): boolean {
   if (!order) return false
 
   const meaningOf = (name: string, value = '') =>
-    JSON.stringify(order.command.args.shape[name]?.safeParse(value).data ?? value).toLowerCase().replaceAll(' ', ',')
+    JSON.stringify(order.command.args.shape[name]?.safeParse(value).data ?? value)
+      .toLowerCase()
+      .replaceAll(' ', ',')
   const hasValue = ([name, value]: [string, string]) => meaningOf(name, order.values[name]) === meaningOf(name, value)
   return labels.map(parse).some((label) => label?.path === order.path && Object.entries(label.values).every(hasValue))
 }

@@ -18,6 +18,7 @@ const samples: Record<string, string> = {
   address: '192.0.2.4',
   system: 'ubuntu',
   size: '50G',
+  disk: '50G',
   memory: '8G',
   cores: '4 cores',
   number: '2',
