@@ -80,7 +80,7 @@ test('an acting token without the right: the job fails with Proxmox’s line and
   expect(card.message.error).toMatchObject({ code: 'forbidden-unsaid', raw: expect.stringContaining('403') })
   expect(card.message.error?.hint).toContain('doctor')
   expect(card.message.fields?.find(({ name }) => name.startsWith('Left on'))?.value).toBe('nothing')
-  expect(card.message.actions?.map(({ id }) => id)).toEqual(['retry', 'log'])
+  expect(card.message.actions?.map(({ id, line }) => line ?? id)).toEqual(['doctor', 'retry', 'log'])
   await Promise.all([worker.stop(), bot.close()])
 }, 60_000)
 
