@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { type Answer, act, answer, defineCommand } from '../src/core/command.ts'
+import { isDirectMessage } from '../src/core/direct-messages.ts'
 import { Refused } from '../src/core/errors.ts'
 import { moment } from '../src/core/time.ts'
 import { nextBriefMs, parseBriefTime } from '../src/health/brief-time.ts'
@@ -76,7 +77,8 @@ export default defineCommand({
     }
     const cronPattern = parseBriefTime(at)
     if (cronPattern === undefined) throw new Refused('bad-brief-time', { arg: 'at', at })
-    const brief = { cluster, target: channel, when: at, cronPattern, language: asker.language, tz: asker.tz }
+    const reader = isDirectMessage({ identity: asker.identity, target: channel }) ? asker.identity : undefined
+    const brief = { cluster, target: channel, reader, when: at, cronPattern, language: asker.language, tz: asker.tz }
     const card = describe(brief)
     return act({ ...plan, title: card.title, act: () => health.saveBrief(brief).then(() => card) })
   },

@@ -1,6 +1,7 @@
 import type { DispatchServices } from '../core/events.ts'
 import { fill } from '../core/language.ts'
 import { type Card, CardStage } from '../core/outbox.ts'
+import { holds } from '../core/roles.ts'
 import { describeCount, healthCard, summarize } from './cards.ts'
 import type { Brief } from './health-store.ts'
 import { checkNow } from './run-checks.ts'
@@ -10,7 +11,11 @@ type Content = Pick<Card, 'message' | 'seenAtSeconds'>
 
 /** Posts a brief, also when the cluster does not answer. The same `runId` gives the same card. */
 export async function postBrief(services: DispatchServices, brief: Brief, runId: string): Promise<void> {
-  const { cluster, target, language } = brief
+  const { cluster, target, language, reader } = brief
+  // Nobody else can switch off a brief in somebody's direct messages.
+  if (reader !== undefined && !holds(await services.access.roleOf(reader, { cluster, channel: target }), 'viewer'))
+    return
+
   const words = texts[language]
   const content = await readBrief(services, brief).catch((error): Content => {
     if (!services.explain(error)) services.report(error, { cluster })

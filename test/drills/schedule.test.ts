@@ -130,7 +130,8 @@ test('a drill schedule: approved once, announced, cancelled, skipped when it wou
     await world.chat.say('operator', 'drill abort', 'ops')
     const answer = await world.chat.card(({ title }) => /is ending$/.test(title), 'the abort', 'ops')
     expect(answer.message.text).toContain('cannot be undone')
-    const isEnd = ({ job, state }: Message) => job === runs.message.job && /^(ok|warning|failed)$/.test(state)
+    const isEnd = ({ job, state, files }: Message) =>
+      job === runs.message.job && !files && /^(ok|warning|failed)$/.test(state)
     const drill = await world.chat.card(isEnd, 'the drill', 'ops', 20_000)
     expect(drill.message).toMatchObject({ state: 'warning', title: expect.stringContaining('stopped') })
     expect(pve1.power).toBe('on')
