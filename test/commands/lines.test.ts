@@ -94,7 +94,7 @@ const outsideOfChat: Record<string, string[]> = {
   ],
   'no API shows a RAID below a storage': ['commands/storage/add.ts lvm', 'commands/storage/add.ts zfspool'],
   'no API tests a connection from a node': ['realm-silent', 'join-unreachable'],
-  'the call goes to a node that is offline': ['no-wake-address', 'leave-ceph', 'network-not-back'],
+  'the call goes to a node that is offline': ['leave-ceph', 'network-not-back'],
   'the token does not reach a host before it joins': [
     'join-guests',
     'join-guests-found',
