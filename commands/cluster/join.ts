@@ -56,6 +56,7 @@ export default defineCommand({
         there: '{host} is already a member of {cluster}',
         member: 'Joins through',
         fingerprint: 'Fingerprint of {member}',
+        hostFingerprint: 'Fingerprint of {host} before the join',
         endpoint: 'Address of the host',
         nodes: 'Nodes',
         links: 'Links',
@@ -98,6 +99,7 @@ export default defineCommand({
         there: '{host} ya es miembro de {cluster}',
         member: 'Se une a través de',
         fingerprint: 'Huella digital de {member}',
+        hostFingerprint: 'Huella digital de {host} antes de unirse',
         endpoint: 'Dirección del equipo',
         nodes: 'Nodos',
         links: 'Enlaces',
@@ -183,7 +185,7 @@ export default defineCommand({
         approval: 'access',
         // The member's own fingerprint is left out, so that nobody compares the wrong one.
         shows: [
-          { name: say('fingerprint', { member: address }), value: newHost.fingerprint },
+          { name: say('hostFingerprint', values), value: newHost.fingerprint },
           ...plan.shows.filter(({ name }) => name !== say('fingerprint', values)),
         ],
         warnings: [say('compare', values), say('receives', values), ...plan.warnings],

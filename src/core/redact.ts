@@ -26,6 +26,8 @@ const patterns: readonly [RegExp, string][] = [
   [/\b(Bearer|Basic)\s+[\w+/=.~-]{8,}/gi, `$1 ${hidden}`],
   // https://USER:PASSWORD@HOST; the password may contain @ and /.
   [/(:\/\/[^\s/:@]{0,128}):\S{1,256}@/g, `$1:${hidden}@`],
+  // root:PASSWORD@HOST, the same without a scheme.
+  [/(\broot(?:@pam)?):\S{1,256}@/g, `$1:${hidden}@`],
   [/\bhttps:\/\/(hooks\.slack\.com\/\S+|discord(?:app)?\.com\/api\/webhooks\/\S+)/gi, hidden],
   [/\b(?:xox[a-z]|xapp|gh[pousr]|github_pat|glpat|[spr]k(?=[-_])|AKIA|ASIA)[-_]?[A-Za-z0-9_-]{14,}/g, hidden],
   [/(?<![\w-])eyJ[\w-]{8,}\.[\w-]+\.[\w-]*/g, hidden],

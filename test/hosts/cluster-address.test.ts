@@ -32,7 +32,7 @@ const join = (rest = '', who = 'admin', locale = 'en') => stage.say(`cluster joi
 
 test('the plan shows the fingerprint, and the job waits for the approval of another admin', async () => {
   const card = await join()
-  expect(fieldOf(card, `Fingerprint of ${host.address}`)).toBe(certificate.fingerprint)
+  expect(fieldOf(card, `Fingerprint of ${host.address} before the join`)).toBe(certificate.fingerprint)
 
   await stage.click(card.key, 'confirm', 'admin')
   expect(stage.enqueued).toEqual([])
@@ -53,7 +53,7 @@ test('another certificate at the approval has to be confirmed again', async () =
   const { message } = await stage.click(card.key, 'approve', 'second')
 
   expect(stage.enqueued).toEqual([])
-  expect(fieldOf(message, `Fingerprint of ${host.address}`)).toBe(other.fingerprint)
+  expect(fieldOf(message, `Fingerprint of ${host.address} before the join`)).toBe(other.fingerprint)
   expect(message.actions?.map(({ id }) => id)).toContain('confirm')
 })
 
@@ -106,6 +106,7 @@ test.each([
   'https://HOST/api2/json',
   'HOST/?a=1',
   'https://root:hunter22@HOST',
+  'root:hunter22@HOST',
   'root@HOST',
   'HOST0000',
 ])('%s is refused without a connection, and no password is repeated', async (pattern) => {
