@@ -69,6 +69,6 @@ function writeValue(field: Field, budget: TextBudget): string {
 
 function fitsColumn({ name, value, short }: Field): boolean {
   const shown = plainMoments(short ?? value)
-  const isSentence = /\s.*[.!?]$/.test(shown.slice(-longestInColumn))
+  const isSentence = shown.includes(' ') && /[.!?]$/.test(shown)
   return Math.max(shown.length, name.length) <= longestInColumn && !shown.includes('\n') && !isSentence
 }
