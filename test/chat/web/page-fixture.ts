@@ -333,7 +333,7 @@ export const samples = {
   marked: {
     title: 'Two VMs',
     state: 'info',
-    request: { by: 'web:ana', line: 'vm start db1' },
+    request: { by: 'ana', line: 'vm start db1' },
     fields: [
       { name: 'BIOS', value: 'SeaBIOS', weight: 'detail' },
       { name: 'CPU', value: '12 %', percent: 12 },

@@ -17,6 +17,9 @@ describe('the files of the page', () => {
         expect(assets.has(`/page/${name}`), name).toBe(true)
       }
     }
+    for (const [path, { body }] of assets) {
+      if (path.startsWith('/core/')) expect(body.toString(), path).not.toMatch(/^import /m)
+    }
     const bytes = ours.reduce((sum, [, { body }]) => sum + body.length, 0)
     expect(bytes).toBeLessThan(65_000)
     expect([...assets.keys()]).toEqual(expect.arrayContaining(['/', '/page.css', '/page/main.js', '/vendor/htm.js']))

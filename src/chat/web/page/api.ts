@@ -59,15 +59,6 @@ export function complete(
   return request(`/api/complete?${query}`, { signal, headers: { 'accept-language': speaker.language } })
 }
 
-/** The identity of the session. */
-export function getMe(): Promise<{ identity?: string }> {
-  return request('/api/me')
-}
-
-export function signOut(language: Language): Promise<unknown> {
-  return post('/api/sign-out', {}, { language })
-}
-
 /** Reads something that depends on who asks. */
 export function getAs<T>(speaker: Speaker, path: string, signal: AbortSignal | null = null): Promise<T> {
   return request(withUser(path, speaker), { signal, headers: { 'accept-language': speaker.language } })

@@ -16,6 +16,9 @@ export type CourseKind = 'off' | 'on' | 'class'
 /** What the panel shows next to a channel that is not part of the course. */
 export type ClusterKind = 'none' | 'lab' | 'real'
 
+/** The page imports them from `../../../core/`, which a browser resolves to `/core/`. They import nothing themselves. */
+const coreScripts = ['job-id.js', 'message.js', 'table.js']
+
 const here = dirname(fileURLToPath(import.meta.url))
 const root = packageRoot(here)
 const sources = join(root, 'src/chat/web/page')
@@ -65,8 +68,8 @@ export function pageAssets({
     .filter((name) => signIn === 'link' || name !== 'session-parts.js')
     .filter((name) => hasPanel || !name.startsWith('cluster-'))
   for (const name of used) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
-  // The page imports it as `../../../core/table.js`, which a browser resolves from `/page/` to this path.
-  assets.set('/core/table.js', withoutComments(script(join(root, 'dist/src/core/table.js'))))
+  for (const name of coreScripts)
+    assets.set(`/core/${name}`, withoutComments(script(join(root, 'dist/src/core', name))))
   for (const [name, path] of vendored()) assets.set(`/vendor/${name}`, script(path))
   return assets
 }

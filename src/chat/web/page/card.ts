@@ -1,5 +1,6 @@
 import type { VNode } from 'preact'
-import type { Action, Message, State } from '../../../core/message.ts'
+import { shortJobId } from '../../../core/job-id.ts'
+import { type Action, type Message, offerCode, type State } from '../../../core/message.ts'
 import { Bar, percentText } from './bar.ts'
 import { ErrorPart } from './error-part.ts'
 import { FieldsPart } from './fields-part.ts'
@@ -47,13 +48,11 @@ function Entry({ listed, replies, isEcho }: EntryProps): VNode {
     : html`<${TypedLine} listed=${listed} />`
 }
 
-const displayName = (identity: string): string => identity.replace(/^web:/, '')
-
 /** What a person typed. */
 function TypedLine({ listed }: { listed: Listed }): VNode {
   const { studentName } = usePage()
   return html`<article class="said" data-id=${listed.id}>
-    <span class="who">${studentName ?? listed.authorName ?? displayName(listed.author)}</span><span class="typed">${listed.message.title}</span>
+    <span class="who">${studentName ?? listed.authorName ?? listed.author.replace(/^web:/, '')}</span><span class="typed">${listed.message.title}</span>
     <${Time} listed=${listed} />
   </article>`
 }
@@ -65,10 +64,12 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const { words } = usePage()
   const clicks = useClicks(listed, replies)
   const message = isEcho ? withFaultAsTitle(listed.message) : listed.message
-  const state = words.states[message.state] ?? message.state
-  return html`<article class="card state-${message.state}" data-id=${listed.id} data-revision=${listed.revision}>
+  // For a program an offer is a refusal, but a person is asked a question.
+  const isOffer = message.error?.code === offerCode
+  const state = words.states[isOffer ? 'info' : message.state] ?? message.state
+  return html`<article class="card state-${isOffer ? 'offer' : message.state}" data-id=${listed.id} data-revision=${listed.revision}>
     <header class="card-head">
-      <${Icon} name=${message.state} />
+      <${Icon} name=${isOffer ? 'unknown' : message.state} />
       <h2>${message.title}</h2>
       <span class="aside"><span class=${passing.has(message.state) ? 'state' : 'unseen'}>${state}</span><${Time} listed=${listed} /></span>
     </header>
@@ -87,7 +88,10 @@ function Parts({ message }: { message: Message }): VNode {
   const { text, fields = [], table, progress, log, image, files, error } = message
   const details = fields.filter(({ weight }) => weight === 'detail')
   const mainFields = fields.filter(({ weight }) => weight !== 'detail')
-  const facts = mainFields.filter(({ value }) => value.length <= longestFact)
+  // Bars come first, so that they stand side by side.
+  const facts = mainFields
+    .filter(({ value }) => value.length <= longestFact)
+    .sort((a, b) => Number('percent' in b) - Number('percent' in a))
   const texts = mainFields.filter(({ value }) => value.length > longestFact)
   return html`
     ${text && html`<${RichText} text=${text} />`}
@@ -154,8 +158,8 @@ function Footer({ message }: { message: Message }): VNode | null {
 
   const showLine = incident ? `incident show ${incident}` : `job show ${job}`
   return html`<footer class="marks">
-    ${request && html`<span class="request">${words.requestedBy(studentName ?? displayName(request.by))} <${Command} text=${request.line} /></span>`}
-    ${hasReference && html`<span>${incident ? words.incident : words.job} <${Command} text=${showLine} label=${incident ?? job} /></span>`}
+    ${request && html`<span class="request">${words.requestedBy(studentName ?? request.by)} <${Command} text=${request.line} /></span>`}
+    ${hasReference && html`<span>${incident ? words.incident : words.job} <${Command} text=${showLine} label=${incident ?? shortJobId(job!)} /></span>`}
   </footer>`
 }
 

@@ -159,15 +159,12 @@ function Tabs({ channel, names, open }: { channel: string; names: object; open: 
 }
 
 function LinkLine({ chat, words }: { chat: Channel; words: Words }): VNode | null {
-  if (chat.link === 'live') {
-    return chat.isHistoryReplaced
-      ? html`<p class="line-note" role="status"><${Icon} name="info" />${words.historyReplaced}</p>`
-      : null
-  }
-  // A server that does not answer is tried again, which the line below says.
+  const note = (icon: string, text: string): VNode =>
+    html`<p class="line-note" role="status"><${Icon} name=${icon} />${text}</p>`
+  if (chat.link === 'live') return chat.isHistoryReplaced ? note('info', words.historyReplaced) : null
+  // A server that does not answer is tried again, which the warning below says.
   if (chat.fault && chat.fault.code !== 'unreachable') return html`<${ErrorPart} error=${chat.fault} alert=${true} />`
-  if (chat.link === 'connecting')
-    return html`<p class="line-note" role="status"><${Icon} name="running" />${words.connecting}</p>`
+  if (chat.link === 'connecting') return note('running', words.connecting)
   return html`<p class="line-note is-warning" role="alert"><${Icon} name="running" />${words.reconnecting}</p>`
 }
 

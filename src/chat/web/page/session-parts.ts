@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
-import { getMe, signOut } from './api.ts'
+import { getAs, postAs } from './api.ts'
 import { html } from './html.ts'
 import { usePage } from './page-context.ts'
 import { courseKind } from './use-course.ts'
@@ -38,13 +38,13 @@ export function SignedIn({ studentName }: { studentName: string | undefined }): 
   const [name, setName] = useState<string>()
   // If nobody is signed in, the chat says so.
   useEffect(() => {
-    getMe().then(
+    getAs<{ identity?: string }>({ language }, '/api/me').then(
       ({ identity }) => setName(identity?.replace(/^web:/, '')),
       () => undefined,
     )
   }, [])
   const leave = () =>
-    signOut(language).then(
+    postAs({ language }, '/api/sign-out', {}).then(
       () => location.reload(),
       () => undefined,
     )

@@ -14,6 +14,9 @@ const rowsShownAtFirst = 10
 /** A button is not worth it for fewer rows. */
 const fewestFoldedRows = 3
 
+/** Columns are easier to compare than stacked rows, so a wrapped table may be this much taller. */
+const wrappedHeightAllowance = 1.3
+
 const shownText = ({ short, text }: Cell): string => short ?? text
 
 /** A table shows every column. Where they do not fit side by side, each row becomes a block with the headings in it. */
@@ -38,7 +41,7 @@ export function TablePart({ table, showsAllRows = false }: { table: Table; shows
 
   return html`<div class="table-part">
     <div class="table" ref=${box}>
-      <table aria-label=${words.table(rows.length)}>
+      <table>
         <thead><tr>${columns.map((name, column) => html`<th scope="col" class=${kinds[column]}>${name}</th>`)}</tr></thead>
         <tbody>${shownRows.map((cells) => html`<tr>${cells.map(renderCell)}</tr>`)}</tbody>
       </table>
@@ -64,14 +67,14 @@ function useLayout(): RefObject<HTMLDivElement | null> {
   return box
 }
 
-/** Cells on one line each if they fit, else wrapped cells or stacked rows, whichever is shorter and hides nothing. */
+/** Cells on one line each if they fit, else wrapped cells, else stacked rows. */
 function chooseLayout(box: HTMLElement): void {
   const measureHeight = (layout: 'plain' | 'wrapped' | 'stacked'): number => {
     box.dataset.layout = layout
     return box.scrollWidth > box.clientWidth ? Number.POSITIVE_INFINITY : box.offsetHeight
   }
   if (Number.isFinite(measureHeight('plain'))) return
-  if (measureHeight('wrapped') < measureHeight('stacked')) box.dataset.layout = 'wrapped'
+  if (measureHeight('wrapped') < measureHeight('stacked') * wrappedHeightAllowance) box.dataset.layout = 'wrapped'
 }
 
 /** Columns of numbers, with or without a unit, are aligned to the right. Bars stay aligned to the left. */
