@@ -1,5 +1,6 @@
 import { askToConfirm } from './approvals.ts'
 import { type ActPlan, approvalClasses, type Plan, type RunPlan } from './command.ts'
+import { isDirectMessage } from './direct-messages.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { askForArguments } from './form.ts'
 import { requireSameGuests } from './guest-identity.ts'
@@ -13,14 +14,14 @@ import { convert, missing } from './parse.ts'
 import { auditOrder, planForReaders, planHash, withProgress } from './planning.ts'
 import { readOrder } from './read-order.ts'
 import { locateOrder } from './rights.ts'
+import { refuseUnseenApproval } from './unseen-approval.ts'
 
 /**
  * Does what an order asks for, as far as that is possible now: opens a form if arguments are missing, else plans it and goes
  * on with the plan.
  * @throws Refused
  */
-export async function executeOrder(typed: Order, services: DispatchServices): Promise<void> {
-  const order = { ...typed, requesterName: services.access.nameOf(typed.requester) }
+export async function executeOrder(order: Order, services: DispatchServices): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
   const lacking = missing(order, command)
   if (lacking.length > 0) return askForArguments(order, lacking, services)
@@ -53,10 +54,12 @@ export async function executeLine(
  * @param form the form that the order was filled in with, if it was
  */
 export async function followPlan(
-  { order, plan }: { order: Order; plan: Plan },
+  { order: planned, plan }: { order: Order; plan: Plan },
   services: DispatchServices,
   form?: PendingOrder,
 ): Promise<void> {
+  // Somebody else may go on with an order, such as an update that has stopped.
+  const order = { ...planned, requesterName: services.access.nameOf(planned.requester) }
   const show = async (message: Message): Promise<void> => {
     const isInterim = message.state === 'running' && form === undefined
     const position = form ? CardStage.decided : isInterim ? CardStage.interim : CardStage.waiting
@@ -68,7 +71,10 @@ export async function followPlan(
   await auditOrder('asked', order, services, { of: plan, ...(form ? { action: 'form.submit' } : {}) })
   await services.alerts?.traceChange(order)
   if (approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0) {
-    return askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: form })
+    await askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: form })
+    const isPrivate = isDirectMessage({ identity: order.requester, target: order.target })
+    if (isPrivate) await refuseUnseenApproval(order.card, services)
+    return
   }
   if (plan.kind === 'act') return actNow(order, plan, services)
   await startJob(order, plan, services)
