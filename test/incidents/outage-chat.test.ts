@@ -20,6 +20,7 @@ test('after a loss of quorum the card in the chat offers the way out, and its St
   await cluster.clock.advance(30)
   await lab.call('POST', '/cluster/ha/resources', { sid: 'vm:100' })
   await cluster.clock.advance(60)
+  cluster.nodes[2]!.wakeonlan = 'bc:24:11:00:00:03'
   const tls = { ca: `${crew.folder}/ca.pem` }
   const settings = {
     clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, poll: '250ms' }],
