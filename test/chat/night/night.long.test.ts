@@ -103,6 +103,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     await waitFor(thread, /luis, in a direct message: .*vm shutdown.*Done: /s)
 
     const question = await site.answerTo('ana', () => chat.fillIn('ana', 'vm delete', { guest: '103' }), /\[Confirm\]/)
+    expect(question.text).toContain('ana must confirm')
     await question.press('ana', 'Confirm')
     const approval = await waitFor(() => chat.channel('branch'), /old1.*\[Approve\]/s)
     await waitFor(thread, /ana, in a direct message: .*vm delete guest:103.*Waiting: /s)
