@@ -52,7 +52,7 @@ test('Slack: a lesson in direct messages, in Spanish, with a dialog and an incid
 
   await slack.slash('/pve', 'vm create disk:8G', { user: 'ana', channel })
   await slack.until(() => slack.view('ana'))
-  await card('vm create')
+  await card('vm crear')
   await slack.submit({ user: 'ana', values: { name: 'tienda' } })
   await card('(tienda) creada')
   await write('learn cut pve2')

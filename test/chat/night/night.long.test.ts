@@ -26,7 +26,8 @@ async function expectNothingFor(stranger: string, site: Site): Promise<void> {
   for (const line of ['status', 'vm start 103', 'incident list', 'incident ack', 'job list']) {
     await site.ask(stranger, line, /⛔.*needs the role/s)
   }
-  for (const inexact of ['102', 'what is broken?', 'please start 102', 'asdf']) await site.ask(stranger, inexact, /^\W*(?:⛔|ℹ)/)
+  for (const inexact of ['102', 'what is broken?', 'please start 102', 'asdf'])
+    await site.ask(stranger, inexact, /^\W*(?:⛔|ℹ)/)
   await site.ask(stranger, 'whoami', /You are/)
   await site.ask(stranger, 'hello', /Hello|Hi\b/)
   if (site.chat.completeGuest) expect(await site.chat.completeGuest(stranger)).toEqual([])
