@@ -86,6 +86,7 @@ const longestFact = 200
 
 function Parts({ message }: { message: Message }): VNode {
   const { text, fields = [], table, progress, log, image, files, error } = message
+  const hasHintButton = message.actions?.some(({ label }) => label === error?.hint)
   const details = fields.filter(({ weight }) => weight === 'detail')
   const mainFields = fields.filter(({ weight }) => weight !== 'detail')
   // Bars come first, so that they stand side by side.
@@ -103,7 +104,7 @@ function Parts({ message }: { message: Message }): VNode {
     ${log?.length ? html`<${Log} lines=${log} />` : null}
     ${image && html`<${Picture} image=${image} />`}
     ${files?.map((file) => html`<${FilePart} key=${file.name} file=${file} />`)}
-    ${error && html`<${ErrorPart} error=${error} title=${message.title} />`}`
+    ${error && html`<${ErrorPart} error=${hasHintButton ? { ...error, hint: '' } : error} title=${message.title} />`}`
 }
 
 function CardActions({ listed, clicks }: { listed: Listed; clicks: Clicks }): VNode {
