@@ -152,8 +152,8 @@ export const incidents = {
       'Check {nodes}: if they are off, power them on; if they are on, check their network cables and switch.',
     ],
     byHand: [
-      'Use its power button or BMC: {nodes} has no Wake-on-LAN address and no power device.',
-      'Use their power buttons or BMCs: {nodes} have no Wake-on-LAN address and no power device.',
+      '{nodes} has no Wake-on-LAN address and no power device: use its power button or BMC.',
+      '{nodes} have no Wake-on-LAN address and no power device: use their power buttons or BMCs.',
     ],
     repairNetwork: 'Check the cluster network (cables, switch) and the service corosync on each node.',
     resolved: 'Resolved: cluster {cluster} had no quorum for {time}',

@@ -160,8 +160,8 @@ export const incidents: Same<typeof en> = {
       'Revisa {nodes}: si están apagados, enciéndelos; si están encendidos, revisa sus cables de red y el switch.',
     ],
     byHand: [
-      'Usa su botón de encendido o su BMC: {nodes} no tiene dirección de Wake-on-LAN ni dispositivo de encendido.',
-      'Usa sus botones de encendido o sus BMC: {nodes} no tienen dirección de Wake-on-LAN ni dispositivo de encendido.',
+      '{nodes} no tiene dirección de Wake-on-LAN ni dispositivo de encendido: usa su botón de encendido o su BMC.',
+      '{nodes} no tienen dirección de Wake-on-LAN ni dispositivo de encendido: usa sus botones de encendido o sus BMC.',
     ],
     repairNetwork: 'Revisa la red del clúster (cables, switch) y el servicio corosync en cada nodo.',
     resolved: 'Resuelto: el clúster {cluster} estuvo sin quórum {time}',

@@ -44,7 +44,7 @@ test('after a loss of quorum the card in the chat offers the way out, and its St
   await chat.click('operator', id, 'run.node.recover.pve2')
   await chat.card(({ title }) => title === 'Si el nodo pve2 no vuelve', 'the way out', 'ops')
   await chat.say('viewer', 'qué está caído', 'ops')
-  await chat.card(({ title }) => title.startsWith('Nodos en línea: 1 de 3'), 'what is down', 'ops')
+  await chat.card(({ title }) => title.startsWith('Sin quórum, 2 de 3 nodos sin respuesta'), 'what is down', 'ops')
 
   for (const node of cluster.nodes) powerOn(cluster, node)
   cluster.clock.setSpeed(20)
