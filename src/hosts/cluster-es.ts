@@ -108,8 +108,10 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: 'El clúster {cluster} tiene quórum solo porque se bajaron sus votos esperados. Una unión lo anularía, y los nodos con guests en HA se reiniciarían solos. Primero recupera sus nodos fuera de línea.',
     hint: 'quorum',
   },
-  'join-would-lose':
-    '{host} tiene usuarios, tokens o almacenamientos que el clúster no tiene: {lost}. Al unirse se reemplazan por los del clúster. No se cambió nada.',
+  'join-would-lose': {
+    says: '{host} tiene usuarios, tokens o almacenamientos que el clúster no tiene: {lost}. Al unirse se reemplazan por los del clúster. No se cambió nada.',
+    hint: 'cluster join {host} lose:sí',
+  },
   'join-fingerprint': {
     says: '{member} muestra otro certificado que el que conoce su clúster. Alguien puede estar interceptando la conexión. No se cambió nada.',
     hint: 'pvenode cert info   # en {member}: compara la huella digital; luego cluster join {host}',

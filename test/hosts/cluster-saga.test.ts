@@ -121,7 +121,7 @@ test('a host that cannot join is refused in the language of the reader, and noth
     {
       code: 'join-would-lose',
       says: /que el clúster no tiene: luis@pve\./,
-      hint: 'cluster join pve2 lose:yes',
+      hint: 'cluster unir pve2 perder:sí',
       damage: () => config.access.users.set('luis@pve', stranger),
       repair: () => config.access.users.delete('luis@pve'),
     },
