@@ -42,8 +42,8 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(list|my progress in the) lessons', 'my (score|grade)'],
-    es: ['lista de lecciones'],
+    en: ['(lessons|my progress)'],
+    es: ['(lecciones|mi progreso)'],
   },
   examples: [{ say: 'learn progress', refuses: 'course-off' }],
   plan({ asker: { language }, say, services }) {

@@ -161,6 +161,12 @@ const shortcuts: ReadonlyMap<string, string> = new Map([
   ['tasks', 'task list'],
   ['tareas', 'tarea list'],
   ['incidentes', 'incidente list'],
+  ['learn', 'learn start'],
+  ['course', 'learn start'],
+  ['lesson', 'learn start'],
+  ['aprender', 'aprender start'],
+  ['curso', 'aprender start'],
+  ['leccion', 'aprender start'],
 ])
 
 interface Word {

@@ -68,6 +68,10 @@ export const stateIcons: Record<State, string> = {
   stale: '❔',
 }
 
+/** An offer is `refused` for programs, since nothing was done. For people it is a question. */
+export const iconOf = ({ state, error }: Pick<Message, 'state' | 'error'>): string =>
+  error?.code === offerCode ? '💬' : stateIcons[state]
+
 /** How a value is shown to people. A program reads the value itself, which a mark never changes. */
 export interface Mark {
   /** A coloured dot before the value. */

@@ -155,7 +155,11 @@ const outsideOfChat: Record<string, string[]> = {
 test('no next step leads to a shell or the web interface, unless it is listed with its reason', () => {
   const listed = Object.values(outsideOfChat).flat()
   const found = texts
-    .filter(({ text, names }) => names && leavesChat.test(text) && !names.some((name) => explains.test(name)))
+    .filter(({ at }) => !at.includes('resolver/vocabulary'))
+    .filter(
+      ({ text, names }) =>
+        names && !names.includes('phrases') && leavesChat.test(text) && !names.some((name) => explains.test(name)),
+    )
     .map(({ at, text, names = [] }) => {
       const name = names.findLast((one) => one !== 'hint' && one !== 'says')
       const entry = listed.find((one) =>

@@ -12,6 +12,7 @@ import {
   type Action,
   buttonId,
   type Field,
+  iconOf,
   type Message,
   type Requested,
   type State,
@@ -92,9 +93,9 @@ export function render(message: Message, card: string, { language, simulated }: 
 
 /** The most important texts of a card. `to`: the id of the person whom they concern; they see a mention, which notifies nobody. */
 export function renderShort(message: Message, card: string, to: string | undefined, { simulated }: CardLook): Rendered {
-  const { title, state, error, text } = message
+  const { title, error, text } = message
   const whom = to === undefined ? '' : `<@${to}> `
-  const lines = [`${whom}${stateIcons[state]} ${escaped(title, 200)}`, error?.says, error?.hint ?? text]
+  const lines = [`${whom}${iconOf(message)} ${escaped(title, 200)}`, error?.says, error?.hint ?? text]
   const all = lines.flatMap((line, i) =>
     line === undefined ? [] : i === 0 ? line : linkChannels(escaped(line, 500), error),
   )
@@ -172,7 +173,7 @@ function textsOf(message: Message, language: Language): { parts: string[]; isTab
   const short = (text: string | undefined, most: number) =>
     add((room) => (text ? escaped(text, Math.min(most, room)) : ''))
   const { error, table, log, fields = [], progress } = message
-  add(() => `**${stateIcons[message.state]} ${escaped(message.title, limits.title)}**`)
+  add(() => `**${iconOf(message)} ${escaped(message.title, limits.title)}**`)
   short(error?.says, limits.says)
   if (error?.raw) add((room) => block(error.raw!, Math.min(limits.raw, room)))
   if (error) add((room) => linkChannels(escaped(`→ ${error.hint}`, Math.min(limits.hint, room)), error))

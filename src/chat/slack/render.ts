@@ -1,6 +1,6 @@
 import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
-import { type Action, buttonId, type Message, type Requested, stateIcons } from '../../core/message.ts'
+import { type Action, buttonId, iconOf, type Message, type Requested } from '../../core/message.ts'
 import { type CardLook, excerptFor, isShellField, linkChannels, progressText } from '../cards.ts'
 import { forInlineCode, isDetail, plainValues } from '../marks.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
@@ -34,7 +34,7 @@ export interface Rendered {
 export function render(message: Message, card: string, { language, simulated }: CardLook): Rendered {
   const { error, text, progress, fields = [], table, log = [], image } = message
   const budget = new TextBudget()
-  const title = `${stateIcons[message.state]} ${message.title}`
+  const title = `${iconOf(message)} ${message.title}`
   const foot: KnownBlock[] = actionBlocks(message, card)
   if (message.request) foot.unshift(requestBlock(message.request, budget))
   if (simulated !== undefined) foot.push(smallText(`*${simulated}*`))
@@ -62,8 +62,8 @@ export function render(message: Message, card: string, { language, simulated }: 
 
 /** A card as text, for when Slack refuses its blocks. */
 export function renderPlain(message: Message): Rendered {
-  const { state, title, text, error, request } = message
-  const lines = [`${stateIcons[state]} ${title}`, error?.says, error?.hint, text, ...plainValues(message)]
+  const { title, text, error, request } = message
+  const lines = [`${iconOf(message)} ${title}`, error?.says, error?.hint, text, ...plainValues(message)]
   const body = lines.filter(Boolean).join('\n')
   const foot = request ? `\n${writePlainRequest(request)}` : ''
 

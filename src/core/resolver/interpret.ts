@@ -3,6 +3,7 @@ import type { Catalogue, Entry } from '../catalogue.ts'
 import type { Risk } from '../command.ts'
 import { byNeed } from '../everyday.ts'
 import type { Language } from '../language.ts'
+import { plain } from '../plain.ts'
 import { isUnknown } from './fill-arguments.ts'
 import { isGrammar } from './lexicon.ts'
 import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
@@ -116,7 +117,8 @@ function isPlausible(match: Match, sentence: Sentence): boolean {
   const isGuess = [...used].every(
     (word) => isUnknown(word) || (!word.thing && (isVague(word.term) || isGrammar(word.term))),
   )
-  if (isGuess && leftOver(match, sentence).some(({ term }) => term === 'unknown')) return false
+  const isGreeting = entry.path === 'hello' && used.has(sentence.words[0]!) && !sentence.words[0]?.isCorrected
+  if (isGuess && !isGreeting && leftOver(match, sentence).some(({ term }) => term === 'unknown')) return false
 
   if (isChange(match) && isLoneVerb(match, sentence)) return false
 
@@ -138,10 +140,14 @@ function isLoneVerb({ keywords, used, emptyPlaces, hasGuessedName }: Match, { wo
 
 const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
 
+/** "corosync" and "quorum" are one term, but two entries of the glossary. */
+const countLiteralWords = ({ pattern, keywords }: Match): number =>
+  keywords.filter(({ text }) => plain(pattern.text).includes(plain(text))).length
+
 /** Of two readings that fit equally, the one with more of the sentence's words, then the one that risks less. */
 function byLikelihood(a: Match, b: Match): number {
   const riskOf = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
-  const lead = b.score - a.score || b.used.size - a.used.size
+  const lead = b.score - a.score || b.used.size - a.used.size || countLiteralWords(b) - countLiteralWords(a)
   return lead || riskOf(a) - riskOf(b) || byNeed(a.entry.path, b.entry.path)
 }
 
@@ -149,7 +155,9 @@ function byLikelihood(a: Match, b: Match): number {
 const lookingTerms = ['list', 'show', 'status', 'check']
 
 /** These give the reason for a change: "restart web it hangs". */
-const harmlessTerms = ['unknown', 'vm', 'node', 'trouble', 'down', 'failed', 'stopped', 'load', 'force', 'ack', 'help']
+const harmlessTerms = ['unknown', 'node', 'trouble', 'down', 'failed', 'stopped', 'load', 'force', 'ack', 'help']
+
+const isPlural = (text: string): boolean => /s$/i.test(text)
 
 /** Whether the sentence asks for this change, now, with everything that it names. */
 function isRequested(match: Match, { sentence, index }: MatchContext): boolean {
@@ -166,13 +174,18 @@ function isRequested(match: Match, { sentence, index }: MatchContext): boolean {
 
   if (hasMistypedName(match) && entry.command.risk === 'destroys') return false
 
+  const isOnAllGuestsOfNode = 'vmids' in entry.command.args.shape && match.values.node !== undefined
+  if (isOnAllGuestsOfNode && keywords.some(({ term, text }) => term === 'vm' && !isPlural(text))) return false
+
   const related = index.termsOf(pattern.entry)
-  const forbids = ({ term, thing, isCorrected }: Word): boolean => {
+  const forbids = ({ text, term, thing, isCorrected }: Word): boolean => {
     if (term === 'past' || term === 'later') return !related.has(term)
     if (lookingTerms.includes(term)) return !isQuestion && !isCorrected
     if (isCorrected) return false
     // A change never drops a name, a size or a time that was typed.
     if (term === 'value') return thing?.kind !== 'number' && thing?.kind !== 'system'
+    // "vm shutdown pve1" has the wrong word for the node, but "stop the vms on pve1" does not mean the node.
+    if (term === 'vm' && !isPlural(text)) return false
     if (term === 'cluster') return !related.has(term) && ![...used].some((word) => word.thing)
     // Any other known word asks for something else: "stop the backup of web" does not stop web.
     return !isGrammar(term) && !isVague(term) && !harmlessTerms.includes(term) && !related.has(term)

@@ -90,7 +90,11 @@ function selectReadings(
   const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
   if (isAboutName && first.entry.file === typedCommand.file && first.hasInexactName) return []
 
-  const dropsWords = first.line === typedCommand.path && first.score < leastScoreForTypedCommand
+  // Neither is a wrong value dropped from an exact change.
+  if (refusal.code === 'bad-argument' && first.isChange && first.entry.file === typedCommand.file) return []
+
+  const dropsWords =
+    first.line === typedCommand.path && first.line !== 'hello' && first.score < leastScoreForTypedCommand
   return verdict === 'sure' && !dropsWords ? harmless : []
 }
 

@@ -184,6 +184,7 @@ export const english: Vocabulary = {
     another: 'another, additional, second, third, fourth, 2nd, 4th, other',
     takeover: 'takeover, take over, ill take over, im taking over, taking over',
     advice: 'what should i do, what do i do, what should we do, what now, now what',
+    grade: 'my progress, my score, my grade, lessons',
     hint: 'hint, clue, im stuck, i am stuck',
     old: 'old, older, oldest',
     new: 'new, fresh, blank',

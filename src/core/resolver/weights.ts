@@ -28,7 +28,7 @@ export const isSilent = (term: string): boolean => silentTerms.has(term)
 
 export const isVague = (term: string): boolean => vagueTerms.has(term)
 
-const weights = { silent: 0, vague: 0.25, past: 0.5, unknown: 0.6, term: 1, name: 1.2 }
+const weights = { silent: 0, vague: 0.25, past: 0.5, unknown: 0.6, term: 1, name: 1.2, order: 1.5 }
 
 /** The weight of a word that a reading accounts for. */
 export const weightWhenUsed = ({ thing }: Word): number => (thing ? weights.name : weights.term)
@@ -39,5 +39,6 @@ export function weightWhenLeft({ term, form, thing, isCorrected }: Word): number
   if (term === 'unknown' || isCorrected) return weights.unknown
   if (isVague(term) || thing?.kind === 'number' || thing?.kind === 'system') return weights.vague
   if (term === 'past' || form === 'past') return weights.past
+  if (form === 'imperative' && !thing) return weights.order
   return term === 'value' ? weights.name : weights.term
 }

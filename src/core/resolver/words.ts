@@ -35,6 +35,8 @@ const longestExpression = 5
 /** In "turn the web vm off", three words stand between the verb and its particle. */
 const widestGap = 3
 
+const closingPunctuation = "?!.,;:…)`'”’»"
+
 const piecesOf = (sentence: string): RegExpExecArray[] => [...sentence.matchAll(/[^\s"]{0,300}"[^"]*"|\S+/g)]
 
 export function isTooLong(sentence: string): boolean {
@@ -66,7 +68,10 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
 
 function split(sentence: string): Piece[] {
   return piecesOf(sentence).flatMap(({ 0: typed, index }) => {
-    const [, bare = '', punctuation = ''] = /^[¿¡(`'“‘«]*(.*?)([?!.,;:…)`'”’»]*)$/su.exec(cleanName(typed)) ?? []
+    const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+/, '')
+    const bareLength = clean.split('').findLastIndex((character) => !closingPunctuation.includes(character)) + 1
+    const bare = clean.slice(0, bareLength)
+    const punctuation = clean.slice(bareLength)
     const text = bare.replace(/^"(.*)"$/s, '$1')
     const piece = { text, key: plain(text).replace(/['’]/g, ''), endIndex: index + typed.length }
     return /[\p{L}\d&]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
