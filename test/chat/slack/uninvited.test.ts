@@ -72,7 +72,7 @@ test('the request for a password arrives as a direct message', async () => {
 
 test('an export is a whole file, and its card shows the beginning', async () => {
   await type('audit export json most:8', 'ops')
-  const card = await cardWith(slack, 'ops', 'the newest 8 entries')
+  const card = await cardWith(slack, 'ops', '8 recent entries')
   const file = await slack.until(() => card.replies[0]?.files[0])
   const entries = String(await slack.file(String(file.url_private)))
     .trim()
