@@ -6,7 +6,7 @@ import { isSameName, type Member } from './team-record.ts'
 import { grantedInFile } from './team-refusals.ts'
 
 /** What `team add` would change. */
-export interface MemberPlan {
+interface MemberPlan {
   member: Member
   /** The stored members that it replaces. */
   before: Member[]

@@ -19,6 +19,7 @@ import { drillClicks } from '../../src/drills/schedule-cards.ts'
 import type { HealthStore } from '../../src/health/health-store.ts'
 import { incidentClicks } from '../../src/incidents/incident-clicks.ts'
 import type { Oncall } from '../../src/incidents/oncall.ts'
+import { MemoryOncall, memoryTeam } from '../commands/memory-oncall.ts'
 import { MemoryLog } from '../fixtures/memory-log.ts'
 
 const catalogue = await loadCatalogue()
@@ -73,6 +74,8 @@ function house() {
     student: undefined as never,
     installs: { url: undefined, list: () => [], open: async () => {}, close: async () => {} } as never,
     catalogue,
+    team: memoryTeam({ people, roles: grants, oncall: new MemoryOncall().plan }),
+    searchAccounts: async () => [],
     access: new Access(grants, people, { groupsOf: async () => [] }),
     words,
     clusters: { names: ['main'], get: () => proxmox },
