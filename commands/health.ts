@@ -31,6 +31,7 @@ export default defineCommand({
       'any (problems|errors)',
       'something is wrong',
       'everything is slow',
+      'anything I should worry about',
       'what needs (attention|fixing)',
       ['(disk|smart) (health|errors|problem)', 'check:disks'],
       ['smartctl', 'check:disks'],

@@ -54,7 +54,7 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(who am I|what are my permissions|what role do I have|am I admin)'],
+    en: ['(who am I|permissions|what are my permissions|what role do I have|am I admin)'],
     es: ['(quién soy|qué rol tengo)'],
   },
   examples: [{ say: 'whoami', answers: true }],

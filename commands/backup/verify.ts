@@ -76,7 +76,7 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(test|verify) the (backup|backups|restore) {guest}'],
+    en: ['(test|verify) the (backup|backups|restore) {guest}', 'test that the backup of {guest} boots'],
     es: ['probar el respaldo de {guest}'],
   },
   examples: [

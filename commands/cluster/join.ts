@@ -126,7 +126,7 @@ export default defineCommand({
   phrases: {
     en: [
       '(add|join|add a new|add another) (node|server) (|to the cluster)',
-      '(add|join) {name} to the cluster',
+      '(add|join|get|put) {name} to the cluster',
       '(add|join) {address}',
       'join {name}',
       'pvecm add',

@@ -92,7 +92,7 @@ export default defineCommand({
     en: [
       'ha (|ok|health|running|vms|resources|master|services)',
       'which vms are (in ha|protected)',
-      '(fencing|watchdog|failover) status',
+      '(fencing|watchdog|failover) (|status)',
       '(move|put) (the vms|everything) back',
       'failback',
     ],

@@ -40,7 +40,7 @@ export default defineCommand({
     en: [
       "(ack|got it|I'm on it|looking into it) (|the alert|{incident})",
       '(mute|stop) the alerts',
-      '(stop paging|snooze|shut up)',
+      '(stop paging|stop spamming|snooze|shut up)',
       'take the incident',
     ],
     es: ['(enterado|yo me encargo|estoy en eso)', 'silenciar las alertas'],

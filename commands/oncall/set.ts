@@ -54,7 +54,7 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: [['(put|make|set) {person} on call', 'person:{person}']],
+    en: [['(put|make|set) {person} on call', 'person:{person}'], 'put me on call'],
     es: [['poner a {person} de guardia', 'person:{person}']],
   },
   examples: [

@@ -47,7 +47,7 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(|who is|who is next) on call', 'who (gets paged|do I call)'],
+    en: ['(|who is|who is next) on call', 'who (gets paged|has the pager|do I call)'],
     es: ['quién está de guardia'],
   },
   examples: [{ say: 'oncall who', answers: true }],

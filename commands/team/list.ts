@@ -41,7 +41,10 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(team|admins|operators|roles)', 'who (is on the team|is admin|can approve|has access to this bot)'],
+    en: [
+      '(team|admins|operators|team roles)',
+      'who (is on the team|is admin|can approve|has access to this bot|can use this bot)',
+    ],
     es: ['quién está en el equipo', 'quiénes pueden usar el bot'],
   },
   examples: [{ say: 'team list', answers: true }],

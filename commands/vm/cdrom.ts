@@ -122,6 +122,7 @@ export default defineCommand({
     en: [
       '(mount|attach|put|add) {iso} in {guest}',
       '(mount|attach) an iso (|{guest})',
+      'put the iso in {guest}',
       [
         '(eject|eject the cd of|eject the iso of|remove the iso of|remove the cd of|detach the iso of) {guest}',
         'disc:eject',

@@ -118,7 +118,7 @@ function isPlausible(match: Match, sentence: Sentence): boolean {
     (word) => isUnknown(word) || (!word.thing && (isVague(word.term) || isGrammar(word.term))),
   )
   const isGreeting = entry.path === 'hello' && used.has(sentence.words[0]!) && !sentence.words[0]?.isCorrected
-  if (isGuess && !isGreeting && leftOver(match, sentence).some(({ term }) => term === 'unknown')) return false
+  if (isGuess && !isGreeting && leftOver(match, sentence).some(isUnknown)) return false
 
   if (isChange(match) && isLoneVerb(match, sentence)) return false
 
@@ -174,6 +174,8 @@ function isRequested(match: Match, { sentence, index }: MatchContext): boolean {
 
   if (hasMistypedName(match) && entry.command.risk === 'destroys') return false
 
+  if (hasUnknownObject(match, sentence)) return false
+
   const isOnAllGuestsOfNode = 'vmids' in entry.command.args.shape && match.values.node !== undefined
   if (isOnAllGuestsOfNode && keywords.some(({ term, text }) => term === 'vm' && !isPlural(text))) return false
 
@@ -194,6 +196,16 @@ function isRequested(match: Match, { sentence, index }: MatchContext): boolean {
 }
 
 const hasMistypedName = ({ used }: Match): boolean => [...used].some(({ thing, isCorrected }) => thing && isCorrected)
+
+/** "Restart nginx on web" is about something inside the guest. */
+function hasUnknownObject({ keywords, used }: Match, { words }: Sentence): boolean {
+  const verbIndex = words.findIndex((word) => keywords.includes(word) && word.form !== undefined)
+  const targetIndex = words.findIndex((word) => used.has(word) && (word.thing?.guest || word.thing?.kind === 'node'))
+  if (verbIndex === -1 || targetIndex === -1) return false
+
+  const between = words.slice(verbIndex, targetIndex).filter(({ clause }) => clause === words[verbIndex]?.clause)
+  return between.some((word) => isUnknown(word) && !used.has(word))
+}
 
 function readingOf(match: Match): Reading {
   const { entry, values, score } = match

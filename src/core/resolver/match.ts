@@ -94,8 +94,9 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   for (const word of announced.filter(({ term }) => term === 'vm' || term === 'node')) used.add(word)
 
   const emptyPlaces = [...filler.emptyPlaces]
+  const isIncomplete = emptyPlaces.length > 0 || (lacking.length > 0 && used.size === keywords.length)
   const hasOnlyVagueWords = keywords.every(({ term }) => isVague(term))
-  if (used.size === 0 || (hasOnlyVagueWords && emptyPlaces.length > 0)) return undefined
+  if (used.size === 0 || (hasOnlyVagueWords && isIncomplete)) return undefined
 
   const entry = chooseEntry(pattern, filler, context)
   const match = { pattern, entry, values: filler.values, keywords, used, asides, hasGuessedName, emptyPlaces }

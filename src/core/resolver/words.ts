@@ -175,6 +175,6 @@ function readSingle(
   const mistypedName = findMistypedName(piece.key, inventory)
   if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
 
-  const corrected = lexicon.correct(piece.key)
+  const corrected = lexicon.correct(piece.key) ?? lexicon.correct(piece.key.replace(/s$/, ''))
   return corrected ? { ...corrected, isCorrected: true } : { term: 'unknown' }
 }

@@ -98,6 +98,8 @@ test.each([
   'restart the cluster',
   'move everything back',
   'ct reset',
+  'restart nginx on web',
+  'reinicia apache en web',
   'create a ticket',
   'stop it',
   'last backup of db',
