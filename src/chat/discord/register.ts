@@ -25,11 +25,11 @@ export async function register(registration: Registration): Promise<{ changed: s
   const { id } = (await rest.get(Routes.currentApplication())) as { id: string }
   const everywhere = globalCommands(registration)
   const places: [name: string, route: `/${string}`, wanted: readonly object[]][] = [
-    ['everywhere', Routes.applicationCommands(id), everywhere],
     ...guilds.map(
       (guild) =>
         [guild, Routes.applicationGuildCommands(id, guild), commands] as [string, `/${string}`, readonly object[]],
     ),
+    ['everywhere', Routes.applicationCommands(id), everywhere],
   ]
   const result = { changed: [] as string[], failed: [] as string[] }
   for (const [name, route, wanted] of places) {

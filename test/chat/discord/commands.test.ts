@@ -131,14 +131,14 @@ describe('registration', () => {
     const discord = await server()
     const commands = definitions(catalogue)
     const about = { rest: restOf(discord), guilds: [discord.guildId], log }
-    expect((await register({ ...about, commands })).changed).toEqual(['everywhere', discord.guildId])
+    expect((await register({ ...about, commands })).changed).toEqual([discord.guildId, 'everywhere'])
     expect(await register({ ...about, commands })).toEqual({ changed: [], failed: [] })
     expect(await register({ ...about, commands: [...commands].reverse() })).toEqual({ changed: [], failed: [] })
     const [first, ...rest] = commands
     const translated = { ...first!, description_localizations: { 'es-ES': 'Otra cosa', 'es-419': 'Otra cosa' } }
     expect((await register({ ...about, commands: [translated, ...rest] })).changed).toEqual([
-      'everywhere',
       discord.guildId,
+      'everywhere',
     ])
     expect(discord.calls('bulk_set_guild_application_commands')).toHaveLength(2)
     expect(discord.violations).toEqual([])

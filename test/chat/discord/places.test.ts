@@ -51,7 +51,7 @@ beforeAll(async () => {
   const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
   outbox = new BullOutbox(redis, 'places', crew.seal)
   running = [worker, bot, outbox, { close: () => redis.disconnect() }, discord, crew]
-  await discord.until(() => discord.commands().length > 0)
+  await discord.until(() => discord.commands().some(({ guild_id }) => guild_id === discord.guildId))
 })
 afterEach(() => expect(discord.violations).toEqual([]))
 afterAll(async () => {
