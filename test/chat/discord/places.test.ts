@@ -166,13 +166,13 @@ test('long names are whole, and rows without room are in a file that edits do no
   const listing = card({ title: 'Contents', state: 'info', table: { columns: ['Volume', 'Size'], rows } })
   await carrier.edit(listing, await carrier.post(listing, false, undefined), undefined)
   const [message] = discord.messages('general')
-  expect(textOf(message!)).toContain(rows[0]![0])
+  expect(textOf(message!).replaceAll('\\_', '_')).toContain(rows[0]![0])
   expect(message!.files).toEqual(['table.txt'])
   expect(String(discord.calls('update_message')[0]!.files[0])).toContain(rows[99]![0])
 })
 
 test('help is uncut and in the syntax of Discord', async () => {
-  await discord.slash('help', {}, inOps)
+  await discord.slash('help', { command: 'all' }, inOps)
   const overview = textOf(await shown('ops', '`explain:True`'))
   expect(overview).toContain('whoami')
   expect(overview).not.toMatch(/…|--explain/)
