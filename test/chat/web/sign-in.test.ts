@@ -404,7 +404,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
       expect(await page.evaluate(() => document.cookie)).toBe('')
       await page.getByText('Signed in as ana').waitFor()
       await page.getByRole('button', { name: 'Sign out' }).click()
-      await page.getByText('Nobody is signed in here.').waitFor()
+      await page.getByText('You are not signed in').waitFor()
       expect(await page.context().cookies()).toEqual([])
     } finally {
       await browser.close()
