@@ -86,6 +86,9 @@ describe.concurrent('messages', () => {
     const [typed] = await bot.messages('times')
     expect(typed!.message.title).toBe('audit list \uFFFD1 time 03:04 UTC\uFFFD')
     expect(typed!.times).toBeUndefined()
+    // An empty audit trail has no table.
+    await bot.say('operator', 'vm create audited', 'times')
+    await bot.card(({ state }) => state === 'queued', 'the order', 'times')
     await bot.say('admin', 'audit list', 'times')
     const { message, times } = await bot.card(({ table }) => table !== undefined, 'the audit trail', 'times')
     const when = message.table!.rows[0]![1]!
