@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
-import { answer, defineCommand } from '../src/core/command.ts'
+import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import { aboutCommand } from '../src/core/help/about-command.ts'
 import { aboutGroup, allCommands, firstPage } from '../src/core/help/lists.ts'
-import type { Reader } from '../src/core/help/reader.ts'
+import type { Extent, Reader } from '../src/core/help/reader.ts'
 import { tokenize } from '../src/core/parse.ts'
 import { roles } from '../src/core/roles.ts'
 import { parseChoice } from '../src/core/values/choice.ts'
@@ -123,18 +123,29 @@ export default defineCommand({
     const inPools = new Map(roles.map((role, i) => [role, limited[i]!]))
     const { language, role } = asker
     const reader: Reader = { say: say as Reader['say'], language, services, place, role, inPools }
-    if (args.command === undefined) return answer(withInvitation(firstPage(reader), services, language))
+    if (args.command === undefined) {
+      const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
+      return abridge(invite(allCommands(reader)), invite(firstPage(reader)))
+    }
 
     const asked = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))
-    const extent = parseChoice(['all'], asked.at(-1)?.text ?? '') ? 'whole' : 'short'
-    if (extent === 'whole') asked.pop()
+    const isWhole = parseChoice(['all'], asked.at(-1)?.text ?? '') !== undefined
+    if (isWhole) asked.pop()
     if (asked.length === 0) return answer(allCommands(reader))
+
+    const about = (write: (extent: Extent) => Answer): Plan =>
+      isWhole ? answer(write('whole')) : abridge(write('whole'), write('short'))
 
     const typed = asked.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(typed)?.name
-    if (group !== undefined) return answer(aboutGroup(group, extent, reader))
+    if (group !== undefined) return about((extent) => aboutGroup(group, extent, reader))
     const found = services.catalogue.findExact(asked)
     if (!found) throw new Refused('unknown-command', { given: typed.slice(0, 80) })
-    return answer(aboutCommand(found.entry, extent, reader))
+    return about((extent) => aboutCommand(found.entry, extent, reader))
   },
 })
+
+/** People see the short card, and programs read the whole one. */
+function abridge(whole: Answer, { title, actions = [], ...abridged }: Answer): Plan {
+  return answer({ ...whole, title, actions, abridged })
+}

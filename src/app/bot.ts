@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Config, Environment } from '../config.ts'
 import { Forms } from '../core/forms.ts'
-import type { Message } from '../core/message.ts'
+import { forPeople, type Message } from '../core/message.ts'
 import type { Membership } from '../core/roles.ts'
 import { spellMessage } from '../core/spell-message.ts'
 import { RightsBoard } from '../doctor/rights-board.ts'
@@ -157,11 +157,13 @@ export async function startBot(options: {
 
   const deliver = (carrier: Carrier) => {
     const { cards, outbox } = runtime
-    // Discord writes commands in its own syntax, which is English.
-    const present = ({ message, language, target }: StoredCard): Message =>
-      carrier.platform === 'discord'
-        ? message
-        : spellMessage(message, language ?? services.channels.languageOf(target) ?? 'en', catalogue)
+    const present = ({ message, language, target }: StoredCard): Message => {
+      // Programs read the web chat's API, so there the page does the abridging.
+      const shown = carrier.platform === 'web' ? message : forPeople(message)
+      // Discord writes commands in its own syntax, which is English.
+      if (carrier.platform === 'discord') return shown
+      return spellMessage(shown, language ?? services.channels.languageOf(target) ?? 'en', catalogue)
+    }
     const worker = startDelivery({ ...queues, cards, outbox, carrier: withTraces(carrier), present, tempo, log })
     closers.push(() => worker.close(true))
   }

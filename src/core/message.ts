@@ -26,6 +26,18 @@ export interface Message {
   error?: MessageError
   /** On the card of a change: who asked for it. */
   request?: Requested
+  /** What people see in place of these parts, where the whole does not fit a phone. Programs go on reading the whole. */
+  abridged?: Abridged
+}
+
+export type Abridged = Pick<Message, 'text' | 'fields' | 'table'>
+
+/** A message as people see it. */
+export function forPeople(message: Message): Message {
+  if (!message.abridged) return message
+
+  const { abridged, text: _text, fields: _fields, table: _table, ...rest } = message
+  return { ...rest, ...abridged }
 }
 
 /** Both are plain text, so a name never becomes a mention. */

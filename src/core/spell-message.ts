@@ -2,7 +2,7 @@ import { describeArg, findArg } from './args.ts'
 import type { Catalogue } from './catalogue.ts'
 import type { Language } from './language.ts'
 import { findLinesInProse, type ProseKind } from './lines-in-prose.ts'
-import type { Action, Field, Message, MessageError } from './message.ts'
+import type { Abridged, Action, Field, Message, MessageError } from './message.ts'
 import { isShellLine } from './shell.ts'
 import { spellKey, spellValue } from './spanish-arguments.ts'
 import { spellLine } from './spell-line.ts'
@@ -44,6 +44,7 @@ class Speller {
     if (text) spelled.text = this.#spellText(text)
     if (fields) spelled.fields = fields.map((field) => this.#spellField(field))
     if (table) spelled.table = { ...table, rows: table.rows.map((row) => row.map((cell) => this.#spellCell(cell))) }
+    if (message.abridged) spelled.abridged = this.#spellAbridged(message)
     if (error) spelled.error = this.#spellError(error)
     if (actions) spelled.actions = actions.map((action) => this.#spellAction(action))
     if (form) {
@@ -52,6 +53,11 @@ class Speller {
         fields: form.fields.map((field) => ({ ...field, label: this.#spellText(field.label) })),
       }
     }
+    return spelled
+  }
+
+  #spellAbridged({ title, state, abridged }: Message): Abridged {
+    const { title: _title, state: _state, ...spelled } = this.spellMessage({ title, state, ...abridged })
     return spelled
   }
 

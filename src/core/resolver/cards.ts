@@ -1,7 +1,7 @@
 /** The cards that answer an inexact line. */
 import type { Answer } from '../command.ts'
 import { fill, type Language } from '../language.ts'
-import { type Action, commandButton, type Message, offerCode } from '../message.ts'
+import { type Abridged, type Action, commandButton, type Message, offerCode } from '../message.ts'
 import { shortTitle } from '../order-card.ts'
 import type { Preview } from './preview.ts'
 import { resolverTexts } from './texts.ts'
@@ -13,7 +13,14 @@ export const buttonOf = ({ reading: { line } }: Offer): Action => commandButton(
 /** An answer with the line that asks for it exactly, and with buttons for the other readings. */
 export function withExactLine(answer: Answer, line: string, others: readonly Offer[], language: Language): Answer {
   const note = fill(resolverTexts[language].exactLine, { line })
-  return withButtons({ ...answer, text: [answer.text, note].filter(Boolean).join('\n') }, others)
+  const withNote = <Part extends Abridged>(part: Part): Part => ({
+    ...part,
+    text: [part.text, note].filter(Boolean).join('\n'),
+  })
+
+  const taught = withNote(answer)
+  if (answer.abridged) taught.abridged = withNote(answer.abridged)
+  return withButtons(taught, others)
 }
 
 export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {

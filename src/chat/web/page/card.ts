@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import { shortJobId } from '../../../core/job-id.ts'
-import { type Action, type Message, offerCode, type State } from '../../../core/message.ts'
+import { type Action, forPeople, type Message, offerCode, type State } from '../../../core/message.ts'
 import { Bar, percentText } from './bar.ts'
 import { ErrorPart } from './error-part.ts'
 import { FieldsPart } from './fields-part.ts'
@@ -63,7 +63,7 @@ const passing: ReadonlySet<State> = new Set(['queued', 'running', 'waiting', 'st
 function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const { words } = usePage()
   const clicks = useClicks(listed, replies)
-  const message = isEcho ? withFaultAsTitle(listed.message) : listed.message
+  const message = forPeople(isEcho ? withFaultAsTitle(listed.message) : listed.message)
   // For a program an offer is a refusal, but a person is asked a question.
   const isOffer = message.error?.code === offerCode
   const state = words.states[isOffer ? 'info' : message.state] ?? message.state
