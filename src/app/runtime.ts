@@ -165,6 +165,7 @@ export function createRuntime(
   const access = new Access(config.roles, config.people, options.membership, {
     team,
     channelsOf: (cluster) => postsOf(config, cluster),
+    hasListedChannels: config.channels.length > 0,
   })
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
   const unreadable = new UnreadableRecords()

@@ -69,6 +69,8 @@ interface AccessOptions {
   team?: ChatTeam
   /** The channels for messages about a cluster; without a cluster, those of all. */
   channelsOf?(cluster: string | undefined): readonly Target[]
+  /** The configuration lists the channels that take commands, so a role for everybody means everybody in those. */
+  hasListedChannels?: boolean
 }
 
 /** Who may do what. Deny by default: without a matching grant there is no role. */
@@ -78,6 +80,7 @@ export class Access {
   readonly #membership: Membership
   readonly #team: ChatTeam | undefined
   readonly #channelsOf: AccessOptions['channelsOf']
+  readonly #hasListedChannels: boolean
 
   constructor(
     grants: readonly Grant[],
@@ -90,6 +93,7 @@ export class Access {
     this.#membership = membership
     this.#team = options.team
     this.#channelsOf = options.channelsOf
+    this.#hasListedChannels = options.hasListedChannels ?? false
   }
 
   /** As of the last question about a role: each of those reads the team again. */
@@ -157,14 +161,15 @@ export class Access {
 
     const clusterChannels = this.#channelsOf?.(cluster) ?? []
     const isKnown = this.isVerified(identity)
+    const byName = (grant: Grant): Grant => ({
+      ...grant,
+      who: grant.who.filter((who) => isKnown || !who.endsWith(':*')),
+    })
+
     const extended = this.grants
       .filter(({ channels }) => channels?.some((one) => clusterChannels.includes(one)))
-      .map((grant) => ({
-        ...grant,
-        channels: [channel],
-        who: grant.who.filter((who) => isKnown || !who.endsWith(':*')),
-      }))
-    return [...this.grants, ...extended]
+      .map((grant) => ({ ...byName(grant), channels: [channel] }))
+    return [...(this.#hasListedChannels ? this.grants.map(byName) : this.grants), ...extended]
   }
 
   /** Every grant that reaches `identity`, wherever it holds. */

@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from 'vitest'
 import { withHintButtons } from '../../src/core/hint-buttons.ts'
-import type { Message } from '../../src/core/message.ts'
+import { forPeople, type Message } from '../../src/core/message.ts'
 import { spellMessage } from '../../src/core/spell-message.ts'
 import { catalogue, Stage, words } from './stage.ts'
 
@@ -10,11 +10,12 @@ afterAll(() => stage.close())
 
 const firstColumn = ({ table }: Message): string[] => table?.rows.map(([first]) => first!) ?? []
 const linesOf = ({ actions = [] }: Message): (string | undefined)[] => actions.map(({ line }) => line)
-const sayInSpanish = async (line: string): Promise<Message> => spellMessage(await stage.say(line), 'es', catalogue)
+const sayInSpanish = async (line: string): Promise<Message> =>
+  forPeople(spellMessage(await stage.say(line), 'es', catalogue))
 
 describe('help', () => {
   test('begins with plain words and the everyday commands', async () => {
-    const help = await stage.say('help')
+    const help = forPeople(await stage.say('help'))
 
     expect(help.text).toContain('plain words')
     expect(help.table?.columns).toEqual(['Command', 'Description'])
@@ -22,8 +23,15 @@ describe('help', () => {
     expect(linesOf(help)).toEqual(['help all'])
   })
 
+  test('a program still reads every row', async () => {
+    for (const line of ['help', 'help vm', 'help vm create']) {
+      const { table, fields } = await stage.say(`${line} all`)
+      expect(await stage.say(line)).toMatchObject({ table, fields })
+    }
+  })
+
   test('tells a person without a role whom to ask', async () => {
-    const help = await stage.say('help', 'nobody')
+    const help = forPeople(await stage.say('help', 'nobody'))
 
     expect(firstColumn(help)).toEqual(['whoami', 'glossary', 'language'])
     expect(help.fields?.[0]?.value).toContain('ask: ')
@@ -35,7 +43,7 @@ describe('help', () => {
   })
 
   test('a large group shows five commands, names the others, and has a button for all', async () => {
-    const help = await stage.say('help vm')
+    const help = forPeople(await stage.say('help vm'))
 
     expect(firstColumn(help)).toEqual(['vm list', 'vm create', 'vm start', 'vm shutdown', 'vm show'])
     expect(help.fields?.[0]?.value).toContain('disk resize')
@@ -44,7 +52,7 @@ describe('help', () => {
   })
 
   test('a command with many arguments names them, and has a button for their descriptions', async () => {
-    const help = await stage.say('help vm create')
+    const help = forPeople(await stage.say('help vm create'))
 
     expect(help.fields?.[0]?.value).toBe('/pve vm create NAME')
     expect(help.fields?.at(-1)?.value).toContain('memory')
@@ -54,7 +62,7 @@ describe('help', () => {
 
   test('the plain words that it suggests work, in both languages', async () => {
     for (const language of ['en', 'es']) {
-      const { text = '' } = await stage.say('help', 'operator', language)
+      const { text = '' } = forPeople(await stage.say('help', 'operator', language))
       const [question, order] = [...text.matchAll(/[“«](.+?)[”»]/g)].map(([, words]) => words!)
 
       expect((await stage.say(question!)).error, question).toBeUndefined()

@@ -43,6 +43,13 @@ describe('the role in a direct message', () => {
     expect(await accessWith(inMain).roleOf('slack:UANA', { ...place, everything: true })).toBeUndefined()
   })
 
+  test('that everybody has stays in the listed channels, which may be private', async () => {
+    const access = new Access([{ role: 'operator', who: ['slack:*'] }], people, membership, { hasListedChannels: true })
+    expect(await access.roleOf('slack:UEVA', { cluster: 'main', channel: 'slack:CMAIN' })).toBe('operator')
+    expect(await access.roleOf('slack:UEVA', { cluster: 'main', channel: 'slack:D2' })).toBeUndefined()
+    expect(await access.roleOf('slack:UANA', { cluster: 'main', channel: 'slack:D1' })).toBe('operator')
+  })
+
   test('that everybody in a channel has does not go to the whole workspace', async () => {
     const access = accessWith({ ...inMain, who: ['slack:*'] })
     expect(await access.roleOf('slack:UEVA', { cluster: 'main', channel: 'slack:CMAIN' })).toBe('operator')
