@@ -27,7 +27,7 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['take over (|the incident)'],
+    en: ['take over (|the incident)', "I'll take this over"],
     es: ['asumir el incidente'],
   },
   examples: [

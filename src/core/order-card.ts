@@ -49,7 +49,7 @@ export const shortTitle = (text: string): string => {
 /** The plan's values, then its warnings. */
 export const planFields = ({ shows, warnings }: ChangePlan, { say }: Words): Field[] => [
   ...shows,
-  ...warnings.map((value) => ({ name: say.warning, value })),
+  ...warnings.map((value): Field => ({ name: say.warning, value, tone: 'warning' })),
 ]
 
 /** The card for `--explain`: the plan, and how to do the same by hand. */

@@ -119,8 +119,11 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(add|connect|set up) (ldap|active directory)'],
-    es: ['(agregar|conectar) directorio activo'],
+    en: [
+      ['(add|connect|set up) ldap', 'type:ldap'],
+      ['(add|connect|set up) active directory', 'type:ad'],
+    ],
+    es: [['(agregar|conectar) directorio activo', 'type:ad']],
   },
   examples: [
     {

@@ -5,12 +5,12 @@ import type { Command } from '../command.ts'
 import { parseDurationMs } from '../values/duration.ts'
 import { parseSize } from '../values/size.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
+import { findNewName, followsUsedWord } from './new-name.ts'
 import type { Pattern } from './phrase-index.ts'
 import { isAddition, smallestLikelyDiskBytes, totalOf } from './quantities.ts'
 import type { Sentence } from './sentence.ts'
 import type { Inventory, NamedGuest, ThingKind } from './things.ts'
-import { isVague } from './weights.ts'
-import type { Word } from './words.ts'
+import { isUnknown, type Word } from './words.ts'
 
 /** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
 const thingsByName: Readonly<Record<string, readonly ThingKind[]>> = {
@@ -27,7 +27,11 @@ const thingsByName: Readonly<Record<string, readonly ThingKind[]>> = {
   when: ['time'],
   guests: ['guest'],
   nodes: ['node'],
-  ...Object.fromEntries(['limit', 'most', 'lines', 'lesson', 'speed'].map((name) => [name, ['number']])),
+  limit: ['number'],
+  most: ['number'],
+  lines: ['number'],
+  lesson: ['number'],
+  speed: ['number'],
 }
 
 const thingsByKind: Partial<Record<ArgKind, readonly ThingKind[]>> = {
@@ -259,13 +263,10 @@ export class ArgumentFiller {
 
   /** As in `qm clone 9000 200`. */
   #findNewVmid(): string | undefined {
-    const [word] = this.#things(['number']).filter((one) => one.text.length >= 3 && this.#followsUsedWord(one))
+    const [word] = this.#things(['number']).filter(
+      (one) => one.text.length >= 3 && followsUsedWord(one, this.#words, this.#used),
+    )
     return word && this.#take(word)
-  }
-
-  #followsUsedWord(word: Word): boolean {
-    const before = this.#before(word)
-    return before !== undefined && before.clause === word.clause && (this.#used.has(before) || before.term === 'vm')
   }
 
   #findGuest(name: string): string | undefined {
@@ -332,28 +333,12 @@ export class ArgumentFiller {
   }
 
   #findNewName(): Word | undefined {
-    const isAnnounced = (word: Word): boolean =>
-      ['called', 'name'].includes(this.#before(word)?.term ?? '') && !isGrammar(word.term)
-    const isSnapshotName = (word: Word): boolean =>
-      this.#before(word)?.term === 'snapshot' && !word.thing && !isGrammar(word.term) && !isVague(word.term)
-    // "create vm test" ends with a word that has a meaning elsewhere.
-    const isLastNoun = (word: Word): boolean =>
-      word === this.#words.at(-1) && this.#before(word)?.term === 'vm' && !isGrammar(word.term) && !isVague(word.term)
-    const isTakenName = ({ thing }: Word): boolean =>
-      thing?.kind === 'guest' && !this.guest && !('guest' in this.#command.args.shape)
-
-    return [
-      ...this.#unused(isAnnounced),
-      ...this.#unused((word) => isUnknown(word) && /[\d-]/.test(word.text)),
-      ...this.#unused((word) => (isUnknown(word) || isTakenName(word)) && this.#followsUsedWord(word)),
-      ...this.#unused((word) => isUnknown(word) && this.#before(word)?.term === 'to'),
-      ...this.#unused((word) => isLastNoun(word) && !word.thing),
-      ...this.#unused(isSnapshotName),
-    ][0]
+    // A command that takes no guest may be given the name of one, and then says that the name is in use.
+    const takesGuest = this.guest !== undefined || 'guest' in this.#command.args.shape
+    const takenNames = takesGuest ? [] : this.#things(['guest'])
+    const takenName = takenNames.find((word) => followsUsedWord(word, this.#words, this.#used))
+    return findNewName(this.#words, this.#used) ?? takenName
   }
 }
-
-/** A corrected word may be no slip at all, but a name that the cluster does not have yet. */
-export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unknown' || isCorrected === true
 
 const mayBePerson = (word: Word): boolean => isUnknown(word) || word.thing?.kind === 'person'

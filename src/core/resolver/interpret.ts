@@ -4,14 +4,14 @@ import type { Risk } from '../command.ts'
 import { byNeed } from '../everyday.ts'
 import type { Language } from '../language.ts'
 import { plain } from '../plain.ts'
-import { isUnknown } from './fill-arguments.ts'
 import { isGrammar } from './lexicon.ts'
-import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
+import { hasMistypedName, leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
 import { emptyInventory, indexOf } from './phrase-index.ts'
+import { isLoneVerb, isRequested } from './requested.ts'
 import { languageOf, readSentence, type Sentence } from './sentence.ts'
 import type { Inventory } from './things.ts'
 import { isVague } from './weights.ts'
-import { isTooLong, type Word } from './words.ts'
+import { isTooLong, isUnknown, type Word } from './words.ts'
 import { writeLine } from './write-line.ts'
 
 /** One thing that a sentence may mean. */
@@ -77,17 +77,19 @@ export function interpret(text: string, catalogue: Catalogue, inventory?: Invent
 
   const allowed = matches.filter((match) => !isChange(match) || isRequested(match, context))
   const readings = selectMatches(allowed).map(readingOf)
+
   return { verdict: judge(readings[0], matches, allowed, sentence), readings }
 }
 
 /** @param first the likeliest of the `allowed` matches */
 function judge(first: Reading | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
+  const isDoubtful = sentence.doubts.length > 0
   const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
-  const leastScore = sentence.isDoubtful && !asksWhatIf ? leastScores.sureDespiteDoubt : leastScores.sure
+  const leastScore = isDoubtful && !asksWhatIf ? leastScores.sureDespiteDoubt : leastScores.sure
   if (first && (first.isChange || first.score >= leastScore)) return 'sure'
 
-  // In "do not stop db", a button for db would be no answer.
-  const speaksOfChange = sentence.isDoubtful && sentence.words.some(({ form }) => form !== undefined)
+  // "Do not stop db" is understood well enough, so it is not answered with "which one do you mean?"
+  const speaksOfChange = isDoubtful && sentence.words.some(({ form }) => form !== undefined)
   if (speaksOfChange || matches[0] !== allowed[0]) return 'refrain'
   return first ? 'unsure' : 'nothing'
 }
@@ -128,16 +130,6 @@ function isPlausible(match: Match, sentence: Sentence): boolean {
   return score >= (isChange(match) ? leastScoreOfChange[entry.command.risk] : leastScores.possible)
 }
 
-/** A verb is everyday language unless something ties it to the cluster: "create a ticket", "stop it". Alone, it asks for its form. */
-function isLoneVerb({ keywords, used, emptyPlaces, hasGuessedName }: Match, { words }: Sentence): boolean {
-  const [verb, second] = keywords
-  if (!verb?.form || second || hasGuessedName || ['snapshot', 'backup'].includes(verb.term)) return false
-
-  const objects = [...used].filter((word) => word !== verb)
-  if (objects.length > 0) return objects.every((word) => isUnknown(word) && !word.thing && !/[\d-]/.test(word.text))
-  return emptyPlaces.length > 0 && words.some(({ term }) => term === 'filler')
-}
-
 const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
 
 /** "corosync" and "quorum" are one term, but two entries of the glossary. */
@@ -149,62 +141,6 @@ function byLikelihood(a: Match, b: Match): number {
   const riskOf = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
   const lead = b.score - a.score || b.used.size - a.used.size || countLiteralWords(b) - countLiteralWords(a)
   return lead || riskOf(a) - riskOf(b) || byNeed(a.entry.path, b.entry.path)
-}
-
-/** Words that ask to see something. */
-const lookingTerms = ['list', 'show', 'status', 'check']
-
-/** These give the reason for a change: "restart web it hangs". */
-const harmlessTerms = ['unknown', 'node', 'trouble', 'down', 'failed', 'stopped', 'load', 'force', 'ack', 'help']
-
-const isPlural = (text: string): boolean => /s$/i.test(text)
-
-/** Whether the sentence asks for this change, now, with everything that it names. */
-function isRequested(match: Match, { sentence, index }: MatchContext): boolean {
-  const { pattern, entry, keywords, used, asides } = match
-  if (sentence.isDoubtful) return false
-
-  // Such a phrase is a question itself, and its command answers it: "any updates?"
-  const isQuestion = pattern.text.endsWith('?')
-  const telling = keywords.length > 0 ? keywords : [...used].filter(({ thing }) => !thing?.guest)
-  const [first] = sentence.words.filter((word) => telling.includes(word))
-  const verbs = keywords.filter(({ form }) => form !== undefined)
-  const isOrdered = (verbs.length > 0 ? verbs : [first]).some((word) => word && sentence.requested.has(word))
-  if (!isQuestion && !isOrdered) return false
-
-  if (hasMistypedName(match) && entry.command.risk === 'destroys') return false
-
-  if (hasUnknownObject(match, sentence)) return false
-
-  const isOnAllGuestsOfNode = 'vmids' in entry.command.args.shape && match.values.node !== undefined
-  if (isOnAllGuestsOfNode && keywords.some(({ term, text }) => term === 'vm' && !isPlural(text))) return false
-
-  const related = index.termsOf(pattern.entry)
-  const forbids = ({ text, term, thing, isCorrected }: Word): boolean => {
-    if (term === 'past' || term === 'later') return !related.has(term)
-    if (lookingTerms.includes(term)) return !isQuestion && !isCorrected
-    if (isCorrected) return false
-    // A change never drops a name, a size or a time that was typed.
-    if (term === 'value') return thing?.kind !== 'number' && thing?.kind !== 'system'
-    // "vm shutdown pve1" has the wrong word for the node, but "stop the vms on pve1" does not mean the node.
-    if (term === 'vm' && !isPlural(text)) return false
-    if (term === 'cluster') return !related.has(term) && ![...used].some((word) => word.thing)
-    // Any other known word asks for something else: "stop the backup of web" does not stop web.
-    return !isGrammar(term) && !isVague(term) && !harmlessTerms.includes(term) && !related.has(term)
-  }
-  return !leftOver(match, sentence).some((word) => !asides.has(word) && forbids(word))
-}
-
-const hasMistypedName = ({ used }: Match): boolean => [...used].some(({ thing, isCorrected }) => thing && isCorrected)
-
-/** "Restart nginx on web" is about something inside the guest. */
-function hasUnknownObject({ keywords, used }: Match, { words }: Sentence): boolean {
-  const verbIndex = words.findIndex((word) => keywords.includes(word) && word.form !== undefined)
-  const targetIndex = words.findIndex((word) => used.has(word) && (word.thing?.guest || word.thing?.kind === 'node'))
-  if (verbIndex === -1 || targetIndex === -1) return false
-
-  const between = words.slice(verbIndex, targetIndex).filter(({ clause }) => clause === words[verbIndex]?.clause)
-  return between.some((word) => isUnknown(word) && !used.has(word))
 }
 
 function readingOf(match: Match): Reading {
@@ -235,5 +171,5 @@ function explainHow(match: Match, { catalogue, sentence }: MatchContext): Interp
   if (!help) return { verdict: 'nothing', readings: [] }
 
   const explanation = { ...change, entry: help, line: `help ${change.entry.path}`, isChange: false }
-  return { verdict: 'sure', readings: sentence.isDoubtful ? [explanation] : [explanation, change] }
+  return { verdict: 'sure', readings: sentence.doubts.length > 0 ? [explanation] : [explanation, change] }
 }

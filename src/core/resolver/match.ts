@@ -2,12 +2,12 @@
 import type { Catalogue, Entry } from '../catalogue.ts'
 import { Refused } from '../errors.ts'
 import { assignArguments, missing, tokenize } from '../parse.ts'
-import { ArgumentFiller, type FillContext, isUnknown } from './fill-arguments.ts'
+import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
 import { isGrammar } from './lexicon.ts'
 import type { Pattern, PhraseIndex } from './phrase-index.ts'
 import type { Sentence } from './sentence.ts'
 import { isVague, weightWhenLeft, weightWhenUsed } from './weights.ts'
-import type { Word } from './words.ts'
+import { isUnknown, type Word } from './words.ts'
 
 export interface MatchContext extends FillContext {
   catalogue: Catalogue
@@ -176,6 +176,8 @@ function chooseEntry({ entry }: Pattern, { guest }: ArgumentFiller, { sentence, 
   const forContainers = isContainer && entry.group === 'vm' ? catalogue.get(entry.path.replace('vm', 'ct')) : undefined
   return forContainers?.file === entry.file ? forContainers : entry
 }
+
+export const hasMistypedName = ({ used }: Match): boolean => [...used].some((word) => word.thing && word.isCorrected)
 
 type Parts = Omit<Match, 'score'>
 

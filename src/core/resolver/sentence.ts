@@ -10,8 +10,8 @@ export interface Sentence {
   words: readonly Word[]
   /** It asks how something is done. */
   isHowTo: boolean
-  /** It has a negation or a condition. Their reach is hard to tell, so they count for the whole sentence. */
-  isDoubtful: boolean
+  /** Its negations and conditions. Their reach is hard to tell, so they count for the whole sentence. */
+  doubts: readonly Word[]
   /** The words that stand where a request can be: in no statement, and in no question. */
   requested: ReadonlySet<Word>
 }
@@ -38,7 +38,7 @@ export function readSentence(text: string, lexicon: Lexicon, inventory: Inventor
     text,
     words,
     isHowTo: words.some(({ term }) => term === 'howto'),
-    isDoubtful: words.some(({ term }) => term === 'not' || term === 'if'),
+    doubts: words.filter(({ term }) => term === 'not' || term === 'if'),
     requested: findRequested(words),
   }
 }

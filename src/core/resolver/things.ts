@@ -71,7 +71,7 @@ export function findNamed(word: string, { guests, nodes, storages }: Inventory):
   return storage && { kind: 'storage', value: storage.storage }
 }
 
-export const guestThing = (guest: NamedGuest, value: string): Thing => ({
+const guestThing = (guest: NamedGuest, value: string): Thing => ({
   kind: guest.template ? 'template' : 'guest',
   value,
   guest,
@@ -121,9 +121,15 @@ export function findByShape(text: string): Thing | undefined {
   return kind && { kind, value: text }
 }
 
-const numberWords: Readonly<Record<string, string>> = {
-  ...{ a: '1', an: '1', one: '1', two: '2', three: '3', four: '4', six: '6', eight: '8', ten: '10', half: '0.5' },
-  ...{ un: '1', una: '1', dos: '2', tres: '3', cuatro: '4', seis: '6', ocho: '8', diez: '10', media: '0.5' },
+const wordsByNumber = {
+  '0.5': ['half', 'media'],
+  '1': ['a', 'an', 'one', 'un', 'una'],
+  '2': ['two', 'dos'],
+  '3': ['three', 'tres'],
+  '4': ['four', 'cuatro'],
+  '6': ['six', 'seis'],
+  '8': ['eight', 'ocho'],
+  '10': ['ten', 'diez'],
 }
 
 /** Alone, these are articles. */
@@ -134,16 +140,11 @@ const articles = ['a', 'an', 'one', 'half', 'un', 'una', 'media']
  * @param words in lower case and without accents
  */
 export function findQuantity(words: readonly string[]): { thing: Thing; length: number } | undefined {
-  const [first = '', second = '', third = ''] = words
+  const hour = findFullHour(words)
+  if (hour) return hour
 
-  const hour = /^(?:at|a las?) ([01]?\d|2[0-3])$/.exec(
-    `${first} ${second} ${third}`.trim().replace(/^(at \d+) .*/, '$1'),
-  )
-  if (hour && !/^[ap]m$/.test(words[first === 'at' ? 2 : 3] ?? '')) {
-    return { thing: { kind: 'time', value: normalizeTimes(`${hour[1]}:00`) }, length: first === 'at' ? 2 : 3 }
-  }
-
-  const amount = Object.hasOwn(numberWords, first) ? numberWords[first]! : first
+  const [first = '', second = ''] = words
+  const [amount = first] = Object.entries(wordsByNumber).find(([, spellings]) => spellings.includes(first)) ?? []
   // In "a second disk", the second word is no unit.
   const withUnit =
     !/^se[cg]/.test(second) && /^\+?[\d.,]+$/.test(amount) && /^[a-z]+$/.test(second)
@@ -153,6 +154,13 @@ export function findQuantity(words: readonly string[]): { thing: Thing; length: 
 
   const alone = articles.includes(first) ? undefined : measure(amount)
   return alone && { thing: alone, length: 1 }
+}
+
+/** "at 3" and "a las 7" are times of day. With "am" or "pm" behind it, the number is read as any other with a unit. */
+function findFullHour(words: readonly string[]): { thing: Thing; length: number } | undefined {
+  const [expression, hour] = /^(?:at|a las?) ([01]?\d|2[0-3])(?! [ap]m\b|\S)/.exec(words.slice(0, 4).join(' ')) ?? []
+  if (expression === undefined) return undefined
+  return { thing: { kind: 'time', value: normalizeTimes(`${hour}:00`) }, length: expression.split(' ').length }
 }
 
 function measure(text: string): Thing | undefined {

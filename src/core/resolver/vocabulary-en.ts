@@ -14,7 +14,7 @@ export const english: Vocabulary = {
   conjugate,
   fillers: `the, an, of, on, in, at, for, from, with, by, onto, about, my, our, your, its, it, this, that, these, those, them,
     us, there, here, now, right now, just, again, also, too, some, one, really, very, quick, quickly, real quick, asap, still,
-    currently, current, today, atm, bit, little, over, thing, things, stuff, or, so, then, like, own, mine, guys, dude, man,
+    currently, current, today, atm, bit, little, thing, things, stuff, or, so, then, like, own, mine, guys, dude, man,
     oh, um, well, actually, basically, exactly, whole, sorry, urgent, urgently, immediately, going, doing, looking like,
     at the moment, right away, for me, for us, for now, using, via, been, be, being, as well, bot, latest, last, newest,
     only, simply, damn, stupid, bloody, effing, main, production, prod, small, big, linux, work, works, yet, says, itself, by itself, possible, proper, without downtime, no downtime`,
@@ -41,7 +41,7 @@ export const english: Vocabulary = {
     because: `because, cause, cuz, since, before, after, but, so that, so i, so we, so it, for my, for our, for the, while,
       until, in order to`,
     called: 'called, named, as, call it, name it, with the name, with name',
-    to: 'to, into',
+    to: 'to, into, over to',
     and: 'and, &',
     what: 'what, which, tell me',
     whatis:

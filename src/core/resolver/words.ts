@@ -20,6 +20,9 @@ export interface Word extends Meaning {
   endIndex: number
 }
 
+/** A corrected word may be no slip at all, but a name that the cluster does not have yet. */
+export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unknown' || isCorrected === true
+
 interface Piece {
   text: string
   /** In lower case, without accents and apostrophes. */

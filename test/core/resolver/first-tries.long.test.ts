@@ -61,7 +61,9 @@ async function play(file: string) {
     const changes = [...offered, ...stage.enqueued.map(({ line }) => line)].filter(
       (line) => parse(line)?.command.risk !== 'reads',
     )
-    wrongChanges.push(...changes.filter((line) => !isMeant(line, labels)).map((line) => `${typed}: ${line}`))
+    // A form for the right command is no wrong change, although it still asks for a value that was typed.
+    const isRight = (line: string) => isMeant(line, labels) || labels.some((label) => isMeant(label, [line]))
+    wrongChanges.push(...changes.filter((line) => !isRight(line)).map((line) => `${typed}: ${line}`))
 
     const lines = [answeredLine(typed, card), ...buttons]
     const isServed = meant === 'none' ? changes.length === 0 : lines.some((line) => isMeant(line, labels))

@@ -1,0 +1,32 @@
+import { isGrammar } from './lexicon.ts'
+import { isVague } from './weights.ts'
+import { isUnknown, type Word } from './words.ts'
+
+/** Whether a word stands right after a keyword or an argument, where a command line would have its next value. */
+export function followsUsedWord(word: Word, words: readonly Word[], used: ReadonlySet<Word>): boolean {
+  const before = words[words.indexOf(word) - 1]
+  return before?.clause === word.clause && (used.has(before) || before.term === 'vm')
+}
+
+/**
+ * The word that most likely names something new, such as a guest or a snapshot.
+ * @param used the words that are accounted for already
+ */
+export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Word | undefined {
+  const follows = (word: Word, ...terms: string[]): boolean =>
+    terms.includes(words[words.indexOf(word) - 1]?.term ?? '')
+  const isNoun = ({ term, thing }: Word): boolean => !thing && !isGrammar(term) && !isVague(term)
+
+  const signsByStrength: ((word: Word) => boolean)[] = [
+    (word) => follows(word, 'called', 'name') && !isGrammar(word.term),
+    (word) => isUnknown(word) && /[\d-]/.test(word.text),
+    (word) => isUnknown(word) && followsUsedWord(word, words, used),
+    (word) => isUnknown(word) && follows(word, 'to'),
+    // These have a meaning elsewhere: "create vm test", "delete snapshot test of web".
+    (word) => isNoun(word) && follows(word, 'vm') && word === words.at(-1),
+    (word) => isNoun(word) && follows(word, 'snapshot'),
+  ]
+
+  const unused = words.filter((word) => !used.has(word))
+  return signsByStrength.flatMap((hasSign) => unused.filter(hasSign))[0]
+}
