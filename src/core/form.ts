@@ -112,9 +112,11 @@ export async function form(
 /** A field with a fault is required or has a typed value, so it is never advanced. */
 function arrangeFields(fields: readonly FormField[], command: Command, given: Record<string, string>): FormField[] {
   const preferred = command.mainArguments ?? command.positionals ?? []
-  const rankOf = ({ name }: FormField): number =>
-    preferred.includes(name) ? preferred.indexOf(name) : preferred.length
-  const ordered = fields.toSorted((a, b) => Number(b.required) - Number(a.required) || rankOf(a) - rankOf(b))
+  const rankOf = ({ name, required }: FormField): number => {
+    if (required) return -1
+    return preferred.includes(name) ? preferred.indexOf(name) : preferred.length
+  }
+  const ordered = fields.toSorted((a, b) => rankOf(a) - rankOf(b))
 
   const isMain = ({ name, required }: FormField, index: number): boolean =>
     index < mainFieldCount || required || Object.hasOwn(given, name)

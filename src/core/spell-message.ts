@@ -43,7 +43,7 @@ class Speller {
     const spelled = { ...message }
     if (text) spelled.text = this.#spellText(text)
     if (fields) spelled.fields = fields.map((field) => this.#spellField(field))
-    if (table) spelled.table = { ...table, rows: table.rows.map((row) => row.map((cell) => this.#spellCell(cell))) }
+    if (table) spelled.table = { ...table, rows: table.rows.map((row) => this.#spellRow(row)) }
     if (message.abridged) spelled.abridged = this.#spellAbridged(message)
     if (error) spelled.error = this.#spellError(error)
     if (actions) spelled.actions = actions.map((action) => this.#spellAction(action))
@@ -63,6 +63,11 @@ class Speller {
 
   #spellField(field: Field): Field {
     return isShellLine(field.value) ? field : { ...field, value: this.#spellText(field.value) }
+  }
+
+  /** Programs find a row by its first cell, such as the name of a check. */
+  #spellRow(row: readonly string[]): string[] {
+    return row.map((cell, index) => (index === 0 ? cell : this.#spellCell(cell)))
   }
 
   /** A cell that is a line and nothing else is a record of what somebody typed, as in the audit trail. */

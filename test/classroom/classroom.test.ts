@@ -85,7 +85,7 @@ test('the teacher cuts a node for all; each student alone gets the incident, in 
   await luis.card(({ message }) => message.title.includes('pve1 offline'))
   await school.student('admin').card(({ message }) => message.title.includes('pve1 fuera de línea'))
   await ana.click(incident, 'ack')
-  await ana.card(({ id, message }) => id === incident.id && message.state === 'waiting')
+  await ana.card(({ id, message }) => id === incident.id && !message.actions?.some((action) => action.id === 'ack'))
   expect(text(await admin.say('incident list'))).not.toContain('pve1')
   expect((await admin.cards()).filter(({ message }) => message.incident)).toEqual([])
   expect(real.cluster.nodes[0]!.power).toBe('on')

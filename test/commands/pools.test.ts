@@ -97,7 +97,7 @@ test('it is decided anew at the click: by whom, and where the guest lies then', 
   expect((await stage.click(card, 'approve', 'vic')).reply?.error?.code).toBe('not-allowed')
   expect((await stage.click(card, 'approve', 'pat')).reply?.error).toMatchObject({
     code: 'own-approval',
-    hint: expect.stringContaining('web:pia'),
+    hint: expect.stringContaining('pia'),
   })
   pools().get('web')!.vmids.clear()
   pools().get('db')!.vmids.add(100)

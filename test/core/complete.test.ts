@@ -4,10 +4,12 @@ import { completeValue, type OwnLists } from '../../src/core/completion-values.t
 import type { Language } from '../../src/core/language.ts'
 import type { Incident } from '../../src/incidents/incidents.ts'
 import { catalogue, Stage } from '../commands/stage.ts'
+import { until } from '../until.ts'
 
 const stage = await Stage.open()
 await stage.machine(100, 'web1')
 await stage.machine(101, 'db1')
+await until(async () => (await stage.proxmox.resources()).guests.some(({ name }) => name === 'db1'), 'the name of db1')
 afterAll(() => stage.close())
 
 const incidents = [

@@ -5,7 +5,7 @@ import { byNeed } from '../everyday.ts'
 import type { Language } from '../language.ts'
 import { plain } from '../plain.ts'
 import { isGrammar } from './lexicon.ts'
-import { hasMistypedName, leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
+import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
 import { emptyInventory, indexOf } from './phrase-index.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
 import { languageOf, readSentence, type Sentence } from './sentence.ts'
@@ -22,8 +22,6 @@ export interface Reading {
   isChange: boolean
   /** It names an address, which its plan might contact. */
   hasAddress: boolean
-  /** Its guest or node is not in the cluster as it was typed. */
-  hasInexactName: boolean
   /** From 0 to 1. */
   score: number
 }
@@ -35,7 +33,11 @@ export interface Interpretation {
   verdict: Verdict
   /** At most three, the likeliest first. */
   readings: Reading[]
+  /** Some word is neither known nor a name in the cluster, such as the number of a guest that does not exist. */
+  hasUnknownWords: boolean
 }
+
+type Decision = Omit<Interpretation, 'hasUnknownWords'>
 
 const mostReadings = 3
 
@@ -56,7 +58,7 @@ const margins = { read: 0.15, change: 0.005 }
 
 /** @param inventory what the person may see of the cluster. Absent: it could not be read. */
 export function interpret(text: string, catalogue: Catalogue, inventory?: Inventory): Interpretation {
-  if (isTooLong(text)) return { verdict: 'nothing', readings: [] }
+  if (isTooLong(text)) return { verdict: 'nothing', readings: [], hasUnknownWords: true }
 
   const index = indexOf(catalogue)
   const { lexicon } = index
@@ -64,6 +66,12 @@ export function interpret(text: string, catalogue: Catalogue, inventory?: Invent
   const sentence = readSentence(text, lexicon, names)
   const context = { sentence, lexicon, inventory: names, catalogue, index, areNamesKnown: inventory !== undefined }
 
+  const isUnexplained = (word: Word): boolean => isUnknown(word) || ['number', 'pair'].includes(word.thing?.kind ?? '')
+  return { ...decide(context), hasUnknownWords: sentence.words.some(isUnexplained) }
+}
+
+function decide(context: MatchContext): Decision {
+  const { sentence, index } = context
   const matches = index
     .search(sentence.words.flatMap(queryOf))
     .flatMap((pattern) => matchPattern(pattern, context) ?? [])
@@ -72,7 +80,7 @@ export function interpret(text: string, catalogue: Catalogue, inventory?: Invent
 
   const [likeliest] = matches
   // "How do I see the nodes" is best answered with the nodes, but `help nodes` asks for the help.
-  const needsHelp = likeliest && (isChange(likeliest) || /^\s*(?:help|ayuda)\b(?! me\b)/i.test(text))
+  const needsHelp = likeliest && (isChange(likeliest) || /^\s*(?:help|ayuda)\b(?! me\b)/i.test(sentence.text))
   if (sentence.isHowTo && needsHelp && likeliest.entry.path !== 'help') return explainHow(likeliest, context)
 
   const allowed = matches.filter((match) => !isChange(match) || isRequested(match, context))
@@ -146,8 +154,7 @@ function byLikelihood(a: Match, b: Match): number {
 function readingOf(match: Match): Reading {
   const { entry, values, score } = match
   const hasAddress = [values.host, values.url].some((value) => /[.:]/.test(value ?? ''))
-  const hasInexactName = match.hasGuessedName || hasMistypedName(match)
-  return { entry, line: writeLine(entry, values), isChange: isChange(match), hasAddress, hasInexactName, score }
+  return { entry, line: writeLine(entry, values), isChange: isChange(match), hasAddress, score }
 }
 
 /** The first match and those that are nearly as good, each command once. */
@@ -156,6 +163,9 @@ function selectMatches(matches: readonly Match[]): Match[] {
   if (!first) return []
 
   const isClose = (match: Match): boolean => {
+    // The glossary knows so many words that it would be second to many questions.
+    if (match !== first && match.entry.path === 'glossary') return false
+
     const lag = first.score - match.score
     return isChange(match) ? lag <= margins.change && match.used.size >= first.used.size : lag <= margins.read
   }
@@ -165,7 +175,7 @@ function selectMatches(matches: readonly Match[]): Match[] {
 }
 
 /** "How do I …" is answered with the command's help, and the command itself is one click away. */
-function explainHow(match: Match, { catalogue, sentence }: MatchContext): Interpretation {
+function explainHow(match: Match, { catalogue, sentence }: MatchContext): Decision {
   const change = readingOf(match)
   const help = catalogue.get('help')
   if (!help) return { verdict: 'nothing', readings: [] }

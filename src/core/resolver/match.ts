@@ -177,8 +177,6 @@ function chooseEntry({ entry }: Pattern, { guest }: ArgumentFiller, { sentence, 
   return forContainers?.file === entry.file ? forContainers : entry
 }
 
-export const hasMistypedName = ({ used }: Match): boolean => [...used].some((word) => word.thing && word.isCorrected)
-
 type Parts = Omit<Match, 'score'>
 
 /** The words that neither the phrase nor its arguments account for. */

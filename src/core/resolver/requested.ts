@@ -1,6 +1,6 @@
 /** Decides whether a sentence really asks for the change that it matches. In doubt it does not. */
 import { isGrammar } from './lexicon.ts'
-import { hasMistypedName, leftOver, type Match, type MatchContext } from './match.ts'
+import { leftOver, type Match, type MatchContext } from './match.ts'
 import type { Sentence } from './sentence.ts'
 import { isVague } from './weights.ts'
 import { isUnknown, type Word } from './words.ts'
@@ -12,6 +12,8 @@ const lookingTerms = ['list', 'show', 'status', 'check']
 const harmlessTerms = ['unknown', 'node', 'trouble', 'down', 'failed', 'stopped', 'load', 'force', 'ack', 'help']
 
 const isPlural = ({ text }: Word): boolean => /s$/i.test(text)
+
+const hasMistypedName = ({ used }: Match): boolean => [...used].some((word) => word.thing && word.isCorrected)
 
 /** Such a phrase is a question itself, and its command answers it: "any updates?" */
 const isQuestion = ({ pattern }: Match): boolean => pattern.text.endsWith('?')

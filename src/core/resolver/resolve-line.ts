@@ -76,7 +76,7 @@ export async function resolveLine(
 
 /** The readings that may be shown in place of the refusal. */
 function selectReadings(
-  { verdict, readings }: Interpretation,
+  { verdict, readings, hasUnknownWords }: Interpretation,
   typedCommand: Entry | undefined,
   refusal: Refused,
 ): Reading[] {
@@ -86,9 +86,9 @@ function selectReadings(
   if (verdict === 'refrain' || !first) return []
   if (!typedCommand) return harmless
 
-  // `vm start wbe` is an exact command with a wrong name, and its refusal names the closest ones.
+  // `vm start wbe` is an exact command with a wrong name, and its refusal names the closest ones. `vm start pve1` is not.
   const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
-  if (isAboutName && first.entry.file === typedCommand.file && first.hasInexactName) return []
+  if (isAboutName && hasUnknownWords) return []
 
   // Neither is a wrong value dropped from an exact change.
   if (refusal.code === 'bad-argument' && first.isChange && first.entry.file === typedCommand.file) return []

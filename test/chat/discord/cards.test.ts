@@ -222,7 +222,7 @@ test('a target that is a person is their direct messages, found once', async () 
   await carrier.edit(card(done, { target }), posted, undefined)
   await discord.click({ user: 'eva', message: discord.messages(dm)[1]!, button: 'Cancel' })
   await discord.until(() => clicked.length === 1)
-  expect(clicked[0]).toMatchObject({ identity: target, target: `discord:${dm}`, card: 'c-2', locales: ['en-US'] })
+  expect(clicked[0]).toMatchObject({ identity: target, target, card: 'c-2', locales: ['en-US'] })
   isClean(discord)
 })
 

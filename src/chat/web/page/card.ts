@@ -66,7 +66,7 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const message = forPeople(isEcho ? withFaultAsTitle(listed.message) : listed.message)
   // For a program an offer is a refusal, but a person is asked a question.
   const isOffer = message.error?.code === offerCode
-  const state = words.states[isOffer ? 'info' : message.state] ?? message.state
+  const state = words.states[isOffer ? 'info' : message.state]
   return html`<article class="card state-${isOffer ? 'offer' : message.state}" data-id=${listed.id} data-revision=${listed.revision}>
     <header class="card-head">
       <${Icon} name=${isOffer ? 'unknown' : message.state} />
