@@ -19,7 +19,7 @@ import { redact } from './redact.ts'
 import { refusalMessage } from './refusal.ts'
 import { detectLanguage } from './resolver/interpret.ts'
 import { findAnsweredButton, offerClicks, rememberCard } from './resolver/replies.ts'
-import { answerGroup, mayBeSentence, type Resolution, resolveLine } from './resolver/resolve-line.ts'
+import { answerGroup, mayBeSentence, type Resolution, resolveLine, type Unresolved } from './resolver/resolve-line.ts'
 import { resolverTexts } from './resolver/texts.ts'
 import type { Identity } from './roles.ts'
 import { moment } from './time.ts'
@@ -38,9 +38,6 @@ interface Attempt {
 }
 
 type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'onlyTo'>
-
-/** What the resolver adds to the refusal of a line that it has not understood. */
-type Addition = Omit<Extract<Resolution, { kind: 'unresolved' }>, 'kind'>
 
 /** Takes what people type and click. Every event is answered, if only by a card that says why nothing was done. */
 export class Dispatch {
@@ -84,7 +81,7 @@ export class Dispatch {
     // The command of an offer has answered with its own card, but a decision only changes the question's card.
     if (button.line !== undefined) return rememberCard(said, attempt.card, this.#services)
     const { confirmed, cancelled } = resolverTexts[attempt.locale.language]
-    const title = fill(button.id === 'confirm' ? confirmed : cancelled, { title: redact(shortTitle(click.line)) })
+    const title = fill(button.id === 'confirm' ? confirmed : cancelled, { title: card.message.title })
     await this.#answer(attempt, { message: { title, state: 'info' }, onlyTo: said.identity })
   }
 
@@ -160,7 +157,11 @@ export class Dispatch {
   }
 
   /** Answers with a card that says why nothing was done, and writes that to the audit trail. */
-  async #answerError(thrown: unknown, attempt: Attempt, { remark, buttons = [] }: Addition = {}): Promise<void> {
+  async #answerError(
+    thrown: unknown,
+    attempt: Attempt,
+    { says, remark, buttons = [] }: Partial<Unresolved> = {},
+  ): Promise<void> {
     const { catalogue, words: allWords } = this.#services
     const { identity, target, thread, line, action, locale } = attempt
     const error = this.#expectedError(thrown, attempt)
@@ -176,6 +177,7 @@ export class Dispatch {
     const context = { title, command: path ?? '', line: shortTitle(line), identity }
     const message = refusalMessage(words, own, error, context)
     if (error.code === 'internal') message.state = 'failed'
+    if (says && message.error) message.error.says = says
     if (remark) message.text = remark
 
     const conversation = { identity, target, thread }

@@ -113,7 +113,7 @@ export function renderShort(message: Message, card: string, to: string | undefin
  * The title as an ordinary message, to be edited into the card: a push notification shows nothing of components v2. The row
  * is there to carry the mark, by which the message is found if the edit fails.
  */
-export function renderPush({ state, title }: Message, card: string, { simulated }: CardLook): object {
+export function renderPush(message: Message, card: string, { simulated }: CardLook): object {
   const placeholder = {
     type: ComponentType.Button,
     style: ButtonStyle.Secondary,
@@ -122,7 +122,9 @@ export function renderPush({ state, title }: Message, card: string, { simulated 
     disabled: true,
   }
   return {
-    content: [`${stateIcons[state]} ${escaped(plain(title), limits.title)}`, simulated].filter(Boolean).join(' · '),
+    content: [`${iconOf(message)} ${escaped(plain(message.title), limits.title)}`, simulated]
+      .filter(Boolean)
+      .join(' · '),
     components: [{ type: ComponentType.ActionRow, id: markOf(card), components: [placeholder] }],
     allowed_mentions: { parse: [] },
   }

@@ -1,4 +1,4 @@
-import { stateIcons } from '../../core/message.ts'
+import { iconOf } from '../../core/message.ts'
 import { pushTitleOf } from '../../core/push.ts'
 import {
   type DeliveryErrors,
@@ -244,7 +244,7 @@ export class SlackCarrier {
 
   #render = (card: ShownCard): Rendered => {
     const { message, key, mentions } = card
-    const text = cutCode(`${stateIcons[message.state]} ${pushTitleOf(message)}`, maxPushLength)
+    const text = cutCode(`${iconOf(message)} ${pushTitleOf(message)}`, maxPushLength)
     return withMentions({ ...render(message, key, this.#o.lookOf(card)), text }, mentions)
   }
 

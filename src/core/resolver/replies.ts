@@ -6,6 +6,7 @@ import { type Action, offerCode } from '../message.ts'
 import { type Card, CardStage } from '../outbox.ts'
 import { unwrapLine } from '../pasted.ts'
 import { plain } from '../plain.ts'
+import { spellLine } from '../spell-line.ts'
 
 /** "ok" and "dale" are left out, because people also say them about other things. */
 const yesPattern = /^(?:yes|yep|yeah|si|confirm|confirmar|confirmo)(?: (?:please|por favor|do it|hazlo))?$/
@@ -73,7 +74,10 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
     ...click,
     async take() {
       await click.take()
-      const message = { title: click.line, state: 'info' as const }
+      const message = {
+        title: spellLine(click.line, card.language ?? locale.language, services.catalogue),
+        state: 'info' as const,
+      }
       await services.outbox.put({ ...card, message, order: CardStage.decided })
     },
   }

@@ -23,8 +23,18 @@ export type Resolution =
   | { kind: 'offer'; message: Message; cluster: string | undefined }
   /** The line was understood as `line`, which failed. */
   | { kind: 'failed'; line: string; error: unknown }
-  /** The refusal of the typed line stands. `remark` and `buttons` are added to its card. */
-  | { kind: 'unresolved'; remark?: string; buttons?: Action[] }
+  | Unresolved
+
+/** The refusal of the typed line stands, with these changes to its card. */
+export interface Unresolved {
+  kind: 'unresolved'
+  says?: string
+  remark?: string
+  buttons?: Action[]
+}
+
+/** A longer line is taken for a sentence, and not for a command with a wrong name. */
+const mostWordsOfCommand = 2
 
 /** Refusals that may only mean that the line is a sentence, such as `why is web down`. */
 const misreadPattern = /^(?:unknown-(?:command|guest|node)|left-over|bad-argument|open-quote)/
@@ -164,16 +174,21 @@ async function offer(
 /** An unknown line during an outage is most likely about it. */
 async function explainUnresolved({ verdict, readings }: Interpretation, asking: Asking): Promise<Resolution> {
   const texts = resolverTexts[asking.locale.language]
-  const remarks = verdict === 'refrain' ? [texts.noRequest] : []
   const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), asking)).map(buttonOf) : []
+  const resolution: Unresolved = { kind: 'unresolved', buttons }
+
+  // "Unknown command: dont" would be no answer to a sentence.
+  const wordCount = unwrapLine(asking.said.text).split(/\s+/).length
+  if (verdict === 'refrain') resolution.says = texts.noRequest
+  else if (wordCount > mostWordsOfCommand) resolution.says = texts.noCommand
 
   const [id, title] = await readOpenIncident(asking)
   if (id !== undefined && title !== undefined) {
-    remarks.push(fill(texts.openIncident, { title }))
+    resolution.remark = fill(texts.openIncident, { title })
     buttons.push(commandButton(`incident show ${id}`, texts.showIncident))
   }
 
-  return { kind: 'unresolved', remark: remarks.join('\n'), buttons }
+  return resolution
 }
 
 /** The first row of `incident list`, which begins with the ID and the title. Empty if the person may see none. */

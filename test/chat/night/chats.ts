@@ -143,7 +143,10 @@ export async function openDiscord(): Promise<Chat> {
       await discord.submitModal({ user, values })
     },
     async completeGuest(user) {
-      const { choices } = await discord.autocomplete('vm start', { guest: '' }, 'guest', { user, channel: `dm-${user}` })
+      const { choices } = await discord.autocomplete('vm start', { guest: '' }, 'guest', {
+        user,
+        channel: `dm-${user}`,
+      })
       return choices.map(({ value }) => value)
     },
     violations: discord.violations,

@@ -150,4 +150,26 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     expect(site.tasks('main')).toEqual([])
     expect(chat.violations).toEqual([])
   })
+
+  test('a sentence is offered as its command, which runs after a click', { timeout }, async () => {
+    const site = await openSite(open, ['main'])
+    const { chat } = site
+    await site.start()
+
+    const inChannel = await site.answerTo('ana', () => chat.type('ana', 'please turn old1 on', 'ops'), /Run\]?$/)
+    expect(inChannel.text).toMatch(/^\W*💬.*old1.*vm start/su)
+    expect(site.tasks('main')).toEqual([])
+    await inChannel.press('ana', 'Run')
+    await waitFor(() => chat.channel('ops'), /✅.*old1.*vm start/s)
+    // The offer was for its reader alone, and its change does not make it public.
+    expect(chat.channel('ops').filter(({ text }) => text.includes('vm start'))).toHaveLength(1)
+
+    await site.ask('ana', 'apaga old1', /Ejecutar\]?$/)
+    await site.ask('ana', 'sí', /\[Confirmar\]/)
+    await chat.type('ana', 'sí')
+    await waitFor(() => chat.direct('ana'), /✅.*old1.*se apagó/)
+
+    expect(site.tasks('main').sort()).toEqual(['qmshutdown 103', 'qmstart 103'])
+    expect(chat.violations).toEqual([])
+  })
 })

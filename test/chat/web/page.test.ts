@@ -21,7 +21,7 @@ describe('the files of the page', () => {
       if (path.startsWith('/core/')) expect(body.toString(), path).not.toMatch(/^import /m)
     }
     const bytes = ours.reduce((sum, [, { body }]) => sum + body.length, 0)
-    expect(bytes).toBeLessThan(65_000)
+    expect(bytes).toBeLessThan(66_000)
     expect([...assets.keys()]).toEqual(expect.arrayContaining(['/', '/page.css', '/page/main.js', '/vendor/htm.js']))
     expect(assets.has('/page/assets.js')).toBe(false)
   })

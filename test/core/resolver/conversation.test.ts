@@ -72,7 +72,7 @@ test('two commands that fit equally are both offered', async () => {
 test('a negation says that nothing was changed', async () => {
   const card = await stage.say('dont stop db')
 
-  expect(card.text).toContain('Nothing was changed')
+  expect(card.error?.says).toContain('Nothing was changed')
   expect(linesOf(card)).toEqual(['vm show db', 'help'])
 })
 
@@ -112,4 +112,14 @@ test('"yes" confirms neither the plan of a colleague nor an earlier one', async 
   await stage.say('yes')
 
   expect(stage.enqueued).toEqual([])
+})
+
+test('when nothing fits, the card names the open incident to those who may see it', async () => {
+  stage.incidents.begin('i-night1', { kind: 'node.lost', node: 'pve3' })
+  const card = await stage.say('blargh flargh glorp')
+
+  expect(card.error).toMatchObject({ code: 'unknown-command', says: expect.stringContaining('No command fits') })
+  expect(card.text).toContain('pve3')
+  expect(linesOf(card)).toEqual(['incident show i-night1', 'help'])
+  expect(JSON.stringify(await stage.say('blargh flargh glorp', 'stranger'))).not.toContain('pve3')
 })

@@ -55,7 +55,13 @@ function useLayout(): RefObject<HTMLDivElement | null> {
   const box = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
     const element = box.current!
-    const arrange = (): void => chooseLayout(element)
+    const arrange = (): void => {
+      // A layout that is only tried may be shorter, which scrolls the messages up as if the reader had done so.
+      const messages = element.closest('.messages') ?? element
+      const { scrollTop } = messages
+      chooseLayout(element)
+      messages.scrollTop = scrollTop
+    }
     arrange()
 
     // A change of size inside the observer's callback would be reported as a loop.
