@@ -48,9 +48,7 @@ test('in Slack, a mention names the person in a command, in a message, and where
   await cardWith(slack, await slack.dm('luis'), 'eva was removed')
 
   const cards = slack.messages('ops').filter(({ user }) => user !== slack.users.luis)
-  expect(JSON.stringify(cards)).not.toMatch(
-    new RegExp(`<@(?:${ana}|${eva})|"user_id":"(?:${ana}|${eva})`),
-  )
+  expect(JSON.stringify(cards)).not.toMatch(new RegExp(`<@(?:${ana}|${eva})|"user_id":"(?:${ana}|${eva})`))
 })
 
 test('in Discord, a mention in an option names the person', async () => {

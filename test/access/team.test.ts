@@ -54,7 +54,9 @@ describe('team add', () => {
 
     await stage.click(key, 'approve', 'boss')
     expect(await roleOf('web:rosa')).toBe('operator')
-    expect((await stage.say('audit list', 'admin')).table?.rows.join('\n')).toMatch(/admin,requested,Give rosa the role operator.*boss,approved,Give rosa the role operator/s)
+    expect((await stage.say('audit list', 'admin')).table?.rows.join('\n')).toMatch(
+      /admin,requested,Give rosa the role operator.*boss,approved,Give rosa the role operator/s,
+    )
   })
 
   test('the only admin confirms twice where approvals.solo allows it', async () => {

@@ -60,11 +60,13 @@ test('a flag that a person has set stays', async () => {
 
 test('a reboot that is cancelled while the node goes down keeps noout and the expected outage, and says so', async () => {
   const card = await world.order('node reboot pve2')
+  let cancelling: Promise<void> | undefined
   world.intercept = async ({ params }, carryOut) => {
-    if (params.command) void cancelAtOnce(world, card.id)
+    if (params.command) cancelling = cancelAtOnce(world, card.id)
     return carryOut()
   }
   const { message } = await world.runToEnd(card)
+  await cancelling
 
   expect(message.title).toMatch(/cancelled/i)
   expect(fieldOf(message, 'Left on the cluster')).toMatch(

@@ -213,7 +213,7 @@ test('a real power loss right after a drill pages, and the drill changes no earl
   const news = (await incidentMessages()).filter(({ incident }) => incident !== earlier.incident)
   expect(news[0]).toMatchObject({ event: { kind: 'node.lost', node: 'pve1', severity: 'critical' } })
   const report = (await world.thread(card)).find(({ table }) => table !== undefined)!
-  expect(report.fields).toContainEqual({ name: 'Incidents that were not predicted', value: 'none' })
+  expect(report.fields).toContainEqual({ name: 'Incidents that were not predicted', value: 'none', weight: 'detail' })
   // While it is open, other problems of pve1 would belong to it.
   await until(() => called('resolve') === 2, 'the end of the second incident')
 })
@@ -336,7 +336,7 @@ test('a node that never comes back: a person is asked again and again, and the r
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({
     state: 'failed',
-    error: { code: 'never-back', hint: expect.stringContaining('node wake pve1') },
+    error: { code: 'never-back', hint: expect.stringContaining('nodo encender pve1') },
   })
   const report = (await world.thread(card)).find((one) => one.table !== undefined)!
   expect(report.title).toMatch(/^Simulacro fallido: nodo pve1 sin energía, sigue fuera de línea$/)

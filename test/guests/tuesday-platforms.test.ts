@@ -36,7 +36,9 @@ function personIn<M>(platform: Platform<M>): Person {
         clicked.add(decision)
         await platform.click(decision.startsWith('confirm') ? 'ana' : 'luis', message, decision)
       }
-      return messages.find((message) => /^\W{0,5}(?:✅|⚠|❌|⛔|ℹ)/u.test(platform.textOf(message)))
+      // The message that notifies an approver is not the end of the card.
+      const cards = messages.filter((message) => !platform.textOf(message).includes('<@'))
+      return cards.find((message) => /^\W{0,5}(?:✅|⚠|❌|⛔|ℹ)/u.test(platform.textOf(message)))
     }
     last = await until(findEnd, 'the end of a card', 60_000)
     return platform.textOf(last)

@@ -43,7 +43,7 @@ test('incidents of the lab are in the language of the person who uses it', { tim
   await say('hola')
   expect((await card(/^Hola/)).text).toContain('/pve aprender empezar')
   await say('apagar pve3')
-  expect((await card(/apagar pve3/)).error?.says).toContain('¿Quisiste decir nodo apagar pve3?')
+  expect((await card(/^¿Apagar .*pve3/)).error?.commands).toEqual(['nodo apagar pve3'])
   await say('vm create web1 node:pve1')
   await card(/created/)
   await post('lab/nodes/pve3', { power: 'off' })

@@ -76,11 +76,13 @@ test.each(['true', 'false'])(
 test('an update that is cancelled during the reboot keeps noout and the drain, and says that the node reboots', async () => {
   world = await openOutdatedCluster(0, { scenario: 'ceph' })
   const card = await world.order('node update pve1')
+  let cancelling: Promise<void> | undefined
   world.intercept = async ({ params }, carryOut) => {
-    if (params.command) void cancelAtOnce(world, card.id)
+    if (params.command) cancelling = cancelAtOnce(world, card.id)
     return carryOut()
   }
   const { message } = await world.runToEnd(card)
+  await cancelling
   expect(fieldOf(message, 'Left on the cluster')).toMatch(/reboot.*pve1 is still drained.*noout stays set/s)
   expect(world.effects.filter(({ call }) => call.endsWith('noout'))).toHaveLength(1)
 })

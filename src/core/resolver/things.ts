@@ -64,7 +64,8 @@ export function findNamed(word: string, { guests, nodes, storages }: Inventory):
   const node = nodes.find(({ name }) => isCalled(name))
   if (node) return { kind: 'node', value: node.name }
 
-  const guest = guests.find(({ name, vmid }) => isCalled(name) || vmid === Number(word))
+  const number = Number(word)
+  const guest = guests.find(({ name, vmid }) => vmid === number || isCalled(name))
   if (guest) return guestThing(guest, isCalled(guest.name) ? guest.name : word)
 
   const storage = storages.find((one) => isCalled(one.storage))

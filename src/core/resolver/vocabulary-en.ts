@@ -17,7 +17,7 @@ export const english: Vocabulary = {
     currently, current, today, atm, bit, little, thing, things, stuff, or, so, then, like, own, mine, guys, dude, man,
     oh, um, well, actually, basically, exactly, whole, sorry, urgent, urgently, immediately, going, doing, looking like,
     at the moment, right away, for me, for us, for now, using, via, been, be, being, as well, bot, latest, last, newest,
-    only, simply, damn, stupid, bloody, effing, main, production, prod, small, big, linux, work, works, yet, says, itself, by itself, possible, proper, without downtime, no downtime`,
+    somewhere else, elsewhere, only, simply, damn, stupid, bloody, effing, main, production, prod, small, big, linux, work, works, yet, says, itself, by itself, possible, proper, without downtime, no downtime`,
   grammar: {
     not: `not, dont, do not, never, nobody, no one, noone, shouldnt, mustnt, cant, cannot, wont, didnt, doesnt, isnt, arent,
       wasnt, havent, hasnt, hold off, avoid, refrain, no need, nevermind, never mind, forget, except, instead, rather than,
@@ -178,6 +178,7 @@ export const english: Vocabulary = {
       im on it, i am on it, we are on it, im looking, i am looking, looking into it, looking into, looking at it, looking now,
       investigating, im investigating, ill take it, ill take this, ill handle it, ill look, ill take a look, taking a look,
       working on it, im working on it, roger, im awake, handling it, im handling it, seen`,
+    closed: 'closed',
     fixed: 'fixed, is fixed, its fixed, resolved, is resolved, solved, all clear, false alarm, is back, back to normal',
     all: 'all, everything, everyone, entire',
     more: 'more, extra, plus',

@@ -42,7 +42,7 @@ export const spanish: Vocabulary = {
     nuestra, este, esto, estos, estas, ese, esa, eso, esos, aqui, ahi, ahora, ahorita, ya, hoy, otra vez, de nuevo, tambien,
     muy, bien rapido, rapido, urgente, nos, te, algo, algun, alguna, alguno, poco, solo, pues, oye, bueno, che, desde, sobre,
     actual, actualmente, todavia, aun, mismo, entre, ultimo, ultima, ultimos, ultimas, ahora mismo,
-    maldita, maldito, pinche, dichosa, bendita, aparece, sale, dice, sin downtime, sin caida, en caliente`,
+    a otro lado, maldita, maldito, pinche, dichosa, bendita, aparece, sale, dice, sin downtime, sin caida, en caliente`,
   grammar: {
     not: `nunca, jamas, ni, tampoco, nadie, evita, evitar, olvida, olvidalo, espera, esperate, deja, dejar, dejalo, menos mal,
       excepto, salvo, en vez de, en lugar de, prohibido, sin, ningun, ninguna`,

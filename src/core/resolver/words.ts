@@ -34,6 +34,8 @@ interface Piece {
 /** A longer text is no request. The limit also bounds the time that a line takes. */
 const mostWords = 60
 const longestWord = 300
+/** Correcting is slow, and a line with more unknown words is about something else. */
+const mostCorrectedWords = 8
 const longestExpression = 5
 /** In "turn the web vm off", three words stand between the verb and its particle. */
 const widestGap = 3
@@ -53,7 +55,10 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
   let clause = 0
 
   while (unread.length > 0) {
-    const { length, ...found } = readNext(unread, lexicon, inventory)
+    const { length, ...read } = readNext(unread, lexicon, inventory)
+    const mayBeSlip = read.term === 'unknown' && words.filter(isUnknown).length < mostCorrectedWords
+    const found = mayBeSlip ? correct(unread[0]!.key, lexicon, inventory) : read
+
     const pieces = unread.splice(0, length)
     const last = pieces.at(-1)!
 
@@ -117,13 +122,14 @@ function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Foun
   const option = readOption(unread, inventory)
   if (option) return option
 
-  return { ...readSingle(first, named, lexicon, inventory), length: 1 }
+  return { ...readSingle(first, named, lexicon), length: 1 }
 }
 
 /** Also finds `vm:100`, `vm/web`, `#100` and "web's". */
 function findName({ text }: Piece, inventory: Inventory): Thing | undefined {
   const name = text.toLowerCase().replace(/^(?:(?:vm|ct|node|pod|deployment)[:/]|#)|['’]s$/g, '')
-  return findNamed(name, inventory) ?? findNamed(name.replace(/^vm(?=\d+$)/, ''), inventory)
+  const vmid = /^vm(\d+)$/.exec(name)?.[1]
+  return findNamed(name, inventory) ?? (vmid === undefined ? undefined : findNamed(vmid, inventory))
 }
 
 /** Before a name, "on" and "off" are prepositions: "switch the bridge on pve1". */
@@ -157,12 +163,7 @@ function readOption([first, second]: readonly Piece[], inventory: Inventory): Fo
   return { term: 'value', thing: { kind: 'pair', value: `${key}:${second.text}` }, length: 2 }
 }
 
-function readSingle(
-  piece: Piece,
-  named: Thing | undefined,
-  lexicon: Lexicon,
-  inventory: Inventory,
-): Omit<Found, 'length'> {
+function readSingle(piece: Piece, named: Thing | undefined, lexicon: Lexicon): Omit<Found, 'length'> {
   const isOption = piece.key.startsWith('-')
   const meaning = lexicon.find(piece.key.replace(/^-+/, ''))
   // `--online` and `-a` say how, not what.
@@ -173,11 +174,14 @@ function readSingle(
     return /[\d-]/.test(piece.key) ? { term: 'value', thing: named } : { term: 'value', ...meaning, thing: named }
   const shaped = findByShape(piece.text)
   if (shaped) return { term: 'value', thing: shaped }
-  if (meaning) return meaning
+  return meaning ?? { term: 'unknown' }
+}
 
-  const mistypedName = findMistypedName(piece.key, inventory)
+/** The name or the word that is one slip away, if there is one. */
+function correct(key: string, lexicon: Lexicon, inventory: Inventory): Omit<Found, 'length'> {
+  const mistypedName = findMistypedName(key, inventory)
   if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
 
-  const corrected = lexicon.correct(piece.key) ?? lexicon.correct(piece.key.replace(/s$/, ''))
+  const corrected = lexicon.correct(key) ?? (key.endsWith('s') ? lexicon.correct(key.slice(0, -1)) : undefined)
   return corrected ? { ...corrected, isCorrected: true } : { term: 'unknown' }
 }

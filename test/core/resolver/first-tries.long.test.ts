@@ -37,6 +37,9 @@ function isMeant(line: string, labels: string[]): boolean {
 function answeredLine(typed: string, card: Message): string {
   const taught = /`\/pve ([^`]+)`$/.exec(card.text ?? '')?.[1]
   if (/^(?:Hi|Hola)\b/.test(card.title)) return 'hello'
+  if (/^(?:You're welcome|De nada)/.test(card.title)) return 'hello thanks'
+  if (card.title === 'Te respondo en español') return 'language es'
+  if (card.title === 'I answer you in English') return 'language en'
   if (/^(?:Command|Comando):/m.test(card.text ?? '') && taught) return taught
   if (/^(?:unknown-command|left-over|bad-argument)/.test(card.error?.code ?? '')) return ''
   return card.error ? card.title : typed

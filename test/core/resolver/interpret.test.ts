@@ -50,6 +50,7 @@ test.each([
   ['shut down the vms on pve1', 'vm shutdown node:pve1'],
   ['note pve3 does not boot if the NAS is off', 'incident note pve3 does not boot if the NAS is off'],
   ['back up db every day at 3', 'backup schedule db 03:00'],
+  ['close the incident', 'incident resolve'],
   ['kill web', 'vm stop web'],
   ['test shutdown pve2', 'drill run pve2'],
   ['node shutdown pve2 test', 'drill run pve2'],
