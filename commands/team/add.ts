@@ -39,7 +39,7 @@ export default defineCommand({
         accounts: 'Accounts',
         roleBefore: 'Role until now',
         approver: '{name} can change things on every cluster and approve the requests of others.',
-        sharesRole: 'Whoever uses {account} acts as {name}, with the same role.',
+        sharesRole: 'Anybody who uses {account} acts as {name}, with the same role.',
         signIn: 'For a link to the web chat, run this where Quorum runs: `quorum web-login {login}`',
       },
       refusals: {

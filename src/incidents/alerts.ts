@@ -23,7 +23,7 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
   if (isHarmless(event)) return false
   if (isWorse(event.severity, incident.severity)) return true
   const { state, problems, reopenedAt, node } = incident
-  // Whoever knows of a failed node expects that its copies of the data are missing.
+  // A person who knows of a failed node expects that its copies of the data are missing.
   if (event.kind === 'ceph.degraded' && node !== undefined) return false
   switch (state) {
     case 'open':

@@ -296,7 +296,7 @@ export const en = {
     signInButton: 'Sign in as {who}',
     linkGone: 'This link no longer works',
     linkGoneHint:
-      'A link works once, for ten minutes. Ask whoever runs Quorum for a new one. They make it with: {command}',
+      'A link works once, for ten minutes. Ask the person who runs Quorum for a new one. They make it with: {command}',
     slow: 'Too many invalid links were tried. Wait a minute, then open yours again.',
     handOver: 'Enter a secret',
     handOverAsk: 'Quorum needs: {label}',

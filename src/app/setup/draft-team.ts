@@ -22,7 +22,7 @@ export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAns
   draftRotation(draft, responders, context)
 }
 
-/** Whoever can acknowledge an incident is on call in turn, so that a failure reaches a person and not only a channel. */
+/** Everybody who can acknowledge an incident is on call in turn, so that a failure reaches a person and not only a channel. */
 function draftRotation(draft: Draft, responders: string[], { dialog, say, installation }: SetupContext): void {
   const current = installation.config.oncall.rotation?.everyone ?? []
   const hasColleagues = responders.length > 1

@@ -12,7 +12,7 @@ const faults = {
     status: 401,
     en: [
       'Nobody is signed in here.',
-      'Ask whoever runs Quorum for a sign-in link. They make it with: quorum web-login NAME',
+      'Ask the person who runs Quorum for a sign-in link. They make it with: quorum web-login NAME',
     ],
     es: [
       'Aquí nadie ha iniciado sesión.',

@@ -17,7 +17,7 @@ export interface Meaning {
 /** Words that both languages have. */
 const shared: Readonly<Record<string, string>> = { a: 'to', me: 'filler', no: 'not', d: 'filler' }
 
-/** These English words are no part of a command, so whoever types them writes English. */
+/** These English words are no part of a command, so a line with them is English. */
 const englishSmallTalk = ['hello', 'thanks', 'abilities', 'newcomer']
 
 const shortestCorrectedWord = 4

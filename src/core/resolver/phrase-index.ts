@@ -83,6 +83,10 @@ export class PhraseIndex {
   }
 
   #learnWords({ text, language }: Wording): void {
+    // Most wordings have only known words, and reading them all would double the time to build the index.
+    const singleWords = plain(text.replace(placePattern, ' ')).match(/[^\s?,]+/g) ?? []
+    if (singleWords.every((word) => this.lexicon.find(word))) return
+
     const newWords = this.#read(text).filter(({ term, isCorrected }) => term === 'unknown' || isCorrected)
     for (const word of newWords) this.lexicon.learn(plain(word.text).replace(/['’]/g, ''), language)
   }

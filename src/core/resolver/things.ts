@@ -164,6 +164,9 @@ function findFullHour(words: readonly string[]): { thing: Thing; length: number 
   return { thing: { kind: 'time', value: normalizeTimes(`${hour}:00`) }, length: expression.split(' ').length }
 }
 
+/** Weekdays and noon. Other words skip the many patterns for times. */
+const timeWordStart = /^(?:mon|tue|wed|thu|fri|sat|sun|noon|lun|mar|mie|jue|vie|sab|dom|medio)/
+
 function measure(text: string): Thing | undefined {
   if (/^\d{1,9}$/.test(text)) return { kind: 'number', value: text }
 
@@ -177,6 +180,8 @@ function measure(text: string): Thing | undefined {
 
   const durationMs = parseDurationMs(text)
   if (durationMs !== undefined) return { kind: 'duration', value: writeDuration(durationMs) }
+
+  if (!/\d/.test(text) && !timeWordStart.test(text)) return undefined
 
   const time = normalizeTimes(text)
   return /^\d\d:\d\d$/.test(time) || weekdays.includes(time) ? { kind: 'time', value: time } : undefined

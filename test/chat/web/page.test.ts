@@ -604,7 +604,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const page = await open({ expects: /status of 401/ }, async (fresh) => {
       await fresh.route('**/api/**', (route) => route.fulfill({ status: 401, json: { error } }))
     })
-    await page.getByText('Ask whoever runs Quorum for a sign-in link').waitFor()
+    await page.getByText('Ask the person who runs Quorum for a sign-in link').waitFor()
     expect(await page.locator('.entry, .cluster, .badge').count()).toBe(0)
   })
 

@@ -6,6 +6,7 @@ import { Dispatch } from '../../../src/core/dispatch.ts'
 import type { Click, DispatchServices, TypedLine } from '../../../src/core/events.ts'
 import { actionIds } from '../../../src/core/message.ts'
 import type { Card } from '../../../src/core/outbox.ts'
+import { interpret } from '../../../src/core/resolver/interpret.ts'
 import { holds, type Role } from '../../../src/core/roles.ts'
 import { replaceMomentMarks } from '../../../src/core/time.ts'
 import { PveFault } from '../../../src/simulator/fault.ts'
@@ -83,6 +84,8 @@ export const hostileInput: Scenario = {
 
     // Starting the thread for charts takes processor time, but does not block the process.
     await draw({ kind: 'usage', samples: [], labels: services.words.en.guests.chart })
+    // The first sentence builds the resolver's index, which costs the same whatever the sentence is.
+    interpret('hello', catalogue)
     const withForm = catalogue.entries.filter(({ command }) => !command.args.safeParse({}).success)
     for (let i = 0; i < points; i++) {
       const start = process.cpuUsage()

@@ -11,7 +11,8 @@ const en = {
   signedInAs: (name: string) => `Signed in as ${name}`,
   signOut: 'Sign out',
   signedOut: 'You are not signed in',
-  askForLink: 'Ask whoever runs Quorum for a sign-in link, and open it in this browser. It works once, for 10 minutes.',
+  askForLink:
+    'Ask the person who runs Quorum for a sign-in link, and open it in this browser. It works once, for 10 minutes.',
   useOtherChat: 'If your team has Quorum in Slack or Discord, you can use it there without a link.',
   makeLink: 'If you run Quorum, this command on its machine prints a link:',
   joinAgain: 'Join the class again',
