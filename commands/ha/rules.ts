@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
@@ -88,12 +88,13 @@ export default defineCommand({
       ),
       ...conflicts.map(({ code, values }) => fill(errors[code].says, values)),
     ]
-    return answer({
+    const card: Answer = {
       title: say('title', { cluster, count: rows.length }),
       state: warnings.length > 0 ? 'warning' : 'info',
-      ...(rows.length === 0 ? { text: say('none') } : {}),
       fields: warnings.map((value) => ({ name: shared.warning, value })),
-      ...(rows.length === 0 ? {} : { table: tableOf([ha.labels.rule, say('does'), labels.guests], rows) }),
-    })
+    }
+
+    if (rows.length === 0) return answer({ ...card, text: say('none') })
+    return answer({ ...card, table: tableOf([ha.labels.rule, say('does'), labels.guests], rows) })
   },
 })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { readFromNodes } from '../../src/core/find.ts'
 import { fill } from '../../src/core/language.ts'
 import { asDetail } from '../../src/core/marks.ts'
@@ -181,7 +181,7 @@ export default defineCommand({
     if (haGuests.length === 0 && managed.length === 0) verdicts.push(say('unused'))
     else verdicts.push(say(counts.unknownCount > 0 ? 'countedUnknown' : 'counted', counts))
 
-    return answer({
+    const card: Answer = {
       title: say('title', { cluster, verdict: verdicts.join(', ') }),
       state: isBad ? 'failed' : isOdd ? 'warning' : managed.length === 0 ? 'info' : 'ok',
       fields: [
@@ -202,10 +202,10 @@ export default defineCommand({
           value: options ? (options.shutdownPolicy ?? 'conditional') : shared.unknown,
         }),
       ],
-      ...(haGuests.length > 0 ? { table } : {}),
-      ...(haGuests.length === 0 && managed.length === 0
-        ? { text: say('empty', { nodes: site.nodes.map(({ name }) => name).join(',') }) }
-        : {}),
-    })
+    }
+
+    if (haGuests.length > 0) card.table = table
+    else if (managed.length === 0) card.text = say('empty', { nodes: site.nodes.map(({ name }) => name).join(',') })
+    return answer(card)
   },
 })

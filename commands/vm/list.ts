@@ -94,7 +94,7 @@ export default defineCommand({
       ['(stopped vms|vms that are off|what is stopped)', 'running:false'],
       'which vm (uses the most cpu|uses the most memory)',
       'vm (ips|top)',
-      'my vm is gone',
+      'my vm disappeared',
     ],
     es: ['(máquinas|plantillas)', ['máquinas apagadas', 'running:false'], 'qué corre en {node}'],
   },

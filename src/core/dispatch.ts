@@ -53,7 +53,7 @@ export class Dispatch {
     const locale = await localeOfLine(said, services)
     const { identity, target, thread, text: line } = said
     const card = cardOf(said, services)
-    const attempt = { identity, target, ...(thread === undefined ? {} : { thread }), card, line, locale }
+    const attempt = { identity, target, thread, card, line, locale }
     try {
       const answered = await findAnsweredButton(said, services)
       if (answered) return await this.#clickFor(said, answered, attempt)

@@ -36,13 +36,13 @@ export function isRequested(match: Match, { sentence, index }: MatchContext): bo
   return leftOver(match, sentence).every((word) => asides.has(word) || canBeLeftOut(word, match, relatedTerms))
 }
 
-/** Whether the verb, or without one the first telling word, stands where a request can be. */
+/** Whether the verb, or without one the first keyword or quantity, stands where a request can be. */
 function isOrdered({ keywords, used }: Match, { words, requested }: Sentence): boolean {
   const verbs = keywords.filter(({ form }) => form !== undefined)
   if (verbs.length > 0) return verbs.some((verb) => requested.has(verb))
 
-  const telling = keywords.length > 0 ? keywords : [...used].filter(({ thing }) => !thing?.guest)
-  const first = words.find((word) => telling.includes(word))
+  const candidates = keywords.length > 0 ? keywords : [...used].filter(({ thing }) => !thing?.guest)
+  const first = words.find((word) => candidates.includes(word))
   return first !== undefined && requested.has(first)
 }
 

@@ -86,7 +86,7 @@ function nextStance(stance: Stance, { term, form }: Word): Stance {
   return form === 'imperative' && stance === 'opening' ? 'order' : stance
 }
 
-/** The language that most of the telling words belong to. Undefined if none tells, as in `restart web`. */
+/** The language with more words in the sentence. Undefined if no word belongs to only one, as in `restart web`. */
 export function languageOf({ words }: Sentence): Language | undefined {
   const countOf = (language: Language): number =>
     words.filter((word) => word.language === language && !word.thing && !word.isCorrected).length
