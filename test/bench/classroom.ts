@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ListedMessage } from '../../src/core/message.ts'
-import { freePort } from '../classroom/free-port.ts'
+import { findFreePort } from '../fixtures/free-port.ts'
 import { until } from '../until.ts'
 import { type Figure, percentiles, round } from './figures.ts'
 import { cpuMs } from './lab-idle.ts'
@@ -20,7 +20,7 @@ const lines = [
 
 /** A real `quorum class`. Each student does what an open page does: follows the stream and reads the cluster every second. */
 export async function measure(stage: Stage): Promise<Figure[]> {
-  const port = await freePort()
+  const port = await findFreePort()
   const env = { QUORUM_DATA: await stage.folder() }
   const program = stage.spawn([cli, 'class', '--address', '127.0.0.1', '--port', String(port)], env)
   const pin = (await lineWith(program, 'PIN')).replace(/\D/g, '')

@@ -8,9 +8,9 @@ import { resultsCsv } from '../../src/classroom/results.ts'
 import type { StudentRecord } from '../../src/classroom/student-files.ts'
 import { ended } from '../bench/stage.ts'
 import { hasBrowser, startBrowser } from '../chat/web/browser.ts'
+import { findFreePort } from '../fixtures/free-port.ts'
 import { barriers } from '../fixtures/readable.ts'
 import { until } from '../until.ts'
-import { freePort } from './free-port.ts'
 
 let program: ChildProcess
 let browser: Browser | undefined
@@ -46,7 +46,7 @@ async function enter(name: string, given = pin) {
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'quorum-class-'))
-  url = `http://127.0.0.1:${await freePort()}`
+  url = `http://127.0.0.1:${await findFreePort()}`
   const printed = await startProgram()
   pin = /PIN +(\d+)/.exec(printed)![1]!
   teacherLink = /\S+teach\?\S+/.exec(printed)![0]

@@ -1,12 +1,11 @@
 /** Joins by address with real processes. The configuration has passwords of its own, which no host may receive. */
-import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { labRoles } from '../../src/app/membership.ts'
 import type { Message } from '../../src/core/message.ts'
 import { formCluster } from '../../src/simulator/hosts.ts'
 import type { SimNode } from '../../src/simulator/model.ts'
 import { type Chat, Crew, ownAddresses, until, type WorkerProcess } from '../crew.ts'
+import { findFreePort } from '../fixtures/free-port.ts'
 import { makeHostCertificate, RecordingHost } from './recording-host.ts'
 
 const stored = { cluster: 'stored-for-the-cluster', host: 'stored-for-a-host' }
@@ -25,14 +24,6 @@ const usedLinks = new Set<string>()
 const node = (name: string): SimNode => crew.sim.cluster.nodes.find((one) => one.name === name)!
 const addressOf = (name: string): string => crew.sim.endpoints[crew.sim.cluster.nodes.indexOf(node(name))]!
 const joins = (name: string) => node(name).tasks.filter(({ type }) => type === 'clusterjoin')
-
-async function findFreePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
-}
 
 beforeAll(async () => {
   crew = await Crew.start({ scenario: 'empty', speed: 200, ...ownAddresses() })

@@ -11,6 +11,7 @@ import { InstallWindows } from '../../src/hosts/install-windows.ts'
 import { connect } from '../../src/store/redis.ts'
 import { Seal } from '../../src/store/seal.ts'
 import { type Chat, Crew } from '../crew.ts'
+import { findFreePort } from '../fixtures/free-port.ts'
 
 const hash = '$6$saltsalt$qFmFH.bQmmtXzyBY0s9v7Oicd2z4XSIecDzlB5KiA2/jctKu9YterLp8wwnSq.qc.eoxqOmSuNp2xS0ktL3nh/'
 const mac = 'bc:24:11:0a:0b:0c'
@@ -43,7 +44,7 @@ beforeAll(async () => {
   cert = made.cert
   await Promise.all([writeFile(join(folder, 'cert.pem'), made.cert), writeFile(join(folder, 'key.pem'), made.private)])
   crew = await Crew.start()
-  port = 20_000 + (process.pid % 20_000)
+  port = await findFreePort()
   const install = {
     serial: 'CZJ1',
     fqdn: 'pve4.lab.test',

@@ -1,11 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdtemp, writeFile } from 'node:fs/promises'
-import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { connect, type Redis } from '../../../src/store/redis.ts'
 import { Crew, until } from '../../crew.ts'
+import { findFreePort } from '../../fixtures/free-port.ts'
 import { untilLossNotice, withAlerts } from '../loss-notice.ts'
 import type { Scenario, Tried } from '../scenario.ts'
 import { Workload } from '../workload.ts'
@@ -97,12 +96,9 @@ async function untilReplicated(master: Server, replica: Server): Promise<void> {
 }
 
 async function startServer(folder: string, config: string[], flags: string[]): Promise<Server> {
-  const probe = createServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const { port } = probe.address() as AddressInfo
+  const port = await findFreePort()
   const cwd = await mkdtemp(join(folder, 'server-'))
   await writeFile(join(cwd, 'redis.conf'), ['bind 127.0.0.1', `port ${port}`, ...config].join('\n'))
-  await once(probe.close(), 'close')
   const script = 'exec "$(command -v redis-server || command -v valkey-server)" redis.conf "$@"'
   const child = spawn('/bin/sh', ['-c', script, 'sh', ...flags], { cwd, stdio: 'ignore' })
   return { port, child, redis: connect(parseRedisUrl(`redis://127.0.0.1:${port}`)!, 'queue', () => {}) }
