@@ -25,24 +25,25 @@ function tlsOptions({ host, ca }: { host: string; ca?: string | undefined }): Co
 const retryStrategy = (times: number) => Math.min(50 * 2 ** Math.min(times, 6), 2000)
 
 const queueRedis: RedisOptions = { maxRetriesPerRequest: null }
-const requestRedis: RedisOptions = {
+const requestRedis = (timeoutMs: number): RedisOptions => ({
   maxRetriesPerRequest: 1,
   enableOfflineQueue: false,
-  commandTimeout: 2000,
-  connectTimeout: 2000,
-}
+  commandTimeout: timeoutMs,
+  connectTimeout: timeoutMs,
+})
 
 /**
  * Opens a connection. `queue`: commands wait until Redis is back, as BullMQ's workers need it. `request`: they fail within
- * two seconds, so that a person in a chat learns at once that nothing was stored.
+ * `requestTimeoutMs`, so that a person in a chat learns at once that nothing was stored.
  */
-export function connect(at: RedisAddress, patience: 'queue' | 'request', onError: (error: Error) => void): Redis {
-  const redis = new Redis(
-    Object.assign(options(at), patience === 'queue' ? queueRedis : requestRedis, { retryStrategy }) as Omit<
-      RedisOptions,
-      'replyMapping'
-    >,
-  )
+export function connect(
+  at: RedisAddress,
+  patience: 'queue' | 'request',
+  onError: (error: Error) => void,
+  requestTimeoutMs = 2000,
+): Redis {
+  const waiting = patience === 'queue' ? queueRedis : requestRedis(requestTimeoutMs)
+  const redis = new Redis({ ...options(at), ...waiting, retryStrategy } as Omit<RedisOptions, 'replyMapping'>)
   redis.on('error', onError)
   return redis
 }

@@ -28,6 +28,12 @@ export function asRealCluster({ endpoints, fingerprints, token: { id, secret } }
 
 const isSettled = ({ message }: ListedMessage) => message.state !== 'queued' && message.state !== 'running'
 
+/** A refused request fails at once with its reason, since no card would follow. */
+async function readAnswer(reply: Response) {
+  if (!reply.ok) throw new Error(`${reply.url} was refused with ${reply.status}: ${await reply.text()}`)
+  return reply.json()
+}
+
 /** A bot with the course and a web chat without sign-in, in this process. `web:admin` teaches. */
 export async function startSchool(settings: Partial<Config> = {}) {
   const ground = await Ground.start()
@@ -41,7 +47,7 @@ export async function startSchool(settings: Partial<Config> = {}) {
     roles: [{ role: 'admin', who: ['web:admin'] }],
     ...settings,
   }
-  const parts = { config, environment, key, membership: localMembership(false), tempo: 20 }
+  const parts = { config, environment, key, membership: localMembership(false), tempo: 20, redisTimeoutMs: 60_000 }
   let bot = await startBot(parts)
 
   function student(user: string, language = 'en', channel = `learn.${user}`) {
@@ -50,12 +56,18 @@ export async function startSchool(settings: Partial<Config> = {}) {
     const get = async (path: string) => (await fetch(url(path), { headers })).json()
     const post = (path: string, body: object) =>
       fetch(url(path), { method: 'POST', headers, body: JSON.stringify({ user, channel, ...body }) })
-    const cards = async () =>
-      ((await get('messages')).messages as ListedMessage[]).filter(({ author }) => author === 'quorum')
+    const send = async (path: string, body: object) => readAnswer(await post(path, body))
+    async function cards() {
+      const { messages } = await readAnswer(await fetch(url('messages'), { headers }))
+      return (messages as ListedMessage[]).filter(({ author }) => author === 'quorum')
+    }
     const card = (fits: (card: ListedMessage) => unknown) =>
-      until(async () => (await cards()).find(fits), `a card for ${user}: ${fits}`)
+      until(async () => (await cards()).find(fits), `a card for ${user}: ${fits}`).catch(async (cause) => {
+        const newest = (await cards()).slice(-3).map(({ message }) => `${message.state}: ${message.title}`)
+        throw new Error(`${cause.message}; the newest cards are:\n${newest.join('\n')}`, { cause })
+      })
     /** Returns the id of the card that will answer. */
-    const type = async (text: string) => `c-${seal.name((await (await post('messages', { text })).json()).id)}`
+    const type = async (text: string) => `c-${seal.name((await send('messages', { text })).id)}`
     return {
       get,
       post,
@@ -71,7 +83,7 @@ export async function startSchool(settings: Partial<Config> = {}) {
       async click({ id, message }: ListedMessage, actionId: string, values?: Record<string, string>) {
         const before = new Map((await cards()).map((one) => [one.id, one.revision]))
         const plan = message.actions?.find((action) => action.id === actionId)?.plan
-        await post('actions', { messageId: id, actionId, plan, values })
+        await send('actions', { messageId: id, actionId, plan, values })
         const isChanged = (one: ListedMessage) =>
           one.id === id && one.revision > before.get(id)! && !actionId.startsWith('run.')
         return card((one) => isSettled(one) && (isChanged(one) || (!before.has(one.id) && /^[cr]-\w+$/.test(one.id))))
