@@ -166,6 +166,8 @@ function plotFor(player: Player): Plot {
         for (const vmid of [241, 242]) config.guests.get(vmid)!.node = 'pve1'
         await call('POST', '/nodes/pve3/qemu/212/snapshot', { snapname: 'x2' })
         freeze()
+        // The recording's list of resources is from after pvestatd's next update.
+        await clock.advance(10)
       },
       '5692': thaw,
       // The volume with the memory of a suspended VM has the day in its name.

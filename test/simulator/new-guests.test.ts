@@ -109,3 +109,14 @@ test('a change of a bridge keeps the ports that it does not name, and a second g
   const second = await call('network', { iface: 'vmbr6', type: 'bridge', cidr: '10.6.0.1/24', gateway: '10.6.0.254' })
   expect(second.errors).toEqual({ gateway: "Default gateway already exists on interface 'vmbr0'." })
 })
+
+test('a snapshot saves the memory of a VM that the list of resources still shows as stopped', async () => {
+  await run('qemu', { vmid: 777, memory: 512, scsi0: 'NASAccess:1,format=qcow2' })
+  await run('qemu/777/status/start', {})
+  // This keeps pvestatd's next update away, however slowly the test runs.
+  guest(777).reported!.at += 86_400
+
+  const { lines } = await run('qemu/777/snapshot', { snapname: 'early', vmstate: 1 })
+
+  expect(lines.join('\n')).toMatch(/saved [\d.]+ MiB/)
+})

@@ -4,7 +4,7 @@ import { disksOf, isNetKey } from '../model/drives.ts'
 import type { GuestConfig } from '../model/guests.ts'
 import type { NodeContext } from '../model.ts'
 import { MIB, renderBytes } from '../sizes.ts'
-import { guestFigures, memoryOf } from '../stats.ts'
+import { localGuestFigures, memoryOf } from '../stats.ts'
 import type { TaskHandle } from '../tasks.ts'
 import { editGuest, findGuest, unlock } from './guest-configs.ts'
 import { QEMU_VERSIONS } from './guest-values.ts'
@@ -17,7 +17,7 @@ import { createVolume, discardVolumes, freeVolume, imageName } from './storage-v
 export async function saveMemory(place: NodeContext, guest: GuestConfig, stem: string, task: TaskHandle) {
   const storage = stateStorage(guest)
   const entry = storageHere(place, storage)
-  const used = guestFigures(place.sim, place.node, guest).mem
+  const used = localGuestFigures(place.sim, place.node, guest).mem
   const size = 2 * memoryOf(guest.keys) + 500 * MIB
   const name = imageName(entry, guest.vmid, stem, 'raw')
   const isSnapshot = !stem.includes('-state-suspend-')
