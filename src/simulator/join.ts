@@ -220,13 +220,14 @@ async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, ta
   }
   node.member = true
   node.isolated = false
+  // Proxmox makes the certificate only once the node has its vote (`finish_join` in PVE/Cluster/Setup.pm).
+  node.lacksCertificate = true
   emit(sim, { kind: 'membership', node })
   task.log('waiting for quorum...OK')
   task.log('(re)generate node files')
   task.log('generate new node certificate')
   if (node.failsJoin) {
     delete node.failsJoin
-    node.lacksCertificate = true
     // This text is not recorded. That the certificate is missing afterwards is.
     throw fail(`unable to generate pve ssl certificate for node '${node.name}'`)
   }

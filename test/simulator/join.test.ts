@@ -142,3 +142,17 @@ describe('from three lone hosts', () => {
     expect((data as { name: string }[]).map(({ name }) => name).sort()).toEqual(['pve1', 'pve2', 'pvecluster'])
   })
 })
+
+test('between its vote and its certificate, the cluster reports no fingerprint of a joining node', async () => {
+  await sim.reset('empty')
+  await run('pve1', '/cluster/config', { clustername: 'pvecluster', link0: host('pve1').ip })
+  const { clock } = sim.cluster
+  clock.setSpeed(0)
+  await call('pve2', 'POST', '/cluster/config/join', joining('pve2'))
+  while (host('pve2').config !== host('pve1').config || !host('pve2').member) await clock.advance(0.1)
+
+  expect(await call('pve1', 'GET', '/cluster/config/join')).toMatchObject({
+    status: 500,
+    reason: "'/etc/pve/nodes/pve2/pve-ssl.pem' does not exist!",
+  })
+})
