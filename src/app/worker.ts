@@ -202,13 +202,14 @@ export async function runWorker(
     hasRunningJobs: () => worker.hasRunningJobs(),
     async close() {
       expiries.stop()
-      auditedEnds.close()
       reports.stop()
       await Promise.all(keepers.map((keeper) => keeper.stop()))
       await briefs.close()
       await watchers.close()
       await drillTimes.close()
       await worker.close()
+      // Until the worker is closed it may take a job, which needs the ended ones.
+      await auditedEnds.close()
       await planning.close()
       await Promise.all(pollers.map((poller) => poller.stop()))
       await jobService.close()

@@ -39,7 +39,9 @@ export class AuditedJobEnds {
   #hasReadFiles = false
   #running: Promise<void> = Promise.resolve()
   #next: Promise<void> | undefined
+  #writing: Promise<void> = Promise.resolve()
   readonly #timer: NodeJS.Timeout
+  readonly #closing = new AbortController()
 
   constructor(parts: Parts) {
     this.#o = parts
@@ -52,7 +54,7 @@ export class AuditedJobEnds {
     return this.#o.ended.of(job)
   }
 
-  /** Resolves when every entry that was written before this call is read. */
+  /** Resolves when every entry that was written before this call is read. Rejects if `close` comes first. */
   catchUp(): Promise<void> {
     // Calls that come while the trail is being read share the next reading.
     this.#next ??= this.#running
@@ -67,12 +69,15 @@ export class AuditedJobEnds {
 
   async #read(): Promise<void> {
     const { log, broken, lost } = this.#o
+    const { signal } = this.#closing
     const written = [...log.unread]
     if (this.#last && !this.#last.isLost && (await log.hasLost(this.#last))) {
+      signal.throwIfAborted()
       this.#last.isLost = true
       lost(`${this.#last.seq}.${this.#last.mac}`)
     }
     for await (const { id, seq, prev, mac, record } of this.#newEntries()) {
+      signal.throwIfAborted()
       if (!record) {
         broken((this.#last?.seq ?? 0) + 1)
         continue
@@ -80,9 +85,12 @@ export class AuditedJobEnds {
       const isNext = this.#last === undefined || (seq === this.#last.seq + 1 && prev === this.#last.mac)
       if (!isNext) broken(seq)
       log.unread.delete(`${seq}.${mac}`)
-      await this.#remember(record)
+      this.#writing = this.#remember(record)
+      await this.#writing
       this.#last = { id, seq, mac }
     }
+
+    signal.throwIfAborted()
     this.#hasReadFiles = true
     const [unread] = written.filter((head) => log.unread.delete(head))
     if (unread !== undefined) lost(unread)
@@ -110,7 +118,13 @@ export class AuditedJobEnds {
     if ((await this.#o.ended.of(id)) !== state) await this.#o.ended.add(id, state)
   }
 
-  close(): void {
+  /**
+   * Afterwards nothing is written or reported, so the caller may delete the data folder and the trail. It waits for the disk
+   * only, because a reading never ends while Redis is down.
+   */
+  async close(): Promise<void> {
     clearInterval(this.#timer)
+    this.#closing.abort()
+    await this.#writing.catch(() => {})
   }
 }

@@ -111,7 +111,7 @@ export async function startWorkerProcess(options: {
   // BullMQ leaves a connection behind if it is closed while it connects, which a real kill cannot do.
   await runner.bull.waitUntilReady()
   const stopReading = () => {
-    auditedEnds.close()
+    void auditedEnds.close()
     for (const poller of pollers) void poller.stop().catch(() => {})
   }
   return {
