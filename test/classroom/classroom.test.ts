@@ -1,4 +1,4 @@
-import { readdir, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBot } from '../../src/app/bot.ts'
@@ -104,6 +104,22 @@ test('a student who has cut every node resets, which ends the incident and leave
     'no incident',
   )
   expect(await school.ground.connection().keys(`*${clusterId}*`)).toEqual([])
+  expect(await readdir(join(school.ground.folder, 'practice'))).not.toContain(clusterId)
+})
+
+test('a file of the replaced cluster that cannot be deleted does not keep the new one from starting', async () => {
+  const seat = school.bot().registry!.seatOf('web:ana')!
+  const savedCluster = join(school.ground.folder, 'students', `${seat.record.clusterId}.cluster`)
+
+  const reset = seat.use(async (lab) => {
+    // A folder in the file's place cannot be deleted as a file, not even by root.
+    await rm(savedCluster, { force: true })
+    await mkdir(savedCluster)
+    await lab.student.cluster.reset(seat.record.startingState)
+  })
+
+  await expect(reset).resolves.toBeUndefined()
+  expect(text(await ana.say('vm show 9000'))).toContain('debian-12-template')
 })
 
 test('progress, clusters and a running job survive a restart; a damaged cluster begins its lesson again', async () => {

@@ -68,7 +68,8 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
   }
 
   async function pass(lesson: ListedMessage) {
-    expect((await press(lesson, words.check)).message.state).toBe('warning')
+    const { message: untouched } = await press(lesson, words.check)
+    expect(untouched.state, untouched.title).toBe('warning')
     let card = await doTask(lesson)
     for (const letter of ['A', 'B', 'C']) if (buttonOf(card, letter)) card = await press(card, letter)
     return press(card, words.next)

@@ -113,8 +113,17 @@ export class StudentLab {
     } finally {
       await this.#close()
     }
-    await deleteInstallation(this.#host, this.#clusterId)
-    await this.#files.deleteCluster(this.#clusterId)
+
+    try {
+      await deleteInstallation(this.#host, this.#clusterId)
+      await this.#files.deleteCluster(this.#clusterId)
+    } catch (error) {
+      // The new cluster has another id, so what is left of this one must not hold up the student.
+      this.#host.runtime.log.warn(
+        { clusterId: this.#clusterId, err: error },
+        'a replaced practice cluster was not deleted',
+      )
+    }
   }
 
   async #close(): Promise<void> {
