@@ -63,8 +63,6 @@ export async function startBot(options: {
   lab?: boolean
   /** For tests: how much faster than real time the waits for chat platforms pass. @default 1 */
   tempo?: number
-  /** For tests on a machine that may pause: how long a request waits for Redis. @default 2000 */
-  redisTimeoutMs?: number
   /** The simulated clock, in milliseconds. */
   labTime?: () => number
   /** For `quorum class`: people join the web chat with these. */

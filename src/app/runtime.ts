@@ -120,16 +120,14 @@ interface RuntimeOptions {
   labTime?: (() => number) | undefined
 }
 
-export async function openRuntime(
-  options: RuntimeOptions & { name: string; redisTimeoutMs?: number },
-): Promise<Runtime> {
+export async function openRuntime(options: RuntimeOptions & { name: string }): Promise<Runtime> {
   const { environment } = options
   const log = openLog(environment, options.name)
   if (!environment.redis) throw new Error('REDIS_URL is not set')
   const onError = logOnce(log)
   const at = environment.redis
   const queueRedis = connect(at, 'queue', onError)
-  const requestRedis = connect(at, 'request', onError, options.redisTimeoutMs)
+  const requestRedis = connect(at, 'request', onError)
   const subscriber = connect(at, 'queue', onError)
   subscriber.setMaxListeners(0)
   const disconnect = (): void => {

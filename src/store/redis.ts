@@ -24,26 +24,39 @@ function tlsOptions({ host, ca }: { host: string; ca?: string | undefined }): Co
 /** 50 ms at first, 2 s at most, so that a Redis that is back is used again within two seconds. */
 const retryStrategy = (times: number) => Math.min(50 * 2 ** Math.min(times, 6), 2000)
 
-const queueRedis: RedisOptions = { maxRetriesPerRequest: null }
-const requestRedis = (timeoutMs: number): RedisOptions => ({
-  maxRetriesPerRequest: 1,
-  enableOfflineQueue: false,
-  commandTimeout: timeoutMs,
-  connectTimeout: timeoutMs,
-})
+const requestTimeoutMs = 2000
+const timeoutStepMs = 250
+
+/**
+ * Fails a command that Redis leaves unanswered. The `commandTimeout` of ioredis would also fail one whose answer has arrived
+ * while this process was busy. So the time is counted in steps, and a stall of any length is only one of them.
+ */
+class RequestRedis extends Redis {
+  override sendCommand(...[command, stream]: Parameters<Redis['sendCommand']>): unknown {
+    let waitedMs = 0
+    const timer = setInterval(() => {
+      waitedMs += timeoutStepMs
+      if (waitedMs >= requestTimeoutMs) command.reject(new Error('Command timed out'))
+    }, timeoutStepMs)
+
+    const stopTimer = (): void => clearInterval(timer)
+    command.promise.then(stopTimer, stopTimer)
+    return super.sendCommand(command, stream)
+  }
+}
+
+const waitingOptions = {
+  queue: { maxRetriesPerRequest: null },
+  request: { maxRetriesPerRequest: 1, enableOfflineQueue: false, connectTimeout: requestTimeoutMs },
+}
 
 /**
  * Opens a connection. `queue`: commands wait until Redis is back, as BullMQ's workers need it. `request`: they fail within
- * `requestTimeoutMs`, so that a person in a chat learns at once that nothing was stored.
+ * two seconds, so that a person in a chat learns at once that Redis does not answer.
  */
-export function connect(
-  at: RedisAddress,
-  patience: 'queue' | 'request',
-  onError: (error: Error) => void,
-  requestTimeoutMs = 2000,
-): Redis {
-  const waiting = patience === 'queue' ? queueRedis : requestRedis(requestTimeoutMs)
-  const redis = new Redis({ ...options(at), ...waiting, retryStrategy } as Omit<RedisOptions, 'replyMapping'>)
+export function connect(at: RedisAddress, patience: 'queue' | 'request', onError: (error: Error) => void): Redis {
+  const settings = { ...options(at), ...waitingOptions[patience], retryStrategy } as Omit<RedisOptions, 'replyMapping'>
+  const redis = patience === 'queue' ? new Redis(settings) : new RequestRedis(settings)
   redis.on('error', onError)
   return redis
 }

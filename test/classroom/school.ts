@@ -47,7 +47,7 @@ export async function startSchool(settings: Partial<Config> = {}) {
     roles: [{ role: 'admin', who: ['web:admin'] }],
     ...settings,
   }
-  const parts = { config, environment, key, membership: localMembership(false), tempo: 20, redisTimeoutMs: 60_000 }
+  const parts = { config, environment, key, membership: localMembership(false), tempo: 20 }
   let bot = await startBot(parts)
 
   function student(user: string, language = 'en', channel = `learn.${user}`) {

@@ -2,12 +2,13 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createConnection } from 'node:net'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { createServer } from 'node:tls'
 import { generate } from 'selfsigned'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { readEnvironment } from '../../src/config.ts'
 import { lossTimeLua, readLossTime, recordLoss } from '../../src/store/data-loss.ts'
-import { connectOnce } from '../../src/store/redis.ts'
+import { connect, connectOnce, ready } from '../../src/store/redis.ts'
 import { Ground } from '../fixtures/ground.ts'
 
 let ground: Ground
@@ -85,4 +86,30 @@ test('rediss:// sends the server name, and trusts a private certificate only by 
   await expect(connectOnce(readEnvironment({ REDIS_URL }).redis!)).rejects.toThrow()
   expect(() => readEnvironment({ REDIS_URL, REDIS_CA: 'absent.pem' })).toThrow('neither a certificate')
   expect(() => readEnvironment({ REDIS_URL: 'redis://localhost', REDIS_CA: file })).toThrow('has no TLS')
+})
+
+async function connectForRequests() {
+  const redis = connect(readEnvironment({ REDIS_URL: ground.redis.url }).redis!, 'request', () => {})
+  onTestFinished(() => redis.disconnect())
+  await ready(redis)
+  return redis
+}
+
+test('a request that Redis leaves unanswered fails', async () => {
+  const redis = await connectForRequests()
+
+  const [waiting, behind] = [redis.blpop('never-filled', 0), redis.multi().ping().exec()]
+
+  await Promise.all([waiting, behind].map((request) => expect(request).rejects.toThrow('Command timed out')))
+})
+
+test('a request that Redis answers while this process is busy does not fail', async () => {
+  const redis = await connectForRequests()
+  // From here on, timers come before the next reading of the socket, as they do after a person's line.
+  await setImmediate()
+
+  const answer = redis.ping()
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2200)
+
+  expect(await answer).toBe('PONG')
 })
