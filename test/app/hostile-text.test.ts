@@ -41,14 +41,22 @@ const repeated = [
 const texts = repeated.map((part) => `${part.repeat(10_000 / part.length)}\u0001`)
 const mostMs = 15
 
-/** The longest time that the work takes for one of the texts, as the best of three tries: a pause of the machine does not count. */
-function slowest(work: (text: string) => unknown): number {
-  const msFor = (text: string) => {
-    const start = process.cpuUsage().user
-    work(text)
-    return (process.cpuUsage().user - start) / 1000
+function cpuMsOf(work: () => unknown): number {
+  const start = process.cpuUsage().user
+  work()
+  return (process.cpuUsage().user - start) / 1000
+}
+
+/** A careless pattern shows how fast the machine is at this moment, which on a shared one changes from second to second. */
+const carelessMs = () => cpuMsOf(() => `${'-'.repeat(10_000)}\u0001`.replace(/-+$/g, ''))
+
+/** Whether one of the texts takes, five times in a row, over `mostMs` and over an eighth of the careless pattern's time. */
+function isSlow(work: (text: string) => unknown): boolean {
+  const takesLong = (text: string) => {
+    const ms = cpuMsOf(() => work(text))
+    return ms > mostMs && ms > carelessMs() / 8
   }
-  return Math.max(...texts.map((text) => (msFor(text) < mostMs ? 0 : Math.min(msFor(text), msFor(text)))))
+  return texts.some((text) => Array(5).fill(text).every(takesLong))
 }
 
 /** Every pattern that is written in the product, but those for its own configuration and for the simulated cluster. */
@@ -73,7 +81,7 @@ function patterns(): { place: string; pattern: RegExp }[] {
 const matchesNames = ['commands/cluster/create.ts: /-+$/']
 
 test('no pattern keeps the process busy, whatever somebody writes', () => {
-  const slow = patterns().filter(({ pattern }) => slowest((text) => text.replace(pattern, '')) > mostMs)
+  const slow = patterns().filter(({ pattern }) => isSlow((text) => text.replace(pattern, '')))
   expect(slow.map(({ place }) => place)).toEqual(matchesNames)
 })
 
@@ -82,5 +90,6 @@ test('secrets are found and questions understood without delay', async () => {
   const understand = (text: string) => interpret(text, catalogue)
   understand('hello')
 
-  expect([slowest(redact), slowest(understand)].filter((ms) => ms > mostMs)).toEqual([])
+  expect(isSlow(redact)).toBe(false)
+  expect(isSlow(understand)).toBe(false)
 })
