@@ -71,8 +71,9 @@ export default defineConfig({
   plugins: [built],
   test: {
     globalSetup: 'test/fixtures/build-program.ts',
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    // These only end a test that hangs. On a busy machine, a story that takes 20 seconds alone takes a minute.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
     server: { deps: { external: [/\/dist\/(?:src|commands|workers)\//] } },
     pool: 'forks',
     // One more than the two cores of a small machine: most files wait for other processes more than they compute.
