@@ -24,6 +24,9 @@ export const program = process.env.QUORUM_TEST_PROGRAM ?? 'dist'
 /** Tests need not wait long for the jobs of a killed process. The proof and the benchmarks measure the real time. */
 const takeoverMs = process.env.VITEST ? '4000' : '10000'
 
+/** For a worker that is never killed. It shares its process with the cluster and the tests, which can outlast a short lock. */
+export const realTakeover = { QUORUM_TAKEOVER_MS: '10000' }
+
 /**
  * Options of a simulator whose nodes answer at addresses of their own on port 8006, as real ones do, so that the cluster
  * can be reached with only its first node configured. macOS has but one loopback address, hence no such cluster.

@@ -7,7 +7,7 @@ import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { addOddBackups } from '../../src/simulator/odd/backups.ts'
 import type { InterceptedCall } from '../../src/simulator/router.ts'
 import { addVm, waitForTask } from '../commands/example-cluster.ts'
-import { type Chat, Crew, until } from '../crew.ts'
+import { type Chat, Crew, realTakeover, until } from '../crew.ts'
 import { Channel, fieldOf, guestsOf, tasksOf } from '../guests/installation.ts'
 
 let crew: Crew
@@ -34,7 +34,7 @@ beforeAll(async () => {
   const env = await crew.environment('backups', settings)
   worker = await startWorker({
     config: loadConfig({ role: 'root-worker', env }),
-    environment: readEnvironment({ ...env, LOG_LEVEL: 'error' }),
+    environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
     key: Buffer.from(env.QUORUM_KEY!, 'hex'),
     membership: localMembership(true),
     root: true,

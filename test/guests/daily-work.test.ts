@@ -5,7 +5,7 @@ import { loadConfig, readEnvironment } from '../../src/config.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../src/simulator/router.ts'
 import { addVm, type VmOptions } from '../commands/example-cluster.ts'
-import { type Chat, Crew, until } from '../crew.ts'
+import { type Chat, Crew, realTakeover, until } from '../crew.ts'
 import { Channel, fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 
 let crew: Crew
@@ -38,7 +38,7 @@ beforeAll(async () => {
   const env = await crew.environment('daily', settings)
   worker = await startWorker({
     config: loadConfig({ role: 'root-worker', env }),
-    environment: readEnvironment({ ...env, LOG_LEVEL: 'error' }),
+    environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
     key: Buffer.from(env.QUORUM_KEY!, 'hex'),
     membership: localMembership(true),
     root: true,

@@ -3,7 +3,7 @@ import { startWorker } from '../../src/app/worker.ts'
 import { loadConfig, readEnvironment } from '../../src/config.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
-import { Crew } from '../crew.ts'
+import { Crew, realTakeover } from '../crew.ts'
 import { Channel, guestsOf } from './installation.ts'
 
 export type Site = Awaited<ReturnType<typeof startSite>>
@@ -32,7 +32,7 @@ export async function startSite(options: SimOptions) {
   const env = await crew.environment('site', settings)
   const worker = await startWorker({
     config: loadConfig({ role: 'root-worker', env }),
-    environment: readEnvironment({ ...env, LOG_LEVEL: 'error' }),
+    environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
     key: Buffer.from(env.QUORUM_KEY!, 'hex'),
     membership: localMembership(true),
     root: true,

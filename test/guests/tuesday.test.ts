@@ -1,6 +1,6 @@
 import { test } from 'vitest'
 import { languages } from '../../src/core/language.ts'
-import { Crew } from '../crew.ts'
+import { Crew, realTakeover } from '../crew.ts'
 import { Channel } from './installation.ts'
 import { playTuesday } from './tuesday.ts'
 
@@ -10,7 +10,7 @@ test.concurrent.for(languages)(
   async (language, { onTestFinished }) => {
     const crew = await Crew.start({ speed: 50 })
     onTestFinished(() => crew.close())
-    const channel = new Channel(await crew.both(await crew.environment('tuesday')))
+    const channel = new Channel(await crew.both({ ...(await crew.environment('tuesday')), ...realTakeover }))
     let last = await channel.type(`language ${language}`)
     const textOf = (card: typeof last) => {
       last = card

@@ -86,6 +86,10 @@ export const hostileInput: Scenario = {
     await draw({ kind: 'usage', samples: [], labels: services.words.en.guests.chart })
     // The first sentence builds the resolver's index, which costs the same whatever the sentence is.
     interpret('hello', catalogue)
+    // The first lines open connections and compile the code on their way, in the bot and in the simulator.
+    for (const text of ['status', 'node check pve1', 'node check pve1 and a typo']) {
+      await send({ event: text, identity: 'web:admin', target: 'web:general', locales: ['en'], text })
+    }
     const withForm = catalogue.entries.filter(({ command }) => !command.args.safeParse({}).success)
     for (let i = 0; i < points; i++) {
       const start = process.cpuUsage()
