@@ -24,7 +24,7 @@ export const program = process.env.QUORUM_TEST_PROGRAM ?? 'dist'
 /** Tests need not wait long for the jobs of a killed process. The proof and the benchmarks measure the real time. */
 const takeoverMs = process.env.VITEST ? '4000' : '10000'
 
-/** For a worker that is never killed. It shares its process with the cluster and the tests, which can outlast a short lock. */
+/** For a worker that is never killed. On a busy machine, a process with much to do renews a short lock too late. */
 export const realTakeover = { QUORUM_TAKEOVER_MS: '10000' }
 
 /**
@@ -234,10 +234,10 @@ export class Crew {
   }
 
   /** The workers of several worlds, in one process that dies for all of them. */
-  async workers(prefixes: readonly string[]): Promise<WorkerProcess> {
+  async workers(prefixes: readonly string[], env: object = {}): Promise<WorkerProcess> {
     const envs = await Promise.all(prefixes.map((prefix) => this.environment(prefix)))
-    const files = envs.map((env) => env.QUORUM_CONFIG!)
-    return this.#process([`${program}/test/fixtures/workers.js`, ...files], envs[0]!, 'workers ready')
+    const files = envs.map(({ QUORUM_CONFIG }) => QUORUM_CONFIG!)
+    return this.#process([`${program}/test/fixtures/workers.js`, ...files], { ...envs[0], ...env }, 'workers ready')
   }
 
   async #process(args: string[], env: Record<string, string>, ready: string): Promise<WorkerProcess> {

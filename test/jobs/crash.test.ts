@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Chat, Crew, until } from '../crew.ts'
+import { type Chat, Crew, realTakeover, until } from '../crew.ts'
 
 /** Worlds side by side, and how often the process with the workers of all is killed. */
 const worlds = 10
@@ -64,7 +64,8 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
     await Promise.all([end, ...said])
     await worker.kill9()
     // It takes up what its forerunner left, beside the next round, and may be killed in the middle of that too.
-    worker = await crew.workers(prefixes)
+    const isLastWorker = kill === kills - 1
+    worker = await crew.workers(prefixes, isLastWorker ? realTakeover : {})
   }
   // Nothing dies any more: what still waits for its turn at the template need not take its time.
   crew.sim.cluster.clock.setSpeed(100)
