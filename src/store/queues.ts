@@ -40,9 +40,33 @@ export function startQueueWorker<T>(
 ): Worker<T> {
   const { onError = () => {}, ...rest } = options
   const timing = { ...takeover, lockDuration: takeoverMs, stalledInterval: Math.round(takeoverMs / 2) }
-  const worker = new Worker<T>(name, work, { connection: redis as never, prefix, ...timing, ...rest })
+  const processor = renewRetakenLocks(work, takeoverMs)
+  const worker = new Worker<T>(name, processor, { connection: redis as never, prefix, ...timing, ...rest })
   worker.on('error', onError)
   return worker
+}
+
+/**
+ * A process that has lost a job's lock may take the job again while the older run goes on. BullMQ keeps one renewal for each
+ * job id and stops it when that run ends, so the newer run would lose its lock too, and so would each one after it.
+ */
+function renewRetakenLocks<T>(work: Processor<T>, lockMs: number): Processor<T> {
+  const newestRuns = new Map<string, Job<T>>()
+  return async (job, token) => {
+    const id = job.id!
+    const isRetaken = newestRuns.has(id)
+    newestRuns.set(id, job)
+
+    // Redis renews a lock only for the token that holds it, and a failed renewal is followed by the next.
+    const renew = (): void => void job.extendLock(token!, lockMs).catch(() => {})
+    const renewal = isRetaken ? setInterval(renew, lockMs / 4).unref() : undefined
+    try {
+      return await work(job, token)
+    } finally {
+      clearInterval(renewal)
+      if (newestRuns.get(id) === job) newestRuns.delete(id)
+    }
+  }
 }
 
 /** Queues a completed job again if Redis may have stored its completion and lost what it wrote before. */
