@@ -36,13 +36,13 @@ async function guests(name: string) {
   return state.guests.filter((guest) => guest.name === name)
 }
 
-/** The bot's card of the job that makes this machine. Clones take turns, and a kill can make each wait 30 s for its request. */
+/** The bot's card of the job that makes this machine. */
 const ended = (chat: Chat, name: string) =>
   chat.card(
     ({ state, title }) => (state === 'ok' || state === 'failed') && title.includes(name),
     `the end of ${name}`,
     'general',
-    300_000,
+    120_000,
   )
 
 test(`kill -9 of the worker at ${worlds * kills} random moments of a create and a clone: one machine each, all ok`, async () => {
@@ -87,7 +87,7 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
   expect(ends).toHaveLength(worlds * kills * 2)
   expect(ends.filter(({ state, machines }) => state !== 'ok' || machines !== 1)).toEqual([])
   await Promise.all([worker.stop(), ...bots.map((bot) => bot.close())])
-}, 420_000)
+}, 240_000)
 
 test('Redis killed -9 and started again in the middle of a job: one machine, job and message ok', async () => {
   const bot = await crew.bot('redis-gone')
