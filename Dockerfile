@@ -1,4 +1,4 @@
-# Quorum's image, for `quorum bot`, `quorum worker` and every other command. docs/running.md starts it with compose.yaml.
+# Quorum's image, for `quorum bot`, `quorum worker` and every other command. docs/guide/running.md starts it with compose.yaml.
 # It holds no configuration and no secret. Build: docker build -t quorum .   or: podman build -t quorum .
 ARG BASE=docker.io/library/node:24-bookworm-slim
 

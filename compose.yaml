@@ -1,4 +1,4 @@
-# Quorum with a Redis of its own: `docker compose up -d`, explained in docs/running.md.
+# Quorum with a Redis of its own: `docker compose up -d`, explained in docs/guide/running.md.
 # Needs quorum.yaml and quorum.env in this folder, which `quorum setup` writes.
 name: quorum
 
@@ -43,7 +43,7 @@ services:
       PVE2_POWER_WEBHOOK: ""
       PAGER_KEY: ""
       HEARTBEAT_URL: ""
-    # Readiness and metrics have a port of their own, which only this container reaches: docs/running.md
+    # Readiness and metrics have a port of their own, which only this container reaches: docs/guide/running.md
     ports: ["127.0.0.1:8485:8485"]
     healthcheck:
       test: >-

@@ -4,8 +4,8 @@ import { type Answer, act, answer, defineCommand } from '../src/core/command.ts'
 import { isDirectMessage } from '../src/core/direct-messages.ts'
 import { Refused } from '../src/core/errors.ts'
 import { moment } from '../src/core/time.ts'
-import { nextBriefMs, parseBriefTime } from '../src/health/brief-time.ts'
-import type { Brief } from '../src/health/health-store.ts'
+import { nextBriefMs, parseBriefTime } from '../src/features/health/brief-time.ts'
+import type { Brief } from '../src/features/health/health-store.ts'
 
 /** Shows, sets or ends the daily health report of this channel. */
 export default defineCommand({

@@ -1,14 +1,14 @@
 import { z } from 'zod'
+import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { fill } from '../src/core/language.ts'
-import { asDetail } from '../src/core/marks.ts'
 import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
-import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/incidents/affected.ts'
-import { titleOf } from '../src/incidents/incident-card.ts'
-import { guestTitle, readerOf } from '../src/incidents/incident-lines.ts'
-import type { Incident } from '../src/incidents/incidents.ts'
-import { readCluster } from '../src/incidents/read-cluster.ts'
+import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/features/incidents/affected.ts'
+import { titleOf } from '../src/features/incidents/cards/incident-card.ts'
+import { guestTitle, readerOf } from '../src/features/incidents/cards/incident-lines.ts'
+import type { Incident } from '../src/features/incidents/incidents.ts'
+import { readCluster } from '../src/features/incidents/read-cluster.ts'
 
 const mostGuests = 20
 const mostIncidents = 5

@@ -3,7 +3,7 @@ import { arg } from '../src/core/args.ts'
 import { answer, defineCommand, type Phrase } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
-import { closestTerms, findTerm, terms } from '../src/lessons/glossary.ts'
+import { closestTerms, findTerm, terms } from '../src/features/course/glossary.ts'
 
 /** A question for each name of each term, so that "what is web" is left to other commands. */
 function questionsAbout(language: Language, question: string): Phrase[] {

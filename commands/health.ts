@@ -2,11 +2,11 @@ import { z } from 'zod'
 import { arg } from '../src/core/args.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { reads } from '../src/core/needs.ts'
-import { checkCard, healthCard, summarize } from '../src/health/cards.ts'
-import { checkIds, checks } from '../src/health/checks.ts'
-import { checkNow } from '../src/health/run-checks.ts'
+import { checkCard, healthCard, summarize } from '../src/features/health/cards.ts'
+import { checkIds, checks } from '../src/features/health/checks.ts'
+import { checkNow } from '../src/features/health/run-checks.ts'
 
-/** What needs attention, worst first, each line with its fix. The checks are in src/health/checks/. */
+/** What needs attention, worst first, each line with its fix. The checks are in src/features/health/checks/. */
 export default defineCommand({
   aliases: { es: ['salud'] },
   role: 'viewer',

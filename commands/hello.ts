@@ -5,7 +5,7 @@ import type { Values } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
 import type { ProxmoxPort } from '../src/core/ports.ts'
 import { holds } from '../src/core/roles.ts'
-import { withInvitation } from '../src/lessons/invitation.ts'
+import { withInvitation } from '../src/features/course/invitation.ts'
 
 /** Answers a greeting with the first commands to try and the state of the cluster. */
 export default defineCommand({

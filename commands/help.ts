@@ -5,10 +5,10 @@ import { Refused } from '../src/core/errors.ts'
 import { aboutCommand } from '../src/core/help/about-command.ts'
 import { aboutGroup, allCommands, firstPage } from '../src/core/help/lists.ts'
 import type { Extent, Reader } from '../src/core/help/reader.ts'
-import { tokenize } from '../src/core/parse.ts'
+import { tokenize } from '../src/core/parsing/parse.ts'
+import { parseChoice } from '../src/core/parsing/values/choice.ts'
 import { roles } from '../src/core/roles.ts'
-import { parseChoice } from '../src/core/values/choice.ts'
-import { withInvitation } from '../src/lessons/invitation.ts'
+import { withInvitation } from '../src/features/course/invitation.ts'
 
 /** Shows the everyday commands, or explains one command or group. Each card fits a phone, and `all` shows the rest of it. */
 export default defineCommand({

@@ -1,16 +1,16 @@
 import { z } from 'zod'
+import { disarmedState } from '../src/cluster/guests/ha-state.ts'
+import { readSite } from '../src/cluster/guests/prediction.ts'
+import { readNodeStop } from '../src/cluster/ha/node-stop.ts'
+import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
+import { nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
+import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { arg } from '../src/core/args.ts'
-import { closestMatches } from '../src/core/closest-matches.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
-import { disarmedState } from '../src/guests/ha-state.ts'
-import { readSite } from '../src/guests/prediction.ts'
-import { drillKinds } from '../src/ha/impact.ts'
-import { nodeImpactCard, storageImpactCard } from '../src/ha/impact-card.ts'
-import { readNodeStop } from '../src/ha/node-stop.ts'
+import { closestMatches } from '../src/core/parsing/closest-matches.ts'
 import type { StorageConfig } from '../src/proxmox/port.ts'
-import { findStorage } from '../src/storage/find-storage.ts'
 
 /** What would happen if a node or a storage failed: a prediction, which `drill run` tests. */
 export default defineCommand({

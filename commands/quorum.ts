@@ -1,10 +1,10 @@
 import { z } from 'zod'
+import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
+import { qdeviceOf, quorumOf } from '../src/cluster/ha/quorum.ts'
+import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { asDetail } from '../src/core/marks.ts'
 import { reads } from '../src/core/needs.ts'
 import { type Cell, tableOf } from '../src/core/table.ts'
-import { describeQuorum } from '../src/ha/outlook.ts'
-import { qdeviceOf, quorumOf } from '../src/ha/quorum.ts'
 
 /** The votes of a cluster and what they mean, for somebody who hears of it for the first time. */
 export default defineCommand({

@@ -4,11 +4,11 @@ import { act, defineCommand } from '../src/core/command.ts'
 import { Refused } from '../src/core/errors.ts'
 import { reads } from '../src/core/needs.ts'
 import { moment } from '../src/core/time.ts'
-import { listSubjects } from '../src/health/cards.ts'
-import { type Finding, ownerOf } from '../src/health/check.ts'
-import { checkIds } from '../src/health/checks.ts'
-import { listFindings } from '../src/health/report.ts'
-import { checkNow } from '../src/health/run-checks.ts'
+import { listSubjects } from '../src/features/health/cards.ts'
+import { type Finding, ownerOf } from '../src/features/health/check.ts'
+import { checkIds } from '../src/features/health/checks.ts'
+import { listFindings } from '../src/features/health/report.ts'
+import { checkNow } from '../src/features/health/run-checks.ts'
 
 const isAbout = (finding: Finding, names: readonly string[]): boolean =>
   [finding.subject, ownerOf(finding), finding.values.name ?? ''].some((name) =>

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { knownClusters } from '../src/core/choose-cluster.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { Field } from '../src/core/message.ts'
+import { knownClusters } from '../src/core/orders/choose-cluster.ts'
 import { holds, roles } from '../src/core/roles.ts'
 
 /** Shows the asker's identity and role, also to people without a role. */

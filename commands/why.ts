@@ -1,24 +1,24 @@
 import { z } from 'zod'
+import { guestTitle } from '../src/cluster/guests/guest.ts'
+import { findManaged, type HaSite, numberOf, readHa, sidOf } from '../src/cluster/guests/ha-state.ts'
+import { describeOutlook, outlookFields } from '../src/cluster/ha/prediction/outlook.ts'
+import { whyOf } from '../src/cluster/ha/why/why.ts'
+import { type ReasonCode, readWhyFacts, type WhyFacts } from '../src/cluster/ha/why/why-facts.ts'
 import { arg } from '../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
-import { findGuest } from '../src/core/find.ts'
+import { findGuest } from '../src/core/guests/find.ts'
 import { fill, type Language } from '../src/core/language.ts'
 import { reads } from '../src/core/needs.ts'
 import type { Words } from '../src/core/ports.ts'
 import { formatDuration } from '../src/core/time.ts'
-import { guestTitle } from '../src/guests/guest.ts'
-import { findManaged, type HaSite, numberOf, readHa, sidOf } from '../src/guests/ha-state.ts'
-import { describeOutlook, outlookFields } from '../src/ha/outlook.ts'
+import type { Incident } from '../src/features/incidents/incidents.ts'
 import {
   outlookCluster,
   outlookGuest,
   outlookGuestsOfNode,
   outlookNode,
   startChancesIn,
-} from '../src/ha/outlook-facts.ts'
-import { whyOf } from '../src/ha/why.ts'
-import { type ReasonCode, readWhyFacts, type WhyFacts } from '../src/ha/why-facts.ts'
-import type { Incident } from '../src/incidents/incidents.ts'
+} from '../src/features/incidents/outlook-facts.ts'
 
 /** Reasons that nobody has to care about. */
 const normal: readonly ReasonCode[] = [

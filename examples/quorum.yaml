@@ -36,7 +36,7 @@ hosts:
     password: ${PVE3_ROOT_PASSWORD}         # root's; only `quorum worker --root` reads it
     tls: { fingerprints: ["0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF"] }   # or ca: FILE
     mac: bc:24:11:0a:0b:0c
-    # install:                              # to install Proxmox on it without a keyboard: docs/unattended-install.md
+    # install:                              # to install Proxmox on it without a keyboard: docs/guide/unattended-install.md
     #   serial: ABC1234                     # of the server: dmidecode -s system-serial-number
     #   disk: { serial: S4EVNF0M123456 }    # this disk is erased; or { wwn: 0x… }
     #   passwordHash: ${PVE3_ROOT_HASH}     # mkpasswd -m yescrypt
@@ -130,12 +130,12 @@ http:                                       # health, webhooks, one-time links
   listen: 127.0.0.1:8485                    # left out and PORT set: 0.0.0.0:$PORT
   publicUrl: https://quorum.example.com     # as people reach it; without it no one-time links are sent
   # tls: { cert: /etc/quorum/cert.pem, key: /etc/quorum/key.pem }   # unless something in front does it
-  monitoring: { listen: 127.0.0.1:8487 }    # /readyz and /metrics, for operators only: docs/running.md
+  monitoring: { listen: 127.0.0.1:8487 }    # /readyz and /metrics, for operators only: docs/guide/running.md
   install: { listen: 10.0.0.10:8486 }       # answer files for unattended installs; off unless it stands here
   # With url: https://… in install, installers are given that address instead.
-  hooks: { proxmox: { secret: "${PROXMOX_HOOK_SECRET}" } }   # Proxmox's notifications wake the watcher early: docs/proxmox-webhook.md
+  hooks: { proxmox: { secret: "${PROXMOX_HOOK_SECRET}" } }   # Proxmox's notifications wake the watcher early: docs/guide/proxmox-webhook.md
 
-# How a node that is off is started again: Wake-on-LAN, its BMC by Redfish, or a webhook of your own. docs/drills.md
+# How a node that is off is started again: Wake-on-LAN, its BMC by Redfish, or a webhook of your own. docs/guide/drills.md
 # Wake-on-LAN uses only the address that Proxmox has for the node: System → Options.
 power:
   pve1: { mac: bc:24:11:01:02:03 }
@@ -151,16 +151,16 @@ drills:
   provenWithin: 90d                         # a guest without a passed drill in this time is overdue
   remind: off                               # weekly: post what is overdue
 
-# The course: each student gets a simulated cluster and needs no role. Admins are teachers too. docs/teaching.md
+# The course: each student gets a simulated cluster and needs no role. Admins are teachers too. docs/guide/teaching.md
 # classroom: { students: ["slack:group:S2"], teachers: [ana], size: 30 }
 
-# The folder with the files that `blueprint plan NAME` reads: docs/blueprints.md
+# The folder with the files that `blueprint plan NAME` reads: docs/guide/blueprints.md
 # blueprints: ./blueprints
 
-# Workers run the checks of the health report, with this pause between two rounds, and post new findings. docs/health.md
+# Workers run the checks of the health report, with this pause between two rounds, and post new findings. docs/guide/health.md
 health: { background: on, every: 15m }
 
-# How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/running.md
+# How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/guide/running.md
 audit: { keep: 400d }
 
 redis: { prefix: quorum }                   # keys begin with it; where Redis is stands in REDIS_URL

@@ -14,7 +14,6 @@ import { readSource, type Source } from './config/source.ts'
 import { describeFileProblem, readTextFile } from './config/text-file.ts'
 
 export type { Config } from './config/assemble.ts'
-export { labBlueprints, openBlueprints } from './config/blueprint-files.ts'
 export type { Environment } from './config/environment.ts'
 export { ConfigFaults } from './config/faults.ts'
 export { parseRedisUrl } from './config/redis-url.ts'

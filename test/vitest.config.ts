@@ -4,7 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 const root = new URL('..', import.meta.url).pathname
 
-/** Only the tests are compiled here: what they test is what `tsc` has built, loaded by Node itself as in production. */
+/** Only the tests are compiled here: what they test is the build in dist/, loaded by Node itself as in production. */
 const built: Plugin = {
   name: 'built',
   enforce: 'pre',
@@ -19,38 +19,39 @@ const built: Plugin = {
 /** Their SDKs keep state of the whole process, and these tests count what is left unhandled in it. */
 const ownProcess = [
   'test/app/guided-setup.test.ts',
-  'test/classroom/platforms.test.ts',
+  'test/features/course/classroom/platforms.test.ts',
   'test/chat/{slack,discord}/!(pace|render|stand-in-discord-answers).test.ts',
   'test/chat/{vm-create-everywhere,story-delete,guides}.test.ts',
-  'test/{incidents/incidents-platforms,incidents/oncall-story,drills/picture-story,proxmox/exit,doctor/platforms}.test.ts',
+  'test/features/{incidents/incidents-platforms,incidents/oncall-story,drills/picture-story,doctor/platforms}.test.ts',
+  'test/proxmox/exit.test.ts',
   'test/proof/proof.test.ts',
 ]
 
 /** Kill processes again and again, or wait for minutes: `npm run test:long` runs these, `npm test` all others. */
 const long = [
   'test/**/*.long.test.ts',
-  'test/ceph/{jobs,blueprint-story}.test.ts',
+  'test/cluster/ceph/{jobs,blueprint-story}.test.ts',
   'test/app/installed.test.ts',
-  'test/ceph/noout.test.ts',
+  'test/cluster/ceph/noout.test.ts',
   'test/commands/dead-ends.test.ts',
-  'test/guests/main-job.test.ts',
-  'test/health/stories.test.ts',
-  'test/jobs/crash.test.ts',
-  'test/lessons/{whole-course,lab-language}.test.ts',
-  'test/updates/surprises.test.ts',
-  'test/drills/crash.test.ts',
-  'test/drills/kinds.test.ts',
-  'test/incidents/incident-lab-story.test.ts',
+  'test/cluster/guests/main-job.test.ts',
+  'test/features/health/stories.test.ts',
+  'test/engine/jobs/crash.test.ts',
+  'test/features/course/{whole-course,lab-language}.test.ts',
+  'test/features/updates/surprises.test.ts',
+  'test/features/drills/crash.test.ts',
+  'test/features/drills/kinds.test.ts',
+  'test/features/incidents/incident-lab-story.test.ts',
   'test/chat/slack/outage.test.ts',
-  'test/guests/{crash,tuesday-platforms}.test.ts',
+  'test/cluster/guests/{crash,tuesday-platforms}.test.ts',
 ]
 
 /** The longest files start first, so that none of them is left to run alone at the end. */
 const longestFirst = `
-  incidents/oncall-story chat/slack/faults chat/slack/http chat/guides chat/vm-create-everywhere
-  guests/tuesday guests/daily-work drills/ends app/readme ha/watch-faults commands/examples drills/schedule chat/web/page doctor/doctor
-  incidents/incident-truth core/rights-matrix app/setup doctor/chat ha/events app/bad-input app/lab simulator/ha
-  hosts/cluster-saga commands/hosts jobs/processes blueprints/blueprint-story jobs/access commands/ha
+  features/incidents/oncall-story chat/slack/faults chat/slack/http chat/guides chat/vm-create-everywhere
+  cluster/guests/tuesday cluster/guests/daily-work features/drills/ends app/readme features/watch/watch-faults commands/examples features/drills/schedule chat/web/page features/doctor/doctor
+  features/incidents/incident-truth core/rights-matrix tooling/run features/doctor/chat features/watch/events app/bad-input app/lab simulator/ha
+  cluster/nodes/cluster-saga commands/hosts engine/jobs/processes features/blueprints/blueprint-story engine/jobs/access commands/ha
 `
   .trim()
   .split(/\s+/)

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/access/describe.ts'
+import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
   accessPath,
   difference,
@@ -11,15 +11,15 @@ import {
   readAccess,
   refuseAbsent,
   refuseUnconfirmed,
-} from '../../src/access/granting.ts'
-import { findWantedAccess, smallestRole } from '../../src/access/least-access.ts'
+} from '../../src/cluster/access/granting.ts'
+import { findWantedAccess, smallestRole } from '../../src/cluster/access/least-access.ts'
+import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { quoteForShell } from '../../src/core/shell.ts'
-import { someNode } from '../../src/guests/ha-state.ts'
-import accessChange from '../../workers/access-change.ts'
+import accessChange from '../../workers/access/access-change.ts'
 
 /** The dialog of the web interface. */
 const dialogs = { user: 'User Permission', group: 'Group Permission', token: 'API Token Permission' }

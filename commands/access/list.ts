@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { describeRoles } from '../../src/access/describe.ts'
-import { accessPath, findSubject, isOurs, readAccess, rolesOn } from '../../src/access/granting.ts'
+import { describeRoles } from '../../src/cluster/access/describe.ts'
+import { accessPath, findSubject, isOurs, readAccess, rolesOn } from '../../src/cluster/access/granting.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/access/describe.ts'
+import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
   accessPath,
   difference,
@@ -7,14 +7,14 @@ import {
   isOurs,
   readAccess,
   refuseUnconfirmed,
-} from '../../src/access/granting.ts'
+} from '../../src/cluster/access/granting.ts'
+import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
-import { someNode } from '../../src/guests/ha-state.ts'
-import accessChange from '../../workers/access-change.ts'
+import accessChange from '../../workers/access/access-change.ts'
 
 /** Removes one or all roles that somebody has on a path, and shows which inherited roles apply afterwards. */
 export default defineCommand({

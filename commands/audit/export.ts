@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { toJson } from '../../src/audit/entry-text.ts'
 import { arg } from '../../src/core/args.ts'
 import { type AuditRecord, type ReadEntry, readTrail } from '../../src/core/audit.ts'
+import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { exportedAs } from '../../src/core/export.ts'
+import { toJson } from '../../src/engine/audit/entry-text.ts'
 
 /** Exports the newest entries of the audit trail as text, with their signatures. */
 export default defineCommand({

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { backupId } from '../../src/backups/backups.ts'
-import { restoreLine } from '../../src/backups/restore.ts'
+import { backupId } from '../../src/cluster/backups/backups.ts'
+import { restoreLine } from '../../src/cluster/backups/restore.ts'
 import {
   planRestore,
   type RestoreMethod,
@@ -9,8 +9,19 @@ import {
   restoreByToken,
   restoreCompletely,
   storageField,
-} from '../../src/backups/restore-plan.ts'
-import { isOnOneStorage } from '../../src/backups/restore-storage.ts'
+} from '../../src/cluster/backups/restore-plan.ts'
+import { isOnOneStorage } from '../../src/cluster/backups/restore-storage.ts'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
+import { refuseTakenVmid } from '../../src/cluster/guests/create/create-guest.ts'
+import { type GuestFacts, guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
+import {
+  readUnlockedGuest,
+  runOnGuest,
+  type WithWords,
+  warnOfNamesakes,
+} from '../../src/cluster/guests/guest-command.ts'
+import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -18,14 +29,8 @@ import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { moment } from '../../src/core/time.ts'
-import { chooseStorage } from '../../src/guests/choose-storage.ts'
-import { parseConfig } from '../../src/guests/config/parse.ts'
-import { refuseTakenVmid } from '../../src/guests/create-guest.ts'
-import { type GuestFacts, guestTitle, refuseRunning } from '../../src/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest, type WithWords, warnOfNamesakes } from '../../src/guests/guest-command.ts'
-import { storageLabel } from '../../src/storage/volumes.ts'
-import backupOverwrite from '../../workers/backup-overwrite.ts'
-import backupRestore from '../../workers/backup-restore.ts'
+import backupOverwrite from '../../workers/backups/backup-overwrite.ts'
+import backupRestore from '../../workers/backups/backup-restore.ts'
 
 const Args = z.object({
   ...restoreArgs,

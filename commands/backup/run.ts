@@ -1,26 +1,26 @@
 import { z } from 'zod'
-import { chooseBackupStorage } from '../../src/backups/backups.ts'
-import { arg } from '../../src/core/args.ts'
-import { defineCommand } from '../../src/core/command.ts'
-import { findAnyNode } from '../../src/core/find.ts'
-import { optionalField } from '../../src/core/message.ts'
-import { shellOptions } from '../../src/core/shell.ts'
-import { parseConfig } from '../../src/guests/config/parse.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import { guestsEn } from '../../src/guests/guests-en.ts'
-import { guestsEs } from '../../src/guests/guests-es.ts'
-import { someNode } from '../../src/guests/ha-state.ts'
+import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
+import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
+import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import {
   changesOneOrMany,
   runOnSelection,
   selectGuests,
   selectionArgs,
   singleGuest,
-} from '../../src/guests/selection.ts'
+} from '../../src/cluster/guests/selection.ts'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { findAnyNode } from '../../src/core/guests/find.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { shellOptions } from '../../src/core/shell.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
-import backupRun from '../../workers/backup-run.ts'
-import guestBulk from '../../workers/guest-bulk.ts'
+import backupRun from '../../workers/backups/backup-run.ts'
+import guestBulk from '../../workers/guests/guest-bulk.ts'
 
 /** Backs up one guest or many now. It deletes no older backup. */
 export default defineCommand({

@@ -1,20 +1,20 @@
 import { z } from 'zod'
-import { lxcLinesKey, restoreLine } from '../../src/backups/restore.ts'
+import { lxcLinesKey, restoreLine } from '../../src/cluster/backups/restore.ts'
 import {
   planRestore,
   restoreArgs,
   restoreByToken,
   restoreCompletely,
   storageField,
-} from '../../src/backups/restore-plan.ts'
+} from '../../src/cluster/backups/restore-plan.ts'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { toolOf } from '../../src/cluster/guests/guest.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import { parseConfig } from '../../src/guests/config/parse.ts'
-import { toolOf } from '../../src/guests/guest.ts'
-import backupVerify from '../../workers/backup-verify.ts'
+import backupVerify from '../../workers/backups/backup-verify.ts'
 
 /** Tests a backup by booting a temporary copy without network. The original is not touched. */
 export default defineCommand({

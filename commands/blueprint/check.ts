@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { describeFault, readBlueprint, shortName, stepsTable } from '../../src/blueprints/describe.ts'
-import { planBlueprint } from '../../src/blueprints/plan.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
+import { describeFault, readBlueprint, shortName, stepsTable } from '../../src/features/blueprints/describe.ts'
+import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 
 /** Lists all errors of a blueprint with their lines, then the steps that are not possible on this cluster. */
 export default defineCommand({

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { readClusterFacts } from '../../src/blueprints/cluster-facts.ts'
-import { exportBlueprint } from '../../src/blueprints/export.ts'
+import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { exportedAs } from '../../src/core/export.ts'
 import { reads } from '../../src/core/needs.ts'
+import { readClusterFacts } from '../../src/features/blueprints/cluster-facts.ts'
+import { exportBlueprint } from '../../src/features/blueprints/export.ts'
 
 /** Exports the cluster as a blueprint, and lists what a blueprint cannot describe. */
 export default defineCommand({

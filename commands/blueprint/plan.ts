@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { stepsTable } from '../../src/blueprints/describe.ts'
-import { planBlueprint } from '../../src/blueprints/plan.ts'
-import { sections } from '../../src/blueprints/step.ts'
-import { describeWarnings } from '../../src/blueprints/warnings.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
+import { stepsTable } from '../../src/features/blueprints/describe.ts'
+import { planBlueprint } from '../../src/features/blueprints/plan.ts'
+import { sections } from '../../src/features/blueprints/step.ts'
+import { describeWarnings } from '../../src/features/blueprints/warnings.ts'
 
 /** Shows each step of a blueprint: done, to do, or not possible. */
 export default defineCommand({

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { layoutArgs, readLayoutArgs, setupCommand } from '../../src/ceph/setup/arguments.ts'
+import { layoutArgs, readLayoutArgs, setupCommand } from '../../src/cluster/ceph/setup/arguments.ts'
 import {
   describeLosses,
   describeMemory,
@@ -9,13 +9,13 @@ import {
   findShortages,
   osdsAfter,
   recommend,
-} from '../../src/ceph/setup/assess.ts'
-import { describeDisk } from '../../src/ceph/setup/disks.ts'
-import { chooseDisks, chooseNetwork } from '../../src/ceph/setup/layout.ts'
-import { cephSetupEn } from '../../src/ceph/setup/setup-en.ts'
-import { cephSetupEs } from '../../src/ceph/setup/setup-es.ts'
-import { usableBytes } from '../../src/ceph/setup/sizing.ts'
-import { readSurvey } from '../../src/ceph/setup/survey.ts'
+} from '../../src/cluster/ceph/setup/assess.ts'
+import { describeDisk } from '../../src/cluster/ceph/setup/disks.ts'
+import { chooseDisks, chooseNetwork } from '../../src/cluster/ceph/setup/layout.ts'
+import { cephSetupEn } from '../../src/cluster/ceph/setup/setup-en.ts'
+import { cephSetupEs } from '../../src/cluster/ceph/setup/setup-es.ts'
+import { usableBytes } from '../../src/cluster/ceph/setup/sizing.ts'
+import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { commandButton } from '../../src/core/message.ts'

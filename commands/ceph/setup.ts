@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { layoutArgs, readLayoutArgs } from '../../src/ceph/setup/arguments.ts'
+import { layoutArgs, readLayoutArgs } from '../../src/cluster/ceph/setup/arguments.ts'
 import {
   describeLosses,
   describeSpace,
@@ -7,20 +7,20 @@ import {
   findShortages,
   listDisks,
   osdsAfter,
-} from '../../src/ceph/setup/assess.ts'
-import { isComplete, listRootNodes, planLayout } from '../../src/ceph/setup/layout.ts'
-import { chooseInstallOptions, installLine } from '../../src/ceph/setup/packages.ts'
-import { chooseRelease } from '../../src/ceph/setup/release.ts'
-import { setupLines } from '../../src/ceph/setup/services.ts'
-import { cephSetupEn } from '../../src/ceph/setup/setup-en.ts'
-import { cephSetupEs } from '../../src/ceph/setup/setup-es.ts'
-import { readSurvey } from '../../src/ceph/setup/survey.ts'
+} from '../../src/cluster/ceph/setup/assess.ts'
+import { isComplete, listRootNodes, planLayout } from '../../src/cluster/ceph/setup/layout.ts'
+import { chooseInstallOptions, installLine } from '../../src/cluster/ceph/setup/packages.ts'
+import { chooseRelease } from '../../src/cluster/ceph/setup/release.ts'
+import { setupLines } from '../../src/cluster/ceph/setup/services.ts'
+import { cephSetupEn } from '../../src/cluster/ceph/setup/setup-en.ts'
+import { cephSetupEs } from '../../src/cluster/ceph/setup/setup-es.ts'
+import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
+import { listCephRepositoryWarnings } from '../../src/cluster/nodes/repositories.ts'
+import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
-import { requireRootAccess } from '../../src/hosts/root-access.ts'
-import { listCephRepositoryWarnings } from '../../src/updates/repositories.ts'
-import cephSetup from '../../workers/ceph-setup.ts'
+import cephSetup from '../../workers/ceph/ceph-setup.ts'
 
 /** Sets up Ceph, completes an interrupted setup, or adds new disks and nodes. */
 export default defineCommand({

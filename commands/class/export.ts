@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { resultsCsv } from '../../src/classroom/results.ts'
-import { requireTeacher, teacherRefusals } from '../../src/classroom/teaching.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { resultsCsv } from '../../src/features/course/classroom/results.ts'
+import { requireTeacher, teacherRefusals } from '../../src/features/course/classroom/teaching.ts'
 
 export default defineCommand({
   aliases: { es: ['exportar'] },

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { progressTable } from '../../src/classroom/results.ts'
-import { requireTeacher, teacherRefusals } from '../../src/classroom/teaching.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { commandButton } from '../../src/core/message.ts'
+import { progressTable } from '../../src/features/course/classroom/results.ts'
+import { requireTeacher, teacherRefusals } from '../../src/features/course/classroom/teaching.ts'
 
 export default defineCommand({
   aliases: { es: ['progreso'] },

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { requireTeacher, teacherRefusals } from '../../src/classroom/teaching.ts'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import { requireTeacher, teacherRefusals } from '../../src/features/course/classroom/teaching.ts'
 
 export default defineCommand({
   aliases: { es: ['quitar'] },

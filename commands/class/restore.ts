@@ -1,4 +1,4 @@
-import { defineSwitchCommand } from '../../src/classroom/switch-command.ts'
+import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
 
 export default defineSwitchCommand({
   verb: 'restore',

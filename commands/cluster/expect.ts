@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import { quorumOf } from '../../src/cluster/ha/quorum.ts'
+import { readVoters } from '../../src/cluster/ha/voters.ts'
+import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
-import { quorumOf } from '../../src/ha/quorum.ts'
-import { readVoters } from '../../src/ha/voters.ts'
-import { readAnsweringNodes } from '../../src/hosts/dead-nodes.ts'
-import clusterExpect from '../../workers/cluster-expect.ts'
+import clusterExpect from '../../workers/cluster/cluster-expect.ts'
 
 /** Gives quorum back to the nodes that are left when most are dead, by lowering the expected votes to those present. */
 export default defineCommand({

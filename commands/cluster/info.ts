@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import { qdeviceOf } from '../../src/cluster/ha/quorum.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
-import { qdeviceOf } from '../../src/ha/quorum.ts'
 
 /** Shows the corosync configuration, and what a host needs to join. The join password is never shown. */
 export default defineCommand({

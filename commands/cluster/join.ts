@@ -1,25 +1,25 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
-import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { spellNodeName } from '../../src/core/find.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { HostMeasurements } from '../../src/core/services.ts'
-import { inspectNewHost } from '../../src/hosts/inspect-new-host.ts'
-import { formatAddress, isNodeName } from '../../src/hosts/join-address.ts'
-import { type Membership, readMembership, readTargetCluster } from '../../src/hosts/join-facts.ts'
+import { inspectNewHost } from '../../src/cluster/nodes/membership/inspect-new-host.ts'
+import { formatAddress, isNodeName } from '../../src/cluster/nodes/membership/join-address.ts'
+import { type Membership, readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
 import {
   chooseLinks,
   nameLinks,
   refuseUnfitCluster,
   refuseUnfitLinks,
   type TargetCluster,
-} from '../../src/hosts/join-rules.ts'
-import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/hosts/links.ts'
-import type { NodeFacts } from '../../src/hosts/node-check.ts'
+} from '../../src/cluster/nodes/membership/join-rules.ts'
+import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/cluster/nodes/membership/links.ts'
+import type { NodeFacts } from '../../src/cluster/nodes/node-check.ts'
+import { arg } from '../../src/core/args.ts'
+import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { spellNodeName } from '../../src/core/guests/find.ts'
+import { reads } from '../../src/core/needs.ts'
+import type { HostMeasurements } from '../../src/core/services.ts'
 import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'
-import clusterJoin from '../../workers/cluster-join.ts'
-import clusterJoinAddress from '../../workers/cluster-join-address.ts'
+import clusterJoin from '../../workers/cluster/cluster-join.ts'
+import clusterJoinAddress from '../../workers/cluster/cluster-join-address.ts'
 
 /** Joins a host to the cluster, by its address or its name in quorum.yaml, or completes a join that ended with an error. */
 export default defineCommand({

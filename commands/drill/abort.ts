@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findRunningDrill } from '../../src/drills/find.ts'
+import { findRunningDrill } from '../../src/features/drills/find.ts'
 
 /** Ends the running drill early, and restores its node. */
 export default defineCommand({

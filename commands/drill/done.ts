@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findRunningDrill } from '../../src/drills/find.ts'
+import { findRunningDrill } from '../../src/features/drills/find.ts'
 
 /** Tells a drill to stop waiting for its node: somebody has handled it, or it will not come back today. */
 export default defineCommand({

@@ -4,10 +4,10 @@ import { shortJobId } from '../../src/core/job-id.ts'
 import { reads } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
-import { nameFaultTarget } from '../../src/drills/order.ts'
-import { describeProof, groupName, readProvenGroups } from '../../src/drills/overdue.ts'
-import { formatLongestDowntime } from '../../src/drills/report-card.ts'
-import { describeTrend, drillTrend } from '../../src/drills/report-picture.ts'
+import { nameFaultTarget } from '../../src/features/drills/order.ts'
+import { describeProof, groupName, readProvenGroups } from '../../src/features/drills/overdue.ts'
+import { formatLongestDowntime } from '../../src/features/drills/report/report-card.ts'
+import { describeTrend, drillTrend } from '../../src/features/drills/report/report-picture.ts'
 
 const resultTones = { passed: 'good', failed: 'bad', stopped: 'warning' } as const
 

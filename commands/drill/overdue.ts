@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
-import { overdueCard, readProvenGroups } from '../../src/drills/overdue.ts'
+import { overdueCard, readProvenGroups } from '../../src/features/drills/overdue.ts'
 
 /** The HA groups and rules that no drill has tested for longer than configured, or ever. */
 export default defineCommand({

@@ -2,9 +2,14 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
-import { drillArguments, drillArgumentTexts, planTypedDrill, requiredArguments } from '../../src/drills/arguments.ts'
-import { acceptAll, formatOptions, nameFaultTarget } from '../../src/drills/order.ts'
-import { describeChecks, describeInDrill, holdField } from '../../src/drills/plan-card.ts'
+import {
+  drillArguments,
+  drillArgumentTexts,
+  planTypedDrill,
+  requiredArguments,
+} from '../../src/features/drills/arguments.ts'
+import { acceptAll, formatOptions, nameFaultTarget } from '../../src/features/drills/order.ts'
+import { describeChecks, describeInDrill, holdField } from '../../src/features/drills/plan-card.ts'
 
 const marks = { fail: '❌', warn: '⚠️', pass: '✅' }
 const results = ['fail', 'warn', 'pass'] as const

@@ -3,8 +3,8 @@ import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { chooseById } from '../../src/core/job.ts'
-import { reportCard, reportFiles } from '../../src/drills/report-card.ts'
-import { describePicture, drillPicture } from '../../src/drills/report-picture.ts'
+import { reportCard, reportFiles } from '../../src/features/drills/report/report-card.ts'
+import { describePicture, drillPicture } from '../../src/features/drills/report/report-picture.ts'
 
 /** The report of one drill: prediction, measurement and timeline. */
 export default defineCommand({

@@ -3,12 +3,17 @@ import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
-import { drillArguments, drillArgumentTexts, planTypedDrill, requiredArguments } from '../../src/drills/arguments.ts'
-import { nameFaultTarget, shellCommands } from '../../src/drills/order.ts'
-import { describeChecks, describeFailure, planFields } from '../../src/drills/plan-card.ts'
-import { approvedPart } from '../../src/drills/predict.ts'
-import { listRiskierStates } from '../../src/drills/riskier-plans.ts'
-import drillWorker from '../../workers/drill.ts'
+import {
+  drillArguments,
+  drillArgumentTexts,
+  planTypedDrill,
+  requiredArguments,
+} from '../../src/features/drills/arguments.ts'
+import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
+import { describeChecks, describeFailure, planFields } from '../../src/features/drills/plan-card.ts'
+import { approvedPart } from '../../src/features/drills/predict.ts'
+import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
+import drillWorker from '../../workers/drills/drill.ts'
 
 /** Breaks a node on purpose, measures how its guests recover, and puts everything back. */
 export default defineCommand({

@@ -1,18 +1,23 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
+import { cronOf } from '../../src/core/cron.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
-import { drillArguments, drillArgumentTexts, planTypedDrill, requiredArguments } from '../../src/drills/arguments.ts'
-import type { CheckCode } from '../../src/drills/check.ts'
-import { cronOf } from '../../src/drills/cron.ts'
-import { nameFaultTarget, shellCommands } from '../../src/drills/order.ts'
-import { describeChecks, describeFailure, planFields } from '../../src/drills/plan-card.ts'
-import { nextRunAfter } from '../../src/drills/schedule.ts'
-import { effectsOf } from '../../src/drills/schedule-approval.ts'
-import { formatRunTime, schedulesCard } from '../../src/drills/schedule-cards.ts'
-import drillSchedule from '../../workers/drill-schedule.ts'
+import {
+  drillArguments,
+  drillArgumentTexts,
+  planTypedDrill,
+  requiredArguments,
+} from '../../src/features/drills/arguments.ts'
+import type { CheckCode } from '../../src/features/drills/check.ts'
+import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
+import { describeChecks, describeFailure, planFields } from '../../src/features/drills/plan-card.ts'
+import { nextRunAfter } from '../../src/features/drills/schedules/schedule.ts'
+import { effectsOf } from '../../src/features/drills/schedules/schedule-approval.ts'
+import { formatRunTime, schedulesCard } from '../../src/features/drills/schedules/schedule-cards.ts'
+import drillSchedule from '../../workers/drills/drill-schedule.ts'
 
 const minuteMs = 60_000
 const notices = { '1m': 1, '10m': 10, '1h': 60, '4h': 240, '1d': 1440 }

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findSchedule } from '../../src/drills/find.ts'
-import { nameFaultTarget } from '../../src/drills/order.ts'
-import { nextOpenRun, nextRunAfter } from '../../src/drills/schedule.ts'
-import { formatRunTime } from '../../src/drills/schedule-cards.ts'
+import { findSchedule } from '../../src/features/drills/find.ts'
+import { nameFaultTarget } from '../../src/features/drills/order.ts'
+import { nextOpenRun, nextRunAfter } from '../../src/features/drills/schedules/schedule.ts'
+import { formatRunTime } from '../../src/features/drills/schedules/schedule-cards.ts'
 
 /** Cancels the next run of a drill schedule. The button on its announcement does the same. */
 export default defineCommand({

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findSchedule } from '../../src/drills/find.ts'
-import { nameFaultTarget } from '../../src/drills/order.ts'
+import { findSchedule } from '../../src/features/drills/find.ts'
+import { nameFaultTarget } from '../../src/features/drills/order.ts'
 
 /** Ends a drill schedule. A drill that is already running continues. */
 export default defineCommand({

@@ -1,26 +1,31 @@
 import { z } from 'zod'
+import { storagesInUse } from '../../src/cluster/guests/config/parse.ts'
+import { type GuestFacts, guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
+import { disarmedState, readHa, refuseFirst, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { allowedNodes, nodeAffinityOf, preferredNodes } from '../../src/cluster/ha/affinity.ts'
+import { applyChanges, type HaChange, type ResourceSettings } from '../../src/cluster/ha/changes.ts'
+import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
+import { draftsAfter, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { findStartBlockers, replicasOf } from '../../src/cluster/ha/prediction/start-blockers.ts'
+import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
+import { survivesOneFailure } from '../../src/cluster/ha/quorum.ts'
+import { receivingNodes } from '../../src/cluster/ha/receiving-nodes.ts'
+import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
+import { readVoters } from '../../src/cluster/ha/voters.ts'
+import {
+  describeRisk,
+  redundancyRisks,
+  type StorageRisk,
+  unreachedOn,
+} from '../../src/cluster/storage/storage-risks.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
-import { storagesInUse } from '../../src/guests/config/parse.ts'
-import { type GuestFacts, guestTitle, readGuest } from '../../src/guests/guest.ts'
-import { disarmedState, readHa, refuseFirst, refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
-import { allowedNodes, nodeAffinityOf, preferredNodes } from '../../src/ha/affinity.ts'
-import { applyChanges, type HaChange, type ResourceSettings } from '../../src/ha/changes.ts'
-import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
-import { draftsAfter, listGroups, readGroupArgument } from '../../src/ha/groups.ts'
-import { survivesOneFailure } from '../../src/ha/quorum.ts'
-import { receivingNodes } from '../../src/ha/receiving-nodes.ts'
-import { joinNodeAffinity } from '../../src/ha/rule-members.ts'
-import { findStartBlockers, replicasOf } from '../../src/ha/start-blockers.ts'
-import { readStartFacts } from '../../src/ha/start-facts.ts'
-import { readVoters } from '../../src/ha/voters.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
-import { describeRisk, redundancyRisks, type StorageRisk, unreachedOn } from '../../src/storage/storage-risks.ts'
-import haConfig from '../../workers/ha-config.ts'
+import haConfig from '../../workers/ha/ha-config.ts'
 
 /**
  * Adds a guest to HA. Proxmox accepts guests that cannot start on another node and fails only when their node does, so the

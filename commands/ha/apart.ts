@@ -1,5 +1,5 @@
-import { haRuleCommand } from '../../src/guests/ha-rule-command.ts'
-import haConfig from '../../workers/ha-config.ts'
+import { haRuleCommand } from '../../src/cluster/ha/ha-rule-command.ts'
+import haConfig from '../../workers/ha/ha-config.ts'
 
 /** Keeps guests on different nodes, so that no single failure stops them all. */
 export default haRuleCommand(haConfig, {

@@ -1,5 +1,5 @@
-import { haMoveCommand } from '../../src/guests/ha-move-command.ts'
-import haMove from '../../workers/ha-move.ts'
+import { haMoveCommand } from '../../src/cluster/ha/ha-move-command.ts'
+import haMove from '../../workers/ha/ha-move.ts'
 
 /** Has HA migrate a guest to another node: a VM live, a container with a restart. */
 export default haMoveCommand(haMove, {

@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import { refuseWithoutQuorum, someNode } from '../../src/cluster/guests/ha-state.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import { refuseWithoutQuorum, someNode } from '../../src/guests/ha-state.ts'
-import haPolicy from '../../workers/ha-policy.ts'
+import haPolicy from '../../workers/ha/ha-policy.ts'
 
 const policies = ['conditional', 'freeze', 'failover', 'migrate'] as const
 

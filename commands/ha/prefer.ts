@@ -1,10 +1,4 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
-import { act, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { spellNodeName } from '../../src/core/find.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
 import {
   guestsNamed,
   type HaSite,
@@ -13,13 +7,25 @@ import {
   refuseWithoutQuorum,
   ruleName,
   sidOf,
-} from '../../src/guests/ha-state.ts'
-import { nodesText, parseNodes } from '../../src/ha/affinity.ts'
-import { groupSettings, type HaChange, ruleSettings, settingsOf, withoutUnchanged } from '../../src/ha/changes.ts'
-import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
-import { shellCommand } from '../../src/ha/describe-changes.ts'
-import { draftsAfter, listGroups } from '../../src/ha/groups.ts'
-import haConfig from '../../workers/ha-config.ts'
+} from '../../src/cluster/guests/ha-state.ts'
+import { nodesText, parseNodes } from '../../src/cluster/ha/affinity.ts'
+import {
+  groupSettings,
+  type HaChange,
+  ruleSettings,
+  settingsOf,
+  withoutUnchanged,
+} from '../../src/cluster/ha/changes.ts'
+import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
+import { shellCommand } from '../../src/cluster/ha/describe-changes.ts'
+import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
+import { arg } from '../../src/core/args.ts'
+import { act, defineCommand, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { spellNodeName } from '../../src/core/guests/find.ts'
+import { fill } from '../../src/core/language.ts'
+import { reads } from '../../src/core/needs.ts'
+import haConfig from '../../workers/ha/ha-config.ts'
 
 /**
  * Saves the nodes that guests prefer: as a node affinity rule, or as an HA group before Proxmox VE 9. A rule must have a

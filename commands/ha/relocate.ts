@@ -1,5 +1,5 @@
-import { haMoveCommand } from '../../src/guests/ha-move-command.ts'
-import haMove from '../../workers/ha-move.ts'
+import { haMoveCommand } from '../../src/cluster/ha/ha-move-command.ts'
+import haMove from '../../workers/ha/ha-move.ts'
 
 /** Has HA stop a guest and start it on another node, for guests that cannot migrate live. */
 export default haMoveCommand(haMove, {

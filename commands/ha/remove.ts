@@ -1,14 +1,14 @@
 import { z } from 'zod'
+import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { type HaChange, settingsOf } from '../../src/cluster/ha/changes.ts'
+import { planChanges } from '../../src/cluster/ha/config-plan.ts'
+import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
+import { leaveRules } from '../../src/cluster/ha/rule-members.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
-import { type HaChange, settingsOf } from '../../src/ha/changes.ts'
-import { planChanges } from '../../src/ha/config-plan.ts'
-import { draftsAfter, listGroups } from '../../src/ha/groups.ts'
-import { leaveRules } from '../../src/ha/rule-members.ts'
-import haConfig from '../../workers/ha-config.ts'
+import haConfig from '../../workers/ha/ha-config.ts'
 
 /** Removes a guest from HA and from its affinity rules. Its power state does not change. */
 export default defineCommand({

@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { affinitiesOf, type NodeAffinity, nodesText } from '../../src/cluster/ha/affinity.ts'
+import { conflictsOf } from '../../src/cluster/ha/conflicts.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
-import { readHa, sidOf } from '../../src/guests/ha-state.ts'
-import { affinitiesOf, type NodeAffinity, nodesText } from '../../src/ha/affinity.ts'
-import { conflictsOf } from '../../src/ha/conflicts.ts'
 
 /** All affinity rules (before Proxmox VE 9: HA groups), drafts included, and their conflicts. */
 export default defineCommand({

@@ -1,16 +1,16 @@
 import { z } from 'zod'
+import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { nodesText } from '../../src/cluster/ha/affinity.ts'
+import { type HaChange, type ResourceSettings, settingsOf, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
+import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
+import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
-import { nodesText } from '../../src/ha/affinity.ts'
-import { type HaChange, type ResourceSettings, settingsOf, withoutUnchanged } from '../../src/ha/changes.ts'
-import { planChanges, refuseConflicts } from '../../src/ha/config-plan.ts'
-import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/ha/groups.ts'
-import { joinNodeAffinity } from '../../src/ha/rule-members.ts'
-import haConfig from '../../workers/ha-config.ts'
+import haConfig from '../../workers/ha/ha-config.ts'
 
 /** Changes the HA settings of a guest that are given, and leaves the others. */
 export default defineCommand({

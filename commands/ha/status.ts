@@ -1,16 +1,16 @@
 import { z } from 'zod'
+import { haTone } from '../../src/cluster/guests/describe-guest.ts'
+import { disarmedState, numberOf, readHa } from '../../src/cluster/guests/ha-state.ts'
+import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
+import { affinitiesOf, nodeAffinityOf } from '../../src/cluster/ha/affinity.ts'
+import { masterSilence, silentAfterSeconds } from '../../src/cluster/ha/why/why-facts.ts'
+import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { readFromNodes } from '../../src/core/find.ts'
+import { readFromNodes } from '../../src/core/guests/find.ts'
 import { fill } from '../../src/core/language.ts'
-import { asDetail } from '../../src/core/marks.ts'
 import type { Tone } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
-import { haTone } from '../../src/guests/describe-guest.ts'
-import { disarmedState, numberOf, readHa } from '../../src/guests/ha-state.ts'
-import { withKnownNames } from '../../src/guests/known-names.ts'
-import { affinitiesOf, nodeAffinityOf } from '../../src/ha/affinity.ts'
-import { masterSilence, silentAfterSeconds } from '../../src/ha/why-facts.ts'
 
 /** States of guests that somebody should look at. */
 const troubled = ['error', 'fence', 'recovery', 'freeze', 'not found', 'clearing error flag']

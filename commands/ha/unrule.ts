@@ -1,14 +1,14 @@
 import { z } from 'zod'
+import { refuseWithoutQuorum, ruleName } from '../../src/cluster/guests/ha-state.ts'
+import { type HaChange, ruleSettings } from '../../src/cluster/ha/changes.ts'
+import { planChanges } from '../../src/cluster/ha/config-plan.ts'
+import { planDeletingGroup, readGroupFacts } from '../../src/cluster/ha/group-plans.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { fill } from '../../src/core/language.ts'
 import { reads } from '../../src/core/needs.ts'
-import { refuseWithoutQuorum, ruleName } from '../../src/guests/ha-state.ts'
-import { type HaChange, ruleSettings } from '../../src/ha/changes.ts'
-import { planChanges } from '../../src/ha/config-plan.ts'
-import { planDeletingGroup, readGroupFacts } from '../../src/ha/group-plans.ts'
-import haConfig from '../../workers/ha-config.ts'
+import haConfig from '../../workers/ha/ha-config.ts'
 
 /** Deletes an affinity rule, an HA group (before Proxmox VE 9) or a draft. Its guests stay in HA. */
 export default defineCommand({

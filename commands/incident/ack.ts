@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
-import { acknowledgedAnswer, describeState, titleOf } from '../../src/incidents/incident-card.ts'
-import { changeIncident, explainButton, findIncidentToChange } from '../../src/incidents/incident-commands.ts'
-import { readerOf } from '../../src/incidents/incident-lines.ts'
+import { acknowledgedAnswer, describeState, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
+import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 const hours = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
 

@@ -1,13 +1,13 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
+import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { exportedAs } from '../../src/core/export.ts'
 import { fill } from '../../src/core/language.ts'
 import { formatDuration, formatTime, plainMoments } from '../../src/core/time.ts'
-import { timesOf, titleOf } from '../../src/incidents/incident-card.ts'
-import { findIncident } from '../../src/incidents/incident-commands.ts'
-import { entryText, type Reader, readerOf } from '../../src/incidents/incident-lines.ts'
-import type { Incident } from '../../src/incidents/incidents.ts'
+import { timesOf, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
+import { entryText, type Reader, readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { findIncident } from '../../src/features/incidents/incident-commands.ts'
+import type { Incident } from '../../src/features/incidents/incidents.ts'
 
 /** Exports an incident as text, with its timeline, time to acknowledge and time to resolve. */
 export default defineCommand({

@@ -4,10 +4,10 @@ import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { commandButton, type Tone } from '../../src/core/message.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
-import { describeState, stateOf, titleOf } from '../../src/incidents/incident-card.ts'
-import { visibleIncidents } from '../../src/incidents/incident-commands.ts'
-import { readerOf } from '../../src/incidents/incident-lines.ts'
-import type { Incident } from '../../src/incidents/incidents.ts'
+import { describeState, stateOf, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
+import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
+import type { Incident } from '../../src/features/incidents/incidents.ts'
 
 /** Lists the open incidents; with `all`, also the resolved ones. */
 export default defineCommand({

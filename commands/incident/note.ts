@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
-import { titleOf } from '../../src/incidents/incident-card.ts'
-import { changeIncident, explainButton, findIncidentToChange } from '../../src/incidents/incident-commands.ts'
-import { readerOf } from '../../src/incidents/incident-lines.ts'
+import { titleOf } from '../../src/features/incidents/cards/incident-card.ts'
+import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 /** Adds a note to the timeline of an incident, open or resolved. */
 export default defineCommand({

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
-import { describeState, titleOf } from '../../src/incidents/incident-card.ts'
-import { changeIncident, explainButton, findIncidentToChange } from '../../src/incidents/incident-commands.ts'
-import { readerOf } from '../../src/incidents/incident-lines.ts'
-import { isBroken } from '../../src/incidents/incidents.ts'
+import { describeState, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
+import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
+import { isBroken } from '../../src/features/incidents/incidents.ts'
 
 /** Resolves an incident. Its problems send no more alerts; a new problem opens another incident. */
 export default defineCommand({

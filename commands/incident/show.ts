@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
+import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
-import { timeCells } from '../../src/core/marks.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
-import { incidentCard } from '../../src/incidents/incident-card.ts'
-import { findIncident } from '../../src/incidents/incident-commands.ts'
-import { entryText, readerOf } from '../../src/incidents/incident-lines.ts'
+import { incidentCard } from '../../src/features/incidents/cards/incident-card.ts'
+import { entryText, readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 
 /** Shows an incident with its timeline. This card has no buttons and is not updated; the alert card is. */
 export default defineCommand({

@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { fill } from '../../src/core/language.ts'
-import { acknowledgedAnswer, describeState, titleOf } from '../../src/incidents/incident-card.ts'
-import { changeIncident, findIncidentToChange } from '../../src/incidents/incident-commands.ts'
-import { readerOf } from '../../src/incidents/incident-lines.ts'
+import { acknowledgedAnswer, describeState, titleOf } from '../../src/features/incidents/cards/incident-card.ts'
+import { readerOf } from '../../src/features/incidents/cards/incident-lines.ts'
+import { changeIncident, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 /** Replaces a colleague's acknowledgement with one's own. The timeline names both people. */
 export default defineCommand({

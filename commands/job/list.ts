@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
+import { jobTones, timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { visibleJobs } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { fill } from '../../src/core/language.ts'
-import { jobTones, timeCells } from '../../src/core/marks.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 
 const mostJobs = 20

@@ -1,15 +1,15 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
+import { asDetail, jobTones } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findJob } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
-import { asDetail, jobTones } from '../../src/core/marks.ts'
 import { optionalField, type State } from '../../src/core/message.ts'
 import { errorOf, withCommands } from '../../src/core/refusal.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
 import type { JobView } from '../../src/core/worker.ts'
-import { shownTaskId } from '../../src/proxmox/task-history.ts'
+import { shownTaskId } from '../../src/proxmox/tasks/task-history.ts'
 
 const states: Record<JobView['state'], State> = {
   queued: 'queued',

@@ -2,11 +2,11 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { learnButtons, questionCard } from '../../src/lessons/cards.ts'
-import { answerLetters } from '../../src/lessons/lesson.ts'
-import { changeLab } from '../../src/lessons/plans.ts'
-import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/lessons/progress.ts'
-import { lessonNumber, lessons } from '../../src/lessons/syllabus.ts'
+import { learnButtons, questionCard } from '../../src/features/course/cards.ts'
+import { answerLetters } from '../../src/features/course/lesson.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/features/course/progress.ts'
+import { lessonNumber, lessons } from '../../src/features/course/syllabus.ts'
 
 export default defineCommand({
   aliases: { es: ['responder', 'respuesta'] },

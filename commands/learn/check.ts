@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
-import { learnButtons, questionCard } from '../../src/lessons/cards.ts'
-import { changeLab } from '../../src/lessons/plans.ts'
-import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/lessons/progress.ts'
-import { runCheck } from '../../src/lessons/run-check.ts'
-import { lessonNumber } from '../../src/lessons/syllabus.ts'
+import { learnButtons, questionCard } from '../../src/features/course/cards.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/features/course/progress.ts'
+import { runCheck } from '../../src/features/course/run-check.ts'
+import { lessonNumber } from '../../src/features/course/syllabus.ts'
 
 export default defineCommand({
   aliases: { es: ['comprobar', 'revisar', 'verificar'] },

@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { dataUrlOf, draw } from '../../src/charts/draw.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { changeLab } from '../../src/lessons/plans.ts'
-import { criteria, findWinners, platforms, totalOf } from '../../src/lessons/platforms.ts'
+import { dataUrlOf, draw } from '../../src/features/charts/draw.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { criteria, findWinners, platforms, totalOf } from '../../src/features/course/platforms.ts'
 
 const weight = arg.integer({ min: 0, max: 5 }).prefault('1')
 const mostStoredTries = 50

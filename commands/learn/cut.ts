@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { practiceCluster } from '../../src/classroom/student.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { findAnyNode } from '../../src/core/find.ts'
+import { findAnyNode } from '../../src/core/guests/find.ts'
 import { commandButton } from '../../src/core/message.ts'
-import { changeLab } from '../../src/lessons/plans.ts'
-import { requireStudent } from '../../src/lessons/progress.ts'
+import { practiceCluster } from '../../src/features/course/classroom/student.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { requireStudent } from '../../src/features/course/progress.ts'
 
 export default defineCommand({
   aliases: { es: ['cortar', 'desenchufar'] },

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
-import { learnButtons } from '../../src/lessons/cards.ts'
-import { changeLab } from '../../src/lessons/plans.ts'
-import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/lessons/progress.ts'
+import { learnButtons } from '../../src/features/course/cards.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { requireOpenLesson, requireStudent, resultOf, saveResult } from '../../src/features/course/progress.ts'
 
 export default defineCommand({
   aliases: { es: ['pista'] },

@@ -1,10 +1,16 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { learnButtons, questionCard } from '../../src/lessons/cards.ts'
-import { planLesson } from '../../src/lessons/plans.ts'
-import { findNextLesson, findOpenLesson, hasPassed, requireStudent, resultOf } from '../../src/lessons/progress.ts'
-import { lessonNumber, lessons, requiredLessons } from '../../src/lessons/syllabus.ts'
+import { learnButtons, questionCard } from '../../src/features/course/cards.ts'
+import { planLesson } from '../../src/features/course/plans.ts'
+import {
+  findNextLesson,
+  findOpenLesson,
+  hasPassed,
+  requireStudent,
+  resultOf,
+} from '../../src/features/course/progress.ts'
+import { lessonNumber, lessons, requiredLessons } from '../../src/features/course/syllabus.ts'
 
 export default defineCommand({
   aliases: { es: ['siguiente', 'continuar', 'seguir'] },

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { learnButtons } from '../../src/lessons/cards.ts'
-import type { Lesson } from '../../src/lessons/lesson.ts'
-import { hasPassed, requireStudent } from '../../src/lessons/progress.ts'
-import { lessonNumber, lessons, requiredLessons } from '../../src/lessons/syllabus.ts'
+import { learnButtons } from '../../src/features/course/cards.ts'
+import type { Lesson } from '../../src/features/course/lesson.ts'
+import { hasPassed, requireStudent } from '../../src/features/course/progress.ts'
+import { lessonNumber, lessons, requiredLessons } from '../../src/features/course/syllabus.ts'
 
 export default defineCommand({
   aliases: { es: ['progreso', 'avance'] },

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
-import { describeTask, learnButtons } from '../../src/lessons/cards.ts'
-import { changeLab } from '../../src/lessons/plans.ts'
-import { findOpenLesson, openLesson, requireStudent } from '../../src/lessons/progress.ts'
-import { lessonNumber, lessons } from '../../src/lessons/syllabus.ts'
+import { describeTask, learnButtons } from '../../src/features/course/cards.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { findOpenLesson, openLesson, requireStudent } from '../../src/features/course/progress.ts'
+import { lessonNumber, lessons } from '../../src/features/course/syllabus.ts'
 
 export default defineCommand({
   aliases: { es: ['reiniciar', 'restablecer'] },

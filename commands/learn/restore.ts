@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { practiceCluster } from '../../src/classroom/student.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { findAnyNode } from '../../src/core/find.ts'
-import { changeLab } from '../../src/lessons/plans.ts'
-import { requireStudent } from '../../src/lessons/progress.ts'
-import { isDisconnected } from '../../src/lessons/run-check.ts'
+import { findAnyNode } from '../../src/core/guests/find.ts'
+import { practiceCluster } from '../../src/features/course/classroom/student.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { requireStudent } from '../../src/features/course/progress.ts'
+import { isDisconnected } from '../../src/features/course/run-check.ts'
 
 export default defineCommand({
   aliases: { es: ['reconectar', 'enchufar'] },

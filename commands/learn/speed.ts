@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { changeLab } from '../../src/lessons/plans.ts'
-import { requireStudent } from '../../src/lessons/progress.ts'
+import { changeLab } from '../../src/features/course/plans.ts'
+import { requireStudent } from '../../src/features/course/progress.ts'
 
 export default defineCommand({
   aliases: { en: ['clock'], es: ['velocidad', 'reloj'] },

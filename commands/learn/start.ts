@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { planLesson } from '../../src/lessons/plans.ts'
-import { findOpenLesson, requireStudent } from '../../src/lessons/progress.ts'
-import { lessons } from '../../src/lessons/syllabus.ts'
+import { planLesson } from '../../src/features/course/plans.ts'
+import { findOpenLesson, requireStudent } from '../../src/features/course/progress.ts'
+import { lessons } from '../../src/features/course/syllabus.ts'
 
 export default defineCommand({
   aliases: { es: ['empezar', 'iniciar', 'comenzar'] },

@@ -1,12 +1,4 @@
 import { z } from 'zod'
-import { arg, formatSize } from '../../src/core/args.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
-import { findAnyNode } from '../../src/core/find.ts'
-import { fill } from '../../src/core/language.ts'
-import { verdictTones } from '../../src/core/marks.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { Words } from '../../src/core/ports.ts'
-import { tableOf } from '../../src/core/table.ts'
 import {
   checkNodes,
   type Finding,
@@ -16,8 +8,16 @@ import {
   topics,
   type Verdict,
   worstOf,
-} from '../../src/hosts/node-check.ts'
-import { clockOffsets, readClocks, readNodes } from '../../src/hosts/node-facts.ts'
+} from '../../src/cluster/nodes/node-check.ts'
+import { clockOffsets, readClocks, readNodes } from '../../src/cluster/nodes/node-facts.ts'
+import { arg, formatSize } from '../../src/core/args.ts'
+import { verdictTones } from '../../src/core/cards/marks.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { findAnyNode } from '../../src/core/guests/find.ts'
+import { fill } from '../../src/core/language.ts'
+import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
+import { tableOf } from '../../src/core/table.ts'
 
 /** Checks all nodes, and the configured hosts that are in no cluster yet, against the requirements of Proxmox VE. */
 export default defineCommand({

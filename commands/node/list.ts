@@ -1,9 +1,9 @@
 import { z } from 'zod'
+import { hasStatistics, nodeRow } from '../../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { readResources } from '../../src/core/find.ts'
+import { readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
-import { hasStatistics, nodeRow } from '../../src/hosts/describe-node.ts'
 
 /** Lists the nodes with their load. Values of offline nodes are outdated, so they are shown as unknown. */
 export default defineCommand({

@@ -1,13 +1,13 @@
 import { z } from 'zod'
+import { readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { describeInterface } from '../../src/cluster/nodes/network/network.ts'
+import { planInterface, readAddresses, splitList } from '../../src/cluster/nodes/network/network-plan.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode } from '../../src/core/find.ts'
+import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { readHa, refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
-import { describeInterface } from '../../src/hosts/network.ts'
-import { planInterface, readAddresses, splitList } from '../../src/hosts/network-plan.ts'
-import nodeNetwork from '../../workers/node-network.ts'
+import nodeNetwork from '../../workers/nodes/node-network.ts'
 
 const modes = [
   'balance-rr',

@@ -1,10 +1,10 @@
 import { z } from 'zod'
+import { answerKeys } from '../../src/cluster/nodes/install/answer-file.ts'
+import type { InstallSettings } from '../../src/cluster/nodes/install/install.ts'
 import { arg } from '../../src/core/args.ts'
 import { act, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { moment } from '../../src/core/time.ts'
-import { answerKeys } from '../../src/hosts/answer-file.ts'
-import type { InstallSettings } from '../../src/hosts/install.ts'
 
 const minutes = { '15m': 15, '30m': 30, '1h': 60, '2h': 120 } as const
 
@@ -85,7 +85,7 @@ export default defineCommand({
         },
         'not-installable': {
           says: 'quorum.yaml has no installation settings for "{given}". Hosts that have them: {names}',
-          hint: 'In quorum.yaml, under `hosts:`, add install: and mac: (docs/unattended-install.md)',
+          hint: 'In quorum.yaml, under `hosts:`, add install: and mac: (docs/guide/unattended-install.md)',
         },
         'install-missing': { says: 'Settings are missing for {host}: {missing}.', hint: '{line}' },
         'install-setting': { says: '"{given}" is not valid for {arg}. Example: {example}.', hint: '{line}' },
@@ -132,7 +132,7 @@ export default defineCommand({
         },
         'not-installable': {
           says: 'quorum.yaml no tiene ajustes de instalación para «{given}». Los equipos que los tienen: {names}',
-          hint: 'En quorum.yaml, bajo `hosts:`, agrega install: y mac: (docs/unattended-install.md)',
+          hint: 'En quorum.yaml, bajo `hosts:`, agrega install: y mac: (docs/guide/unattended-install.md)',
         },
         'install-missing': { says: 'Faltan ajustes para {host}: {missing}.', hint: '{line}' },
         'install-setting': { says: '«{given}» no es válido para {arg}. Ejemplo: {example}.', hint: '{line}' },

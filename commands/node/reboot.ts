@@ -1,5 +1,5 @@
-import { nodePowerCommand } from '../../src/hosts/node-power-command.ts'
-import nodePower from '../../workers/node-power.ts'
+import { nodePowerCommand } from '../../src/cluster/nodes/node-power-command.ts'
+import nodePower from '../../workers/nodes/node-power.ts'
 
 /** Reboots a node, and waits until it is back in the cluster. */
 export default nodePowerCommand(nodePower, 'reboot', {

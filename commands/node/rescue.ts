@@ -1,17 +1,26 @@
 import { z } from 'zod'
+import {
+  type ClosedNodes,
+  findClosedNodes,
+  openFirst,
+  warnOfClosedNode,
+} from '../../src/cluster/guests/create/closed-nodes.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { guestsNamed, type HaSite, readHa } from '../../src/cluster/guests/ha-state.ts'
+import {
+  describeHeldGuests,
+  findHeldGuests,
+  refuseHeldGuests,
+} from '../../src/cluster/nodes/maintenance/held-guests.ts'
+import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { arg, GiB } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findAnyNode, findNode } from '../../src/core/find.ts'
+import { findAnyNode, findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { type ClosedNodes, findClosedNodes, openFirst, warnOfClosedNode } from '../../src/guests/closed-nodes.ts'
-import { guestTitle } from '../../src/guests/guest.ts'
-import { guestsNamed, type HaSite, readHa } from '../../src/guests/ha-state.ts'
-import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/hosts/dead-nodes.ts'
-import { describeHeldGuests, findHeldGuests, refuseHeldGuests } from '../../src/hosts/held-guests.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
-import { readVolumes } from '../../src/storage/volumes.ts'
-import nodeRescue from '../../workers/node-rescue.ts'
+import nodeRescue from '../../workers/nodes/node-rescue.ts'
 
 /** The lines of this many guests fit into one message on every chat platform. */
 const maxGuestCount = 15

@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode } from '../../src/core/find.ts'
+import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import nodeRevertNetwork from '../../workers/node-revert-network.ts'
+import nodeRevertNetwork from '../../workers/nodes/node-revert-network.ts'
 
 /** Asks for confirmation, since the pending changes may be somebody else's work. */
 export default defineCommand({

@@ -1,13 +1,13 @@
 import { z } from 'zod'
+import { findCephRelease } from '../../src/cluster/nodes/repositories.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode } from '../../src/core/find.ts'
+import { findNode } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { shellLine } from '../../src/core/shell.ts'
-import { findCephRelease } from '../../src/updates/repositories.ts'
-import nodeSet from '../../workers/node-set.ts'
+import nodeSet from '../../workers/nodes/node-set.ts'
 
 const macAddress = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
 

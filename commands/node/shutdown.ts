@@ -1,5 +1,5 @@
-import { nodePowerCommand } from '../../src/hosts/node-power-command.ts'
-import nodePower from '../../workers/node-power.ts'
+import { nodePowerCommand } from '../../src/cluster/nodes/node-power-command.ts'
+import nodePower from '../../workers/nodes/node-power.ts'
 
 /** Shuts a node down, as its power button would. `node wake` powers it on again. */
 export default nodePowerCommand(nodePower, 'shutdown', {

@@ -1,16 +1,16 @@
 import { z } from 'zod'
+import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { readMigrationFacts } from '../../src/cluster/guests/migration.ts'
+import { findDrainedGuests, planReturn } from '../../src/cluster/ha/drain-return.ts'
+import { failbackLine, findDisabledFailbacks } from '../../src/cluster/nodes/maintenance/failback.ts'
+import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode } from '../../src/core/find.ts'
+import { findNode } from '../../src/core/guests/find.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/guests/ha-state.ts'
-import { readMigrationFacts } from '../../src/guests/migration.ts'
-import { findDrainedGuests, planReturn } from '../../src/ha/drain-return.ts'
-import { failbackLine, findDisabledFailbacks } from '../../src/hosts/failback.ts'
-import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/hosts/move-guests.ts'
-import nodeUndrain from '../../workers/node-undrain.ts'
+import nodeUndrain from '../../workers/nodes/node-undrain.ts'
 
 /** Reverses `node drain`. A note in the comment of an HA resource or group marks the failback that it disabled. */
 export default defineCommand({

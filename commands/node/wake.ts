@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import { hasPowerDevice } from '../../src/cluster/nodes/power-device.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findAnyNode, readResources } from '../../src/core/find.ts'
+import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { hasPowerDevice } from '../../src/drills/devices.ts'
-import nodeWake from '../../workers/node-wake.ts'
+import nodeWake from '../../workers/nodes/node-wake.ts'
 
 const redfish = {
   name: 'BMC (Redfish)',

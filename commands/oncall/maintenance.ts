@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { act, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { spellNodeName } from '../../src/core/find.ts'
+import { spellNodeName } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { moment } from '../../src/core/time.ts'
 

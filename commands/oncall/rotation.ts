@@ -1,13 +1,13 @@
 import { z } from 'zod'
-import { personRefusals } from '../../src/access/team-refusals.ts'
+import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
+import { personRefusals } from '../../src/cluster/access/team-refusals.ts'
 import { arg } from '../../src/core/args.ts'
 import { act, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
 import { moment } from '../../src/core/time.ts'
-import type { Turns } from '../../src/incidents/oncall.ts'
-import { chainAt, turnAt } from '../../src/incidents/rotation.ts'
-import { describeHandoff, readRotation } from '../../src/incidents/typed-rotation.ts'
+import { chainAt, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
+import { describeHandoff, readRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
 /** Shows or sets the weekly rotation. One that is set here counts instead of the one in quorum.yaml. */
 export default defineCommand({

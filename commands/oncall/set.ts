@@ -3,8 +3,8 @@ import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { moment } from '../../src/core/time.ts'
-import { chainAt } from '../../src/incidents/rotation.ts'
-import { findInRotation } from '../../src/incidents/typed-rotation.ts'
+import { chainAt } from '../../src/features/incidents/oncall/rotation.ts'
+import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
 const hours = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
 

@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { moment } from '../../src/core/time.ts'
-import type { Turns } from '../../src/incidents/oncall.ts'
-import { turnAt } from '../../src/incidents/rotation.ts'
-import { findInRotation } from '../../src/incidents/typed-rotation.ts'
+import { turnAt } from '../../src/features/incidents/oncall/rotation.ts'
+import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
 /** Swaps the next turns of two people. If one of them is on call now, the other takes over at once. */
 export default defineCommand({

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { moment } from '../../src/core/time.ts'
-import { chainAt, quietUntil, turnAt } from '../../src/incidents/rotation.ts'
+import { chainAt, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 
 /** Shows who is alerted in which order, swapped turns, maintenance windows and quiet hours. */
 export default defineCommand({

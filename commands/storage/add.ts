@@ -1,12 +1,7 @@
 import { z } from 'zod'
-import { arg, formatSize } from '../../src/core/args.ts'
-import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { StorageConfig } from '../../src/proxmox/port.ts'
-import { lookAtLun } from '../../src/storage/lun.ts'
-import { differencesOf, hasSameData } from '../../src/storage/storage-compare.ts'
-import { canHoldDisks, sharingOf } from '../../src/storage/storage-features.ts'
+import { lookAtLun } from '../../src/cluster/storage/lun.ts'
+import { differencesOf, hasSameData } from '../../src/cluster/storage/storage-compare.ts'
+import { canHoldDisks, sharingOf } from '../../src/cluster/storage/storage-features.ts'
 import {
   addLine,
   dependentStorageArgs,
@@ -17,9 +12,14 @@ import {
   secretOf,
   storageParams,
   storageTypes,
-} from '../../src/storage/storage-params.ts'
-import { describeRisk, redundancyRisks } from '../../src/storage/storage-risks.ts'
-import storageAdd from '../../workers/storage-add.ts'
+} from '../../src/cluster/storage/storage-params.ts'
+import { describeRisk, redundancyRisks } from '../../src/cluster/storage/storage-risks.ts'
+import { arg, formatSize } from '../../src/core/args.ts'
+import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import type { StorageConfig } from '../../src/proxmox/port.ts'
+import storageAdd from '../../workers/storage/storage-add.ts'
 
 /** Names of the storage types in the web interface. */
 const menuNames: Record<StorageType, string> = {

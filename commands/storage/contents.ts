@@ -1,12 +1,12 @@
 import { z } from 'zod'
+import { findStorage } from '../../src/cluster/storage/find-storage.ts'
+import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
+import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { findNode, seenNow } from '../../src/core/find.ts'
+import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Volume } from '../../src/proxmox/port.ts'
-import { findStorage } from '../../src/storage/find-storage.ts'
-import { volumeTypes } from '../../src/storage/storage-params.ts'
-import { readVolumes } from '../../src/storage/volumes.ts'
 
 const mostRows = 60
 

@@ -1,15 +1,15 @@
 import { z } from 'zod'
+import { findStorage } from '../../src/cluster/storage/find-storage.ts'
+import { refuseUsedVolume } from '../../src/cluster/storage/storage-users.ts'
+import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
-import { closestMatches } from '../../src/core/closest-matches.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode, seenNow } from '../../src/core/find.ts'
+import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { closestMatches } from '../../src/core/parsing/closest-matches.ts'
 import { shellLine } from '../../src/core/shell.ts'
-import { findStorage } from '../../src/storage/find-storage.ts'
-import { refuseUsedVolume } from '../../src/storage/storage-users.ts'
-import { readVolumes } from '../../src/storage/volumes.ts'
-import storageDelete from '../../workers/storage-delete.ts'
+import storageDelete from '../../workers/storage/storage-delete.ts'
 
 /** Content types that cannot be downloaded again. */
 const precious = new Set(['images', 'rootdir', 'backup'])

@@ -1,15 +1,15 @@
 import { z } from 'zod'
+import { contentOf, downloadLine, nameIn, parseAddress, parseChecksum } from '../../src/cluster/storage/download.ts'
+import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
-import { closestMatches } from '../../src/core/closest-matches.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode, seenNow } from '../../src/core/find.ts'
+import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
+import { closestMatches } from '../../src/core/parsing/closest-matches.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
-import { contentOf, downloadLine, nameIn, parseAddress, parseChecksum } from '../../src/storage/download.ts'
-import { findVolume } from '../../src/storage/volumes.ts'
-import storageDownload from '../../workers/storage-download.ts'
+import storageDownload from '../../workers/storage/storage-download.ts'
 
 /** The panel of each content type in the web interface. */
 const panels = { iso: 'ISO Images', vztmpl: 'CT Templates', import: 'Import' }

@@ -1,14 +1,14 @@
 import { z } from 'zod'
+import { readHa } from '../../src/cluster/guests/ha-state.ts'
+import { describeRisk, storageRisks } from '../../src/cluster/storage/storage-risks.ts'
+import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { arg } from '../../src/core/args.ts'
+import { nearlyFullPercent, usageCell } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { findAnyNode, seenNow } from '../../src/core/find.ts'
-import { nearlyFullPercent, usageCell } from '../../src/core/marks.ts'
+import { findAnyNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
-import { readHa } from '../../src/guests/ha-state.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
-import { describeRisk, storageRisks } from '../../src/storage/storage-risks.ts'
-import { storageLabel } from '../../src/storage/volumes.ts'
 
 /** Lists the storages: a shared one in one row with all its nodes, a local one in a row for each node. */
 export default defineCommand({

@@ -1,13 +1,13 @@
 import { z } from 'zod'
+import { readHa } from '../../src/cluster/guests/ha-state.ts'
+import { findStorage } from '../../src/cluster/storage/find-storage.ts'
+import { readReach } from '../../src/cluster/storage/storage-reach.ts'
+import { describeRisk, risksOf } from '../../src/cluster/storage/storage-risks.ts'
+import { listByNode, readUsers, usersText } from '../../src/cluster/storage/storage-users.ts'
 import { arg } from '../../src/core/args.ts'
+import { asDetail } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { asDetail } from '../../src/core/marks.ts'
 import { reads } from '../../src/core/needs.ts'
-import { readHa } from '../../src/guests/ha-state.ts'
-import { findStorage } from '../../src/storage/find-storage.ts'
-import { readReach } from '../../src/storage/storage-reach.ts'
-import { describeRisk, risksOf } from '../../src/storage/storage-risks.ts'
-import { listByNode, readUsers, usersText } from '../../src/storage/storage-users.ts'
 
 /** Options that are of no interest to people. */
 const hiddenOptions = new Set(['priority', 'encryption-key', 'master-pubkey'])

@@ -1,10 +1,10 @@
 import { z } from 'zod'
+import { readVolumes, storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode, seenNow } from '../../src/core/find.ts'
+import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
-import { readVolumes, storageLabel } from '../../src/storage/volumes.ts'
 
 const mostRows = 60
 

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
+import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { findNode, readResources } from '../../src/core/find.ts'
-import { timeCells } from '../../src/core/marks.ts'
+import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { optionalField, type Tone } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
@@ -16,8 +16,8 @@ import {
   taskTitle,
   taskTone,
   taskUser,
-} from '../../src/proxmox/task-history.ts'
-import { describeTask, guestsAtTimeOf } from '../../src/proxmox/task-titles.ts'
+} from '../../src/proxmox/tasks/task-history.ts'
+import { describeTask, guestsAtTimeOf } from '../../src/proxmox/tasks/task-titles.ts'
 
 /** Lists the tasks of Proxmox, also those of its web interface, its schedules and HA. `job list` has only Quorum's own work. */
 export default defineCommand({

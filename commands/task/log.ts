@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
+import { asDetail } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { findNode, guestsCalled, readResources } from '../../src/core/find.ts'
-import { asDetail } from '../../src/core/marks.ts'
+import { findNode, guestsCalled, readResources } from '../../src/core/guests/find.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { redact } from '../../src/core/redact.ts'
@@ -19,8 +19,8 @@ import {
   taskResult,
   taskTone,
   taskUser,
-} from '../../src/proxmox/task-history.ts'
-import { describeTask } from '../../src/proxmox/task-titles.ts'
+} from '../../src/proxmox/tasks/task-history.ts'
+import { describeTask } from '../../src/proxmox/tasks/task-titles.ts'
 
 /** Shows the end of the log of any Proxmox task. */
 export default defineCommand({

@@ -1,6 +1,11 @@
 import { z } from 'zod'
-import { findColleague, grantsOfAccounts, highestRole, nameOfColleague } from '../../src/access/find-colleague.ts'
-import { grantedInFile, memberRefusals } from '../../src/access/team-refusals.ts'
+import {
+  findColleague,
+  grantsOfAccounts,
+  highestRole,
+  nameOfColleague,
+} from '../../src/cluster/access/find-colleague.ts'
+import { grantedInFile, memberRefusals } from '../../src/cluster/access/team-refusals.ts'
 import { arg } from '../../src/core/args.ts'
 import { act, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'

@@ -1,13 +1,13 @@
 import { z } from 'zod'
+import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
+import { nodesForClone, planClone } from '../../src/cluster/guests/create/clone-plan.ts'
+import { type ClosedNodes, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
+import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
+import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
-import { chooseNode } from '../../src/guests/choose-node.ts'
-import { nodesForClone, planClone } from '../../src/guests/clone-plan.ts'
-import { type ClosedNodes, readClosedNodes } from '../../src/guests/closed-nodes.ts'
-import { type GuestFacts, readGuest, refuseRunning } from '../../src/guests/guest.ts'
-import type { WithWords } from '../../src/guests/guest-command.ts'
-import vmClone from '../../workers/vm-clone.ts'
+import vmClone from '../../workers/guests/vm-clone.ts'
 
 /** Clones a template or VM. A template gets a linked clone where its storage allows it, a VM always a full one. */
 export default defineCommand({

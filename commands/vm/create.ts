@@ -1,14 +1,7 @@
 import { z } from 'zod'
-import { arg, formatSize, GiB, MiB } from '../../src/core/args.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
-import { cloudImageNames } from '../../src/guests/cloud-init.ts'
-import { planFromTemplate } from '../../src/guests/from-template.ts'
-import { guestsEn } from '../../src/guests/guests-en.ts'
-import { guestsEs } from '../../src/guests/guests-es.ts'
-import { newGuestArgs, planNewGuest } from '../../src/guests/new-guest.ts'
+import { cloudImageNames } from '../../src/cluster/guests/create/cloud-init.ts'
+import { planFromTemplate } from '../../src/cluster/guests/create/from-template.ts'
+import { newGuestArgs, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
 import {
   createLine,
   defaultCpuType,
@@ -18,13 +11,20 @@ import {
   presets,
   vmOptions,
   wantsDrivers,
-} from '../../src/guests/presets.ts'
-import { planFromImage } from '../../src/guests/provision.ts'
-import { findDrivers } from '../../src/storage/iso.ts'
-import { prefersQcow2 } from '../../src/storage/storage-features.ts'
-import guestProvision from '../../workers/guest-provision.ts'
-import vmCreate from '../../workers/vm-create.ts'
-import vmFromTemplate from '../../workers/vm-from-template.ts'
+} from '../../src/cluster/guests/create/presets.ts'
+import { planFromImage } from '../../src/cluster/guests/create/provision.ts'
+import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
+import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
+import { findDrivers } from '../../src/cluster/storage/iso.ts'
+import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
+import { arg, formatSize, GiB, MiB } from '../../src/core/args.ts'
+import { defineCommand, run } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import guestProvision from '../../workers/guests/guest-provision.ts'
+import vmCreate from '../../workers/guests/vm-create.ts'
+import vmFromTemplate from '../../workers/guests/vm-from-template.ts'
 
 /** The arguments that cloud-init applies. */
 const imageArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const

@@ -1,17 +1,17 @@
 import { z } from 'zod'
+import type { Drive } from '../../src/cluster/guests/config/drives.ts'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { readOwnership } from '../../src/cluster/guests/disks/disk-facts.ts'
+import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
+import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/cluster/guests/guest.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { requestEach } from '../../src/core/parallel.ts'
-import type { Drive } from '../../src/guests/config/drives.ts'
-import { parseConfig } from '../../src/guests/config/parse.ts'
-import { readOwnership } from '../../src/guests/disk-facts.ts'
-import { describeDrive } from '../../src/guests/disks.ts'
-import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/guests/guest.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
-import guestDelete from '../../workers/guest-delete.ts'
+import guestDelete from '../../workers/guests/guest-delete.ts'
 
 /** Deletes a stopped guest and its disks. A template is refused if linked clones still need its disks. */
 export default defineCommand({

@@ -1,22 +1,22 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
-import { defineCommand } from '../../src/core/command.ts'
-import { toolOf } from '../../src/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import { guestsEn } from '../../src/guests/guests-en.ts'
-import { guestsEs } from '../../src/guests/guests-es.ts'
+import { toolOf } from '../../src/cluster/guests/guest.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
+import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
 import {
   changesOneOrMany,
   runOnSelection,
   selectGuests,
   selectionArgs,
   singleGuest,
-} from '../../src/guests/selection.ts'
-import { findSnapshot } from '../../src/guests/snapshots.ts'
+} from '../../src/cluster/guests/selection.ts'
+import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
-import guestBulk from '../../workers/guest-bulk.ts'
-import snapshotDelete from '../../workers/snapshot-delete.ts'
+import guestBulk from '../../workers/guests/guest-bulk.ts'
+import snapshotDelete from '../../workers/guests/snapshot-delete.ts'
 
 /** Deletes a snapshot of one guest or of many. The name is that of `qm delsnapshot`. */
 export default defineCommand({

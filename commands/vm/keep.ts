@@ -1,22 +1,22 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
-import { defineCommand } from '../../src/core/command.ts'
-import { expiryIn, lifetimeField } from '../../src/guests/expiry.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import { guestsEn } from '../../src/guests/guests-en.ts'
-import { guestsEs } from '../../src/guests/guests-es.ts'
+import { expiryIn, lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
+import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
 import {
   changesOneOrMany,
   runOnSelection,
   selectGuests,
   selectionArgs,
   singleGuest,
-} from '../../src/guests/selection.ts'
-import { findSnapshot } from '../../src/guests/snapshots.ts'
+} from '../../src/cluster/guests/selection.ts'
+import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
-import guestBulk from '../../workers/guest-bulk.ts'
-import guestKeep from '../../workers/guest-keep.ts'
+import guestBulk from '../../workers/guests/guest-bulk.ts'
+import guestKeep from '../../workers/guests/guest-keep.ts'
 
 /** Sets or removes the expiry date of a guest or snapshot. A new or earlier date for a guest needs a confirmation. */
 export default defineCommand({

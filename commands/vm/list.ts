@@ -1,14 +1,14 @@
 import { z } from 'zod'
+import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
+import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
+import { filterText, matchesFilters } from '../../src/cluster/guests/selection.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { findAnyNode, readResources } from '../../src/core/find.ts'
+import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Words } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
-import { guestMemoryCell, guestStateCell, haTone } from '../../src/guests/describe-guest.ts'
-import { withKnownNames } from '../../src/guests/known-names.ts'
-import { filterText, matchesFilters } from '../../src/guests/selection.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 
 const mostRows = 500

@@ -1,27 +1,32 @@
 import { z } from 'zod'
-import { arg, formatSize } from '../../src/core/args.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
-import { Refused, refuseAll } from '../../src/core/errors.ts'
-import { findNode } from '../../src/core/find.ts'
-import { fill } from '../../src/core/language.ts'
-import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
-import { chooseStorage } from '../../src/guests/choose-storage.ts'
-import { type ClosedNodes, findClosedNodes, openFirst, warnOfClosedNode } from '../../src/guests/closed-nodes.ts'
-import { type GuestFacts, guestTitle } from '../../src/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import { refuseWithoutQuorum } from '../../src/guests/ha-state.ts'
+import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
+import {
+  type ClosedNodes,
+  findClosedNodes,
+  openFirst,
+  warnOfClosedNode,
+} from '../../src/cluster/guests/create/closed-nodes.ts'
+import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import {
   findObstacles,
   localDisksOf,
   type MigrationFacts,
   migrationLine,
   readMigrationFacts,
-} from '../../src/guests/migration.ts'
-import { modelGuest } from '../../src/ha/cluster-model.ts'
-import { planDrain } from '../../src/ha/drain.ts'
-import guestMigrate from '../../workers/guest-migrate.ts'
+} from '../../src/cluster/guests/migration.ts'
+import { modelGuest } from '../../src/cluster/ha/cluster-model.ts'
+import { planDrain } from '../../src/cluster/ha/drain.ts'
+import { arg, formatSize } from '../../src/core/args.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { Refused, refuseAll } from '../../src/core/errors.ts'
+import { findNode } from '../../src/core/guests/find.ts'
+import { fill } from '../../src/core/language.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import guestMigrate from '../../workers/guests/guest-migrate.ts'
 import haMigrate from '../ha/migrate.ts'
 
 /** Migrates a guest to another node, through HA if HA manages it. What would prevent that is said first. */

@@ -1,7 +1,7 @@
+import { powerCommand } from '../../src/cluster/guests/power-command.ts'
 import { arg } from '../../src/core/args.ts'
-import { powerCommand } from '../../src/guests/power-command.ts'
-import guestBulk from '../../workers/guest-bulk.ts'
-import guestPower from '../../workers/guest-power.ts'
+import guestBulk from '../../workers/guests/guest-bulk.ts'
+import guestPower from '../../workers/guests/guest-power.ts'
 
 /** Shuts down a VM or container and starts it again on the same node, which also applies pending changes. */
 export default powerCommand(guestPower, {

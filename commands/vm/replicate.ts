@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { shellLine } from '../../src/core/shell.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import guestReplicate from '../../workers/guest-replicate.ts'
+import guestReplicate from '../../workers/guests/guest-replicate.ts'
 
 /** Runs a replication job of a guest now. */
 export default defineCommand({

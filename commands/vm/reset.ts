@@ -1,5 +1,5 @@
-import { powerCommand } from '../../src/guests/power-command.ts'
-import guestPower from '../../workers/guest-power.ts'
+import { powerCommand } from '../../src/cluster/guests/power-command.ts'
+import guestPower from '../../workers/guests/guest-power.ts'
 
 /** Resets a VM at once. Its system is not asked to shut down. */
 export default powerCommand(guestPower, {

@@ -1,5 +1,5 @@
-import { powerCommand } from '../../src/guests/power-command.ts'
-import guestPower from '../../workers/guest-power.ts'
+import { powerCommand } from '../../src/cluster/guests/power-command.ts'
+import guestPower from '../../workers/guests/guest-power.ts'
 
 /** Resumes a paused VM. */
 export default powerCommand(guestPower, {

@@ -1,12 +1,12 @@
 import { z } from 'zod'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { formatDuration, moment } from '../../src/core/time.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import { findSnapshot } from '../../src/guests/snapshots.ts'
-import snapshotRollback from '../../workers/snapshot-rollback.ts'
+import snapshotRollback from '../../workers/guests/snapshot-rollback.ts'
 
 /** Keys that describe a snapshot, or that a rollback keeps or renews. */
 const notSettings = /^(?:digest|description|parent|snaptime|vmstate|vmgenid|running.*|unused\d+)$/

@@ -1,12 +1,12 @@
 import { z } from 'zod'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { planConfigChanges } from '../../src/cluster/guests/config-change.ts'
+import { changesGuest, readUnlockedGuest, warnOfNamesakes } from '../../src/cluster/guests/guest-command.ts'
+import { settingArgs, settingChanges } from '../../src/cluster/guests/settings.ts'
 import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { parseConfig } from '../../src/guests/config/parse.ts'
-import { planConfigChanges } from '../../src/guests/config-change.ts'
-import { changesGuest, readUnlockedGuest, warnOfNamesakes } from '../../src/guests/guest-command.ts'
-import { settingArgs, settingChanges } from '../../src/guests/settings.ts'
-import guestConfig from '../../workers/guest-config.ts'
+import guestConfig from '../../workers/guests/guest-config.ts'
 
 /** Changes the hardware and options of a guest. */
 export default defineCommand({

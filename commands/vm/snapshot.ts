@@ -1,27 +1,27 @@
 import { z } from 'zod'
-import { arg } from '../../src/core/args.ts'
-import { defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { optionalField } from '../../src/core/message.ts'
-import { parseConfig } from '../../src/guests/config/parse.ts'
-import { lifetimeField } from '../../src/guests/expiry.ts'
-import { toolOf } from '../../src/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import { guestsEn } from '../../src/guests/guests-en.ts'
-import { guestsEs } from '../../src/guests/guests-es.ts'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
+import { toolOf } from '../../src/cluster/guests/guest.ts'
+import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
+import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
 import {
   changesOneOrMany,
   runOnSelection,
   selectGuests,
   selectionArgs,
   singleGuest,
-} from '../../src/guests/selection.ts'
-import { whyNoSnapshots } from '../../src/guests/snapshot-advice.ts'
-import { readGuestSnapshot } from '../../src/guests/snapshots.ts'
+} from '../../src/cluster/guests/selection.ts'
+import { whyNoSnapshots } from '../../src/cluster/guests/snapshots/snapshot-advice.ts'
+import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { arg } from '../../src/core/args.ts'
+import { defineCommand } from '../../src/core/command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { optionalField } from '../../src/core/message.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
-import guestBulk from '../../workers/guest-bulk.ts'
-import snapshotCreate from '../../workers/snapshot-create.ts'
+import guestBulk from '../../workers/guests/guest-bulk.ts'
+import snapshotCreate from '../../workers/guests/snapshot-create.ts'
 
 /** Takes a snapshot of one guest or of many. */
 export default defineCommand({

@@ -1,6 +1,6 @@
-import { powerCommand } from '../../src/guests/power-command.ts'
-import guestBulk from '../../workers/guest-bulk.ts'
-import guestPower from '../../workers/guest-power.ts'
+import { powerCommand } from '../../src/cluster/guests/power-command.ts'
+import guestBulk from '../../workers/guests/guest-bulk.ts'
+import guestPower from '../../workers/guests/guest-power.ts'
 
 /** Starts a VM or container. HA starts the guests that it manages, and chooses their node. */
 export default powerCommand(guestPower, {

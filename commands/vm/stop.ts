@@ -1,6 +1,6 @@
-import { powerCommand } from '../../src/guests/power-command.ts'
-import guestBulk from '../../workers/guest-bulk.ts'
-import guestPower from '../../workers/guest-power.ts'
+import { powerCommand } from '../../src/cluster/guests/power-command.ts'
+import guestBulk from '../../workers/guests/guest-bulk.ts'
+import guestPower from '../../workers/guests/guest-power.ts'
 
 /** Stops a VM or container at once. Its system is not asked to shut down. */
 export default powerCommand(guestPower, {

@@ -1,11 +1,11 @@
 import { z } from 'zod'
+import { guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { guestTitle, refuseRunning } from '../../src/guests/guest.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import guestTemplate from '../../workers/guest-template.ts'
+import guestTemplate from '../../workers/guests/guest-template.ts'
 
 /** Converts a stopped guest to a template. */
 export default defineCommand({

@@ -1,12 +1,12 @@
 import { z } from 'zod'
+import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
+import { changesGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../src/cluster/guests/guest-job.ts'
+import { findLockTask } from '../../src/cluster/guests/lock-task.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { guestTitle, readGuest } from '../../src/guests/guest.ts'
-import { changesGuest, runOnGuest } from '../../src/guests/guest-command.ts'
-import { idOf } from '../../src/guests/guest-job.ts'
-import { findLockTask } from '../../src/guests/lock-task.ts'
-import guestUnset from '../../workers/guest-unset.ts'
+import guestUnset from '../../workers/guests/guest-unset.ts'
 
 /** Removes the lock that an interrupted task has left. Proxmox allows that only to root@pam. */
 export default defineCommand({

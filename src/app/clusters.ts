@@ -5,10 +5,10 @@ import type { Config } from '../config.ts'
 import { withSharedResources } from '../proxmox/cache.ts'
 import { createProxmox, createProxmoxWriter, type ProxmoxOptions } from '../proxmox/client.ts'
 import { createClusters } from '../proxmox/clusters.ts'
+import type { TlsTrust } from '../proxmox/http/tls.ts'
 import { KnownNodes, KnownNodesFile } from '../proxmox/known-nodes.ts'
 import type { Clusters, Proxmox } from '../proxmox/port.ts'
 import { withQuorumCheck } from '../proxmox/quorum-check.ts'
-import type { TlsTrust } from '../proxmox/tls.ts'
 import type { Runtime } from './runtime.ts'
 
 /** Addresses, token and trusted certificate of a cluster. @throws Error if this process has none of its tokens */

@@ -1,8 +1,8 @@
 import type { Language } from '../core/language.ts'
-import { type Reader, readerOf } from '../incidents/incident-lines.ts'
-import { IncidentService } from '../incidents/incident-service.ts'
-import { IncidentStore } from '../incidents/incident-store.ts'
-import type { Post } from '../incidents/post-incident.ts'
+import { type Reader, readerOf } from '../features/incidents/cards/incident-lines.ts'
+import type { Post } from '../features/incidents/cards/post-incident.ts'
+import { IncidentService } from '../features/incidents/incident-service.ts'
+import { IncidentStore } from '../features/incidents/incident-store.ts'
 import { type Runtime, words } from './runtime.ts'
 
 /** The incidents in Redis, and the channels that they are posted to. */

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import type { Dispatch } from '../core/dispatch.ts'
 import type { DispatchServices } from '../core/events.ts'
 import { type Language, spoken } from '../core/language.ts'
-import { languageOfLine } from '../core/read-order.ts'
+import { languageOfLine } from '../core/orders/read-order.ts'
 
 type Handler = Pick<Dispatch, 'say' | 'click'>
 

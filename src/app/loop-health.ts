@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto'
+import { CardStage, type Outbox } from '../core/cards/outbox.ts'
 import { fill } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
-import { CardStage, type Outbox } from '../core/outbox.ts'
-import type { Post } from '../incidents/post-incident.ts'
-import type { Redis } from '../store/redis.ts'
+import type { Redis } from '../engine/store/redis.ts'
+import type { Post } from '../features/incidents/cards/post-incident.ts'
 
 /** The two loops of a worker without which no failure is announced. */
 export type Loop = 'watcher' | 'incidents'

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { pause } from '../store/pause.ts'
-import type { LostRecord, RecordKind } from '../store/record-monitor.ts'
+import { pause } from '../core/pause.ts'
+import type { LostRecord, RecordKind } from '../engine/store/record-monitor.ts'
 import { postWarning } from './post-warning.ts'
 import { type Runtime, words } from './runtime.ts'
 

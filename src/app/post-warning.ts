@@ -1,5 +1,5 @@
+import { CardStage } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
-import { CardStage } from '../core/outbox.ts'
 import type { Runtime } from './runtime.ts'
 
 const labChannels = [{ post: ['web:general'], language: 'en' }] as const

@@ -1,28 +1,28 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Logger, pino } from 'pino'
-import { Team } from '../access/team.ts'
+import { Team } from '../cluster/access/team.ts'
 import type { Config, Environment } from '../config.ts'
 import { Catalogue } from '../core/catalogue.ts'
 import type { Command, Group } from '../core/command.ts'
 import { Access, type Membership } from '../core/roles.ts'
 import type { Worker } from '../core/worker.ts'
-import { EndedJobs } from '../jobs/ended-jobs.ts'
-import { Expectations } from '../jobs/expectations.ts'
-import { JobService } from '../jobs/job-service.ts'
-import { Locks } from '../jobs/locks.ts'
-import { Runs } from '../jobs/runs.ts'
-import { SecretBox } from '../jobs/secret-box.ts'
-import { BullOutbox, CardStore } from '../messaging/outbox.ts'
+import { EndedJobs } from '../engine/jobs/ended-jobs.ts'
+import { Expectations } from '../engine/jobs/expectations.ts'
+import { JobService } from '../engine/jobs/job-service.ts'
+import { Locks } from '../engine/jobs/locks.ts'
+import { Runs } from '../engine/jobs/runs.ts'
+import { SecretBox } from '../engine/jobs/secret-box.ts'
+import { BullOutbox, CardStore } from '../engine/messaging/outbox.ts'
+import { readLossTime } from '../engine/store/data-loss.ts'
+import { showPresence } from '../engine/store/presence.ts'
+import { readRecord } from '../engine/store/records.ts'
+import { connect, type Redis } from '../engine/store/redis.ts'
+import { Seal } from '../engine/store/seal.ts'
 import type { KnownNodes } from '../proxmox/known-nodes.ts'
 import type { Proxmox } from '../proxmox/port.ts'
-import { readLossTime } from '../store/data-loss.ts'
-import { showPresence } from '../store/presence.ts'
-import { readRecord } from '../store/records.ts'
-import { connect, type Redis } from '../store/redis.ts'
-import { Seal } from '../store/seal.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
 import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
@@ -48,7 +48,10 @@ export function openLog(environment: Environment, name: string): Logger {
   return pino(options, { write: (json) => void process.stdout.write(readableLogLine(json)) })
 }
 
-/** Loads every file of commands/ and workers/. The path is the name: commands/vm/create.ts is `vm create`. */
+/**
+ * Loads every file of commands/ and workers/. A command is named by its path: commands/vm/create.ts is `vm create`. A kind of job is
+ * named by its file alone, because stored jobs carry that name: workers/guests/vm-create.ts is `vm-create`.
+ */
 export async function loadCatalogue(): Promise<Catalogue> {
   const commands = new Map<string, Command>()
   const groups = new Map<string, Group>()
@@ -57,7 +60,7 @@ export async function loadCatalogue(): Promise<Catalogue> {
     if (path.endsWith('/group')) groups.set(path.slice(0, -'/group'.length), loaded as Group)
     else commands.set(path.replaceAll('/', ' '), loaded as Command)
   }
-  for (const { path, loaded } of await modules('workers')) workers.set(path, loaded as Worker)
+  for (const { path, loaded } of await modules('workers')) workers.set(basename(path), loaded as Worker)
   return new Catalogue({ commands, groups, workers })
 }
 

@@ -1,6 +1,6 @@
 import { fill } from '../core/language.ts'
-import { openStore } from '../store/open-store.ts'
-import type { UnreadableRecord } from '../store/records.ts'
+import { openStore } from '../engine/store/open-store.ts'
+import type { UnreadableRecord } from '../engine/store/records.ts'
 import { postWarning } from './post-warning.ts'
 import type { Runtime } from './runtime.ts'
 

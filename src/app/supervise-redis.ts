@@ -1,5 +1,5 @@
-import { pause } from '../store/pause.ts'
-import { isPrivateRedisRunning, type PrivateRedis, startPrivateRedis } from '../store/private-redis.ts'
+import { pause } from '../core/pause.ts'
+import { isPrivateRedisRunning, type PrivateRedis, startPrivateRedis } from '../engine/store/private-redis.ts'
 
 const checkEveryMs = 1000
 

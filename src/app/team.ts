@@ -1,12 +1,12 @@
-import type { ChatAccount } from '../access/find-colleague.ts'
-import type { Team, TeamStore } from '../access/team.ts'
-import type { TeamRecord } from '../access/team-record.ts'
 import { withTimeLimit } from '../chat/time-limit.ts'
+import type { ChatAccount } from '../cluster/access/find-colleague.ts'
+import type { Team, TeamStore } from '../cluster/access/team.ts'
+import type { TeamRecord } from '../cluster/access/team-record.ts'
 import type { Config } from '../config.ts'
 import type { Services } from '../core/services.ts'
-import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
-import { SealedHash } from '../store/sealed-hash.ts'
+import type { Redis } from '../engine/store/redis.ts'
+import type { Seal } from '../engine/store/seal.ts'
+import { SealedHash } from '../engine/store/sealed-hash.ts'
 
 const searchWithinMs = 5000
 

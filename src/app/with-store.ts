@@ -1,7 +1,7 @@
 import { loadConfig, readEnvironment } from '../config.ts'
 import type { Language } from '../core/language.ts'
-import type { StoreLocation } from '../store/backup.ts'
-import { connectOnce } from '../store/redis.ts'
+import type { StoreLocation } from '../engine/store/backup.ts'
+import { connectOnce } from '../engine/store/redis.ts'
 import { UserError } from './cli/user-error.ts'
 
 const texts = {

@@ -1,6 +1,6 @@
+import type { Card } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
 import type { Field, Message, Progress, State } from '../core/message.ts'
-import type { Card } from '../core/outbox.ts'
 import { isShellLine } from '../core/shell.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'

@@ -1,5 +1,5 @@
-import { closestMatches } from '../core/closest-matches.ts'
-import { parseDurationMs } from '../core/values/duration.ts'
+import { closestMatches } from '../core/parsing/closest-matches.ts'
+import { parseDurationMs } from '../core/parsing/values/duration.ts'
 import { hostAndPort, hostOf, isLinkLocal, isLoopback } from './address.ts'
 import type { Finding, Path } from './faults.ts'
 import type { ProcessRole } from './secret-places.ts'

@@ -1,9 +1,14 @@
 import { isIP } from 'node:net'
 import type { z } from 'zod'
 import { Secret } from '../core/secret.ts'
-import { filesystems, keyboards } from '../hosts/install.ts'
 import { leaf, map, matching, oneOf, wrong } from './kinds.ts'
 import { timeZone } from './people-kinds.ts'
+
+/** Keyboard layouts of Proxmox's installer. */
+export const keyboards =
+  'de de-ch dk en-gb en-us es fi fr fr-be fr-ca fr-ch hu is it jp lt mk nl no pl pt pt-br se si tr'.split(' ')
+export const filesystems = ['ext4', 'xfs', 'zfs-raid0', 'btrfs-raid0'] as const
+export type Filesystem = (typeof filesystems)[number]
 
 /** Installers get only the hash of a password, in one of the forms that Debian accepts. */
 export const passwordHash = leaf(

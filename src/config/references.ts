@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { closestMatches } from '../core/closest-matches.ts'
+import { closestMatches } from '../core/parsing/closest-matches.ts'
 import type { Finding, Path, Problem } from './faults.ts'
 import { type ProcessRole, useOf } from './secret-places.ts'
 import { describeFileProblem, hasUndecodedBytes, readTextFile, unreadable } from './text-file.ts'

@@ -1,5 +1,5 @@
 import type { Speaker } from './direct-messages.ts'
-import type { Order } from './order.ts'
+import type { Order } from './orders/order.ts'
 
 /** Where a line was typed. */
 export interface Conversation extends Speaker {

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { parseBoolean } from './values/boolean.ts'
-import { parseChoice } from './values/choice.ts'
-import { parseDurationMs } from './values/duration.ts'
-import { parseSize } from './values/size.ts'
+import { parseBoolean } from './parsing/values/boolean.ts'
+import { parseChoice } from './parsing/values/choice.ts'
+import { parseDurationMs } from './parsing/values/duration.ts'
+import { parseSize } from './parsing/values/size.ts'
 
 /**
  * The kinds of argument. A kind knows how its text becomes a value, how to say what it wants (`words.kinds`),

@@ -1,9 +1,9 @@
+import { plain } from './cards/plain.ts'
 import type { Aliases, Command, Group } from './command.ts'
 import type { Language } from './language.ts'
-import type { Token } from './parse.ts'
-import { cleanName, withoutPunctuation } from './pasted.ts'
-import { plain } from './plain.ts'
-import { spanishMiddleWords } from './spanish-words.ts'
+import type { Token } from './parsing/parse.ts'
+import { cleanName, withoutPunctuation } from './parsing/pasted.ts'
+import { spanishMiddleWords } from './spanish/spanish-words.ts'
 import type { Worker } from './worker.ts'
 
 export interface Entry {

@@ -1,9 +1,10 @@
+import type { EventKind } from './cluster-events.ts'
 import type { Language } from './language.ts'
 import type { Target } from './message.ts'
 
 /** Events that a job is about to cause. One belongs to it when its kind is listed and all that it names is. */
 export interface ExpectedChange {
-  /** Kinds of event, as `src/ha/event.ts` has them. */
+  /** Kinds of event, as `src/core/cluster-events.ts` has them. */
   kinds: readonly string[]
   /** Absent: any. */
   nodes?: readonly string[]
@@ -38,3 +39,33 @@ export interface Expectation {
   /** The job ended well, or has sent a command that is carried out without it. */
   succeeded?: true
 }
+
+/** The node itself, its LRM and storages, and the votes and copies on Ceph that are lost with it. */
+export const nodeKinds: readonly EventKind[] = [
+  'node.lost',
+  'node.back',
+  'node.fencing',
+  'node.fenced',
+  'node.removed',
+  'lrm.dead',
+  'lrm.back',
+  'storage.lost',
+  'storage.back',
+  'maintenance.on',
+  'maintenance.off',
+  'master.changed',
+  'quorum.margin',
+  'ceph.degraded',
+]
+
+/** Lost quorum and lost connections. */
+export const clusterKinds: readonly EventKind[] = ['quorum.lost', 'quorum.back', 'cluster.unseen', 'cluster.seen']
+
+/** A cluster is without quorum for 8 to 14 s when a host joins, as seen on Proxmox 9.2; the host may need longer to begin. */
+export const membershipWithinMs = 90_000
+
+/** Corosync and Proxmox's services restart when `host` enters or leaves the cluster. */
+export const membershipChanges = (host: string): ExpectedChange[] => [
+  { kinds: [...clusterKinds, 'master.changed'] },
+  { kinds: nodeKinds, nodes: [host] },
+]

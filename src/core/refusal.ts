@@ -2,13 +2,13 @@ import { formatSize } from './args.ts'
 import type { Catalogue } from './catalogue.ts'
 import { Refused, type Unavailable } from './errors.ts'
 import { fill, type Language, spoken, type Values } from './language.ts'
-import { findLinesInProse } from './lines-in-prose.ts'
 import type { Message, MessageError } from './message.ts'
 import { type Action, commandButton } from './message.ts'
-import { assignArguments, convert, missing, tokenize } from './parse.ts'
+import { findLinesInProse } from './parsing/lines-in-prose.ts'
+import { assignArguments, convert, missing, tokenize } from './parsing/parse.ts'
 import type { Words } from './ports.ts'
 import { fillHint } from './shell.ts'
-import { spellKey, spellOption } from './spanish-arguments.ts'
+import { spellKey, spellOption } from './spanish/spanish-arguments.ts'
 
 /**
  * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.

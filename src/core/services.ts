@@ -1,8 +1,5 @@
-import type { AuditTrail } from './audit.ts'
-import type { Catalogue } from './catalogue.ts'
-import type { Language, Values } from './language.ts'
-import type { Words } from './ports.ts'
-import type { Access, Identity } from './roles.ts'
+import type { Language } from './language.ts'
+import type { Identity } from './roles.ts'
 import type { JobView } from './worker.ts'
 
 /** Jobs as commands see them. */
@@ -48,32 +45,8 @@ export interface KnownHost {
 }
 
 /**
- * What commands may use beyond the cluster that they act on. Each subject adds its own service here, by `declare module`
- * next to the service's interface: `drills` in drills/drills.ts, `incidents` in incidents/incidents.ts.
+ * What commands may use beyond the cluster that they act on. Its members are all declared in src/app/services.ts, because core
+ * may not import their types.
  */
-export interface Services {
-  catalogue: Catalogue
-  access: Access
-  jobs: Jobs
-  preferences: Preferences
-  trail: AuditTrail
-  /** What a line of a task's log means, where that is known. */
-  explainLine(line: string): { code: string; values?: Values } | undefined
-  /** The clusters of the configuration. */
-  clusterNames: readonly string[]
-  /** The clusters are simulated, in the lab or for a student. Then nobody may make Quorum connect to another host. */
-  isSimulated: boolean
-  /**
-   * The API tokens that this installation uses on a cluster (`user@realm!name`), as its processes reported them lately.
-   * `access`: the one for managing access, if a worker has reported one.
-   */
-  ownTokens(cluster: string): Promise<{ all: string[]; access?: string }>
-  /**
-   * Measures hosts of the configuration that are in no cluster. A worker that can log in there does it; undefined if none
-   * answered in time.
-   */
-  measureHosts(cluster: string, names: readonly string[], signal: AbortSignal): Promise<HostMeasurements | undefined>
-  /** Hosts of the configuration, whether they are in a cluster or not. */
-  hosts: readonly KnownHost[]
-  words: Record<Language, Words>
-}
+// biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts declares the members.
+export interface Services {}

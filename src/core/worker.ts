@@ -3,9 +3,9 @@ import type { ExpectationLimit, ExpectedChange } from './expected.ts'
 import type { Bilingual, Language, Same, Values } from './language.ts'
 import type { Action, Field, Message, MessageError, Progress } from './message.ts'
 import type { Need } from './needs.ts'
+import type { Within } from './orders/rights.ts'
 import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Words } from './ports.ts'
 import type { Sentence } from './refusal.ts'
-import type { Within } from './rights.ts'
 import type { Identity } from './roles.ts'
 import type { Secret } from './secret.ts'
 
@@ -44,8 +44,8 @@ export interface TaskEffect {
   send: () => Promise<string>
 }
 
-/** Services for workers beyond Proxmox. Each subject adds its own by `declare module`: `drills` in drills/drills.ts. */
-// biome-ignore lint/suspicious/noEmptyInterface: the subjects fill it
+/** What workers may use beyond Proxmox. */
+// biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts declares the members.
 export interface RunServices {}
 
 export interface RunContext<P, E extends WorkerWords> extends RunServices {

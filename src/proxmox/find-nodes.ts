@@ -1,6 +1,6 @@
 import type { Client } from './api.ts'
-import type { Endpoints } from './endpoints.ts'
-import type { RequestOptions } from './engine.ts'
+import type { Endpoints } from './http/endpoints.ts'
+import type { RequestOptions } from './http/engine.ts'
 import type { CallOptions } from './port.ts'
 import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
 import { HaStatusReply } from './replies/ha.ts'

@@ -1,6 +1,6 @@
 import { requestEach } from '../core/parallel.ts'
 import type { Client } from './api.ts'
-import type { RequestOptions } from './engine.ts'
+import type { RequestOptions } from './http/engine.ts'
 import type { CallOptions } from './port.ts'
 import { ClusterStatusReply } from './replies/cluster.ts'
 import {

@@ -109,7 +109,7 @@ function addBot({ access }: ClusterConfig, secrets: Secrets) {
   addAccessBot(access, secrets)
 }
 
-/** A separate user for permissions, with the privileges that docs/least-privilege.md recommends. */
+/** A separate user for permissions, with the privileges that docs/reference/least-privilege.md recommends. */
 function addAccessBot(access: ClusterConfig['access'], secrets: Secrets) {
   const userid = 'quorum-access@pve'
   const token = { tokenid: 'access', secret: secrets.access, privsep: false, expire: 0 }

@@ -1,16 +1,17 @@
-import { accessErrorsEn } from '../access/access-en.ts'
-import { backupErrorsEn, backupsEn } from '../backups/backups-en.ts'
-import { blueprintEn, blueprintErrorsEn } from '../blueprints/blueprint-en.ts'
-import { cephRefusalsEn } from '../ceph/refusals-en.ts'
-import { cephSetupEn, cephSetupErrorsEn } from '../ceph/setup/setup-en.ts'
-import { guestErrorsEn, guestsEn } from '../guests/guests-en.ts'
-import { newGuestEn, newGuestErrorsEn } from '../guests/new-guest-en.ts'
-import { haEn, haErrorsEn } from '../ha/ha-en.ts'
-import { clusterErrorsEn } from '../hosts/cluster-en.ts'
-import { hostsEn } from '../hosts/nodes-en.ts'
-import { incidents } from '../incidents/incidents-en.ts'
-import { lessonErrorsEn } from '../lessons/errors.ts'
-import { storageEn, storageErrorsEn } from '../storage/storage-en.ts'
+import { accessErrorsEn } from '../cluster/access/access-en.ts'
+import { backupErrorsEn, backupsEn } from '../cluster/backups/backups-en.ts'
+import { cephRefusalsEn } from '../cluster/ceph/refusals-en.ts'
+import { cephSetupEn, cephSetupErrorsEn } from '../cluster/ceph/setup/setup-en.ts'
+import { newGuestEn, newGuestErrorsEn } from '../cluster/guests/create/new-guest-en.ts'
+import { guestErrorsEn, guestsEn } from '../cluster/guests/guests-en.ts'
+import { haEn, haErrorsEn } from '../cluster/ha/ha-en.ts'
+import { clusterErrorsEn } from '../cluster/nodes/membership/cluster-en.ts'
+import { hostsEn } from '../cluster/nodes/nodes-en.ts'
+import { storageEn, storageErrorsEn } from '../cluster/storage/storage-en.ts'
+import { blueprintEn, blueprintErrorsEn } from '../features/blueprints/blueprint-en.ts'
+import { lessonErrorsEn } from '../features/course/errors.ts'
+import { drillEn } from '../features/drills/drills-en.ts'
+import { incidents } from '../features/incidents/incidents-en.ts'
 import { errorsEn } from './errors-en.ts'
 
 /** Texts that several commands share. A command's own texts are in its file. */
@@ -323,7 +324,7 @@ export const en = {
   newGuest: newGuestEn,
   backups: backupsEn,
   hosts: hostsEn,
-  ha: haEn,
+  ha: { ...haEn, drill: drillEn },
   storage: storageEn,
   blueprint: blueprintEn,
   cephSetup: cephSetupEn,

@@ -1,5 +1,5 @@
+import { translateErrors } from '../core/translate.ts'
 import { errorsEn } from './errors-en.ts'
-import { translateErrors } from './translate.ts'
 
 export const errorsEs = translateErrors(errorsEn, {
   empty: 'El mensaje está vacío.',

@@ -1,17 +1,18 @@
-import { accessErrorsEs } from '../access/access-es.ts'
-import { backupErrorsEs, backupsEs } from '../backups/backups-es.ts'
-import { blueprintErrorsEs, blueprintEs } from '../blueprints/blueprint-es.ts'
-import { cephRefusalsEs } from '../ceph/refusals-es.ts'
-import { cephSetupErrorsEs, cephSetupEs } from '../ceph/setup/setup-es.ts'
+import { accessErrorsEs } from '../cluster/access/access-es.ts'
+import { backupErrorsEs, backupsEs } from '../cluster/backups/backups-es.ts'
+import { cephRefusalsEs } from '../cluster/ceph/refusals-es.ts'
+import { cephSetupErrorsEs, cephSetupEs } from '../cluster/ceph/setup/setup-es.ts'
+import { newGuestErrorsEs, newGuestEs } from '../cluster/guests/create/new-guest-es.ts'
+import { guestErrorsEs, guestsEs } from '../cluster/guests/guests-es.ts'
+import { haErrorsEs, haEs } from '../cluster/ha/ha-es.ts'
+import { clusterErrorsEs } from '../cluster/nodes/membership/cluster-es.ts'
+import { hostsEs } from '../cluster/nodes/nodes-es.ts'
+import { storageErrorsEs, storageEs } from '../cluster/storage/storage-es.ts'
 import type { Same } from '../core/language.ts'
-import { guestErrorsEs, guestsEs } from '../guests/guests-es.ts'
-import { newGuestErrorsEs, newGuestEs } from '../guests/new-guest-es.ts'
-import { haErrorsEs, haEs } from '../ha/ha-es.ts'
-import { clusterErrorsEs } from '../hosts/cluster-es.ts'
-import { hostsEs } from '../hosts/nodes-es.ts'
-import { incidents } from '../incidents/incidents-es.ts'
-import { lessonErrorsEs } from '../lessons/errors.ts'
-import { storageErrorsEs, storageEs } from '../storage/storage-es.ts'
+import { blueprintErrorsEs, blueprintEs } from '../features/blueprints/blueprint-es.ts'
+import { lessonErrorsEs } from '../features/course/errors.ts'
+import { drillEs } from '../features/drills/drills-es.ts'
+import { incidents } from '../features/incidents/incidents-es.ts'
 import type { en } from './en.ts'
 import { errorsEs } from './errors-es.ts'
 
@@ -319,7 +320,7 @@ export const es: Same<typeof en> = {
   newGuest: newGuestEs,
   backups: backupsEs,
   hosts: hostsEs,
-  ha: haEs,
+  ha: { ...haEs, drill: drillEs },
   storage: storageEs,
   blueprint: blueprintEs,
   cephSetup: cephSetupEs,

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Crew } from '../crew.ts'
+import { Crew } from '../fixtures/test-installation.ts'
 
 let crew: Crew
 

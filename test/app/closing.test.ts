@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { waitForClosing } from '../../src/app/worker/closing.ts'
-import { Crew, until } from '../crew.ts'
+import { Crew, until } from '../fixtures/test-installation.ts'
 
 test('a worker stops at SIGTERM although Redis is down', async () => {
   const crew = await Crew.start()

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { proxmoxHook } from '../../src/chat/http/hooks.ts'
 import { Secret } from '../../src/core/secret.ts'
-import { proxmoxHook } from '../../src/http/hooks.ts'
 
 const right = { authorization: 'Bearer s3cret-hook' }
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { Chat, Crew, until } from '../crew.ts'
+import { Chat, Crew, until } from '../fixtures/test-installation.ts'
 import { Buildah } from './image/buildah.ts'
 import { buildWithoutContainer, type ContainerSetup, type Launcher } from './image/dockerfile.ts'
 

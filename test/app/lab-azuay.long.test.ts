@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect, onTestFinished, test } from 'vitest'
-import { Chat, until } from '../crew.ts'
+import { Chat, until } from '../fixtures/test-installation.ts'
 
 test('after the first line that the scenario azuay suggests, its blueprint can be applied', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-lab-'))

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect } from '../../src/store/redis.ts'
-import { Crew } from '../crew.ts'
+import { connect } from '../../src/engine/store/redis.ts'
+import { Crew } from '../fixtures/test-installation.ts'
 
 test('a maintenance window that is deleted from Redis is reported to each channel in its language, and audited', async () => {
   const crew = await Crew.start({ speed: 0 })

@@ -5,8 +5,8 @@ import { publishUpdates, runningKernel } from '../../src/simulator/model/package
 import type { SimNode } from '../../src/simulator/model.ts'
 import { pasteLine } from '../../src/simulator/paste.ts'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
+import { Channel } from '../cluster/guests/installation.ts'
 import { installOnLoneHost } from '../fixtures/lone-host.ts'
-import { Channel } from '../guests/installation.ts'
 import { until } from '../until.ts'
 
 test.concurrent.for(['8.4', '9.2'] as const)(

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { monitoring } from '../../src/http/monitoring.ts'
-import { type HttpServer, serveHttp } from '../../src/http/serve.ts'
+import { monitoring } from '../../src/chat/http/monitoring.ts'
+import { type HttpServer, serveHttp } from '../../src/chat/http/serve.ts'
 
 let server: HttpServer
 let ping = async () => 'PONG'

@@ -2,9 +2,9 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { LoopMonitor } from '../../src/app/loop-health.ts'
 import { words } from '../../src/app/runtime.ts'
 import { parseRedisUrl } from '../../src/config.ts'
-import type { Card } from '../../src/core/outbox.ts'
-import { connectOnce } from '../../src/store/redis.ts'
-import { Crew } from '../crew.ts'
+import type { Card } from '../../src/core/cards/outbox.ts'
+import { connectOnce } from '../../src/engine/store/redis.ts'
+import { Crew } from '../fixtures/test-installation.ts'
 
 let crew: Crew
 beforeAll(async () => {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, expect, test } from 'vitest'
-import { Chat, program, until } from '../crew.ts'
+import { Chat, program, until } from '../fixtures/test-installation.ts'
 
 /** Who the lab's page speaks as until somebody else is chosen, and who approves what that person asks for. */
 const person = 'admin'

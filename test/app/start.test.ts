@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { startSim } from '../../src/simulator/sim.ts'
-import { lineWith } from '../bench/stage.ts'
+import { lineWith } from '../bench/installation.ts'
 
 const root = join(import.meta.dirname, '../..')
 const cli = join(root, 'dist/src/cli.js')

@@ -1,3 +1,4 @@
+import { posix } from 'node:path'
 import type { Import, Module } from './modules.ts'
 
 /**
@@ -11,65 +12,86 @@ interface Layer {
   readonly may: readonly string[]
 }
 
-/** One folder per subject: its rules, its stored state, its cards and its texts. Subjects may use each other. */
-const subjects = [
-  ...['access', 'audit', 'backups', 'blueprints', 'charts', 'doctor', 'drills'],
-  ...['guests', 'ha', 'hosts', 'incidents', 'storage'],
-  ...['ceph', 'classroom', 'health', 'lessons', 'updates'],
-].map((name) => `src/${name}/`)
+/** The layers of src/, from the top to the bottom. A layer imports only the layers below it. */
+const layerOrder = ['app', 'chat', 'text', 'features', 'cluster', 'engine', 'proxmox', 'config', 'core']
 
-const onRedis = ['src/jobs/', 'src/messaging/', 'src/store/']
+/** The same order holds between the topics of these layers. */
+const topicOrder: Readonly<Record<string, readonly string[]>> = {
+  features: ['charts', 'course', 'doctor', 'blueprints', 'health', 'updates', 'drills', 'incidents', 'watch'],
+  cluster: ['backups', 'nodes', 'ha', 'ceph', 'guests', 'storage', 'access'],
+  engine: ['audit', 'jobs', 'messaging', 'store'],
+}
+
+/** These topics still import one above them. Add no line: a test demands that each is deleted with its last import. */
+export const upwardImports: readonly string[] = [
+  'cluster/access → cluster/guests',
+  'cluster/ceph → cluster/nodes',
+  'cluster/guests → cluster/ha',
+  'cluster/ha → cluster/nodes',
+  'cluster/storage → cluster/guests',
+  'cluster/storage → cluster/ha',
+  'features/watch → features/incidents',
+]
+
+/** A longer list of files is hard to search by eye, so it is split by topic. */
+export const maxFilesPerFolder = 39
+
+/** `src/config` has no slash, so that it covers both src/config.ts and the folder. */
+const prefixOfLayer = (layer: string): string => (layer === 'config' ? 'src/config' : `src/${layer}/`)
+
+const layersBelow = (layer: string): string[] => layerOrder.slice(layerOrder.indexOf(layer) + 1).map(prefixOfLayer)
+
+const libraries = ['node:', '*']
 
 const sharedByChats = ['cards', 'marks', 'answer-cache', 'time-limit', 'words'].map((name) => `src/chat/${name}.ts`)
 
-/** From the outside to the inside: app → commands → workers → subjects → jobs → messaging → store and proxmox → core. */
+/** A chat only carries lines and cards, so it skips the layers that know a cluster. */
+const belowChats = ['src/text/', 'src/config/', 'src/core/', ...libraries]
+
+/** Commands and workers reach Redis and the configuration only through the services that they are given. */
+const belowWorkers = ['src/features/', 'src/cluster/', 'src/proxmox/', 'src/core/', 'zod']
+
 export const layers: readonly Layer[] = [
-  { name: 'core', files: /^src\/core\//, may: ['HERE/', 'src/text/', 'zod', 'minisearch'] },
-  { name: 'texts', files: /^src\/text\//, may: ['HERE/', 'src/core/', ...subjects] },
-  { name: 'store', files: /^src\/store\//, may: ['HERE/', 'src/core/', 'src/config/', 'node:', '*'] },
-  { name: 'messaging', files: /^src\/messaging\//, may: ['HERE/', 'src/store/', 'src/core/', 'node:', '*'] },
-  { name: 'jobs', files: /^src\/jobs\//, may: [...onRedis, 'src/core/', 'src/proxmox/', 'src/config/', 'node:', '*'] },
-  { name: 'proxmox', files: /^src\/proxmox\//, may: ['HERE/', 'src/core/', 'src/config/', 'node:', '*'] },
-  {
-    name: 'a subject',
-    files: new RegExp(`^(?:${subjects.join('|')})`),
-    may: [...subjects, ...onRedis, 'src/core/', 'src/proxmox/', 'src/config/', 'src/text/', 'node:', '*'],
-  },
-  { name: 'workers', files: /^workers\//, may: ['HERE/', ...subjects, 'src/core/', 'src/proxmox/', 'zod'] },
+  { name: 'tests', files: /^test\//, may: ['HERE/', 'src/', 'commands/', 'workers/', ...libraries] },
   {
     name: 'commands',
     files: /^commands\//,
-    may: ['HERE/', 'workers/', ...subjects, 'src/core/', 'src/proxmox/', 'zod'],
+    may: ['HERE/', 'workers/', 'src/engine/audit/entry-text.ts', ...belowWorkers],
   },
-  { name: 'http', files: /^src\/http\//, may: ['HERE/', 'src/core/', 'src/text/', 'src/config/', 'node:', '*'] },
+  { name: 'workers', files: /^workers\//, may: ['HERE/', ...belowWorkers] },
+
+  { name: 'app', files: /^src\/(?:app\/|(?:cli|version)\.ts$)/, may: ['src/', ...libraries] },
+  { name: 'http', files: /^src\/chat\/http\//, may: ['HERE/', ...belowChats] },
+  { name: 'a chat', files: /^src\/chat\/[^/]+\//, may: ['HERE/', 'src/chat/http/', ...sharedByChats, ...belowChats] },
+  { name: 'what chats share', files: /^src\/chat\//, may: [...sharedByChats, ...belowChats] },
+  { name: 'text', files: /^src\/text\//, may: ['HERE/', 'src/features/', 'src/cluster/', 'src/core/'] },
+  { name: 'features', files: /^src\/features\//, may: ['HERE/', ...layersBelow('features'), ...libraries] },
+  { name: 'cluster', files: /^src\/cluster\//, may: ['HERE/', ...layersBelow('cluster'), ...libraries] },
+  { name: 'engine', files: /^src\/engine\//, may: ['HERE/', ...layersBelow('engine'), ...libraries] },
+  { name: 'proxmox', files: /^src\/proxmox\//, may: ['HERE/', ...layersBelow('proxmox'), ...libraries] },
   {
-    name: 'a chat platform',
-    files: /^src\/chat\/[^/]+\//,
-    may: ['HERE/', ...sharedByChats, 'src/core/', 'src/http/', 'src/text/', 'src/config/', 'node:', '*'],
+    name: 'config',
+    files: /^src\/config(?=\.ts$|\/)/,
+    may: ['HERE', ...layersBelow('config'), 'node:', 'zod', 'yaml'],
   },
-  { name: 'what chats share', files: /^src\/chat\//, may: [...sharedByChats, 'src/core/', 'src/text/', 'node:', '*'] },
+  { name: 'core', files: /^src\/core\//, may: ['HERE/', 'zod', 'minisearch'] },
+
+  // The simulator shares no code with the product, so that it cannot share a mistake either.
   {
     name: 'simulator',
     files: /^src\/simulator\//,
     may: ['HERE/', 'node:', 'hono', '@hono/node-server', 'selfsigned', 'ws', 'zod'],
   },
-  {
-    name: 'configuration',
-    files: /^src\/config(?=\.ts$|\/)/,
-    may: ['HERE', 'src/core/', ...subjects, 'node:', 'zod', 'yaml'],
-  },
-  { name: 'app', files: /^src\/(?:app\/|(?:cli|version)\.ts$)/, may: ['src/', 'node:', '*'] },
-  { name: 'tests', files: /^test\//, may: ['HERE/', 'src/', 'commands/', 'workers/', 'node:', '*'] },
 ]
 
 /** Packages that live in one place, tests apart. */
 export const homes: Readonly<Record<string, readonly string[]>> = {
   '@slack/': ['src/chat/slack/'],
   'discord.js': ['src/chat/discord/'],
-  bullmq: onRedis,
-  ioredis: ['src/store/'],
+  bullmq: ['src/engine/'],
+  ioredis: ['src/engine/store/'],
   'proxmox-api': ['src/proxmox/'],
-  undici: ['src/proxmox/', 'src/hosts/redfish', 'src/chat/'],
+  undici: ['src/proxmox/', 'src/cluster/nodes/redfish', 'src/chat/slack/', 'src/chat/discord/'],
 }
 
 export interface Rule {
@@ -80,6 +102,8 @@ export interface Rule {
 
 export const rules: readonly Rule[] = [
   { says: 'a folder imports only what its layer allows', faults: (modules) => modules.flatMap(forbiddenImports) },
+  { says: 'a topic imports only the topics below it', faults: (modules) => modules.flatMap(newUpwardImports) },
+  { says: 'a folder holds fewer than 40 files', faults: crowdedFolders },
   { says: 'a package that has a home is imported there alone', faults: (modules) => modules.flatMap(strayPackages) },
   { says: 'only src/config.ts reads the environment', faults: (modules) => modules.filter(readsEnvironment).map(path) },
   {
@@ -103,6 +127,39 @@ function forbiddenImports(module: Module): string[] {
   return module.imports
     .filter((found) => !layer.may.some((pattern) => covers(pattern.replace('HERE', here), found)))
     .map(({ to }) => `${module.path} imports ${to}; ${layer.name} may import ${layer.may.join(' ')}`)
+}
+
+/** Gives `cluster/ha` for src/cluster/ha/drain.ts. */
+const topicOfFile = (file: string): string => file.split('/').slice(1, 3).join('/')
+
+/** Lists the imports of a file that go to a topic above its own, each as it would stand in `upwardImports`. */
+export function findUpwardImports(module: Module): string[] {
+  const [top, layer = '', topic = ''] = module.path.split('/')
+  const order = topicOrder[layer]
+  if (top !== 'src' || !order) return []
+  if (!order.includes(topic)) return [`${layer}/${topic} has no place in topicOrder`]
+
+  const topicsAbove = order.slice(0, order.indexOf(topic)).map((above) => `${layer}/${above}`)
+  return module.imports
+    .filter(({ kind, to }) => kind === 'own' && topicsAbove.includes(topicOfFile(to)))
+    .map(({ to }) => `${layer}/${topic} → ${topicOfFile(to)}`)
+}
+
+const newUpwardImports = (module: Module): string[] =>
+  findUpwardImports(module)
+    .filter((found) => !upwardImports.includes(found))
+    .map((found) => `${module.path}: ${found}`)
+
+function crowdedFolders(modules: readonly Module[]): string[] {
+  const filesByFolder = new Map<string, string[]>()
+  for (const { path } of modules) {
+    const folder = posix.dirname(path)
+    filesByFolder.set(folder, [...(filesByFolder.get(folder) ?? []), path])
+  }
+
+  return [...filesByFolder.values()]
+    .filter((files) => files.length > maxFilesPerFolder)
+    .map((files) => `${files[0]} is one of ${files.length} files in its folder`)
 }
 
 function covers(pattern: string, { to, kind }: Import): boolean {

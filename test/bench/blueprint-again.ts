@@ -1,8 +1,8 @@
-import { labBlueprints } from '../../src/config.ts'
-import { type Chat, Crew } from '../crew.ts'
+import { labBlueprints } from '../../src/features/blueprints/blueprint-files.ts'
+import { type Chat, Crew } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
+import type { Stage } from './installation.ts'
 import { onRequests } from './requests.ts'
-import type { Stage } from './stage.ts'
 
 const target = 5000
 const withinMs = 60_000

@@ -1,4 +1,4 @@
-import { ClusterPoller } from '../../src/ha/watch/cluster-poller.ts'
+import { ClusterPoller } from '../../src/features/watch/cluster-poller.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import { pullDisk } from '../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../src/simulator/ceph/scenario.ts'

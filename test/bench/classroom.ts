@@ -6,8 +6,8 @@ import type { ListedMessage } from '../../src/core/message.ts'
 import { findFreePort } from '../fixtures/free-port.ts'
 import { until } from '../until.ts'
 import { type Figure, percentiles, round } from './figures.ts'
+import { cli, lineWith, type Stage } from './installation.ts'
 import { cpuMs } from './lab-idle.ts'
-import { cli, lineWith, type Stage } from './stage.ts'
 
 const studentCount = 30
 const lineEveryMs = 8000

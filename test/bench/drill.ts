@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { draw } from '../../src/charts/draw.ts'
-import type { DrillReport } from '../../src/drills/report.ts'
-import { drillPicture } from '../../src/drills/report-picture.ts'
+import { draw } from '../../src/features/charts/draw.ts'
+import type { DrillReport } from '../../src/features/drills/report/report.ts'
+import { drillPicture } from '../../src/features/drills/report/report-picture.ts'
 import { en } from '../../src/text/en.ts'
-import { Crew, until } from '../crew.ts'
+import { Crew, until } from '../fixtures/test-installation.ts'
 import { Caller } from '../simulator/calls.ts'
 import { type Figure, percentiles, round } from './figures.ts'
+import type { Stage } from './installation.ts'
 import { onRequests } from './requests.ts'
-import type { Stage } from './stage.ts'
 
 const pictures = 8
 const target = { pictureMs: 2000, drillMs: 30_000, errorSeconds: 2.25, requests: 1 }

@@ -1,7 +1,7 @@
-import { Chat } from '../crew.ts'
+import { Chat } from '../fixtures/test-installation.ts'
 import { ChatStream } from './chat-stream.ts'
 import { type Figure, named, percentiles } from './figures.ts'
-import { cli, lineWith, type Stage } from './stage.ts'
+import { cli, lineWith, type Stage } from './installation.ts'
 
 const messages = 240
 /** Not counted: the first of each kind loads code and connects. */

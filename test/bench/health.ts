@@ -3,10 +3,10 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { formCluster, makeHost } from '../../src/simulator/hosts.ts'
 import { type ScenarioSetup, setupOf } from '../../src/simulator/scenarios.ts'
-import { Chat, Crew } from '../crew.ts'
-import { addBackup, configOf, day, makeHealthy } from '../health/healthy-cluster.ts'
+import { addBackup, configOf, day, makeHealthy } from '../features/health/healthy-cluster.ts'
+import { Chat, Crew } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import { cli, ended, lineWith, type Stage } from './stage.ts'
+import { cli, ended, lineWith, type Stage } from './installation.ts'
 
 const [nodeCount, guestCount, backupsPerGuest, runCount] = [64, 10_000, 3, 3]
 const backgroundSeconds = 30

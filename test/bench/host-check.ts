@@ -2,9 +2,9 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { introduceHosts, makeHost } from '../../src/simulator/hosts.ts'
 import type { ScenarioSetup } from '../../src/simulator/scenarios.ts'
-import { Crew } from '../crew.ts'
+import { Crew } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './stage.ts'
+import type { Stage } from './installation.ts'
 
 const count = 16
 const target = 3000

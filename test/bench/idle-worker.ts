@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { Crew } from '../crew.ts'
+import { Crew } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import { type Stage, told } from './stage.ts'
+import { type Stage, told } from './installation.ts'
 
 const idleMs = 10_000
 const target = 150

@@ -1,14 +1,14 @@
 import { Queue } from 'bullmq'
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect } from '../../src/store/redis.ts'
-import { Crew, until } from '../crew.ts'
+import { connect } from '../../src/engine/store/redis.ts'
+import { Crew, until } from '../fixtures/test-installation.ts'
 import { bareQueue, type Started } from './bare-bullmq.ts'
 import type { HttpsTimes } from './bare-https.ts'
 import { type Figure, median, named, percentiles, round } from './figures.ts'
+import { type Stage, told } from './installation.ts'
 import { type Order, openOrdering, orderOf } from './ordering.ts'
 import { watchRedis } from './redis-commands.ts'
 import { answering, onRequests, type Seen } from './requests.ts'
-import { type Stage, told } from './stage.ts'
 
 const prefix = 'overhead'
 /** Pairs of a create and a power job. */

@@ -1,6 +1,6 @@
-import { Chat } from '../crew.ts'
+import { Chat } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import { cli, lineWith, type Stage } from './stage.ts'
+import { cli, lineWith, type Stage } from './installation.ts'
 
 const target = 10_000
 const withinMs = 60_000

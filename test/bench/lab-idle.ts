@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Figure, round } from './figures.ts'
-import { cli, ended, lineWith, type Stage } from './stage.ts'
+import { cli, ended, lineWith, type Stage } from './installation.ts'
 
 const seconds = 10
 const target = 10

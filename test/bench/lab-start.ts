@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { type Figure, median, round } from './figures.ts'
-import { cli, ended, lineWith, type Stage } from './stage.ts'
+import { cli, ended, lineWith, type Stage } from './installation.ts'
 
 const runs = 3
 const target = 8000

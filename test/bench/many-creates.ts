@@ -1,7 +1,7 @@
-import { Crew, until } from '../crew.ts'
+import { Crew, until } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
+import type { Stage } from './installation.ts'
 import { onRequests, type Seen } from './requests.ts'
-import type { Stage } from './stage.ts'
 import { busiest, byKind } from './tracked-tasks.ts'
 
 const few = 10

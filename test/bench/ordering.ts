@@ -2,9 +2,9 @@ import { openReaders } from '../../src/app/clusters.ts'
 import { localMembership } from '../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
-import type { Enqueue } from '../../src/core/order.ts'
-import type { Crew } from '../crew.ts'
-import type { Stage } from './stage.ts'
+import type { Enqueue } from '../../src/core/orders/order.ts'
+import type { Crew } from '../fixtures/test-installation.ts'
+import type { Stage } from './installation.ts'
 
 export type Order = Parameters<Enqueue>[0]
 

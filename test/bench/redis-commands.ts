@@ -1,7 +1,7 @@
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect } from '../../src/store/redis.ts'
-import { until } from '../crew.ts'
-import type { Stage } from './stage.ts'
+import { connect } from '../../src/engine/store/redis.ts'
+import { until } from '../fixtures/test-installation.ts'
+import type { Stage } from './installation.ts'
 
 /** A worker's waiting for jobs and the making of connections: not part of the way of a job. */
 const background = /^(bzpopmin|ping|info|client|subscribe)$/i

@@ -6,7 +6,7 @@
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import type { Figure } from './figures.ts'
-import type { Stage } from './stage.ts'
+import type { Stage } from './installation.ts'
 
 type Part = { measure(stage: Stage): Promise<Figure[]> }
 
@@ -52,7 +52,7 @@ async function main(): Promise<void> {
   const names = values.only?.split(',') ?? Object.keys(parts)
   const picked = names.map((name) => [name, chosen(parts, name)] as const)
   const say = (line: string) => console.error(`bench: ${line}`)
-  const { Stage, root } = await import('./stage.ts')
+  const { Stage, root } = await import('./installation.ts')
   process.chdir(root)
   const stage = new Stage(say)
   stopWith(stage)

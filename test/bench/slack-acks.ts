@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { chatOf, workspace } from '../chat/slack/crew.ts'
+import { chatOf, workspace } from '../chat/slack/installation.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
 import type { BoltOrders } from './bare-bolt.ts'
 import { type Figure, named, percentile, percentiles, round } from './figures.ts'
-import { cli, lineWith, type Stage, told } from './stage.ts'
+import { cli, lineWith, type Stage, told } from './installation.ts'
 
 const commands = 200
 const withinMs = 1000

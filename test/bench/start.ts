@@ -7,7 +7,7 @@ import { startSim } from '../../src/simulator/sim.ts'
 import { startDiscord } from '../stand-ins/discord/index.ts'
 import { startSlack } from '../stand-ins/slack/index.ts'
 import { type Figure, median, round } from './figures.ts'
-import { cli, ended, lineWith, type Stage } from './stage.ts'
+import { cli, ended, lineWith, type Stage } from './installation.ts'
 
 const runCount = 3
 const idleMs = 20_000

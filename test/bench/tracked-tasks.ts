@@ -2,13 +2,13 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Agent, request } from 'undici'
 import { parseRedisUrl } from '../../src/config.ts'
-import { RedisTaskBoard } from '../../src/jobs/task-board.ts'
+import { RedisTaskBoard } from '../../src/engine/jobs/task-board.ts'
+import { connect } from '../../src/engine/store/redis.ts'
 import { isTaskRunning } from '../../src/simulator/tasks.ts'
-import { connect } from '../../src/store/redis.ts'
-import { Crew } from '../crew.ts'
+import { Crew } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
+import type { Stage } from './installation.ts'
 import { onRequests, type Seen } from './requests.ts'
-import type { Stage } from './stage.ts'
 
 const tasks = 300
 const measuredMs = 25_000

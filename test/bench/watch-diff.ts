@@ -1,6 +1,6 @@
-import { compareSnapshot } from '../../src/ha/watch/compare.ts'
-import type { ClusterSnapshot } from '../../src/ha/watch/snapshot.ts'
-import type { WatchState } from '../../src/ha/watch/state.ts'
+import { compareSnapshot } from '../../src/features/watch/compare.ts'
+import type { ClusterSnapshot } from '../../src/features/watch/snapshot.ts'
+import type { WatchState } from '../../src/features/watch/state.ts'
 import { type Figure, percentiles, round } from './figures.ts'
 
 const nodes = 64

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Agent, request } from 'undici'
-import { Crew, until } from '../crew.ts'
-import { addGuest } from '../ha/recorded-site.ts'
+import { addGuest } from '../cluster/ha/recorded-site.ts'
+import { Crew, until } from '../fixtures/test-installation.ts'
 import { type Figure, named, percentiles, round } from './figures.ts'
+import type { Stage } from './installation.ts'
 import { onRequests } from './requests.ts'
-import type { Stage } from './stage.ts'
 
 const guests = 1000
 const changes = 24

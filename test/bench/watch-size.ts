@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Agent, request } from 'undici'
-import { Crew } from '../crew.ts'
-import type { Frame } from '../ha/scenarios.ts'
+import type { Frame } from '../cluster/ha/scenarios.ts'
+import { Crew } from '../fixtures/test-installation.ts'
 import { json } from '../proxmox/server.ts'
 import { ReplayCluster } from '../simulator/replay-cluster.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './stage.ts'
+import type { Stage } from './installation.ts'
 
 const sizes = [
   { nodes: 3, guests: 10 },

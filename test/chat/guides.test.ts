@@ -7,8 +7,8 @@ import { Command } from 'commander'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { configure } from '../../src/app/cli/setup.ts'
 import { botScopes } from '../../src/chat/slack/manifest.ts'
-import { program } from '../crew.ts'
 import { blocksOf, followGuide, readPage } from '../fixtures/guides.ts'
+import { program } from '../fixtures/test-installation.ts'
 import { startDiscord } from '../stand-ins/discord/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-bin-'))
@@ -19,7 +19,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const quorum = (...words: string[]) => promisify(execFile)(process.execPath, [cli, ...words], { cwd: folder, env: {} })
 
 test.each(['slack', 'discord'] as const)(
-  'docs/%s.md leads to an answer in the chat',
+  'docs/guide/%s.md leads to an answer in the chat',
   { timeout: 120_000 },
   async (platform) => {
     const { chat, run } = await followGuide(platform, folder)
@@ -36,15 +36,15 @@ test.each(['slack', 'discord'] as const)(
 )
 
 test.each(['slack', 'discord'])('the Spanish guide for %s has the same commands', (platform) => {
-  const spanish = blocksOf(`${platform}.es.md`).map((block) => block.replace(' --language es', ''))
-  expect(spanish).toEqual(blocksOf(`${platform}.md`).slice(0, 3))
+  const spanish = blocksOf(`es/${platform}.md`).map((block) => block.replace(' --language es', ''))
+  expect(spanish).toEqual(blocksOf(`guide/${platform}.md`).slice(0, 3))
 })
 
 test('the pages explain every scope of the Slack app and every option of the setup', () => {
-  expect(botScopes.filter((scope) => !readPage('slack.md').includes(`\`${scope}\``))).toEqual([])
+  expect(botScopes.filter((scope) => !readPage('guide/slack.md').includes(`\`${scope}\``))).toEqual([])
   const setup = new Command()
   configure(setup)
-  expect(setup.options.filter(({ long }) => !readPage('setup.md').includes(`\`${long}\``))).toEqual([])
+  expect(setup.options.filter(({ long }) => !readPage('guide/setup.md').includes(`\`${long}\``))).toEqual([])
 })
 
 test('register slack prints the manifest into a pipe, and with --link the link that carries it', async () => {

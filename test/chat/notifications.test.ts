@@ -1,10 +1,10 @@
 /** Who is notified and who is named, through the real bot and worker and both platforms. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { forbidden } from '../../src/simulator/fault.ts'
-import { Chat, Crew } from '../crew.ts'
+import { Chat, Crew } from '../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
-import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/crew.ts'
+import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
 
 let crew: Crew
 let slack: SlackStandIn

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openAudit } from '../../src/app/audit.ts'
-import { Chain, type StoredEntry } from '../../src/audit/chain.ts'
-import { verify } from '../../src/audit/verify.ts'
 import { parseRedisUrl } from '../../src/config.ts'
-import { connect, type Redis } from '../../src/store/redis.ts'
-import { Chat, Crew, until } from '../crew.ts'
+import { Chain, type StoredEntry } from '../../src/engine/audit/chain.ts'
+import { verify } from '../../src/engine/audit/verify.ts'
+import { connect, type Redis } from '../../src/engine/store/redis.ts'
+import { Chat, Crew, until } from '../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
-import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/crew.ts'
+import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
 
 const prefix = 'deleted'
 let crew: Crew

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Chat, Crew } from '../crew.ts'
+import { Chat, Crew } from '../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
-import { chatOf, inProcessBot, inProcessWorker, read, workspace } from './slack/crew.ts'
+import { chatOf, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
 
 /** One house with all three chats; what is told here is told the same way in each. */
 let crew: Crew

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { type AuditRecord, readTrail } from '../../src/core/audit.ts'
 import { Unavailable } from '../../src/core/errors.ts'
 import { Access } from '../../src/core/roles.ts'
-import { catalogue, Stage, words } from './stage.ts'
+import { catalogue, Stage, words } from './fixtures/harness.ts'
 
 let stage: Stage
 

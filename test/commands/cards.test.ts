@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { timeCells } from '../../src/core/cards/marks.ts'
 import { fill } from '../../src/core/language.ts'
-import { timeCells } from '../../src/core/marks.ts'
 import type { Message } from '../../src/core/message.ts'
 import { arrangeTable } from '../../src/core/table.ts'
 import { plainMoments } from '../../src/core/time.ts'
-import type { Incident } from '../../src/incidents/incidents.ts'
+import type { Incident } from '../../src/features/incidents/incidents.ts'
 import { cutNetwork } from '../../src/simulator/power.ts'
-import { Stage } from './stage.ts'
+import { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 const say = (line: string, language = 'en') => stage.say(line, 'viewer', language)

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { markOf } from '../../src/cluster/guests/create/create-guest.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
-import { markOf } from '../../src/guests/create-guest.ts'
-import vmClone from '../../workers/vm-clone.ts'
-import { Stage } from './stage.ts'
+import vmClone from '../../workers/guests/vm-clone.ts'
+import { Stage } from './fixtures/harness.ts'
 
 /** Slow enough for a full clone of 16 GiB to be under way while it is looked at. */
 let stage: Stage

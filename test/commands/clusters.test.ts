@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Stage } from './stage.ts'
+import { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

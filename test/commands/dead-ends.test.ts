@@ -2,8 +2,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { addOddStates } from '../../src/simulator/odd/odd-states.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import { SuggestionWalk } from './dead-ends.ts'
-import { prepareExamples } from './example-cluster.ts'
-import { catalogue, Stage } from './stage.ts'
+import { prepareExamples } from './fixtures/example-cluster.ts'
+import { catalogue, Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 let oddGuests: { vmid: number; node: string }[]

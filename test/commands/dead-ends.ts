@@ -1,6 +1,6 @@
 import type { Message } from '../../src/core/message.ts'
 import { linesIn } from '../core/suggested-lines.ts'
-import { catalogue, type Stage } from './stage.ts'
+import { catalogue, type Stage } from './fixtures/harness.ts'
 
 /** What a person would put in place of a word in capitals. A line with another such word is not typed. */
 const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+1G', NODES: 'pve1,pve2,pve3' }

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { cutNetwork } from '../../src/simulator/power.ts'
-import { Stage } from './stage.ts'
+import { Stage } from './fixtures/harness.ts'
 
 test('"what is down" names the nodes and guests, and calls unknown what cannot be reached', async () => {
   const stage = await Stage.open()

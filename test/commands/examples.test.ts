@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { Example } from '../../src/core/command.ts'
-import { prepareExamples } from './example-cluster.ts'
-import { catalogue, Stage } from './stage.ts'
+import { prepareExamples } from './fixtures/example-cluster.ts'
+import { catalogue, Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

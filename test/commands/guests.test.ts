@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { chooseNode } from '../../src/guests/choose-node.ts'
+import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import type { GuestConfig } from '../../src/simulator/model/guests.ts'
 import { cutPower } from '../../src/simulator/power.ts'
-import { done, runJob } from './ha-stage.ts'
-import { Stage } from './stage.ts'
+import { done, runJob } from './fixtures/ha-harness.ts'
+import { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { done, openHaStage, warningsOf } from './ha-stage.ts'
-import { Stage } from './stage.ts'
+import { done, openHaStage, warningsOf } from './fixtures/ha-harness.ts'
+import { Stage } from './fixtures/harness.ts'
 
 describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve) => {
   let stage: Stage

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { done, fieldOf, openHaStage } from './ha-stage.ts'
-import type { Stage } from './stage.ts'
+import { done, fieldOf, openHaStage } from './fixtures/ha-harness.ts'
+import type { Stage } from './fixtures/harness.ts'
 
 /** The same lines on clusters that have groups instead of rules. */
 describe.each(['8.4', '7.2'] as const)('Proxmox VE %s', (pve) => {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
-import guestPower from '../../workers/guest-power.ts'
-import { Stage, words } from './stage.ts'
+import guestPower from '../../workers/guests/guest-power.ts'
+import { Stage, words } from './fixtures/harness.ts'
 
 let stage: Stage
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutPower } from '../../src/simulator/power.ts'
-import { fieldOf, openHaStage } from './ha-stage.ts'
-import type { Stage } from './stage.ts'
+import { fieldOf, openHaStage } from './fixtures/ha-harness.ts'
+import type { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

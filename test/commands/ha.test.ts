@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
-import { done, fieldOf, openHaStage, runJob, warningsOf } from './ha-stage.ts'
-import type { Stage } from './stage.ts'
+import { done, fieldOf, openHaStage, runJob, warningsOf } from './fixtures/ha-harness.ts'
+import type { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

@@ -1,8 +1,8 @@
 import { afterAll, describe, expect, test } from 'vitest'
-import { withHintButtons } from '../../src/core/hint-buttons.ts'
+import { withHintButtons } from '../../src/core/cards/hint-buttons.ts'
 import { forPeople, type Message } from '../../src/core/message.ts'
-import { spellMessage } from '../../src/core/spell-message.ts'
-import { catalogue, Stage, words } from './stage.ts'
+import { spellMessage } from '../../src/core/spanish/spell-message.ts'
+import { catalogue, Stage, words } from './fixtures/harness.ts'
 
 const stage = await Stage.open()
 await stage.machine(100, 'web1')

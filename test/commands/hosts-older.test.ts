@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { done, fieldOf, openHaStage } from './ha-stage.ts'
-import type { Stage } from './stage.ts'
+import { done, fieldOf, openHaStage } from './fixtures/ha-harness.ts'
+import type { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { ClusterEvent } from '../../src/core/cluster-events.ts'
 import type { ExpectedChange } from '../../src/core/expected.ts'
 import type { Message } from '../../src/core/message.ts'
 import type { RunContext } from '../../src/core/worker.ts'
-import type { ClusterEvent } from '../../src/ha/event.ts'
-import { separateExpected } from '../../src/incidents/separate-expected.ts'
+import { separateExpected } from '../../src/features/incidents/separate-expected.ts'
 import type { SimEvent, SimNode } from '../../src/simulator/model.ts'
-import { done, fieldOf, openHaStage, runJob, warningsOf } from './ha-stage.ts'
-import type { Stage } from './stage.ts'
+import { done, fieldOf, openHaStage, runJob, warningsOf } from './fixtures/ha-harness.ts'
+import type { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 const host = (name: string): SimNode => stage.sim.cluster.nodes.find((one) => one.name === name)!

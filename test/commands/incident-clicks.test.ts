@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { arrangeTable } from '../../src/core/table.ts'
-import { Stage } from './stage.ts'
+import { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 beforeAll(async () => {

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { JobView } from '../../src/core/worker.ts'
-import { Stage } from './stage.ts'
+import { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
-import { callNode } from '../incidents/direct-client.ts'
-import { Stage } from './stage.ts'
+import { callNode } from '../features/incidents/direct-client.ts'
+import { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

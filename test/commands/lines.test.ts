@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { faultOf, linesIn, textsOfCode, textsOfPage } from '../core/suggested-lines.ts'
-import { catalogue } from './stage.ts'
+import { catalogue } from './fixtures/harness.ts'
 
 const texts = [
   ...textsOfCode(),
-  ...['README.md', 'docs/daily-work.md', 'docs/daily-work.es.md'].flatMap((page) => textsOfPage(page)),
+  ...['README.md', 'docs/guide/daily-work.md', 'docs/es/daily-work.md'].flatMap((page) => textsOfPage(page)),
 ]
 const suggested = texts.flatMap((text) => linesIn(text, catalogue).map((line) => ({ at: text.at, ...line })))
 
@@ -44,38 +44,44 @@ const explains =
 
 /** Next steps that cannot be a command, by the reason: `NAME` of a text, `PATH NAME`, or `PATH` for all its texts. */
 const outsideOfChat: Record<string, string[]> = {
-  'no API lowers the expected votes or takes a guest from a dead node': ['workers/cluster-expect.ts', 'moveConfigLine'],
-  'Quorum has no command for the flags, settings and health details of Ceph': [
-    'src/ceph/noout.ts left',
-    'src/ceph/check-texts.ts next',
-    'src/ceph/status-texts.ts unnamed',
-    'src/ceph/noout.ts kept',
+  'no API lowers the expected votes or takes a guest from a dead node': [
+    'workers/cluster/cluster-expect.ts',
+    'moveConfigLine',
   ],
-  'Quorum stops nothing on a layout of Ceph that it does not understand': ['src/ceph/loss-texts.ts'],
+  'Quorum has no command for the flags, settings and health details of Ceph': [
+    'src/cluster/ceph/noout.ts left',
+    'src/cluster/ceph/check-texts.ts next',
+    'src/cluster/ceph/status-texts.ts unnamed',
+    'src/cluster/ceph/noout.ts kept',
+  ],
+  'Quorum stops nothing on a layout of Ceph that it does not understand': ['src/cluster/ceph/loss-texts.ts'],
   'no API moves an OSD into a CRUSH bucket': ['placeOsdLine'],
   "no API ends a node's maintenance mode": [
     'undrain-in-maintenance',
     'in-maintenance',
-    'src/ha/ha-outlook-en.ts maintenance',
-    'src/ha/ha-outlook-es.ts maintenance',
-    'src/hosts/nodes-en.ts maintenance',
-    'src/hosts/nodes-es.ts maintenance',
+    'src/cluster/ha/prediction/ha-outlook-en.ts maintenance',
+    'src/cluster/ha/prediction/ha-outlook-es.ts maintenance',
+    'src/cluster/nodes/nodes-en.ts maintenance',
+    'src/cluster/nodes/nodes-es.ts maintenance',
   ],
   'the API does not show expected votes that were lowered by hand': ['loweredUnknown', 'quorumUnknown'],
   'the API does not show which packages are on hold': ['keptBack'],
   'the tokens cannot read the addresses of a host that has not joined': ['same-link-address'],
-  'Quorum does not manage CephFS': ['src/ceph/refusals-en.ts pve-ceph-fs-', 'src/ceph/refusals-es.ts pve-ceph-fs-'],
+  'Quorum does not manage CephFS': [
+    'src/cluster/ceph/refusals-en.ts pve-ceph-fs-',
+    'src/cluster/ceph/refusals-es.ts pve-ceph-fs-',
+  ],
   "Proxmox's own messages are no next steps": ['src/proxmox/known-ceph-errors.ts'],
-  'no API unlocks a container': ['container-lock', 'src/health/checks/locks.ts'],
+  'no API unlocks a container': ['container-lock', 'src/features/health/checks/locks.ts'],
   'no API renews a certificate without ACME, and private keys stay out of chat': [
     'no-acme',
-    'src/health/checks/certificates.ts',
+    'src/features/health/checks/certificates.ts',
   ],
-  'no API replaces a disk of a ZFS pool': ['src/health/checks/zfs.ts'],
+  'no API replaces a disk of a ZFS pool': ['src/features/health/checks/zfs.ts'],
   'Quorum creates no replication jobs': ['no-replication'],
   'the login to a new guest': ['describeStartedGuest'],
   'no API repairs packages, shows a pinned kernel, or runs apt for a token': [
-    'src/updates/install-texts.ts',
+    'src/cluster/nodes/install-texts.ts',
     'update-old-kernel',
     'upgradeLine',
   ],
@@ -86,7 +92,7 @@ const outsideOfChat: Record<string, string[]> = {
   'no API joins with a second factor': ['root-second-factor'],
   'no API resets the cluster files of a host': ['join-in-cluster', 'join-in-cluster-found', 'join-half-done'],
   'no API for files, ZFS imports or the LUN of a volume group': [
-    'workers/cluster-remove.ts folder',
+    'workers/cluster/cluster-remove.ts folder',
     'no-folder',
     'no-zfs-pool',
     'vg-elsewhere',
@@ -112,7 +118,7 @@ const outsideOfChat: Record<string, string[]> = {
     'join-no-vote',
     'join-without-certificate',
     'node-without-api',
-    'workers/cluster-join.ts taskFailed',
+    'workers/cluster/cluster-join.ts taskFailed',
   ],
   'no token installs Ceph, wipes a disk, or creates or destroys an OSD': [
     'installLine',
@@ -121,8 +127,8 @@ const outsideOfChat: Record<string, string[]> = {
     'destroyOsdLine',
   ],
   'these name a step of a Ceph job, and are no next steps': [
-    'src/ceph/setup/services.ts',
-    'src/ceph/replace/steps.ts action',
+    'src/cluster/ceph/setup/services.ts',
+    'src/cluster/ceph/replace/steps.ts action',
   ],
   'the token has no Sys.Syslog to read the journal of a monitor': ['ceph-monitor-outside'],
   'the token does not reach a backup server': ['no-datastore', 'storage-fingerprint'],
@@ -144,11 +150,14 @@ const outsideOfChat: Record<string, string[]> = {
     'unauthorized',
     'forbidden',
     'token-refused',
-    'src/access/least-privilege.ts',
+    'src/cluster/access/least-privilege.ts',
     'src/config/',
   ],
-  '`quorum doctor` must help in a shell, before the chat works': ['src/doctor/'],
-  '`quorum setup` and the start of Redis come before there is a chat': ['src/app/setup/', 'src/store/redis-process.ts'],
+  '`quorum doctor` must help in a shell, before the chat works': ['src/features/doctor/'],
+  '`quorum setup` and the start of Redis come before there is a chat': [
+    'src/app/wizard/',
+    'src/engine/store/redis-process.ts',
+  ],
   'the access token has no Sys.Modify, which creating a role needs': ['newRoleLine'],
 }
 

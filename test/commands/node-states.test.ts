@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { cutPower } from '../../src/simulator/power.ts'
 import { Reply } from '../../src/simulator/router.ts'
-import { fieldOf } from '../guests/installation.ts'
-import { prepareExamples } from './example-cluster.ts'
-import { catalogue, Stage } from './stage.ts'
+import { fieldOf } from '../cluster/guests/installation.ts'
+import { prepareExamples } from './fixtures/example-cluster.ts'
+import { catalogue, Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 beforeAll(async () => {

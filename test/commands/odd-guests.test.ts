@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import { cutPower } from '../../src/simulator/power.ts'
-import { openOddStage } from './odd-stage.ts'
-import type { Stage } from './stage.ts'
+import type { Stage } from './fixtures/harness.ts'
+import { openOddStage } from './fixtures/odd-harness.ts'
 
 let stage: Stage
 beforeAll(async () => {

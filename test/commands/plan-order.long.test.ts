@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createRandom } from '../../src/simulator/random.ts'
-import { prepareExamples } from './example-cluster.ts'
-import { catalogue, Stage } from './stage.ts'
+import { prepareExamples } from './fixtures/example-cluster.ts'
+import { catalogue, Stage } from './fixtures/harness.ts'
 
 const seeds = [1, 2, 3, 4, 5, 6]
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { stillAllowed } from '../../src/core/rights.ts'
-import { catalogue, Stage } from './stage.ts'
+import { stillAllowed } from '../../src/core/orders/rights.ts'
+import { catalogue, Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

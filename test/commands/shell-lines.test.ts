@@ -3,11 +3,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { isShellField } from '../../src/chat/cards.ts'
 import { lineOf } from '../../src/chat/discord/line.ts'
 import { describeArg, findArg } from '../../src/core/args.ts'
-import { assignArguments } from '../../src/core/parse.ts'
-import { readLine } from '../../src/core/read-order.ts'
+import { readLine } from '../../src/core/orders/read-order.ts'
+import { assignArguments } from '../../src/core/parsing/parse.ts'
 import { fillHint, quoteForShell, shellLine } from '../../src/core/shell.ts'
-import { prepareExamples } from './example-cluster.ts'
-import { catalogue, Stage } from './stage.ts'
+import { prepareExamples } from './fixtures/example-cluster.ts'
+import { catalogue, Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 beforeAll(async () => {

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { done } from './ha-stage.ts'
-import { Stage } from './stage.ts'
+import { done } from './fixtures/ha-harness.ts'
+import { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 

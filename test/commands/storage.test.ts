@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { done, fieldOf, runJob, warningsOf } from './ha-stage.ts'
-import { Stage } from './stage.ts'
+import { done, fieldOf, runJob, warningsOf } from './fixtures/ha-harness.ts'
+import { Stage } from './fixtures/harness.ts'
 
 let stage: Stage
 const array = 'storage add array type:iscsi portal:172.16.1.30 target:iqn.2001-05.com.example:array.lun0'

@@ -1,20 +1,28 @@
 import { readdirSync, readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import type { z } from 'zod'
 import { describeArg } from '../../src/core/args.ts'
 import { en } from '../../src/text/en.ts'
 import { es } from '../../src/text/es.ts'
-import { catalogue } from './stage.ts'
+import { catalogue } from './fixtures/harness.ts'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
 const read = (path: string) => readFileSync(`${root}${path}.ts`, 'utf8')
+
+const filesBelow = (folder: string) =>
+  readdirSync(`${root}${folder}`, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => `${folder}/${file.replace(/\.ts$/, '')}`)
 
 /** The file, and the factory that it hands its texts to. */
 function source(path: string): string {
   const own = read(path)
   const isCommand = path.startsWith('commands/')
-  const factories = isCommand ? [...own.matchAll(/from '(?:\.\.\/)+(src\/guests\/[\w-]+-command)\.ts'/g)] : []
+  const factories = isCommand
+    ? [...own.matchAll(/from '(?:\.\.\/)+(src\/cluster\/(?:guests|ha)\/[\w-]+-command)\.ts'/g)]
+    : []
   return [own, ...factories.map(([, factory]) => read(factory!))].join('\n')
 }
 
@@ -33,11 +41,10 @@ interface Piece {
 }
 
 const commands = catalogue.entries.filter(({ path, file }) => path === file)
-const workerNames = readdirSync(`${root}workers`).map((file) => file.replace(/\.ts$/, ''))
-const workers = workerNames.map((name) => ({ name, worker: catalogue.worker(name)! }))
+const workers = filesBelow('workers').map((name) => ({ name, worker: catalogue.worker(basename(name))! }))
 const pieces: Piece[] = [
   ...commands.map(({ path, command }) => ({ name: `commands/${path.replaceAll(' ', '/')}`, text: command.text })),
-  ...workers.map(({ name, worker }) => ({ name: `workers/${name}`, text: worker.text })),
+  ...workers.map(({ name, worker }) => ({ name, text: worker.text })),
   ...[...catalogue.groups].map(([name, group]) => ({ name: `commands/${name}/group`, text: group.text })),
 ]
 
@@ -55,48 +62,53 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
 })
 
 const updateFiles = [
-  ...readdirSync(`${root}src/updates`).map((file) => `src/updates/${file.replace(/\.ts$/, '')}`),
-  'src/ceph/loss',
+  ...filesBelow('src/features/updates'),
+  ...['repositories', 'install-packages', 'install-texts', 'apt-dialog'].map((name) => `src/cluster/nodes/${name}`),
+  'src/cluster/ceph/loss',
 ]
 
-const teamFiles = ['src/access/team', 'src/access/team-refusals']
+const teamFiles = ['src/cluster/access/team', 'src/cluster/access/team-refusals']
 
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
   'commands/ha/groups': ['commands/ha/group/list'],
-  'commands/ct/create': ['src/guests/new-guest'],
+  'commands/ct/create': ['src/cluster/guests/create/new-guest'],
   'commands/node/update': updateFiles,
-  'workers/node-update': [...updateFiles, 'commands/node/update'],
-  'commands/task/log': ['src/proxmox/task-history'],
-  'commands/vm/clone': ['src/guests/clone-plan'],
+  'workers/nodes/node-update': [...updateFiles, 'commands/node/update'],
+  'commands/task/log': ['src/proxmox/tasks/task-history'],
+  'commands/vm/clone': ['src/cluster/guests/create/clone-plan'],
   'commands/vm/create': [
-    'src/guests/clone-plan',
-    'src/guests/from-template',
-    'src/guests/new-guest',
-    'src/guests/provision',
+    'src/cluster/guests/create/clone-plan',
+    'src/cluster/guests/create/from-template',
+    'src/cluster/guests/create/new-guest',
+    'src/cluster/guests/create/provision',
   ],
-  'commands/ceph/osd/replace': ['src/ceph/replace/safety'],
-  'workers/ceph-setup': ['src/updates/install-packages'],
-  'commands/class/cut': ['src/classroom/teaching', 'src/classroom/switch-command'],
-  'commands/class/restore': ['src/classroom/teaching', 'src/classroom/switch-command'],
-  'commands/class/export': ['src/classroom/teaching'],
-  'commands/class/progress': ['src/classroom/teaching'],
-  'commands/class/remove': ['src/classroom/teaching'],
-  'commands/team/add': ['src/access/find-colleague', 'src/access/plan-member', ...teamFiles],
-  'commands/team/remove': ['src/access/find-colleague', ...teamFiles],
-  'commands/oncall/rotation': ['src/access/find-colleague', 'src/incidents/typed-rotation'],
+  'commands/ceph/osd/replace': ['src/cluster/ceph/replace/safety'],
+  'workers/ceph/ceph-setup': ['src/cluster/nodes/install-packages'],
+  'commands/class/cut': ['src/features/course/classroom/teaching', 'src/features/course/classroom/switch-command'],
+  'commands/class/restore': ['src/features/course/classroom/teaching', 'src/features/course/classroom/switch-command'],
+  'commands/class/export': ['src/features/course/classroom/teaching'],
+  'commands/class/progress': ['src/features/course/classroom/teaching'],
+  'commands/class/remove': ['src/features/course/classroom/teaching'],
+  'commands/team/add': ['src/cluster/access/find-colleague', 'src/cluster/access/plan-member', ...teamFiles],
+  'commands/team/remove': ['src/cluster/access/find-colleague', ...teamFiles],
+  'commands/oncall/rotation': ['src/cluster/access/find-colleague', 'src/features/incidents/oncall/typed-rotation'],
   'commands/help': ['src/core/help/reader', 'src/core/help/lists', 'src/core/help/about-command'],
-  'workers/cluster-join-address': ['workers/cluster-join', 'src/hosts/joined-node', 'src/hosts/start-join'],
-  'commands/vm/set': ['src/guests/settings'],
-  'workers/node-power': ['src/ceph/loss'],
-  'commands/node/reboot': ['src/ceph/loss'],
-  'commands/node/shutdown': ['src/ceph/loss'],
-  'workers/cluster-join': ['src/hosts/joined-node', 'src/hosts/start-join'],
-  'workers/vm-clone': ['src/guests/clone-guest'],
-  'workers/drill': readdirSync(`${root}src/drills`)
-    .filter((file) => file.endsWith('.ts'))
-    .map((file) => `src/drills/${file.replace(/\.ts$/, '')}`)
-    .concat('src/ceph/loss'),
+  'workers/cluster/cluster-join-address': [
+    'workers/cluster/cluster-join',
+    'src/cluster/nodes/membership/joined-node',
+    'src/cluster/nodes/membership/start-join',
+  ],
+  'commands/vm/set': ['src/cluster/guests/settings'],
+  'workers/nodes/node-power': ['src/cluster/ceph/loss'],
+  'commands/node/reboot': ['src/cluster/ceph/loss'],
+  'commands/node/shutdown': ['src/cluster/ceph/loss'],
+  'workers/cluster/cluster-join': [
+    'src/cluster/nodes/membership/joined-node',
+    'src/cluster/nodes/membership/start-join',
+  ],
+  'workers/guests/vm-clone': ['src/cluster/guests/create/clone-guest'],
+  'workers/drills/drill': [...filesBelow('src/features/drills'), 'src/cluster/ceph/loss'],
 }
 
 describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({ name, text }) => {

@@ -3,7 +3,7 @@ import { localMembership } from '../../src/app/membership.ts'
 import { startWorker } from '../../src/app/worker.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
-import { type Chat, Crew, until } from '../crew.ts'
+import { type Chat, Crew, until } from '../fixtures/test-installation.ts'
 
 /** The whole house, with its worker in this process: what people type is done on the simulated cluster. */
 let crew: Crew

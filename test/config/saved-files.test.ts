@@ -2,7 +2,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { readEnvFile } from '../../src/config/env-file.ts'
-import { loadConfig, openBlueprints } from '../../src/config.ts'
+import { loadConfig } from '../../src/config.ts'
+import { openBlueprints } from '../../src/features/blueprints/blueprint-files.ts'
 import { clusterWith, faultsOf, folder, load, refusal, withCluster } from './files.ts'
 
 const saved = join(folder, 'saved')

@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
-import { closestMatches } from '../../src/core/closest-matches.ts'
-import { complete } from '../../src/core/complete.ts'
-import { tokenize } from '../../src/core/parse.ts'
-import { plain } from '../../src/core/plain.ts'
-import { readLine } from '../../src/core/read-order.ts'
+import { plain } from '../../src/core/cards/plain.ts'
+import { readLine } from '../../src/core/orders/read-order.ts'
+import { closestMatches } from '../../src/core/parsing/closest-matches.ts'
+import { complete } from '../../src/core/parsing/complete.ts'
+import { tokenize } from '../../src/core/parsing/parse.ts'
 import { Access, holds, roles } from '../../src/core/roles.ts'
 
 const catalogue = await loadCatalogue()

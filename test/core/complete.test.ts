@@ -1,9 +1,9 @@
 import { afterAll, describe, expect, test } from 'vitest'
-import { complete } from '../../src/core/complete.ts'
-import { completeValue, type OwnLists } from '../../src/core/completion-values.ts'
 import type { Language } from '../../src/core/language.ts'
-import type { Incident } from '../../src/incidents/incidents.ts'
-import { catalogue, Stage } from '../commands/stage.ts'
+import { complete } from '../../src/core/parsing/complete.ts'
+import { completeValue, type OwnLists } from '../../src/core/parsing/completion-values.ts'
+import type { Incident } from '../../src/features/incidents/incidents.ts'
+import { catalogue, Stage } from '../commands/fixtures/harness.ts'
 import { until } from '../until.ts'
 
 const stage = await Stage.open()

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Addressing, chooseCluster, requireOpenChannel } from '../../src/core/choose-cluster.ts'
+import { type Addressing, chooseCluster, requireOpenChannel } from '../../src/core/orders/choose-cluster.ts'
 import { Access, type Grant } from '../../src/core/roles.ts'
 
 const channelsByCluster: Record<string, string[]> = { main: ['slack:CMAIN', 'discord:1'], east: ['slack:CEAST'] }

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Ground } from '../fixtures/ground.ts'
-import { toyHouse } from '../fixtures/toy-house.ts'
+import { Ground } from '../fixtures/test-redis.ts'
+import { toyHouse } from '../fixtures/toy-dispatch.ts'
 
 let ground: Ground
 

@@ -1,10 +1,10 @@
 import { Queue } from 'bullmq'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { TypedLine } from '../../src/core/events.ts'
-import { Inbox, startInbox } from '../../src/messaging/inbox.ts'
-import { Seal } from '../../src/store/seal.ts'
-import { Ground, gate } from '../fixtures/ground.ts'
-import { toyHouse } from '../fixtures/toy-house.ts'
+import { Inbox, startInbox } from '../../src/engine/messaging/inbox.ts'
+import { Seal } from '../../src/engine/store/seal.ts'
+import { Ground, gate } from '../fixtures/test-redis.ts'
+import { toyHouse } from '../fixtures/toy-dispatch.ts'
 import { until } from '../until.ts'
 
 let ground: Ground

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { findGuest, readResources } from '../../src/core/find.ts'
+import { findGuest, readResources } from '../../src/core/guests/find.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { startSim } from '../../src/simulator/sim.ts'
 

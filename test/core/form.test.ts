@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { form } from '../../src/core/form.ts'
+import { form } from '../../src/core/cards/form.ts'
 import type { FormField, Message } from '../../src/core/message.ts'
-import { runJob } from '../commands/ha-stage.ts'
-import { catalogue, Stage } from '../commands/stage.ts'
+import { runJob } from '../commands/fixtures/ha-harness.ts'
+import { catalogue, Stage } from '../commands/fixtures/harness.ts'
 
 let stage: Stage
 

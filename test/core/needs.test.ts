@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { everyJob, type Need, needsOf, workersOf } from '../../src/core/needs.ts'
@@ -170,9 +171,17 @@ describe.each(own)('$path', (entry) => {
 
 const workers = [...new Set(own.flatMap((entry) => entry.command.examples.flatMap(({ plans }) => plans ?? [])))]
 
+const workerFiles = readdirSync(new URL('../../workers', import.meta.url), { recursive: true, encoding: 'utf8' }).map(
+  (file) => file.replace(/\.ts$/, ''),
+)
+
 test.each(workers)('worker %s declares what its calls ask by the schema', (name) => {
   const worker = catalogue.worker(name)!
   expect(worker.needs, 'quorum doctor cannot tell what it needs').toBeDefined()
   const needs = [...everyJob, ...(worker.needs ?? [])]
-  expect(asked(`workers/${name}`, ['nodeTime']).filter((one) => !declares(needs, one))).toEqual([])
+  expect(
+    asked(`workers/${workerFiles.find((file) => basename(file) === name)}`, ['nodeTime']).filter(
+      (one) => !declares(needs, one),
+    ),
+  ).toEqual([])
 })

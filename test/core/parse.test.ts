@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { type Command, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { assignArguments, convert, longestLine, missing, tokenize } from '../../src/core/parse.ts'
+import { assignArguments, convert, longestLine, missing, tokenize } from '../../src/core/parsing/parse.ts'
 
 const words = { summary: 's', args: { guest: 'g', storage: 's', memory: 'm', disk: 'd', full: 'f', note: 'n' } }
 

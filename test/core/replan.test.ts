@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { replan } from '../../src/core/replan.ts'
-import { Ground } from '../fixtures/ground.ts'
-import { toyHouse } from '../fixtures/toy-house.ts'
+import { replan } from '../../src/core/orders/replan.ts'
+import { Ground } from '../fixtures/test-redis.ts'
+import { toyHouse } from '../fixtures/toy-dispatch.ts'
 
 let ground: Ground
 

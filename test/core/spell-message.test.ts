@@ -3,7 +3,7 @@ import { loadCatalogue, words } from '../../src/app/runtime.ts'
 import { Refused } from '../../src/core/errors.ts'
 import type { Message } from '../../src/core/message.ts'
 import { errorOf, withCommands } from '../../src/core/refusal.ts'
-import { spellMessage } from '../../src/core/spell-message.ts'
+import { spellMessage } from '../../src/core/spanish/spell-message.ts'
 
 const catalogue = await loadCatalogue()
 const spell = (parts: Partial<Message>): Message =>

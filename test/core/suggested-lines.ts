@@ -6,7 +6,7 @@ import { createProgram } from '../../src/app/cli/program.ts'
 import { describeArg } from '../../src/core/args.ts'
 import type { Catalogue, Entry } from '../../src/core/catalogue.ts'
 import { Refused } from '../../src/core/errors.ts'
-import { assignArguments, type Token, tokenize } from '../../src/core/parse.ts'
+import { assignArguments, type Token, tokenize } from '../../src/core/parsing/parse.ts'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
 

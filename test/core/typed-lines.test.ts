@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { assignArguments, convert } from '../../src/core/parse.ts'
-import { readLine } from '../../src/core/read-order.ts'
-import { normalizeCalendarEvent } from '../../src/core/values/times.ts'
-import { cronOf } from '../../src/drills/cron.ts'
-import { catalogue } from '../commands/stage.ts'
+import { cronOf } from '../../src/core/cron.ts'
+import { readLine } from '../../src/core/orders/read-order.ts'
+import { assignArguments, convert } from '../../src/core/parsing/parse.ts'
+import { normalizeCalendarEvent } from '../../src/core/parsing/values/times.ts'
+import { catalogue } from '../commands/fixtures/harness.ts'
 
 function read(line: string) {
   const { entry, rest } = readLine(line, catalogue)

@@ -1,4 +1,4 @@
-import type { Redis } from '../../src/store/redis.ts'
+import type { Redis } from '../../src/engine/store/redis.ts'
 
 /** Nobody may ever read this. */
 export const forgedText = 'Mallory'

@@ -1,5 +1,5 @@
 import { en } from '../../src/text/en.ts'
-import { type Chat, until } from '../crew.ts'
+import { type Chat, until } from '../fixtures/test-installation.ts'
 
 /** Settings with a channel in which a loss of data is reported. */
 export const withAlerts = { channels: [{ cluster: 'main', post: ['web:alerts'] }] }

@@ -1,4 +1,4 @@
-import type { Listed } from '../crew.ts'
+import type { Listed } from '../fixtures/test-installation.ts'
 import { clusterState, withoutRandom } from './cluster-state.ts'
 import type { World } from './world.ts'
 

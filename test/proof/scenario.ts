@@ -1,4 +1,4 @@
-/** One kind of trouble, tried at many points. A row of the table in docs/reliability.md. */
+/** One kind of trouble, tried at many points. A row of the table in docs/reference/reliability.md. */
 export interface Scenario {
   /** `npm run proof -- NAME` runs it alone. */
   name: string

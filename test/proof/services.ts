@@ -4,9 +4,9 @@ import { openDrillSchedules } from '../../src/app/drills.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
-import { partsOf } from '../chat/slack/crew.ts'
-import { prepareExamples } from '../commands/example-cluster.ts'
-import { Crew } from '../crew.ts'
+import { partsOf } from '../chat/slack/installation.ts'
+import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
+import { Crew } from '../fixtures/test-installation.ts'
 
 export const prefix = 'proof'
 

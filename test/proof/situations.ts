@@ -4,8 +4,8 @@ import { publishUpdates } from '../../src/simulator/model/packages.ts'
 import { pasteLine } from '../../src/simulator/paste.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
-import { prepareExamples } from '../commands/example-cluster.ts'
-import type { Crew } from '../crew.ts'
+import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
+import type { Crew } from '../fixtures/test-installation.ts'
 import { World } from './world.ts'
 
 /** A cluster in which examples are typed. Some commands refuse all of theirs while everything is in order. */

@@ -16,7 +16,7 @@ export const tableOf = (rows: readonly Row[]): string =>
     ...rows.map((row) => `| ${row.scenario.what} (\`${row.scenario.name}\`) | ${row.points} | ${survived(row)} |`),
   ].join('\n')
 
-const page = 'docs/reliability.md'
+const page = 'docs/reference/reliability.md'
 const place = /(?<=<!-- table -->\n)[\s\S]*(?=<!-- \/table -->)/
 
 /** Puts the table into the documentation, with the date and the commit that it is about. */

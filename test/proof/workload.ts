@@ -1,4 +1,4 @@
-import { type Chat, type Crew, until } from '../crew.ts'
+import { type Chat, type Crew, until } from '../fixtures/test-installation.ts'
 
 /** Jobs for real processes: each creates a VM, and has a channel of the VM's name. */
 export class Workload {

@@ -5,7 +5,7 @@ import { createProxmox } from '../../src/proxmox/client.ts'
 import { CertificateMismatch, type Unreachable } from '../../src/proxmox/errors.ts'
 import { KnownNodes } from '../../src/proxmox/known-nodes.ts'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
-import { Crew, ownAddresses, until } from '../crew.ts'
+import { Crew, ownAddresses, until } from '../fixtures/test-installation.ts'
 import { failureOf } from './server.ts'
 
 const addresses = ownAddresses()

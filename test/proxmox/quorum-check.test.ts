@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { createProxmox } from '../../src/proxmox/client.ts'
-import { Endpoints } from '../../src/proxmox/endpoints.ts'
+import { Endpoints } from '../../src/proxmox/http/endpoints.ts'
 import { KnownNodes } from '../../src/proxmox/known-nodes.ts'
 import { withQuorumCheck } from '../../src/proxmox/quorum-check.ts'
 import { pasteLine } from '../../src/simulator/paste.ts'

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createProxmox, createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { GuestRef, ProxmoxWriter, Upid } from '../../src/proxmox/port.ts'
-import { type TaskBoard, TaskPoller, type TaskState } from '../../src/proxmox/task-poller.ts'
+import { type TaskBoard, TaskPoller, type TaskState } from '../../src/proxmox/tasks/task-poller.ts'
 import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
 
 /** The client and the poller against a whole simulated cluster, which shares no code with them. */

@@ -1,17 +1,17 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { PveError, Unreachable } from '../../src/proxmox/errors.ts'
 import type { Proxmox, Task, TaskFilter, TaskLog, Upid } from '../../src/proxmox/port.ts'
-import { percentOf } from '../../src/proxmox/progress.ts'
+import { percentOf } from '../../src/proxmox/tasks/progress.ts'
 import {
   type PollerClock,
   type TaskBoard,
   TaskPoller,
   type TaskState,
   type TrackedTask,
-} from '../../src/proxmox/task-poller.ts'
-import { parseUpid } from '../../src/proxmox/upid.ts'
+} from '../../src/proxmox/tasks/task-poller.ts'
+import { parseUpid } from '../../src/proxmox/tasks/upid.ts'
 import { formatUpid } from '../fixtures/format-upid.ts'
-import { gate } from '../fixtures/ground.ts'
+import { gate } from '../fixtures/test-redis.ts'
 
 /** Time that passes when the test says so. */
 class ManualClock implements PollerClock {

@@ -12,7 +12,7 @@ import {
   PveError,
   Unreachable,
 } from '../../src/proxmox/errors.ts'
-import { withSendCheck } from '../../src/proxmox/send-check.ts'
+import { withSendCheck } from '../../src/proxmox/http/send-check.ts'
 import { type Authority, createAuthority, deadAddress, failureOf, json, startNode, type TestNode } from './server.ts'
 
 let authority: Authority

@@ -6,7 +6,7 @@ import { isBlockedByStorage } from '../../src/simulator/model/storages.ts'
 import { restoreCluster, saveCluster } from '../../src/simulator/saved-cluster.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../src/simulator/sim.ts'
 import { findTask } from '../../src/simulator/tasks.ts'
-import { callNode } from '../incidents/direct-client.ts'
+import { callNode } from '../features/incidents/direct-client.ts'
 
 const opened: { close(): Promise<void> }[] = []
 afterEach(() => Promise.all(opened.splice(0).map((one) => one.close())))

@@ -1,9 +1,9 @@
 /** The cluster as it was before the first recording of daily work. */
-import { launch } from '../../src/simulator/endpoints/qemu-process.ts'
+import { launch } from '../../src/simulator/endpoints/qemu/qemu-process.ts'
 import type { Backing, Volume } from '../../src/simulator/model/storages.ts'
 import type { ClusterConfig } from '../../src/simulator/model.ts'
 import { GIB, MIB } from '../../src/simulator/sizes.ts'
-import { SECRET } from '../ha/recorded-site.ts'
+import { SECRET } from '../cluster/ha/recorded-site.ts'
 import { dataOf, loadDaily, type Player } from './replay.ts'
 
 export const TEMPLATE = 'local:vztmpl/debian-12-mini_12.5-1_amd64.tar.zst'

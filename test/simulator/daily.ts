@@ -2,9 +2,9 @@
  * The recordings of daily work (`test/recordings/daily`), played as one story: each call finds the guests, snapshots and
  * backups that the calls before it have left.
  */
-import { baseName } from '../../src/simulator/endpoints/storage-types.ts'
+import { baseName } from '../../src/simulator/endpoints/storage/storage-types.ts'
 import type { Volume } from '../../src/simulator/model/storages.ts'
-import { startRecordedSim } from '../ha/recorded-site.ts'
+import { startRecordedSim } from '../cluster/ha/recorded-site.ts'
 import { prepareSite, TEMPLATE } from './daily-site.ts'
 import { dataOf, loadDaily, Player } from './replay.ts'
 import { isUpid, type Plot, playNext } from './story.ts'

@@ -1,8 +1,8 @@
 /** The HA engine of the simulated cluster against what Proxmox's own HA manager did in the same scenarios. */
 import { describe, expect, test } from 'vitest'
 import type { HaManagerStatus } from '../../src/simulator/model/ha.ts'
-import { commandsOf, scenarios, shotsOf, startOf } from '../ha/scenario.ts'
-import { World } from '../ha/world.ts'
+import { commandsOf, scenarios, shotsOf, startOf } from '../cluster/ha/scenario.ts'
+import { World } from '../features/watch/world.ts'
 
 /** Seconds of one round. */
 const ROUND = 20

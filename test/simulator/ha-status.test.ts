@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { routes } from '../../src/simulator/endpoints/ha-read.ts'
-import { routes as ruleRoutes } from '../../src/simulator/endpoints/ha-rules.ts'
+import { routes } from '../../src/simulator/endpoints/ha/ha-read.ts'
+import { routes as ruleRoutes } from '../../src/simulator/endpoints/ha/ha-rules.ts'
 import type { ConfigKeys } from '../../src/simulator/model/guests.ts'
 import type { HaConfig } from '../../src/simulator/model/ha.ts'
 import {

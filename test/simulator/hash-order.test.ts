@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createRandom } from '../../src/simulator/random.ts'
-import { Stage } from '../commands/stage.ts'
-import { callNode } from '../incidents/direct-client.ts'
+import { Stage } from '../commands/fixtures/harness.ts'
+import { callNode } from '../features/incidents/direct-client.ts'
 
 let stage: Stage
 

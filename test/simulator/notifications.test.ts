@@ -2,13 +2,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { watcherOf } from '../../src/app/watch.ts'
 import { parseRedisUrl } from '../../src/config.ts'
 import { Secret } from '../../src/core/secret.ts'
-import { EventLog } from '../../src/ha/watch/event-log.ts'
-import type { WatchState } from '../../src/ha/watch/state.ts'
+import { connect } from '../../src/engine/store/redis.ts'
+import { Seal } from '../../src/engine/store/seal.ts'
+import { EventLog } from '../../src/features/watch/event-log.ts'
+import type { WatchState } from '../../src/features/watch/state.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import { cutNetwork } from '../../src/simulator/power.ts'
-import { connect } from '../../src/store/redis.ts'
-import { Seal } from '../../src/store/seal.ts'
-import { Crew, until } from '../crew.ts'
+import { Crew, until } from '../fixtures/test-installation.ts'
 import { Caller } from './calls.ts'
 
 const secret = 'a-secret-of-some-length'
@@ -29,7 +29,7 @@ afterAll(async () => {
   await crew.close()
 })
 
-/** As docs/proxmox-webhook.md says it. */
+/** As docs/guide/proxmox-webhook.md says it. */
 async function setUp(): Promise<void> {
   const target = {
     name: 'quorum',

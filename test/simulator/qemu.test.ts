@@ -7,7 +7,7 @@ import type { GuestConfig } from '../../src/simulator/model/guests.ts'
 import type { SimNode } from '../../src/simulator/model.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../src/simulator/power.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
-import { addOps, startRecordedSim } from '../ha/recorded-site.ts'
+import { addOps, startRecordedSim } from '../cluster/ha/recorded-site.ts'
 import { apiPath, dataOf, loadRecordings, type Override, Player, type Recording } from './replay.ts'
 import { isUpid, type Plot, playNext, taskOf } from './story.ts'
 

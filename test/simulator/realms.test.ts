@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { everyPrivilege } from '../../src/core/needs.ts'
 import { startSim } from '../../src/simulator/sim.ts'
-import { catalogue } from '../commands/stage.ts'
+import { catalogue } from '../commands/fixtures/harness.ts'
 import { Caller } from './calls.ts'
 
 let lab: Caller

@@ -18,7 +18,7 @@ import {
   recordedTasks,
   SECRET,
   startRecordedSim,
-} from '../ha/recorded-site.ts'
+} from '../cluster/ha/recorded-site.ts'
 import { apiPath, loadDaily, loadRecordings, type Override, Player, type Recording, type Rules } from './replay.ts'
 
 const recordings = loadRecordings()

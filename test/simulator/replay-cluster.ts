@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http'
-import type { Frame } from '../ha/scenarios.ts'
+import type { Frame } from '../cluster/ha/scenarios.ts'
 import { type Authority, createAuthority, type Hit, json, startNode, type TestNode } from '../proxmox/server.ts'
 
 /** Nodes over HTTPS that answer what was recorded: the ones with quorum the same, one that is cut off its frozen view. */

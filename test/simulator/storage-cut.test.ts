@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ConfigKeys } from '../../src/simulator/model/guests.ts'
 import { startSim } from '../../src/simulator/sim.ts'
-import { until } from '../crew.ts'
+import { until } from '../fixtures/test-installation.ts'
 import { Caller } from './calls.ts'
 
 let lab: Caller

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { tokenWarnings } from '../../../src/access/describe.ts'
+import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
+import { someNode } from '../../../src/cluster/guests/ha-state.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { reads } from '../../../src/core/needs.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
-import { someNode } from '../../../src/guests/ha-state.ts'
-import realmAdd from '../../../workers/realm-add.ts'
+import realmAdd from '../../../workers/access/realm-add.ts'
 
 /**
  * Adds an Active Directory or LDAP server as a realm. Its accounts have no permissions until somebody gives them a

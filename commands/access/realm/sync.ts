@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { tokenWarnings } from '../../../src/access/describe.ts'
-import { syncArgs } from '../../../src/access/realms.ts'
-import { planSync, syncText } from '../../../src/access/sync-plan.ts'
+import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
+import { syncArgs } from '../../../src/cluster/access/realms.ts'
+import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { reads } from '../../../src/core/needs.ts'
-import realmSync from '../../../workers/realm-sync.ts'
+import realmSync from '../../../workers/access/realm-sync.ts'
 
 /**
  * Synchronizes a realm. It needs the id of the changes from `access realm test`, so that nobody applies changes unseen.

@@ -1,13 +1,13 @@
 import { z } from 'zod'
-import { planReplacement, type Replacement } from '../../../src/ceph/replace/replacement.ts'
-import { destroyOsdLine, placeOsdLine } from '../../../src/ceph/replace/steps.ts'
-import { describeDisk } from '../../../src/ceph/setup/disks.ts'
-import { createOsdLine } from '../../../src/ceph/setup/osds.ts'
+import { planReplacement, type Replacement } from '../../../src/cluster/ceph/replace/replacement.ts'
+import { destroyOsdLine, placeOsdLine } from '../../../src/cluster/ceph/replace/steps.ts'
+import { describeDisk } from '../../../src/cluster/ceph/setup/disks.ts'
+import { createOsdLine } from '../../../src/cluster/ceph/setup/osds.ts'
+import { requireRootAccess } from '../../../src/cluster/nodes/root-access.ts'
 import { arg, formatSize } from '../../../src/core/args.ts'
 import { defineCommand, run } from '../../../src/core/command.ts'
 import { reads } from '../../../src/core/needs.ts'
-import { requireRootAccess } from '../../../src/hosts/root-access.ts'
-import cephOsdReplace from '../../../workers/ceph-osd-replace.ts'
+import cephOsdReplace from '../../../workers/ceph/ceph-osd-replace.ts'
 
 export default defineCommand({
   aliases: { es: ['reemplazar'] },

@@ -1,10 +1,10 @@
 import { z } from 'zod'
+import { planDeletingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
+import { requireGroup } from '../../../src/cluster/ha/groups.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { reads } from '../../../src/core/needs.ts'
-import { planDeletingGroup, readGroupFacts } from '../../../src/ha/group-plans.ts'
-import { requireGroup } from '../../../src/ha/groups.ts'
-import haConfig from '../../../workers/ha-config.ts'
+import haConfig from '../../../workers/ha/ha-config.ts'
 
 /** Deletes an HA group, after a confirmation if it has guests. */
 export default defineCommand({

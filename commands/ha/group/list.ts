@@ -1,9 +1,9 @@
 import { z } from 'zod'
+import { nodesText } from '../../../src/cluster/ha/affinity.ts'
+import { type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
+import type { Group } from '../../../src/cluster/ha/groups.ts'
 import { answer, defineCommand } from '../../../src/core/command.ts'
 import { reads } from '../../../src/core/needs.ts'
-import { nodesText } from '../../../src/ha/affinity.ts'
-import { type GroupFacts, nameGuests, readGroupFacts } from '../../../src/ha/group-plans.ts'
-import type { Group } from '../../../src/ha/groups.ts'
 
 /** Lists the HA groups with the columns of Proxmox's own list, on every version. */
 export default defineCommand({

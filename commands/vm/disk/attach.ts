@@ -1,14 +1,14 @@
 import { z } from 'zod'
+import { printOptions } from '../../../src/cluster/guests/config/grammar.ts'
+import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
+import { type ConfigChange, planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { chooseDiskSlot, diskBuses } from '../../../src/cluster/guests/disks/disk-slot.ts'
+import { findUnusedDisk, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
+import type { GuestFacts } from '../../../src/cluster/guests/guest.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { printOptions } from '../../../src/guests/config/grammar.ts'
-import { parseConfig } from '../../../src/guests/config/parse.ts'
-import { type ConfigChange, planConfigChanges } from '../../../src/guests/config-change.ts'
-import { chooseDiskSlot, diskBuses } from '../../../src/guests/disk-slot.ts'
-import { findUnusedDisk, readFailoverRisk } from '../../../src/guests/disks.ts'
-import type { GuestFacts } from '../../../src/guests/guest.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
-import guestConfig from '../../../workers/guest-config.ts'
+import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Attaches an unused disk again: to a VM as a drive, to a container as a mount point. */
 export default defineCommand({

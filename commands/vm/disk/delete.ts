@@ -1,15 +1,15 @@
 import { z } from 'zod'
+import { sourceOf } from '../../../src/cluster/guests/config/drives.ts'
+import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
+import { refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
+import { findUnusedDisk } from '../../../src/cluster/guests/disks/disks.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../../src/cluster/guests/guest-job.ts'
+import { readConfigs, withoutOfflineNodes } from '../../../src/cluster/storage/storage-users.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
-import { sourceOf } from '../../../src/guests/config/drives.ts'
-import { parseConfig } from '../../../src/guests/config/parse.ts'
-import { refuseDiskInSnapshot } from '../../../src/guests/disk-facts.ts'
-import { findUnusedDisk } from '../../../src/guests/disks.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
-import { idOf } from '../../../src/guests/guest-job.ts'
-import { readConfigs, withoutOfflineNodes } from '../../../src/storage/storage-users.ts'
-import diskDelete from '../../../workers/disk-delete.ts'
+import diskDelete from '../../../workers/guests/disk-delete.ts'
 
 /** Deletes an unused disk with its data. An attached one has to be detached first. */
 export default defineCommand({

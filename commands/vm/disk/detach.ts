@@ -1,15 +1,15 @@
 import { z } from 'zod'
+import { sourceOf } from '../../../src/cluster/guests/config/drives.ts'
+import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
+import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { readOwnership } from '../../../src/cluster/guests/disks/disk-facts.ts'
+import { findDisk } from '../../../src/cluster/guests/disks/disks.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
-import { sourceOf } from '../../../src/guests/config/drives.ts'
-import { parseConfig } from '../../../src/guests/config/parse.ts'
-import { planConfigChanges } from '../../../src/guests/config-change.ts'
-import { readOwnership } from '../../../src/guests/disk-facts.ts'
-import { findDisk } from '../../../src/guests/disks.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
-import guestConfig from '../../../workers/guest-config.ts'
+import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Detaches a disk. Proxmox keeps a volume of the guest as an unused disk; anything else only leaves the configuration. */
 export default defineCommand({

@@ -1,20 +1,25 @@
 import { z } from 'zod'
+import { formatOf } from '../../../src/cluster/guests/config/drives.ts'
+import { isOn, printOptions } from '../../../src/cluster/guests/config/grammar.ts'
+import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
+import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
+import { findVolumeDrive, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
+import { refuseRunning } from '../../../src/cluster/guests/guest.ts'
+import {
+  changesGuest,
+  readUnlockedGuest,
+  runOnGuest,
+  type WithWords,
+} from '../../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../../src/cluster/guests/guest-job.ts'
+import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
 import { arg, formatSize } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
 import { optionalField } from '../../../src/core/message.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
-import { chooseStorage } from '../../../src/guests/choose-storage.ts'
-import { formatOf } from '../../../src/guests/config/drives.ts'
-import { isOn, printOptions } from '../../../src/guests/config/grammar.ts'
-import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/guests/disk-facts.ts'
-import { findVolumeDrive, readFailoverRisk } from '../../../src/guests/disks.ts'
-import { refuseRunning } from '../../../src/guests/guest.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest, type WithWords } from '../../../src/guests/guest-command.ts'
-import { idOf } from '../../../src/guests/guest-job.ts'
 import type { StorageOnNode } from '../../../src/proxmox/port.ts'
-import { prefersQcow2 } from '../../../src/storage/storage-features.ts'
-import diskMove from '../../../workers/disk-move.ts'
+import diskMove from '../../../workers/guests/disk-move.ts'
 
 /** Moves a disk to another storage or converts its format: that of a VM also while it runs. */
 export default defineCommand({

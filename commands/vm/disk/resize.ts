@@ -1,13 +1,13 @@
 import { z } from 'zod'
+import { findStorage, refuseUnfitStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
+import { readDiskBytes } from '../../../src/cluster/guests/disks/disk-facts.ts'
+import { findVolumeDrive } from '../../../src/cluster/guests/disks/disks.ts'
+import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { idOf } from '../../../src/cluster/guests/guest-job.ts'
 import { arg, formatSize, MiB } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
-import { findStorage, refuseUnfitStorage } from '../../../src/guests/choose-storage.ts'
-import { readDiskBytes } from '../../../src/guests/disk-facts.ts'
-import { findVolumeDrive } from '../../../src/guests/disks.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/guests/guest-command.ts'
-import { idOf } from '../../../src/guests/guest-job.ts'
-import diskResize from '../../../workers/disk-resize.ts'
+import diskResize from '../../../workers/guests/disk-resize.ts'
 
 /** Grows a disk. It never shrinks one. */
 export default defineCommand({

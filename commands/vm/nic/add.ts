@@ -1,12 +1,12 @@
 import { z } from 'zod'
+import { freeSlot, planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestsEn } from '../../../src/cluster/guests/guests-en.ts'
+import { guestsEs } from '../../../src/cluster/guests/guests-es.ts'
+import { defaultBridge, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { freeSlot, planConfigChanges } from '../../../src/guests/config-change.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
-import { guestsEn } from '../../../src/guests/guests-en.ts'
-import { guestsEs } from '../../../src/guests/guests-es.ts'
-import { defaultBridge, nicArgs, nicChanges, requireBridge } from '../../../src/guests/network.ts'
-import guestConfig from '../../../workers/guest-config.ts'
+import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Adds a network card: VirtIO for a VM, with DHCP by default for a container. */
 export default defineCommand({

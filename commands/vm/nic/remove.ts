@@ -1,10 +1,10 @@
 import { z } from 'zod'
+import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { describeNic, findNic, nicsOf } from '../../../src/cluster/guests/network.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { planConfigChanges } from '../../../src/guests/config-change.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
-import { describeNic, findNic, nicsOf } from '../../../src/guests/network.ts'
-import guestConfig from '../../../workers/guest-config.ts'
+import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Removes a network card. */
 export default defineCommand({

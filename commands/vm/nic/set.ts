@@ -1,13 +1,13 @@
 import { z } from 'zod'
+import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestsEn } from '../../../src/cluster/guests/guests-en.ts'
+import { guestsEs } from '../../../src/cluster/guests/guests-es.ts'
+import { findNic, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
 import { arg } from '../../../src/core/args.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { Refused } from '../../../src/core/errors.ts'
-import { planConfigChanges } from '../../../src/guests/config-change.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/guests/guest-command.ts'
-import { guestsEn } from '../../../src/guests/guests-en.ts'
-import { guestsEs } from '../../../src/guests/guests-es.ts'
-import { findNic, nicArgs, nicChanges, requireBridge } from '../../../src/guests/network.ts'
-import guestConfig from '../../../workers/guest-config.ts'
+import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Changes a network card. For a running guest this needs a confirmation, because it can become unreachable. */
 export default defineCommand({

@@ -1,8 +1,8 @@
 import { withTimeLimit } from '../../chat/time-limit.ts'
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
+import { qdeviceOf, quorumOf } from '../../cluster/ha/quorum.ts'
+import { hasStatistics } from '../../cluster/nodes/describe-node.ts'
 import type { Access, Identity } from '../../core/roles.ts'
-import { qdeviceOf, quorumOf } from '../../ha/quorum.ts'
-import { hasStatistics } from '../../hosts/describe-node.ts'
 import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 
 /** Everybody who asks within this time gets the same answer of Proxmox, or the same failure. */

@@ -1,5 +1,5 @@
-import type { Post } from '../../incidents/post-incident.ts'
-import { repeat } from '../../incidents/repeat.ts'
+import { repeat } from '../../core/repeat.ts'
+import type { Post } from '../../features/incidents/cards/post-incident.ts'
 import { LoopMonitor } from '../loop-health.ts'
 import type { Runtime } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'

@@ -1,10 +1,10 @@
 import { isAnswer } from '../../chat/cards.ts'
+import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Bilingual, fill, type Language } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
-import { type Card, CardStage } from '../../core/outbox.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { Carrier } from '../../messaging/delivery.ts'
-import { platformOf } from '../../messaging/outbox.ts'
+import type { Carrier } from '../../engine/messaging/delivery.ts'
+import { platformOf } from '../../engine/messaging/outbox.ts'
 import type { Runtime } from '../runtime.ts'
 import { channelsOf } from './channels.ts'
 

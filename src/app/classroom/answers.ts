@@ -1,9 +1,9 @@
-import { type NoticeCode, refusal } from '../../classroom/notices.ts'
+import { CardStage } from '../../core/cards/outbox.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
 import type { Language, Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { CardStage } from '../../core/outbox.ts'
-import { cardOf, guessCommand, localeOf, localeOfLine } from '../../core/read-order.ts'
+import { cardOf, guessCommand, localeOf, localeOfLine } from '../../core/orders/read-order.ts'
+import { type NoticeCode, refusal } from '../../features/course/classroom/notices.ts'
 
 /** The first word of the command that a line orders, in English. Empty if it orders none. */
 export const groupOf = (line: string, { catalogue }: DispatchServices): string =>

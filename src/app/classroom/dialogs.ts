@@ -1,9 +1,9 @@
 /** Slack and Discord ask for forms and completions before the inbox has the event, so these are routed here. */
 import { type ArgumentHelp, argumentHelp } from '../../chat/discord/argument-help.ts'
-import { conversationOf, type Speaker } from '../../classroom/conversation.ts'
+import { Forms } from '../../core/cards/forms.ts'
 import type { DispatchServices } from '../../core/events.ts'
-import { Forms } from '../../core/forms.ts'
-import { type NoteForm, noteForm } from '../../incidents/incident-clicks.ts'
+import { conversationOf, type Speaker } from '../../features/course/classroom/conversation.ts'
+import { type NoteForm, noteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import { groupOf } from './answers.ts'
 import type { Router } from './router.ts'
 

@@ -1,13 +1,18 @@
 import { join } from 'node:path'
-import { conversationOf } from '../../classroom/conversation.ts'
-import { notice } from '../../classroom/notices.ts'
-import type { HardwareChange } from '../../classroom/student.ts'
-import { languageOf, newClusterId, StudentFiles, type StudentRecord } from '../../classroom/student-files.ts'
-import type { Teaching } from '../../classroom/teaching.ts'
 import type { Config } from '../../config.ts'
-import { CardStage } from '../../core/outbox.ts'
+import { CardStage } from '../../core/cards/outbox.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { Access, holds, type Identity, type Membership } from '../../core/roles.ts'
+import { conversationOf } from '../../features/course/classroom/conversation.ts'
+import { notice } from '../../features/course/classroom/notices.ts'
+import type { HardwareChange } from '../../features/course/classroom/student.ts'
+import {
+  languageOf,
+  newClusterId,
+  StudentFiles,
+  type StudentRecord,
+} from '../../features/course/classroom/student-files.ts'
+import type { Teaching } from '../../features/course/classroom/teaching.ts'
 import type { Host } from './installation.ts'
 import { Seat } from './seat.ts'
 

@@ -1,11 +1,17 @@
 /** Decides for each line, click, form and completion whether it is about the installation's clusters or a student's. */
-import { conversationOf, isCourseChannel, isInOwnConversation, type Speaker } from '../../classroom/conversation.ts'
-import { originalCard } from '../../core/approvals.ts'
+
 import { Dispatch } from '../../core/dispatch.ts'
 import type { Click, DispatchServices, TypedLine } from '../../core/events.ts'
-import { guessCommand } from '../../core/read-order.ts'
+import { originalCard } from '../../core/orders/approvals.ts'
+import { guessCommand } from '../../core/orders/read-order.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
-import { Inbox } from '../../messaging/inbox.ts'
+import { Inbox } from '../../engine/messaging/inbox.ts'
+import {
+  conversationOf,
+  isCourseChannel,
+  isInOwnConversation,
+  type Speaker,
+} from '../../features/course/classroom/conversation.ts'
 import { groupOf, refuse } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'
 import type { Host } from './installation.ts'

@@ -1,5 +1,5 @@
-import { SerialQueue } from '../../classroom/serial-queue.ts'
-import type { StudentFiles, StudentRecord } from '../../classroom/student-files.ts'
+import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
+import type { StudentFiles, StudentRecord } from '../../features/course/classroom/student-files.ts'
 import type { Host } from './installation.ts'
 import type { StudentLab } from './student-lab.ts'
 

@@ -1,4 +1,10 @@
-import type { ApiCall, HardwareChange, NodeSwitches, StartingState, StartingStep } from '../../classroom/student.ts'
+import type {
+  ApiCall,
+  HardwareChange,
+  NodeSwitches,
+  StartingState,
+  StartingStep,
+} from '../../features/course/classroom/student.ts'
 import { allRoutes } from '../../simulator/api.ts'
 import { pullDisk, reinsertDisk } from '../../simulator/ceph/controls.ts'
 import { dispatch } from '../../simulator/dispatch.ts'

@@ -1,11 +1,16 @@
-import { notice } from '../../classroom/notices.ts'
-import { practiceCluster, type Student } from '../../classroom/student.ts'
-import { languageOf, newClusterId, type StudentFiles, type StudentRecord } from '../../classroom/student-files.ts'
-import { StudentOutbox } from '../../classroom/student-outbox.ts'
+import { CardStage } from '../../core/cards/outbox.ts'
 import type { DispatchServices } from '../../core/events.ts'
 import type { Language } from '../../core/language.ts'
-import { CardStage } from '../../core/outbox.ts'
 import type { Preferences } from '../../core/services.ts'
+import { notice } from '../../features/course/classroom/notices.ts'
+import { practiceCluster, type Student } from '../../features/course/classroom/student.ts'
+import {
+  languageOf,
+  newClusterId,
+  type StudentFiles,
+  type StudentRecord,
+} from '../../features/course/classroom/student-files.ts'
+import { StudentOutbox } from '../../features/course/classroom/student-outbox.ts'
 import { type LabState, labState } from '../../simulator/lab-state.ts'
 import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
 import type { RunningSim } from '../../simulator/sim.ts'

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { leastPrivilege } from '../../access/least-privilege.ts'
+import { leastPrivilege } from '../../cluster/access/least-privilege.ts'
 import { configurationReference } from '../../config/reference.ts'
 import type { Catalogue } from '../../core/catalogue.ts'
+import { reference } from '../../core/help/reference.ts'
 import type { Language } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
-import { reference } from '../../core/reference.ts'
 import { errorReference } from '../../proxmox/error-reference.ts'
 
 export function configure(command: Command): void {
@@ -16,13 +16,13 @@ export function configure(command: Command): void {
   })
 }
 
-/** The generated pages of docs/, by file name. A test fails when docs/ differs from them. */
+/** The generated pages of docs/, by their path in it. A test fails when docs/ differs from them. */
 export const generatedDocs = (catalogue: Catalogue, words: Record<Language, Words>): Map<string, string> =>
   new Map([
-    ['commands.md', reference(catalogue, 'en', words.en)],
-    ['comandos.md', reference(catalogue, 'es', words.es)],
-    ['configuration.md', configurationReference()],
-    ['errors.md', errorReference('en', words.en)],
-    ['errores.md', errorReference('es', words.es)],
-    ['least-privilege.md', leastPrivilege(catalogue)],
+    ['reference/commands.md', reference(catalogue, 'en', words.en)],
+    ['es/commands.md', reference(catalogue, 'es', words.es)],
+    ['reference/configuration.md', configurationReference()],
+    ['reference/errors.md', errorReference('en', words.en)],
+    ['es/errors.md', errorReference('es', words.es)],
+    ['reference/least-privilege.md', leastPrivilege(catalogue)],
   ])

@@ -12,7 +12,7 @@ export function configure(command: Command): void {
       throw new UserError(`There is no unattended installation for ${name}. ${known}`)
     }
     const { installUrl, mediumCommand } = await import('../bot/install.ts')
-    const { Seal } = await import('../../store/seal.ts')
+    const { Seal } = await import('../../engine/store/seal.ts')
     const url = installUrl(config)
     if (url === undefined) throw new UserError('http.install has no address that a node can reach: add url: https://…')
     const { dataDir } = readEnvironment()

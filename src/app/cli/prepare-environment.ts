@@ -4,7 +4,7 @@ import {
   isPrivateRedisClaimed,
   privateRedisUrl,
   startPrivateRedis,
-} from '../../store/private-redis.ts'
+} from '../../engine/store/private-redis.ts'
 
 /** Without REDIS_URL, uses the private Redis of a `quorum start` that runs with the same data folder. */
 async function useRunningRedis(): Promise<void> {

@@ -15,8 +15,8 @@ const expired = 'Nothing is requested under this handle: the secret was already 
 
 async function setSecret(handle: string): Promise<void> {
   const { openRedis } = await import('./open-redis.ts')
-  const { BullOutbox } = await import('../../messaging/outbox.ts')
-  const { longestSecret, SecretBox } = await import('../../jobs/secret-box.ts')
+  const { BullOutbox } = await import('../../engine/messaging/outbox.ts')
+  const { longestSecret, SecretBox } = await import('../../engine/jobs/secret-box.ts')
   const { words } = await import('../runtime.ts')
   const { config, redis, seal } = await openRedis()
   const { prefix } = config.redis

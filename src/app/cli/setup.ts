@@ -1,10 +1,10 @@
 import { type Command, Option } from 'commander'
 import { readVariables } from '../../config.ts'
-import { platforms, type SetupFlags } from '../setup/context.ts'
-import { createFlagDialog } from '../setup/dialog.ts'
-import { runSetup } from '../setup/run-setup.ts'
-import { openTerminalDialog } from '../setup/terminal-dialog.ts'
-import { textsIn } from '../setup/texts.ts'
+import { platforms, type SetupFlags } from '../wizard/context.ts'
+import { createFlagDialog } from '../wizard/dialog.ts'
+import { runSetup } from '../wizard/run-setup.ts'
+import { openTerminalDialog } from '../wizard/terminal-dialog.ts'
+import { textsIn } from '../wizard/texts.ts'
 import { languageOption } from './terminal-language.ts'
 
 const help = `

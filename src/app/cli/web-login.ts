@@ -7,8 +7,8 @@ import { UserError } from './user-error.ts'
 export function configure(command: Command): void {
   command.action(async (name: string) => {
     const { openRedis } = await import('./open-redis.ts')
-    const { WebSignIn } = await import('../../access/web-sign-in.ts')
-    const { buildRoster } = await import('../../access/team-record.ts')
+    const { WebSignIn } = await import('../../cluster/access/web-sign-in.ts')
+    const { buildRoster } = await import('../../cluster/access/team-record.ts')
     const { openTeamStore } = await import('../team.ts')
     const { config, redis, seal } = await openRedis()
     try {

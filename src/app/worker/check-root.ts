@@ -1,5 +1,5 @@
+import { type RootProblem, rootCheckTimeoutMs } from '../../cluster/nodes/root-access.ts'
 import { redact } from '../../core/redact.ts'
-import { type RootProblem, rootCheckTimeoutMs } from '../../hosts/root-access.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
 import type { Clusters, RootAccess } from '../../proxmox/port.ts'
 

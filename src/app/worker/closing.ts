@@ -1,4 +1,4 @@
-import { pause } from '../../store/pause.ts'
+import { pause } from '../../core/pause.ts'
 
 const mostIdleSeconds = 10
 

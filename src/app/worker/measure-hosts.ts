@@ -1,7 +1,7 @@
+import { type NodeFacts, notMeasured } from '../../cluster/nodes/node-check.ts'
+import { readClocks, readNodes } from '../../cluster/nodes/node-facts.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { HostMeasurements } from '../../core/services.ts'
-import { type NodeFacts, notMeasured } from '../../hosts/node-check.ts'
-import { readClocks, readNodes } from '../../hosts/node-facts.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
 import type { ProxmoxRoot, RootAccess } from '../../proxmox/port.ts'
 

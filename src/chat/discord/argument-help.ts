@@ -1,13 +1,13 @@
 import { describeArg, findArg } from '../../core/args.ts'
+import type { Choice } from '../../core/cards/choices.ts'
+import { form } from '../../core/cards/form.ts'
 import type { Catalogue, Entry } from '../../core/catalogue.ts'
-import type { Choice } from '../../core/choices.ts'
-import { type Addressing, chooseCluster, takesCommands } from '../../core/choose-cluster.ts'
-import { completeValue, type OwnLists } from '../../core/completion-values.ts'
-import { form } from '../../core/form.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
+import { type Addressing, chooseCluster, takesCommands } from '../../core/orders/choose-cluster.ts'
+import { limitToPools, rightsFor } from '../../core/orders/rights.ts'
+import { completeValue, type OwnLists } from '../../core/parsing/completion-values.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import { limitToPools, rightsFor } from '../../core/rights.ts'
 import { holds, type Identity } from '../../core/roles.ts'
 
 interface Options extends Addressing, OwnLists {

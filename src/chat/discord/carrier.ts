@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { ChannelType, MessageFlags, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
+import { pushTitleOf } from '../../core/cards/push.ts'
 import type { Message } from '../../core/message.ts'
-import { pushTitleOf } from '../../core/push.ts'
 import {
   type DeliveryErrors,
   type FindRequester,

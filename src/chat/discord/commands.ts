@@ -1,5 +1,5 @@
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
-import { missing } from '../../core/parse.ts'
+import { missing } from '../../core/parsing/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
 import { freeText, lineOf, pathOf } from './line.ts'

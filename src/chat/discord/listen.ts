@@ -1,7 +1,7 @@
 import { GuildMemberFlags, type Interaction, MessageFlags } from 'discord.js'
+import type { OpenForm } from '../../core/cards/forms.ts'
 import type { Catalogue } from '../../core/catalogue.ts'
 import type { Click, TypedLine } from '../../core/events.ts'
-import type { OpenForm } from '../../core/forms.ts'
 import type { Message } from '../../core/message.ts'
 import type { Log } from '../cards.ts'
 import { say } from '../words.ts'

@@ -1,5 +1,5 @@
+import { pushTitleOf } from '../../core/cards/push.ts'
 import { iconOf } from '../../core/message.ts'
-import { pushTitleOf } from '../../core/push.ts'
 import {
   type DeliveryErrors,
   type FindRequester,

@@ -1,6 +1,6 @@
 import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
-import type { OpenForm } from '../../core/forms.ts'
+import type { OpenForm } from '../../core/cards/forms.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { say } from '../words.ts'
 import { failureOf } from './failure.ts'

@@ -1,6 +1,6 @@
 import type { App, webApi } from '@slack/bolt'
+import type { Forms, OpenForm } from '../../core/cards/forms.ts'
 import type { Click, TypedLine } from '../../core/events.ts'
-import type { Forms, OpenForm } from '../../core/forms.ts'
 import type { Log } from '../cards.ts'
 import { say } from '../words.ts'
 import { listenToButtons } from './buttons.ts'

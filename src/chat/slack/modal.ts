@@ -1,6 +1,6 @@
 import type { ViewOutput } from '@slack/bolt'
 import type { InputBlock, KnownBlock, ModalView, PlainTextOption } from '@slack/types'
-import type { OpenForm } from '../../core/forms.ts'
+import type { OpenForm } from '../../core/cards/forms.ts'
 import { fill } from '../../core/language.ts'
 import type { FormField } from '../../core/message.ts'
 import { say } from '../words.ts'

@@ -1,6 +1,6 @@
 /** Asks Slack whether it accepts what Quorum draws. `blocks.validate` needs no scope and posts nothing. */
 import { webApi } from '@slack/bolt'
-import type { OpenForm } from '../../core/forms.ts'
+import type { OpenForm } from '../../core/cards/forms.ts'
 import type { Message } from '../../core/message.ts'
 import type { Secret } from '../../core/secret.ts'
 import { tableOf } from '../../core/table.ts'

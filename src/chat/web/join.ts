@@ -1,7 +1,7 @@
 import { getConnInfo } from '@hono/node-server/conninfo'
 import { type Context, Hono } from 'hono'
 import { type Bilingual, fill, type Language, spoken } from '../../core/language.ts'
-import { escaped, plainPage } from '../../http/plain-page.ts'
+import { escaped, plainPage } from '../http/plain-page.ts'
 import { localesOf } from './api-fault.ts'
 import { formHeaders, type Sessions, sessionCookie, setSessionCookie } from './sign-in.ts'
 

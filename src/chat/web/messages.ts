@@ -1,7 +1,7 @@
 import type { Hono } from 'hono'
-import type { Completion } from '../../core/complete.ts'
 import type { Click, TypedLine } from '../../core/events.ts'
 import type { Message } from '../../core/message.ts'
+import type { Completion } from '../../core/parsing/complete.ts'
 import { ApiFault, localesOf } from './api-fault.ts'
 import { readBody, readQuery, requests } from './requests.ts'
 import type { Signed } from './session.ts'

@@ -1,6 +1,6 @@
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
-import { isOurHost, isOurOrigin } from '../../http/origin.ts'
+import { isOurHost, isOurOrigin } from '../http/origin.ts'
 import { ApiFault, answerError, type FaultPorts } from './api-fault.ts'
 import { type ClassroomPorts, classroomRoutes } from './classroom.ts'
 import { type ClusterPorts, clusterRoute } from './clusters.ts'

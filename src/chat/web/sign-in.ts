@@ -1,10 +1,10 @@
 import { type Context, Hono } from 'hono'
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie'
 import { acceptLanguage, fill, type Language, spoken } from '../../core/language.ts'
-import { isPublicHost } from '../../http/origin.ts'
-import { escaped, plainPage, plainPageHeaders } from '../../http/plain-page.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
+import { isPublicHost } from '../http/origin.ts'
+import { escaped, plainPage, plainPageHeaders } from '../http/plain-page.ts'
 
 const words = { en: en.pages, es: es.pages }
 

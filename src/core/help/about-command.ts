@@ -5,7 +5,7 @@ import type { Answer } from '../command.ts'
 import { commandButton, type Field, type Table } from '../message.ts'
 import { wants } from '../refusal.ts'
 import { holds } from '../roles.ts'
-import { spellDescription, spellKey, spellOption } from '../spanish-arguments.ts'
+import { spellDescription, spellKey, spellOption } from '../spanish/spanish-arguments.ts'
 import {
   type Extent,
   holdersOf,

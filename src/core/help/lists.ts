@@ -1,8 +1,8 @@
 import type { Entry } from '../catalogue.ts'
 import type { Answer } from '../command.ts'
-import { byNeed } from '../everyday.ts'
 import { commandButton, type Field } from '../message.ts'
 import { holds, roles } from '../roles.ts'
+import { byNeed } from './everyday.ts'
 import { type Extent, holdersOf, isDiscord, may, otherNames, poolLine, type Reader, typed } from './reader.ts'
 
 /** The first page shows the first few of these that its reader may run. */

@@ -3,7 +3,7 @@ import type { Aliases } from '../command.ts'
 import type { Language, Values } from '../language.ts'
 import { holds, type Place, type Role } from '../roles.ts'
 import type { Services } from '../services.ts'
-import { spellGroup, spellLine } from '../spell-line.ts'
+import { spellGroup, spellLine } from '../spanish/spell-line.ts'
 
 /** Who asks for help, and where. */
 export interface Reader {

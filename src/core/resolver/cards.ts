@@ -1,8 +1,9 @@
 /** The cards that answer an inexact line. */
+
+import { shortTitle } from '../cards/order-card.ts'
 import type { Answer } from '../command.ts'
 import { fill, type Language } from '../language.ts'
 import { type Abridged, type Action, commandButton, type Message, offerCode } from '../message.ts'
-import { shortTitle } from '../order-card.ts'
 import type { Preview } from './preview.ts'
 import { resolverTexts } from './texts.ts'
 

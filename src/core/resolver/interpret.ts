@@ -1,9 +1,10 @@
-/** Finds the commands that a sentence may mean. It reads no cluster and changes nothing. See docs/architecture.md. */
+/** Finds the commands that a sentence may mean. It reads no cluster and changes nothing. See docs/develop/architecture.md. */
+
+import { plain } from '../cards/plain.ts'
 import type { Catalogue, Entry } from '../catalogue.ts'
 import type { Risk } from '../command.ts'
-import { byNeed } from '../everyday.ts'
+import { byNeed } from '../help/everyday.ts'
 import type { Language } from '../language.ts'
-import { plain } from '../plain.ts'
 import { isGrammar } from './lexicon.ts'
 import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
 import { emptyInventory, indexOf } from './phrase-index.ts'

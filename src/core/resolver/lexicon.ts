@@ -1,6 +1,6 @@
 import SearchableMap from 'minisearch/SearchableMap'
-import { editDistance } from '../closest-matches.ts'
 import type { Language } from '../language.ts'
+import { editDistance } from '../parsing/closest-matches.ts'
 import type { VerbForms, Vocabulary } from './vocabulary.ts'
 import { english } from './vocabulary-en.ts'
 import { spanish } from './vocabulary-es.ts'

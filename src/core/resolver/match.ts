@@ -1,7 +1,7 @@
 /** Compares a sentence with one phrase. */
 import type { Catalogue, Entry } from '../catalogue.ts'
 import { Refused } from '../errors.ts'
-import { assignArguments, missing, tokenize } from '../parse.ts'
+import { assignArguments, missing, tokenize } from '../parsing/parse.ts'
 import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
 import { isGrammar } from './lexicon.ts'
 import type { Pattern, PhraseIndex } from './phrase-index.ts'

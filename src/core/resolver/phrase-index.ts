@@ -1,9 +1,9 @@
 /** The phrases of all commands, indexed for search. */
 import MiniSearch from 'minisearch'
+import { plain } from '../cards/plain.ts'
 import type { Catalogue, Entry } from '../catalogue.ts'
 import type { Phrase } from '../command.ts'
 import { type Language, languages } from '../language.ts'
-import { plain } from '../plain.ts'
 import { Lexicon } from './lexicon.ts'
 import type { Inventory } from './things.ts'
 import { isSilent } from './weights.ts'

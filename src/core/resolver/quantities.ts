@@ -1,5 +1,5 @@
 /** Finds what the sizes and numbers of a sentence measure: "4G ram 40G disk", "la memoria de db a 16gb". */
-import { parseSize } from '../values/size.ts'
+import { parseSize } from '../parsing/values/size.ts'
 import { type NamedGuest, type Thing, writeSize } from './things.ts'
 import type { Word } from './words.ts'
 

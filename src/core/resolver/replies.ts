@@ -1,12 +1,12 @@
 /** Takes a typed "yes" or "no" as a click on the card that has just asked this person. */
 
-import { commandClicks } from '../command-buttons.ts'
+import { commandClicks } from '../cards/command-buttons.ts'
+import { type Card, CardStage } from '../cards/outbox.ts'
+import { plain } from '../cards/plain.ts'
 import type { CardClicks, DispatchServices, TypedLine } from '../events.ts'
 import { type Action, offerCode } from '../message.ts'
-import { type Card, CardStage } from '../outbox.ts'
-import { unwrapLine } from '../pasted.ts'
-import { plain } from '../plain.ts'
-import { spellLine } from '../spell-line.ts'
+import { unwrapLine } from '../parsing/pasted.ts'
+import { spellLine } from '../spanish/spell-line.ts'
 
 /** "ok" and "dale" are left out, because people also say them about other things. */
 const yesPattern = /^(?:yes|yep|yeah|si|confirm|confirmar|confirmo)(?: (?:please|por favor|do it|hazlo))?$/

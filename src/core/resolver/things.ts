@@ -1,8 +1,8 @@
 /** Recognizes the values in a sentence: the names of the cluster, sizes, times and IDs. */
-import { editDistance } from '../closest-matches.ts'
-import { parseDurationMs } from '../values/duration.ts'
-import { parseSize } from '../values/size.ts'
-import { normalizeTimes, weekdays } from '../values/times.ts'
+import { editDistance } from '../parsing/closest-matches.ts'
+import { parseDurationMs } from '../parsing/values/duration.ts'
+import { parseSize } from '../parsing/values/size.ts'
+import { normalizeTimes, weekdays } from '../parsing/values/times.ts'
 
 export type ThingKind =
   | 'guest'

@@ -1,6 +1,7 @@
 /** Splits a sentence into words, and finds what each of them means. */
-import { cleanName } from '../pasted.ts'
-import { plain } from '../plain.ts'
+
+import { plain } from '../cards/plain.ts'
+import { cleanName } from '../parsing/pasted.ts'
 import type { Lexicon, Meaning } from './lexicon.ts'
 import { findByShape, findMistypedName, findNamed, findQuantity, type Inventory, type Thing } from './things.ts'
 

@@ -1,7 +1,7 @@
 import { requestEach } from '../../core/parallel.ts'
-import type { Reply } from '../answer.ts'
 import { type Api, type Client, send, startTask } from '../api.ts'
 import { PveError } from '../errors.ts'
+import type { Reply } from '../http/answer.ts'
 import type { CallOptions, Params } from '../port.ts'
 import {
   CephConfigReply,

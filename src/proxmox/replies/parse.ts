@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { Reply } from '../answer.ts'
 import { BadReply } from '../errors.ts'
+import type { Reply } from '../http/answer.ts'
 import { inStableOrder } from '../stable-order.ts'
 
 /**

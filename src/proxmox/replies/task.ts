@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { cutText } from '../answer.ts'
-import { isUpid, parseUpid } from '../upid.ts'
+import { cutText } from '../http/answer.ts'
+import { isUpid, parseUpid } from '../tasks/upid.ts'
 import { Num, present, Text } from './parse.ts'
 
 export type Upid = string

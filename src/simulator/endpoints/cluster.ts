@@ -7,8 +7,8 @@ import { authId } from '../permissions.ts'
 import { parseProperties, splitList } from '../properties.ts'
 import { bit, type Context, type Json, type Routes, withCfsLock } from '../router.ts'
 import { taskOwner } from '../tasks.ts'
+import { routes as replication } from './backups/replication.ts'
 import { routes as mappings } from './mappings.ts'
-import { routes as replication } from './replication.ts'
 
 export const routes: Routes = {
   'GET /cluster/status': status,

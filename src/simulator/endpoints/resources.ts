@@ -4,7 +4,7 @@ import { backingOf, type StorageEntry, storageOnNode, usedOn } from '../model/st
 import { clusterNodes, isPve9, nodeByName, type SimNode, seesOnline } from '../model.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
 import { guestFigures, hasFigures, hasStatistics, hasStorageFigures, nodeFigures, reportedName } from '../stats.ts'
-import { isShared } from './storage-types.ts'
+import { isShared } from './storage/storage-types.ts'
 
 export const routes: Routes = {
   'GET /cluster/resources': resources,

@@ -1,9 +1,9 @@
 /** The `HaEnvironment` of a simulated node. Actions on guests are tasks of root@pam. */
 
-import { containerMigration } from '../endpoints/lxc-migration.ts'
-import { containerShutdown, containerStart, containerStop } from '../endpoints/lxc-power.ts'
-import { migrateWorker } from '../endpoints/qemu-migration.ts'
-import { shutdownWorker, startWorker, stopWorker } from '../endpoints/qemu-power.ts'
+import { containerMigration } from '../endpoints/lxc/lxc-migration.ts'
+import { containerShutdown, containerStart, containerStop } from '../endpoints/lxc/lxc-power.ts'
+import { migrateWorker } from '../endpoints/qemu/qemu-migration.ts'
+import { shutdownWorker, startWorker, stopWorker } from '../endpoints/qemu/qemu-power.ts'
 import { moveGuest } from '../model/replication.ts'
 import {
   clusterNodes,

@@ -1,5 +1,5 @@
-import { launch } from '../endpoints/qemu-process.ts'
-import { activate, splitVolid, storageHere } from '../endpoints/storage-access.ts'
+import { launch } from '../endpoints/qemu/qemu-process.ts'
+import { activate, splitVolid, storageHere } from '../endpoints/storage/storage-access.ts'
 import { disksOf, sizeOfDrive, unusedOf } from '../model/drives.ts'
 import { type ConfigKeys, type GuestConfig, sidOf } from '../model/guests.ts'
 import { type NodeContext, nodeByName, type SimCluster } from '../model.ts'

@@ -1,5 +1,5 @@
 /** Drives that are no ordinary volumes of their guest, or whose configuration says less than usual. */
-import { requireVolume } from '../endpoints/storage-access.ts'
+import { requireVolume } from '../endpoints/storage/storage-access.ts'
 import type { SimCluster } from '../model.ts'
 import { GIB } from '../sizes.ts'
 import { addGuest } from './add-guest.ts'

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Chat, Crew, until } from '../../crew.ts'
+import { Chat, Crew, until } from '../../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
-import { inProcessBot } from '../slack/crew.ts'
+import { inProcessBot } from '../slack/installation.ts'
 
 let crew: Crew
 let discord: DiscordStandIn

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { deliveryErrors, Gone, Throttled } from '../../../src/messaging/delivery.ts'
+import { deliveryErrors, Gone, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { buttonsIn, textOf } from '../../stand-ins/discord/index.ts'
 import { adapter, cardOf, isClean } from './fixture.ts'
 

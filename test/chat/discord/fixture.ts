@@ -7,7 +7,7 @@ import type { Message } from '../../../src/core/message.ts'
 import type { ProxmoxPort } from '../../../src/core/ports.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
-import { deliveryErrors } from '../../../src/messaging/delivery.ts'
+import { deliveryErrors } from '../../../src/engine/messaging/delivery.ts'
 import { type DiscordStandIn, type DiscordStandInOptions, startDiscord } from '../../stand-ins/discord/index.ts'
 
 export const catalogue = await loadCatalogue()

@@ -1,11 +1,11 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { parseRedisUrl } from '../../../src/config.ts'
-import { BullOutbox } from '../../../src/messaging/outbox.ts'
-import { connect } from '../../../src/store/redis.ts'
-import { Crew } from '../../crew.ts'
+import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
+import { connect } from '../../../src/engine/store/redis.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
-import { inProcessBot, inProcessWorker } from '../slack/crew.ts'
+import { inProcessBot, inProcessWorker } from '../slack/installation.ts'
 import { adapter } from './fixture.ts'
 
 let crew: Crew

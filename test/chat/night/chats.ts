@@ -1,6 +1,6 @@
-import type { SetupFlags } from '../../../src/app/setup/context.ts'
-import { assignArguments } from '../../../src/core/parse.ts'
-import { tryReadLine } from '../../../src/core/read-order.ts'
+import type { SetupFlags } from '../../../src/app/wizard/context.ts'
+import { tryReadLine } from '../../../src/core/orders/read-order.ts'
+import { assignArguments } from '../../../src/core/parsing/parse.ts'
 import { buttonsIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { DiscordMessage } from '../../stand-ins/discord/transcript.ts'
 import { fields, string } from '../../stand-ins/slack/fields.ts'
@@ -8,7 +8,7 @@ import { elementsOf } from '../../stand-ins/slack/index.ts'
 import type { EphemeralMessage, SlackMessage } from '../../stand-ins/slack/transcript.ts'
 import { until } from '../../until.ts'
 import { catalogue } from '../discord/fixture.ts'
-import { read, workspace } from '../slack/crew.ts'
+import { read, workspace } from '../slack/installation.ts'
 
 /** A message as it stands now. */
 export interface Shown {

@@ -4,12 +4,12 @@ import { openRuntime } from '../../../src/app/runtime.ts'
 import { openEventLog } from '../../../src/app/watch.ts'
 import { startIncidentUpdaters } from '../../../src/app/worker/incidents.ts'
 import { homeView } from '../../../src/chat/slack/home.ts'
-import { newState } from '../../../src/ha/watch/state.ts'
+import { newState } from '../../../src/features/watch/state.ts'
 import { onRequests } from '../../bench/requests.ts'
-import { Crew } from '../../crew.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn, viewProblems } from '../../stand-ins/slack/index.ts'
 import { worst } from '../renderings.ts'
-import { cardWith, inProcessBot, inProcessWorker, partsOf, read, workspace } from './crew.ts'
+import { cardWith, inProcessBot, inProcessWorker, partsOf, read, workspace } from './installation.ts'
 
 let crew: Crew
 let slack: SlackStandIn

@@ -1,9 +1,9 @@
 import { createHmac } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { manifest } from '../../../src/chat/slack/manifest.ts'
-import { Crew } from '../../crew.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './crew.ts'
+import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
 let crew: Crew
 let slack: SlackStandIn

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { Crew } from '../../crew.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './crew.ts'
+import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
 let crew: Crew
 let slack: SlackStandIn

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
-import { CardStage } from '../../../src/core/outbox.ts'
-import { BullOutbox, CardStore } from '../../../src/messaging/outbox.ts'
-import { connect, type Redis } from '../../../src/store/redis.ts'
-import { Crew, until } from '../../crew.ts'
+import { CardStage } from '../../../src/core/cards/outbox.ts'
+import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { connect, type Redis } from '../../../src/engine/store/redis.ts'
+import { Crew, until } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { chatOf, inProcessBot, inProcessWorker, read, workspace } from './crew.ts'
+import { chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
 /** Waits for Slack pass this much faster, so that ten minutes are three seconds. */
 const tempo = 200

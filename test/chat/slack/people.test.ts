@@ -2,9 +2,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openClients } from '../../../src/chat/slack/clients.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { Secret } from '../../../src/core/secret.ts'
-import { Crew } from '../../crew.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './crew.ts'
+import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
 let crew: Crew
 let slack: SlackStandIn

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Crew } from '../../crew.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import { type SlackStandIn, startSlack, textsIn } from '../../stand-ins/slack/index.ts'
 
 let crew: Crew

@@ -1,10 +1,10 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
-import { BullOutbox } from '../../../src/messaging/outbox.ts'
-import { connect } from '../../../src/store/redis.ts'
-import { Crew } from '../../crew.ts'
+import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
+import { connect } from '../../../src/engine/store/redis.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './crew.ts'
+import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
 let crew: Crew
 let slack: SlackStandIn

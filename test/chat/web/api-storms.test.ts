@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Chat, Crew } from '../../crew.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
+import { type Chat, Crew } from '../../fixtures/test-installation.ts'
 
 let crew: Crew
 let bot: Chat

@@ -1,10 +1,10 @@
 import { request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
-import { ChannelLog } from '../../../src/messaging/channel-log.ts'
-import { connect } from '../../../src/store/redis.ts'
-import { type Chat, Crew, until } from '../../crew.ts'
+import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
+import { connect } from '../../../src/engine/store/redis.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
+import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
 
 let crew: Crew
 let bot: Chat

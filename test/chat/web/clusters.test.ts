@@ -5,8 +5,8 @@ import { Access } from '../../../src/core/roles.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
-import { type Chat, Crew, until } from '../../crew.ts'
 import { barriers } from '../../fixtures/readable.ts'
+import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 
 const roles = [

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { spellMessage } from '../../../src/core/spell-message.ts'
-import { catalogue, Stage } from '../../commands/stage.ts'
+import { spellMessage } from '../../../src/core/spanish/spell-message.ts'
+import { catalogue, Stage } from '../../commands/fixtures/harness.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 import { PageFixture } from './page-fixture.ts'
 

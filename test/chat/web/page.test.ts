@@ -12,9 +12,9 @@ describe('the files of the page', () => {
   test('every script that is imported is served, and the whole stays small', () => {
     const assets = pageAssets()
     const ours = [...assets].filter(([path]) => path.startsWith('/page/') && path.endsWith('.js'))
-    for (const [, { body }] of ours) {
-      for (const [, name] of body.toString().matchAll(/from '\.\/([\w-]+\.js)'/g)) {
-        expect(assets.has(`/page/${name}`), name).toBe(true)
+    for (const [path, { body }] of ours) {
+      for (const [, name] of body.toString().matchAll(/from '(\.[\w./-]+\.js)'/g)) {
+        expect(assets.has(new URL(name!, `https://quorum.test${path}`).pathname), name).toBe(true)
       }
     }
     for (const [path, { body }] of assets) {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { Stage } from '../../commands/stage.ts'
+import { Stage } from '../../commands/fixtures/harness.ts'
 
 let stage: Stage
 

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { readArguments } from '../../../src/core/parse.ts'
-import { tryReadLine } from '../../../src/core/read-order.ts'
-import { catalogue, Stage } from '../../commands/stage.ts'
+import { tryReadLine } from '../../../src/core/orders/read-order.ts'
+import { readArguments } from '../../../src/core/parsing/parse.ts'
+import { catalogue, Stage } from '../../commands/fixtures/harness.ts'
 
 let stage: Stage
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
-import { languageOfLine, readLine } from '../../../src/core/read-order.ts'
+import { languageOfLine, readLine } from '../../../src/core/orders/read-order.ts'
 import { interpret } from '../../../src/core/resolver/interpret.ts'
 import { inventory } from './inventory.ts'
 

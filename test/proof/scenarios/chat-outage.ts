@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { chatOf, inProcessBot, inProcessWorker, read, workspace } from '../../chat/slack/crew.ts'
-import { Crew, until } from '../../crew.ts'
+import { chatOf, inProcessBot, inProcessWorker, read, workspace } from '../../chat/slack/installation.ts'
+import { Crew, until } from '../../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import type { Scenario, Tried } from '../scenario.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { Crew } from '../../crew.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import { findFalseAlarms, withAlerts } from '../loss-notice.ts'
 import type { Scenario } from '../scenario.ts'
 import { Workload } from '../workload.ts'

@@ -1,7 +1,7 @@
 import type { SimNode } from '../../../src/simulator/model.ts'
 import { createRandom, type Random } from '../../../src/simulator/random.ts'
-import { CardChecker } from '../../incidents/card-checker.ts'
-import { type Fault, type LabGuest, OutageLab } from '../../incidents/outage-lab.ts'
+import { CardChecker } from '../../features/incidents/card-checker.ts'
+import { type Fault, type LabGuest, OutageLab } from '../../features/incidents/outage-lab.ts'
 import type { Scenario } from '../scenario.ts'
 
 export const outages: Scenario = {

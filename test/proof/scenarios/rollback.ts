@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { en } from '../../../src/text/en.ts'
-import { Chat, type Listed, until } from '../../crew.ts'
 import { markRedis, writeAtOnce } from '../../fixtures/redis-rollback.ts'
+import { Chat, type Listed, until } from '../../fixtures/test-installation.ts'
 import { clusterState } from '../cluster-state.ts'
 import { type Ran, runCalmly } from '../examples.ts'
 import { countLossNotices, untilLossNotice, withAlerts } from '../loss-notice.ts'

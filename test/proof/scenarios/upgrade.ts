@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { Crew } from '../../crew.ts'
+import { Crew } from '../../fixtures/test-installation.ts'
 import { findFalseAlarms, withAlerts } from '../loss-notice.ts'
 import type { Scenario } from '../scenario.ts'
 import { Workload } from '../workload.ts'

@@ -64,9 +64,9 @@ export function pageAssets({
     ['/page/icon.svg', file(join(sources, 'icon.svg'), 'image/svg+xml')],
   ])
   const used = scripts()
-    .filter((name) => course !== 'off' || !name.startsWith('course-'))
+    .filter((name) => course !== 'off' || !name.startsWith('course/'))
     .filter((name) => signIn === 'link' || name !== 'session-parts.js')
-    .filter((name) => hasPanel || !name.startsWith('cluster-'))
+    .filter((name) => hasPanel || !name.startsWith('cluster/'))
   for (const name of used) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
   for (const name of coreScripts)
     assets.set(`/core/${name}`, withoutComments(script(join(root, 'dist/src/core', name))))
@@ -76,7 +76,7 @@ export function pageAssets({
 
 /** Listed from the sources, so that files in dist/ whose source was deleted are not served. */
 function scripts(): string[] {
-  return readdirSync(sources)
+  return readdirSync(sources, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && name !== 'assets.ts')
     .map((name) => name.replace(/\.ts$/, '.js'))
 }

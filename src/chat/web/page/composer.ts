@@ -1,10 +1,10 @@
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ErrorPart } from './error-part.ts'
+import { useCompletion } from './hooks/use-completion.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
-import { useCompletion } from './use-completion.ts'
 import type { ApiError, Completion } from './wire.ts'
 
 interface ComposerProps {

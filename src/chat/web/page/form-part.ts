@@ -1,9 +1,9 @@
 import type { VNode } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import type { Action, Form, FormField } from '../../../core/message.ts'
+import type { Clicks } from './hooks/use-clicks.ts'
 import { html } from './html.ts'
 import { usePage } from './page-context.ts'
-import type { Clicks } from './use-clicks.ts'
 
 type Values = Record<string, string>
 /** What is wrong with each field, by its name. */

@@ -2,9 +2,9 @@ import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
 import { getAs, postAs } from './api.ts'
+import { courseKind } from './hooks/use-course.ts'
 import { html } from './html.ts'
 import { usePage } from './page-context.ts'
-import { courseKind } from './use-course.ts'
 
 const en = {
   signedIn: 'Signed in by link',

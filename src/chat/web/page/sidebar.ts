@@ -1,12 +1,12 @@
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { type Course, courseKind } from './hooks/use-course.ts'
+import type { ChannelMark } from './hooks/use-unread.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { hrefOf } from './route.ts'
 import type { Settings, Theme } from './settings.ts'
-import { type Course, courseKind } from './use-course.ts'
-import type { ChannelMark } from './use-unread.ts'
 
 interface SidebarProps {
   settings: Settings

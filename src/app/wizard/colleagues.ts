@@ -1,0 +1,56 @@
+import { parseChoice } from '../../core/parsing/values/choice.ts'
+import { type Role, roles } from '../../core/roles.ts'
+import { UserError } from '../cli/user-error.ts'
+import { adminQuestion, type ChatAnswers, type Colleague, type Named, readNameOrId } from './chat-answers.ts'
+import type { Platform, SetupContext } from './context.ts'
+import type { Say } from './texts.ts'
+
+/** Finds the one account with this name or ID. @throws UserError */
+type FindAccount = (nameOrId: string) => Promise<Named>
+
+type People = Pick<ChatAnswers, 'admin' | 'colleagues'>
+
+/**
+ * Asks for the admin and their colleagues. It is one question, because a script that answers the questions of an earlier
+ * release would wait forever at a new one.
+ */
+export async function askForPeople(platform: Platform, context: SetupContext, find: FindAccount): Promise<People> {
+  const { dialog, flags, say } = context
+  const question = adminQuestion(platform, context)
+  const message = `${question.message}\n${say('colleaguesToo')}`
+  const { admin, colleagues } = await dialog.ask({ ...question, message }, (typed) => readPeople(typed, find, say))
+
+  for (const answer of flags.colleague ?? []) {
+    const question = { message: say('colleague'), flag: '--colleague', answer }
+    colleagues.push(...(await dialog.ask(question, (typed) => readColleagues(splitList(typed), find, say))))
+  }
+
+  const isFirstMention = ({ id }: Colleague, index: number): boolean =>
+    id !== admin.id && colleagues.findIndex((other) => other.id === id) === index
+  return { admin, colleagues: colleagues.filter(isFirstMention) }
+}
+
+async function readPeople(typed: string, find: FindAccount, say: Say): Promise<People> {
+  try {
+    // A full name can have a comma in it.
+    return { admin: await find(readNameOrId(typed)), colleagues: [] }
+  } catch (error) {
+    const [admin, ...others] = splitList(typed)
+    if (!(error instanceof UserError) || admin === undefined || !typed.includes(',')) throw error
+    return { admin: await find(readNameOrId(admin)), colleagues: await readColleagues(others, find, say) }
+  }
+}
+
+const splitList = (typed: string): string[] => typed.split(',').flatMap((entry) => entry.trim() || [])
+
+async function readColleagues(entries: readonly string[], find: FindAccount, say: Say): Promise<Colleague[]> {
+  const colleagues: Colleague[] = []
+  for (const entry of entries) {
+    const [nameOrId = '', typedRole = 'operator'] = readNameOrId(entry).split(':')
+    const role: Role | undefined = parseChoice(roles, typedRole)
+    if (!role) throw new UserError(say('roleUnknown', { typed: typedRole }))
+
+    colleagues.push({ ...(await find(nameOrId.trim())), role })
+  }
+  return colleagues
+}

@@ -1,0 +1,63 @@
+import type { Language } from '../../core/language.ts'
+import { reason } from '../../features/doctor/say.ts'
+import { UserError } from '../cli/user-error.ts'
+import type { Dialog } from './dialog.ts'
+import type { Installation } from './installation.ts'
+import type { Say, TextName } from './texts.ts'
+
+export const platforms = ['slack', 'discord', 'web'] as const
+export type Platform = (typeof platforms)[number]
+
+/** The flags of `quorum setup`, which src/app/cli/setup.ts describes. */
+export interface SetupFlags {
+  language: Language
+  node?: string[]
+  cluster?: string
+  fingerprint?: string[]
+  ca?: string
+  user?: string
+  password?: string
+  tfa?: string
+  tokenId?: string
+  tokenSecret?: string
+  chat?: Platform
+  slackBotToken?: string
+  slackAppToken?: string
+  slackApiUrl?: string
+  discordToken?: string
+  discordServer?: string
+  discordApiUrl?: string
+  admin?: string
+  colleague?: string[]
+  channel?: string
+}
+
+/** What each step of the setup works with. */
+export interface SetupContext {
+  flags: SetupFlags
+  dialog: Dialog
+  say: Say
+  installation: Installation
+}
+
+/** For `catch`: turns the failure of a request into a text, whose `{why}` is the service's own reason. */
+export const refuseWith =
+  (say: Say, text: TextName) =>
+  (error: unknown): never => {
+    throw new UserError(say(text, { why: reason(error) }))
+  }
+
+/** A pasted token without the spaces and quotes around it. @throws UserError if no request could carry it */
+export function readToken(pasted: string, say: Say): string {
+  const token = pasted.trim().replace(/^(['"])(.*)\1$/, '$2')
+  if (!/^[\w.~+/=-]+$/.test(token)) throw new UserError(say('tokenMalformed'))
+  return token
+}
+
+/** `read`, or else `read-2`, `read-3` and so on. */
+export function findFreeName(wanted: string, takenNames: readonly string[]): string {
+  const taken = new Set(takenNames.map((name) => name.toLowerCase()))
+  let name = wanted
+  for (let number = 2; taken.has(name.toLowerCase()); number++) name = `${wanted}-${number}`
+  return name
+}

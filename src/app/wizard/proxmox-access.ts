@@ -1,0 +1,124 @@
+import { Secret } from '../../core/secret.ts'
+import { shellOptions } from '../../core/shell.ts'
+import { missingAudits } from '../../features/doctor/cluster-checks.ts'
+import { PveError } from '../../proxmox/errors.ts'
+import type { Auth } from '../../proxmox/http/credentials.ts'
+import { sendPassword, sendSecondFactor, type TrustedNode } from '../../proxmox/http/login.ts'
+import { type ApiToken, withSetupClient } from '../../proxmox/setup-client.ts'
+import { UserError } from '../cli/user-error.ts'
+import { readToken, refuseWith, type SetupContext } from './context.ts'
+import type { ClusterNodes } from './nodes.ts'
+import type { Say, TextName } from './texts.ts'
+
+export interface Tokens {
+  read: ApiToken
+  act: ApiToken
+}
+
+/** Where the tokens come from. `auth` serves the requests of the setup itself. */
+export type ProxmoxAccess =
+  | { method: 'login'; auth: Auth; validTokens: Partial<Tokens> }
+  | { method: 'token' | 'keep'; auth: Auth; tokens: Tokens }
+
+/** Changes nothing on Proxmox. */
+export async function askForAccess(
+  node: TrustedNode,
+  cluster: ClusterNodes,
+  context: SetupContext,
+): Promise<ProxmoxAccess> {
+  const { flags, dialog, say } = context
+  if (flags.tokenId) return askForToken(node, context)
+  const validTokens = await findValidTokens(node, cluster, context)
+  if (flags.password) return { method: 'login', auth: await logIn(node, context), validTokens }
+
+  const login = { value: 'login', label: say('methodLogin', { user: userOf(context) }) } as const
+  const token = { value: 'token', label: say('methodToken') } as const
+  const keep = { value: 'keep', label: say('methodKeep') } as const
+  const { read, act } = validTokens
+  const method = await dialog.choose<ProxmoxAccess['method']>(
+    say('method'),
+    read && act ? [keep, login, token] : [login, token],
+  )
+  if (method === 'keep' && read && act) return { method, auth: { token: read }, tokens: { read, act } }
+  if (method === 'token') return askForToken(node, context)
+  return { method: 'login', auth: await logIn(node, context), validTokens }
+}
+
+async function findValidTokens(
+  node: TrustedNode,
+  { configured }: ClusterNodes,
+  { dialog, say }: SetupContext,
+): Promise<Partial<Tokens>> {
+  const valid: Partial<Tokens> = {}
+  for (const kind of ['read', 'act'] as const) {
+    const token = configured?.tokens[kind]
+    if (!token) continue
+    try {
+      await withSetupClient(node, { token }, (client) => client.version())
+      valid[kind] = token
+    } catch (error) {
+      if (!isUnauthorized(error)) throw error
+      dialog.warn(say('savedTokenRefused', { token: token.id }))
+    }
+  }
+  return valid
+}
+
+function userOf({ flags: { user = 'root' } }: SetupContext): string {
+  return user.includes('@') ? user : `${user}@pam`
+}
+
+async function logIn(node: TrustedNode, context: SetupContext): Promise<Auth> {
+  const { flags, dialog, say } = context
+  const user = userOf(context)
+  const question = {
+    message: say('password', { user }),
+    flag: '--password (PVE_ROOT_PASSWORD)',
+    answer: flags.password,
+  }
+  const { password, needsSecondFactor } = await dialog.askSecret(question, async (typed) => {
+    const login = await sendPassword(node, user, typed).catch(explainRefusal(say, 'passwordRefused'))
+    return { password: typed, needsSecondFactor: login.needsSecondFactor }
+  })
+  if (!needsSecondFactor) return { root: { user, password: new Secret(password) } }
+
+  return dialog.askSecret({ message: say('secondFactor'), flag: '--tfa', answer: flags.tfa }, async (code) => {
+    // Each attempt gets a new challenge, because one can expire while the person looks for the code.
+    const challenge = await sendPassword(node, user, password)
+    const { ticket } = await sendSecondFactor(node, user, challenge.ticket, code).catch(
+      explainRefusal(say, 'secondFactorRefused'),
+    )
+    return { root: { user, password: ticket } }
+  })
+}
+
+async function askForToken(node: TrustedNode, { flags, dialog, say }: SetupContext): Promise<ProxmoxAccess> {
+  const id = await dialog.ask({ message: say('tokenId'), flag: '--token-id', answer: flags.tokenId }, async (typed) => {
+    if (!/^[^\s:/!=$]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(typed)) throw new UserError(say('tokenIdMalformed'))
+    return typed
+  })
+  const question = { message: say('tokenSecret'), flag: '--token-secret (PVE_TOKEN_SECRET)', answer: flags.tokenSecret }
+  return dialog.askSecret(question, async (pasted) => {
+    const token = { id, secret: new Secret(readToken(pasted.replace('PVEAPIToken=', '').replace(`${id}=`, ''), say)) }
+    await requireReadAccess(node, token, say)
+    return { method: 'token', auth: { token }, tokens: { read: token, act: token } }
+  })
+}
+
+/** Proxmox answers a token without permissions with empty lists, so a request that succeeds proves too little. */
+export async function requireReadAccess(node: TrustedNode, token: ApiToken, say: Say): Promise<void> {
+  const permissions = await withSetupClient(node, { token }, (client) => client.permissions()).catch(
+    explainRefusal(say, 'tokenRefused'),
+  )
+  if (missingAudits(permissions).length === 0) return
+  const [user = ''] = token.id.split('!')
+  const line = `pveum acl modify / ${shellOptions({ users: user, tokens: token.id, roles: 'PVEAuditor' })}`
+  throw new UserError(say('tokenCannotRead', { token: token.id, line }))
+}
+
+const isUnauthorized = (error: unknown): boolean => error instanceof PveError && error.status === 401
+
+const explainRefusal =
+  (say: Say, unauthorized: TextName) =>
+  (error: unknown): never =>
+    refuseWith(say, isUnauthorized(error) ? unauthorized : 'proxmoxFailed')(error)

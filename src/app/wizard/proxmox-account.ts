@@ -1,0 +1,81 @@
+import { keepKnownPrivileges } from '../../cluster/access/rights.ts'
+import { everyPrivilege } from '../../core/needs.ts'
+import { shellOptions } from '../../core/shell.ts'
+import { roleFor } from '../../features/doctor/grant.ts'
+import type { ApiToken, SetupClient } from '../../proxmox/setup-client.ts'
+import { loadCatalogue } from '../runtime.ts'
+import { findFreeName } from './context.ts'
+import type { Tokens } from './proxmox-access.ts'
+import type { Rollback } from './rollback.ts'
+
+const user = 'quorum@pve'
+
+/** What the commands need of the token `act` on this version of Proxmox VE. */
+export async function readNeededPrivileges(client: SetupClient): Promise<string[]> {
+  const [catalogue, { major }, roles] = await Promise.all([loadCatalogue(), client.version(), client.accessRoles()])
+  return keepKnownPrivileges(everyPrivilege(catalogue, 'act', major), roles)
+}
+
+/** Creates what is missing of the role, the user and the tokens in docs/reference/least-privilege.md. It takes nothing away. */
+export async function provideAccount(
+  client: SetupClient,
+  validTokens: Partial<Tokens>,
+  rollback: Rollback,
+): Promise<Tokens> {
+  await provideRole(client, rollback)
+  const [users, acl] = await Promise.all([client.users(), client.accessList()])
+  const account = users.find(({ id }) => id === user)
+  if (!account) {
+    await rollback.track(client.createUser(user, 'Quorum'), {
+      line: `pveum user delete ${user}`,
+      run: () => client.deleteUser(user),
+    })
+  }
+
+  async function grant(subject: 'users' | 'tokens', who: string, role: string): Promise<void> {
+    // Somebody who has given the role on a pool only has limited Quorum on purpose.
+    if (acl.some((entry) => entry.who === who && entry.role === role)) return
+    const entry = { [subject]: who, roles: role }
+    await rollback.track(client.updateAccess({ path: '/', ...entry }), {
+      line: `pveum acl delete / ${shellOptions(entry)}`,
+      run: () => client.updateAccess({ path: '/', ...entry, delete: true }),
+    })
+  }
+
+  async function provideToken(kind: keyof Tokens): Promise<ApiToken> {
+    const valid = validTokens[kind]
+    const isShared = validTokens.read?.id === validTokens.act?.id
+    if (valid?.id.startsWith(`${user}!`) && !isShared) return valid
+    // Another installation may use a token whose secret is not known here, so it is never replaced.
+    const name = findFreeName(kind, account?.tokens ?? [])
+    return rollback.track(client.createToken(user, name, { privsep: kind === 'read' }), {
+      line: `pveum user token remove ${user} ${name}`,
+      run: () => client.deleteToken(user, name),
+    })
+  }
+
+  await grant('users', user, roleFor.act)
+  await grant('users', user, roleFor.read)
+  const tokens = { read: await provideToken('read'), act: await provideToken('act') }
+  await grant('tokens', tokens.read.id, roleFor.read)
+  return tokens
+}
+
+async function provideRole(client: SetupClient, rollback: Rollback): Promise<void> {
+  const role = roleFor.act
+  const [needed, roles] = await Promise.all([readNeededPrivileges(client), client.accessRoles()])
+  const existing = roles.find(({ name }) => name === role)
+  if (!existing) {
+    return rollback.track(client.createRole(role, needed), {
+      line: `pveum role delete ${role}`,
+      run: () => client.deleteRole(role),
+    })
+  }
+  const before = keepKnownPrivileges(existing.privileges, roles)
+  const missing = needed.filter((privilege) => !before.includes(privilege))
+  if (missing.length === 0) return
+  await rollback.track(client.setRolePrivileges(role, [...before, ...missing]), {
+    line: `pveum role modify ${role} ${shellOptions({ privs: before.join(',') })}`,
+    run: () => client.setRolePrivileges(role, before),
+  })
+}

@@ -1,0 +1,125 @@
+import type { Env } from '../../config.ts'
+import { isOld } from '../../features/doctor/cluster-checks.ts'
+import type { Auth } from '../../proxmox/http/credentials.ts'
+import type { TrustedNode } from '../../proxmox/http/login.ts'
+import { type ApiToken, withSetupClient } from '../../proxmox/setup-client.ts'
+import { UserError } from '../cli/user-error.ts'
+import { askForChat } from './chat.ts'
+import type { ChatAnswers } from './chat-answers.ts'
+import type { SetupContext, SetupFlags } from './context.ts'
+import type { Dialog } from './dialog.ts'
+import { Draft } from './draft.ts'
+import { draftChat, draftCluster, draftFirstSettings, draftKey, draftTokens } from './draft-sections.ts'
+import { readInstallation } from './installation.ts'
+import { askForNodes, type ClusterNodes } from './nodes.ts'
+import { askForAccess, type ProxmoxAccess, requireReadAccess } from './proxmox-access.ts'
+import { provideAccount, readNeededPrivileges } from './proxmox-account.ts'
+import { Rollback } from './rollback.ts'
+import { saveDraft } from './save.ts'
+import { type Say, textsIn } from './texts.ts'
+import { chooseTrust, confirmCertificate } from './trust.ts'
+
+/** Every answer, tested. Apart from the test message, nothing has been changed for it yet. */
+interface Plan {
+  context: SetupContext
+  cluster: ClusterNodes
+  node: TrustedNode
+  access: ProxmoxAccess
+  chat: ChatAnswers | 'keep'
+  draft: Draft
+}
+
+const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+/** Asks and tests everything first, then changes Proxmox and the files. @throws UserError that says what is left changed */
+export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env): Promise<void> {
+  const say = textsIn(flags.language)
+  const context = { flags, dialog, say, installation: readInstallation(shellEnv, say) }
+  const plan = await askForPlan(context).catch((error) => Promise.reject(describeFailure(error, [], say)))
+  // Stopping now would leave tokens whose secrets are saved nowhere.
+  const refuseToStop = (): void => dialog.warn(say('finishing'))
+  for (const signal of stopSignals) process.on(signal, refuseToStop)
+  try {
+    await applyPlan(plan)
+  } finally {
+    for (const signal of stopSignals) process.off(signal, refuseToStop)
+  }
+  reportResult(plan)
+}
+
+async function askForPlan(context: SetupContext): Promise<Plan> {
+  const { dialog, say, installation } = context
+  const draft = new Draft(installation)
+  draftKey(draft, context)
+
+  const cluster = await askForNodes(context)
+  const node = await confirmCertificate(cluster.online[0], cluster, context)
+  const access = await askForAccess(node, cluster, context)
+  await requireSupportedVersion(node, access.auth, context)
+  draftCluster(draft, cluster, await chooseTrust(cluster, node, access.auth, context), context)
+
+  const chat = await askForChat(context)
+  if (chat !== 'keep') draftChat(draft, chat, cluster.name, context)
+  if (installation.configText.trim() === '') draftFirstSettings(draft, context)
+  await dialog.confirmChanges(say(access.method === 'login' ? 'confirmAccountAndFiles' : 'confirmFiles'))
+  return { context, cluster, node, access, chat, draft }
+}
+
+async function requireSupportedVersion(node: TrustedNode, auth: Auth, { dialog, say }: SetupContext): Promise<void> {
+  const version = await withSetupClient(node, auth, (client) => client.version())
+  if (isOld(version)) throw new UserError(say('versionOld', { version: version.version }))
+  dialog.success(say('proxmoxConnected', { version: version.version }))
+}
+
+function applyPlan({ context, cluster, node, access, draft }: Plan): Promise<void> {
+  const { dialog, say, installation } = context
+  return withSetupClient(node, access.auth, async (client) => {
+    const rollback = new Rollback()
+    try {
+      const tokens =
+        access.method === 'login' ? await provideAccount(client, access.validTokens, rollback) : access.tokens
+      await requireReadAccess(node, tokens.read, say)
+      await warnOfMissingPrivileges(node, tokens.act, context)
+      draftTokens(draft, cluster, tokens, context)
+      saveDraft(draft, installation)
+      dialog.success(say('tokensTested', { tokens: [...new Set([tokens.read.id, tokens.act.id])].join(', ') }))
+    } catch (error) {
+      throw describeFailure(error, await rollback.undoAll(), say)
+    }
+  })
+}
+
+/** A token may be limited on purpose, so this does not end the setup. */
+async function warnOfMissingPrivileges(
+  node: TrustedNode,
+  token: ApiToken,
+  { dialog, say }: SetupContext,
+): Promise<void> {
+  const [needed, permissions] = await withSetupClient(node, { token }, (client) =>
+    Promise.all([readNeededPrivileges(client), client.permissions()]),
+  )
+  const granted = new Set(Object.values(permissions).flatMap(Object.keys))
+  const missing = needed.filter((privilege) => !granted.has(privilege)).join(', ')
+  if (missing) dialog.warn(say('privilegesMissing', { token: token.id, missing }))
+}
+
+function describeFailure(error: unknown, remainingLines: string[], say: Say): UserError {
+  const cause = error instanceof Error ? error.message : String(error)
+  const state = remainingLines.length === 0 ? say('nothingChanged') : say('notUndone')
+  return new UserError([cause, state, ...remainingLines].join('\n'), { cause: error })
+}
+
+function reportResult({ context: { dialog, say, installation }, chat, draft }: Plan): void {
+  const { configPath, envPath, shellEnv } = installation
+  dialog.success(say('saved', { configPath, envPath }))
+  for (const [name, value] of Object.entries(draft.variables)) {
+    // The key of the shell is the one that was saved, though perhaps in another encoding.
+    if (name !== 'QUORUM_KEY' && (shellEnv[name] ?? value) !== value) dialog.warn(say('shadowed', { name }))
+  }
+  if (chat !== 'keep') {
+    const signInLines = chat.colleagues.map(({ id }) => `quorum web-login ${id}`).join('\n')
+    if (chat.platform === 'web' && signInLines) dialog.info(say('colleaguesSignIn', { lines: signInLines }))
+    dialog.info(say('teamLater'))
+  }
+  dialog.finish(chat === 'keep' ? say('keepNext') : say(`${chat.platform}Next`, { name: chat.admin.id }))
+}

@@ -1,0 +1,88 @@
+import { existsSync } from 'node:fs'
+import { lookAtCertificate } from '../../proxmox/http/certificate.ts'
+import type { Auth } from '../../proxmox/http/credentials.ts'
+import type { TrustedNode } from '../../proxmox/http/login.ts'
+import type { TlsTrust } from '../../proxmox/http/tls.ts'
+import { withSetupClient } from '../../proxmox/setup-client.ts'
+import { UserError } from '../cli/user-error.ts'
+import { trustOf } from '../clusters.ts'
+import type { SetupContext } from './context.ts'
+import { readText } from './installation.ts'
+import { type ClusterNodes, connectTimeoutMs, type OnlineNode } from './nodes.ts'
+
+/** How quorum.yaml will verify the nodes. */
+export type Trust =
+  | { kind: 'unchanged' }
+  | { kind: 'system' }
+  | { kind: 'authority'; pem: string }
+  | { kind: 'pins'; fingerprints: string[] }
+
+const systemAuthorities: TlsTrust = {}
+
+/** Shows the certificate of a node and has it confirmed, before any secret is sent there. */
+export async function confirmCertificate(
+  node: OnlineNode,
+  cluster: ClusterNodes,
+  context: SetupContext,
+): Promise<TrustedNode> {
+  const { flags, dialog, say } = context
+  const { endpoint } = node
+  const { fingerprint, subject, issuer, validUntil } = node.certificate
+  const date = new Date(validUntil).toISOString().slice(0, 10)
+  dialog.info(say('certificate', { endpoint, subject, issuer, date, fingerprint }))
+  if (flags.fingerprint) {
+    const expected = flags.fingerprint.flatMap((list) => list.split(',')).map(hexDigitsOf)
+    if (!expected.includes(hexDigitsOf(fingerprint))) throw new UserError(say('fingerprintDiffers', { endpoint }))
+  } else if (flags.ca) {
+    await readGivenAuthority(flags.ca, [node], context)
+  } else if (!(await verifiesAll(configuredTrustOf(cluster), [node]))) {
+    dialog.info(say('compareCertificate'))
+    await dialog.confirmTrust(say('sameFingerprint'), say('fingerprintMissing', { fingerprint }))
+  }
+  return { endpoint, tls: { fingerprints: [fingerprint] } }
+}
+
+/** Prefers an authority, because a pinned fingerprint stops working when the certificate is renewed. */
+export async function chooseTrust(
+  cluster: ClusterNodes,
+  first: TrustedNode,
+  auth: Auth,
+  context: SetupContext,
+): Promise<Trust> {
+  const { flags, dialog, say } = context
+  const { online, configured } = cluster
+  if (flags.ca) return { kind: 'authority', pem: await readGivenAuthority(flags.ca, online, context) }
+  const previous = configuredTrustOf(cluster)
+  const hasOfflineNodes = online.length < cluster.endpoints.length
+  if ((previous.ca || hasOfflineNodes) && (await verifiesAll(previous, online))) return { kind: 'unchanged' }
+  if (await verifiesAll(systemAuthorities, online)) return { kind: 'system' }
+  const pem = await withSetupClient(first, auth, (client) => client.clusterAuthority())
+  if (await verifiesAll({ ca: pem }, online)) return { kind: 'authority', pem }
+
+  for (const node of online.slice(1)) await confirmCertificate(node, cluster, context)
+  dialog.warn(say('pinned'))
+  const fingerprints = online.map(({ certificate }) => certificate.fingerprint)
+  if (hasOfflineNodes) fingerprints.push(...(configured?.tls.fingerprints ?? []))
+  return { kind: 'pins', fingerprints: [...new Set(fingerprints)] }
+}
+
+/** Also reads the line of openssl, `sha256 Fingerprint=AB:CD:…`. */
+const hexDigitsOf = (fingerprint: string): string => fingerprint.replace(/^.*=|[\s:]/g, '').toUpperCase()
+
+function configuredTrustOf({ configured }: ClusterNodes): TlsTrust {
+  if (!configured || (configured.tls.ca && !existsSync(configured.tls.ca))) return systemAuthorities
+  return trustOf(configured)
+}
+
+async function readGivenAuthority(path: string, nodes: OnlineNode[], { say }: SetupContext): Promise<string> {
+  // The copy is readable by everybody, so a private key in the same file is left out.
+  const certificates = readText(path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
+  const pem = `${certificates.join('\n')}\n`
+  if (!(await verifiesAll({ ca: pem }, nodes))) throw new UserError(say('authorityDiffers', { path }))
+  return pem
+}
+
+async function verifiesAll(trust: TlsTrust, nodes: OnlineNode[]): Promise<boolean> {
+  const looks = await Promise.all(nodes.map(({ endpoint }) => lookAtCertificate(endpoint, trust, connectTimeoutMs)))
+  return looks.every(({ kind }) => kind === 'trusted')
+}

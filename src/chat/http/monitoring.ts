@@ -1,0 +1,49 @@
+import { Hono } from 'hono'
+import { collectDefaultMetrics, Registry } from 'prom-client'
+import { hostOf, isLoopback } from '../../config/address.ts'
+
+const pingWithinMs = 1000
+
+/**
+ * `/readyz` says which parts of the process can work, and `/metrics` is for Prometheus. Both are for operators only, so they
+ * have a listener of their own, whatever proxies and `Host` headers lead to the other one.
+ */
+export function monitoring(options: {
+  redis: { ping(): Promise<string> }
+  /** Other parts by name. `false`: it does not work. */
+  parts: () => Record<string, boolean | string[] | undefined>
+  /** Further lines for `/metrics`, in the text format of Prometheus. */
+  metrics: () => Promise<string>
+}): Hono {
+  const { redis, parts, metrics } = options
+  const app = new Hono()
+  const registry = new Registry()
+  collectDefaultMetrics({ register: registry })
+  app.get('/metrics', async (c) => {
+    const own = await registry.metrics()
+    const others = await metrics().catch(() => '')
+    return c.text(own + others, 200, { 'content-type': registry.contentType })
+  })
+  app.get('/readyz', async (c) => {
+    const late = new Promise<false>((resolve) => setTimeout(() => resolve(false), pingWithinMs).unref())
+    const pong = redis.ping().then(
+      () => true,
+      () => false,
+    )
+    const all = { redis: await Promise.race([pong, late]), ...parts() }
+    const ok = Object.values(all).every((part) => part !== false)
+    return c.json({ ok, parts: all }, ok ? 200 : 503)
+  })
+  return app
+}
+
+const proxyHeader = /^(?:forwarded|via|x-forwarded-.*|x-real-ip|cf-connecting-ip)$/
+
+/** The same pages for another listener. They do not exist for a request that names a proxy or another host. */
+export function forLocalRequests(pages: Hono): Hono {
+  return new Hono().on('GET', ['/readyz', '/metrics'], (c) => {
+    const isProxied = Object.keys(c.req.header()).some((name) => proxyHeader.test(name))
+    if (isProxied || !isLoopback(hostOf(new URL(c.req.url)))) return c.notFound()
+    return pages.fetch(c.req.raw)
+  })
+}

@@ -1,0 +1,105 @@
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import { html } from '../html.ts'
+import { usePage } from '../page-context.ts'
+import { Segments } from '../sidebar.ts'
+import type { Lab, LabNode, PanelNode, PanelQuorum } from '../wire.ts'
+import { ClusterIcon, type ClusterIconName } from './icons.ts'
+import { useClusterWords } from './words.ts'
+
+/** Changes the lab. `path`: below the lab's address. */
+type ChangeLab = (path: string, body: object) => void
+
+export function describeLabQuorum({ nodes, quorate }: Lab): PanelQuorum {
+  const sumVotes = (voters: LabNode[]): number => voters.reduce((sum, node) => sum + node.votes, 0)
+  const expected = sumVotes(nodes)
+  if (quorate === null || expected === 0) return { state: 'standalone' }
+  const present = sumVotes(nodes.filter((node) => node.online))
+  return { state: quorate ? 'quorate' : 'lost', votes: { present, expected } }
+}
+
+export function describeLabNode(node: LabNode, lab: Lab): PanelNode {
+  const condition = conditionOf(node)
+  const shown = lab.guests
+    .filter((guest) => guest.node === node.name)
+    .map((guest) => ({ ...guest, ha: typeof guest.ha === 'string' ? guest.ha : guest.ha?.state }))
+    .sort((a, b) => a.vmid - b.vmid)
+  return {
+    name: node.name,
+    condition,
+    votes: { count: node.votes, isQuorate: node.quorate ?? (condition === 'online' && lab.quorate === true) },
+    guests: { shown, omittedCount: 0 },
+    storages: lab.storages.filter((storage) => !storage.nodes || storage.nodes.includes(node.name)),
+  }
+}
+
+function conditionOf({ power, network, online }: LabNode): PanelNode['condition'] {
+  if (power === 'off') return 'poweredOff'
+  if (network === 'cut') return 'networkCut'
+  return online ? 'online' : 'offline'
+}
+
+/** Cuts and restores the power and the network of a simulated node. */
+export function Switches({ node, changeLab }: { node: LabNode; changeLab: ChangeLab }): VNode {
+  const words = useClusterWords()
+  const button = (icon: ClusterIconName, label: string, change: object) =>
+    html`<button type="button" class="button small" aria-label="${node.name}: ${label}"
+      onClick=${() => changeLab(`nodes/${encodeURIComponent(node.name)}`, change)}><${ClusterIcon} name=${icon} />${label}</button>`
+  return html`<div class="switches">
+    ${node.power === 'on' ? button('power', words.cutPower, { power: 'off' }) : button('power', words.powerOn, { power: 'on' })}
+    ${node.network === 'up' ? button('network', words.cutNetwork, { network: 'cut' }) : button('network', words.mendNetwork, { network: 'up' })}
+  </div>`
+}
+
+const speeds = [1, 10, 50]
+const scenarios = ['cluster', 'empty', 'azuay', 'odd', 'ceph']
+
+export function Controls({ lab, changeLab }: { lab: Lab; changeLab: ChangeLab }): VNode {
+  const words = useClusterWords()
+  return html`<div class="controls">
+    <div class="clock"><span class="segments-label">${words.clock}</span><${Clock} now=${lab.clock.now} /></div>
+    <${Segments} label=${words.speed} value=${String(lab.clock.speed)} onChange=${(speed: string) => changeLab('clock', { speed: Number(speed) })}
+      options=${speeds.map((speed) => ({ value: String(speed), label: `${speed}×` }))} />
+    ${!lab.course && html`<${Reset} scenario=${lab.scenario} changeLab=${changeLab} />`}
+  </div>`
+}
+
+const clockFormat = {
+  day: 'numeric',
+  month: 'short',
+  hour: 'numeric',
+  minute: '2-digit',
+  second: '2-digit',
+} as const
+
+/** Milliseconds, seconds or ISO 8601. */
+function Clock({ now }: { now: string | number }): VNode {
+  const { language } = usePage()
+  const date = new Date(typeof now === 'number' && now < 1e11 ? now * 1000 : now)
+  const text = Number.isNaN(date.getTime()) ? '–' : date.toLocaleString(language, clockFormat)
+  return html`<output class="now">${text}</output>`
+}
+
+function Reset({ scenario, changeLab }: { scenario: string; changeLab: ChangeLab }): VNode {
+  const words = useClusterWords()
+  const { cancel } = usePage().words
+  const [chosen, setChosen] = useState<string>()
+  const [asking, setAsking] = useState(false)
+  const wanted = chosen ?? scenario
+  const reset = () => {
+    setAsking(false)
+    changeLab('reset', { scenario: wanted })
+  }
+  return html`<div class="reset" role="group" aria-label=${words.reset}>
+    <select aria-label=${words.scenario} value=${wanted} onChange=${(event: Event) => setChosen((event.currentTarget as HTMLSelectElement).value)}>
+      ${[...new Set([scenario, ...scenarios])].map((name) => html`<option value=${name} selected=${name === wanted}>${name}</option>`)}
+    </select>
+    ${
+      asking
+        ? html`<span class="sure" role="alert">${words.resetSure}</span>
+            <button type="button" class="button danger" onClick=${reset}>${words.resetYes}</button>
+            <button type="button" class="button" onClick=${() => setAsking(false)}>${cancel}</button>`
+        : html`<button type="button" class="button" onClick=${() => setAsking(true)}>${words.reset}</button>`
+    }
+  </div>`
+}

@@ -1,0 +1,80 @@
+import type { ComponentChildren, VNode } from 'preact'
+import { Meter, percentText } from '../bar.ts'
+import { html } from '../html.ts'
+import { usePage } from '../page-context.ts'
+import { Command } from '../rich-text.ts'
+import type { PanelGuest, PanelGuests, PanelNode, PanelStorage } from '../wire.ts'
+import { ClusterIcon, type ClusterIconName } from './icons.ts'
+import { useClusterWords } from './words.ts'
+
+const conditionIcons: Record<PanelNode['condition'], ClusterIconName> = {
+  online: 'ok',
+  unknown: 'warning',
+  offline: 'failed',
+  poweredOff: 'failed',
+  networkCut: 'failed',
+}
+
+/** `children`: the switches of a simulated node. */
+export function NodeCard({ node, children }: { node: PanelNode; children?: ComponentChildren }): VNode {
+  const words = useClusterWords()
+  const { name, condition, votes, load, guests, storages } = node
+  const icon = conditionIcons[condition]
+  return html`<article class="node state-${icon}" data-node=${name} aria-label=${name}>
+    <header><h2>${name}</h2><span class="condition"><${ClusterIcon} name=${icon} />${words.conditions[condition]}</span></header>
+    ${votes && html`<p class="votes">${words.votes(votes.count)} · ${votes.isQuorate ? words.quorate : words.notQuorate}</p>`}
+    ${load && html`<div class="load"><${Load} name="CPU" percent=${load.cpuPercent} /><${Load} name=${words.memory} percent=${load.memoryPercent} /></div>`}
+    <${GuestList} guests=${guests} isNodeOnline=${condition === 'online'} />
+    <ul class="storages" aria-label=${words.storages}>${storages.map((storage) => html`<${Storage} key=${storage.storage} storage=${storage} />`)}</ul>
+    ${children}
+  </article>`
+}
+
+function Load({ name, percent }: { name: string; percent: number }): VNode {
+  const { language } = usePage()
+  return html`<div>${name} ${percentText(percent, language)}<${Meter} label=${name} percent=${percent} /></div>`
+}
+
+export function GuestList({ guests, isNodeOnline = true }: { guests: PanelGuests; isNodeOnline?: boolean }): VNode {
+  const words = useClusterWords()
+  const { shown, omittedCount } = guests
+  return html`<ul class="guests" aria-label=${words.guests}>
+    ${shown.map((guest) => html`<${Guest} key=${guest.sid} guest=${guest} isNodeOnline=${isNodeOnline} />`)}
+    ${shown.length === 0 && html`<li class="none">${words.noGuests}</li>`}
+    ${omittedCount > 0 && html`<li class="none">${words.moreGuests(omittedCount)} <${Command} text=${words.listLine} /></li>`}
+  </ul>`
+}
+
+const guestIcons: Record<string, ClusterIconName> = {
+  running: 'play',
+  template: 'template',
+  paused: 'pause',
+  still: 'pause',
+  unknown: 'unknown',
+}
+
+function Guest({ guest, isNodeOnline }: { guest: PanelGuest; isNodeOnline: boolean }): VNode {
+  const words = useClusterWords()
+  const { sid, vmid, name, node, ha } = guest
+  const status = guest.template ? 'template' : guest.status
+  const says = words.guestStates[status] ?? status
+  const isInDoubt = status === 'unknown' || (!isNodeOnline && status !== 'template')
+  // HA keeps the state `started` for the guests of a failed node until it fences the node.
+  const haText = isInDoubt && ha === 'started' ? words.managedByHa : ha && `HA ${ha}`
+  const notes = [isInDoubt && says, haText].filter(Boolean)
+
+  return html`<li class="guest guest-${status}" data-sid=${sid} data-on=${node} title="${sid} ${name}: ${says}">
+    <${ClusterIcon} name=${guestIcons[status] ?? 'stop'} /><span class="vmid">${vmid}</span><span class="guest-name">${name}</span>
+    ${!isInDoubt && html`<span class="unseen">${says}</span>`}
+    ${notes.length > 0 && html`<span class="ha ha-${ha}">${notes.join(' · ')}</span>`}
+  </li>`
+}
+
+function Storage({ storage: { storage, type, shared, isUnknown } }: { storage: PanelStorage }): VNode {
+  const words = useClusterWords()
+  const kindIcon = shared ? 'shared' : 'disk'
+  const notes = [shared && words.shared, isUnknown && words.unknown].filter(Boolean)
+  return html`<li title="${storage}: ${[type, ...notes].join(', ')}">
+    <${ClusterIcon} name=${isUnknown ? 'unknown' : kindIcon} /><span>${storage}</span><span class="unseen">${notes.join(', ')}</span>
+  </li>`
+}

@@ -1,0 +1,94 @@
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Language } from '../../../../core/language.ts'
+import { errorOf, postAs, type Speaker } from '../api.ts'
+import { ErrorPart } from '../error-part.ts'
+import type { Polled } from '../hooks/use-polling.ts'
+import { html } from '../html.ts'
+import { Icon } from '../icons.ts'
+import { usePage } from '../page-context.ts'
+import type { ApiError, ClusterOverview, Lab } from '../wire.ts'
+import { wordsOf } from '../words.ts'
+import { Controls, describeLabNode, describeLabQuorum, Switches } from './lab.ts'
+import { GuestList, NodeCard } from './node.ts'
+import { Nodes, QuorumLine, Tasks } from './parts.ts'
+import { clusterWords, useClusterWords } from './words.ts'
+
+interface LabPanelProps {
+  polled: Polled<Lab> & { refresh(): void }
+  speaker: Speaker
+  address: string
+}
+
+/** A simulated cluster, with switches for its power and network. */
+export function LabPanel({ polled: { value: lab, link, refresh }, speaker, address }: LabPanelProps): VNode {
+  const page = usePage()
+  const words = useClusterWords()
+  const [fault, setFault] = useState<ApiError>()
+  const changeLab = async (path: string, body: object): Promise<void> => {
+    setFault(await postAs(speaker, `${address}/${path}`, body).then(() => undefined, errorOf))
+    refresh()
+  }
+
+  return html`<section class="cluster ${link === 'lost' ? 'old' : ''}" aria-label=${page.words.cluster}>
+    <p class="cluster-head simulated"><strong>${page.words.simulated}</strong>${lab && html`<span>${lab.course ? words.yourCluster : `${words.scenario} ${lab.scenario}`}</span>`}</p>
+    ${link === 'lost' && html`<${Outdated} text=${words.labLost} />`}
+    ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
+    ${
+      lab &&
+      html`<${QuorumLine} quorum=${describeLabQuorum(lab)} />
+        <${Nodes}>${lab.nodes.map(
+          (node) =>
+            html`<${NodeCard} key=${node.name} node=${describeLabNode(node, lab)}><${Switches} node=${node} changeLab=${changeLab} /><//>`,
+        )}<//>
+        <${Tasks} tasks=${lab.tasks} /><${Controls} lab=${lab} changeLab=${changeLab} />`
+    }
+  </section>`
+}
+
+/** Real clusters, without any switch. `isOutdated`: Quorum itself does not answer. */
+export function RealPanel({ clusters, isOutdated }: { clusters: ClusterOverview[]; isOutdated: boolean }): VNode {
+  const page = usePage()
+  const words = useClusterWords()
+  return html`<section class="cluster ${isOutdated ? 'old' : ''}" aria-label=${page.words.cluster} tabindex="0">
+    ${clusters.map(
+      (cluster) =>
+        html`<p class="cluster-head"><strong>${page.words.cluster} ${cluster.name}</strong><span>${words.viewOnly}</span></p>
+          ${isOutdated && html`<${Outdated} text=${words.serverLost} />`}
+          <${RealCluster} key=${cluster.name} cluster=${cluster} />`,
+    )}
+  </section>`
+}
+
+function RealCluster({ cluster }: { cluster: ClusterOverview }): VNode {
+  const words = useClusterWords()
+  if (cluster.kind === 'unreachable') return html`<${Outdated} text=${words.proxmoxLost} />`
+  if (cluster.kind === 'pools') {
+    return html`<article class="node"><h2>${words.yourPools(cluster.pools)}</h2><${GuestList} guests=${cluster.guests} /></article>`
+  }
+  return html`<${QuorumLine} quorum=${cluster.quorum} />
+    <${Nodes}>${cluster.nodes.map((node) => html`<${NodeCard} key=${node.name} node=${node} />`)}<//>
+    <${Tasks} tasks=${cluster.tasks} />`
+}
+
+function Outdated({ text }: { text: string }): VNode {
+  return html`<p class="line-note is-warning" role="status"><${Icon} name="stale" />${text}</p>`
+}
+
+/** A line for each real cluster, for a channel without messages: on a phone the panel is on another tab. */
+export function summarize(clusters: ClusterOverview[], language: Language): string {
+  const lines = clusters.flatMap((cluster) => {
+    if (cluster.kind !== 'whole') return []
+    const onlineCount = cluster.nodes.filter(({ condition }) => condition === 'online').length
+    const nodes = clusterWords[language].nodesOnline(onlineCount, cluster.nodes.length)
+    return `${wordsOf[language].cluster} ${cluster.name}: ${nodes}`
+  })
+  return lines.join('\n')
+}
+
+/** The first commands for simulated nodes that are in no cluster yet. The blueprint of a site creates its cluster itself. */
+export function startersFor(lab: Lab, language: Language): string[] | undefined {
+  if (describeLabQuorum(lab).state !== 'standalone') return undefined
+  const words = clusterWords[language]
+  return lab.scenario === 'azuay' ? words.siteStarters : words.standaloneStarters
+}

@@ -1,0 +1,50 @@
+import type { ComponentChildren, VNode } from 'preact'
+import { useRef } from 'preact/hooks'
+import { Bar, percentText } from '../bar.ts'
+import { html } from '../html.ts'
+import { Icon } from '../icons.ts'
+import { usePage } from '../page-context.ts'
+import type { LabTask, PanelQuorum } from '../wire.ts'
+import { useGuestMoves } from './guest-moves.ts'
+import { useClusterWords } from './words.ts'
+
+const quorumIcons = { quorate: 'ok', lost: 'failed', standalone: 'info', unknown: 'unknown' } as const
+
+export function QuorumLine({ quorum: { state, votes } }: { quorum: PanelQuorum }): VNode {
+  const words = useClusterWords()
+  return html`<p class="quorum state-${quorumIcons[state]}">
+    <${Icon} name=${quorumIcons[state]} /><strong>${words.quorumStates[state]}</strong>
+    ${votes && html`<span class="votes">${words.votesOf(votes.present, votes.expected)}</span>`}
+  </p>`
+}
+
+export function Nodes({ children }: { children: ComponentChildren }): VNode {
+  const picture = useRef<HTMLDivElement>(null)
+  useGuestMoves(picture)
+  return html`<div class="picture-of-nodes" ref=${picture}>${children}</div>`
+}
+
+/** `tasks` is undefined if they could not be read. */
+export function Tasks({ tasks }: { tasks: LabTask[] | undefined }): VNode {
+  const { language } = usePage()
+  const words = useClusterWords()
+  const running = tasks?.filter((task) => task.status === 'running') ?? []
+  const row = ({ upid, percent }: LabTask): VNode => {
+    const { node, type, id } = parseUpid(upid)
+    const name = [type, id].filter(Boolean).join(' ')
+    return html`<li key=${upid}>
+      <span class="task-name">${name}</span><span class="task-node">${node}</span>
+      ${percent !== undefined && html`<${Bar} label=${name} percent=${percent} /><span class="percent">${percentText(percent, language)}</span>`}
+    </li>`
+  }
+  return html`<div class="tasks">
+    <h2>${words.tasks}</h2>
+    ${running.length === 0 ? html`<p class="none">${tasks ? words.noTasks : words.unknown}</p>` : html`<ul>${running.map(row)}</ul>`}
+  </div>`
+}
+
+/** `UPID:node:pid:pstart:starttime:type:id:user:`, as Proxmox writes it. */
+function parseUpid(upid: string): { node: string; type: string; id: string } {
+  const [, node = '', , , , type = upid, id = ''] = upid.split(':')
+  return { node, type, id }
+}

@@ -1,0 +1,73 @@
+import type { VNode } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import type { Language } from '../../../../core/language.ts'
+import type { Speaker } from '../api.ts'
+import { ErrorPart } from '../error-part.ts'
+import { courseKind } from '../hooks/use-course.ts'
+import { html } from '../html.ts'
+import { usePage } from '../page-context.ts'
+import { hrefOf } from '../route.ts'
+import type { ApiError, Lab, Member } from '../wire.ts'
+import { LessonPanel } from './lesson.ts'
+import { TeacherPanel } from './teacher.ts'
+import { courseWords } from './words.ts'
+
+/** A channel that has a panel beside it. */
+export interface Room {
+  channel: string
+  title: string
+  /** The name of the panel's tab on a phone. */
+  tab: string
+  /** The commands that it offers while it is empty. */
+  starters: string[]
+}
+
+export function roomsOf({ channel, mayStudy, isTeacher }: Member, language: Language): Room[] {
+  const words = courseWords[language]
+  const rooms: Room[] = []
+  if (isTeacher)
+    rooms.push({ channel: 'class', title: words.class, tab: words.class, starters: ['class progress', 'help class'] })
+  if (mayStudy) rooms.push({ channel, title: words.myCourse, tab: words.lesson, starters: [words.startLine] })
+  return rooms
+}
+
+/** A `learn` command is answered in the student's own channel, so it is sent there. */
+export const isLearnLine = (text: string): boolean => /^\s*\/?(?:pve\s+)?(?:learn|aprender)\b/i.test(text)
+
+/** The links in the menu. They also lead a person out of a channel that they cannot use. */
+export function Links({ member, onClose }: { member: Member; onClose: () => void }): VNode | null {
+  const { language, channel: open } = usePage()
+  const rooms = roomsOf(member, language)
+  useEffect(() => {
+    if (!rooms[0] || rooms.some(({ channel }) => channel === open)) return
+    if (courseKind === 'class') location.replace(hrefOf(rooms[0].channel, 'panel'))
+    else if (open.startsWith('learn.')) location.replace(hrefOf(member.channel))
+  }, [open, member])
+  if (rooms.length === 0) return null
+  const link = ({ channel, title }: Room): VNode =>
+    html`<li><a href=${hrefOf(channel)} aria-current=${channel === open ? 'page' : undefined} onClick=${onClose}>${title}</a></li>`
+  const { course } = courseWords[language]
+  return html`<nav class="channels" aria-label=${course}><h2>${course}</h2><ul>${rooms.map(link)}</ul></nav>`
+}
+
+interface PanelProps {
+  member: Member
+  room: Room
+  speaker: Speaker
+  lab: Lab | undefined
+  post(line: string): Promise<ApiError | undefined>
+}
+
+/** The lesson, or the class for its teacher. Every button sends a command to the chat, where its answer appears. */
+export function Panel({ member, room, speaker, lab, post }: PanelProps): VNode {
+  const [fault, setFault] = useState<ApiError>()
+  const send = async (line: string): Promise<void> => setFault(await post(line))
+  return html`<section class="panel" aria-label=${room.tab}>
+    ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
+    ${
+      room.channel === member.channel
+        ? html`<${LessonPanel} course=${lab?.course} personalPin=${member.personalPin} send=${send} />`
+        : html`<${TeacherPanel} speaker=${speaker} send=${send} />`
+    }
+  </section>`
+}

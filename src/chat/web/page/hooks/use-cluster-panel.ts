@@ -1,0 +1,61 @@
+import type { VNode } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import type { Speaker } from '../api.ts'
+import { html } from '../html.ts'
+import type { ClusterOverview, Lab } from '../wire.ts'
+import { usePolling } from './use-polling.ts'
+
+/** What the server has outside of the course: `lab`, `real` or `none`. */
+const clusterKind = document.documentElement.dataset.cluster
+
+const labEveryMs = 1000
+const realEveryMs = 3000
+
+interface ClusterPanel {
+  /** The simulated cluster, if the channel has one. */
+  lab: Lab | undefined
+  isSimulated: boolean
+  /** What an empty channel says about the cluster. */
+  summary: string
+  /** The commands that an empty channel offers, if they are not the usual ones. */
+  starters: string[] | undefined
+  /** Undefined while there is nothing to show. */
+  view: VNode | undefined
+}
+
+/** The cluster next to a channel: a student's, the lab's, or the real ones that the person's roles allow. */
+export function useClusterPanel(
+  speaker: Speaker,
+  channel: string,
+  place: 'channel' | 'practice' | 'class',
+): ClusterPanel {
+  const isChannel = place === 'channel'
+  const commonLabAddress = isChannel && clusterKind === 'lab' ? '/api/lab' : undefined
+  const labAddress = place === 'practice' ? '/api/classroom/lab' : commonLabAddress
+  const realAddress =
+    isChannel && clusterKind === 'real' ? `/api/clusters?${new URLSearchParams({ channel })}` : undefined
+  const lab = usePolling<Lab>(speaker, labAddress, labEveryMs)
+  const real = usePolling<{ clusters: ClusterOverview[] }>(speaker, realAddress, realEveryMs)
+  const clusters = real.value?.clusters ?? []
+  const hasLab = lab.link === 'live' || lab.link === 'lost'
+
+  // The scripts of the panel are loaded once there is something to draw. A failed load is repeated with the next answer.
+  const [parts, setParts] = useState<typeof import('../cluster/panels.ts')>()
+  useEffect(() => {
+    if (!parts && (hasLab || clusters.length > 0)) import('../cluster/panels.ts').then(setParts, () => undefined)
+  }, [hasLab, lab.value, real.value])
+
+  function draw(): VNode | undefined {
+    if (!parts) return undefined
+    if (hasLab) return html`<${parts.LabPanel} polled=${lab} speaker=${speaker} address=${labAddress} />`
+    if (clusters.length === 0) return undefined
+    return html`<${parts.RealPanel} clusters=${clusters} isOutdated=${real.link === 'lost'} />`
+  }
+  return {
+    lab: lab.value,
+    isSimulated: hasLab,
+    summary: parts?.summarize(clusters, speaker.language) ?? '',
+    starters: lab.value && parts?.startersFor(lab.value, speaker.language),
+    view: draw(),
+  }
+}

@@ -1,0 +1,59 @@
+import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
+import { Fault, getAs, type Speaker } from '../api.ts'
+
+export interface Polled<T> {
+  value: T | undefined
+  /** `absent`: the server has no such address. `lost`: it does not answer, and `value` is its last answer. */
+  link: 'unknown' | 'live' | 'lost' | 'absent'
+}
+
+const unknown: Polled<never> = { value: undefined, link: 'unknown' }
+const timeoutMs = 15_000
+
+/** Reads an address again and again while the page is visible. Without an address nothing is read. */
+export function usePolling<T>(
+  speaker: Speaker,
+  address: string | undefined,
+  everyMs: number,
+): Polled<T> & { refresh(): void } {
+  const [polled, setPolled] = useState<Polled<T>>(unknown)
+  const poll = useRef(async (): Promise<void> => undefined)
+
+  useEffect(() => setPolled(unknown), [address, speaker.user])
+  useEffect(() => {
+    if (address === undefined) return
+    let timer: ReturnType<typeof setTimeout> | undefined
+    let isStopped = false
+    let pollCount = 0
+    poll.current = async () => {
+      clearTimeout(timer)
+      if (isStopped || document.visibilityState === 'hidden') return
+      const ownNumber = ++pollCount
+      const answer = await read<T>(speaker, address)
+      if (isStopped || ownNumber !== pollCount) return
+
+      setPolled((before) => ({ ...before, ...answer }))
+      if (answer.link !== 'absent') timer = setTimeout(poll.current, everyMs)
+    }
+    const pollNow = (): void => void poll.current()
+    document.addEventListener('visibilitychange', pollNow)
+    pollNow()
+    return () => {
+      isStopped = true
+      clearTimeout(timer)
+      document.removeEventListener('visibilitychange', pollNow)
+    }
+  }, [speaker, address])
+
+  return { ...polled, refresh: useCallback(() => void poll.current(), []) }
+}
+
+async function read<T>(speaker: Speaker, address: string): Promise<Partial<Polled<T>>> {
+  try {
+    return { value: await getAs<T>(speaker, address, AbortSignal.timeout(timeoutMs)), link: 'live' }
+  } catch (thrown) {
+    if (!(thrown instanceof Fault)) return { link: 'lost' }
+    if (thrown.error.code === 'not-started' || thrown.error.code === 'sign-in') return unknown
+    return thrown.status === 404 ? { value: undefined, link: 'absent' } : { link: 'lost' }
+  }
+}

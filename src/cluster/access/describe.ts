@@ -1,0 +1,80 @@
+import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
+import type { Difference, EntryChange, HeldRole } from './granting.ts'
+
+/** What the arguments of several `access` commands are. */
+export const accessArgs = {
+  en: {
+    who: 'User (ana@pve), group or token (ana@pve!x)',
+    path: '/, /pool/NAME, /vms/100, /nodes/NAME, /storage/NAME',
+    ours: "Yes: confirm a change of Quorum's own permissions",
+  },
+  es: {
+    who: 'Usuario (ana@pve), grupo o token (ana@pve!x)',
+    path: '/, /pool/NOMBRE, /vms/100, /nodes/NOMBRE, /storage/NOMBRE',
+    ours: 'Sí: confirma un cambio de los permisos del propio Quorum',
+  },
+} as const
+
+const en = {
+  who: 'Who',
+  path: 'Path',
+  below: '{path} and everything below it',
+  roles: 'Roles on this path',
+  gains: 'Gains',
+  loses: 'Loses',
+  own: '{role} (from {from})',
+  throughGroup: '{role} (from {from}, through group {group})',
+  none: 'none',
+  noToken: 'No worker has reported a token for access management (tokens.access) recently.',
+} as const
+
+const texts = {
+  en,
+  es: {
+    who: 'Quién',
+    path: 'Ruta',
+    below: '{path} y todo lo que está debajo',
+    roles: 'Roles en esta ruta',
+    gains: 'Gana',
+    loses: 'Pierde',
+    own: '{role} (de {from})',
+    throughGroup: '{role} (de {from}, por el grupo {group})',
+    none: 'ninguno',
+    noToken:
+      'Ningún worker ha informado en los últimos minutos que tiene un token para administrar accesos (tokens.access).',
+  },
+} satisfies Bilingual<typeof en>
+
+/**
+ * `PVEVMUser (from /pool/web), PVEAuditor (from /, through group staff)`.
+ * @param path roles from entries on this path are shown without it
+ */
+export function describeRoles(roles: readonly HeldRole[], language: Language, path?: string): string {
+  const say = texts[language]
+  const describe = ({ role, from, group }: HeldRole) => {
+    if (group !== undefined) return fill(say.throughGroup, { role, from, group })
+    return from === path ? role : fill(say.own, { role, from })
+  }
+  return roles.map(describe).join(', ') || say.none
+}
+
+/** The fields of a plan that changes permissions: the roles before and after, and what that means. */
+export function changeFields(
+  { who, path, propagate, remove }: EntryChange,
+  { before, after, gains, loses }: Difference,
+  language: Language,
+): Field[] {
+  const say = texts[language]
+  return [
+    { name: say.who, value: who },
+    { name: say.path, value: propagate && !remove ? fill(say.below, { path }) : path },
+    { name: say.roles, value: `${describeRoles(before, language)} → ${describeRoles(after, language)}` },
+    ...(gains.length > 0 ? [{ name: say.gains, value: gains.join(', ') }] : []),
+    ...(loses.length > 0 ? [{ name: say.loses, value: loses.join(', ') }] : []),
+  ]
+}
+
+/** A warning if no worker has a token for access management: the job would fail. */
+export const tokenWarnings = (token: string | undefined, language: Language): string[] =>
+  token === undefined ? [texts[language].noToken] : []

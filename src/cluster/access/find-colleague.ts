@@ -1,0 +1,101 @@
+import { identity, name as personName } from '../../config/people-kinds.ts'
+import { Refused } from '../../core/errors.ts'
+import type { Target } from '../../core/message.ts'
+import { type Grant, type Identity, type Person, type Role, roles } from '../../core/roles.ts'
+import type { Services } from '../../core/services.ts'
+import { isSameName } from './team-record.ts'
+
+/** An account in Slack or Discord. The first name is the user name. */
+export interface ChatAccount {
+  id: string
+  names: string[]
+}
+
+/** Whom a typed word means. */
+export interface Colleague {
+  account: Identity
+  /** Absent: neither quorum.yaml nor the chat has given this account a name. */
+  person: Person | undefined
+  /** The name that a mention carried. */
+  label?: string | undefined
+}
+
+type Directory = Pick<Services, 'access' | 'searchAccounts'>
+
+const slackMention = /^<@([UW][A-Z0-9]+)(?:\|([^<>]*))?>$/
+const discordMention = /^<@!?(\d{1,20})>$/
+const groupMention = /^(?:<@&|<!|@(?:everyone|here|channel)$|(?:slack|discord|web):(?:\*|group:|role:))/
+
+/**
+ * Reads a mention, an identity such as `web:ana`, or a name. A name is a person of the team, else an account on the platform
+ * where it was typed.
+ * @throws Refused `is-a-group`, `unknown-person`, `ambiguous-person`
+ */
+export async function findColleague(typed: string, channel: Target, directory: Directory): Promise<Colleague> {
+  const { access } = directory
+  const given = typed.slice(0, 80)
+  if (groupMention.test(typed)) throw new Refused('is-a-group', { given })
+
+  const mentioned = readAccount(typed)
+  if (mentioned) return { ...mentioned, person: access.person(mentioned.account) }
+
+  const name = typed.replace(/^@/, '')
+  const platform = channel.split(':')[0]!
+  const person =
+    access.people.find((one) => one.name === name) ?? access.people.find((one) => isSameName(one.name, name))
+  const named = person && { account: person.ids[0]!, person }
+  // A Slack app that does not escape commands sends a mention as `@ana`, who need not be the ana of quorum.yaml.
+  const isMention = typed.startsWith('@') && platform !== 'web'
+  if (named && !isMention) return named
+
+  const [account, ...others] = await accountsNamed(name, platform, directory)
+  if (others.length > 0) throw new Refused('ambiguous-person', { given, accounts: [account, ...others].join(', ') })
+  if (account) return { account, person: access.person(account), label: name }
+  if (named) return named
+  throw new Refused('unknown-person', { given })
+}
+
+function readAccount(typed: string): Omit<Colleague, 'person'> | undefined {
+  const slack = slackMention.exec(typed)
+  if (slack) return { account: `slack:${slack[1]}`, label: slack[2] }
+
+  const discord = discordMention.exec(typed)
+  if (discord) return { account: `discord:${discord[1]}` }
+
+  return identity.safeParse(typed).success ? { account: typed } : undefined
+}
+
+/** Only a whole name counts, since the answer decides who gets a role. */
+async function accountsNamed(name: string, platform: string, { searchAccounts }: Directory): Promise<Identity[]> {
+  if (platform === 'web') return identity.safeParse(`web:${name}`).success ? [`web:${name}`] : []
+
+  const candidates = await searchAccounts(platform, name)
+  const matches = candidates.filter(({ id, names }) => id === name || names.some((one) => isSameName(one, name)))
+  return [...new Set(matches.map(({ id }) => `${platform}:${id}`))]
+}
+
+/** A name for an account that has none: the one that its platform shows, else the account itself. */
+export async function suggestName({ account, label }: Colleague, { searchAccounts }: Directory): Promise<string> {
+  const [platform = '', id = ''] = account.split(':')
+  let shown = platform === 'web' ? id : label
+  if (!shown) {
+    const candidates = await searchAccounts(platform, id)
+    shown = candidates.find((candidate) => candidate.id === id)?.names[0]
+  }
+
+  const words = shown?.slice(0, 50).match(/[\p{L}\p{N}]+(?:[_-][\p{L}\p{N}]+)*/gu)
+  return words?.join('.') ?? account
+}
+
+export const isPersonName = (text: string): boolean => personName.safeParse(text).success
+
+export const nameOfColleague = ({ account, person }: Colleague): string => person?.name ?? account
+
+/** The grants that reach any of these accounts, also through groups. */
+export async function grantsOfAccounts(accounts: readonly Identity[], { access }: Directory): Promise<Grant[]> {
+  const grants = await Promise.all(accounts.map((account) => access.grantsOf(account)))
+  return [...new Set(grants.flat())]
+}
+
+export const highestRole = (grants: readonly Grant[]): Role | undefined =>
+  roles.findLast((role) => grants.some((grant) => grant.role === role))

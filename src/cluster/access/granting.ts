@@ -1,0 +1,230 @@
+import { Refused } from '../../core/errors.ts'
+import { closestMatches } from '../../core/parsing/closest-matches.ts'
+import type { ProxmoxAccessPort } from '../../core/ports.ts'
+import type { AccessRole, AclEntry, Proxmox, ProxmoxUser } from '../../proxmox/port.ts'
+
+export type AccessClient = NonNullable<ReturnType<ProxmoxAccessPort['get']>>
+
+/**
+ * The client with the token for access management.
+ * @throws Refused `no-access-token`
+ */
+export function accessClient(access: ProxmoxAccessPort, cluster: string): AccessClient {
+  const client = access.get(cluster)
+  if (!client) throw new Refused('no-access-token', { cluster })
+  return client
+}
+
+export interface Subject {
+  type: 'user' | 'group' | 'token'
+  /** `user@realm`, `user@realm!token`, or a group. */
+  who: string
+}
+
+type Group = Awaited<ReturnType<Proxmox['accessGroups']>>[number]
+
+/** What Proxmox says about access, read once for a plan. */
+export interface AccessFacts {
+  acl: readonly AclEntry[]
+  roles: readonly AccessRole[]
+  groups: readonly Group[]
+  users: readonly ProxmoxUser[]
+}
+
+export async function readAccess(proxmox: Proxmox, signal: AbortSignal): Promise<AccessFacts> {
+  const [acl, roles, groups, users] = await Promise.all([
+    proxmox.accessList({ signal }),
+    proxmox.accessRoles({ signal }),
+    proxmox.accessGroups({ signal }),
+    proxmox.users({ signal }),
+  ])
+  return { acl, roles, groups, users }
+}
+
+/**
+ * The user (`ana@pve`), token (`ana@pve!x`) or group (`helpdesk`) with this name.
+ * @throws Refused `access-who`
+ */
+export function findSubject(given: string, { users, groups }: Pick<AccessFacts, 'users' | 'groups'>): Subject {
+  const who = given.trim()
+  const type = who.includes('!') ? 'token' : who.includes('@') ? 'user' : 'group'
+  const known = {
+    user: users.map(({ id }) => id),
+    token: users.flatMap(({ id, tokens }) => tokens.map((token) => `${id}!${token}`)),
+    group: groups.map(({ group }) => group),
+  }
+  if (known[type].includes(who)) return { type, who }
+  const all = [...known.user, ...known.group, ...known.token]
+  const close = closestMatches(who, all)
+  throw new Refused('access-who', { given: who, near: (close.length > 0 ? close : all).slice(0, 8).join(', ') })
+}
+
+const validPaths = [
+  /^\/$/,
+  /^\/(?:access|mapping|nodes|pool|sdn|storage|vms)$/,
+  /^\/access\/(?:groups|realm)(?:\/[\w.-]+)?$/,
+  /^\/mapping\/(?:dir|notifications|pci|usb)(?:\/[\w.-]+)?$/,
+  /^\/(?:nodes|storage)\/[\w.-]+$/,
+  /^\/pool\/[\w.-]+(?:\/[\w.-]+){0,2}$/,
+  /^\/sdn\/[\w./-]+$/,
+  /^\/vms\/[1-9]\d{2,8}$/,
+]
+
+/**
+ * The path of Proxmox's access control that was typed; `vm:100` and `pool/web` are accepted too.
+ * @throws Refused `access-path`
+ */
+export function accessPath(given: string): string {
+  const guest = /^(?:vm|ct):(\d+)$/i.exec(given.trim())?.[1]
+  const path = guest === undefined ? `/${given.trim()}`.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '') : `/vms/${guest}`
+  if (validPaths.some((pattern) => pattern.test(path))) return path
+  throw new Refused('access-path', { given })
+}
+
+/** @throws Refused `access-role` */
+export function findRole(given: string, roles: readonly AccessRole[]): AccessRole {
+  const role = roles.find(({ name }) => name.toLowerCase() === given.trim().toLowerCase())
+  if (role) return role
+  throw new Refused('access-role', { given, roles: roles.map(({ name }) => name).join(', ') })
+}
+
+/** A role that somebody has on a path. */
+export interface HeldRole {
+  role: string
+  /** The path of the entry that gives it. */
+  from: string
+  /** The group whose entry gives it; absent for an entry of the subject itself. */
+  group?: string
+}
+
+/**
+ * The roles that somebody has on a path, by the rules of Proxmox: entries on a longer path replace all inherited ones, and
+ * entries of a user replace those of the user's groups.
+ */
+export function rolesOn({ acl, groups }: Pick<AccessFacts, 'acl' | 'groups'>, subject: Subject, path: string) {
+  const ownGroups = subject.type === 'user' ? groups.filter(({ members }) => members.includes(subject.who)) : []
+  let found: HeldRole[] = []
+  for (const prefix of prefixes(path)) {
+    const here = acl.filter((entry) => entry.path === prefix && (prefix === path || entry.propagate))
+    const own = here.filter(({ type, who }) => type === subject.type && who === subject.who)
+    const byGroup = here.filter(({ type, who }) => type === 'group' && ownGroups.some(({ group }) => group === who))
+    const ofGroups = byGroup.map(({ role, who }) => ({ role, from: prefix, group: who }))
+    const next = own.length > 0 ? own.map(({ role }) => ({ role, from: prefix })) : ofGroups
+    if (next.length > 0) found = next
+  }
+  return found
+}
+
+function prefixes(path: string): string[] {
+  const parts = path.split('/').filter((part) => part !== '')
+  return ['/', ...parts.map((_, i) => `/${parts.slice(0, i + 1).join('/')}`)]
+}
+
+export interface EntryChange extends Subject {
+  path: string
+  roles: readonly string[]
+  propagate: boolean
+  remove: boolean
+}
+
+const isFor =
+  ({ path, type, who }: EntryChange) =>
+  (entry: AclEntry): boolean =>
+    entry.path === path && entry.type === type && entry.who === who
+
+/** The access control list with the change made. */
+function applyChange(acl: readonly AclEntry[], change: EntryChange): AclEntry[] {
+  const { path, type, who, roles, propagate, remove } = change
+  const others = acl.filter((entry) => !(isFor(change)(entry) && roles.includes(entry.role)))
+  return remove ? others : [...others, ...roles.map((role) => ({ path, type, who, role, propagate }))]
+}
+
+/** Whether the access control list already contains the change. */
+export function isApplied(acl: readonly AclEntry[], change: EntryChange): boolean {
+  const { roles, propagate, remove } = change
+  const own = acl.filter(isFor(change))
+  if (remove) return !own.some(({ role }) => roles.includes(role))
+  return roles.every((role) => own.some((entry) => entry.role === role && entry.propagate === propagate))
+}
+
+/** The privileges of these roles together. */
+export const privilegesOf = (heldRoles: readonly HeldRole[], roles: readonly AccessRole[]): Set<string> => {
+  const held = heldRoles.map(({ role }) => role)
+  // NoAccess overrides all other roles.
+  if (held.includes('NoAccess')) return new Set()
+  return new Set(roles.filter(({ name }) => held.includes(name)).flatMap(({ privileges }) => privileges))
+}
+
+/** Whether this is a token of Quorum, its user, or a group of that user: a change then affects Quorum itself. */
+export function isOurs({ type, who }: Subject, own: readonly string[], groups: readonly Group[]): boolean {
+  const users = own.map((token) => token.split('!')[0]!)
+  if (type === 'token') return own.includes(who)
+  if (type === 'user') return users.includes(who)
+  return groups.some(({ group, members }) => group === who && members.some((member) => users.includes(member)))
+}
+
+/** Whether this role lets its holder give permissions to anybody, also to themselves. */
+export const givesRights = ({ privileges }: AccessRole): boolean => privileges.includes('Permissions.Modify')
+
+/** What a change means for somebody's permissions on its path. */
+export interface Difference {
+  before: HeldRole[]
+  after: HeldRole[]
+  /** Privileges, sorted. */
+  gains: string[]
+  loses: string[]
+  /** Inherited roles that are lost, because an entry on this path replaces all inherited ones. */
+  shadowed: HeldRole[]
+}
+
+export function difference(facts: AccessFacts, change: EntryChange): Difference {
+  const before = rolesOn(facts, change, change.path)
+  const after = rolesOn({ ...facts, acl: applyChange(facts.acl, change) }, change, change.path)
+  const [had, has] = [privilegesOf(before, facts.roles), privilegesOf(after, facts.roles)]
+  const stays = (one: HeldRole) => after.some((other) => other.role === one.role)
+  return {
+    before,
+    after,
+    gains: [...has].filter((one) => !had.has(one)).sort(),
+    loses: [...had].filter((one) => !has.has(one)).sort(),
+    shadowed: change.remove ? [] : before.filter((one) => one.from !== change.path && !stays(one)),
+  }
+}
+
+/**
+ * Two changes must be confirmed by an argument: of Quorum's own permissions (`ours:yes`), and full control of the cluster
+ * for somebody (`everything:yes`).
+ * @throws Refused `access-ours`, `access-everything`
+ */
+export function refuseUnconfirmed(
+  facts: AccessFacts,
+  change: EntryChange,
+  confirmed: { own: readonly string[]; ours: boolean; everything: boolean; line: string },
+): void {
+  const { who, path, roles, remove } = change
+  if (isOurs(change, confirmed.own, facts.groups) && !confirmed.ours) {
+    throw new Refused('access-ours', { who, own: confirmed.own.join(', '), line: confirmed.line })
+  }
+  const fullControl = facts.roles.find((role) => roles.includes(role.name) && givesRights(role))
+  if (!remove && path === '/' && fullControl && !confirmed.everything) {
+    throw new Refused('access-everything', { who, path, role: fullControl.name, line: confirmed.line })
+  }
+}
+
+/**
+ * Refuses a path whose guest, node or storage does not exist; Proxmox itself accepts any name.
+ * @throws Refused `access-absent`
+ */
+export function refuseAbsent(
+  path: string,
+  there: { guests: readonly { vmid: number }[]; nodes: readonly { name: string }[]; storages: readonly string[] },
+): void {
+  const [, kind, name] = path.split('/')
+  if (name === undefined) return
+  const known = {
+    vms: there.guests.map(({ vmid }) => String(vmid)),
+    nodes: there.nodes.map((node) => node.name),
+    storage: there.storages,
+  }[kind ?? '']
+  if (known && !known.includes(name)) throw new Refused('access-absent', { what: path })
+}

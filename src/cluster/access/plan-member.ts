@@ -1,0 +1,100 @@
+import { Refused } from '../../core/errors.ts'
+import { type Grant, holds, type Identity, isUnlimited, type Person, type Role } from '../../core/roles.ts'
+import type { Services } from '../../core/services.ts'
+import { type Colleague, grantsOfAccounts, highestRole, isPersonName, suggestName } from './find-colleague.ts'
+import { isSameName, type Member } from './team-record.ts'
+import { grantedInFile } from './team-refusals.ts'
+
+/** What `team add` would change. */
+interface MemberPlan {
+  member: Member
+  /** The stored members that it replaces. */
+  before: Member[]
+  /** All accounts of the person afterwards. */
+  accounts: Identity[]
+  /** The highest role without limits, before and after. */
+  roleBefore: Role | undefined
+  roleAfter: Role | undefined
+  kind: 'unchanged' | 'role' | 'second-account' | 'name'
+  needsApproval: boolean
+}
+
+interface Request {
+  colleague: Colleague
+  role: Role | undefined
+  name: string | undefined
+  by: Identity
+}
+
+/**
+ * Works out what `team add` stores. Nobody can approve their own promotion: only an admin without limits approves, and a
+ * person with such an account is given no role here.
+ * @throws Refused `bad-name`, `has-name`, `name-taken`, `granted-in-file`, `last-admin`
+ */
+export async function planMember(request: Request, services: Services): Promise<MemberPlan> {
+  const { team } = services
+  const { colleague, by } = request
+  const { name, person } = await choosePerson(request, services)
+  const accounts = [...new Set([...(person?.ids ?? []), colleague.account])]
+  const before = team.membersOf(person)
+
+  const grants = await grantsOfAccounts(accounts, services)
+  const fileGrants = grants.filter((grant) => grant.setBy === undefined && isUnlimited(grant))
+  const fileRole = highestRole(fileGrants)
+  const chatRoleBefore = highestRole(grants.filter(({ setBy }) => setBy !== undefined))
+  const roleBefore = highestRole(grants.filter(isUnlimited))
+
+  let chatRole = grants.length === 0 ? 'viewer' : chatRoleBefore
+  if (request.role) {
+    if (fileRole && !holds(request.role, fileRole)) throw grantedInFile(name, fileGrants)
+    const isGivenByFile = fileRole === 'admin' || namesPerson(fileGrants, request.role, [name, ...accounts])
+    chatRole = isGivenByFile ? undefined : request.role
+  }
+  const losesAdmin = chatRoleBefore === 'admin' && chatRole !== 'admin'
+  if (person && losesAdmin && !team.hasAdminBesides(person)) throw new Refused('last-admin', { name })
+
+  let kind: MemberPlan['kind'] = chatRole === chatRoleBefore ? 'unchanged' : 'role'
+  if (!colleague.person && person) kind = 'second-account'
+  else if (!colleague.person && kind === 'unchanged' && request.name !== undefined) kind = 'name'
+
+  // A second account shares the person's role, and a name decides whether two accounts count as two approvers.
+  const needsApproval = kind !== 'role' || holds(chatRole, 'operator')
+  const configuredAccounts = team.configuredAccountsOf(person)
+  const member: Member = {
+    name,
+    accounts: accounts.filter((account) => !configuredAccounts.includes(account)),
+    configuredAccounts,
+    role: chatRole,
+    isApproved: needsApproval,
+    by,
+  }
+  const roleAfter = fileRole && !holds(chatRole, fileRole) ? fileRole : chatRole
+  return { member, before, accounts, roleBefore, roleAfter, kind, needsApproval }
+}
+
+/** The name that the account will have, and the person who has it already. */
+async function choosePerson(
+  { colleague, name: typedName, role }: Request,
+  services: Services,
+): Promise<{ name: string; person: Person | undefined }> {
+  const { account, person } = colleague
+  if (person) {
+    const isRenamed = typedName !== undefined && !isSameName(typedName, person.name)
+    if (isRenamed) throw new Refused('has-name', { account, name: person.name })
+    return { name: person.name, person }
+  }
+
+  if (typedName !== undefined && !isPersonName(typedName)) throw new Refused('bad-name', { arg: 'name' })
+  const name = typedName ?? (await suggestName(colleague, services))
+  const namesake = services.access.people.find((one) => isSameName(one.name, name))
+  if (namesake && typedName === undefined) {
+    const line = ['team add', account, role].filter(Boolean).join(' ')
+    const quoted = namesake.name.includes(' ') ? `"${namesake.name}"` : namesake.name
+    throw new Refused('name-taken', { account, name: namesake.name, add: line, quoted })
+  }
+  return { name: namesake?.name ?? name, person: namesake }
+}
+
+/** A role that comes from a group ends when the person leaves the group, so it does not replace one of their own. */
+const namesPerson = (grants: readonly Grant[], role: Role, names: readonly string[]): boolean =>
+  grants.some((grant) => grant.role === role && grant.who.some((who) => names.includes(who)))

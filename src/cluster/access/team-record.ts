@@ -1,0 +1,79 @@
+import type { Grant, Identity, Person, Role } from '../../core/roles.ts'
+import type { OncallPlan, Turns } from './oncall-plan.ts'
+
+/** What `team add` has stored about one person. */
+export interface Member {
+  name: string
+  /** The accounts that were named in the chat. */
+  accounts: readonly Identity[]
+  /** For a person of quorum.yaml, their accounts there. Once the file has none of them, this member no longer counts. */
+  configuredAccounts: readonly Identity[]
+  /** Absent: the chat gave only a name or an account. */
+  role?: Role | undefined
+  /** The change passed `approvals.access`. */
+  isApproved: boolean
+  by: Identity
+}
+
+/** Everything that was set in the chat. It is one record, so that a rule about the whole team is checked in one step. */
+export interface TeamRecord {
+  members: readonly Member[]
+  /** `replaces`: the rotation of quorum.yaml at that time. When the file gets another one, the file counts again. */
+  rotation?: { turns: Turns; replaces: Turns | undefined; by: Identity } | undefined
+}
+
+/** The sections of quorum.yaml that the chat adds to. */
+export interface ConfiguredTeam {
+  people: readonly Person[]
+  roles: readonly Grant[]
+  oncall: OncallPlan
+}
+
+/** The people of quorum.yaml and of the chat together. */
+export interface Roster {
+  people: Person[]
+  /** Only those of the chat. */
+  grants: Grant[]
+  /** The stored members that count, each with the name of its person. */
+  names: Map<Member, string>
+}
+
+export const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
+
+/** Members are matched with the file by account, never by name: a namesake who is added to the file later is somebody else. */
+export function buildRoster(configured: readonly Person[], members: readonly Member[]): Roster {
+  const roster: Roster = { people: [...configured], grants: [], names: new Map() }
+  const { people } = roster
+
+  for (const member of members) {
+    const wasConfigured = member.configuredAccounts.length > 0
+    const knownAccounts = wasConfigured ? member.configuredAccounts : member.accounts
+    const index = configured.findIndex(({ ids }) => ids.some((id) => knownAccounts.includes(id)))
+    if (wasConfigured && index === -1) continue
+
+    const newAccounts = member.accounts.filter((account) => !people.some(({ ids }) => ids.includes(account)))
+    let person = people[index]
+    if (person) {
+      people[index] = { ...person, ids: [...person.ids, ...newAccounts] }
+    } else {
+      const isNameTaken = people.some(({ name }) => isSameName(name, member.name))
+      const name = isNameTaken ? member.accounts[0]! : member.name
+      person = { name, ids: newAccounts, isUnverified: !member.isApproved }
+      people.push(person)
+    }
+
+    roster.names.set(member, person.name)
+    if (member.role) roster.grants.push({ role: member.role, who: [person.name], setBy: member.by })
+  }
+  return roster
+}
+
+/** The on-call plan with another rotation. */
+export function withRotation(plan: OncallPlan, rotation: Turns): OncallPlan {
+  if (plan.rotation) return { ...plan, rotation }
+
+  // Without a rotation of its own, the file cannot name the person on call in its policy.
+  const [first = { afterMs: 0, notify: [] }, ...later] = plan.policy.critical
+  const critical = [{ ...first, notify: [...first.notify, 'person' as const] }, ...later]
+  return { ...plan, rotation, policy: { ...plan.policy, critical } }
+}

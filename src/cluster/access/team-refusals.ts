@@ -1,0 +1,75 @@
+import { Refused } from '../../core/errors.ts'
+import type { Bilingual } from '../../core/language.ts'
+import type { Grant } from '../../core/roles.ts'
+import { highestRole } from './find-colleague.ts'
+
+const personEn = {
+  'is-a-group': {
+    says: '{given} is a group, and this command takes people. A group gets its role under `roles:` in quorum.yaml.',
+    hint: 'team list',
+  },
+  'unknown-person': {
+    says: 'Nobody named {given} was found in the team or in this chat.',
+    hint: 'Mention the person, or write the identity that `whoami` shows them.',
+  },
+  'ambiguous-person': {
+    says: 'Several accounts are named {given}: {accounts}.',
+    hint: 'Write the identity that `whoami` shows the person.',
+  },
+}
+
+/** For the commands that call `findColleague`. */
+export const personRefusals: Bilingual<typeof personEn> = {
+  en: personEn,
+  es: {
+    'is-a-group': {
+      says: '{given} es un grupo, y este comando recibe personas. Un grupo obtiene su rol en `roles:` de quorum.yaml.',
+      hint: 'team list',
+    },
+    'unknown-person': {
+      says: 'No se encontró a nadie con el nombre {given} en el equipo ni en este chat.',
+      hint: 'Menciona a la persona, o escribe la identidad que le muestra `whoami`.',
+    },
+    'ambiguous-person': {
+      says: 'Varias cuentas se llaman {given}: {accounts}.',
+      hint: 'Escribe la identidad que `whoami` le muestra a la persona.',
+    },
+  },
+}
+
+const memberEn = {
+  ...personEn,
+  'granted-in-file': {
+    says: '{name} has the role {role} from quorum.yaml, and the chat cannot remove or lower it.',
+    hint: 'Change the entry with {who} under `roles:` in quorum.yaml, and restart Quorum.',
+  },
+  'last-admin': {
+    says: '{name} is the last admin. Without one, nobody could manage the team.',
+    hint: 'First make somebody else an admin: `team add NAME admin`',
+  },
+  'team-changed': { says: 'Somebody changed the team at the same moment, so nothing was done.', hint: 'team list' },
+}
+
+/** For `team add` and `team remove`. */
+export const memberRefusals: Bilingual<typeof memberEn> = {
+  en: memberEn,
+  es: {
+    ...personRefusals.es,
+    'granted-in-file': {
+      says: '{name} tiene el rol {role} por quorum.yaml, y el chat no puede quitarlo ni bajarlo.',
+      hint: 'Cambia la entrada con {who} en `roles:` de quorum.yaml y reinicia Quorum.',
+    },
+    'last-admin': {
+      says: 'Solo {name} tiene el rol admin. Sin ese rol, nadie podría administrar el equipo.',
+      hint: 'Primero dale ese rol a otra persona: `team add NOMBRE admin`',
+    },
+    'team-changed': { says: 'Alguien cambió el equipo al mismo tiempo, así que no se hizo nada.', hint: 'team list' },
+  },
+}
+
+/** The refusal that names the entry of quorum.yaml with the highest of these roles. */
+export function grantedInFile(name: string, fileGrants: readonly Grant[]): Refused {
+  const role = highestRole(fileGrants)!
+  const who = fileGrants.filter((grant) => grant.role === role).flatMap((grant) => grant.who)
+  return new Refused('granted-in-file', { name, role, who: who.join(', ') })
+}

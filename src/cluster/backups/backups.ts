@@ -1,0 +1,114 @@
+import { formatSize } from '../../core/args.ts'
+import { Refused } from '../../core/errors.ts'
+import { findGuest, seenNow } from '../../core/guests/find.ts'
+import type { Locale } from '../../core/language.ts'
+import { redact } from '../../core/redact.ts'
+import { moment } from '../../core/time.ts'
+import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../../proxmox/port.ts'
+import type { StorageConfig } from '../../proxmox/replies/storage.ts'
+import { configOfFile } from '../guests/config/file.ts'
+import { findStorage, storagesFor } from '../guests/create/choose-storage.ts'
+import type { WithWords } from '../guests/guest-command.ts'
+import { readVolumes, storageLabel } from '../storage/volumes.ts'
+
+/** An archive of vzdump, or a snapshot on a Proxmox Backup Server. */
+export interface Backup {
+  volid: string
+  vmid: number
+  kind: GuestRef['kind']
+  /** Seconds since the epoch. */
+  madeAt: number
+  bytes: number
+  notes: string
+  /** It has failed its verification on the backup server. */
+  isDamaged: boolean
+  storage: StorageOnNode
+}
+
+export interface BackupList {
+  /** Newest first. */
+  backups: Backup[]
+  /** The storages that could not be read. They may have more. */
+  unread: string[]
+  /** The storages for backups that are disabled, as a backup server may be while it is off. They are among `unread`. */
+  disabled: StorageConfig[]
+}
+
+/** What a worker's token needs to see backups and to make them. */
+export const backupNeeds = [
+  { path: '/vms/{vmid}', privileges: ['VM.Backup'] },
+  { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
+]
+
+/** A Proxmox Backup Server lists a snapshot with this size while it is being written. */
+const unfinishedBytes = 1
+
+/** The finished backups of a cluster, with one request for each storage that holds backups. */
+export async function readBackups(
+  { proxmox, services, cluster, signal }: Pick<WithWords<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>,
+  { storages, nodes }: Resources,
+): Promise<BackupList> {
+  const forBackups = seenNow(storages, nodes).filter(({ content }) => content.includes('backup'))
+  const [{ volumes, unread }, configured] = await Promise.all([
+    readVolumes(services.volumes(cluster), forBackups, { content: 'backup', signal }),
+    proxmox.storageConfig({ signal }),
+  ])
+
+  // The cluster's resources leave a disabled storage out, so only the configuration tells of it.
+  const disabled = configured.filter((one) => one.disabled && one.content.includes('backup'))
+  for (const name of disabled.map(({ storage }) => storage).sort()) unread.set(name, undefined)
+
+  const backups = volumes.flatMap(({ storage, volume }): Backup[] => {
+    const { volid, vmid, ctime: madeAt = 0, size: bytes, notes = '', verification } = volume
+    if (vmid === undefined || bytes === unfinishedBytes) return []
+    const kind = /:backup\/(?:vzdump-(?:lxc|openvz)-|ct\/)/.test(volid) ? 'lxc' : 'qemu'
+    const isDamaged = verification?.state === 'failed'
+    return [{ volid, vmid, kind, madeAt, bytes, notes: redact(notes.slice(0, 255)), isDamaged, storage }]
+  })
+  return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()], disabled }
+}
+
+/** The VMID that a person means. A deleted guest has no name any more, but may have backups. @throws Refused as `findGuest` */
+export const vmidOf = ({ guests }: Resources, given: string, cluster: string): number =>
+  /^\d{3,9}$/.test(given) ? Number(given) : findGuest(guests, given, cluster).vmid
+
+/** What people type to choose a backup: the time in its name, such as `2026_12_17-07_26_12`. */
+export const backupId = ({ volid }: Pick<Backup, 'volid'>): string =>
+  /\d{4}[-_]\d\d[-_]\d\d[-T][\d_:]{8}/.exec(volid)?.[0] ?? volid
+
+/** The configuration of the guest in a backup, if it can be read. */
+export async function readBackupConfig(
+  { services, cluster, signal }: Pick<WithWords<never>, 'services' | 'cluster' | 'signal'>,
+  { storage, volid }: Backup,
+): Promise<GuestConfig | undefined> {
+  try {
+    return configOfFile(await services.volumes(cluster).backupConfig(storage.node, volid, { signal }))
+  } catch {
+    signal.throwIfAborted()
+    return undefined
+  }
+}
+
+/** `17 Dec, 03:12, 4 GiB, NASAccess` */
+export const describeBackup = ({ madeAt, bytes, storage }: Backup, reader: Locale): string =>
+  `${moment(madeAt * 1000, reader)}, ${formatSize(bytes)}, ${storageLabel(storage)}`
+
+/** The given storage for backups; by default a Proxmox Backup Server, else a shared one. @throws Refused `no-storage-for` */
+export function chooseBackupStorage(
+  storages: readonly StorageOnNode[],
+  node: string,
+  given: string | undefined,
+): StorageOnNode {
+  const possible = storagesFor(storages, node, 'backup')
+  const chosen =
+    given === undefined
+      ? (possible.find(({ type }) => type === 'pbs') ?? possible[0])
+      : findStorage(possible, node, given)
+  if (chosen) return chosen
+  if (given === undefined) throw new Refused('no-storage-for', { node, content: 'backup' })
+  throw new Refused('not-for-backups', {
+    given,
+    node,
+    storages: possible.map(({ storage }) => storage).join(', ') || '-',
+  })
+}

@@ -1,0 +1,50 @@
+import { Refused } from '../../core/errors.ts'
+import { type Backup, backupId } from './backups.ts'
+import type { OwnedBackups } from './ownership.ts'
+
+const suggestedIdCount = 5
+
+const preferSound = (backups: readonly Backup[]): Backup | undefined =>
+  backups.find(({ isDamaged }) => !isDamaged) ?? backups[0]
+
+/** A backup that is not found may be on a storage that does not answer. */
+function refuseUnread({ unread }: OwnedBackups): void {
+  if (unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
+}
+
+/**
+ * The newest backup of a guest. One that failed its verification is taken only if there is no other.
+ * @throws Refused `no-backup`, `backup-of-earlier-guest`, `storages-unread`
+ */
+export function findNewestBackup(list: OwnedBackups, vmid: number, kind: Backup['kind'] | undefined): Backup {
+  const found = preferSound(list.backups)
+  if (found) return found
+  refuseUnread(list)
+  const hasEarlier = list.ofEarlierGuests.some((backup) => backup.kind === kind)
+  throw new Refused(hasEarlier ? 'backup-of-earlier-guest' : 'no-backup', { vmid })
+}
+
+/**
+ * The backup with this id or volume id, or the only one that has `given` in its name. It may be of an earlier guest.
+ * @throws Refused `unknown-backup`, `ambiguous-backup`, `storages-unread`
+ */
+export function findNamedBackup(list: OwnedBackups, vmid: number, given: string): Backup {
+  const all = [...list.backups, ...list.ofEarlierGuests]
+  // Several exact matches are copies of one backup on different storages.
+  const exact = preferSound(all.filter((backup) => backup.volid === given || backupId(backup) === given))
+  if (exact) return exact
+  const matches = all.filter(({ volid }) => volid.includes(given))
+  const ids = [...new Set(matches.map(backupId))]
+  if (ids.length > 1) {
+    throw new Refused('ambiguous-backup', {
+      vmid,
+      given,
+      count: ids.length,
+      ids: ids.slice(0, suggestedIdCount).join(', '),
+    })
+  }
+  const only = preferSound(matches)
+  if (only) return only
+  refuseUnread(list)
+  throw new Refused('unknown-backup', { vmid, given })
+}

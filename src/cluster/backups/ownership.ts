@@ -1,0 +1,118 @@
+/** Tells the backups of a guest from those of a deleted guest that had its VMID. See docs/guide/backups.md, "Reused VMIDs". */
+import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
+import { parseOptions } from '../guests/config/grammar.ts'
+import { parseConfig } from '../guests/config/parse.ts'
+import type { WithWords } from '../guests/guest-command.ts'
+import { type Backup, type BackupList, readBackupConfig, readBackups } from './backups.ts'
+
+type Context = Pick<WithWords<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>
+
+export interface OwnedBackups extends BackupList {
+  /** The backups of deleted guests whose VMID is in use again. They are not among `backups`. */
+  ofEarlierGuests: Backup[]
+}
+
+export interface GuestBackups extends OwnedBackups {
+  /** The task lists reach back to the day on which the guest got its VMID. */
+  hasHistory: boolean
+}
+
+export interface AllBackups extends OwnedBackups {
+  /** The guests whose backups may be those of a predecessor: their configurations were not compared. */
+  unchecked: Guest[]
+}
+
+/** A list of all guests reads the configuration of no more than this many. */
+const inspectedGuestLimit = 20
+
+const isNamedIn = ({ name }: Guest, { notes }: Backup): boolean => name !== '' && notes.split(/[^\w.-]+/).includes(name)
+
+const ownByHistory = (guest: Guest, backups: readonly Backup[], events: readonly VmidEvent[]): Backup[] =>
+  backups.filter(({ kind, madeAt }) => kind === guest.kind && isSameGuestSince(events, madeAt))
+
+/** Without a deletion, the creation time in a VM's configuration says more than a task: a restore brings it along. */
+const isConclusive = (guest: Guest, events: readonly VmidEvent[]): boolean =>
+  events.some(({ kind }) => kind === 'deleted' || guest.kind === 'lxc')
+
+function hardwareIds(config: GuestConfig): string[] {
+  const ids = [parseOptions(config.smbios1).uuid, ...parseConfig(config).nics.map(({ mac }) => mac)]
+  return ids.flatMap((id) => id?.toLowerCase() ?? [])
+}
+
+/** Whether both have MAC addresses or a UUID, and none in common. */
+export function hasOtherHardware(a: GuestConfig, b: GuestConfig): boolean {
+  const [idsOfA, idsOfB] = [hardwareIds(a), hardwareIds(b)]
+  return idsOfA.length > 0 && idsOfB.length > 0 && !idsOfA.some((id) => idsOfB.includes(id))
+}
+
+/** A guest may be renamed or get a new network card, but hardly both. */
+export const looksLikeOtherGuest = (a: GuestConfig, b: GuestConfig): boolean =>
+  (a.name ?? a.hostname) !== (b.name ?? b.hostname) && hasOtherHardware(a, b)
+
+/** For a guest that is older than the task lists, the configurations have to tell. */
+async function ownByConfig(context: Context, guest: Guest, backups: readonly Backup[]): Promise<Backup[]> {
+  const config = await context.proxmox.guestConfig(guest, { signal: context.signal })
+  const { createdAtSeconds = 0 } = parseConfig(config)
+  const candidates = backups.filter(({ kind, madeAt }) => kind === guest.kind && madeAt >= createdAtSeconds)
+  const doubtful = candidates.find((backup) => !isNamedIn(guest, backup))
+  if (!doubtful) return candidates
+  const archived = await readBackupConfig(context, doubtful)
+  if (!archived || !looksLikeOtherGuest(archived, config)) return candidates
+  return candidates.filter(({ madeAt }) => madeAt > doubtful.madeAt)
+}
+
+export const isOnOnlineNode = ({ nodes }: Resources, { node }: Guest): boolean =>
+  nodes.some(({ name, status }) => name === node && status === 'online')
+
+/** The backups of the guest that has this VMID. If none has it, all backups of the VMID. */
+export async function readGuestBackups(context: Context, resources: Resources, vmid: number): Promise<GuestBackups> {
+  const { backups: all, unread, disabled } = await readBackups(context, resources)
+  const ofVmid = all.filter((backup) => backup.vmid === vmid)
+  const guest = resources.guests.find((one) => one.vmid === vmid)
+  if (!guest || ofVmid.length === 0)
+    return { backups: ofVmid, ofEarlierGuests: [], unread, disabled, hasHistory: false }
+  const events = (await readVmidEvents(context.proxmox, resources, [vmid])).get(vmid)!
+  const hasHistory = isConclusive(guest, events)
+  const needsConfig = !hasHistory && isOnOnlineNode(resources, guest)
+  const backups = needsConfig ? await ownByConfig(context, guest, ofVmid) : ownByHistory(guest, ofVmid, events)
+  const ofEarlierGuests = ofVmid.filter((backup) => !backups.includes(backup))
+  return { backups, ofEarlierGuests, unread, disabled, hasHistory }
+}
+
+/** The same for all guests. Configurations are read only where the newest backup gives reason to doubt. */
+export async function readAllBackups(context: Context, resources: Resources): Promise<AllBackups> {
+  const { backups, unread, disabled } = await readBackups(context, resources)
+  const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
+  for (const backup of backups) backupsByVmid.get(backup.vmid)?.push(backup)
+  const guests = resources.guests.filter(({ vmid }) => backupsByVmid.get(vmid)!.length > 0)
+  const eventsByVmid = await readVmidEvents(
+    context.proxmox,
+    resources,
+    guests.map(({ vmid }) => vmid),
+  )
+  const unchecked: Guest[] = []
+  let inspectedCount = 0
+  const lists = await requestEach(guests, async (guest) => {
+    const [ofVmid, events] = [backupsByVmid.get(guest.vmid)!, eventsByVmid.get(guest.vmid)!]
+    const own = ownByHistory(guest, ofVmid, events)
+    const isCertain = isConclusive(guest, events) || (own[0] !== undefined && isNamedIn(guest, own[0]))
+    if (isCertain) return own
+    if (isOnOnlineNode(resources, guest) && ++inspectedCount <= inspectedGuestLimit) {
+      const inspected = await ownByConfig(context, guest, ofVmid).catch(() => undefined)
+      if (inspected) return inspected
+    }
+    if (own.length > 0) unchecked.push(guest)
+    return own
+  })
+  const own = new Set(lists.flat())
+  const isOfEarlierGuest = (backup: Backup): boolean => backupsByVmid.has(backup.vmid) && !own.has(backup)
+  return {
+    backups: backups.filter((one) => !isOfEarlierGuest(one)),
+    ofEarlierGuests: backups.filter(isOfEarlierGuest),
+    unread,
+    disabled,
+    unchecked,
+  }
+}

@@ -1,0 +1,60 @@
+/** Where the disks of a backup go. */
+
+import type { GuestConfig, GuestRef, StorageOnNode } from '../../proxmox/port.ts'
+import type { Disk } from '../guests/config/drives.ts'
+import { printOptions } from '../guests/config/grammar.ts'
+import { parseConfig } from '../guests/config/parse.ts'
+import { chooseStorage, diskContent, storagesFor } from '../guests/create/choose-storage.ts'
+
+interface Target extends Pick<GuestRef, 'kind' | 'node'> {
+  storages: readonly StorageOnNode[]
+  /** The storage that a person has chosen for all disks. */
+  given: string | undefined
+  /** The configuration in the backup, and that of the original now. Each is empty if it is unknown. */
+  archived: GuestConfig
+  current: GuestConfig
+}
+
+export interface Placement {
+  /** The storage of the system disk. */
+  storage: string
+  /** The disks in the backup, each with the storage that it goes to. */
+  disks: Disk[]
+}
+
+/**
+ * A disk goes where the original has it now, else where it was at the backup, else to the storage of the system disk.
+ * @throws Refused as `chooseStorage`
+ */
+export function placeDisks({ kind, node, storages, given, archived, current }: Target): Placement {
+  const usable = storagesFor(storages, node, diskContent(kind)).map(({ storage }) => storage)
+  const firstUsable = (...disks: (Disk | undefined)[]): string | undefined =>
+    disks.find((disk) => disk && usable.includes(disk.storage))?.storage
+  const [saved, present] = [parseConfig(archived), parseConfig(current)]
+  const wanted = given ?? firstUsable(present.systemDisk, saved.systemDisk)
+  // Thin storages take disks that are larger than their free space, so Proxmox decides what fits.
+  const { storage } = chooseStorage(storages, node, { kind, storage: wanted, disk: { bytes: 0 } })
+  if (given !== undefined) return { storage, disks: saved.disks.map((disk) => ({ ...disk, storage })) }
+  const presentDisk = ({ key }: Disk): Disk | undefined => present.disks.find((disk) => disk.key === key)
+  return {
+    storage,
+    disks: saved.disks.map((disk) => ({ ...disk, storage: firstUsable(presentDisk(disk), disk) ?? storage })),
+  }
+}
+
+export const isOnOneStorage = ({ storage, disks }: Placement): boolean =>
+  disks.every((disk) => disk.storage === storage)
+
+/** The parameters that create each volume of a container on its own storage. Proxmox needs the size of all of them. */
+export function mountParams({ disks }: Placement): Record<string, string> | undefined {
+  if (!disks.some(({ key }) => key === 'rootfs') || disks.some(({ bytes }) => bytes === undefined)) return undefined
+  return Object.fromEntries(
+    disks.map(({ key, storage, bytes = 0, options }) => [
+      key,
+      printOptions({ volume: `${storage}:${bytes / 2 ** 30}`, ...options, size: undefined }, 'volume'),
+    ]),
+  )
+}
+
+export const describeDisks = (disks: readonly Disk[]): string =>
+  disks.map(({ key, storage }) => `${key}: ${storage}`).join(', ')

@@ -1,0 +1,131 @@
+/** What the workers that restore a backup share. */
+
+import { z } from 'zod'
+import { Refused } from '../../core/errors.ts'
+import { fill } from '../../core/language.ts'
+import { quoteForShell, shellOptions } from '../../core/shell.ts'
+import type { RunContext } from '../../core/worker.ts'
+import type { GuestConfig, GuestRef, Params } from '../../proxmox/port.ts'
+import { parseConfig } from '../guests/config/parse.ts'
+import { createGuest, nextVmid } from '../guests/create/create-guest.ts'
+import { nameKey } from '../guests/guest.ts'
+import { createNeeds } from '../guests/guest-job.ts'
+import { logInAsRoot, readRootPassword } from '../nodes/root-login.ts'
+import { backupId, backupNeeds } from './backups.ts'
+
+/** What to restore, and where. */
+export const RestoreOrder = z.object({
+  volid: z.string(),
+  kind: z.enum(['qemu', 'lxc']),
+  name: z.string(),
+  node: z.string(),
+  /** Absent: each disk goes to the storage that it was on. */
+  storage: z.string().optional(),
+  /** The volumes of a container, where `storage` alone would put them all on one storage. */
+  mounts: z.record(z.string(), z.string()).optional(),
+  /** The bind mounts to add to `mounts` afterwards. As parameters of the restore, they would be written to. */
+  hostMounts: z.record(z.string(), z.string()).optional(),
+  /** The settings for which root@pam makes the restore. */
+  rootOnlyKeys: z.array(z.string()).optional(),
+})
+export type RestoreOrder = z.output<typeof RestoreOrder>
+
+type Context<Step extends string, Payload = RestoreOrder> = Omit<
+  RunContext<Payload, { steps: Record<Step, string>; done: string }>,
+  'say'
+>
+
+export const restoreNeeds = [...backupNeeds, ...createNeeds]
+
+/** Stands for all raw LXC lines of a container. */
+export const lxcLinesKey = 'lxc.*'
+
+/** The settings that make a restore by token fail, or that it drops. Quorum's role lacks `Mapping.Use` for mapped devices. */
+export function findRootOnlyKeys(kind: GuestRef['kind'], config: GuestConfig): string[] {
+  const { devices, hostPaths, lxcLines } = parseConfig(config)
+  if (kind === 'qemu') {
+    return devices
+      .filter((one) => one.kind !== 'virtual' && /^(?:usb|hostpci|virtiofs)/.test(one.key))
+      .map(({ key }) => key)
+  }
+  const keys = hostPaths.map(({ key }) => key)
+  return lxcLines.length > 0 ? [...keys, lxcLinesKey] : keys
+}
+
+export const needsRoot = ({ rootOnlyKeys = [] }: RestoreOrder): boolean => rootOnlyKeys.length > 0
+
+export const restoreParams = ({ kind, volid, storage, mounts }: RestoreOrder): Params =>
+  kind === 'qemu' ? { archive: volid, storage } : { ostemplate: volid, restore: true, storage, ...mounts }
+
+/** The same by hand. */
+export function restoreLine(order: RestoreOrder, vmid: number | undefined, options: Params): string {
+  const { kind, volid, storage, mounts, hostMounts = {} } = order
+  const allOptions = shellOptions({ storage, ...mounts, ...options })
+  if (kind === 'qemu') return `qmrestore ${quoteForShell(volid)} ${vmid ?? nextVmid} ${allOptions}`
+  const source = `${quoteForShell(volid)} ${allOptions}`
+  if (Object.keys(hostMounts).length === 0) return `pct restore ${vmid ?? nextVmid} ${source}`
+  return `vmid=${vmid ?? nextVmid} && pct restore $vmid ${source} && pct set $vmid ${shellOptions(hostMounts)}`
+}
+
+/**
+ * Calls `restore` with the rights that the backup needs: those of the token, or those of root@pam.
+ * @throws Refused as `logInAsRoot`
+ */
+export async function withRestoreRights<Step extends string, Payload extends RestoreOrder>(
+  context: Context<Step, Payload>,
+  step: Step,
+  restore: (context: Context<Step, Payload>) => Promise<GuestRef>,
+): Promise<GuestRef> {
+  const { payload, job, root, effect, change } = context
+  if (!needsRoot(payload)) return restore(context)
+  const place = { host: payload.node, cluster: job.cluster }
+  const proxmox = await logInAsRoot(root, place, await readRootPassword(context, step, place)).catch((error) => {
+    // The text of this error is about joining a cluster.
+    const hasSecondFactor = error instanceof Refused && error.code === 'root-second-factor'
+    const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1]
+    throw hasSecondFactor ? new Refused('restore-second-factor', { vmid, id: backupId(payload) }) : error
+  })
+  try {
+    const guest = await restore({
+      ...context,
+      proxmox,
+      effect: (name, look, round) => effect(name, { ...look, by: proxmox }, round),
+    })
+    const { hostMounts = {} } = payload
+    const isDone = async (): Promise<boolean> => {
+      const config = await proxmox.guestConfig(guest)
+      return Object.keys(hostMounts).every((key) => key in config)
+    }
+    const send = (): Promise<unknown> => proxmox.updateGuest(guest, hostMounts)
+    // The restore itself counts the rounds of this step from 1.
+    await change(step, { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send }, 0)
+    return guest
+  } finally {
+    await proxmox.close()
+  }
+}
+
+/**
+ * Restores a backup as a new guest. It may have the IP address of the original, so nothing must start it by accident: it gets
+ * neither the original's tags nor its start at boot.
+ */
+export function restoreCopy(
+  context: Context<'choose' | 'create', RestoreOrder & { vmid?: number | undefined; keepsMacs?: boolean | undefined }>,
+): Promise<GuestRef> {
+  const { kind, name, keepsMacs } = context.payload
+  const copy = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags: 'restored' }
+  const params = { ...restoreParams(context.payload), ...copy }
+  return withRestoreRights(context, 'create', (allowed) => createGuest(allowed, { kind, action: 'restore', params }))
+}
+
+/** Reads the restored guest back, and warns of the settings for root that it lacks. */
+export async function warnOfMissingSettings(
+  { payload, proxmox, words }: Pick<Context<never>, 'payload' | 'proxmox' | 'words'>,
+  guest: GuestRef,
+): Promise<string[]> {
+  const { rootOnlyKeys = [] } = payload
+  if (rootOnlyKeys.length === 0) return []
+  const restored = findRootOnlyKeys(guest.kind, await proxmox.guestConfig(guest))
+  const missing = rootOnlyKeys.filter((key) => !restored.includes(key))
+  return missing.length === 0 ? [] : [fill(words.backups.notRestored, { keys: missing.join(', ') })]
+}

@@ -1,0 +1,181 @@
+import { Refused } from '../../core/errors.ts'
+import { fill, type Language } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
+import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
+import type { CephMonitor, CephOsd } from '../../proxmox/replies/ceph.ts'
+import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
+import { erasureTexts, lossTexts } from './loss-texts.ts'
+import {
+  acceptsData,
+  type CephLayout,
+  countFailureDomains,
+  countNeededPieces,
+  findAffectedPools,
+  findUnlocatedOsd,
+  type Placement,
+  readLayout,
+} from './placement.ts'
+import { chooseCephNode, readCeph } from './read.ts'
+import { hasPgState, redundancyOf } from './redundancy.ts'
+
+type LossTarget = { node: string } | { osdId: number }
+
+/** What it means for Ceph if a node or an OSD stops. `loss-texts.ts` explains each verdict. */
+export interface CephLoss {
+  verdict: 'no-ceph' | keyof typeof lossTexts.en
+  /** Copies are missing already. */
+  isDegraded: boolean
+  /** The verdict is about a pool that has chunks in place of copies. */
+  isErasureCoded?: boolean
+  /** For the text of the verdict. */
+  values: Record<string, string | number>
+}
+
+interface LossFacts extends CephLayout {
+  status: CephStatus
+  monitors: readonly CephMonitor[]
+  /** According to corosync. Ceph needs up to half a minute to notice. */
+  offlineNodes: readonly string[]
+}
+
+/** Whether OSDs stop, and all data stays available and would survive one more failed disk. */
+export const reducesCopies = ({ verdict }: CephLoss): boolean => verdict === 'recovers' || verdict === 'stays-degraded'
+
+export const isSafeLoss = (loss: CephLoss): boolean =>
+  loss.verdict === 'no-ceph' || loss.verdict === 'no-data' || reducesCopies(loss)
+
+/** Whether Ceph answers, but how it spreads its data is not understood. */
+export const isLayoutUnknown = ({ verdict }: CephLoss): boolean =>
+  ['unknown-rule', 'unknown-machine', 'shared-machine', 'unknown-coding'].includes(verdict)
+
+const nameOf = (target: LossTarget): string => ('node' in target ? target.node : `osd.${target.osdId}`)
+
+/** Predicts the loss with a fixed number of requests. It never throws: what cannot be read gives `unknown`. */
+export async function readCephLoss(proxmox: Proxmox, target: LossTarget, options: CallOptions = {}): Promise<CephLoss> {
+  const unknown: CephLoss = { verdict: 'unknown', isDegraded: false, values: { target: nameOf(target) } }
+  let reading = await readCeph(proxmox, options)
+  // An election of the monitors is usually over after the 5 s that this answer has taken.
+  if (reading.state === 'silent') reading = await readCeph(proxmox, options)
+  if (reading.state === 'absent') return { verdict: 'no-ceph', isDegraded: false, values: {} }
+  if (reading.state !== 'running' || !reading.status.hasActiveManager) return unknown
+  try {
+    const { members } = await proxmox.clusterStatus(options)
+    const node = chooseCephNode(reading.status, members)
+    const nodeNames = members.map(({ name }) => name)
+    const [layout, monitors] = await Promise.all([
+      readLayout(proxmox, node, nodeNames, options),
+      proxmox.cephMonitors(node, options),
+    ])
+    const offlineNodes = members.filter(({ online }) => !online).map(({ name }) => name)
+    return predictLoss({ ...layout, status: reading.status, monitors, offlineNodes }, target)
+  } catch {
+    return unknown
+  }
+}
+
+/** The verdict is that of the pool which fares worst. */
+export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
+  const { status, osds, pools, monitors, offlineNodes } = facts
+  const redundancy = redundancyOf(status)
+  const isDegraded = redundancy === 'degraded' || redundancy === 'unavailable'
+  const conclude = (verdict: CephLoss['verdict'], values: CephLoss['values'] = {}): CephLoss => ({
+    verdict,
+    isDegraded,
+    values: { target: nameOf(target), ...values },
+  })
+  const isTarget = ({ node, id }: CephOsd): boolean => ('node' in target ? node === target.node : id === target.osdId)
+  const isRunning = ({ isUp, node }: CephOsd): boolean => isUp && !offlineNodes.some((name) => name === node)
+  const holdsData = (osd: CephOsd): boolean => isRunning(osd) && (osd.isIn || osd.pgCount > 0)
+
+  if (pools.length === 0) return conclude('no-data')
+  const stoppedNodes = 'node' in target ? [...offlineNodes, target.node] : offlineNodes
+  const monitorsLeft = monitors.filter(({ node, isInQuorum }) => isInQuorum && !stoppedNodes.includes(node))
+  if (monitorsLeft.length * 2 <= status.monitors.length)
+    return conclude('no-quorum', { left: monitorsLeft.length, count: status.monitors.length })
+
+  const unlocated = findUnlocatedOsd(facts)
+  if (unlocated) return conclude(unlocated.reason, unlocated.values)
+  const stopping = osds.filter((osd) => isTarget(osd) && holdsData(osd))
+  if (stopping.length === 0) return conclude('no-data')
+
+  if (redundancy === 'unknown') return conclude('unknown')
+  const stopped = osds.filter((osd) => !isRunning(osd))
+  const stoppedElsewhere = stopped.filter(({ node }) => node !== stopping[0]!.node)
+  if (redundancy === 'unavailable' || stoppedElsewhere.some(({ isIn }) => isIn)) return conclude('degraded')
+  // A node may be shut down to swap its own failed disk: the copies that are missing are its own.
+  const lacksOwnCopiesOnly =
+    stopped.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(status, ...unsettledStates)
+  if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return conclude('degraded')
+
+  const affected = findAffectedPools(facts, status, stopping)
+  if ('reason' in affected) return conclude(affected.reason, affected.values)
+  const outcomes = affected.map((placement) => {
+    const holders = placement.osds.filter(holdsData)
+    return predictPoolLoss({ ...placement, osds: holders }, isTarget)
+  })
+  const [worst] = outcomes.sort(compareOutcomes)
+  if (!worst) return conclude('no-data')
+  return { ...conclude(worst.verdict, worst.values), isErasureCoded: worst.isErasureCoded }
+}
+
+/** The worst first. */
+const poolVerdicts = ['below-min-size', 'last-copy', 'unknown-coding', 'stays-degraded', 'recovers'] as const
+
+interface PoolOutcome {
+  verdict: (typeof poolVerdicts)[number]
+  isErasureCoded: boolean
+  /** `spare` is the number of further losses that the data survives. */
+  values: { pool: string; size: number; minSize: number; left: number; spare: number }
+}
+
+/** @param placement with only those OSDs that hold data now */
+function predictPoolLoss({ pool, osds }: Placement, isTarget: (osd: CephOsd) => boolean): PoolOutcome {
+  const { name, size, minSize } = pool
+  const isErasureCoded = pool.type === 'erasure'
+  const left = Math.max(0, Math.min(size, countFailureDomains(osds)) - 1)
+  const spare = left - countNeededPieces(pool)
+  const outcome = { isErasureCoded, values: { pool: name, size, minSize, left, spare } }
+
+  if (left < minSize) return { ...outcome, verdict: 'below-min-size' }
+  if (spare < 1) {
+    const isGuess = isErasureCoded && pool.dataChunkCount === undefined
+    return { ...outcome, verdict: isGuess ? 'unknown-coding' : 'last-copy' }
+  }
+
+  const receivers = osds.filter((osd) => acceptsData(osd) && !isTarget(osd))
+  return { ...outcome, verdict: countFailureDomains(receivers) >= size ? 'recovers' : 'stays-degraded' }
+}
+
+/** Ceph's own pools begin with a dot. They come last, because people know their own pools by name. */
+function compareOutcomes(a: PoolOutcome, b: PoolOutcome): number {
+  return (
+    poolVerdicts.indexOf(a.verdict) - poolVerdicts.indexOf(b.verdict) ||
+    a.values.spare - b.values.spare ||
+    Number(b.isErasureCoded) - Number(a.isErasureCoded) ||
+    Number(a.values.pool.startsWith('.')) - Number(b.values.pool.startsWith('.')) ||
+    a.values.pool.localeCompare(b.values.pool)
+  )
+}
+
+/** With these, an OSD that runs lacks copies too, and the status does not say which one. */
+const unsettledStates = [
+  'recovering',
+  'recovery_wait',
+  'recovery_toofull',
+  'recovery_unfound',
+  'remapped',
+  'backfilling',
+  'inconsistent',
+]
+
+/** The verdict as a field of a card; none for a cluster without Ceph. */
+export function lossFields({ verdict, isErasureCoded, values }: CephLoss, language: Language): Field[] {
+  if (verdict === 'no-ceph') return []
+  const texts = isErasureCoded ? { ...lossTexts[language], ...erasureTexts[language] } : lossTexts[language]
+  return [{ name: 'Ceph', value: fill(texts[verdict], values) }]
+}
+
+/** @throws Refused `ceph-unsafe` unless all data stays available and would survive one more failed disk */
+export function requireSafeLoss(loss: CephLoss, language: Language): void {
+  if (!isSafeLoss(loss)) throw new Refused('ceph-unsafe', { reason: lossFields(loss, language)[0]?.value })
+}

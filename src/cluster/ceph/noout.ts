@@ -1,0 +1,143 @@
+/**
+ * While the flag `noout` is set, Ceph waits for stopped OSDs and does not rebuild their data elsewhere. The flag has no owner,
+ * so a job stores whether it found it set, and removes only its own. Jobs that use it hold the lock `ha`, so they never overlap.
+ */
+import { fill, type Language } from '../../core/language.ts'
+import type { Need } from '../../core/needs.ts'
+import type { ProxmoxWriterPort } from '../../core/ports.ts'
+import type { ChangeEffect, Outcome, Results, RunContext, WorkerWords } from '../../core/worker.ts'
+import { readPresence } from '../nodes/node-presence.ts'
+import { readCeph } from './read.ts'
+import { describeRedundancy, redundancyOf } from './redundancy.ts'
+import { statusTexts } from './status-texts.ts'
+
+export const nooutNeed: Need = { path: '/', privileges: ['Sys.Modify'] }
+
+/** `noout` and `redundancy` are the labels of the two steps that a worker lists. */
+export const nooutTexts = {
+  en: {
+    noout: 'Set the Ceph flag noout',
+    redundancy: 'Wait for Ceph and remove noout',
+    job: 'The flag noout was set meanwhile, and is removed.',
+    person: 'The flag noout was set before, so it stays.',
+    left: 'The Ceph flag noout may still be set. To remove it, run on a node: `pvesh set /cluster/ceph/flags/noout --value 0`',
+    kept: 'The Ceph flag noout stays set, so that Ceph does not rebuild the data of {node} while it is away. Nothing removes it by itself. Once the node is back, or if it will stay away, run on a node: `pvesh set /cluster/ceph/flags/noout --value 0`',
+  },
+  es: {
+    noout: 'Activar el indicador noout de Ceph',
+    redundancy: 'Esperar a Ceph y quitar noout',
+    job: 'El indicador noout estuvo activo mientras tanto y ya se quitó.',
+    person: 'El indicador noout ya estaba activo, así que se queda.',
+    left: 'El indicador noout de Ceph puede seguir activo. Para quitarlo, ejecuta en un nodo: `pvesh set /cluster/ceph/flags/noout --value 0`',
+    kept: 'El indicador noout de Ceph sigue activo, para que Ceph no reconstruya los datos de {node} mientras no está. No se quita solo. Cuando el nodo vuelva, o si no va a volver, ejecuta en un nodo: `pvesh set /cluster/ceph/flags/noout --value 0`',
+  },
+}
+
+type Context = Pick<
+  RunContext<{ node: string }, { steps: { noout: string; redundancy: string }; done: string }>,
+  'payload' | 'proxmox' | 'job' | 'step' | 'change' | 'until' | 'stopAsked'
+>
+
+/** Who has set the flag. `nobody`: the job stops no OSD. */
+export type NooutOwner = 'job' | 'person' | 'nobody'
+
+/** OSDs start within minutes after their node, and then fetch only what was written meanwhile. */
+const catchUp = { everyMs: 2000, withinMs: 10 * 60_000 }
+/** The monitors hold an election when a node leaves or returns, and answer nothing meanwhile. */
+const election = { everyMs: 2000, withinMs: 60_000 }
+
+const isSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
+
+const flagChange = (proxmox: ProxmoxWriterPort, value: boolean): ChangeEffect => ({
+  call: 'PUT /cluster/ceph/flags/noout',
+  id: `noout=${Number(value)}`,
+  isDone: async () => (await isSet(proxmox)) === value,
+  send: () => proxmox.setCephFlag('noout', value),
+})
+
+/** Sets the flag, once for a job or a part. Its worker needs `cleanUpNoout` and `listNooutLeftovers`. */
+export async function setNoout({ payload, proxmox, step, change }: Context): Promise<NooutOwner> {
+  const owner = await step<NooutOwner>('noout', async () => ((await isSet(proxmox)) ? 'person' : 'job'))
+  if (owner === 'person') return owner
+
+  await step('noout', async () => payload.node, 3)
+  await change('noout', flagChange(proxmox, true), 2)
+  return owner
+}
+
+/** Once the node is back: waits for whole redundancy, removes the job's own flag, and says how Ceph is now. */
+export async function releaseNoout(
+  context: Context,
+  owner: NooutOwner,
+): Promise<Required<Pick<Outcome, 'fields' | 'warnings'>>> {
+  if (owner === 'nobody') return { fields: [], warnings: [] }
+  const { isWhole, text } = await context.step('redundancy', () => waitForRedundancy(context))
+  if (owner === 'job') await context.change('redundancy', flagChange(context.proxmox, false), 2)
+  const value = `${text} ${nooutTexts[context.job.language][owner]}`
+  if (isWhole) return { fields: [{ name: 'Ceph', value }], warnings: [] }
+  return { fields: [], warnings: [`Ceph: ${value} \`ceph status\``] }
+}
+
+async function waitForRedundancy({
+  proxmox,
+  job,
+  until,
+  stopAsked,
+}: Context): Promise<{ isWhole: boolean; text: string }> {
+  let latest = { isWhole: false, text: statusTexts[job.language].redundancy.unknown }
+  await until(async () => {
+    const reading = await readCeph(proxmox)
+    if (reading.state !== 'running') return undefined
+    latest = {
+      isWhole: redundancyOf(reading.status) === 'whole',
+      text: describeRedundancy(reading.status, job.language),
+    }
+    return latest.isWhole || (await stopAsked())
+  }, catchUp)
+  return latest
+}
+
+/** The prefix of the steps of the job, or of its part, that may have set the flag and has not removed it. */
+function findHoldingPart(results: Results): string | undefined {
+  for (const [name, stored] of Object.entries(results)) {
+    const part = /^((?:\d+\/)*)noout$/.exec(name)?.[1]
+    if (part === undefined || `${part}redundancy#2` in results) continue
+    if ((stored as { result: NooutOwner }).result === 'job') return part
+  }
+  return undefined
+}
+
+/** The node for which the flag was set, unless the cluster shows that it is there. */
+async function findAbsentNode(proxmox: ProxmoxWriterPort, results: Results, part: string): Promise<string | undefined> {
+  const node = (results[`${part}noout#3`] as { result: string } | undefined)?.result
+  // A job of an earlier release has not stored its node.
+  if (node === undefined) return (await proxmox.clusterStatus()).members.find(({ online }) => !online)?.name
+
+  return (await readPresence(proxmox, node, results)) === 'present' ? undefined : node
+}
+
+/** The `cleanUp` of a worker that sets the flag, itself or in its parts. The flag stays while its node is away. */
+export async function cleanUpNoout(
+  { proxmox, change, until }: Pick<RunContext<unknown, WorkerWords>, 'proxmox' | 'change' | 'until'>,
+  _upids: readonly string[],
+  results: Results,
+): Promise<void> {
+  const part = findHoldingPart(results)
+  if (part === undefined || (await findAbsentNode(proxmox, results, part)) !== undefined) return
+
+  await until(() => isSet(proxmox), election)
+  await change('redundancy', flagChange(proxmox, false), 3)
+}
+
+/** A line for the card if the job has left its flag, on purpose or not. */
+export async function listNooutLeftovers(
+  proxmox: ProxmoxWriterPort,
+  results: Results,
+  language: Language,
+): Promise<string[]> {
+  const part = findHoldingPart(results)
+  if (part === undefined || !(await isSet(proxmox).catch(() => true))) return []
+
+  const node = await findAbsentNode(proxmox, results, part).catch(() => undefined)
+  return [node === undefined ? nooutTexts[language].left : fill(nooutTexts[language].kept, { node })]
+}

@@ -1,0 +1,54 @@
+import { PveError } from '../../proxmox/errors.ts'
+import type { CallOptions, Proxmox, StorageConfig } from '../../proxmox/port.ts'
+import type { CephState, CephStatus } from '../../proxmox/replies/ceph-status.ts'
+
+/** `silent`: its monitors do not answer. `unreadable`: the request failed for another reason. */
+export type CephReading = { state: 'absent' | 'silent' | 'unreadable' } | { state: 'running'; status: CephStatus }
+
+export type CephReader = Pick<
+  Proxmox,
+  'clusterCephState' | 'cephState' | 'cephVersions' | 'clusterStatus' | 'storageConfig'
+>
+
+export const isCephType = ({ type }: { type: string }): boolean => type === 'rbd' || type === 'cephfs'
+
+/** A storage that names monitors is on a Ceph outside of the cluster. */
+export const isOnOwnCeph = (storage: StorageConfig): boolean =>
+  isCephType(storage) && storage.options.monhost === undefined
+
+/** Reads the status of the cluster's own Ceph, usually with one request. It never throws. */
+export async function readCeph(proxmox: CephReader, options: CallOptions = {}): Promise<CephReading> {
+  try {
+    const answer = await askInstalledNode(proxmox, options)
+    if (answer.state === 'running') return answer
+    return { state: answer.state === 'no-quorum' ? 'silent' : 'absent' }
+  } catch (error) {
+    if (error instanceof PveError && error.status === 501) return { state: 'absent' }
+    // A failed request must not stand in the way of a cluster that does not use Ceph.
+    const mayUseCeph = await proxmox.storageConfig(options).then(
+      (storages) => storages.some(isOnOwnCeph),
+      () => true,
+    )
+    return { state: mayUseCeph ? 'unreadable' : 'absent' }
+  }
+}
+
+/** The node that answers may be one that only runs guests, and has no Ceph. */
+async function askInstalledNode(proxmox: CephReader, options: CallOptions): Promise<CephState> {
+  const answer = await proxmox.clusterCephState(options)
+  if (answer.state !== 'not-installed') return answer
+  const installed = Object.keys(await proxmox.cephVersions(options))
+  if (installed.length === 0) return answer
+  const { members } = await proxmox.clusterStatus(options)
+  const online = members.find(({ name, online }) => online && installed.includes(name))
+  return proxmox.cephState(online?.name ?? installed[0]!, options)
+}
+
+/** The online node to ask for OSDs and pools. One with a monitor certainly has Ceph installed. */
+export function chooseCephNode(
+  { monitors }: CephStatus,
+  members: readonly { name: string; online: boolean }[],
+): string {
+  const online = members.filter((member) => member.online).map(({ name }) => name)
+  return monitors.find(({ name, isInQuorum }) => isInQuorum && online.includes(name))?.name ?? online[0] ?? 'localhost'
+}

@@ -1,0 +1,133 @@
+/** Plans the replacement of an OSD. */
+import { z } from 'zod'
+import { formatSize } from '../../../core/args.ts'
+import { Refused } from '../../../core/errors.ts'
+import type { Language } from '../../../core/language.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import { type CephOsd, isLocated, type LocatedOsd } from '../../../proxmox/replies/ceph.ts'
+import { chooseCephNode, readCeph } from '../read.ts'
+import {
+  ChosenDisk,
+  type Disk,
+  describeDisk,
+  findDisks,
+  markSharedDisks,
+  readDisks,
+  requireEmpty,
+} from '../setup/disks.ts'
+import { sizeOf } from '../setup/sizing.ts'
+import { chooseMethod, methods, readOsdFacts, requirePoolsOn } from './safety.ts'
+
+export const Replacement = z.object({
+  osdId: z.int(),
+  node: z.string(),
+  method: z.enum(methods),
+  /** It was up and in, so a job that stops early puts it back into service. */
+  wasWorking: z.boolean(),
+  oldDisk: z.union([ChosenDisk, z.literal('not-detected')]),
+  newDisk: z.union([ChosenDisk, z.literal('to-be-inserted')]),
+  minSizeBytes: z.number(),
+  /** None of these counts as newly inserted. The old disk, too, looks empty once its OSD is destroyed. */
+  knownDisks: z.array(ChosenDisk),
+  /** Set if a CRUSH rule chooses by device class: the new OSD gets the class of the old one, and needs a disk of its kind. */
+  deviceClass: z.object({ name: z.string(), diskKind: z.enum(['hdd', 'flash', 'any']) }).optional(),
+  /** Set unless the OSD is directly below the host bucket that is named like its node, the only place that Proxmox handles. */
+  customBucket: z.object({ type: z.string(), name: z.string() }).optional(),
+})
+export type Replacement = z.output<typeof Replacement>
+
+/** Disks of one class differ a little, such as 960 GB and 1 TB. */
+const minSizeShare = 0.9
+const pausingFlags = ['nobackfill', 'norecover', 'norebalance', 'noin', 'noup', 'nodown', 'pause']
+
+export async function planReplacement(
+  proxmox: Proxmox,
+  given: { osd: string; disk?: string | undefined },
+  language: Language,
+  options: CallOptions,
+): Promise<Replacement> {
+  const [reading, { members }] = await Promise.all([readCeph(proxmox, options), proxmox.clusterStatus(options)])
+  if (reading.state === 'absent') throw new Refused('ceph-no-osds')
+  const facts =
+    reading.state === 'running' && (await readOsdFacts(proxmox, chooseCephNode(reading.status, members), options))
+  if (!facts) throw new Refused('ceph-not-answering')
+
+  const osd = findOsd(facts.osds, given.osd)
+  const placements = requirePoolsOn(facts, osd, language)
+  const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+  if (!onlineNodes.includes(osd.node)) throw new Refused('node-offline', { node: osd.node })
+  const flag = (await proxmox.cephFlags(options)).find((name) => pausingFlags.includes(name))
+  if (flag) throw new Refused('ceph-recovery-paused', { flag })
+
+  const allDisks = await requestEach(onlineNodes, (node) => readDisks(proxmox, node, options))
+  const disks = markSharedDisks(allDisks.flat()).filter(({ node }) => node === osd.node)
+  const oldDisk = disks.find(({ osdIds }) => osdIds.includes(osd.id))
+  if (oldDisk && oldDisk.osdIds.length > 1)
+    throw new Refused('ceph-disk-has-osds', { disk: describeDisk(oldDisk), node: osd.node })
+
+  const wanted: WantedDisk = { minSizeBytes: Math.floor(sizeOf(osd) * minSizeShare) }
+  if (placements.some(({ isBoundToClass }) => isBoundToClass))
+    wanted.deviceClass = { name: osd.deviceClass, diskKind: chooseDiskKind(osd, oldDisk) }
+  const newDisk =
+    given.disk === undefined ? findSpareDisk(disks, wanted) : findNamedDisk(disks, osd, wanted, given.disk)
+
+  const replacement: Replacement = {
+    ...wanted,
+    osdId: osd.id,
+    node: osd.node,
+    method: chooseMethod(facts, osd, { placements, hasNewDisk: newDisk !== 'to-be-inserted' }),
+    wasWorking: osd.isUp && osd.isIn,
+    oldDisk: oldDisk ?? 'not-detected',
+    newDisk,
+    knownDisks: disks,
+  }
+  const isWhereProxmoxExpects = osd.bucket.type === 'host' && osd.bucket.name === osd.node
+  if (!isWhereProxmoxExpects) replacement.customBucket = osd.bucket
+  return replacement
+}
+
+type WantedDisk = Pick<Replacement, 'minSizeBytes' | 'deviceClass'>
+type DiskKind = NonNullable<Replacement['deviceClass']>['diskKind']
+
+/** By the type of a disk in Proxmox, or by a device class that Ceph assigns itself. */
+const diskKinds: Readonly<Record<string, DiskKind>> = { hdd: 'hdd', ssd: 'flash', nvme: 'flash' }
+
+const chooseDiskKind = ({ deviceClass }: CephOsd, oldDisk: Disk | undefined): DiskKind =>
+  diskKinds[deviceClass] ?? diskKinds[oldDisk?.type ?? 'unknown'] ?? 'any'
+
+/** Behind a RAID controller Proxmox does not know the type of a disk, which then suits every class. */
+function suitsClass({ type }: Disk, { deviceClass }: WantedDisk): boolean {
+  const wantedKind = deviceClass?.diskKind ?? 'any'
+  return wantedKind === 'any' || (diskKinds[type] ?? wantedKind) === wantedKind
+}
+
+export const isSuitedSpare = (disk: Disk, wanted: WantedDisk): boolean =>
+  disk.state === 'empty' && disk.sizeBytes >= wanted.minSizeBytes && suitsClass(disk, wanted)
+
+function findOsd(osds: readonly CephOsd[], given: string): LocatedOsd {
+  if (osds.length === 0) throw new Refused('ceph-no-osds')
+  const osd = osds.find(({ id }) => String(id) === given.replace(/^osd\.?/i, ''))
+  if (!osd) throw new Refused('ceph-unknown-osd', { given, osds: osds.map(({ id }) => id).join(', ') })
+  if (!isLocated(osd)) throw new Refused('ceph-osd-unlocated', { osd: `osd.${osd.id}` })
+  return osd
+}
+
+function findSpareDisk(disks: Disk[], wanted: WantedDisk): Replacement['newDisk'] {
+  const spares = disks.filter((disk) => isSuitedSpare(disk, wanted))
+  return spares.sort((a, b) => a.sizeBytes - b.sizeBytes)[0] ?? 'to-be-inserted'
+}
+
+/** Naming the old disk means that the new one will take its slot. */
+function findNamedDisk(disks: Disk[], osd: CephOsd, wanted: WantedDisk, name: string): Replacement['newDisk'] {
+  const disk = findDisks(disks, name)[0]!
+  if (disk.osdIds.includes(osd.id)) return 'to-be-inserted'
+  requireEmpty(disk)
+
+  const values = { disk: describeDisk(disk), osd: `osd.${osd.id}` }
+  if (disk.sizeBytes < wanted.minSizeBytes)
+    throw new Refused('ceph-disk-too-small', { ...values, size: formatSize(sizeOf(osd)) })
+  if (!suitsClass(disk, wanted))
+    throw new Refused('ceph-disk-other-class', { ...values, type: disk.type, deviceClass: osd.deviceClass })
+  return disk
+}

@@ -1,0 +1,154 @@
+/** Decides how an OSD can be replaced without losing data. Proxmox itself destroys any OSD that is out and down. */
+import { Refused } from '../../../core/errors.ts'
+import { fill, type Language } from '../../../core/language.ts'
+import { PveError } from '../../../proxmox/errors.ts'
+import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CephOsd, LocatedOsd } from '../../../proxmox/replies/ceph.ts'
+import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
+import { lossTexts } from '../loss-texts.ts'
+import {
+  acceptsData,
+  type CephLayout,
+  countFailureDomains,
+  countNeededPieces,
+  findAffectedPools,
+  findUnlocatedOsd,
+  type PlacedOsd,
+  type Placement,
+  placePool,
+  readLayout,
+} from '../placement.ts'
+import { hasPgState, redundancyOf } from '../redundancy.ts'
+import { nearFullRatio, sizeOf, sum, usableBytes } from '../setup/sizing.ts'
+import { areAllPgs, readStatus } from '../setup/wait.ts'
+
+/**
+ * `move-first`: the other OSDs take the data. `add-first`: the new disk is added first, to take it.
+ * `fewer-copies`: nothing can take it, so one copy is missing until the new disk is filled.
+ */
+export const methods = ['move-first', 'add-first', 'fewer-copies'] as const
+export type Method = (typeof methods)[number]
+
+export interface OsdFacts extends CephLayout {
+  status: CephStatus
+}
+
+/** Undefined while the monitors or the manager do not answer. */
+export async function readOsdFacts(
+  proxmox: Proxmox,
+  node: string,
+  options?: CallOptions,
+): Promise<OsdFacts | undefined> {
+  const status = await readStatus(proxmox, node)
+  if (!status?.hasActiveManager) return undefined
+  const { members } = await proxmox.clusterStatus(options)
+  const nodeNames = members.map(({ name }) => name)
+  return { ...(await readLayout(proxmox, node, nodeNames, options)), status }
+}
+
+/** The pools that can have data on the OSD. @throws Refused `ceph-layout-unknown` */
+export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language): Placement[] {
+  const found = findUnlocatedOsd(facts) ?? findAffectedPools(facts, facts.status, [osd])
+  if (!('reason' in found)) return found
+  const reason = fill(lossTexts[language][found.reason], { ...found.values, target: `osd.${osd.id}` })
+  throw new Refused('ceph-layout-unknown', { reason })
+}
+
+const findReceivers = ({ osds }: Placement, osdId: number): PlacedOsd[] =>
+  osds.filter((osd) => osd.id !== osdId && acceptsData(osd))
+
+const hasFailureElsewhere = ({ osds }: OsdFacts, osdId: number): boolean => {
+  const own = osds.find(({ id }) => id === osdId)
+  return osds.some(({ node, isUp, isIn }) => node !== own?.node && isIn && !isUp)
+}
+
+export const isTooFullToRecover = (status: CephStatus): boolean =>
+  hasPgState(status, 'backfill_toofull', 'recovery_toofull') || status.checks.some(({ code }) => code === 'OSD_FULL')
+
+/** A pool that would stop with one copy or chunk less, or that accepts writes without any redundancy. */
+const isFragile = ({ pool }: Placement): boolean => pool.size <= pool.minSize || pool.minSize <= countNeededPieces(pool)
+
+/** In these states an OSD that runs may still lack some of its copies. */
+const incompleteStates = [
+  'recovering',
+  'recovery_wait',
+  'recovery_unfound',
+  'backfilling',
+  'backfill_wait',
+  'backfill_unfound',
+  'inconsistent',
+]
+
+/** Whether all data stays available and redundant on the other OSDs that run. */
+export function hasOtherCopies(facts: OsdFacts, osd: CephOsd): boolean {
+  const { status } = facts
+  const placements = findAffectedPools(facts, status, [osd])
+  if ('reason' in placements) return false
+
+  const isSettled =
+    areAllPgs(status, 'active') && !hasPgState(status, ...incompleteStates) && !isTooFullToRecover(status)
+  const staysActive = (placement: Placement): boolean =>
+    countFailureDomains(findReceivers(placement, osd.id)) >= placement.pool.minSize
+  return (
+    isSettled && !hasFailureElsewhere(facts, osd.id) && !placements.some(isFragile) && placements.every(staysActive)
+  )
+}
+
+/** The raw space that all pools take on the OSDs of this one, if no copy is missing. A pool spreads by the size of its OSDs. */
+function estimateRawBytesOn(facts: OsdFacts, { osds }: Placement): number {
+  const ids = new Set(osds.map(({ id }) => id))
+  const shares = facts.pools.map((pool) => {
+    const used = placePool(facts, pool)?.osds ?? []
+    const sharedBytes = sum(used.filter(({ id }) => ids.has(id)).map(sizeOf))
+    return (pool.rawUsedBytes * sharedBytes) / Math.max(1, sum(used.map(sizeOf)))
+  })
+  return sum(shares) / (1 - facts.status.degradedRatio)
+}
+
+function hasRoomWithout(facts: OsdFacts, placement: Placement, osdId: number): boolean {
+  const { size } = placement.pool
+  const receivers = findReceivers(placement, osdId).map((osd) => ({ node: osd.failureDomain, sizeBytes: sizeOf(osd) }))
+  return estimateRawBytesOn(facts, placement) < nearFullRatio * size * usableBytes(receivers, size)
+}
+
+/** @throws Refused if no method is safe */
+export function chooseMethod(
+  facts: OsdFacts,
+  osd: LocatedOsd,
+  { placements, hasNewDisk }: { placements: Placement[]; hasNewDisk: boolean },
+): Method {
+  const { status } = facts
+  const values = { osd: `osd.${osd.id}`, node: osd.node }
+  if (redundancyOf(status) === 'unavailable' || hasFailureElsewhere(facts, osd.id))
+    throw new Refused('ceph-last-copy', values)
+
+  const crowded = placements.filter((placement) => !hasRoomWithout(facts, placement, osd.id))
+  const hasRoom = crowded.length === 0 && !isTooFullToRecover(status)
+  // With mixed classes, the data would otherwise wait on fewer or on slower disks.
+  const hasOtherClasses = facts.osds.some(({ deviceClass }) => deviceClass !== osd.deviceClass)
+  if (hasNewDisk && (!hasRoom || hasOtherClasses)) return 'add-first'
+  if (hasRoom) return 'move-first'
+
+  // Ceph starts to move a pool that has enough failure domains left, and would fill their OSDs.
+  const wouldOverfill = crowded.some((one) => countFailureDomains(findReceivers(one, osd.id)) >= one.pool.size)
+  if (wouldOverfill || isTooFullToRecover(status)) throw new Refused('ceph-no-room', values)
+
+  const fragile = placements.find(isFragile)?.pool
+  if (fragile) {
+    const settings = { ...values, pool: fragile.name, size: fragile.size, minSize: fragile.minSize }
+    throw new Refused(fragile.type === 'erasure' ? 'ceph-few-chunks' : 'ceph-few-copies', settings)
+  }
+  if (!hasOtherCopies(facts, osd)) throw new Refused('ceph-last-copy', values)
+  return 'fewer-copies'
+}
+
+/** Whether all data of the OSD has been copied to others. */
+export async function isDrained(proxmox: Proxmox, status: CephStatus, osd: LocatedOsd): Promise<boolean> {
+  try {
+    return (await proxmox.cephSafety(osd.node, { service: 'osd', id: osd.id, action: 'destroy' })).isSafe
+  } catch (error) {
+    if (!(error instanceof PveError && error.status === 501)) throw error
+    // Proxmox VE 7.2 cannot ask Ceph for its verdict.
+    return !osd.isIn && osd.pgCount === 0 && areAllPgs(status, 'clean') && !hasPgState(status, 'remapped')
+  }
+}

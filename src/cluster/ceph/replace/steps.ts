@@ -1,0 +1,233 @@
+/** The steps of replacing an OSD. Hours can pass between them, so each one checks the copies again. */
+import { Refused } from '../../../core/errors.ts'
+import { shellLine } from '../../../core/shell.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
+import type { CephOsd, LocatedOsd } from '../../../proxmox/replies/ceph.ts'
+import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
+import { isSafeLoss, readCephLoss } from '../loss.ts'
+import { describeRedundancy, hasPgState, redundancyOf } from '../redundancy.ts'
+import { ChosenDisk, describeDisk, hasUniqueSerial, isSameDisk, readDisks, rereadDisk } from '../setup/disks.ts'
+import { createOsd } from '../setup/osds.ts'
+import { type PastedTask, runPastedTask, runRootTask } from '../setup/root-task.ts'
+import { areAllPgs, readStatus, type StepContext, startsWithinMs, waitFor } from '../setup/wait.ts'
+import { isSuitedSpare, type Replacement } from './replacement.ts'
+import { hasOtherCopies, isDrained, isTooFullToRecover, readOsdFacts } from './safety.ts'
+
+type Context = StepContext<'out' | 'drain' | 'stop' | 'destroy' | 'addFirst' | 'osd' | 'place'> & {
+  payload: Replacement
+}
+
+const weekMs = 7 * 24 * 3600_000
+/** A copy that is missing for longer becomes an incident, even though this job has caused it. */
+const degradedForMs = 3600_000
+
+const valuesOf = ({ osdId, node }: Replacement): { osd: string; node: string } => ({ osd: `osd.${osdId}`, node })
+
+/** Proxmox refuses to destroy an OSD in a custom bucket, so that takes Ceph's own commands. */
+export function destroyOsdLine({ osdId, customBucket }: Replacement): string {
+  if (!customBucket) return `pveceph osd destroy ${osdId} --cleanup 1`
+  return `ceph osd purge ${osdId} --yes-i-really-mean-it && systemctl disable ceph-osd@${osdId} && ceph-volume lvm zap --osd-id ${osdId} --destroy`
+}
+
+/** `set` also adds an OSD that is in no bucket yet. Its weight is its size in TiB. */
+export const placeOsdLine = (osd: string, sizeBytes: number, { type, name }: CephOsd['bucket']): string =>
+  shellLine`ceph osd crush set ${osd} ${(sizeBytes / 1024 ** 4).toFixed(5)} ${`${type}=${name}`}`
+
+/** Undefined once it is destroyed, also if a new OSD on another node has taken its id. */
+async function readOsd(proxmox: Proxmox, { node, osdId }: Replacement): Promise<LocatedOsd | undefined> {
+  const osd = (await proxmox.cephOsds(node)).find(({ id }) => id === osdId)
+  const isElsewhere = osd?.node !== undefined && osd.node !== node
+  return osd && !isElsewhere ? { ...osd, node } : undefined
+}
+
+const showRedundancy = ({ shows, job }: Context, status: CephStatus): Promise<void> =>
+  shows([{ name: 'Ceph', value: describeRedundancy(status, job.language) }])
+
+export async function markOut({ change, proxmox, payload }: Context): Promise<void> {
+  const { node, osdId } = payload
+  await change('out', {
+    call: `POST /nodes/${node}/ceph/osd/${osdId}/out`,
+    isDone: async () => (await readOsd(proxmox, payload))?.isIn === false,
+    send: () => proxmox.markOsdOut(node, osdId),
+  })
+}
+
+/** @throws Refused if the data cannot be copied to other OSDs */
+export async function waitUntilDrained(context: Context): Promise<void> {
+  const { proxmox, payload } = context
+  const isDone = await waitFor(context, weekMs, async () => {
+    const status = await readStatus(proxmox, payload.node)
+    if (!status?.hasActiveManager) return false
+    await showRedundancy(context, status)
+
+    const osd = await readOsd(proxmox, payload)
+    if (!osd || osd.isIn) throw new Refused('ceph-osd-changed', valuesOf(payload))
+    if (await isDrained(proxmox, status, osd)) return true
+    const isStuck = status.recoveryObjectsPerSecond === 0 && hasPgState(status, 'backfill_toofull', 'recovery_toofull')
+    if (isStuck) throw new Refused('ceph-no-room', valuesOf(payload))
+    return false
+  })
+  if (!isDone) throw new Refused('ceph-recovery-unfinished', valuesOf(payload))
+}
+
+type Removal = 'safe' | 'unsafe' | 'gone'
+
+/** Undefined while Ceph does not answer, which says nothing about the copies. */
+async function judgeRemoval({ proxmox, payload: { node, osdId, method } }: Context): Promise<Removal | undefined> {
+  const facts = await readOsdFacts(proxmox, node)
+  if (!facts) return undefined
+  const osd = facts.osds.find(({ id }) => id === osdId)
+  if (!osd || (osd.node ?? node) !== node) return 'gone'
+  if (osd.isIn) return 'unsafe'
+
+  if (method !== 'fewer-copies') return (await isDrained(proxmox, facts.status, { ...osd, node })) ? 'safe' : 'unsafe'
+  if (!hasOtherCopies(facts, osd)) return 'unsafe'
+  const loss = await readCephLoss(proxmox, { osdId })
+  if (loss.verdict === 'unknown') return undefined
+  return isSafeLoss(loss) ? 'safe' : 'unsafe'
+}
+
+/** @throws Refused `ceph-not-answering` if Ceph does not answer for minutes */
+async function waitForVerdict(context: Context): Promise<Removal> {
+  const verdict = await waitFor(context, startsWithinMs, () => judgeRemoval(context))
+  if (!verdict) throw new Refused('ceph-not-answering')
+  return verdict
+}
+
+/** It waits a little, because placement groups peer for some seconds after each change. */
+async function requireRemovable(context: Context): Promise<void> {
+  if (await waitFor(context, startsWithinMs, async () => (await judgeRemoval(context)) === 'safe')) return
+  if ((await waitForVerdict(context)) !== 'safe') throw new Refused('ceph-last-copy', valuesOf(context.payload))
+}
+
+/** Even if one pool has nowhere to go, Ceph moves those whose rules allow other OSDs. */
+async function waitForOtherPools(context: Context): Promise<void> {
+  await waitFor(context, weekMs, async () => {
+    const status = await readStatus(context.proxmox, context.payload.node)
+    if (!status) return false
+    await showRedundancy(context, status)
+    return isTooFullToRecover(status) || !hasPgState(status, 'backfilling', 'backfill_wait')
+  })
+}
+
+/** The service of a dead disk is stopped too, so that it cannot start again while it is destroyed. */
+export async function stopOsd(context: Context): Promise<void> {
+  const { proxmox, payload, effect, follow, expectChanges } = context
+  const { node, osd } = valuesOf(payload)
+  if (payload.method === 'fewer-copies') await waitForOtherPools(context)
+  await requireRemovable(context)
+  await expectChanges([{ kinds: ['ceph.degraded', 'ceph.unhealthy'] }, { kinds: ['ceph.osd-down'], nodes: [node] }], {
+    forMs: degradedForMs,
+  })
+  const send = (): Promise<string> => proxmox.stopCephService(node, osd)
+  await follow('stop', await effect('stop', { node, types: ['srvstop'], id: osd, send }))
+  const isDown = await waitFor(context, startsWithinMs, async () => (await readOsd(proxmox, payload))?.isUp === false)
+  if (!isDown) throw new Refused('ceph-no-result', { node, action: `pveceph stop --service ${osd}` })
+  await requireRemovable(context)
+}
+
+export function destroyOsd(context: Context): Promise<void> {
+  const { proxmox, payload } = context
+  const { node, osdId } = payload
+  const isGone = async (): Promise<boolean> => (await readOsd(proxmox, payload)) === undefined
+  async function check(): Promise<void> {
+    if ((await waitForVerdict(context)) === 'unsafe') throw new Refused('ceph-last-copy', valuesOf(payload))
+  }
+
+  const task: PastedTask<'destroy'> = {
+    step: 'destroy',
+    round: 1,
+    node,
+    shellLine: destroyOsdLine(payload),
+    check,
+    async hasBegun(): Promise<boolean> {
+      await check()
+      return isGone()
+    },
+    isDone: isGone,
+  }
+  if (payload.customBucket) return runPastedTask(context, task)
+  return runRootTask(context, {
+    ...task,
+    type: 'cephdestroyosd',
+    id: `osd.${osdId}`,
+    send: (root) => root.destroyOsd(node, osdId),
+  })
+}
+
+/** Gives the new OSD the class and the bucket of the old one, because otherwise its pools would not use it. */
+export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: ChosenDisk): Promise<void> {
+  const { proxmox, payload } = context
+  const { node, deviceClass, customBucket } = payload
+  const awaited = customBucket ? 'disk' : 'service'
+  await createOsd(context, step, disk, 1, { deviceClass: deviceClass?.name, awaited })
+  if (!customBucket) return
+
+  async function readNewId(): Promise<number> {
+    const found = await waitFor(context, startsWithinMs, () => rereadDisk(proxmox, disk))
+    if (!found) throw new Refused('ceph-not-answering')
+    const [id] = found.osdIds
+    if (id === undefined) throw new Refused('ceph-disk-changed', { node, disk: describeDisk(disk) })
+    return id
+  }
+  const newId = await context.step('place', readNewId, 1)
+
+  const isInBucket = ({ id, isUp, bucket }: CephOsd): boolean =>
+    id === newId && isUp && bucket.name === customBucket.name
+  const isPlaced = async (): Promise<boolean> => (await proxmox.cephOsds(node)).some(isInBucket)
+  await runPastedTask(context, {
+    step: 'place',
+    round: 2,
+    node,
+    shellLine: placeOsdLine(`osd.${newId}`, disk.sizeBytes, customBucket),
+    check: () => rereadDisk(proxmox, disk),
+    hasBegun: isPlaced,
+    isDone: isPlaced,
+  })
+}
+
+/** @throws Refused `ceph-no-new-disk` after a week */
+export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
+  const { node, knownDisks } = context.payload
+  // A reboot can rename the disks, so the serial number decides where there is one.
+  const isKnown = (disk: ChosenDisk): boolean =>
+    knownDisks.some((known) => isSameDisk(known, disk) || (hasUniqueSerial(disk) && known.serial === disk.serial))
+  const found = await waitFor(context, weekMs, async () => {
+    const status = await readStatus(context.proxmox, node)
+    if (status) await showRedundancy(context, status)
+    const disks = await readDisks(context.proxmox, node)
+    return disks.find((disk) => isSuitedSpare(disk, context.payload) && !isKnown(disk))
+  })
+  if (!found) throw new Refused('ceph-no-new-disk', valuesOf(context.payload))
+  return ChosenDisk.parse(found)
+}
+
+export async function waitUntilWhole(context: Context): Promise<void> {
+  const isWhole = await waitFor(context, weekMs, async () => {
+    const status = await readStatus(context.proxmox, context.payload.node)
+    if (!status) return false
+    await showRedundancy(context, status)
+    return redundancyOf(status) === 'whole' && areAllPgs(status, 'clean')
+  })
+  if (!isWhole) throw new Refused('ceph-recovery-unfinished', valuesOf(context.payload))
+}
+
+/** Undoes `stopOsd` and `markOut`, as the second round of their steps. */
+export async function restoreOsd(context: Context): Promise<void> {
+  const { proxmox, payload, change, effect, follow } = context
+  const { node, osdId } = payload
+  const found = await waitFor(context, startsWithinMs, async () => ({ osd: await readOsd(proxmox, payload) }))
+  if (!found) throw new Refused('ceph-not-answering')
+  if (!found.osd || found.osd.isIn) return
+
+  // Ceph lists a stopped OSD as up for some seconds, and starting one that runs does no harm.
+  const send = (): Promise<string> => proxmox.startCephService(node, `osd.${osdId}`)
+  await follow('stop', await effect('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, 2))
+  const markIn = {
+    call: `POST /nodes/${node}/ceph/osd/${osdId}/in`,
+    isDone: async (): Promise<boolean> => (await readOsd(proxmox, payload))?.isIn === true,
+    send: (): Promise<unknown> => proxmox.markOsdIn(node, osdId),
+  }
+  await change('out', markIn, 2)
+  await waitFor(context, startsWithinMs, async () => (await readOsd(proxmox, payload))?.isUp)
+}

@@ -1,0 +1,119 @@
+/** Decides which disks of a node can become OSDs. */
+import { z } from 'zod'
+import { formatSize } from '../../../core/args.ts'
+import { Refused } from '../../../core/errors.ts'
+import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import { classifySmartHealth } from '../../nodes/smart.ts'
+
+/** A disk as a person has confirmed it. */
+export const ChosenDisk = z.object({
+  node: z.string(),
+  devpath: z.string(),
+  serial: z.string(),
+  sizeBytes: z.number(),
+  hasData: z.boolean(),
+})
+export type ChosenDisk = z.output<typeof ChosenDisk>
+
+type DiskState = 'empty' | 'has-data' | 'osd' | 'in-use' | 'failing' | 'usb' | 'small' | 'shared'
+
+export interface Disk extends ChosenDisk {
+  state: DiskState
+  /** `hdd`, `ssd`, `nvme`, `usb` or `unknown`. */
+  type: string
+  osdIds: number[]
+}
+
+type DiskRow = Awaited<ReturnType<Proxmox['hostDisks']>>[number]
+
+const minDiskBytes = 5 * 1024 ** 3
+const minLifeLeftPercent = 10
+/** The list does not tell an active volume group or ZFS pool from an abandoned one, so neither is ever wiped. */
+const activeUse = /mounted|LVM|ZFS|Device Mapper|BIOS boot|raid|mpath/i
+
+/** The whole disks of a node, in the order of their names. */
+export async function readDisks(proxmox: Proxmox, node: string, options?: CallOptions): Promise<Disk[]> {
+  const rows = await proxmox.hostDisks(node, true, options)
+  return rows
+    .filter(({ parent }) => parent === undefined)
+    .sort((a, b) => a.devpath.localeCompare(b.devpath))
+    .map((row) => {
+      const { devpath, type, size } = row
+      const partitions = rows.filter(({ parent }) => parent === devpath)
+      const state = stateOf(row, partitions)
+      const osdIds = [row, ...partitions].flatMap((part) => part.osdIds)
+      return {
+        node,
+        devpath,
+        type,
+        state,
+        osdIds,
+        serial: row.serial || 'unknown',
+        sizeBytes: size,
+        hasData: state === 'has-data',
+      }
+    })
+}
+
+function stateOf(disk: DiskRow, partitions: DiskRow[]): DiskState {
+  const parts = [disk, ...partitions]
+  if (parts.some(({ osdIds }) => osdIds.length > 0)) return 'osd'
+  if (parts.some(({ used = '', isMounted }) => isMounted || activeUse.test(used))) return 'in-use'
+  const isWornOut = (disk.lifeLeft ?? 100) < minLifeLeftPercent
+  if (isWornOut || classifySmartHealth(disk.health) === 'failing') return 'failing'
+  if (disk.type === 'usb') return 'usb'
+  if (disk.size < minDiskBytes) return 'small'
+  return disk.used || partitions.length > 0 ? 'has-data' : 'empty'
+}
+
+/** Virtual disks have the name of their slot as a serial number, or a counter that starts again in each VM. */
+export const hasUniqueSerial = ({ serial }: ChosenDisk): boolean => !/^(?:unknown$|drive-|QM0)/.test(serial)
+
+/** A LUN of a SAS or Fibre Channel array looks like a local disk, but has the same serial number on several nodes. */
+export function markSharedDisks(disks: Disk[]): Disk[] {
+  return disks.map((disk) => {
+    const isCandidate = disk.state === 'empty' || disk.state === 'has-data'
+    const isShared =
+      hasUniqueSerial(disk) && disks.some(({ node, serial }) => node !== disk.node && serial === disk.serial)
+    return isCandidate && isShared ? { ...disk, state: 'shared' } : disk
+  })
+}
+
+/** `sdb` for `/dev/sdb`. */
+export const deviceName = ({ devpath }: ChosenDisk): string => devpath.replace('/dev/', '')
+const diskName = (disk: ChosenDisk): string => `${disk.node}:${deviceName(disk)}`
+export const describeDisk = ({ devpath, sizeBytes, serial }: ChosenDisk): string =>
+  `${devpath} (${formatSize(sizeBytes)}, S/N ${serial === 'unknown' ? '?' : serial})`
+
+export const isSameDisk = (a: ChosenDisk, b: ChosenDisk): boolean =>
+  diskName(a) === diskName(b) && a.serial === b.serial && a.sizeBytes === b.sizeBytes
+
+/**
+ * `pve1:sdb` is one disk; `sdb` is that disk on every node that has it. Both may be written with `/dev/`.
+ * @throws Refused `ceph-unknown-disk`
+ */
+export function findDisks(disks: Disk[], given: string): Disk[] {
+  const name = given.toLowerCase().replace('/dev/', '')
+  const found = disks.filter((disk) => [diskName(disk).toLowerCase(), deviceName(disk)].includes(name))
+  if (found.length === 0) throw new Refused('ceph-unknown-disk', { given })
+  return found
+}
+
+/** @throws Refused unless the disk is empty and suited */
+export function requireEmpty(disk: Disk): void {
+  if (disk.state === 'empty') return
+  const values = { node: disk.node, disk: describeDisk(disk) }
+  if (disk.state === 'has-data') throw new Refused('ceph-disk-has-data', values)
+  if (disk.state === 'in-use' || disk.state === 'osd') throw new Refused('ceph-disk-in-use', values)
+  throw new Refused('ceph-disk-unsuited', values)
+}
+
+/**
+ * Reads a disk again, because a reboot or a swap can give its name to another one.
+ * @throws Refused `ceph-disk-changed`
+ */
+export async function rereadDisk(proxmox: Proxmox, chosen: ChosenDisk): Promise<Disk> {
+  const disk = (await readDisks(proxmox, chosen.node)).find((one) => isSameDisk(one, chosen))
+  if (!disk) throw new Refused('ceph-disk-changed', { node: chosen.node, disk: describeDisk(chosen) })
+  return disk
+}

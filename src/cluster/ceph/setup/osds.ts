@@ -1,0 +1,75 @@
+/** Turns disks into OSDs. */
+import type { Need } from '../../../core/needs.ts'
+import { shellLine } from '../../../core/shell.ts'
+import { type ChosenDisk, deviceName, requireEmpty, rereadDisk } from './disks.ts'
+import { runRootTask } from './root-task.ts'
+import type { StepContext } from './wait.ts'
+
+export const createOsdNeed: Need = { rootOnly: 'POST /nodes/{node}/ceph/osd' }
+
+/** The line names its node, so it wipes the right disk in any node's shell. */
+export const wipeLine = ({ node, devpath }: ChosenDisk): string =>
+  shellLine`pvesh set /nodes/${node}/disks/wipedisk --disk ${devpath}`
+
+export function createOsdLine({ devpath }: Pick<ChosenDisk, 'devpath'>, deviceClass?: string): string {
+  if (deviceClass === undefined) return shellLine`pveceph osd create ${devpath}`
+  return shellLine`pveceph osd create ${devpath} --crush-device-class ${deviceClass}`
+}
+
+export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, round: number): Promise<void> {
+  const isEmpty = async (): Promise<boolean> => (await rereadDisk(context.proxmox, disk)).state === 'empty'
+  return runRootTask(context, {
+    step: 'wipe',
+    round,
+    node: disk.node,
+    type: 'wipedisk',
+    id: deviceName(disk),
+    shellLine: wipeLine(disk),
+    async check(): Promise<void> {
+      const current = await rereadDisk(context.proxmox, disk)
+      if (current.state !== 'has-data') requireEmpty(current)
+    },
+    send: (root) => root.wipeDisk(disk.node, disk.devpath),
+    hasBegun: isEmpty,
+    isDone: isEmpty,
+  })
+}
+
+interface OsdOptions {
+  /** Without it Ceph chooses by the type of the disk. */
+  deviceClass?: string | undefined
+  /** `service`: until the OSD is up and in. `disk`: until its disk is in use, for an OSD that may start outside of the CRUSH tree. */
+  awaited: 'service' | 'disk'
+}
+
+export function createOsd<Step extends string>(
+  context: StepContext<NoInfer<Step>>,
+  step: Step,
+  disk: ChosenDisk,
+  round: number,
+  { deviceClass, awaited }: OsdOptions = { awaited: 'service' },
+): Promise<void> {
+  const { proxmox } = context
+  const { node, devpath } = disk
+  const params: Record<string, string> = { dev: devpath }
+  if (deviceClass !== undefined) params['crush-device-class'] = deviceClass
+
+  const isOsd = async (): Promise<boolean> => (await rereadDisk(proxmox, disk)).state === 'osd'
+  async function isInService(): Promise<boolean> {
+    const [{ osdIds }, osds] = await Promise.all([rereadDisk(proxmox, disk), proxmox.cephOsds(node)])
+    return osds.some(({ id, isUp, isIn }) => osdIds.includes(id) && isUp && isIn)
+  }
+
+  return runRootTask(context, {
+    step,
+    round,
+    node,
+    type: 'cephcreateosd',
+    id: deviceName(disk),
+    shellLine: createOsdLine(disk, deviceClass),
+    check: async () => requireEmpty(await rereadDisk(proxmox, disk)),
+    send: (root) => root.createOsd(node, params),
+    hasBegun: isOsd,
+    isDone: awaited === 'service' ? isInService : isOsd,
+  })
+}

@@ -1,0 +1,86 @@
+/** Proxmox lets only root@pam wipe disks and create or destroy OSDs. Without a root worker, a person pastes the line. */
+import { Refused } from '../../../core/errors.ts'
+import { fill } from '../../../core/language.ts'
+import { logInAsRoot, type RootClient, readRootPassword } from '../../nodes/root-login.ts'
+import { type StepContext, startsWithinMs, waitFor } from './wait.ts'
+
+export interface PastedTask<Step extends string> {
+  step: Step
+  round: number
+  node: string
+  shellLine: string
+  /** Throws if the change is no longer safe. */
+  check(): Promise<unknown>
+  /** Reads the result from the cluster. */
+  isDone(): Promise<boolean>
+  /** Whether the cluster shows that the line was pasted, even if the result is not complete. A refusal withdraws the line. */
+  hasBegun(): Promise<boolean>
+}
+
+export interface RootTask<Step extends string> extends PastedTask<Step> {
+  /** The type and the id of the task, as in its UPID. */
+  type: string
+  id: string
+  send(root: RootClient): Promise<string>
+}
+
+const pasteWithinMs = 24 * 3600_000
+
+/** @throws Refused `ceph-no-result` if the cluster does not show the result in time */
+export function runRootTask<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
+  if (!context.payload.hasRoot) return runPastedTask(context, task)
+  return runAsStep(context, task, () => runAsRoot(context, task))
+}
+
+/** Also for what the API of Proxmox cannot do at all. */
+export const runPastedTask = <Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> =>
+  runAsStep(context, task, () => runByPaste(context, task))
+
+async function runAsStep<Step extends string>(
+  context: StepContext<Step>,
+  task: PastedTask<Step>,
+  run: () => Promise<void>,
+): Promise<void> {
+  async function runAndVerify(): Promise<void> {
+    await run()
+    if (await waitFor(context, startsWithinMs, task.isDone)) return
+    throw new Refused('ceph-no-result', { node: task.node, action: task.shellLine })
+  }
+  await context.step(task.step, runAndVerify, task.round)
+}
+
+async function runAsRoot<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
+  const { step, round, node, type, id } = task
+  const place = { host: node, cluster: context.job.cluster }
+  const root = await logInAsRoot(context.root, place, await readRootPassword(context, step, place))
+  async function send(): Promise<string> {
+    await task.check()
+    return task.send(root)
+  }
+  try {
+    await context.follow(step, await context.effect(step, { node, types: [type], id, by: root, send }, round))
+  } finally {
+    await root.close()
+  }
+}
+
+async function runByPaste<Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> {
+  // The line is shown only after a check has passed, so a read that fails is repeated.
+  const isChecked = await waitFor(context, startsWithinMs, async () => {
+    if (!(await task.hasBegun())) await task.check()
+    return true
+  })
+  if (!isChecked) throw new Refused('ceph-not-answering')
+
+  const { says, words } = context
+  // Each line gets a message of its own, because an edited one notifies nobody.
+  const name = `paste-${task.step}-${task.round}`
+  const title = fill(words.hosts.paste.title, { node: task.node })
+  await says(name, { title, state: 'waiting', text: words.cephSetup.pasteHow, log: [task.shellLine] })
+  try {
+    await waitFor(context, pasteWithinMs, task.hasBegun)
+  } finally {
+    // The line is safe only while the job checks the cluster.
+    await says(name, { title: words.hosts.paste.ended, state: 'info' })
+  }
+}

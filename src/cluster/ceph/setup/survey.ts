@@ -1,0 +1,141 @@
+/** Reads what the nodes have for Ceph, and what exists of Ceph already. */
+import { Refused } from '../../../core/errors.ts'
+import { findAnyNode } from '../../../core/guests/find.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { CallOptions, NetworkAddress, Proxmox, StorageConfig } from '../../../proxmox/port.ts'
+import {
+  type CephDaemon,
+  type CephMonitor,
+  type CephPool,
+  isLocated,
+  type LocatedOsd,
+} from '../../../proxmox/replies/ceph.ts'
+import type { CephState } from '../../../proxmox/replies/ceph-status.ts'
+import { isPlainLayout, readLayout } from '../placement.ts'
+import { type Disk, markSharedDisks, readDisks } from './disks.ts'
+import { readStatus } from './wait.ts'
+
+export interface SurveyedNode {
+  name: string
+  cephState: CephState['state']
+  addresses: NetworkAddress[]
+  /** The product names of its network cards. */
+  cardNames: string[]
+  memoryBytes: number
+  /** The configured memory of its running guests. */
+  guestMemoryBytes: number
+}
+
+interface ExistingCeph {
+  isInitialized: boolean
+  publicNetwork: string
+  /** For the traffic between OSDs; empty if there is none. */
+  clusterNetwork: string
+  monitors: CephMonitor[]
+  managers: CephDaemon[]
+  osds: LocatedOsd[]
+  pools: readonly CephPool[]
+  /** The figures of a plan hold only for such a layout. */
+  hasPlainLayout: boolean
+}
+
+export interface Survey extends ExistingCeph {
+  nodes: SurveyedNode[]
+  disks: Disk[]
+  corosyncAddresses: string[]
+  storages: StorageConfig[]
+}
+
+/**
+ * @param nodeNames all nodes if it is empty
+ * @throws Refused if the cluster or Ceph has no quorum, or a node is unknown or offline
+ */
+export async function readSurvey(
+  proxmox: Proxmox,
+  cluster: string,
+  nodeNames: string[],
+  signal: AbortSignal,
+): Promise<Survey> {
+  const [status, { guests }, corosync, storages] = await Promise.all([
+    proxmox.clusterStatus({ signal }),
+    proxmox.resources({ signal }),
+    proxmox.corosyncNodes({ signal }),
+    proxmox.storageConfig({ signal }),
+  ])
+  if (status.cluster?.quorate === false) throw new Refused('no-quorum', { cluster })
+  const named = nodeNames.map((name) => findAnyNode(status.members, name, cluster))
+  const members = status.members.filter((member) => named.length === 0 || named.includes(member))
+  const offline = members.find(({ online }) => !online)
+  if (offline) throw new Refused('ceph-node-offline', { node: offline.name })
+
+  const nodes = await requestEach(members.map(({ name }) => name).sort(), async (name) => {
+    // Node.js warns about a signal with too many listeners.
+    const options = { signal: AbortSignal.any([signal]) }
+    const [ceph, addresses, cards, host, disks] = await Promise.all([
+      proxmox.cephState(name, options),
+      proxmox.addresses(name, options),
+      // Older versions of Proxmox show the cards only with Sys.Modify.
+      proxmox.hostCards(name, options).catch(() => []),
+      proxmox.hostStatus(name, options),
+      readDisks(proxmox, name, options),
+    ])
+    const running = guests.filter((guest) => guest.node === name && guest.status === 'running')
+    return {
+      name,
+      addresses,
+      disks,
+      cephState: ceph.state,
+      cardNames: cards.filter(({ isNetwork }) => isNetwork).map((card) => card.name),
+      memoryBytes: host.memory,
+      guestMemoryBytes: running.reduce((sum, { maxMemory }) => sum + maxMemory, 0),
+    }
+  })
+  const memberNames = status.members.map(({ name }) => name)
+  return {
+    ...(await readExistingCeph(proxmox, nodes, memberNames, { signal })),
+    nodes,
+    storages,
+    disks: markSharedDisks(nodes.flatMap(({ disks }) => disks)),
+    corosyncAddresses: corosync.flatMap(({ links }) => links),
+  }
+}
+
+async function readExistingCeph(
+  proxmox: Proxmox,
+  nodes: SurveyedNode[],
+  memberNames: string[],
+  options: CallOptions,
+): Promise<ExistingCeph> {
+  if (nodes.some(({ cephState }) => cephState === 'no-quorum')) throw new Refused('ceph-not-answering')
+  const nothing = {
+    isInitialized: false,
+    publicNetwork: '',
+    clusterNetwork: '',
+    monitors: [],
+    managers: [],
+    osds: [],
+    pools: [],
+    hasPlainLayout: true,
+  }
+  const node =
+    nodes.find(({ cephState }) => cephState === 'running') ?? nodes.find(({ cephState }) => cephState === 'no-monitor')
+  if (!node) return nothing
+
+  const config = await proxmox.cephConfig(node.name, options)
+  const { public_network: publicNetwork = '', cluster_network: clusterNetwork = '' } = config
+  const initialized = { ...nothing, isInitialized: true, publicNetwork, clusterNetwork }
+  if (node.cephState === 'no-monitor') return initialized
+
+  const [status, monitors, managers] = await Promise.all([
+    readStatus(proxmox, node.name),
+    proxmox.cephMonitors(node.name, options),
+    proxmox.cephManagers(node.name, options),
+  ])
+  // The list of OSDs needs a manager, which an interrupted setup may not have yet.
+  if (status?.osdCount === 0 && status.poolCount === 0) return { ...initialized, monitors, managers }
+
+  const layout = await readLayout(proxmox, node.name, memberNames, options)
+  const osds = layout.osds.filter(isLocated)
+  const hasPlainLayout = isPlainLayout(layout)
+  return { ...initialized, monitors, managers, osds, pools: layout.pools, hasPlainLayout }
+}

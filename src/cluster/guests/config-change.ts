@@ -1,0 +1,79 @@
+import { z } from 'zod'
+import { answer, type Plan } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import { fill } from '../../core/language.ts'
+import { shellOptions } from '../../core/shell.ts'
+import type { JobRequest } from '../../core/worker.ts'
+import type { GuestConfig, Params } from '../../proxmox/port.ts'
+import { type GuestFacts, guestTitle } from './guest.ts'
+import { type GuestPlan, runOnGuest, type WithWords } from './guest-command.ts'
+import { type GuestId, guestButton, idOf } from './guest-job.ts'
+
+/** The change of one key in the configuration of a guest. */
+export const ConfigChange = z.object({
+  key: z.string(),
+  /** As it is sent. Absent: the key is removed. */
+  value: z.string().optional(),
+  /** A new disk or network card: Proxmox stores it with the volume or the MAC address that it chooses. */
+  isNewDevice: z.boolean().optional(),
+  /** For the card: `Memory`, `2 GiB`, `4 GiB`. */
+  label: z.string(),
+  before: z.string(),
+  after: z.string(),
+})
+export type ConfigChange = z.output<typeof ConfigChange>
+
+/** Whether a configuration, with its pending values, has this change. Proxmox sorts the options within a value. */
+export function hasChange(config: GuestConfig, { key, value, isNewDevice }: ConfigChange): boolean {
+  const sorted = (text = '') =>
+    text
+      .trim()
+      .split(key === 'tags' ? ';' : ',')
+      .sort()
+      .join()
+  return isNewDevice ? config[key] !== undefined : sorted(config[key]) === sorted(value)
+}
+
+export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
+  const removed = changes.filter(({ value }) => value === undefined).map(({ key }) => key)
+  return {
+    ...Object.fromEntries(changes.map(({ key, value }) => [key, value])),
+    delete: removed.join(',') || undefined,
+  }
+}
+
+/**
+ * Plans the changes that the guest does not have yet, or answers that there are none.
+ * @param worker `guest-config`
+ */
+export async function planConfigChanges(
+  context: WithWords<'title' | 'running' | 'click'>,
+  facts: GuestFacts,
+  worker: { job(payload: GuestId & { digest: string | undefined; changes: ConfigChange[] }): JobRequest },
+  { changes: wanted, ...plan }: Omit<GuestPlan, 'shell' | 'shows'> & { changes: ConfigChange[] },
+): Promise<Plan> {
+  const { guest, config, tool } = facts
+  const changes = wanted.filter((change) => !hasChange(config, change))
+  if (changes.length === 0) {
+    const words = context.services.words[context.asker.language]
+    const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
+    const isPending = pending.some(({ key }) => wanted.some((change) => change.key === key))
+    const title = fill(words.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
+    return answer({ title, state: 'ok', actions: isPending ? [guestButton('vm reboot', guest.vmid, words)] : [] })
+  }
+  return runOnGuest(context, facts, worker.job({ ...idOf(guest), digest: config.digest, changes }), {
+    ...plan,
+    isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
+    shows: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),
+    shell: `${tool} set ${guest.vmid} ${shellOptions(paramsOfChanges(changes))}`,
+  })
+}
+
+const slotCounts = { scsi: 31, virtio: 16, sata: 6, ide: 4, mp: 256, net: 32 }
+
+/** The first unused key of a kind, such as `scsi1`. @throws Refused `no-free-slot` */
+export function freeSlot({ config, guest }: GuestFacts, bus: keyof typeof slotCounts): string {
+  const slot = Array.from({ length: slotCounts[bus] }, (_, i) => `${bus}${i}`).find((key) => config[key] === undefined)
+  if (slot === undefined) throw new Refused('no-free-slot', { bus, vmid: guest.vmid })
+  return slot
+}

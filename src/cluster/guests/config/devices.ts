@@ -1,0 +1,27 @@
+import type { GuestConfig } from '../../../proxmox/port.ts'
+import { entriesMatching, parseOptions } from './grammar.ts'
+
+/** A device or folder that a resource mapping of the cluster names for each node. */
+export interface MappedDevice {
+  kind: 'mapped'
+  key: string
+  mappingType: 'usb' | 'pci' | 'dir'
+  mapping: string
+}
+
+/** `host` is hardware of one node. `virtual` needs none: USB redirection through SPICE, or a serial socket. */
+export type Device = MappedDevice | { kind: 'host' | 'virtual'; key: string }
+
+export const parseDevices = (config: GuestConfig): Device[] =>
+  entriesMatching(config, /^(?:hostpci|usb|serial|parallel|dev|virtiofs)\d+$/).map(([key, value]) =>
+    parseDevice(key, value),
+  )
+
+function parseDevice(key: string, value: string): Device {
+  if (key.startsWith('virtiofs')) {
+    return { kind: 'mapped', key, mappingType: 'dir', mapping: parseOptions(value, 'dirid').dirid ?? '' }
+  }
+  const { host = '', mapping } = parseOptions(value, 'host')
+  if (mapping !== undefined) return { kind: 'mapped', key, mappingType: key.startsWith('usb') ? 'usb' : 'pci', mapping }
+  return { kind: /^(?:spice|socket)$/i.test(host) ? 'virtual' : 'host', key }
+}

@@ -1,0 +1,104 @@
+import type { GuestConfig } from '../../../proxmox/port.ts'
+import { entriesMatching, isOff, isOn, parseDiskSize, parseOptions, storageOfVolume } from './grammar.ts'
+
+interface AnyDrive {
+  /** `scsi0`, `ide2`, `rootfs`, `unused0`. */
+  key: string
+  /** Everything after the volume or path, such as `discard` or `mp`. */
+  options: Readonly<Record<string, string>>
+  /** The size that the configuration states. It need not state one. */
+  bytes: number | undefined
+}
+
+interface OnStorage extends AnyDrive {
+  volid: string
+  storage: string
+}
+
+/** An attached volume on a storage: a disk or mount point, the UEFI variables or the state of the TPM. */
+export interface Disk extends OnStorage {
+  kind: 'disk' | 'efi' | 'tpm'
+  isBackedUp: boolean
+  /** A replication job of the guest includes it. */
+  allowsReplication: boolean
+  /** Somebody has declared with `shared=1` that every node has it. */
+  isMarkedShared: boolean
+}
+
+/** A detached volume, which keeps its data. */
+export interface UnusedDisk extends OnStorage {
+  kind: 'unused'
+}
+
+/** A CD-ROM drive whose disc Proxmox makes from the settings of the VM at each start. */
+export interface CloudInitDrive extends OnStorage {
+  kind: 'cloud-init'
+}
+
+/** A disk or folder of the node. Proxmox never deletes, resizes or snapshots it. */
+export interface HostPath extends AnyDrive {
+  kind: 'physical-disk' | 'bind-mount'
+  path: string
+  isBackedUp: boolean
+  /** Somebody has declared with `shared=1` that every node has it. */
+  isMarkedShared: boolean
+}
+
+/** A drive whose disc can be changed. */
+export interface CdromDrive extends AnyDrive {
+  kind: 'cdrom'
+  /** A volume id, a path, `cdrom` for the drive of the node, or `none`. */
+  disc: string
+  /** Only a volume is on a storage. */
+  storage: string | undefined
+}
+
+export type VolumeDrive = Disk | UnusedDisk | CloudInitDrive
+export type Drive = VolumeDrive | HostPath | CdromDrive
+
+const driveKey = /^(?:(?:ide|sata|scsi|virtio|mp|unused)\d+|efidisk0|tpmstate0|rootfs)$/
+const mountKey = /^(?:mp\d+|rootfs)$/
+const cloudInitVolume = /(?::cloudinit|[:/]vm-\d+-cloudinit(?:\.(?:raw|qcow2|vmdk))?)$/
+const firmwareKinds: Record<string, Disk['kind']> = { efidisk0: 'efi', tpmstate0: 'tpm' }
+
+export const parseDrives = (config: GuestConfig): Drive[] =>
+  entriesMatching(config, driveKey).map(([key, value]) => parseDrive(key, value))
+
+function parseDrive(key: string, value: string): Drive {
+  const { file, volume, ...options } = parseOptions(value, 'file')
+  const source = file ?? volume ?? 'none'
+  const storage = storageOfVolume(source)
+  const drive = { key, options, bytes: parseDiskSize(options.size) }
+  if (storage !== undefined && key.startsWith('unused')) return { ...drive, kind: 'unused', volid: source, storage }
+  if (storage !== undefined && cloudInitVolume.test(source))
+    return { ...drive, kind: 'cloud-init', volid: source, storage }
+  if (options.media === 'cdrom' || ['none', 'cdrom'].includes(source))
+    return { ...drive, kind: 'cdrom', disc: source, storage }
+  if (storage === undefined) return parseHostPath(drive, source)
+  return {
+    ...drive,
+    kind: firmwareKinds[key] ?? 'disk',
+    volid: source,
+    storage,
+    isBackedUp: key.startsWith('mp') ? isOn(options.backup) : !isOff(options.backup),
+    allowsReplication: !isOff(options.replicate),
+    isMarkedShared: isOn(options.shared),
+  }
+}
+
+function parseHostPath(drive: AnyDrive, path: string): HostPath {
+  const { key, options } = drive
+  const common = { ...drive, path, isMarkedShared: isOn(options.shared) }
+  if (!mountKey.test(key)) return { ...common, kind: 'physical-disk', isBackedUp: !isOff(options.backup) }
+  // A backup of a container has its root file system and its volumes, whatever `backup` says of other mount points.
+  return { ...common, kind: path.startsWith('/dev/') ? 'physical-disk' : 'bind-mount', isBackedUp: key === 'rootfs' }
+}
+
+/** The volume id, path or disc, as the configuration names it. */
+export function sourceOf(drive: Drive): string {
+  if ('volid' in drive) return drive.volid
+  return drive.kind === 'cdrom' ? drive.disc : drive.path
+}
+
+/** The image format. Only a file can have another one than raw, and its name ends with it. */
+export const formatOf = ({ volid }: Pick<Disk, 'volid'>): string => /\.(qcow2|vmdk)$/.exec(volid)?.[1] ?? 'raw'

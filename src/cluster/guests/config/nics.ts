@@ -1,0 +1,37 @@
+import type { GuestConfig } from '../../../proxmox/port.ts'
+import { entriesMatching, isOn, parseOptions } from './grammar.ts'
+
+/** A network card. */
+export interface Nic {
+  /** `net0`. */
+  key: string
+  /** `virtio` or `e1000` in a VM, `veth` in a container. */
+  model: string
+  mac: string | undefined
+  bridge: string | undefined
+  vlan: number | undefined
+  isConnected: boolean
+  /** All options. `printOptions` makes the value from them again. */
+  options: Readonly<Record<string, string>>
+}
+
+const macAddress = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
+
+export const parseNics = (config: GuestConfig): Nic[] =>
+  entriesMatching(config, /^net\d+$/).map(([key, value]) => parseNic(key, value))
+
+function parseNic(key: string, value: string): Nic {
+  const options = parseOptions(value)
+  // Proxmox abbreviates `model=virtio,macaddr=MAC` to `virtio=MAC`.
+  const [macKey, mac] = Object.entries(options).find(([, option]) => macAddress.test(option)) ?? []
+  const abbreviatedModel = macKey === 'hwaddr' || macKey === 'macaddr' ? undefined : macKey
+  return {
+    key,
+    model: options.model ?? options[''] ?? abbreviatedModel ?? 'veth',
+    mac,
+    bridge: options.bridge,
+    vlan: options.tag === undefined ? undefined : Number(options.tag),
+    isConnected: !isOn(options.link_down),
+    options,
+  }
+}

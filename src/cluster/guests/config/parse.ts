@@ -1,0 +1,113 @@
+import type { GuestConfig } from '../../../proxmox/port.ts'
+import { type Device, parseDevices } from './devices.ts'
+import {
+  type CdromDrive,
+  type CloudInitDrive,
+  type Disk,
+  type Drive,
+  type HostPath,
+  parseDrives,
+  type UnusedDisk,
+} from './drives.ts'
+import { isOn, parseList, parseOptions } from './grammar.ts'
+import { type Nic, parseNics } from './nics.ts'
+
+/**
+ * What the configuration of a VM or container means, with Proxmox's defaults. It says nothing about snapshots: a guest can
+ * have some without a `parent`, so only `proxmox.snapshots()` knows.
+ */
+export interface ParsedConfig {
+  /** All drives, sorted by key. The next five fields have the same drives by kind. */
+  drives: readonly Drive[]
+  disks: readonly Disk[]
+  unusedDisks: readonly UnusedDisk[]
+  hostPaths: readonly HostPath[]
+  cdroms: readonly CdromDrive[]
+  cloudInit: CloudInitDrive | undefined
+  /** The root file system of a container; of a VM the first disk in the boot order, or else its first disk. */
+  systemDisk: Disk | undefined
+  nics: readonly Nic[]
+  devices: readonly Device[]
+  /** Such as `lxc.apparmor.profile: unconfined`. Only root can write them. */
+  lxcLines: readonly string[]
+  bootOrder: readonly string[]
+  /** For each socket. A container without a limit uses all cores of its node. */
+  cores: number | 'all'
+  sockets: number
+  cpuType: string
+  memoryMiB: number
+  /** The least memory that ballooning leaves to a VM. */
+  minMemoryMiB: number
+  tags: readonly string[]
+  isAgentEnabled: boolean
+  startsOnBoot: boolean
+  isProtected: boolean
+  isTemplate: boolean
+  /** Since the epoch. Proxmox records it only for VMs, and a clone has the time of its source. */
+  createdAtSeconds: number | undefined
+}
+
+const parsedConfigs = new WeakMap<GuestConfig, ParsedConfig>()
+
+/** Each answer of Proxmox is parsed once, so call this wherever a configuration is at hand. */
+export function parseConfig(config: GuestConfig): ParsedConfig {
+  const parsed = parsedConfigs.get(config) ?? parseValues(config)
+  parsedConfigs.set(config, parsed)
+  return parsed
+}
+
+/** The storage of each attached drive. The guest needs them all to start, and those of CD-ROM drives only for that. */
+export const storagesInUse = (config: GuestConfig): { key: string; storage: string; cdrom: boolean }[] =>
+  parseConfig(config).drives.flatMap((drive) => {
+    if (drive.kind === 'unused' || !('storage' in drive) || drive.storage === undefined) return []
+    return [{ key: drive.key, storage: drive.storage, cdrom: drive.kind === 'cdrom' || drive.kind === 'cloud-init' }]
+  })
+
+function parseValues(config: GuestConfig): ParsedConfig {
+  const drives = parseDrives(config)
+  const disks = drives.filter((drive): drive is Disk => ['disk', 'efi', 'tpm'].includes(drive.kind))
+  const bootOrder = parseList(parseOptions(config.boot).order)
+  const memoryMiB = Number(parseOptions(config.memory, 'current').current ?? 512)
+  const { ctime } = parseOptions(config.meta)
+  return {
+    drives,
+    disks,
+    unusedDisks: drives.filter((drive) => drive.kind === 'unused'),
+    hostPaths: drives.filter((drive) => 'path' in drive),
+    cdroms: drives.filter((drive) => drive.kind === 'cdrom'),
+    cloudInit: drives.find((drive) => drive.kind === 'cloud-init'),
+    systemDisk: findSystemDisk(disks, ['rootfs', ...bootOrder, ...parseList(config.bootdisk)]),
+    nics: parseNics(config),
+    devices: parseDevices(config),
+    lxcLines: parseLxcLines(config.lxc),
+    bootOrder,
+    cores: parseCores(config),
+    sockets: Number(config.sockets ?? 1),
+    cpuType: parseOptions(config.cpu, 'cputype').cputype ?? 'kvm64',
+    memoryMiB,
+    minMemoryMiB: Number(config.balloon) || memoryMiB,
+    tags: parseList(config.tags),
+    isAgentEnabled: isOn(parseOptions(config.agent, 'enabled').enabled),
+    startsOnBoot: isOn(config.onboot),
+    isProtected: isOn(config.protection),
+    isTemplate: isOn(config.template),
+    createdAtSeconds: ctime === undefined ? undefined : Number(ctime),
+  }
+}
+
+function findSystemDisk(disks: readonly Disk[], preferredKeys: readonly string[]): Disk | undefined {
+  const preferred = preferredKeys.flatMap((key) => disks.filter((disk) => disk.key === key))
+  return preferred[0] ?? disks.find(({ kind }) => kind === 'disk')
+}
+
+function parseCores({ cores, rootfs }: GuestConfig): ParsedConfig['cores'] {
+  if (cores !== undefined) return Number(cores)
+  const isContainer = rootfs !== undefined
+  return isContainer ? 'all' : 1
+}
+
+/** The API lists them as pairs, which `GuestConfig` keeps as JSON. */
+function parseLxcLines(json = '[]'): string[] {
+  const pairs: [string, string][] = JSON.parse(json)
+  return pairs.map(([key, value]) => `${key}: ${value}`)
+}

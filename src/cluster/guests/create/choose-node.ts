@@ -1,0 +1,104 @@
+import { Refused } from '../../../core/errors.ts'
+import { findNode } from '../../../core/guests/find.ts'
+import type { Node, Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
+import { findIso, type Iso, isIsoNamed, isosOn, nodesWithIso } from '../../storage/iso.ts'
+import { type ClosedNodes, openFirst, refuseClosedChoice } from './closed-nodes.ts'
+
+/** What a new VM needs from its node. */
+interface Requirements {
+  cores: number
+  memoryBytes: number
+  /** Absent: any storage for disk images. */
+  storage?: string | undefined
+  /** File name or volume id. */
+  iso?: string | undefined
+}
+
+/**
+ * Chooses the node for a new VM: the one that a person gave, else the one with the most free memory that is large enough and
+ * can reach the storage and the ISO image. A drained node is chosen only if no other one fits, one in maintenance mode never.
+ * Returns the image as it is named on that node.
+ * @throws Refused `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, `only-closed-node`, and as `findNode` and `findIso`
+ */
+export async function chooseNode(
+  proxmox: Proxmox,
+  resources: Resources,
+  required: Requirements,
+  { given, cluster, closed }: { given: string | undefined; cluster: string; closed: ClosedNodes },
+): Promise<{ node: Node; iso?: Iso }> {
+  const online = resources.nodes.filter(({ status }) => status === 'online')
+  const candidates =
+    given === undefined
+      ? openFirst(reachingStorage(largeEnough(online, required, cluster), resources.storages, required.storage), closed)
+      : [refuseTooSmall(findNode(resources.nodes, given, cluster), online, required, closed)]
+  const [best] = candidates
+  if (!best) throw new Refused('no-online-node', { cluster })
+
+  const chosen =
+    required.iso === undefined ? { node: best } : await findWithIso(proxmox, resources, candidates, required.iso)
+  if (given === undefined) refuseClosedChoice(chosen.node.name, closed)
+  return chosen
+}
+
+/** Sizes are 0 while Proxmox does not know them, shortly after the start of the node. */
+export const isLargeEnough = ({ cpus, maxMemory }: Node, { cores, memoryBytes }: Requirements) =>
+  maxMemory === 0 || (cpus >= cores && maxMemory >= memoryBytes)
+
+const largest = (nodes: readonly Node[]) =>
+  nodes.toSorted((a, b) => b.maxMemory - a.maxMemory || b.cpus - a.cpus || a.name.localeCompare(b.name))[0]
+
+const sizes = (node: Node, { cores, memoryBytes }: Requirements) => ({
+  node: node.name,
+  cores: node.cpus,
+  memoryBytes: node.maxMemory,
+  needCores: cores,
+  needBytes: memoryBytes,
+})
+
+/** The nodes that are large enough, sorted by free memory. */
+function largeEnough(online: readonly Node[], required: Requirements, cluster: string): Node[] {
+  const biggest = largest(online)
+  if (!biggest) throw new Refused('no-online-node', { cluster })
+  const fitting = online.filter((node) => isLargeEnough(node, required))
+  if (fitting.length === 0) throw new Refused('no-node-large-enough', sizes(biggest, required))
+  const free = ({ maxMemory, memory }: Node) => maxMemory - memory
+  return fitting.sort((a, b) => free(b) - free(a) || a.name.localeCompare(b.name))
+}
+
+function refuseTooSmall(node: Node, online: readonly Node[], required: Requirements, closed: ClosedNodes): Node {
+  if (isLargeEnough(node, required)) return node
+  const fitting = online.filter((one) => isLargeEnough(one, required))
+  const other = largest(fitting.filter(({ name }) => !closed.has(name))) ?? largest(fitting)
+  if (other) throw new Refused('node-too-small', { ...sizes(node, required), other: other.name })
+  throw new Refused('no-node-large-enough', sizes(largest(online) ?? node, required))
+}
+
+/** If no node can reach the storage, all are returned: the later check of the storage explains the reason. */
+function reachingStorage(nodes: Node[], storages: StorageOnNode[], wanted: string | undefined): Node[] {
+  const usable = storages.filter(
+    ({ storage, content, status }) =>
+      status === 'available' &&
+      content.includes('images') &&
+      (wanted === undefined || storage.toLowerCase() === wanted.toLowerCase()),
+  )
+  const reaching = nodes.filter(({ name }) => usable.some(({ node }) => node === name))
+  return reaching.length > 0 ? reaching : nodes
+}
+
+/** Asks the best node first and the others only if it lacks the image: most images are on shared storages. */
+async function findWithIso(
+  proxmox: Proxmox,
+  { storages }: Resources,
+  candidates: readonly Node[],
+  given: string,
+): Promise<{ node: Node; iso: Iso }> {
+  const [best] = candidates as [Node]
+  const images = await isosOn(proxmox, storages, best.name)
+  if (images.some((image) => isIsoNamed(image, given))) return { node: best, iso: findIso(images, given, best.name) }
+  const reaching = await nodesWithIso(proxmox, storages, given)
+  const node = candidates.find(({ name }) => reaching.includes(name))
+  if (node) return { node, iso: findIso(await isosOn(proxmox, storages, node.name), given, node.name) }
+  const [first] = reaching
+  if (first === undefined) return { node: best, iso: findIso(images, given, best.name) }
+  throw new Refused('iso-elsewhere', { given, node: best.name, nodes: reaching.join(', '), first })
+}

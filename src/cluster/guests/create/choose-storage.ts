@@ -1,0 +1,73 @@
+import { Refused } from '../../../core/errors.ts'
+import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
+import { snapshotSupport } from '../../storage/storage-features.ts'
+
+/** Names of storages are compared without regard to case, as people type them. */
+export const findStorage = (
+  storages: readonly StorageOnNode[],
+  node: string,
+  given: string,
+): StorageOnNode | undefined =>
+  storages.find((one) => one.node === node && one.storage.toLowerCase() === given.toLowerCase())
+
+/** The content type of the storages that can hold disks of this kind of guest. */
+export const diskContent = (kind: GuestRef['kind'] = 'qemu') => (kind === 'qemu' ? 'images' : 'rootdir')
+
+/** The available storages of a node that take this content type, shared ones first. */
+export const storagesFor = (storages: readonly StorageOnNode[], node: string, content: string): StorageOnNode[] =>
+  storages
+    .filter((one) => one.node === node && one.status === 'available' && one.content.includes(content))
+    .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
+
+/** @throws Refused `not-for-images`, `too-little-space`. While its size is unknown, a storage is not refused. */
+export function refuseUnfitStorage(onNode: StorageOnNode, needBytes: number, kind?: GuestRef['kind']): void {
+  const { storage, node, content } = onNode
+  if (!content.includes(diskContent(kind))) throw new Refused('not-for-images', { storage, node })
+  const freeBytes = freeBytesOn(onNode)
+  if (freeBytes < needBytes) throw new Refused('too-little-space', { storage, freeBytes, needBytes })
+}
+
+/** Infinite while the size is unknown. */
+const freeBytesOn = ({ total, used }: StorageOnNode): number =>
+  total === undefined || used === undefined ? Number.POSITIVE_INFINITY : total - used
+
+/** Among the shared storages, or the local ones if there is none: the first that has room and can take snapshots of the disk. */
+function suggestStorage(
+  usable: readonly StorageOnNode[],
+  kind: GuestRef['kind'],
+  needBytes: number,
+): StorageOnNode | undefined {
+  const [first] = usable
+  const withRoom = usable.filter((one) => one.shared === first?.shared && freeBytesOn(one) >= needBytes)
+  const takesSnapshots = ({ type }: StorageOnNode): boolean =>
+    snapshotSupport(type) === 'always' || (snapshotSupport(type) === 'qcow2' && kind === 'qemu')
+
+  return withRoom.find(takesSnapshots) ?? withRoom[0] ?? first
+}
+
+/**
+ * The storage for a new disk: the given one, else a shared one, if possible with snapshots.
+ * @throws Refused `two-storages`, `no-images-storage`, `unknown-storage`, and as `refuseUnfitStorage`
+ */
+export function chooseStorage(
+  storages: readonly StorageOnNode[],
+  node: string,
+  {
+    kind,
+    storage,
+    disk,
+  }: { kind?: GuestRef['kind']; storage?: string | undefined; disk: { storage?: string; bytes: number } },
+): StorageOnNode {
+  if (disk.storage !== undefined && storage !== undefined && disk.storage !== storage) {
+    throw new Refused('two-storages', { inDisk: disk.storage, given: storage })
+  }
+  const here = storages.filter((one) => one.node === node)
+  const given = disk.storage ?? storage
+  const best = suggestStorage(storagesFor(here, node, diskContent(kind)), kind ?? 'qemu', disk.bytes)
+  const chosen = given === undefined ? best : findStorage(here, node, given)
+  if (!chosen && given === undefined) throw new Refused('no-images-storage', { node })
+  if (!chosen)
+    throw new Refused('unknown-storage', { given, node, storages: here.map((one) => one.storage).join(', ') })
+  refuseUnfitStorage(chosen, disk.bytes, kind)
+  return chosen
+}

@@ -1,0 +1,144 @@
+import { z } from 'zod'
+import { findGuest } from '../../../core/guests/find.ts'
+import { type Need, reads } from '../../../core/needs.ts'
+import type { GuestRef, Params, Proxmox, Task } from '../../../proxmox/port.ts'
+import { expiryOf, withExpiry } from '../expiry/expiry.ts'
+import { nameKey } from '../guest.ts'
+import { taskType, type WithSteps } from '../guest-job.ts'
+import { checkNewGuest, chooseVmid, isCreatedBy, listOwnTasks, markOf, retryTakenVmid } from './create-guest.ts'
+
+export const CloneOrder = z.object({
+  /** VMID of the VM or template to clone. */
+  source: z.int().min(100),
+  /** Default: qemu. */
+  kind: z.enum(['qemu', 'lxc']).optional(),
+  name: z.string(),
+  /** The node of the clone. */
+  node: z.string(),
+  full: z.boolean(),
+  /** Storage for the disks of a full clone. Absent: each disk stays on the storage of its original. */
+  storage: z.string().optional(),
+  format: z.literal('qcow2').optional(),
+  vmid: z.int().min(100).optional(),
+  pool: z.string().optional(),
+  /** Seconds, for a temporary guest. */
+  lifetime: z.int().optional(),
+})
+export type CloneOrder = z.output<typeof CloneOrder>
+
+export const cloneNeeds: Need[] = [
+  // Without these, Proxmox silently leaves the disks of a failed clone out of a storage's contents.
+  reads.storages,
+  { path: '/vms/{vmid}', privileges: ['VM.Config.Disk'] },
+  { path: '/vms/{vmid}', privileges: ['VM.Clone', 'VM.Allocate'] },
+  { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
+  { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 },
+]
+
+type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', CloneOrder>
+
+/**
+ * Clones a guest or template. Proxmox's clone task is filed under the VMID of the source, so several tasks can look alike.
+ * After a crash the job recognises its own by the new VMID in the task's log, and a finished clone by the job id in its
+ * description.
+ * @throws Refused `vmid-taken`, or why Proxmox could not clone it
+ */
+export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
+  const { payload, proxmox, step, effect, follow, job } = context
+  const { name, node, kind = 'qemu' } = payload
+  const from = await step('find', async () => {
+    const { guests } = await proxmox.resources()
+    return { node: findGuest(guests, String(payload.source), job.cluster).node }
+  })
+  const source = { node: from.node, kind, vmid: payload.source }
+  const description = withExpiry(markOf(job.id), expiryOf(context))
+  const choose = async (round: number) => ({
+    vmid: (await findStartedClone(context, from.node)) ?? (await chooseVmid(context, payload.vmid, round)),
+    node,
+  })
+  return retryTakenVmid(
+    context,
+    (round) => step('choose', () => choose(round), round),
+    async ({ vmid }, round) => {
+      const look = {
+        node: from.node,
+        types: [taskType(source, 'clone')],
+        id: String(payload.source),
+        isOurs: (task: { upid: string; running: boolean }) => isMine(context, from.node, vmid, task),
+        send: () => proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, from.node) }),
+      }
+      await follow('clone', await effect('clone', look, round))
+      await step('check', () => checkNewGuest(context, { node, kind, vmid, name }), round)
+      return { node, kind, vmid }
+    },
+  )
+}
+
+/** The options of the call, the same as in `qm clone`. */
+export const cloneOptions = (order: CloneOrder, sourceNode: string): Params => ({
+  [nameKey(order.kind ?? 'qemu')]: order.name,
+  full: order.full,
+  storage: order.storage,
+  format: order.format,
+  target: order.node === sourceNode ? undefined : order.node,
+  pool: order.pool,
+})
+
+/** The new VMID according to the log of a clone task: newer versions name it, in older ones only the new disks do. */
+async function newVmidIn(proxmox: Proxmox, upid: string, source: number): Promise<number | undefined> {
+  const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 50 })
+  for (const line of lines) {
+    const named = /\bwith ID (\d+)/.exec(line)?.[1]
+    if (named !== undefined) return Number(named)
+    const volumes = [...line.matchAll(/\b(?:vm|subvol)-(\d+)-/g)].map((match) => Number(match[1]))
+    const other = volumes.find((vmid) => vmid !== source)
+    if (other !== undefined) return other
+  }
+  return undefined
+}
+
+const clonesOfSource = ({ payload, proxmox, job }: CloneContext, node: string): Promise<Task[]> =>
+  listOwnTasks(proxmox, node, {
+    typefilter: taskType({ kind: payload.kind ?? 'qemu' }, 'clone'),
+    vmid: payload.source,
+    // The order carries the time of one node, which says nothing about the clocks of others.
+    ...(job.ordered.node === node ? { since: Math.floor(job.ordered.at) } : {}),
+  })
+
+/** The VMID of a clone that this job started before Redis lost its state. */
+async function findStartedClone(context: CloneContext, from: string): Promise<number | undefined> {
+  const { payload, proxmox, job, claim } = context
+  if (!job.mayHaveActed) return undefined
+  for (const task of await clonesOfSource(context, from)) {
+    const vmid = await newVmidOf(context, { upid: task.upid, running: task.endtime === undefined })
+    if (vmid === undefined) continue
+    if (await isCreatedBy(proxmox, { node: payload.node, kind: payload.kind ?? 'qemu', vmid }, job.id)) return vmid
+    // A running clone has no description yet. If another job has claimed the VMID, the clone is that job's.
+    if (task.endtime === undefined && (await claim(`vmid:${vmid}`))) return vmid
+  }
+  return undefined
+}
+
+/** The new VMID of a clone task. Waits up to 5 s if the task is running and has logged nothing yet. */
+async function newVmidOf({ payload, proxmox, until }: CloneContext, task: { upid: string; running: boolean }) {
+  const look = () => newVmidIn(proxmox, task.upid, payload.source)
+  return task.running ? until(look, { everyMs: 500, withinMs: 5000 }) : look()
+}
+
+/** Whether a clone task of this source creates the VMID that this job has chosen. */
+async function isMine(
+  context: CloneContext,
+  from: string,
+  vmid: number,
+  { upid, running }: { upid: string; running: boolean },
+): Promise<boolean> {
+  const { payload, proxmox } = context
+  const named = await newVmidOf(context, { upid, running })
+  if (named !== undefined) return named === vmid
+  const unclear: string[] = []
+  for (const task of await clonesOfSource(context, from)) {
+    if ((await newVmidIn(proxmox, task.upid, payload.source)) === undefined) unclear.push(task.upid)
+  }
+  // If only this task has an unclear log, it must be ours. Following a wrong task is better than cloning twice.
+  return unclear.length === 1 && unclear[0] === upid
+}

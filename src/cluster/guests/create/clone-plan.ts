@@ -1,0 +1,153 @@
+import { formatSize } from '../../../core/args.ts'
+import type { RunPlan } from '../../../core/command.ts'
+import { Refused } from '../../../core/errors.ts'
+import { findNode } from '../../../core/guests/find.ts'
+import { fill } from '../../../core/language.ts'
+import { optionalField } from '../../../core/message.ts'
+import { shellOptions } from '../../../core/shell.ts'
+import type { StorageOnNode } from '../../../proxmox/port.ts'
+import { refusesLinks, snapshotSupport } from '../../storage/storage-features.ts'
+import type { Disk } from '../config/drives.ts'
+import { parseConfig } from '../config/parse.ts'
+import { type GuestFacts, refuseLocked } from '../guest.ts'
+import { type WithWords, warnOfNamesakes } from '../guest-command.ts'
+import { findStorage, refuseUnfitStorage } from './choose-storage.ts'
+import { type CloneOrder, cloneOptions } from './clone-guest.ts'
+import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
+import { nextVmid, refuseTakenVmid } from './create-guest.ts'
+
+/** What a person has asked for, and the node that the command has chosen if they named none. */
+interface WantedClone {
+  name: string
+  node: string
+  full?: boolean | undefined
+  storage?: string | undefined
+  vmid?: number | undefined
+  pool?: string | undefined
+}
+
+interface PlannedClone {
+  order: CloneOrder
+  /** The part of the card that all clones have. */
+  plan: Pick<RunPlan, 'node' | 'shows' | 'warnings' | 'risk'>
+  shellLine: string
+}
+
+/**
+ * Decides the kind and the storage of a clone of `source`.
+ * @throws Refused if Proxmox could not make it
+ */
+export async function planClone(
+  { proxmox, cluster, services, asker, signal }: WithWords<never>,
+  source: GuestFacts,
+  wanted: WantedClone,
+  closed: ClosedNodes,
+): Promise<PlannedClone> {
+  const words = services.words[asker.language]
+  const { guest } = source
+  const { name, vmid, pool } = wanted
+  refuseLocked(source)
+  refuseNodePaths(source)
+  const full = isFullClone(source, wanted)
+  const node = findNode(source.nodes, wanted.node, cluster).name
+  if (node !== guest.node) refuseOtherNode(source, { ...wanted, node })
+  const targets = findTargetStorages(source, node, wanted.storage)
+  if (full) for (const { storage, disks } of targets) refuseUnfitStorage(storage, sizeOf(disks), guest.kind)
+  await refuseTakenVmid(proxmox, vmid, signal)
+
+  const storages = targets.map(({ storage }) => storage)
+  const order: CloneOrder = { source: guest.vmid, kind: guest.kind, name, node, full, vmid, pool }
+  if (wanted.storage !== undefined) order.storage = storages[0]?.storage
+  // A copy keeps the format of its source otherwise, and a raw image file prevents snapshots.
+  const isOnImageFiles = storages.length > 0 && storages.every(({ type }) => snapshotSupport(type) === 'qcow2')
+  if (full && guest.kind === 'qemu' && isOnImageFiles) order.format = 'qcow2'
+
+  const namesakes = warnOfNamesakes(source.guests, name, words)
+  const plan: PlannedClone['plan'] = {
+    node: guest.node,
+    shows: [
+      ...optionalField('VMID', vmid?.toString()),
+      { name: words.newGuest.source, value: `${guest.name} (${guest.vmid})` },
+      { name: words.labels.node, value: node },
+      { name: words.newGuest.clone, value: full ? words.newGuest.full : words.newGuest.linked },
+      ...optionalField(words.labels.storage, storages.map(({ storage }) => storage).join(', ')),
+      ...optionalField(words.newGuest.copies, full && formatSize(sizeOf(parseConfig(source.config).disks))),
+      ...optionalField('Pool', pool),
+    ],
+    warnings: [
+      ...namesakes,
+      ...warnOfClosedNode(node, closed, words),
+      ...storages.filter(({ shared }) => !shared).map(({ storage }) => fill(words.guests.notShared, { storage })),
+    ],
+  }
+  if (namesakes.length > 0) plan.risk = 'endangers'
+  const options = shellOptions(cloneOptions(order, guest.node))
+  return {
+    order,
+    plan,
+    shellLine: `${source.tool} clone ${guest.vmid} ${vmid ?? nextVmid} ${options}   # ${guest.node}`,
+  }
+}
+
+/** The nodes on which Proxmox can create a clone: others than that of the source only if all storages are shared with them. */
+export function nodesForClone(source: GuestFacts, givenStorage: string | undefined): GuestFacts['nodes'] {
+  const names = [...storagesOfDrives(source), givenStorage].filter((name) => name !== undefined)
+  const canUse = (node: string, name: string): boolean => {
+    const storage = findStorage(source.storages, node, name)
+    return storage?.shared === true && storage.status === 'available'
+  }
+  return source.nodes.filter(
+    (node) => node.name === source.guest.node || names.every((name) => canUse(node.name, name)),
+  )
+}
+
+/** An inserted disc counts too. Unused disks are not cloned. */
+const storagesOfDrives = ({ config }: GuestFacts): string[] =>
+  parseConfig(config).drives.flatMap((drive) =>
+    'storage' in drive && drive.kind !== 'unused' ? (drive.storage ?? []) : [],
+  )
+
+function refuseNodePaths({ config, called }: GuestFacts): void {
+  const [first] = parseConfig(config).hostPaths
+  if (first) throw new Refused('clone-of-node-path', { source: called, key: first.key, path: first.path })
+}
+
+/** A template gets a linked clone where that works. @throws Refused if one was asked for and is not possible */
+function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: WantedClone): boolean {
+  if (wanted.full === true) return true
+  const withoutLinks = parseConfig(config)
+    .disks.flatMap(({ storage }) => findStorage(storages, guest.node, storage) ?? [])
+    .find(({ type }) => refusesLinks(type, guest.kind))
+  if (wanted.full === undefined) return !guest.template || withoutLinks !== undefined || wanted.storage !== undefined
+  const values = { source: called, new: wanted.name }
+  if (!guest.template) throw new Refused('not-a-template', values)
+  if (wanted.storage !== undefined) throw new Refused('linked-stays', { ...values, storage: wanted.storage })
+  if (withoutLinks) throw new Refused('no-links', { ...values, storage: withoutLinks.storage, type: withoutLinks.type })
+  return false
+}
+
+function refuseOtherNode(source: GuestFacts, { name, node, storage }: WantedClone): void {
+  const from = source.guest.node
+  const local = storagesOfDrives(source).find((one) => findStorage(source.storages, from, one)?.shared === false)
+  if (local) throw new Refused('source-is-local', { source: source.called, from, new: name, storage: local })
+  if (storage !== undefined && findStorage(source.storages, node, storage)?.shared === false) {
+    throw new Refused('clone-to-local-storage', { storage, node })
+  }
+}
+
+/** The storages of the clone with their disks: the given one, else each disk stays on that of its original. */
+function findTargetStorages(
+  { config, storages }: GuestFacts,
+  node: string,
+  given: string | undefined,
+): { storage: StorageOnNode; disks: Disk[] }[] {
+  const { disks } = parseConfig(config)
+  const targetOf = (disk: Disk): string => given ?? disk.storage
+  return [...new Set(disks.map(targetOf))].map((name) => {
+    const storage = findStorage(storages, node, name)
+    if (!storage) throw new Refused('not-on-target', { storage: name, node })
+    return { storage, disks: disks.filter((disk) => targetOf(disk) === name) }
+  })
+}
+
+const sizeOf = (disks: readonly Disk[]): number => disks.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0)

@@ -1,0 +1,61 @@
+import { Refused } from '../../../core/errors.ts'
+import { fill } from '../../../core/language.ts'
+import type { Words } from '../../../core/ports.ts'
+import type { Services } from '../../../core/services.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
+import { type IntakeFacts, intakeOf } from '../../ha/receiving-nodes.ts'
+
+/** The online nodes that are to get no guests, each with its reason. `drained`: `node drain` has emptied it. */
+export type ClosedNodes = ReadonlyMap<string, 'maintenance' | 'not-ready' | 'drained'>
+
+export function findClosedNodes(facts: IntakeFacts, drained: readonly string[]): ClosedNodes {
+  const closed = new Map<string, 'maintenance' | 'not-ready' | 'drained'>()
+  for (const { name } of facts.nodes) {
+    const intake = intakeOf(facts, name)
+    if (intake === 'maintenance' || intake === 'not-ready') closed.set(name, intake)
+    else if (drained.includes(name)) closed.set(name, 'drained')
+  }
+  return closed
+}
+
+/** Takes one request, and none for a single node. */
+export async function readClosedNodes(
+  {
+    proxmox,
+    services,
+    cluster,
+    signal,
+  }: { proxmox: Proxmox; services: Services; cluster: string; signal: AbortSignal },
+  nodes: IntakeFacts['nodes'],
+): Promise<ClosedNodes> {
+  const [drains, manager] = await Promise.all([
+    services.drains.list(cluster),
+    nodes.length > 1 ? proxmox.managerStatus({ signal }).catch(() => undefined) : undefined,
+  ])
+  return findClosedNodes(
+    { nodes, manager },
+    drains.map(({ node }) => node),
+  )
+}
+
+/** Open nodes first, then drained ones, then those that HA has closed. Within each, the order stays. */
+export function openFirst<T extends { name: string }>(nodes: readonly T[], closed: ClosedNodes): T[] {
+  const ranks = { open: 0, drained: 1, 'not-ready': 2, maintenance: 2 }
+  const rankOf = ({ name }: T): number => ranks[closed.get(name) ?? 'open']
+  return nodes.toSorted((a, b) => rankOf(a) - rankOf(b))
+}
+
+/**
+ * For a node that Quorum has chosen. Only a person can put a guest on a node that HA has closed, by naming it.
+ * @throws Refused `only-closed-node`
+ */
+export function refuseClosedChoice(node: string, closed: ClosedNodes): void {
+  const reason = closed.get(node)
+  if (reason === 'maintenance' || reason === 'not-ready') throw new Refused('only-closed-node', { node })
+}
+
+export function warnOfClosedNode(node: string, closed: ClosedNodes, { hosts }: Words): string[] {
+  const reason = closed.get(node)
+  if (reason === undefined) return []
+  return [fill(reason === 'drained' ? hosts.drained : hosts.closed[reason], { node })]
+}

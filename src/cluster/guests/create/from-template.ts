@@ -1,0 +1,213 @@
+import { z } from 'zod'
+import { type Disk, formatSize, MiB } from '../../../core/args.ts'
+import { type Plan, run } from '../../../core/command.ts'
+import { Refused } from '../../../core/errors.ts'
+import { type Field, optionalField } from '../../../core/message.ts'
+import type { Words } from '../../../core/ports.ts'
+import { shellOptions } from '../../../core/shell.ts'
+import type { JobRequest } from '../../../core/worker.ts'
+import { parseOptions, printOptions } from '../config/grammar.ts'
+import { parseConfig } from '../config/parse.ts'
+import { lifetimeField } from '../expiry/expiry.ts'
+import { type GuestFacts, readGuest } from '../guest.ts'
+import type { WithWords } from '../guest-command.ts'
+import { addressOptions, chooseBridge, describeNic, refuseUnknownBridge } from '../network.ts'
+import { formatTags } from '../tags.ts'
+import { chooseNode } from './choose-node.ts'
+import { chooseStorage } from './choose-storage.ts'
+import { CloneOrder } from './clone-guest.ts'
+import { nodesForClone, planClone } from './clone-plan.ts'
+import { type ClosedNodes, readClosedNodes } from './closed-nodes.ts'
+import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
+import type { NewGuestArgs } from './new-guest.ts'
+
+/** The payload of the worker `vm-from-template`. What it does not name stays as in the template. */
+export const TemplateOrder = CloneOrder.extend({
+  /** Keys of the configuration with their new values. */
+  settings: z.record(z.string(), z.string()),
+  nic: z.object({ key: z.string(), bridge: z.string(), vlan: z.int().optional() }).optional(),
+  resize: z.object({ disk: z.string(), bytes: z.number() }).optional(),
+  start: z.boolean(),
+  /** Only a guest agent can report an address from DHCP. */
+  hasAgent: z.boolean(),
+  /** Its fixed IP address. */
+  address: z.string().optional(),
+  /** Who can log in with an SSH key. */
+  user: z.string().optional(),
+})
+export type TemplateOrder = z.output<typeof TemplateOrder>
+
+interface TemplateArgs extends NewGuestArgs {
+  cores?: number | undefined
+  memory?: number | undefined
+  disk?: Disk | undefined
+  user?: string | undefined
+}
+
+type Context = WithWords<'title' | 'running' | 'clickTemplate', TemplateArgs>
+type Settings = TemplateOrder['settings']
+
+/**
+ * The plan of a VM that is a clone of a template, with its own sizes, network and cloud-init settings.
+ * @param worker `vm-from-template`
+ * @throws Refused `not-a-vm-template`, `smaller-than-template`, `no-cloud-init`, and as `planClone`
+ */
+export async function planFromTemplate(
+  context: Context,
+  given: string,
+  worker: { job(order: TemplateOrder): JobRequest },
+): Promise<Plan> {
+  const { args, proxmox, cluster, say, services, asker, signal } = context
+  const template = await readGuest(proxmox, given, cluster, signal)
+  if (template.guest.kind !== 'qemu' || !template.guest.template) {
+    throw new Refused('not-a-vm-template', { source: template.called, new: args.name })
+  }
+  const settings = { ...sizeSettings(args, template), ...cloudInitSettings(args, template) }
+  const tags = await formatTags(proxmox, args.tags, signal)
+  if (tags) settings.tags = tags
+  const storage = args.disk?.storage ?? args.storage
+  const closed = await readClosedNodes(context, template.nodes)
+  const node = await chooseCloneNode(context, template, settings, storage, closed)
+  const clone = await planClone(context, template, { ...args, node, storage }, closed)
+  const config = { ...template.config, ...settings }
+  const order: TemplateOrder = {
+    ...clone.order,
+    lifetime: args.for,
+    settings,
+    nic: await planNic(context, template, node),
+    resize: planResize(args, template, node),
+    start: args.start ?? true,
+    hasAgent: parseConfig(config).isAgentEnabled,
+    address: args.ip === 'dhcp' ? undefined : args.ip?.split('/')[0],
+    user: config.sshkeys && config.ciuser,
+  }
+  const values = { name: args.name, node, source: template.guest.name }
+  return run(worker.job(order), {
+    ...clone.plan,
+    title: say('title', values),
+    running: say('running', values),
+    shows: [...clone.plan.shows, ...describeOrder(order, template, services.words[asker.language])],
+    explain: {
+      shell: [clone.shellLine, ...shellLinesAfterClone(order, template)],
+      clicks: [say('clickTemplate', values)],
+    },
+  })
+}
+
+function sizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFacts): Settings {
+  const settings: Settings = {}
+  // Proxmox counts cores for each socket.
+  if (cores !== undefined) Object.assign(settings, { cores: String(cores), sockets: '1' })
+  if (cores !== undefined && config.vcpus !== undefined) settings.vcpus = String(cores)
+  if (memory === undefined) return settings
+  const memoryMiB = Math.floor(memory / MiB)
+  if (memoryMiB < 16) throw new Refused('too-little-memory')
+  settings.memory = String(memoryMiB)
+  if (Number(config.balloon) > memoryMiB) settings.balloon = settings.memory
+  return settings
+}
+
+const firstNicKey = ({ config }: GuestFacts): string => parseConfig(config).nics[0]?.key ?? 'net0'
+const addressKey = (template: GuestFacts): string => firstNicKey(template).replace('net', 'ipconfig')
+
+function cloudInitSettings(args: TemplateArgs, template: GuestFacts): Settings {
+  const { user, key, ip, gateway, dns } = args
+  if ([user, key, ip, gateway, dns].some((value) => value !== undefined)) requireCloudInit(template)
+  if (!parseConfig(template.config).cloudInit) return {}
+  const inherited = parseOptions(template.config[addressKey(template)])
+  // A fixed address of the template is not inherited, because all its clones would have the same one.
+  const address = addressOptions({ ip: ip ?? 'dhcp', gateway }, inherited)
+  const settings: Settings = { [addressKey(template)]: printOptions({ ...inherited, ...address }) }
+  if (user !== undefined) settings.ciuser = user
+  if (key !== undefined) settings.sshkeys = encodeURIComponent(parseSshKeys(key))
+  if (dns !== undefined) settings.nameserver = dns
+  return settings
+}
+
+function sizesOf({ config }: GuestFacts, settings: Settings): { cores: number; memoryBytes: number } {
+  const { cores, sockets, memoryMiB } = parseConfig({ ...config, ...settings })
+  return { cores: Number(cores) * sockets, memoryBytes: memoryMiB * MiB }
+}
+
+async function chooseCloneNode(
+  { args, proxmox, cluster }: Context,
+  template: GuestFacts,
+  settings: Settings,
+  storage: string | undefined,
+  closed: ClosedNodes,
+): Promise<string> {
+  // For a node that a person has named, `planClone` says why it cannot take the clone.
+  const nodes = args.node === undefined ? nodesForClone(template, storage) : template.nodes
+  const { node } = await chooseNode(proxmox, { ...template, nodes }, sizesOf(template, settings), {
+    given: args.node,
+    cluster,
+    closed,
+  })
+  return node.name
+}
+
+/** @throws Refused `unknown-bridge`, also if the node lacks the bridge of the template */
+async function planNic(
+  { args, proxmox, signal }: Context,
+  template: GuestFacts,
+  node: string,
+): Promise<TemplateOrder['nic']> {
+  const key = firstNicKey(template)
+  const inherited = parseOptions(template.config[key])
+  const bridges = await proxmox.bridges(node, { signal })
+  const bridge = args.bridge ?? inherited.bridge ?? chooseBridge(bridges)
+  // Proxmox lists no bridge to a token without SDN.Audit.
+  if (bridges.length > 0) refuseUnknownBridge(bridges, node, bridge)
+  if ([args.bridge, args.vlan, args.ip].every((value) => value === undefined)) return undefined
+  return { key, bridge, vlan: (args.vlan ?? Number(inherited.tag)) || undefined }
+}
+
+function planResize(
+  { disk, storage }: TemplateArgs,
+  { config, called, storages }: GuestFacts,
+  node: string,
+): TemplateOrder['resize'] {
+  if (disk === undefined) return undefined
+  const { systemDisk } = parseConfig(config)
+  if (!systemDisk) throw new Refused('template-without-disk', { source: called })
+  const { key, bytes = 0 } = systemDisk
+  if (disk.bytes < bytes) throw new Refused('smaller-than-template', { source: called, size: formatSize(bytes) })
+  // This refuses a storage without room for the larger disk.
+  chooseStorage(storages, node, { storage: storage ?? disk.storage ?? systemDisk.storage, disk })
+  return { disk: key, bytes: disk.bytes }
+}
+
+function describeOrder(
+  { settings, nic, resize, lifetime }: TemplateOrder,
+  template: GuestFacts,
+  words: Words,
+): Field[] {
+  const { cores, memoryBytes } = sizesOf(template, settings)
+  const { systemDisk, tags } = parseConfig({ ...template.config, ...settings })
+  const diskBytes = resize?.bytes ?? systemDisk?.bytes
+  const card = nic ? printOptions({ bridge: nic.bridge, tag: nic.vlan }) : template.config[firstNicKey(template)]
+  return [
+    { name: words.guests.cores, value: String(cores) },
+    { name: words.labels.memory, value: formatSize(memoryBytes) },
+    ...optionalField(words.guests.disk, diskBytes && formatSize(diskBytes)),
+    { name: words.guests.network, value: describeNic([card, settings[addressKey(template)]].join(), words) },
+    ...optionalField(words.guests.sshKey, settings.sshkeys && describeSshKeys(decodeURIComponent(settings.sshkeys))),
+    ...optionalField(words.guests.tags, tags.join(', ')),
+    ...lifetimeField(lifetime, words),
+  ]
+}
+
+function shellLinesAfterClone(order: TemplateOrder, { config }: GuestFacts): string[] {
+  const { nic, resize, vmid = 'VMID' } = order
+  const settings = { ...order.settings }
+  if (settings.sshkeys) settings.sshkeys = 'FILE'
+  if (nic) {
+    const withoutMac = (config[nic.key] ?? 'virtio').replace(/=(?:\w\w:){5}\w\w/, '')
+    settings[nic.key] = printOptions({ ...parseOptions(withoutMac), bridge: nic.bridge, tag: nic.vlan })
+  }
+  const lines: string[] = []
+  if (Object.keys(settings).length > 0) lines.push(`qm set ${vmid} ${shellOptions(settings)}`)
+  if (resize) lines.push(`qm resize ${vmid} ${resize.disk} ${Math.ceil(resize.bytes / MiB)}M`)
+  if (order.start) lines.push(`qm start ${vmid}`)
+  return lines.map((line) => `${line}   # ${order.node}`)
+}

@@ -1,0 +1,149 @@
+import { shellOptions } from '../../../core/shell.ts'
+import type { Version } from '../../../proxmox/port.ts'
+import { prefersQcow2 } from '../../storage/storage-features.ts'
+import { printOptions } from '../config/grammar.ts'
+import { nextVmid } from './create-guest.ts'
+
+/**
+ * Hardware for a guest system. `thesis`: a Windows VM with emulated disk and network card, which needs no drivers.
+ * `thesis-windows-11`: the example of the thesis, with its sizes and its ISO image.
+ */
+export const presets = ['linux', 'windows-10', 'windows-11', 'thesis', 'thesis-windows-11'] as const
+export type Preset = (typeof presets)[number]
+
+/** A VM to create. */
+export interface VmSpec {
+  name: string
+  preset?: Preset | undefined
+  storage: string
+  storageType: string
+  /** The version of Proxmox VE decides the CPU type and the format of the TPM state. */
+  version: Version
+  diskGiB: number
+  cores: number
+  memoryMiB: number
+  iso?: string | undefined
+  /** The ISO image with the Windows drivers, if one was found. */
+  drivers?: string | undefined
+  pool?: string | undefined
+  tags?: string | undefined
+  bridge: string
+  vlan?: number | undefined
+}
+
+/** The sizes of `windows-11` are the minimum that its installer accepts. */
+export const defaultsOf: Record<Preset, { cores: number; memoryMiB: number; diskGiB: number; iso?: string }> = {
+  linux: { cores: 1, memoryMiB: 2048, diskGiB: 32 },
+  'windows-10': { cores: 2, memoryMiB: 4096, diskGiB: 64 },
+  'windows-11': { cores: 2, memoryMiB: 4096, diskGiB: 64 },
+  thesis: { cores: 4, memoryMiB: 8048, diskGiB: 64 },
+  'thesis-windows-11': { cores: 2, memoryMiB: 12_288, diskGiB: 1024, iso: 'Win11.iso' },
+}
+
+export const isWindows11 = (preset: Preset | undefined): boolean => preset?.endsWith('windows-11') === true
+
+/** The Windows installer finds VirtIO disks and network cards only with extra drivers. */
+export const wantsDrivers = (preset: Preset | undefined): boolean => preset === 'windows-10' || isWindows11(preset)
+
+const drivers = /[:/]virtio-win[^/]*\.iso$/i
+export const isDriversIso = (volid: string): boolean => drivers.test(volid)
+
+/** `virtio-win.iso`, which is the stable version, else the one with the highest version in its name. */
+export const driversAmong = (volids: readonly string[]): string | undefined =>
+  volids.find((volid) => volid.endsWith('/virtio-win.iso')) ??
+  volids.filter(isDriversIso).toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
+
+/** The latest stable drivers. */
+export const driversUrl =
+  'https://fedorapeople.org/groups/virt/virtio-win/direct-downloads/stable-virtio/virtio-win.iso'
+
+type Options = Record<string, string | number | undefined>
+
+/**
+ * The options of the call that creates the VM, the same as in `qm create`. They follow the "Create VM" wizard, because the API's
+ * defaults for CPU type, boot order and disk format make VMs that cannot boot or take snapshots.
+ */
+export function vmOptions(spec: VmSpec): Options {
+  return {
+    name: spec.name,
+    cores: spec.cores,
+    memory: spec.memoryMiB,
+    cpu: defaultCpuType(spec.version),
+    ...hardwareOf[spec.preset ?? 'linux'](spec),
+    // An empty drive lets people insert a disc later, even while the VM is running.
+    ide2: cdromWith(spec.iso),
+    pool: spec.pool,
+    tags: spec.tags,
+  }
+}
+
+/**
+ * Windows 11 24H2 and Enterprise Linux 9 need the instructions of x86-64-v2. Proxmox VE 7 has no type of that name; Westmere has
+ * them too and, unlike `host`, allows live migration between different processors.
+ */
+export const defaultCpuType = ({ major }: Version): string => (major >= 8 ? 'x86-64-v2-AES' : 'Westmere')
+
+const cdromWith = (disc = 'none'): string => `${disc},media=cdrom`
+
+/** The value that allocates a volume for the drive `key`. */
+export function newVolume(
+  { storage, storageType, version }: VmSpec,
+  key: string,
+  sizeGiB: number,
+  options: Options = {},
+): string {
+  const format = prefersQcow2(key, storageType, version) ? 'qcow2' : undefined
+  return printOptions({ '': `${storage}:${sizeGiB}`, ...options, format })
+}
+
+/** Without `firewall=1`, firewall rules that somebody later enables for the VM would not apply to this card. */
+const newNic = (model: string, { bridge, vlan }: VmSpec): string =>
+  printOptions({ '': model, bridge, tag: vlan, firewall: 1 })
+
+const linuxHardware = (spec: VmSpec): Options => ({
+  ostype: 'l26',
+  scsihw: 'virtio-scsi-single',
+  scsi0: newVolume(spec, 'scsi0', spec.diskGiB, { iothread: 1 }),
+  net0: newNic('virtio', spec),
+  boot: 'order=scsi0;ide2;net0',
+})
+
+const windows10Hardware = (spec: VmSpec): Options => ({
+  ...linuxHardware(spec),
+  ostype: 'win10',
+  // The image with the drivers contains the guest agent too.
+  agent: '1',
+  ide0: cdromWith(spec.drivers),
+  // Proxmox's default order has only the first CD-ROM drive, which holds the drivers.
+  boot: 'order=scsi0;ide2;ide0;net0',
+})
+
+/** The installer of Windows 11 requires UEFI, Secure Boot and a TPM 2.0. */
+const windows11Hardware = (spec: VmSpec): Options => ({
+  ...windows10Hardware(spec),
+  ostype: 'win11',
+  bios: 'ovmf',
+  machine: 'q35',
+  efidisk0: newVolume(spec, 'efidisk0', 1, { efitype: '4m', 'pre-enrolled-keys': 1 }),
+  tpmstate0: newVolume(spec, 'tpmstate0', 1, { version: 'v2.0' }),
+})
+
+const emulatedHardware = (spec: VmSpec): Options => ({
+  ostype: 'win10',
+  scsihw: 'virtio-scsi-pci',
+  sata0: newVolume(spec, 'sata0', spec.diskGiB),
+  net0: newNic('e1000', spec),
+  boot: 'order=sata0;ide2;net0',
+})
+
+const hardwareOf: Record<Preset, (spec: VmSpec) => Options> = {
+  linux: linuxHardware,
+  'windows-10': windows10Hardware,
+  'windows-11': windows11Hardware,
+  thesis: emulatedHardware,
+  'thesis-windows-11': windows11Hardware,
+}
+
+/** The shell command that creates the same VM. */
+export const createLine = (vmid: number | undefined, spec: VmSpec): string =>
+  `qm create ${vmid ?? nextVmid} ${shellOptions(vmOptions(spec))}`

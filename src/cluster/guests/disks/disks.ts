@@ -1,0 +1,84 @@
+import { formatSize, MiB } from '../../../core/args.ts'
+import { Refused } from '../../../core/errors.ts'
+import { fill } from '../../../core/language.ts'
+import type { ChangeEffect } from '../../../core/worker.ts'
+import type { GuestRef } from '../../../proxmox/port.ts'
+import { findStartBlockers } from '../../ha/prediction/start-blockers.ts'
+import { readStartFacts } from '../../ha/prediction/start-facts.ts'
+import { type Drive, type HostPath, sourceOf, type UnusedDisk, type VolumeDrive } from '../config/drives.ts'
+import { parseConfig } from '../config/parse.ts'
+import type { GuestFacts } from '../guest.ts'
+import type { GuestPlan, WithWords } from '../guest-command.ts'
+import { runTask, type WithSteps } from '../guest-job.ts'
+
+/**
+ * The drive with this key, or without one the only disk. Unused disks and those for UEFI, the TPM and cloud-init have to be named.
+ * @throws Refused `which-disk`
+ */
+export function findDisk({ config, guest }: GuestFacts, given: string | undefined): VolumeDrive | HostPath {
+  const drives = parseConfig(config).drives.filter((drive) => drive.kind !== 'cdrom')
+  const [disk, other] = drives.filter(({ key, kind }) => (given === undefined ? kind === 'disk' : key === given))
+  if (disk && !other) return disk
+  throw new Refused('which-disk', { vmid: guest.vmid, disks: drives.map(({ key }) => key).join(', ') || '-' })
+}
+
+/** The same for what only a volume on a storage can do. @throws Refused `which-disk`, `not-a-volume` */
+export function findVolumeDrive(facts: GuestFacts, given: string | undefined): VolumeDrive {
+  const drive = findDisk(facts, given)
+  if ('path' in drive) throw new Refused('not-a-volume', { disk: drive.key, path: drive.path, vmid: facts.guest.vmid })
+  return drive
+}
+
+/** The unused disk with this key, or the only one. @throws Refused `no-unused-disk`, `which-unused-disk` */
+export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, given: string | undefined): UnusedDisk {
+  const { unusedDisks } = parseConfig(config)
+  if (unusedDisks.length === 0) throw new Refused('no-unused-disk', { vmid })
+  const [disk, other] = unusedDisks.filter(({ key }) => given === undefined || key === given)
+  if (disk && !other) return disk
+  throw new Refused('which-unused-disk', {
+    vmid,
+    disks: unusedDisks.map(({ key, volid }) => `${key} (${volid})`).join(', '),
+  })
+}
+
+/** `local-lvm:vm-100-disk-0, 8 GiB`. */
+export const describeDrive = (drive: Drive): string =>
+  drive.bytes ? `${sourceOf(drive)}, ${formatSize(drive.bytes)}` : sourceOf(drive)
+
+/** Grows a disk to `bytes`, unless it is that large already. The size is absolute, so it never grows twice. */
+export async function growDisk(
+  context: WithSteps<'resize'> & { change(step: 'resize', look: ChangeEffect): Promise<unknown> },
+  guest: GuestRef,
+  { disk, bytes, digest }: { disk: string; bytes: number; digest?: string | undefined },
+): Promise<void> {
+  const { proxmox, step, change } = context
+  const isDone = async () =>
+    (parseConfig(await proxmox.guestConfig(guest)).disks.find(({ key }) => key === disk)?.bytes ?? 0) >= bytes
+  if (await step('resize', isDone, 0)) return
+  const send = () => proxmox.resizeDisk(guest, { disk, size: `${Math.ceil(bytes / MiB)}M`, digest })
+  const hasTask = guest.kind === 'lxc' || (await proxmox.capabilities()).version.major >= 8
+  if (hasTask) await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })
+  else await change('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
+  if (!(await isDone())) throw new Refused('not-there-after', { what: `${disk}: ${formatSize(bytes)}` })
+}
+
+/** A new value of a drive needs a confirmation if it keeps HA from starting the guest on other nodes. */
+export async function readFailoverRisk(
+  { proxmox, signal, services, asker }: WithWords<never>,
+  { guest, state, nodes }: GuestFacts,
+  { key, value }: { key: string; value: string },
+): Promise<Pick<GuestPlan, 'warnings' | 'risk'>> {
+  if (!state.haManaged) return {}
+  const config = { [key]: value }
+  const startFacts = await readStartFacts(proxmox, [config], signal)
+  const [blocker] = findStartBlockers(
+    guest,
+    config,
+    startFacts,
+    nodes.map(({ name }) => name),
+  )
+  if (!blocker) return {}
+  const { guests, errors } = services.words[asker.language]
+  const text = blocker.code === 'ha-local-disk' ? guests.notShared : errors[blocker.code].says
+  return { warnings: [fill(text, { ...blocker.values, name: guest.name })], risk: 'endangers' }
+}

@@ -1,0 +1,83 @@
+import { type Bilingual, fill, type Language } from '../../../core/language.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { RunContext } from '../../../core/worker.ts'
+import type { GuestConfig, Proxmox } from '../../../proxmox/port.ts'
+import { readVolumes } from '../../storage/volumes.ts'
+import { parseConfig } from '../config/parse.ts'
+
+const en = {
+  detached: 'Disk {volid}, which is not in the configuration of its guest',
+  orphaned: 'Disk {volid}, which belongs to no guest. To remove it: `storage delete {volid} node:{node}`',
+  unread: 'unknown whether a disk is left: {storages} could not be read',
+}
+
+const words: Bilingual<typeof en> = {
+  en,
+  es: {
+    detached: 'Disco {volid}, que no está en la configuración de su guest',
+    orphaned: 'Disco {volid}, que no pertenece a ningún guest. Para eliminarlo: `storage delete {volid} node:{node}`',
+    unread: 'se desconoce si quedó un disco: no se pudo leer {storages}',
+  },
+}
+
+interface DiskSearch {
+  vmid: number
+  node: string
+  /** Absent: the disks may be on any storage of the node. */
+  storage?: string | undefined
+  /** The configurations of the guest with this VMID and of its snapshots; empty if there is no such guest. */
+  configs: readonly GuestConfig[]
+}
+
+/**
+ * Names the disks that a failed task has left with this VMID, and the storages that cannot tell. Proxmox removes only the disks
+ * that it had finished, and only logs it if that fails (`create_disks` in API2/Qemu.pm).
+ */
+export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, language: Language): Promise<string[]> {
+  const { vmid, node, configs } = search
+  const storages = (await proxmox.resources()).storages.filter((one) => {
+    if (one.node !== node) return false
+    if (search.storage !== undefined) return one.storage === search.storage
+    return one.content.some(isDiskContent)
+  })
+  const { volumes, unread } = await readVolumes(proxmox, storages)
+
+  const usedVolids = configs.flatMap(listVolids)
+  const text = configs.length === 0 ? words[language].orphaned : words[language].detached
+  const lines = volumes
+    .filter(({ volume }) => volume.vmid === vmid && isDiskContent(volume.content) && !usedVolids.includes(volume.volid))
+    .map(({ volume }) => fill(text, { volid: volume.volid, node }))
+    .sort()
+
+  const unreadNames = [...unread.keys()].sort()
+  if (search.storage !== undefined && storages.length === 0) unreadNames.push(search.storage)
+  if (unreadNames.length > 0) lines.push(fill(words[language].unread, { storages: unreadNames.join(', ') }))
+  return lines
+}
+
+/** The same for a guest that exists: the unfinished copies of its disks on the storage that they were to go to. */
+export async function describeLeftCopies({
+  payload: { vmid, storage },
+  proxmox,
+  job,
+}: Pick<RunContext<{ vmid: number; storage?: string | undefined }, never>, 'payload' | 'proxmox' | 'job'>): Promise<
+  string[]
+> {
+  const guest = (await proxmox.resources()).guests.find((one) => one.vmid === vmid)
+  if (!guest) return []
+
+  // A snapshot may keep a disk that the guest no longer has, and the state of its memory.
+  const snapshots = (await proxmox.snapshots(guest)).filter(({ name }) => name !== 'current')
+  const configs = await requestEach(snapshots, ({ name }) => proxmox.snapshotConfig(guest, name))
+  configs.push(await proxmox.guestConfig(guest))
+
+  return describeLeftDisks(proxmox, { vmid, node: guest.node, storage, configs }, job.language)
+}
+
+function listVolids(config: GuestConfig): string[] {
+  const volids = parseConfig(config).drives.flatMap((drive) => ('volid' in drive ? drive.volid : []))
+  if (config.vmstate !== undefined) volids.push(config.vmstate)
+  return volids
+}
+
+const isDiskContent = (content: string): boolean => content === 'images' || content === 'rootdir'

@@ -1,0 +1,160 @@
+import { CardStage } from '../../../core/cards/outbox.ts'
+import { Refused } from '../../../core/errors.ts'
+import type { DispatchServices } from '../../../core/events.ts'
+import { isSameGuestSince, readVmidEvents } from '../../../core/guests/guest-history.ts'
+import { dateButtons } from '../../../core/guests/guest-identity.ts'
+import { fill } from '../../../core/language.ts'
+import { commandButton, type Message } from '../../../core/message.ts'
+import { startJob } from '../../../core/orders/execute.ts'
+import type { Order } from '../../../core/orders/order.ts'
+import { planOrder } from '../../../core/orders/planning.ts'
+import { locateOrder, requireRequesterRole } from '../../../core/orders/rights.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import { errorOf } from '../../../core/refusal.ts'
+import { moment } from '../../../core/time.ts'
+import { guestTitle } from '../guest.ts'
+import { guestButton } from '../guest-job.ts'
+import { filterText, listNames } from '../selection.ts'
+import { readGuestSnapshot } from '../snapshots/snapshots.ts'
+import { expiryIn } from './expiry.ts'
+import { type ExpiryStore, noticeSeconds, type ScheduledExpiry } from './expiry-store.ts'
+
+/** Their VMIDs must fit into the command of a button. */
+const guestsPerQuestion = 150
+const askAgainSeconds = 7 * 86_400
+/** A shutdown that is later than this is announced again instead. */
+const mostLateSeconds = 3600
+
+/**
+ * Asks about the snapshots and guests that expire, and shuts down expired guests. It deletes nothing. All workers may run this at
+ * once: the keys of cards and jobs follow from the expiry, so each is made once.
+ * @param now seconds since the epoch
+ */
+export async function checkExpiries(store: ExpiryStore, services: DispatchServices, now: number): Promise<void> {
+  const due = (await store.list()).filter(
+    ({ dueAt, order }) => dueAt <= now && services.clusterNames.includes(order.cluster),
+  )
+  for (const card of new Set(due.map(({ order }) => order.card))) {
+    try {
+      const expiries = await dropOutdated(
+        due.filter(({ order }) => order.card === card),
+        store,
+        services,
+      )
+      const isAnnounced = ({ next, dueAt }: ScheduledExpiry) => next === 'shut-down' && now - dueAt < mostLateSeconds
+      const unasked = expiries.filter((expiry) => !isAnnounced(expiry))
+      while (unasked.length > 0) await ask(unasked.splice(0, guestsPerQuestion), store, services, now)
+      for (const expiry of expiries.filter(isAnnounced)) await shutDown(expiry, store, services)
+    } catch (error) {
+      // A cluster that does not answer is asked again with the next check.
+      if (!services.explain(error)) services.report(error, { card })
+    }
+  }
+}
+
+/** Returns those whose guest is the same and still has the date in its description on Proxmox. Guests on offline nodes wait. */
+async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { clusters }: DispatchServices) {
+  const proxmox = clusters.get(expiries[0]!.order.cluster)
+  const { guests, nodes } = await proxmox.resources()
+  const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const reachable = guests.filter(({ vmid, node }) => online.has(node) && expiries.some((one) => one.vmid === vmid))
+  const eventsByVmid = await readVmidEvents(
+    proxmox,
+    { guests, nodes },
+    reachable.map(({ vmid }) => vmid),
+  )
+  const valid = await requestEach(expiries, async (expiry) => {
+    const { vmid, snapshot, at, seenAtSeconds = Number.POSITIVE_INFINITY } = expiry
+    const guest = guests.find((one) => one.vmid === vmid)
+    if (guest && !online.has(guest.node)) return []
+    if (guest?.kind === expiry.kind && isSameGuestSince(eventsByVmid.get(vmid)!, seenAtSeconds)) {
+      const described = await (snapshot === undefined
+        ? proxmox.guestConfig(guest)
+        : readGuestSnapshot(proxmox, guest, snapshot))
+      if (expiryIn(described?.description) === at) return [{ ...expiry, name: guest.name }]
+    }
+    await store.remove(expiry)
+    return []
+  })
+  return valid.flat()
+}
+
+/** One question for all guests of an order. */
+async function ask(expiries: ScheduledExpiry[], store: ExpiryStore, services: DispatchServices, now: number) {
+  const [first] = expiries
+  if (!first) return
+  const { snapshot, order } = first
+  const words = services.words[order.language]
+  const { expiry: texts } = words.guests
+  // By VMID: tags and nodes may have changed since the order.
+  const several = filterText({ pool: first.pool, vmids: expiries.map(({ vmid }) => vmid).join() })
+  const [subject, guest] =
+    expiries.length === 1 ? [first.vmid, guestTitle(first)] : [several, listNames(expiries, words)]
+  const keep = `vm keep ${subject}${snapshot === undefined ? '' : ` snapshot:${snapshot}`}`
+  const actions = [commandButton(`${keep} for:7d`, texts.keepWeek), commandButton(keep, texts.keepForever)]
+  if (snapshot === undefined) {
+    // People get at least half of the notice, also if no worker was running when the question was due.
+    const dueAt = Math.max(first.at, Math.ceil(now + noticeSeconds(first) / 2))
+    const text = fill(texts.guestText, { time: moment(dueAt * 1000, order) })
+    await post(first, { title: fill(texts.guestTitle, { guest }), state: 'waiting', text, actions }, services)
+    for (const expiry of expiries) await store.save({ ...expiry, next: 'shut-down', dueAt })
+  } else {
+    actions.push(commandButton(`vm delsnapshot ${subject} name:${snapshot}`, words.guests.buttons['vm delete']))
+    const title = fill(texts.snapshotTitle, { snapshot, guest })
+    await post(first, { title, state: 'waiting', text: texts.snapshotText, actions }, services)
+    for (const expiry of expiries) await store.save({ ...expiry, dueAt: Math.ceil(now) + askAgainSeconds })
+  }
+}
+
+/** Orders `vm shutdown` in the name of the person who set the date. If they may no longer do that, the card says so. */
+async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: DispatchServices) {
+  const { vmid, order } = expiry
+  const words = services.words[order.language]
+  const shutdown: Order = {
+    ...order,
+    card: `c-${services.hash(['expired', order.card, vmid])}`,
+    path: 'vm shutdown',
+    values: { guest: String(vmid), timeout: '180', force: 'true' },
+    line: `vm shutdown ${vmid} timeout:180 force:true`,
+    askedAt: services.now(),
+  }
+  const message: Message = {
+    title: fill(words.guests.expiry.expiredTitle, { guest: guestTitle(expiry) }),
+    state: 'info',
+    text: words.guests.expiry.expiredText,
+    actions: [guestButton('vm delete', vmid, words), guestButton('vm show', vmid, words)],
+  }
+  try {
+    const located = await locateOrder(shutdown, services)
+    await requireRequesterRole(located, services)
+    const plan = await planOrder(located, services)
+    if (plan.kind === 'run') await startJob(located, plan, services)
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error
+    // A backup, for example: it is tried again with the next check.
+    if (error.code === 'guest-locked') return
+    if (error.code !== 'not-running') {
+      message.state = 'warning'
+      message.text = words.guests.expiry.notShutDown
+      message.error = errorOf(words, services.catalogue.commandAt(shutdown.path).text[order.language].refusals, error)
+    }
+  }
+  await post(expiry, message, services)
+  await store.remove(expiry)
+}
+
+async function post({ order, vmid, dueAt }: ScheduledExpiry, message: Message, services: DispatchServices) {
+  const { target, language, cluster, requester } = order
+  const key = `e-${services.hash([order.card, vmid, dueAt])}`
+  const fields = [{ name: services.words[language].say.asker, value: services.access.nameOf(requester) }]
+  const seenAtSeconds = await dateButtons(message, () => services.clusters.get(cluster))
+  await services.outbox.put({
+    key,
+    target,
+    language,
+    cluster,
+    seenAtSeconds,
+    message: { ...message, fields },
+    order: CardStage.final,
+  })
+}

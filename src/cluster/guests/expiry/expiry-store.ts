@@ -1,0 +1,62 @@
+import { LostJob } from '../../../core/errors.ts'
+import type { Order } from '../../../core/orders/order.ts'
+import type { Runs } from '../../../engine/jobs/runs.ts'
+import type { Installation } from '../../../engine/messaging/remote-answers.ts'
+import { SealedHash } from '../../../engine/store/sealed-hash.ts'
+import type { Expiry } from './expiry.ts'
+
+/** An expiry date that Quorum waits for. Times are seconds since the epoch. */
+export interface ScheduledExpiry extends Expiry {
+  /** The order that set it: its channel is asked, and its requester's role is needed to shut a guest down. */
+  order: Pick<Order, 'card' | 'cluster' | 'requester' | 'target' | 'language' | 'tz'>
+  /** Named by the order. A role that is limited to pools needs it in a command for several guests. */
+  pool: string | undefined
+  /** What happens at `dueAt`. */
+  next: 'ask' | 'shut-down'
+  dueAt: number
+}
+
+const fieldOf = ({ order, vmid }: ScheduledExpiry) => `${order.card}:${vmid}`
+
+/** How long before its end the channel is asked about a guest: a quarter of its lifetime, at most a day. */
+export const noticeSeconds = ({ lifetime }: Expiry): number => Math.min(lifetime / 4, 86_400)
+
+/** The scheduled expiry dates in Redis. They are signed; others are ignored. */
+export class ExpiryStore {
+  readonly #runs: Runs
+  readonly #hash: SealedHash<ScheduledExpiry>
+
+  constructor({ redis, seal, runs, prefix }: Omit<Installation, 'now'> & { runs: Runs }) {
+    this.#runs = runs
+    this.#hash = new SealedHash({ redis, seal, key: `${prefix}:expiries`, kind: 'expiry', purpose: 'expiry' })
+  }
+
+  /** @throws LostJob if Redis no longer has the job */
+  async add(job: string, expiry: Expiry): Promise<void> {
+    const record = await this.#runs.record(job)
+    if (!record) throw new LostJob(`job ${job} is no longer stored`)
+    const { card, cluster, requester, target, language, tz, values } = record
+    const order = { card, cluster, requester, target, language, tz }
+    const dueAt = expiry.at - (expiry.snapshot === undefined ? noticeSeconds(expiry) : 0)
+    await this.save({ ...expiry, order, pool: values.pool, next: 'ask', dueAt })
+  }
+
+  async save(expiry: ScheduledExpiry): Promise<void> {
+    await this.#hash.set(fieldOf(expiry), expiry)
+  }
+
+  async remove(expiry: ScheduledExpiry): Promise<void> {
+    await this.#hash.delete(fieldOf(expiry))
+  }
+
+  async forget(cluster: string, { vmid, snapshot }: Pick<Expiry, 'vmid' | 'snapshot'>): Promise<void> {
+    const isAbout = (one: ScheduledExpiry): boolean =>
+      one.order.cluster === cluster && one.vmid === vmid && one.snapshot === snapshot
+    for (const expiry of (await this.#hash.values()).filter(isAbout)) await this.remove(expiry)
+  }
+
+  /** Sorted by VMID. */
+  async list(): Promise<ScheduledExpiry[]> {
+    return (await this.#hash.values()).sort((a, b) => a.vmid - b.vmid)
+  }
+}

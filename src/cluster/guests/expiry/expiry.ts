@@ -1,0 +1,67 @@
+import { fill } from '../../../core/language.ts'
+import { type Field, optionalField } from '../../../core/message.ts'
+import type { Words } from '../../../core/ports.ts'
+import { formatDuration, moment } from '../../../core/time.ts'
+import { type ChangeEffect, type RunContext, wholeJobOf } from '../../../core/worker.ts'
+import type { GuestRef, ProxmoxWriter } from '../../../proxmox/port.ts'
+import { type GuestId, idOf } from '../guest-job.ts'
+
+/** A temporary guest, or a snapshot that is kept for a limited time. See docs/develop/architecture.md, "Expiry dates". */
+export interface Expiry extends GuestId {
+  /** Absent: the guest itself expires. */
+  snapshot?: string | undefined
+  /** Seconds since the epoch. */
+  at: number
+  /** For how many seconds it was to be kept. */
+  lifetime: number
+  /** When the guest got the date, on the cluster's clock. Earlier releases did not store it. */
+  seenAtSeconds?: number
+}
+
+const expiryLine = /^Quorum expiry: (\S+)\n?/m
+
+/** The expiry date in the description of a guest or snapshot, in seconds since the epoch. */
+export const expiryIn = (description = ''): number | undefined =>
+  Date.parse(expiryLine.exec(description)?.[1] ?? '') / 1000 || undefined
+
+/** The description with another expiry date, or with none. */
+export function withExpiry(description: string | undefined, at: number | undefined): string {
+  const line = at === undefined ? '' : `Quorum expiry: ${new Date(at * 1000).toISOString()}`
+  return `${(description ?? '').replace(expiryLine, '').trim()}\n${line}`.trim()
+}
+
+/** Gives a guest this expiry date, or none. The rest of its description stays. */
+export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number | undefined): ChangeEffect => ({
+  call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
+  id: String(guest.vmid),
+  isDone: async () => expiryIn((await proxmox.guestConfig(guest)).description) === at,
+  async send() {
+    const { description: before, digest } = await proxmox.guestConfig(guest)
+    const description = withExpiry(before, at)
+    return proxmox.updateGuest(guest, description === '' ? { delete: 'description', digest } : { description, digest })
+  },
+})
+
+type Context = Pick<RunContext<{ lifetime?: number | undefined }, never>, 'payload' | 'job'>
+
+/** Counted from the order, so that every run of a job, and every part of it, gets the same date. */
+export const expiryOf = ({ payload: { lifetime }, job }: Context): number | undefined =>
+  lifetime === undefined ? undefined : Math.floor(job.ordered.at) + lifetime
+
+/** Schedules the question, if the job has a lifetime. Returns the field for its card. */
+export async function scheduleExpiry(
+  context: Context & Pick<RunContext<unknown, never>, 'expiries' | 'words' | 'proxmox'>,
+  guest: GuestId,
+  snapshot?: string,
+): Promise<Field[]> {
+  const { payload, job, expiries, words, proxmox } = context
+  const at = expiryOf(context)
+  if (at === undefined) return []
+  const seenAtSeconds = await proxmox.nodeTime('localhost')
+  await expiries.add(wholeJobOf(job.id), { ...idOf(guest), snapshot, at, lifetime: payload.lifetime!, seenAtSeconds })
+  return [{ name: words.guests.expires, value: moment(at * 1000, job) }]
+}
+
+/** The same field in a plan. */
+export const lifetimeField = (lifetime: number | undefined, { guests }: Words): Field[] =>
+  optionalField(guests.expires, lifetime && fill(guests.expiresIn, { duration: formatDuration(lifetime) }))

@@ -1,0 +1,72 @@
+import { type CommandWords, type Plan, type PlanContext, type Risk, type RunPlan, run } from '../../core/command.ts'
+import { guestsCalled } from '../../core/guests/find.ts'
+import { fill, type Values } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
+import { reads } from '../../core/needs.ts'
+import type { Words } from '../../core/ports.ts'
+import type { JobRequest } from '../../core/worker.ts'
+import type { Guest } from '../../proxmox/port.ts'
+import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from './guest.ts'
+
+/** What the commands that change one guest have in common. */
+export const changesGuest = {
+  also: ['ct'],
+  role: 'operator',
+  risk: 'changes',
+  pools: ['guest'],
+  needs: [reads.guests, reads.nodes, reads.storages],
+} as const
+
+/** The context of any command that has these words. */
+export type WithWords<Word extends string, Args = unknown> = Omit<PlanContext<Args, CommandWords>, 'say'> & {
+  say: (key: Word, values?: Values) => string
+}
+
+/** Reads the guest that a command is about to change. @throws Refused if it is locked, and as `readGuest` */
+export async function readUnlockedGuest(
+  { proxmox, cluster, signal }: WithWords<never>,
+  given: string,
+): Promise<GuestFacts> {
+  const facts = await readGuest(proxmox, given, cluster, signal)
+  refuseLocked(facts)
+  return facts
+}
+
+export interface GuestPlan extends Pick<RunPlan, 'isCumulative'> {
+  /** For the words `title`, `running` and `click` of the command, in addition to `{guest}`. */
+  values?: Values
+  shows?: Field[]
+  warnings?: string[]
+  /** The same by hand, on the node of the guest. */
+  shell: string
+  risk?: Risk | undefined
+}
+
+/** The plan of a job on one guest. A confirmation holds as long as the guest's state and configuration stay the same. */
+export function runOnGuest(
+  { say, services, asker }: WithWords<'title' | 'running' | 'click'>,
+  facts: GuestFacts,
+  job: JobRequest,
+  { values, shows = [], warnings = [], shell, risk, isCumulative }: GuestPlan,
+): Plan {
+  const { vmid, name, node } = facts.guest
+  const all = { guest: guestTitle(facts.guest), ...values }
+  const select = fill(services.words[asker.language].guests.clickSelect, { vmid, name, node })
+  return run(job, {
+    title: say('title', all),
+    running: say('running', all),
+    node,
+    shows,
+    warnings,
+    explain: { shell: [`${shell}   # ${node}`], clicks: [select, say('click', all)] },
+    state: decidedOn(facts),
+    isCumulative,
+    ...(risk && { risk }),
+  })
+}
+
+/** Proxmox allows two guests with one name, but it is rarely intended: a plan with this warning needs a confirmation. */
+export function warnOfNamesakes(guests: readonly Guest[], name: string, { say }: Words): string[] {
+  const vmids = guestsCalled(guests, name).join(', ')
+  return vmids === '' ? [] : [fill(say.nameInUse, { name, vmids })]
+}

@@ -1,0 +1,96 @@
+import { Refused } from '../../core/errors.ts'
+import { findGuest, findNode, guestsCalled, readResources } from '../../core/guests/find.ts'
+import { refuseOldName } from '../../core/guests/renamed-guests.ts'
+import type { Guest, GuestConfig, GuestState, Proxmox, Resources } from '../../proxmox/port.ts'
+import { parseConfig } from './config/parse.ts'
+
+/** A guest with its configuration and state, read from its own node, and the rest of the cluster's resources. */
+export interface GuestFacts extends Resources {
+  guest: Guest
+  config: GuestConfig
+  state: GuestState
+  /** The shell command that manages it. */
+  tool: 'qm' | 'pct'
+  /** Its id in HA: `vm:100`, `ct:101`. */
+  sid: string
+  /** What to type for it: its name, or its VMID if the name could mean another guest. */
+  called: string
+}
+
+/** Proxmox calls a guest without a name `VM 100` or `CT101`, and for some seconds every new guest. */
+export const isUnnamed = ({ name }: Pick<Guest, 'name'>): boolean => /^(?:VM |CT ?)\d+$/.test(name)
+
+/** What cards call a guest: `VM 100 (web1)`, `CT 101 (dns)`. */
+export const guestTitle = ({ kind, vmid, name }: Pick<Guest, 'kind' | 'vmid' | 'name'>): string =>
+  `${kind === 'qemu' ? 'VM' : 'CT'} ${vmid}${name === '' || name === String(vmid) || isUnnamed({ name }) ? '' : ` (${name})`}`
+
+export const toolOf = ({ kind }: Pick<Guest, 'kind'>) => (kind === 'qemu' ? 'qm' : 'pct')
+
+/** The key of the configuration that holds the name. */
+export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hostname')
+
+/**
+ * Finds the guest that a person named and reads it from its own node, in three requests. `vm start` also finds containers,
+ * and `ct start` VMs.
+ * @throws Refused `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `node-offline`
+ */
+export async function readGuest(
+  proxmox: Proxmox,
+  given: string,
+  cluster: string,
+  signal: AbortSignal,
+): Promise<GuestFacts> {
+  const resources = await readResources(proxmox, signal)
+  const listed = findGuest(resources.guests, given, cluster)
+  findNode(resources.nodes, listed.node, cluster)
+  const [config, state] = await Promise.all([
+    proxmox.guestConfig(listed, { signal }),
+    proxmox.guestState(listed, { signal }),
+  ])
+  // The list is up to 10 s old.
+  const guest = { ...listed, name: state.name || listed.name, template: parseConfig(config).isTemplate }
+  refuseOldName(given, { listed: listed.name, current: guest.name }, cluster)
+  const isVm = guest.kind === 'qemu'
+  const sid = `${isVm ? 'vm' : 'ct'}:${guest.vmid}`
+  const isUnique = guestsCalled(resources.guests, guest.name).length === 1 && !/\s|^\d+$/.test(guest.name)
+  const called = isUnique ? guest.name : String(guest.vmid)
+  return { ...resources, guest, config, state, tool: toolOf(guest), sid, called }
+}
+
+/**
+ * Finds the guest of a job again; it may have migrated since the plan.
+ * @throws Refused `another-guest` if its VMID now belongs to another guest, and as `findGuest`
+ */
+export async function findSameGuest(
+  proxmox: Proxmox,
+  { vmid, kind, name }: Pick<Guest, 'vmid' | 'kind' | 'name'>,
+  cluster: string,
+): Promise<Guest> {
+  const guest = findGuest((await readResources(proxmox)).guests, String(vmid), cluster)
+  // For up to 10 s the list has no name for a new guest, and the old one for a renamed guest.
+  const hasName = guest.name === name || isUnnamed({ name }) || (await proxmox.guestState(guest)).name === name
+  if (hasName && guest.kind === kind) return guest
+  throw new Refused('another-guest', { vmid, name, now: guest.name })
+}
+
+/** What a person confirms with a plan about a guest: if any of it has changed since, they are asked again. */
+export const decidedOn = ({ guest, state, config }: GuestFacts) => ({
+  node: guest.node,
+  status: state.status,
+  digest: config.digest,
+  ha: state.haManaged,
+})
+
+/** @throws Refused `guest-locked` */
+export function refuseLocked({ guest, config }: GuestFacts): void {
+  if (config.lock !== undefined) throw new Refused('guest-locked', { lock: config.lock, vmid: guest.vmid })
+}
+
+/** @throws Refused `must-be-stopped` */
+export function refuseRunning({ guest, state }: GuestFacts): void {
+  if (state.status !== 'stopped') throw new Refused('must-be-stopped', { guest: guestTitle(guest), vmid: guest.vmid })
+}
+
+/** Whether a shutdown can ask the guest agent. Containers need none. */
+export const hasAgent = ({ guest, config }: { guest: Pick<Guest, 'kind'>; config: GuestConfig }): boolean =>
+  guest.kind === 'lxc' || parseConfig(config).isAgentEnabled

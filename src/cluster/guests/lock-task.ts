@@ -1,0 +1,18 @@
+import type { GuestRef, Task } from '../../proxmox/port.ts'
+
+/**
+ * The running task that may hold this lock of a guest. A migration runs on the previous node, a clone is filed under its source,
+ * and a backup of several guests under none.
+ */
+export function findLockTask(
+  guest: Pick<GuestRef, 'vmid' | 'node'>,
+  lock: string,
+  tasks: readonly Task[],
+): Task | undefined {
+  return tasks.find(({ id, type, node, endtime }) => {
+    if (endtime !== undefined || type.endsWith('proxy')) return false
+    if (id === String(guest.vmid)) return true
+    if (lock === 'backup') return type === 'vzdump' && id === '' && node === guest.node
+    return type.endsWith(lock) || (lock === 'create' && type === 'vzclone')
+  })
+}

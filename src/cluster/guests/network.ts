@@ -1,0 +1,109 @@
+import type { z } from 'zod'
+import { arg } from '../../core/args.ts'
+import { Refused } from '../../core/errors.ts'
+import type { Words } from '../../core/ports.ts'
+import type { CallOptions, GuestConfig, GuestRef, Proxmox } from '../../proxmox/port.ts'
+import { isOn, parseOptions, printOptions } from './config/grammar.ts'
+import { parseConfig } from './config/parse.ts'
+import type { ConfigChange } from './config-change.ts'
+import { requireCloudInit } from './create/cloud-init.ts'
+import type { GuestFacts } from './guest.ts'
+
+/** The arguments that describe a network card. */
+export const nicArgs = {
+  bridge: arg.word().optional(),
+  vlan: arg.integer({ min: 0, max: 4094 }).optional(),
+  ip: arg.address().optional(),
+  gateway: arg.ip().optional(),
+}
+export type NicArgs = z.output<z.ZodObject<typeof nicArgs>>
+
+export const defaultBridge = 'vmbr0'
+
+/** `net0`, `net1`, … */
+export const nicsOf = (config: GuestConfig): string[] => parseConfig(config).nics.map(({ key }) => key)
+
+/** The key of the named network card, or of the only one. @throws Refused `which-nic` */
+export function findNic({ config, guest }: GuestFacts, given: string | undefined): string {
+  const [nic, other] = nicsOf(config).filter((key) => given === undefined || key === given)
+  if (nic && !other) return nic
+  throw new Refused('which-nic', { vmid: guest.vmid, nics: nicsOf(config).join(', ') || '-' })
+}
+
+/** Proxmox accepts any bridge for a stopped guest, which then cannot start. @throws Refused `unknown-bridge` */
+export async function requireBridge(proxmox: Proxmox, node: string, given: string | undefined): Promise<void> {
+  if (given === undefined) return
+  refuseUnknownBridge(await proxmox.bridges(node), node, given)
+}
+
+/** @throws Refused `unknown-bridge` */
+export function refuseUnknownBridge(bridges: readonly string[], node: string, given: string): void {
+  if (!bridges.includes(given)) throw new Refused('unknown-bridge', { given, node, bridges: bridges.join(', ') || '-' })
+}
+
+/**
+ * The bridge of a new guest if nobody names one: the lowest `vmbrN`, else the first by name. Proxmox lists none to a token without
+ * `SDN.Audit`; then it is the one that its installer creates.
+ */
+export function chooseBridge(bridges: readonly string[]): string {
+  const sorted = bridges.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  return sorted.find((name) => /^vmbr\d+$/.test(name)) ?? sorted[0] ?? defaultBridge
+}
+
+/** The options `ip` and `gw`, with those that are set already. @throws Refused `gateway-without-address` */
+export function addressOptions({ ip, gateway }: NicArgs, before: Record<string, string> = {}) {
+  const address = ip ?? before.ip ?? 'dhcp'
+  if (address === 'dhcp' && gateway !== undefined) throw new Refused('gateway-without-address')
+  return { ip: address, gw: address === 'dhcp' ? undefined : (gateway ?? before.gw) }
+}
+
+/**
+ * The changes that add a network card or change an existing one. Options that were not named stay, such as its MAC address.
+ * @throws Refused `no-cloud-init`: only cloud-init can give an address to a VM
+ */
+export function nicChanges(
+  facts: GuestFacts,
+  key: string,
+  args: NicArgs & { connected?: boolean | undefined },
+  words: Words,
+): ConfigChange[] {
+  const { config, guest } = facts
+  const number = key.slice('net'.length)
+  const isNewDevice = config[key] === undefined
+  const isVm = guest.kind === 'qemu'
+  const before = parseOptions(config[key] ?? (isVm ? 'virtio' : `name=eth${number},ip=dhcp`))
+  const hasAddress = args.ip !== undefined || args.gateway !== undefined
+  const value = printOptions({
+    ...before,
+    bridge: args.bridge ?? before.bridge ?? defaultBridge,
+    ...(args.vlan !== undefined && { tag: args.vlan || undefined }),
+    ...(args.connected !== undefined && { link_down: args.connected ? undefined : 1 }),
+    ...(hasAddress && !isVm && addressOptions(args, before)),
+  })
+  const describe = (changed: string, to: string) => ({
+    key: changed,
+    value: to,
+    label: changed,
+    before: describeNic(config[changed], words),
+    after: describeNic(to, words),
+  })
+  const card = { ...describe(key, value), isNewDevice }
+  if (!hasAddress || !isVm) return [card]
+  requireCloudInit(facts)
+  const address = parseOptions(config[`ipconfig${number}`])
+  return [card, describe(`ipconfig${number}`, printOptions({ ...address, ...addressOptions(args, address) }))]
+}
+
+/** `vmbr0, VLAN 20, 10.0.0.5/24` for the value of `netN` or `ipconfigN`. */
+export function describeNic(value: string | undefined, { guests }: Words): string {
+  const { bridge, tag, ip, gw, link_down } = parseOptions(value)
+  const parts = [bridge, tag && `VLAN ${tag}`, ip, gw && `gateway ${gw}`, isOn(link_down) && guests.disconnected]
+  return parts.filter(Boolean).join(', ') || '-'
+}
+
+/** The IP addresses that a running guest reports. Undefined if it cannot be asked, such as a VM without a guest agent. */
+export const readAddresses = (proxmox: Proxmox, guest: GuestRef, o?: CallOptions): Promise<string[] | undefined> =>
+  proxmox.guestAddresses(guest, o).catch(() => undefined)
+
+/** Before Proxmox VE 9 the guest agent needs `VM.Monitor`, which allows much more. Without it the addresses are unknown. */
+export const asksAgent = { path: '/vms/{vmid}', privileges: ['VM.GuestAgent.Audit'], since: 9 } as const

@@ -1,0 +1,237 @@
+import { z } from 'zod'
+import { arg } from '../../core/args.ts'
+import {
+  type Aliases,
+  type Command,
+  defineCommand,
+  type Example,
+  type Phrases,
+  type Risk,
+  run,
+} from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import type { Bilingual } from '../../core/language.ts'
+import { fill } from '../../core/language.ts'
+import { optionalField } from '../../core/message.ts'
+import { reads } from '../../core/needs.ts'
+import { formatDuration } from '../../core/time.ts'
+import type { JobRequest, Worker } from '../../core/worker.ts'
+import { decidedOn, type GuestFacts, guestTitle, hasAgent, readGuest, refuseLocked, toolOf } from './guest.ts'
+import { guestsEn } from './guests-en.ts'
+import { guestsEs } from './guests-es.ts'
+import {
+  changesOneOrMany,
+  filterText,
+  runOnSelection,
+  type SelectionArgs,
+  selectGuests,
+  selectionArgs,
+  singleGuest,
+} from './selection.ts'
+
+/** The power state that each action leads to. */
+export const stateAfter = {
+  start: 'running',
+  stop: 'stopped',
+  shutdown: 'stopped',
+  reboot: 'running',
+  reset: 'running',
+  suspend: 'paused',
+  resume: 'running',
+} as const
+export type PowerAction = keyof typeof stateAfter
+
+/** Proxmox can reset and resume only VMs, and pauses containers only as an experiment. */
+const vmOnly: readonly PowerAction[] = ['reset', 'suspend', 'resume']
+
+interface PowerOrder {
+  vmid: number
+  kind: 'qemu' | 'lxc'
+  name: string
+  action: PowerAction
+  timeoutSeconds?: number | undefined
+  force?: boolean | undefined
+}
+
+interface PowerText {
+  summary: string
+  args?: { timeout: string; force?: string }
+  /** What is planned: "Start VM 100 (web1)". */
+  title: string
+  /** While it runs: "Starting VM 100 (web1)". */
+  running: string
+  /** What the person should know before it happens. */
+  warning?: string
+  /** The same, if HA manages the guest. */
+  underHa?: string
+  /** Where to click in the web interface of Proxmox once the guest is selected. */
+  click: string
+}
+
+interface PowerCommand {
+  action: PowerAction
+  aliases: Aliases
+  risk: Risk
+  /** The worker `guest-bulk`, if the command also takes a tag, a node or a pool. */
+  bulk?: Parameters<typeof runOnSelection>[2]
+  args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }
+  text: Bilingual<PowerText>
+  phrases: Phrases
+  examples: readonly Example[]
+}
+
+/**
+ * Defines a command that starts, stops or pauses a guest. It refuses what the guest's state does not allow, shows the plan,
+ * and hands the job to `worker`, which is `guest-power`.
+ */
+export function powerCommand(
+  worker: Pick<Worker, 'needs'> & { job(order: PowerOrder): JobRequest },
+  { action, bulk, args: more = {}, text, ...definition }: PowerCommand,
+): Command {
+  // Without `bulk` the guest is required, so the other arguments of a selection are never read.
+  const subject = bulk ? selectionArgs : ({ guest: arg.guest() } as unknown as typeof selectionArgs)
+  return defineCommand({
+    ...definition,
+    ...(vmOnly.includes(action) ? {} : { also: ['ct'] }),
+    role: 'operator',
+    ...(bulk
+      ? { pools: changesOneOrMany.pools, dependentArguments: changesOneOrMany.dependentArguments }
+      : { pools: ['guest'] }),
+    needs: [reads.guests, reads.nodes],
+    workers: [worker],
+    args: z.object({ ...subject, ...more }),
+    positionals: ['guest'],
+    text: {
+      en: withShared(text.en, en, bulk && guestsEn.selectionArgs),
+      es: withShared(text.es, es, bulk && guestsEs.selectionArgs),
+    },
+    async plan(context) {
+      const { args, proxmox, cluster, say, services, asker, signal } = context
+      const { labels, guestStates, guests } = services.words[asker.language]
+      const { timeout: seconds, force: isForced } = args as { timeout?: number; force?: boolean }
+      const given = singleGuest(args)
+      if (given === undefined) {
+        return runOnSelection(context, await selectGuests(context), bulk!, {
+          worker: 'guest-power',
+          options: { action, timeoutSeconds: seconds, force: isForced || undefined, maySkip: true },
+          shows: optionalField(
+            say('timeout'),
+            seconds && say(isForced ? 'thenStopped' : 'thenRunningWithoutHa', { seconds }),
+          ),
+          warnings: text.en.warning ? [say('warning', { vmid: filterText(args) })] : [],
+          shell: (guest) => `${toolOf(guest)} ${action} ${guest.vmid}`,
+        })
+      }
+      const facts = await readGuest(proxmox, given, cluster, signal)
+      refuseImpossible(action, facts)
+      const { guest, state } = facts
+      const { name, vmid, node, kind } = guest
+      // HA always stops a guest hard when the timeout ends.
+      const force = isForced || (action === 'shutdown' && state.haManaged)
+      const [before, after] = [guestStates[state.status], guestStates[stateAfter[action]]]
+      return run(worker.job({ vmid, kind, name, action, timeoutSeconds: seconds, force: force || undefined }), {
+        title: say('title', { guest: guestTitle(guest) }),
+        running: say('running', { guest: guestTitle(guest) }),
+        node,
+        shows: [
+          { name: labels.node, value: node },
+          { name: labels.status, value: before === after ? before : `${before} → ${after}` },
+          ...(state.uptime > 0 ? [{ name: labels.uptime, value: formatDuration(state.uptime) }] : []),
+          ...(seconds === undefined
+            ? []
+            : [{ name: say('timeout'), value: say(force ? 'thenStopped' : 'thenRunning', { seconds }) }]),
+        ],
+        warnings: [
+          ...(seconds === undefined || hasAgent(facts) ? [] : [say('noAgent')]),
+          ...(text.en.warning ? [say('warning', { vmid })] : []),
+          ...(text.en.underHa && state.haManaged ? [say('underHa', { name, vmid })] : []),
+        ],
+        explain: {
+          shell: [shellLine(action, facts, { seconds, force })],
+          clicks: [fill(guests.clickSelect, { vmid, name, node }), say('click')],
+        },
+        state: decidedOn(facts),
+      })
+    },
+  })
+}
+
+/** @throws Refused if Proxmox would not do it, or would answer OK and do nothing */
+function refuseImpossible(action: PowerAction, facts: GuestFacts): void {
+  const { guest, state, config, called } = facts
+  const { name, vmid } = guest
+  const { status } = state
+  const isPaused = status === 'paused' || status === 'suspended'
+  // In an unknown state anything is tried: the VM may hang in an I/O error.
+  const isRunning = !isPaused && status !== 'stopped' && status !== 'unknown'
+  if (guest.kind === 'lxc' && vmOnly.includes(action)) throw new Refused('is-container', { name, vmid })
+  if (guest.template) throw new Refused('is-template', { name, called })
+  if (status === 'stopped' && action !== 'start') throw new Refused('not-running', { vmid })
+  if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw new Refused('is-paused', { name, vmid })
+  if (isRunning && ['start', 'resume'].includes(action)) throw new Refused('already-running', { vmid })
+  // A VM that was suspended to disk keeps that lock until it is started.
+  if (action !== 'start' || config.lock !== 'suspended') refuseLocked(facts)
+  if (action === 'start' && guest.haState === 'error') throw new Refused('ha-error-first', { name, guest: vmid })
+}
+
+/** The same by hand, in a shell on the node of the guest. */
+function shellLine(
+  action: PowerAction,
+  { guest, state, tool, sid }: GuestFacts,
+  { seconds, force }: { seconds: number | undefined; force: boolean | undefined },
+): string {
+  const isStop = action === 'stop' || action === 'shutdown'
+  if (state.haManaged && isStop) return `ha-manager crm-command stop ${sid} ${seconds ?? 0}`
+  if (state.haManaged && action === 'start') return `ha-manager set ${sid} --state started`
+  const options = seconds === undefined ? '' : ` --timeout ${seconds}${force ? ' --forceStop 1' : ''}`
+  return `${tool} ${action} ${guest.vmid}${options}   # ${guest.node}`
+}
+
+/** The words of one command together with those that all power commands share. */
+function withShared(
+  { summary, args, ...words }: PowerText,
+  shared: typeof en | typeof es,
+  selection: object | undefined,
+) {
+  return {
+    summary,
+    args: { guest: shared.guest, ...selection, ...args } as Record<keyof SelectionArgs | 'timeout' | 'force', string>,
+    words: { ...shared.words, ...words } as typeof shared.words & Record<keyof typeof words, string>,
+    refusals: shared.refusals,
+  }
+}
+
+const en = {
+  guest: 'Name or VMID',
+  words: {
+    timeout: 'Timeout',
+    thenRunning: '{seconds} s, then it keeps running',
+    thenStopped: '{seconds} s, then it is stopped hard',
+    noAgent: 'It has no guest agent: it shuts down only if its system responds to ACPI.',
+    thenRunningWithoutHa: '{seconds} s, then guests without HA keep running',
+  },
+  refusals: {
+    'is-container': { says: '{name} is a container, and this is only possible with VMs.', hint: 'ct show {vmid}' },
+    'is-template': { says: '{name} is a template, and templates cannot run.', hint: 'vm clone {called} name:NEW' },
+    'is-paused': { says: '{name} is paused.', hint: 'vm resume {vmid}' },
+  },
+}
+
+const es = {
+  guest: 'Nombre o VMID',
+  words: {
+    timeout: 'Tiempo de espera',
+    thenRunning: '{seconds} s; después sigue en ejecución',
+    thenStopped: '{seconds} s; después se detiene a la fuerza',
+    noAgent: 'No tiene guest agent: solo se apaga si su sistema responde a ACPI.',
+    thenRunningWithoutHa: '{seconds} s; después los guests sin HA siguen en ejecución',
+  },
+  refusals: {
+    'is-container': { says: '{name} es un contenedor, y esto solo es posible con VM.', hint: 'ct show {vmid}' },
+    'is-template': {
+      says: '{name} es una plantilla, y las plantillas no se pueden iniciar.',
+      hint: 'vm clone {called} name:NEW',
+    },
+    'is-paused': { says: '{name} está en pausa.', hint: 'vm resume {vmid}' },
+  },
+}

@@ -1,0 +1,84 @@
+import { fill, type Values } from '../../core/language.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { Words } from '../../core/ports.ts'
+import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox, Qdevice, Votes } from '../../proxmox/port.ts'
+import { readStartFacts, type StartFacts } from '../ha/prediction/start-facts.ts'
+import { type HaSite, readHa, sidOf } from './ha-state.ts'
+
+/** What a prediction needs to know of a cluster. */
+export interface SiteLook extends StartFacts {
+  ha: HaSite
+  status: ClusterStatus
+  /** Absent if corosync.conf cannot be read. */
+  votes?: Votes[]
+  qdevice: Qdevice
+  options?: ClusterOptions
+  /** By VMID. A guest whose configuration cannot be read is missing. */
+  configs: ReadonlyMap<number, GuestConfig>
+}
+
+/** Reads the cluster in ten requests, and the configuration of each guest that `wanted` selects in one more. */
+export async function readSite(
+  proxmox: Proxmox,
+  wanted: (guest: Guest, isManaged: boolean) => boolean,
+  signal: AbortSignal,
+): Promise<SiteLook> {
+  const [ha, status, votes, qdevice, options] = await Promise.all([
+    readHa(proxmox, signal),
+    proxmox.clusterStatus({ signal }),
+    proxmox.votes({ signal }).catch(() => undefined),
+    proxmox.qdevice({ signal }).catch(() => ({})),
+    proxmox.clusterOptions({ signal }).catch(() => undefined),
+  ])
+  const managed = new Set(ha.managed.map(({ sid }) => sid))
+  const asked = ha.guests.filter((guest) => wanted(guest, managed.has(sidOf(guest))))
+  const configs = new Map<number, GuestConfig>()
+  await requestEach(asked, async (guest) => {
+    const config = await proxmox.guestConfig(guest, { signal }).catch(() => undefined)
+    if (config) configs.set(guest.vmid, config)
+  })
+  return {
+    ha,
+    status,
+    qdevice,
+    ...(await readStartFacts(proxmox, [...configs.values()], signal)),
+    configs,
+    ...(votes ? { votes } : {}),
+    ...(options ? { options } : {}),
+  }
+}
+
+/** What is predicted for one guest, as `ha/impact.ts` computes it. */
+interface Prediction {
+  from: string
+  to?: string
+  possibleTargets?: readonly string[]
+  home?: string
+  outcome: keyof Words['ha']['impact']['outcomes']
+  code: keyof Words['ha']['impact']['predictions']
+  values: Values
+  blocksShutdown?: true
+  tight?: true
+  replica?: keyof Words['ha']['impact']['replicas']
+}
+
+/** `pve2`, or `pve2 or pve3` if the target is open. Empty: there is none. */
+export const describeTarget = (
+  { to, possibleTargets = [] }: { to?: string | undefined; possibleTargets?: readonly string[] | undefined },
+  words: Words,
+): string => to ?? possibleTargets.join(` ${words.ha.impact.or} `)
+
+/** What happens to the guest, and why. */
+export function describePrediction(prediction: Prediction, words: Words): [then: string, why: string] {
+  const { outcomes, predictions, tight, homeAgain, replicas, blocksShutdown } = words.ha.impact
+  const to = describeTarget(prediction, words) || (prediction.values.to ?? '')
+  const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
+  const then = [
+    fill(prediction.blocksShutdown ? blocksShutdown : outcomes[prediction.outcome], values),
+    ...(prediction.home === undefined ? [] : [fill(homeAgain, values)]),
+    ...(prediction.tight ? [fill(tight, values)] : []),
+  ]
+  const why = [fill(predictions[prediction.code], values)]
+  if (prediction.replica) why.push(replicas[prediction.replica])
+  return [then.join('; '), why.join(' ')]
+}

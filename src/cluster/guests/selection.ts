@@ -1,0 +1,155 @@
+import { z } from 'zod'
+import { arg } from '../../core/args.ts'
+import { type DependentArguments, type Plan, run } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import { findAnyNode, readResources, spellNodeName } from '../../core/guests/find.ts'
+import { fill } from '../../core/language.ts'
+import type { Words } from '../../core/ports.ts'
+import type { JobRequest } from '../../core/worker.ts'
+import type { Guest, Resources } from '../../proxmox/port.ts'
+import { parseList } from './config/grammar.ts'
+import { guestTitle } from './guest.ts'
+import { changesGuest, type GuestPlan, type WithWords } from './guest-command.ts'
+import { GuestId, idOf } from './guest-job.ts'
+import { someNode } from './ha-state.ts'
+
+/** The arguments of a command that works on one guest or on many. */
+export const selectionArgs = {
+  guest: arg.guest().optional(),
+  tag: arg.tag().optional(),
+  node: arg.node().optional(),
+  pool: arg.pool().optional(),
+  vmids: arg.text().optional(),
+  parallel: arg.integer({ min: 1, max: 50 }).optional(),
+  // This alias is an argument of its own, so that Discord offers both names.
+  limit: arg.integer({ min: 1, max: 50 }).optional(),
+}
+export type SelectionArgs = z.output<z.ZodObject<typeof selectionArgs>>
+
+const defaultParallelCount = 5
+
+const filters = ['tag', 'node', 'pool', 'vmids'] as const
+
+/** The filters as they are typed: `tag:lab node:pve1`. Empty if there is none. */
+export const filterText = (values: { [Name in (typeof filters)[number]]?: string | undefined }): string =>
+  filters.flatMap((name) => (values[name] === undefined ? [] : `${name}:${values[name]}`)).join(' ')
+
+/** What such commands have in common. A role that is limited to pools must name a guest or a pool. */
+export const changesOneOrMany = {
+  ...changesGuest,
+  pools: ['guest', 'pool'],
+  dependentArguments: (values: Readonly<Record<string, string>>): DependentArguments<keyof SelectionArgs> =>
+    filterText(values) === ''
+      ? { required: ['guest'], hidden: [...filters, 'parallel', 'limit'] }
+      : { required: [], hidden: ['guest', 'limit'] },
+} as const
+
+/** The guest that was named; undefined if filters select the guests. @throws Refused `guest-and-filter` */
+export function singleGuest(args: SelectionArgs): string | undefined {
+  const filter = filterText(args)
+  if (args.guest !== undefined && filter !== '') throw new Refused('guest-and-filter', { guest: args.guest, filter })
+  return args.guest
+}
+
+/**
+ * The guests that match all filters, in one request. `vm` commands select containers too, `ct` commands only those. Power
+ * states are not looked at, since this list is up to 10 s old: the job skips the guests for which there is nothing to do.
+ * @throws Refused `nothing-selected`, `unknown-node`, `unknown-vmids`, `template-in-vmids`
+ */
+export async function selectGuests({
+  args,
+  asker,
+  proxmox,
+  cluster,
+  path,
+  signal,
+}: WithWords<never, SelectionArgs>): Promise<Resources> {
+  const resources = await readResources(proxmox, signal)
+  const node = args.node && findAnyNode(resources.nodes, args.node, cluster).name
+  const group = path.startsWith('ct ') ? 'ct' : 'vm'
+  const candidates = resources.guests.filter(({ kind }) => kind === 'lxc' || group === 'vm')
+  // For somebody who is limited to pools, guests outside of them do not exist.
+  const visible = candidates.filter(({ pool = '' }) => asker.pools?.includes(pool) ?? true)
+  refuseUnselectable(parseList(args.vmids), visible, group)
+  const guests = candidates.filter((guest) => !guest.template && matchesFilters(guest, { ...args, node }))
+  if (guests.length === 0) throw new Refused('nothing-selected', { filter: filterText(args) })
+  return { ...resources, guests }
+}
+
+/** A mistyped VMID must not be skipped silently: the card would say that everything was done. */
+function refuseUnselectable(vmids: readonly string[], guests: readonly Guest[], group: 'vm' | 'ct'): void {
+  const byVmid = new Map(guests.map((guest) => [String(guest.vmid), guest]))
+  const unknown = vmids.filter((vmid) => !byVmid.has(vmid))
+  if (unknown.length > 0) throw new Refused('unknown-vmids', { vmids: unknown.join(', '), group })
+  const templates = vmids.filter((vmid) => byVmid.get(vmid)?.template)
+  if (templates.length > 0) throw new Refused('template-in-vmids', { vmids: templates.join(', '), group })
+}
+
+export const matchesFilters = (
+  guest: Guest,
+  { tag, node, pool, vmids }: Pick<SelectionArgs, (typeof filters)[number]>,
+): boolean =>
+  (node === undefined || guest.node === node) &&
+  (vmids === undefined || parseList(vmids).includes(String(guest.vmid))) &&
+  (pool === undefined || guest.pool === pool) &&
+  (tag === undefined || guest.tags.some((one) => one.toLowerCase() === tag.toLowerCase()))
+
+/** The payload of the worker `guest-bulk`. */
+export const BulkOrder = z.object({
+  /** The worker for each guest. Its payload is the guest together with `options`. */
+  worker: z.enum(['guest-power', 'guest-keep', 'snapshot-create', 'snapshot-delete', 'backup-run']),
+  options: z.record(z.string(), z.unknown()),
+  guests: z.array(GuestId).min(1),
+  limit: z.int().min(1),
+  title: z.string(),
+})
+export type BulkOrder = z.output<typeof BulkOrder>
+
+/** The plan of the same job on each selected guest. @param bulk the worker `guest-bulk` */
+export function runOnSelection(
+  { args, say, services, asker }: WithWords<'title' | 'running' | 'click', SelectionArgs>,
+  selected: Resources,
+  bulk: { job(order: BulkOrder): JobRequest },
+  plan: Pick<BulkOrder, 'worker' | 'options'> & Omit<GuestPlan, 'shell'> & { shell(guest: Guest): string },
+): Plan {
+  const { guests } = selected
+  const { worker, options, shows = [], warnings = [] } = plan
+  const words = services.words[asker.language]
+  const many = fill(words.guests.selected, {
+    count: guests.length,
+    filter: filterText({ ...args, node: args.node && spellNodeName(selected.nodes, args.node) }).replace(
+      /^(.{60}).+/,
+      '$1…',
+    ),
+  })
+  const values = { ...plan.values, guest: guests.length === 1 ? guestTitle(guests[0]!) : many }
+  const title = say('title', values)
+  const parallelCount = args.parallel ?? args.limit ?? defaultParallelCount
+  return run(bulk.job({ worker, options, guests: guests.map(idOf), limit: parallelCount, title }), {
+    title,
+    running: say('running', values),
+    node: someNode(selected),
+    shows: [
+      { name: words.labels.guests, value: listNames(guests, words) },
+      { name: words.guests.atOnce, value: String(parallelCount) },
+      ...shows,
+    ],
+    warnings,
+    ...(plan.risk && { risk: plan.risk }),
+    explain: {
+      shell: guests.slice(0, mostNamed).map((guest) => `${plan.shell(guest)}   # ${guest.node}`),
+      clicks: [words.guests.clickEach, say('click', values)],
+    },
+  })
+}
+
+const mostNamed = 30
+
+/** `web1, web2 and 12 more` */
+export function listNames(guests: readonly { name: string }[], words: Words): string {
+  const names = guests
+    .slice(0, mostNamed)
+    .map(({ name }) => name)
+    .join(', ')
+  return guests.length > mostNamed ? fill(words.guests.andMore, { names, count: guests.length - mostNamed }) : names
+}

@@ -1,0 +1,21 @@
+import { Refused } from '../../../core/errors.ts'
+import type { GuestRef, GuestSnapshot, Proxmox } from '../../../proxmox/port.ts'
+
+/** The snapshot with this name, or without one the snapshot that the guest is based on now, else its newest. @throws Refused `unknown-snapshot` */
+export function findSnapshot(
+  snapshots: readonly GuestSnapshot[],
+  given: string | undefined,
+  vmid: number,
+): GuestSnapshot {
+  const found = snapshots.find(({ name, isCurrent }) => (given === undefined ? isCurrent : name === given))
+  if (found) return found
+  if (given === undefined && snapshots.length > 0) return snapshots.at(-1)!
+  throw new Refused(snapshots.length === 0 ? 'no-snapshots' : 'unknown-snapshot', { snapshot: given ?? '', vmid })
+}
+
+/** Undefined if the guest has no snapshot of this name. */
+export const readGuestSnapshot = async (
+  proxmox: Proxmox,
+  guest: GuestRef,
+  name: string,
+): Promise<GuestSnapshot | undefined> => (await proxmox.snapshots(guest)).find((snapshot) => snapshot.name === name)

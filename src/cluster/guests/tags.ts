@@ -1,0 +1,20 @@
+import type { Proxmox } from '../../proxmox/port.ts'
+import { isOn, parseList, parseOptions } from './config/grammar.ts'
+
+/** Typed tags as Proxmox stores them: in lower case, unless the tag style of the cluster is case-sensitive. `none` has no value. */
+export async function formatTags(
+  proxmox: Pick<Proxmox, 'tagStyle'>,
+  typed: string | undefined,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (typed === undefined || typed === 'none') return undefined
+  const lowerCase = typed.toLowerCase()
+  const keepsCase = typed !== lowerCase && (await isCaseSensitive(proxmox, signal))
+  return [...new Set(parseList(keepsCase ? typed : lowerCase))].sort().join(';')
+}
+
+async function isCaseSensitive(proxmox: Pick<Proxmox, 'tagStyle'>, signal: AbortSignal): Promise<boolean> {
+  const style = await proxmox.tagStyle({ signal })
+  const options = typeof style === 'string' ? parseOptions(style) : style
+  return isOn(options['case-sensitive'])
+}

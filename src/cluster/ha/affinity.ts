@@ -1,0 +1,165 @@
+import type { HaGroup, HaResource, HaRule, RankedNode } from '../../proxmox/port.ts'
+
+/** A node affinity rule, or a group before PVE 9. */
+export interface NodeAffinity {
+  name: string
+  /** The highest priority first. */
+  nodes: RankedNode[]
+  /** HA uses no other node, even if all of these are offline. */
+  strict: boolean
+  sids: string[]
+  disabled: boolean
+}
+
+/** A resource affinity rule: guests that must be on one node, or on different ones. */
+export interface ResourceAffinity {
+  name: string
+  kind: 'together' | 'apart'
+  sids: string[]
+  disabled: boolean
+}
+
+/** HA rules of Proxmox VE 9 and HA groups of versions 7 and 8 in one model. */
+export interface Affinities {
+  nodeAffinities: NodeAffinity[]
+  resourceAffinities: ResourceAffinity[]
+}
+
+type Rule = Pick<HaRule, 'rule' | 'type' | 'resources' | 'nodes' | 'strict' | 'affinity' | 'disabled'>
+type Group = Pick<HaGroup, 'group' | 'nodes' | 'restricted'>
+
+/** The HA configuration as far as affinities depend on it. */
+export interface HaConfiguration {
+  rules?: readonly Rule[] | undefined
+  groups?: readonly Group[] | undefined
+  /** Guests managed by HA. Before PVE 9 they name their group. */
+  managed: readonly Pick<HaResource, 'sid' | 'group'>[]
+}
+
+export function affinitiesOf({ rules = [], groups = [], managed }: HaConfiguration): Affinities {
+  const fromRules = rules
+    .filter(({ type }) => type === 'node-affinity')
+    .map(({ rule, nodes, strict, resources, disabled }) => ({ name: rule, nodes, strict, sids: resources, disabled }))
+  const fromGroups = groups.map(({ group, nodes, restricted }) => ({
+    name: group,
+    nodes,
+    strict: restricted,
+    sids: managed.filter((resource) => resource.group === group).map(({ sid }) => sid),
+    disabled: false,
+  }))
+  return {
+    nodeAffinities: [...fromRules, ...fromGroups].map((one) => ({
+      ...one,
+      nodes: ranked(one.nodes),
+      sids: one.sids.toSorted(),
+    })),
+    resourceAffinities: rules
+      .filter(({ type }) => type === 'resource-affinity')
+      .map(({ rule, affinity, resources, disabled }) => ({
+        name: rule,
+        kind: affinity === 'negative' ? 'apart' : 'together',
+        sids: resources.toSorted(),
+        disabled,
+      })),
+  }
+}
+
+/** By falling priority, then by name. */
+export const ranked = (nodes: readonly RankedNode[]): RankedNode[] =>
+  nodes.toSorted((a, b) => b.priority - a.priority || a.node.localeCompare(b.node, 'en', { numeric: true }))
+
+/** `pve1:3,pve2:2`, as Proxmox writes it. */
+export const nodesText = (nodes: readonly RankedNode[], separator = ','): string =>
+  ranked(nodes)
+    .map(({ node, priority }) => (priority === 0 ? node : `${node}:${priority}`))
+    .join(separator)
+
+/**
+ * Reads nodes with priorities as people type them: `pve1:3 pve2:2`, `pve1,pve2`. Undefined for a text that names none, a
+ * node twice, or a priority that is no number from 0 to 1000.
+ */
+export function parseNodes(text: string): RankedNode[] | undefined {
+  const nodes: RankedNode[] = []
+  for (const part of text.split(/[\s,;]+/).filter(Boolean)) {
+    const match = /^([a-z0-9](?:[a-z0-9-]*[a-z0-9])?)(?::(\d{1,4}))?$/i.exec(part)
+    const priority = Number(match?.[2] ?? 0)
+    if (!match || priority > 1000 || nodes.some(({ node }) => node === match[1])) return undefined
+    nodes.push({ node: match[1]!, priority })
+  }
+  return nodes.length === 0 ? undefined : ranked(nodes)
+}
+
+export const nodeAffinityOf = ({ nodeAffinities }: Affinities, sid: string): NodeAffinity | undefined =>
+  nodeAffinities.find(({ sids, disabled }) => !disabled && sids.includes(sid))
+
+/** The enabled rules of one kind that contain the guest. */
+export const resourceAffinitiesOf = (
+  { resourceAffinities }: Affinities,
+  kind: ResourceAffinity['kind'],
+  sid: string,
+): ResourceAffinity[] =>
+  resourceAffinities.filter((one) => one.kind === kind && !one.disabled && one.sids.includes(sid))
+
+/** The nodes that a strict node affinity allows; without one, all. */
+export function allowedNodes(affinities: Affinities, sid: string, nodes: readonly string[]): string[] {
+  const affinity = nodeAffinityOf(affinities, sid)
+  if (!affinity?.strict) return [...nodes]
+  return nodes.filter((node) => affinity.nodes.some((ranked) => ranked.node === node))
+}
+
+/** Returns a function that tells the nodes on which HA may run a guest. */
+export function allowedNodesIn(site: HaConfiguration & { nodes: readonly { name: string }[] }) {
+  const affinities = affinitiesOf(site)
+  const names = site.nodes.map(({ name }) => name)
+  return (sid: string): string[] => allowedNodes(affinities, sid, names)
+}
+
+/** The online nodes with the highest priority for a guest. Without a preference for any of them: all, or none if it is strict. */
+export function preferredNodes(affinities: Affinities, sid: string, online: readonly string[]): string[] {
+  const affinity = nodeAffinityOf(affinities, sid)
+  const available = (affinity?.nodes ?? []).filter(({ node }) => online.includes(node))
+  if (available.length === 0) return affinity?.strict ? [] : [...online]
+  return available.filter(({ priority }) => priority === available[0]!.priority).map(({ node }) => node)
+}
+
+/** All guests that must be on the same node as this one, itself included. Rules with a common guest are combined. */
+export function companions(affinities: Affinities, sid: string): string[] {
+  const found = new Set([sid])
+  // A set also visits what is added to it meanwhile.
+  for (const one of found) {
+    for (const { sids } of resourceAffinitiesOf(affinities, 'together', one)) for (const other of sids) found.add(other)
+  }
+  return [...found].sort()
+}
+
+/** The consequences of moving one guest. */
+export interface MoveEffects {
+  /** Guests that HA moves with it. */
+  along: string[]
+  /** Guests on the target node that must be separate from one of them. */
+  blocking: { sid: string; rule: string }[]
+  /** Those of them that a strict node affinity forbids on the target node. */
+  barred: { sid: string; rule: string }[]
+}
+
+/** @param places the node of each guest, or the one that it is being moved to */
+export function effectsOfMove(
+  affinities: Affinities,
+  sid: string,
+  target: string,
+  places: Readonly<Record<string, string>>,
+): MoveEffects {
+  const movers = companions(affinities, sid)
+  return {
+    along: movers.filter((one) => one !== sid),
+    blocking: movers.flatMap((mover) =>
+      resourceAffinitiesOf(affinities, 'apart', mover).flatMap(({ name, sids }) =>
+        sids.filter((one) => !movers.includes(one) && places[one] === target).map((one) => ({ sid: one, rule: name })),
+      ),
+    ),
+    barred: movers.flatMap((mover) => {
+      const isAllowed = allowedNodes(affinities, mover, [target]).length > 0
+      return isAllowed ? [] : [{ sid: mover, rule: nodeAffinityOf(affinities, mover)!.name }]
+    }),
+  }
+}

@@ -1,0 +1,146 @@
+import { Refused } from '../../core/errors.ts'
+import type { HaResource, RankedNode } from '../../proxmox/port.ts'
+import { type HaSite, numberOf } from '../guests/ha-state.ts'
+import { affinitiesOf, ranked } from './affinity.ts'
+import { groupSettings, type HaChange, type ResourceSettings, ruleSettings, settingsOf } from './changes.ts'
+import type { Draft } from './drafts.ts'
+import { hasDrainMark } from './drain.ts'
+
+/** An HA group on any version. On Proxmox VE 9 it is a node affinity rule, or a draft while it has no guests. */
+export interface Group {
+  name: string
+  nodes: RankedNode[]
+  /** Called `restricted` in a group and `strict` in a rule. */
+  strict: boolean
+  /** On Proxmox VE 9 this is what joining guests get; each member can differ. */
+  nofailback: boolean
+  sids: string[]
+}
+
+/** All groups of a cluster, sorted by name. */
+export function listGroups(site: HaSite, drafts: readonly Draft[]): Group[] {
+  const groups = site.rules ? listRulesAndDrafts(site, drafts) : listNativeGroups(site)
+  return groups.sort((a, b) => a.name.localeCompare(b.name))
+}
+
+function listNativeGroups({ groups = [], managed }: HaSite): Group[] {
+  return groups.map((one) => ({
+    name: one.group,
+    ...groupSettings(one),
+    sids: managed.filter(({ group }) => group === one.group).map(({ sid }) => sid),
+  }))
+}
+
+function listRulesAndDrafts(site: HaSite, drafts: readonly Draft[]): Group[] {
+  const neverFailsBack = (sid: string): boolean =>
+    site.managed.some((one) => one.sid === sid && !one.failback && !hasDrainMark(one.comment))
+  const withGuests = affinitiesOf(site).nodeAffinities.map(({ name, nodes, strict, sids }) => {
+    const draft = drafts.find((one) => one.name === name)
+    return { name, nodes, strict, sids, nofailback: draft?.nofailback ?? sids.every(neverFailsBack) }
+  })
+  const empty = drafts
+    .filter(({ name }) => !site.rules?.some(({ rule }) => rule === name))
+    .map(({ name, nodes, strict, nofailback = false }) => ({
+      name,
+      nodes: ranked(nodes),
+      strict,
+      nofailback,
+      sids: [],
+    }))
+  return [...withGuests, ...empty]
+}
+
+/** The group with this name. The upgrade to Proxmox VE 9 renames the group NAME to `ha-group-NAME`. */
+export function findGroup(groups: readonly Group[], given: string): Group | undefined {
+  return groups.find(({ name }) => name === given) ?? groups.find(({ name }) => name === `ha-group-${given}`)
+}
+
+/** Capitals matter only between groups that differ in nothing else. @throws Refused `ha-no-group` */
+export function requireGroup(groups: readonly Group[], given: string): Group {
+  const group = findGroup(groups, given)
+  if (group) return group
+  const spellings = [given.toLowerCase(), `ha-group-${given.toLowerCase()}`]
+  const [match, ...others] = groups.filter(({ name }) => spellings.includes(name.toLowerCase()))
+  if (!match || others.length > 0) throw new Refused('ha-no-group', { group: given })
+  return match
+}
+
+/**
+ * The name of the group that `group:` or its alias `prefer:` asks for, or `none`. Undefined if neither is given.
+ * @throws Refused `twice`, `ha-no-group`
+ */
+export function readGroupArgument(
+  groups: readonly Group[],
+  { group, prefer }: { group?: string | undefined; prefer?: string | undefined },
+): string | undefined {
+  if (group === undefined) return prefer
+  if (prefer !== undefined) throw new Refused('twice', { arg: 'group' })
+  return group.toLowerCase() === 'none' ? 'none' : requireGroup(groups, group).name
+}
+
+/** Proxmox VE 9: the failback of a guest after it has joined a group, or none. It follows the groups as on older versions. */
+export function failbackAfterJoining(
+  resource: HaResource,
+  groups: readonly Group[],
+  joined: Group | undefined,
+): boolean {
+  const current = groups.find(({ sids }) => sids.includes(resource.sid))
+  if (current?.name === joined?.name || hasDrainMark(resource.comment)) return resource.failback
+  if (joined?.nofailback) return false
+  return current?.nofailback === true || resource.failback
+}
+
+/** @throws Refused `ha-not-managed` */
+export function requireResource(site: HaSite, sid: string): HaResource {
+  const resource = site.managed.find((one) => one.sid === sid)
+  if (!resource) throw new Refused('ha-not-managed', { sid, guest: numberOf(sid) })
+  return resource
+}
+
+/** A change of some HA settings of a guest. @throws Refused `ha-not-managed` */
+export function changeResource(site: HaSite, sid: string, settings: Partial<ResourceSettings>): HaChange {
+  const was = settingsOf(requireResource(site, sid), site.rules !== undefined)
+  return { what: 'resource', id: sid, was, to: { ...was, ...settings } }
+}
+
+/** Before Proxmox VE 9: saves the group, then lets its guests name it. */
+export function saveAsNativeGroup(site: HaSite, { name, sids, nodes, strict, nofailback }: Group): HaChange[] {
+  const found = site.groups?.find(({ group }) => group === name)
+  return [
+    { what: 'group', id: name, was: found ? groupSettings(found) : null, to: { nodes, strict, nofailback } },
+    ...sids.map((sid) => changeResource(site, sid, { group: name })),
+  ]
+}
+
+/** Proxmox VE 9: takes the guests out of other node affinity rules, since each may have only one, then saves the rule. */
+export function saveAsRule({ rules = [] }: HaSite, { name, sids, nodes, strict }: Group): HaChange[] {
+  const departures = rules
+    .filter(({ type, rule }) => type === 'node-affinity' && rule !== name)
+    .filter(({ resources }) => resources.some((sid) => sids.includes(sid)))
+    .map((rule): HaChange => {
+      const was = ruleSettings(rule)
+      const remaining = was.sids.filter((sid) => !sids.includes(sid))
+      return { what: 'rule', id: rule.rule, was, to: remaining.length > 0 ? { ...was, sids: remaining } : null }
+    })
+  const found = rules.find(({ rule }) => rule === name)
+  const was = found ? ruleSettings(found) : null
+  return [...departures, { what: 'rule', id: name, was, to: { kind: 'prefer', sids, nodes, strict } }]
+}
+
+export const draftOf = ({ name, nodes, strict, nofailback }: Group): Required<Draft> => ({
+  name,
+  nodes,
+  strict,
+  nofailback,
+})
+
+/** The drafts to store with these changes, so that a group outlives the rule that Proxmox VE 9 deletes with its last guest. */
+export function draftsAfter(groups: readonly Group[], changes: readonly HaChange[]): Required<Draft>[] {
+  return changes.flatMap(({ what, id, was, to }) => {
+    if (what !== 'rule') return []
+    const rule = to ?? was
+    if (rule?.kind !== 'prefer') return []
+    const nofailback = groups.some((group) => group.name === id && group.nofailback)
+    return [{ name: id, nodes: rule.nodes, strict: rule.strict, nofailback }]
+  })
+}

@@ -1,0 +1,109 @@
+/**
+ * The one answer to "may this node stop". It lists what speaks against it; each command decides which objections it refuses
+ * and which it lets a person confirm.
+ */
+
+import type { Language } from '../../core/language.ts'
+import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
+import { type CephLoss, isSafeLoss, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
+import { readSite, type SiteLook } from '../guests/prediction.ts'
+import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
+import { type Impact, impactOf, type LossKind, type Prediction } from './prediction/impact.ts'
+import { predictQuorum } from './prediction/quorum-outcome.ts'
+import type { Voters } from './quorum.ts'
+
+/**
+ * - `only-node`: there is no other node, so there is no quorum or redundancy to keep.
+ * - `quorum-lost`: the other nodes have too few votes.
+ * - `quorum-unknown`: the expected votes were lowered by hand, to a number that the API does not show.
+ * - `ceph-unsafe`: Ceph would stop or have no redundancy left, or cannot be read.
+ * - `ceph-degraded`: Ceph lacks redundancy already, even if this node makes that no worse.
+ * - `ha-unsettled`: HA has a guest, on any node, that it is recovering or will not move.
+ * - `ha-no-target`: no node may receive a guest that HA would move.
+ */
+export type Objection =
+  | 'only-node'
+  | 'quorum-lost'
+  | 'quorum-unknown'
+  | 'ceph-unsafe'
+  | 'ceph-degraded'
+  | 'ha-unsettled'
+  | 'ha-no-target'
+
+interface HaService {
+  sid: string
+  /** The HA manager's state of the guest. */
+  state?: string | undefined
+}
+
+export interface StopFacts {
+  voters: Voters
+  cephLoss: CephLoss
+  services: readonly HaService[]
+  /** For the guests on the node. Empty if the caller migrates them first. */
+  predictions: readonly Prediction[]
+}
+
+export function findObjections(node: string, { voters, cephLoss, services, predictions }: StopFacts): Objection[] {
+  const objections: Objection[] = []
+  if (voters.members.length <= 1) {
+    objections.push('only-node')
+  } else {
+    objections.push(...findQuorumObjections(node, voters))
+    if (!isSafeLoss(cephLoss)) objections.push('ceph-unsafe')
+    if (cephLoss.isDegraded) objections.push('ceph-degraded')
+  }
+
+  if (services.some(isUnsettled)) objections.push('ha-unsettled')
+  if (predictions.some(hasNoTarget)) objections.push('ha-no-target')
+  return objections
+}
+
+export function findQuorumObjections(node: string, voters: Voters): Objection[] {
+  const outcome = predictQuorum(node, voters)
+  if (outcome === 'kept' || voters.members.length <= 1) return []
+  return [outcome === 'lost' ? 'quorum-lost' : 'quorum-unknown']
+}
+
+/** HA moves no guest in `error` or `freeze`, and is still looking for a node for one in `fence` or `recovery`. */
+export const isUnsettled = ({ state = '' }: HaService): boolean =>
+  ['error', 'freeze', 'fence', 'recovery'].includes(state)
+
+export const hasNoTarget = ({ code }: Prediction): boolean =>
+  ['strict', 'apart', 'no-node', 'in-maintenance'].includes(code)
+
+/** What it means if a node stops, and what speaks against it. */
+export interface NodeStop {
+  impact: Impact
+  cephLoss: CephLoss
+  objections: Objection[]
+}
+
+export function judgeStop(model: ClusterModel, cephLoss: CephLoss, loss: { node: string; kind: LossKind }): NodeStop {
+  const impact = impactOf(model, loss)
+  const facts = { voters: votersOf(model), cephLoss, services: model.managed, predictions: impact.predictions }
+  return { impact, cephLoss, objections: findObjections(loss.node, facts) }
+}
+
+/** Reads the cluster, Ceph and the guests of the node. */
+export async function readNodeStop(
+  proxmox: Proxmox,
+  loss: { node: string; kind: LossKind },
+  signal: AbortSignal,
+): Promise<NodeStop & { site: SiteLook }> {
+  const [site, cephLoss] = await Promise.all([
+    readSite(proxmox, (guest) => guest.node === loss.node, signal),
+    readCephLoss(proxmox, { node: loss.node }, { signal }),
+  ])
+  return { site, ...judgeStop(modelCluster(site), cephLoss, loss) }
+}
+
+/** The last check before the command, since a plan may be hours old. @throws Refused `ceph-unsafe` */
+export async function requireCephAllowsStop(
+  proxmox: Proxmox,
+  node: string,
+  language: Language,
+  options: CallOptions = {},
+): Promise<void> {
+  requireSafeLoss(await readCephLoss(proxmox, { node }, options), language)
+}

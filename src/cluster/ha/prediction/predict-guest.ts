@@ -1,0 +1,248 @@
+import { numberOf } from '../../guests/ha-state.ts'
+import { nodeAffinityOf, resourceAffinitiesOf } from '../affinity.ts'
+import type { ClusterModel, ModelGuest } from '../cluster-model.ts'
+import { chooseNode, findFailbackTarget, findPossibleNodes, type Placement } from '../selection.ts'
+import type { LossKind, Prediction, PredictionCode } from './impact.ts'
+import type { QuorumOutcome } from './quorum-outcome.ts'
+import { findBlocker, type StartBlocker } from './start-blockers.ts'
+
+/** A node that fails, and the cluster without it. */
+export interface Failure {
+  node: string
+  kind: LossKind
+  /** Where guests under HA are, including those that were already moved away from the node. */
+  places: Record<string, Placement>
+  /** The other nodes that may receive guests. */
+  online: readonly string[]
+  quorum: QuorumOutcome
+}
+
+type Managed = ClusterModel['managed'][number]
+/** What becomes of the guest; `predictGuest` adds which guest it is. */
+type Result = Pick<Prediction, 'outcome' | 'code'> & Partial<Prediction>
+
+/** Predicts what becomes of a guest on a node that fails. */
+export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Failure): Prediction {
+  const { sid, name, node } = guest
+  const result = predict(model, guest, failure)
+  const values: Prediction['values'] = { node, guest: numberOf(sid), ...result.values }
+  if (result.to !== undefined) values.to = result.to
+  return { sid, name, from: node, ...result, values }
+}
+
+/** The first condition that applies decides. */
+function predict(model: ClusterModel, guest: ModelGuest, failure: Failure): Result {
+  const managed = model.managed.find(({ sid }) => sid === guest.sid)
+  const isIgnored = managed?.wanted === 'ignored'
+  if (!guest.running && (!managed || isIgnored)) return { outcome: 'off', code: 'is-off' }
+  if (isIgnored) return { outcome: 'down', code: 'ignored' }
+  if (!managed) return guest.onBoot ? { outcome: 'waits', code: 'not-ha-boots' } : { outcome: 'down', code: 'not-ha' }
+  if (managed.state === 'error') return { outcome: 'down', code: 'in-error' }
+  const isWanted = managed.wanted === 'started' || managed.wanted === 'enabled'
+  if (!isWanted && !guest.running) return predictStopped(model, managed, failure)
+  if (model.disarmed) return { outcome: 'down', code: 'disarmed' }
+  if (managed.state === 'freeze') return { outcome: 'waits', code: 'is-frozen' }
+  if (managed.node === undefined) return { outcome: 'down', code: 'not-taken' }
+  const action = shutdownAction(model, failure)
+  if (action === 'freeze') return { outcome: 'waits', code: 'frozen', values: { policy: model.policy } }
+  if (failure.quorum === 'lost') return { outcome: 'down', code: 'no-quorum' }
+  if (failure.quorum === 'unknown') return { outcome: 'unknown', code: 'quorum-unknown' }
+  return predictPlacement(model, guest, managed, failure, action)
+}
+
+/** What HA does with the guests of the node: recover them elsewhere, freeze them until it is back, or migrate them first. */
+type ShutdownAction = 'recover' | 'freeze' | 'migrate'
+
+const isInMaintenance = ({ nodes }: ClusterModel, node: string): boolean =>
+  nodes.some(({ name, intake }) => name === node && intake === 'maintenance')
+
+/** For a planned shutdown the cluster's shutdown policy decides, unless the node is in maintenance mode. */
+function shutdownAction(model: ClusterModel, { node, kind }: Pick<Failure, 'node' | 'kind'>): ShutdownAction {
+  const { policy } = model
+  if (kind === 'power' || kind === 'network') return 'recover'
+  if (kind === 'migrate' || policy === 'migrate' || isInMaintenance(model, node)) return 'migrate'
+  if (policy === 'freeze') return 'freeze'
+  return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'
+}
+
+/** HA moves a stopped guest as well, so that it can be started; a disabled or frozen one stays. */
+function predictStopped(model: ClusterModel, { sid, wanted, node, state }: Managed, failure: Failure): Result {
+  const isMoved =
+    wanted === 'stopped' &&
+    node !== undefined &&
+    state !== 'freeze' &&
+    failure.quorum === 'kept' &&
+    !model.disarmed &&
+    shutdownAction(model, failure) === 'recover'
+  const targets = isMoved ? findPossibleNodes({ ...failure, sid, affinities: model.affinities }, model.scheduler) : []
+  return { outcome: 'off', code: 'is-off', ...targetOf(targets) }
+}
+
+/** A single possible node is certain. */
+function targetOf(nodes: string[]): Pick<Prediction, 'to' | 'possibleTargets'> {
+  const [to] = nodes
+  if (to === undefined) return {}
+  return nodes.length === 1 ? { to } : { possibleTargets: nodes.toSorted() }
+}
+
+/** The nodes on which HA may try to start a guest. */
+interface Attempts {
+  /** The first try is on one of these. */
+  first: string[]
+  /** It starts on one of these, unless HA gives up before. */
+  targets: string[]
+  /** The start fails on these, in the worst case on one after the other. */
+  failed: string[]
+  mayGiveUp: boolean
+}
+
+/** Follows the HA manager: it chooses a node and, if the start fails there, tries others. Of an open choice the worst counts. */
+function followAttempts(
+  choose: (tried: readonly string[]) => string[],
+  blockers: readonly StartBlocker[],
+  mostTries: number,
+): Attempts {
+  const first = choose([])
+  const targets = new Set<string>()
+  const failed: string[] = []
+  while (failed.length < mostTries) {
+    const possible = choose(failed)
+    if (possible.length === 0) break
+    for (const node of possible) if (!findBlocker(blockers, node)) targets.add(node)
+
+    const blocked = possible.find((node) => !targets.has(node))
+    if (blocked === undefined) return { first, targets: [...targets], failed, mayGiveUp: false }
+    failed.push(blocked)
+  }
+  return { first, targets: [...targets], failed, mayGiveUp: true }
+}
+
+function predictPlacement(
+  model: ClusterModel,
+  guest: ModelGuest,
+  managed: Managed,
+  failure: Failure,
+  action: ShutdownAction,
+): Result {
+  const { sid, startBlockers, migrationBlockers = startBlockers } = guest
+  const blockers = action === 'migrate' ? migrationBlockers : startBlockers
+  const choose = (tried: readonly string[]): string[] =>
+    findPossibleNodes({ ...failure, sid, affinities: model.affinities, tried }, model.scheduler)
+  const attempts = followAttempts(choose, blockers, action === 'recover' ? 1 + managed.maxRelocate : 1)
+  const { first, targets, failed } = attempts
+  if (first.length === 0) {
+    const result = predictWithoutTarget(model, sid, failure)
+    return action === 'migrate' ? { ...result, blocksShutdown: true } : result
+  }
+
+  for (const node of failed) {
+    const { code, values } = findBlocker(blockers, node)!
+    if (code !== 'ha-start-unknown') continue
+    const to = first.length > 1 ? first.join(', ') : node
+    return { outcome: 'unknown', code: 'start-unknown', values: { ...values, to } }
+  }
+  if (attempts.mayGiveUp) return predictFailedStart(guest, findBlocker(blockers, failed[0]!)!, attempts)
+
+  const target: Partial<Prediction> = targetOf(targets)
+  const home = managed.failback ? findHome(model, sid, targets[0]!, failure) : undefined
+  if (home !== undefined) target.home = home
+  // A scheduler that weighs memory avoids a full node.
+  if (targets.every((node) => isTight(model, guest, node))) target.tight = true
+  if (action === 'migrate') return predictMigration(guest, targets, target)
+
+  const replicas = (guest.replicas ?? []).filter(({ node }) => targets.includes(node))
+  if (replicas.length > 0) target.replica = replicas.some(({ isStale }) => isStale) ? 'stale' : 'synced'
+  const failsFirst = first.every((node) => !targets.includes(node))
+  if (failsFirst)
+    return { outcome: 'moves', code: 'after-failed-start', values: { first: first.join(', ') }, ...target }
+  if (failure.kind === 'reboot') return { outcome: 'moves', code: 'restarts-if-quick', ...target }
+  if (targets.length > 1) return { outcome: 'moves', code: 'recovered-by-load', ...target }
+  return { outcome: 'moves', ...reasonForTarget(model, sid, targets[0]!, failure), ...target }
+}
+
+function predictFailedStart(guest: ModelGuest, { code, values }: StartBlocker, attempts: Attempts): Result {
+  const { first, targets, failed } = attempts
+  if (targets.length > 0)
+    return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: failed.join(', ') } }
+  const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
+  return { outcome: 'down', code: isLeftOutOfReplica ? 'no-replica' : codeOfBlocker[code], values, ...targetOf(first) }
+}
+
+function predictMigration(guest: ModelGuest, targets: string[], target: Partial<Prediction>): Result {
+  const [key] = guest.offlineOnlyDevices ?? []
+  if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key }, ...targetOf(targets) }
+
+  const how = guest.sid.startsWith('ct:') ? 'relocates' : 'migrates'
+  const [localDisk] = targets.flatMap((node) => findBlocker(guest.startBlockers, node) ?? [])
+  if (localDisk) return { outcome: how, code: 'copies-disk', values: localDisk.values, ...target }
+  return { outcome: how, code: how, ...target }
+}
+
+/** A rule with other guests, a node affinity, or else the choice of the scheduler. */
+function reasonForTarget(
+  { affinities, scheduler = 'basic' }: ClusterModel,
+  sid: string,
+  to: string,
+  { places }: Failure,
+): Pick<Prediction, 'code' | 'values'> {
+  const together = resourceAffinitiesOf(affinities, 'together', sid).find(({ sids }) =>
+    sids.some((one) => one !== sid && places[one]?.node === to),
+  )
+  if (together) return { code: 'recovered-with', values: { to, rule: together.name } }
+  const affinity = nodeAffinityOf(affinities, sid)
+  const ranked = affinity?.nodes.find(({ node }) => node === to)
+  if (!affinity || !ranked) return { code: scheduler === 'basic' ? 'recovered' : 'recovered-only', values: { to } }
+  return { code: 'recovered-preferred', values: { to, rule: affinity.name, priority: ranked.priority } }
+}
+
+function predictWithoutTarget(model: ClusterModel, sid: string, failure: Failure): Result {
+  const { affinities } = model
+  const { online } = failure
+  const inMaintenance = model.nodes
+    .map(({ name }) => name)
+    .filter((name) => name !== failure.node && isInMaintenance(model, name))
+  const closed = chooseNode({ ...failure, sid, affinities, online: inMaintenance })
+  if (closed !== undefined) return { outcome: 'waits', code: 'in-maintenance', values: { closed } }
+
+  const affinity = nodeAffinityOf(affinities, sid)
+  if (affinity?.strict && !affinity.nodes.some(({ node }) => online.includes(node))) {
+    return { outcome: 'waits', code: 'strict', values: { rule: affinity.name } }
+  }
+  const [apart] = resourceAffinitiesOf(affinities, 'apart', sid)
+  if (apart) return { outcome: 'waits', code: 'apart', values: { rule: apart.name } }
+  return { outcome: 'waits', code: 'no-node' }
+}
+
+const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
+  'ha-template': 'in-error',
+  'ha-local-disk': 'local-disk',
+  'ha-cdrom': 'cdrom',
+  'ha-storage': 'storage',
+  'ha-host-file': 'local-disk',
+  'ha-passthrough': 'passthrough',
+  'ha-no-replica': 'no-replica',
+  'ha-bridge': 'bridge',
+  'ha-mapping': 'mapping',
+  'ha-start-unknown': 'start-unknown',
+}
+
+/** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
+export const isBlockedByHardware = ({ code }: Pick<Prediction, 'code'>): boolean =>
+  code === 'mapped-live' ||
+  code === 'may-not-start' ||
+  code === 'copies-disk' ||
+  (code !== 'in-error' && Object.values(codeOfBlocker).includes(code))
+
+/** The node to which HA moves the guest back (failback) when the failed node has returned. */
+function findHome(model: ClusterModel, sid: string, at: string, failure: Failure): string | undefined {
+  // The maintenance mode outlasts a reboot.
+  if (isInMaintenance(model, failure.node)) return undefined
+  const { affinities } = model
+  const places = { ...failure.places, [sid]: { node: at, idle: false } }
+  return findFailbackTarget({ sid, affinities, places, online: [...failure.online, failure.node], at })
+}
+
+function isTight({ nodes }: ClusterModel, { memory }: ModelGuest, to: string): boolean {
+  const target = nodes.find(({ name }) => name === to)
+  return target !== undefined && target.maxMemory > 0 && target.memory + memory > target.maxMemory
+}

@@ -1,0 +1,17 @@
+import { type Quorum, quorumOf, quorumWithout, type Voters } from '../quorum.ts'
+
+export type QuorumOutcome = 'kept' | 'lost' | 'unknown'
+
+/** The cluster has quorum with fewer votes than corosync.conf asks for, as after `pvecm expected`. */
+export const hasLoweredVotes = ({ quorate, present, needed }: Quorum): boolean => quorate && present < needed
+
+/**
+ * Whether the cluster has quorum once a node has stopped. The API does not show lowered expected votes. Corosync never
+ * expects fewer than are present, so quorum is lost for certain only without a majority of those.
+ */
+export function predictQuorum(node: string, voters: Voters): QuorumOutcome {
+  const before = quorumOf(voters)
+  const after = quorumWithout(node, voters)
+  if (!hasLoweredVotes(before)) return after.quorate ? 'kept' : 'lost'
+  return after.present * 2 > before.present ? 'unknown' : 'lost'
+}

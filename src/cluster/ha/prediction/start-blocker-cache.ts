@@ -1,0 +1,94 @@
+import { requestEach } from '../../../core/parallel.ts'
+import type { Guest, GuestConfig, Node, Proxmox } from '../../../proxmox/port.ts'
+import { sidOf } from '../../guests/ha-state.ts'
+import { type Intake, intakeOf } from '../receiving-nodes.ts'
+import { findBlocker, findStartBlockers, type StartBlocker } from './start-blockers.ts'
+import { readStartFacts } from './start-facts.ts'
+
+/** The number of requests must not grow with the cluster, so a large one takes several refreshes. */
+const mostGuestsPerRefresh = 20
+const freshForMs = 5 * 60_000
+
+interface Entry {
+  /** The blockers are about all other nodes than this one. */
+  node: string
+  otherNodes: readonly string[]
+  blockers: readonly StartBlocker[]
+  readAtMs: number
+}
+
+/** Remembers where HA guests can start, because Proxmox does not show the configuration of a guest once its node has failed. */
+export class StartBlockerCache {
+  readonly #proxmox: Proxmox
+  readonly #entries = new Map<string, Entry>()
+  #nodes: readonly Node[] = []
+
+  constructor(proxmox: Proxmox) {
+    this.#proxmox = proxmox
+  }
+
+  /** Whether the guest, such as `vm:100`, was last seen unable to start anywhere but on this node. */
+  isTied(sid: string, node: string): boolean {
+    const entry = this.#entries.get(sid)
+    if (entry?.node !== node) return false
+    const certain = entry.blockers.filter(({ code }) => code !== 'ha-start-unknown')
+    return certain.length > 0 && this.#targetsOf(entry).every((other) => findBlocker(certain, other))
+  }
+
+  /** Whether other nodes were last seen online, but only in maintenance mode. */
+  waitsForMaintenance(node: string): boolean {
+    const intakes = this.#nodes.filter(({ name }) => name !== node).map(({ name }) => this.#intakeOf(name))
+    return intakes.includes('maintenance') && !intakes.includes('open')
+  }
+
+  /** Whether nothing shows that the guest can start on another node than this one, for instance because it was never read. */
+  isStartUnverified(sid: string, node: string): boolean {
+    const entry = this.#entries.get(sid)
+    if (!entry) return true
+    // A guest that has moved since it was read may have taken its local disks along.
+    if (entry.node !== node) return entry.blockers.length > 0
+    return this.#targetsOf(entry).every((other) => findBlocker(entry.blockers, other))
+  }
+
+  /** Reads the guests that are new or have moved, then those that were read longest ago. */
+  async refresh(nowMs: number, signal: AbortSignal): Promise<void> {
+    const { guests, nodes } = await this.#proxmox.resources({ signal })
+    this.#nodes = nodes
+    const managed = guests.filter(({ haState }) => haState !== undefined)
+    const sids = new Set(managed.map(sidOf))
+    for (const sid of this.#entries.keys()) if (!sids.has(sid)) this.#entries.delete(sid)
+
+    const due = managed
+      .filter((guest) => nodes.some(({ name, status }) => name === guest.node && status !== 'offline'))
+      .filter((guest) => nowMs - this.#readAtMs(guest) >= freshForMs)
+      .sort((a, b) => this.#readAtMs(a) - this.#readAtMs(b))
+      .slice(0, mostGuestsPerRefresh)
+    const configs = new Map<Guest, GuestConfig>()
+    await requestEach(due, async (guest) => {
+      const config = await this.#proxmox.guestConfig(guest, { signal }).catch(() => undefined)
+      if (config) configs.set(guest, config)
+    })
+    if (configs.size === 0) return
+
+    const facts = await readStartFacts(this.#proxmox, [...configs.values()], signal)
+    for (const [guest, config] of configs) {
+      const otherNodes = nodes.map(({ name }) => name).filter((name) => name !== guest.node)
+      const blockers = findStartBlockers(guest, config, facts, otherNodes)
+      this.#entries.set(sidOf(guest), { node: guest.node, otherNodes, blockers, readAtMs: nowMs })
+    }
+  }
+
+  #intakeOf(node: string): Intake {
+    return intakeOf({ nodes: this.#nodes }, node)
+  }
+
+  /** A node that is offline still counts: it may be back before HA chooses. */
+  #targetsOf({ otherNodes }: Entry): string[] {
+    return otherNodes.filter((node) => this.#intakeOf(node) !== 'maintenance')
+  }
+
+  #readAtMs(guest: Guest): number {
+    const entry = this.#entries.get(sidOf(guest))
+    return entry?.node === guest.node ? entry.readAtMs : 0
+  }
+}

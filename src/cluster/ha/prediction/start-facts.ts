@@ -1,0 +1,88 @@
+import { requestEach } from '../../../core/parallel.ts'
+import type { GuestConfig, Proxmox, ResourceMapping, StorageConfig } from '../../../proxmox/port.ts'
+import type { MappedDevice } from '../../guests/config/devices.ts'
+import { parseConfig } from '../../guests/config/parse.ts'
+
+/** The copy of a guest's ZFS disks that a replication job keeps on a node. */
+export interface Replica {
+  vmid: number
+  node: string
+  /** Its job fails or is disabled, so the copy can be of any age. */
+  isStale: boolean
+}
+
+/** What decides where guests can start, apart from their own configurations. */
+export interface StartFacts {
+  storages: StorageConfig[]
+  replicas: readonly Replica[] | 'unknown'
+  /** Those that could be read. Proxmox leaves out a mapping that the token may not see, without an error. */
+  mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]
+  /** The bridges and SDN networks of each node that answered. */
+  bridges: ReadonlyMap<string, readonly string[]>
+}
+
+/** A node that is asked may be the one that has just failed. */
+const nodeTimeoutMs = 2000
+
+/** Replication, mappings and bridges are read only if one of the configurations can depend on them. */
+export async function readStartFacts(
+  proxmox: Proxmox,
+  configs: readonly GuestConfig[],
+  signal: AbortSignal,
+): Promise<StartFacts> {
+  const [storages, mappings, bridges] = await Promise.all([
+    proxmox.storageConfig({ signal }),
+    readMappings(proxmox, configs, signal),
+    readBridges(proxmox, configs, signal),
+  ])
+  const used = new Set(configs.flatMap((config) => parseConfig(config).disks.map(({ storage }) => storage)))
+  const usesZfs = storages.some((section) => supportsReplication(section) && used.has(section.storage))
+  return { storages, mappings, bridges, replicas: usesZfs ? await readReplicas(proxmox, signal) : [] }
+}
+
+export const supportsReplication = ({ type }: StorageConfig): boolean => type === 'zfspool'
+
+async function readMappings(
+  proxmox: Proxmox,
+  configs: readonly GuestConfig[],
+  signal: AbortSignal,
+): Promise<StartFacts['mappings']> {
+  const devices = configs.flatMap((config) => parseConfig(config).devices).filter((device) => device.kind === 'mapped')
+  const lists = [...new Set(devices.map(({ mappingType }) => mappingType))].map(async (type) => {
+    const mappings = await proxmox.resourceMappings(type, { signal }).catch(() => [])
+    return mappings.map((mapping) => ({ ...mapping, type }))
+  })
+  return (await Promise.all(lists)).flat()
+}
+
+async function readBridges(
+  proxmox: Proxmox,
+  configs: readonly GuestConfig[],
+  signal: AbortSignal,
+): Promise<StartFacts['bridges']> {
+  const bridges = new Map<string, string[]>()
+  if (configs.every((config) => parseConfig(config).nics.length === 0)) return bridges
+  const { members } = await proxmox.clusterStatus({ signal })
+  await requestEach(
+    members.filter(({ online }) => online),
+    async ({ name }) => {
+      const names = await proxmox.bridges(name, { signal, timeoutMs: nodeTimeoutMs }).catch(() => undefined)
+      if (names) bridges.set(name, names)
+    },
+  )
+  return bridges
+}
+
+async function readReplicas(proxmox: Proxmox, signal: AbortSignal): Promise<StartFacts['replicas']> {
+  const plans = await proxmox.replicationPlans({ signal }).catch(() => undefined)
+  if (!plans) return 'unknown'
+  const sources = [...new Set(plans.flatMap(({ source }) => source ?? []))]
+  const lists = sources.map((node) => proxmox.replication(node, { signal, timeoutMs: nodeTimeoutMs }).catch(() => []))
+  const states = new Map((await Promise.all(lists)).flat().map((state) => [state.id, state]))
+  return plans.flatMap(({ id, guest, target, isDisabled, isBeingRemoved }) => {
+    const state = states.get(id)
+    const hasNeverSynced = state?.lastSyncSeconds === 0
+    if (isBeingRemoved || hasNeverSynced) return []
+    return [{ vmid: guest, node: target, isStale: isDisabled || (state?.failCount ?? 0) > 0 }]
+  })
+}

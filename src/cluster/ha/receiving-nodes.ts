@@ -1,0 +1,33 @@
+/** The one answer to "which node may receive guests", for everything that chooses, checks or predicts a target. */
+import type { ManagerStatus } from '../../proxmox/port.ts'
+
+/**
+ * Whether a node may receive guests. `maintenance`: it is in Proxmox's maintenance mode, and keeps its vote. `not-ready`: it
+ * is online, but HA is still fencing it or has not seen it come back.
+ */
+export type Intake = 'open' | 'offline' | 'maintenance' | 'not-ready'
+
+export interface IntakeFacts {
+  /** `haState` is from `GET /cluster/resources`. It counts only if the manager's own status cannot be read. */
+  nodes: readonly { name: string; status: string; haState?: string | undefined }[]
+  manager?: Pick<ManagerStatus, 'nodes' | 'services' | 'lrms'> | undefined
+}
+
+/** The HA manager places guests only on nodes in its state `online`, and drops orders to move one to any other node. */
+export function intakeOf({ nodes, manager }: IntakeFacts, name: string): Intake {
+  const node = nodes.find((one) => one.name === name)
+  // In the first seconds after its start, the status of an online node is `unknown`.
+  if (!node || node.status === 'offline') return 'offline'
+
+  const haState = manager ? manager.nodes[name] : node.haState
+  // The node's own HA service enters the mode one round before the manager notices.
+  if (haState === 'maintenance' || manager?.lrms[name]?.mode === 'maintenance') return 'maintenance'
+
+  // Without guests the manager goes idle, and the states that it wrote last stay for good.
+  const isManagerIdle = manager !== undefined && Object.keys(manager.services).length === 0
+  return haState === undefined || haState === 'online' || isManagerIdle ? 'open' : 'not-ready'
+}
+
+/** The names of the nodes that may receive guests, in the order of `nodes`. */
+export const receivingNodes = (facts: IntakeFacts): string[] =>
+  facts.nodes.map(({ name }) => name).filter((name) => intakeOf(facts, name) === 'open')

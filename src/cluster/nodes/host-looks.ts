@@ -1,0 +1,47 @@
+import type { HostMeasurements } from '../../core/services.ts'
+import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
+
+const topic: Topic = { queue: 'host-looks', freshMs: 10_000, waitMs: 2500, checkEveryMs: 50 }
+
+interface Question {
+  cluster: string
+  names: readonly string[]
+}
+
+/** In a worker that may log in on hosts: measures them for the processes that may not. */
+export function answerHostMeasurements({
+  look,
+  log,
+  ...installation
+}: Installation & {
+  look(cluster: string, names: readonly string[]): Promise<HostMeasurements>
+  log: { warn(about: object, text: string): void }
+}): { close(): Promise<void> } {
+  return answerQuestions<Question, HostMeasurements>(
+    topic,
+    installation,
+    ({ cluster, names }) => look(cluster, names),
+    {
+      concurrency: 4,
+      onError: (error) => log.warn({ error: error.message }, 'host looks'),
+    },
+  )
+}
+
+/** Measures hosts that are not in a cluster yet, by way of a worker that may log in on them. */
+export class HostMeasurer {
+  readonly #answers: RemoteAnswers<Question, HostMeasurements>
+
+  constructor(installation: Installation) {
+    this.#answers = new RemoteAnswers(topic, installation)
+  }
+
+  /** Undefined when no worker has answered within 2.5 seconds. */
+  readonly ask = (
+    cluster: string,
+    names: readonly string[],
+    signal: AbortSignal,
+  ): Promise<HostMeasurements | undefined> => this.#answers.ask({ cluster, names }, signal)
+
+  close = (): Promise<void> => this.#answers.close()
+}

@@ -1,0 +1,152 @@
+import { stringify } from 'smol-toml'
+import { z } from 'zod'
+import { type Filesystem, keyboards } from '../../../config/install-kinds.ts'
+import { Refused } from '../../../core/errors.ts'
+import type { Secret } from '../../../core/secret.ts'
+import type { InstallSettings } from './install.ts'
+
+/** Everything that the answer file of one host contains. */
+export interface Install extends InstallSettings {
+  /** A hash in crypt(3) format: `$6$…`, `$y$…`. */
+  passwordHash: Secret
+  filesystem: Filesystem
+  disk: { serial: string } | { wwn: string }
+  /** MAC of the network interface that gets the address. */
+  mac: string
+}
+
+/** Where the host reports that its installation has ended. */
+interface ReportTarget {
+  url: string
+  fingerprint: string | undefined
+}
+
+/**
+ * The answer file for Proxmox's automatic installer, with the keys of its release. The disk is selected by its serial
+ * number or WWN and the network interface by its MAC, so that a host with other hardware reports an error instead of
+ * erasing the wrong disk.
+ * @param release absent if the installer does not report it
+ * @throws Refused `installer-too-old`, and `answer-misfit` for what this release does not take
+ */
+export function answerFile(
+  install: Install,
+  reportTo: ReportTarget,
+  release: Release = { major: 8, minor: 3 },
+): string {
+  // Older installers do not accept a password hash, but only the password itself, which Quorum never sends.
+  if (release.major < 8 || (release.major === 8 && release.minor < 3)) {
+    throw new Refused('installer-too-old', { release: `${release.major}.${release.minor}`, oldest: '8.3' })
+  }
+  const { fqdn, keyboard, country, timezone, mailto, passwordHash, filesystem, disk, cidr, gateway, dns, mac } = install
+  const [fs, raid] = filesystem.split('-') as [string, string | undefined]
+  const answer = inRelease(release, {
+    global: {
+      keyboard,
+      country,
+      fqdn,
+      mailto,
+      timezone,
+      'root-password-hashed': passwordHash.reveal(),
+      'reboot-on-error': false,
+    },
+    network:
+      cidr === undefined
+        ? { source: 'from-dhcp' }
+        : { source: 'from-answer', cidr, gateway, dns, filter: { ID_NET_NAME_MAC: `*${mac.replaceAll(':', '')}` } },
+    'disk-setup': {
+      filesystem: fs,
+      filter: 'serial' in disk ? { ID_SERIAL_SHORT: disk.serial } : { ID_WWN: disk.wwn },
+      'filter-match': 'all',
+      ...(raid === undefined ? {} : { [fs]: { raid } }),
+    },
+    'post-installation-webhook': {
+      url: reportTo.url,
+      ...(reportTo.fingerprint === undefined ? {} : { 'cert-fingerprint': reportTo.fingerprint }),
+    },
+  })
+  const fits = answerSchema(release).safeParse(answer)
+  if (fits.success) return stringify(answer)
+  const [issue] = fits.error.issues
+  // Only the key: the value may be the password hash.
+  throw new Refused('answer-misfit', { place: issue?.path.join('.') || (issue?.message ?? '') })
+}
+
+const inRelease = (release: Release, sections: Record<string, Record<string, unknown>>) =>
+  Object.fromEntries(
+    Object.entries(sections).map(([name, keys]) => [
+      name,
+      Object.fromEntries(Object.entries(keys).map(([key, value]) => [keyFor(key, release), value])),
+    ]),
+  )
+
+/** A release of Proxmox VE. */
+export interface Release {
+  major: number
+  minor: number
+}
+
+/** Since 9.0 keys are written with hyphens, before with underscores. */
+export const keyFor = (key: string, release: Release): string => (release.major >= 9 ? key : key.replaceAll('-', '_'))
+
+const address = z.union([z.ipv4(), z.ipv6()])
+const udevProperties = z.record(z.string().regex(/^[A-Z][A-Z0-9_]*$/), z.string().min(1))
+const singleDisk = z.strictObject({ raid: z.literal('raid0') })
+
+/**
+ * The keys that Quorum writes into the answer file of Proxmox's automatic installer, by section, with their documented
+ * values (pve.proxmox.com/wiki/Automated_Installation). The installer stops at anything else, so a file is checked first.
+ */
+export const answerKeys = {
+  global: {
+    keyboard: z.enum(keyboards),
+    country: z.string().regex(/^[a-z]{2}$/),
+    fqdn: z.string().regex(/^(?=.{3,253}$)[a-z0-9-]{1,63}(?:\.[a-z0-9-]{1,63})+$/i),
+    mailto: z.string().regex(/^[^\s@]+@[^\s@]+$/),
+    timezone: z.string().refine(isTimeZone),
+    'root-password-hashed': z.string().regex(/^\$/),
+    'reboot-on-error': z.boolean(),
+  },
+  network: {
+    source: z.literal('from-answer'),
+    cidr: z.string().regex(/^[\da-f.:]+\/\d{1,3}$/i),
+    gateway: address,
+    dns: address,
+    filter: udevProperties,
+  },
+  'disk-setup': {
+    filesystem: z.enum(['ext4', 'xfs', 'zfs', 'btrfs']),
+    filter: udevProperties,
+    'filter-match': z.literal('all'),
+    zfs: singleDisk.optional(),
+    btrfs: singleDisk.optional(),
+  },
+  'post-installation-webhook': {
+    url: z.url({ protocol: /^https?$/ }),
+    'cert-fingerprint': z
+      .string()
+      .regex(/^(?:[\dA-F]{2}:){31}[\dA-F]{2}$/i)
+      .optional(),
+  },
+} satisfies Record<string, Record<string, z.ZodType>>
+
+function isTimeZone(name: string): boolean {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone !== ''
+  } catch {
+    return false
+  }
+}
+
+/** The schema of an answer file for one release. */
+export function answerSchema(release: Release): z.ZodType {
+  const section = (keys: Record<string, z.ZodType>) =>
+    z.strictObject(Object.fromEntries(Object.entries(keys).map(([key, value]) => [keyFor(key, release), value])))
+  return z.strictObject({
+    global: section(answerKeys.global),
+    network: z.union([z.strictObject({ source: z.literal('from-dhcp') }), section(answerKeys.network)]),
+    'disk-setup': section(answerKeys['disk-setup']).refine((disk) =>
+      ['zfs', 'btrfs'].every((name) => (disk[name] !== undefined) === (disk.filesystem === name)),
+    ),
+    'post-installation-webhook': section(answerKeys['post-installation-webhook']),
+  })
+}

@@ -1,0 +1,23 @@
+import type { Same } from '../../../core/language.ts'
+import type { installEn } from './install-en.ts'
+
+export const installEs: Same<typeof installEn> = {
+  served: 'Comenzó la instalación de {host}: se está borrando el disco {disk}',
+  servedText:
+    'El equipo en {from} descargó su archivo de respuestas con el token, el número de serie DMI y la MAC correctos.',
+  refused: 'Archivo de respuestas de {host} rechazado ({count})',
+  misfit: 'El instalador de {host} no admite su archivo de respuestas',
+  why: {
+    'wrong-machine':
+      'Otro equipo lo pidió con el token correcto: número de serie DMI {serial}, MAC {macs}, desde {from}.',
+    'served-before': 'El equipo ya lo descargó. Llegó otra solicitud desde {from}.',
+    'installer-too-old':
+      'Su medio de instalación tiene Proxmox VE {release}, que no admite hashes de contraseña. Usa {oldest} o más nuevo. El equipo puede pedirlo otra vez.',
+    'answer-misfit': 'Su instalador no admite: {place}. No se envió nada. El equipo puede pedirlo otra vez.',
+    'no-window': 'No hay ninguna instalación prevista para {host}. La solicitud llegó desde {from}.',
+  },
+  again: 'Para permitir otra solicitud: `node prepare {host} open:30m`',
+  done: '{host} está instalado',
+  doneText:
+    'Después de su primer arranque responde en {address}. Siguiente paso: `node check`, después `cluster join {host}`',
+}

@@ -1,0 +1,92 @@
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Seal } from '../../../engine/store/seal.ts'
+import type { Window } from './install.ts'
+
+/** After fetching the answer file, a host has this long to report its installation, in ms. */
+const installedWithinMs = 6 * 3600_000
+
+/**
+ * KEYS served window. True for the first request only. The window is extended until the host reports its installation.
+ */
+const serveScript = `
+if redis.call('EXISTS', KEYS[2]) == 0 then return 0 end
+if not redis.call('SET', KEYS[1], '1', 'NX', 'PX', ARGV[1]) then return 0 end
+redis.call('PEXPIRE', KEYS[2], ARGV[1])
+return 1`
+
+/** KEYS opened window served refusals; ARGV window ms. A repeated request changes nothing. */
+const openScript = `
+if not redis.call('SET', KEYS[1], '1', 'NX', 'PX', ARGV[3]) then return 0 end
+redis.call('DEL', KEYS[3], KEYS[4])
+redis.call('SET', KEYS[2], ARGV[1], 'PX', ARGV[2])
+return 1`
+
+/** KEYS window served. */
+const closeScript = `return redis.call('DEL', KEYS[1], KEYS[2])`
+
+/** The token on the installation medium. It is derived from `QUORUM_KEY` and never stored in Redis. */
+export const installToken = (seal: Seal, name: string): string => seal.name(['install', name])
+
+export type State = { window: Window; served: boolean }
+
+/**
+ * The windows in which a host may fetch its answer file, stored in Redis. They are signed together with their end, so
+ * that nobody with access to Redis can open or extend one.
+ */
+export class InstallWindows {
+  readonly #options: { redis: Redis; prefix: string; seal: Seal; now: () => number }
+
+  constructor(options: { redis: Redis; prefix: string; seal: Seal; now: () => number }) {
+    this.#options = options
+  }
+
+  #window = (name: string) => `${this.#options.prefix}:install:${name}`
+  #refusals = (name: string) => `${this.#options.prefix}:install-refused:${name}`
+  #served = (name: string) => `${this.#options.prefix}:install-served:${name}`
+
+  tokenOf = (name: string): string => installToken(this.#options.seal, name)
+
+  async open(name: string, window: Window, once: string): Promise<void> {
+    const left = Math.max(1, window.until - this.#options.now())
+    const keys = [
+      `${this.#options.prefix}:install-once:${once}`,
+      this.#window(name),
+      this.#served(name),
+      this.#refusals(name),
+    ]
+    const sealed = this.#options.seal.wrap('install window', name, window)
+    await this.#options.redis.eval(openScript, keys.length, ...keys, sealed, left, installedWithinMs)
+  }
+
+  /** Undefined when no window is open and no installation is running. */
+  async state(name: string): Promise<State | undefined> {
+    const [raw, served] = await this.#options.redis.mget(this.#window(name), this.#served(name))
+    const window = this.#options.seal.unwrap<Window>('install window', name, raw ?? undefined)
+    if (!window) return undefined
+    const wasServed = served !== null
+    return wasServed || window.until > this.#options.now() ? { window, served: wasServed } : undefined
+  }
+
+  /** True for only one request in each window. */
+  async serve(name: string): Promise<boolean> {
+    const done = await this.#options.redis.eval(
+      serveScript,
+      2,
+      this.#served(name),
+      this.#window(name),
+      installedWithinMs,
+    )
+    return done === 1
+  }
+
+  /** Counts a refused request, and returns their number in this window. */
+  async refused(name: string): Promise<number> {
+    const key = this.#refusals(name)
+    const [[, count] = []] = (await this.#options.redis.multi().incr(key).pexpire(key, installedWithinMs).exec()) ?? []
+    return Number(count ?? 1)
+  }
+
+  async close(name: string): Promise<void> {
+    await this.#options.redis.eval(closeScript, 2, this.#window(name), this.#served(name))
+  }
+}

@@ -1,0 +1,104 @@
+/** Guests of a dead node that HA manages but will never recover, and the steps that free them. */
+import { Refused } from '../../../core/errors.ts'
+import { fill, type Language } from '../../../core/language.ts'
+import type { Field } from '../../../core/message.ts'
+import type { Guest, HaResource } from '../../../proxmox/port.ts'
+import { guestTitle } from '../../guests/guest.ts'
+import { disarmedState, type HaSite, sidOf } from '../../guests/ha-state.ts'
+
+const reasons = ['frozen', 'error', 'disabled', 'disarmed'] as const
+type Reason = (typeof reasons)[number]
+
+export interface HeldGuest {
+  guest: Guest
+  reason: Reason
+}
+
+const en = {
+  frozen: {
+    name: 'Free the guests that HA has frozen',
+    why: 'HA froze them for a reboot or shutdown, and waits for {node}.',
+  },
+  error: { name: 'Free the guests in the HA state error', why: 'HA leaves them alone until somebody disables them.' },
+  disabled: { name: 'Free the guests that are disabled in HA', why: 'HA does not move disabled guests.' },
+  disarmed: { name: 'Free the guests of the disarmed HA', why: 'HA recovers nothing while it is disarmed.' },
+  more: 'The same for {count} more: ha status',
+  rescue: 'Then move them: node rescue {node}',
+}
+
+const es: typeof en = {
+  frozen: {
+    name: 'Liberar los guests que HA congeló',
+    why: 'HA los congeló por un reinicio o apagado, y espera a {node}.',
+  },
+  error: {
+    name: 'Liberar los guests en el estado error de HA',
+    why: 'HA no los toca hasta que alguien los desactive.',
+  },
+  disabled: { name: 'Liberar los guests desactivados en HA', why: 'HA no mueve los guests desactivados.' },
+  disarmed: { name: 'Liberar los guests de HA desarmada', why: 'HA no recupera nada mientras está desarmada.' },
+  more: 'Lo mismo para {count} más: ha status',
+  rescue: 'Después muévelos: node rescue {node}',
+}
+
+const texts: Record<Language, typeof en> = { en, es }
+
+/** The lines of this many guests fit into one field on every chat platform. */
+const maxListedCount = 5
+
+export function findHeldGuests(site: HaSite, node: string): HeldGuest[] {
+  const guests = site.guests.filter((guest) => guest.node === node).sort((a, b) => a.vmid - b.vmid)
+  return guests.flatMap((guest) => {
+    const resource = site.managed.find(({ sid }) => sid === sidOf(guest))
+    const reason = resource && findReason(site, resource, node)
+    return reason ? [{ guest, reason }] : []
+  })
+}
+
+/** Follows the states of Proxmox's HA manager (`manage` in PVE/HA/Manager.pm). Undefined if HA recovers or ignores the guest. */
+function findReason(site: HaSite, { sid, state: requested }: HaResource, node: string): Reason | undefined {
+  if (requested === 'ignored') return undefined
+
+  const entry = site.entries.find((one) => one.sid === sid)
+  const state = entry?.crmState ?? entry?.state
+  if (state === 'error') return 'error'
+  if (disarmedState(site) !== undefined) return 'disarmed'
+  if (state === 'fence' || state === 'recovery') return undefined
+
+  // Without quorum the manager has not yet acted on the node's last report.
+  const hasAnnouncedReboot = site.manager?.lrms[node]?.mode === 'restart'
+  if (state === 'freeze' || hasAnnouncedReboot) return 'frozen'
+  return requested === 'disabled' ? 'disabled' : undefined
+}
+
+/** `ignored` keeps the guest's HA settings and rules. In the state `error`, Proxmox accepts only `disabled`. */
+const statesThatFree = (reason: Reason): string[] => (reason === 'error' ? ['disabled', 'ignored'] : ['ignored'])
+
+/** One field for each reason, with the commands for each guest. */
+export function describeHeldGuests(held: readonly HeldGuest[], node: string, language: Language): Field[] {
+  const words = texts[language]
+  return reasons.flatMap((reason) => {
+    const guests = held.filter((one) => one.reason === reason).map(({ guest }) => guest)
+    if (guests.length === 0) return []
+
+    const lines = [fill(words[reason].why, { node })]
+    for (const guest of guests.slice(0, maxListedCount)) {
+      const commands = statesThatFree(reason).map((state) => `\`ha set ${guest.vmid} state:${state}\``)
+      lines.push(`${guestTitle(guest)}: ${commands.join(' → ')}`)
+    }
+    if (guests.length > maxListedCount) lines.push(fill(words.more, { count: guests.length - maxListedCount }))
+    lines.push(fill(words.rescue, { node }))
+    return [{ name: words[reason].name, value: lines.join('\n') }]
+  })
+}
+
+/** @throws Refused `rescue-held-by-ha`, with the first step for the first guest, if there is one */
+export function refuseHeldGuests(held: readonly HeldGuest[], node: string): void {
+  const [first] = held
+  if (!first) return
+
+  const listed = held.slice(0, maxListedCount).map(({ guest }) => guestTitle(guest))
+  if (held.length > maxListedCount) listed.push('…')
+  const [state] = statesThatFree(first.reason)
+  throw new Refused('rescue-held-by-ha', { node, guests: listed.join(', '), guest: first.guest.vmid, state })
+}

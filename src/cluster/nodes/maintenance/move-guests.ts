@@ -1,0 +1,113 @@
+import { z } from 'zod'
+import { Refused } from '../../../core/errors.ts'
+import { fill } from '../../../core/language.ts'
+import type { Field } from '../../../core/message.ts'
+import type { Words } from '../../../core/ports.ts'
+import type { RunContext } from '../../../core/worker.ts'
+import { kindOfSid, numberOf } from '../../guests/ha-state.ts'
+import { migrateGuest, migrationLine } from '../../guests/migration.ts'
+import type { Stay } from '../../ha/drain.ts'
+import { placeOf } from '../../ha/place.ts'
+
+const startedWithinMs = 60_000
+export const movedWithinMs = 6 * 3600_000
+
+/** The migration of one guest by `node drain` or `node undrain`. */
+export const moveSchema = z.object({
+  sid: z.string(),
+  name: z.string(),
+  target: z.string(),
+  ha: z.boolean(),
+  running: z.boolean(),
+  localDisks: z.boolean(),
+})
+type PlannedMove = z.output<typeof moveSchema>
+export type MoveFromNode = PlannedMove & { source: string }
+
+type MoveContext = Omit<RunContext<unknown, { steps: Record<'look' | 'move' | 'moved', string>; done: string }>, 'say'>
+
+/**
+ * Migrates guests one by one, skipping those that have left their source node. One that fails does not stop the others.
+ * @returns the reason for each guest that was not migrated, by HA id
+ */
+export async function moveGuests(context: MoveContext, moves: readonly MoveFromNode[]): Promise<Map<string, string>> {
+  const failures = new Map<string, string>()
+  for (const [i, move] of moves.entries()) {
+    const round = i + 1
+    const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: numberOf(move.sid) }
+    const readNode = async (): Promise<string> =>
+      (await context.proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
+    if ((await context.step('look', readNode, round)) !== move.source) continue
+    try {
+      if (move.ha) {
+        const reason = await migrateByHa(context, move, round)
+        if (reason) failures.set(move.sid, reason)
+      } else {
+        await migrateGuest(context, guest, move, round)
+      }
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error
+      failures.set(move.sid, error.raw ?? error.code)
+    }
+  }
+  return failures
+}
+
+/** Returns the reason if HA did not migrate the guest. */
+async function migrateByHa(
+  context: MoveContext,
+  { sid, target }: PlannedMove,
+  round: number,
+): Promise<string | undefined> {
+  const { proxmox, change, step, until } = context
+  const texts = context.words.hosts.moves
+  let blockingSids: string[] = []
+  const request = {
+    call: `POST /cluster/ha/resources/${sid}/migrate`,
+    id: sid,
+    isDone: async () => (await placeOf(proxmox, sid))?.heading === target,
+    async send() {
+      const { blocking } = await proxmox.moveHaResource(sid, 'migrate', target)
+      blockingSids = blocking.map((other) => other.sid)
+    },
+    showsWithinMs: startedWithinMs,
+  }
+  await change('move', request, round)
+  if (blockingSids.length > 0) return fill(texts.blocked, { sids: blockingSids.join(', ') })
+  const place = () => placeOf(proxmox, sid).catch(() => undefined)
+  const hasStarted = async () => (await place())?.heading === target || undefined
+  const hasArrived = async () => {
+    const now = await place()
+    return now && (now.settled || now.state === 'error') ? now : undefined
+  }
+  const wait = async (): Promise<string | undefined> => {
+    if (!(await until(hasStarted, { everyMs: 1000, withinMs: startedWithinMs }))) return texts.dropped
+    const end = await until(hasArrived, { everyMs: 1000, withinMs: movedWithinMs })
+    if (!end) return texts.slow
+    return end.node === target ? undefined : fill(texts.failed, { guest: numberOf(sid) })
+  }
+  return step('moved', wait, round)
+}
+
+/** Where a guest goes and what its users notice. */
+export function describeMove(move: PlannedMove, { hosts }: Words): Field {
+  const how = fill(hosts.moves[kindOfMove(move)], { target: move.target })
+  return { name: `${move.name} (${move.sid})`, value: move.ha ? fill(hosts.moves.byHa, { how }) : how }
+}
+
+export function kindOfMove({ sid, running, localDisks }: PlannedMove): 'cold' | 'restarts' | 'copied' | 'live' {
+  if (!running) return 'cold'
+  if (kindOfSid(sid) === 'lxc') return 'restarts'
+  return localDisks ? 'copied' : 'live'
+}
+
+export function describeStay({ sid, name, why, key }: Stay, node: string, { hosts }: Words): Field {
+  const reason = fill(hosts.stays[why], { key, node, guest: numberOf(sid) })
+  return { name: `${name} (${sid})`, value: fill(hosts.moves.stays, { why: reason }) }
+}
+
+/** The same migration in a shell. */
+export function moveLine(move: PlannedMove): string {
+  if (move.ha) return `ha-manager migrate ${move.sid} ${move.target}`
+  return migrationLine({ kind: kindOfSid(move.sid), vmid: numberOf(move.sid) }, move)
+}

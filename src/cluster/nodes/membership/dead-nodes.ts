@@ -1,0 +1,56 @@
+import { Refused } from '../../../core/errors.ts'
+import type { Guest, Proxmox } from '../../../proxmox/port.ts'
+import { type HaSite, sidOf } from '../../guests/ha-state.ts'
+import type { PowerReader } from '../power-device.ts'
+
+/** How long a job waits for a person to paste its lines, and how often it looks for their result. */
+export const pasteTimes = { everyMs: 2000, withinMs: 15 * 60_000 }
+
+const answerTimeoutMs = 2000
+
+/** The nodes that answer Quorum directly. A node without power takes the whole time limit. */
+export const readAnsweringNodes = (proxmox: Proxmox, signal: AbortSignal): Promise<string[]> =>
+  proxmox.reachableNodes({ signal, timeoutMs: answerTimeoutMs })
+
+/** The first of these nodes that answers Quorum directly. */
+export async function findAnswering(
+  proxmox: Proxmox,
+  nodes: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const answering = await readAnsweringNodes(proxmox, signal)
+  return nodes.find((name) => answering.includes(name))
+}
+
+/**
+ * A node that its cluster calls offline may only be cut off from the others, and still run its guests.
+ * @throws Refused `node-still-answers` if one of the nodes answers Quorum directly
+ */
+export async function refuseIfAnswering(
+  proxmox: Proxmox,
+  nodes: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const node = await findAnswering(proxmox, nodes, signal)
+  if (node !== undefined) throw new Refused('node-still-answers', { node })
+}
+
+/** @throws Refused `node-still-powered` if the BMC of one of the nodes reports any state but off */
+export async function refuseIfPowered(devices: PowerReader, nodes: readonly string[]): Promise<void> {
+  for (const node of nodes.filter((name) => devices.means(name).restore === 'redfish')) {
+    const state = await devices.readPower(node)
+    if (state === 'on' || state === 'transitional') throw new Refused('node-still-powered', { node })
+  }
+}
+
+/** The guests and templates of a failed node that HA does not manage, or is told to ignore. */
+export function findStrandedGuests({ guests, managed }: HaSite, node: string): Guest[] {
+  const recovered = managed.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
+  return guests.filter((guest) => guest.node === node && !recovered.includes(sidOf(guest)))
+}
+
+/** The line that gives a guest to another node, as "Recovering/Moving Guests from Failed Nodes" in Proxmox's manual has it. */
+export function moveConfigLine({ kind, vmid }: Pick<Guest, 'kind' | 'vmid'>, from: string, to: string): string {
+  const folder = kind === 'qemu' ? 'qemu-server' : 'lxc'
+  return `mv /etc/pve/nodes/${from}/${folder}/${vmid}.conf /etc/pve/nodes/${to}/${folder}/`
+}

@@ -1,0 +1,88 @@
+import type { CommandWords, PlanContext } from '../../../core/command.ts'
+import { Refused } from '../../../core/errors.ts'
+import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
+import type { JoinInfo } from '../../../proxmox/replies/cluster.ts'
+import {
+  formatAddress,
+  ipOf,
+  type NewHost,
+  parseAddress,
+  readHostCertificate,
+  refuseUnfitCertificate,
+  resolveAddress,
+} from './join-address.ts'
+import { readMembership, readTargetCluster } from './join-facts.ts'
+import { refuseUnfitCluster, refuseUnfitLinks, type TargetCluster } from './join-rules.ts'
+
+type Context = Pick<
+  PlanContext<unknown, CommandWords>,
+  'proxmox' | 'services' | 'asker' | 'cluster' | 'channel' | 'path' | 'signal'
+>
+
+interface Request {
+  /** As it was typed. */
+  address: string
+  fingerprint: string | undefined
+  /** The given addresses of the host, by the number of the link. */
+  links: readonly (string | undefined)[]
+}
+
+/**
+ * What the plan of a join can know about a host that was named in the chat. This is the only place where a typed address makes
+ * Quorum connect before anybody has agreed, and it does so last, when nothing else refuses the join.
+ * @throws Refused
+ */
+export async function inspectNewHost(
+  context: Context,
+  request: Request,
+): Promise<{ newHost: NewHost; target: TargetCluster; info: JoinInfo | undefined }> {
+  const { proxmox, signal } = context
+  const origin = parseAddress(request.address)
+  refuseToConnect(context, origin)
+  const endpoint = await resolveAddress(origin, proxmox.webUrl)
+  const address = formatAddress(endpoint)
+
+  const [target, info] = await Promise.all([
+    readTargetCluster(proxmox, { signal }),
+    proxmox.joinInfo(undefined, { signal }),
+  ])
+  const members = info?.members ?? []
+  const ip = ipOf(endpoint)
+  const atAddress = members.find((member) => member.address === ip || member.links.includes(ip))
+  if (atAddress) await refuseMember(context, { address, node: atAddress.name, cluster: target.name })
+  refuseUnfitCluster(target)
+  refuseUnfitLinks(address, target, request.links)
+
+  const certificate = await readHostCertificate(endpoint)
+  const withCertificate = members.find(({ fingerprint }) => fingerprint === certificate.fingerprint)
+  if (withCertificate) await refuseMember(context, { address, node: withCertificate.name, cluster: target.name })
+  refuseUnfitCertificate(endpoint, certificate, request.fingerprint)
+
+  const elsewhere = context.services.hosts.filter((host) => ![origin, endpoint].includes(endpointOrigin(host.endpoint)))
+  const reservedNames = elsewhere.map(({ name }) => name)
+  return { newHost: { endpoint, fingerprint: certificate.fingerprint, reservedNames }, target, info }
+}
+
+/** @throws Refused `not-allowed`, `join-not-simulated` */
+function refuseToConnect({ asker, cluster, channel, path, services }: Context, origin: string): void {
+  // A line is also planned later, such as when its form is sent. Its requester may have lost the role by then.
+  if (asker.role !== 'admin') {
+    const { none } = services.words[asker.language].say
+    const who = services.access.whoMay('admin', { cluster, channel }).join(', ') || none
+    throw new Refused('not-allowed', { command: path, needs: 'admin', have: asker.role ?? none, who })
+  }
+
+  // Every student is the admin of a simulated cluster.
+  const listed = services.hosts.map(({ endpoint }) => endpointOrigin(endpoint))
+  if (services.isSimulated && !listed.includes(origin)) {
+    throw new Refused('join-not-simulated', { addresses: listed.map(formatAddress).join(', ') })
+  }
+}
+
+async function refuseMember(
+  { proxmox, signal }: Context,
+  values: { address: string; node: string; cluster: string },
+): Promise<never> {
+  const membership = await readMembership(proxmox, values.node, { signal })
+  throw new Refused(membership?.online === false ? 'join-offline-member' : 'join-already-member', values)
+}

@@ -1,0 +1,44 @@
+import type { Identity, Membership } from '../../../core/roles.ts'
+import {
+  answerQuestions,
+  type Installation,
+  RemoteAnswers,
+  type Topic,
+} from '../../../engine/messaging/remote-answers.ts'
+
+/** Waits long enough for a bot that restarts. */
+const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000, checkEveryMs: 200 }
+
+/** In the bot, which holds the chat tokens: tells the other processes who is in which group. */
+export function answerMembership({
+  membership,
+  log,
+  ...installation
+}: Installation & { membership: Membership; log: { warn(about: object, text: string): void } }): {
+  close(): Promise<void>
+} {
+  return answerQuestions<Identity, readonly string[]>(topic, installation, (who) => membership.groupsOf(who), {
+    concurrency: 20,
+    onError: (error) => log.warn({ error: error.message }, 'membership'),
+  })
+}
+
+/** Who is in which chat group, for a process without chat tokens. It asks the bot and uses an answer for five minutes. */
+export class MembershipFacts implements Membership {
+  readonly #answers: RemoteAnswers<Identity, readonly string[]>
+  readonly #platforms: readonly string[]
+
+  /** @param platforms whose groups the bot knows, such as `slack` and `discord` */
+  constructor(installation: Installation, platforms: readonly string[]) {
+    this.#answers = new RemoteAnswers(topic, installation)
+    this.#platforms = platforms
+  }
+
+  /** No groups when the bot does not answer: without proof nobody gets the role of a group. */
+  async groupsOf(identity: Identity): Promise<readonly string[]> {
+    if (!this.#platforms.some((platform) => identity.startsWith(`${platform}:`))) return []
+    return (await this.#answers.ask(identity)) ?? []
+  }
+
+  close = (): Promise<void> => this.#answers.close()
+}

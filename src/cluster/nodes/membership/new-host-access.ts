@@ -1,0 +1,50 @@
+import type { Secret } from '../../../core/secret.ts'
+import { createProxmoxRoot } from '../../../proxmox/client.ts'
+import { lookAtCertificate } from '../../../proxmox/http/certificate.ts'
+import type { TlsTrust } from '../../../proxmox/http/tls.ts'
+import type { ProxmoxWriter, RootAccess } from '../../../proxmox/port.ts'
+import type { NewHost } from './join-address.ts'
+
+const connectTimeoutMs = 3000
+
+/**
+ * root@pam for the join of a host that was named in the chat. It has no access to the configuration, so it knows no stored
+ * password, whichever name the host reports. A place without `cluster` is the new host.
+ * @param known the host's node name once it was checked, and its password if somebody has entered it since this process started
+ */
+export function openNewHostAccess(
+  { endpoint, fingerprint }: NewHost,
+  proxmox: ProxmoxWriter,
+  known: { name?: string; password?: Secret | undefined } = {},
+): RootAccess {
+  /** The join replaces the confirmed certificate by one of the cluster. */
+  async function readMemberFingerprints(name: string): Promise<string[]> {
+    const info = await proxmox.joinInfo(undefined, { avoid: [name], timeoutMs: connectTimeoutMs })
+    return info?.members.flatMap((member) => (member.name === name && member.fingerprint) || []) ?? []
+  }
+
+  const { name } = known
+  const tls: TlsTrust = { fingerprints: [fingerprint] }
+  if (name !== undefined) tls.readMemberFingerprints = () => readMemberFingerprints(name)
+  const password: RootAccess['password'] = ({ cluster }) => (cluster === undefined ? known.password : undefined)
+
+  return {
+    isPinned: () => proxmox.isPinned(endpoint),
+    knows: (place) => password(place) !== undefined,
+    password,
+    open(place, entered) {
+      if (!entered) throw new Error(`nobody has entered root's password of ${place.host}`)
+      if (place.cluster !== undefined) return proxmox.openAsRoot(place.host, entered)
+      return createProxmoxRoot({
+        cluster: place.host,
+        endpoints: [endpoint],
+        tls,
+        auth: { root: { password: entered } },
+      })
+    },
+    async shows(_host, reported) {
+      const certificate = await lookAtCertificate(endpoint, { fingerprints: [reported] }, connectTimeoutMs)
+      return certificate.kind === 'trusted'
+    },
+  }
+}

@@ -1,0 +1,61 @@
+import { fill } from '../../core/language.ts'
+import type { Words } from '../../core/ports.ts'
+
+/** `transitional`: the device reports another state, such as powering on, powering off or paused. The node has power then. */
+export type PowerState = 'on' | 'off' | 'transitional' | 'unknown'
+
+/** Something that switches the power of one node. Its methods throw `PowerDeviceError`. */
+export interface PowerDevice {
+  /** Checks as far as the device allows, while the node runs, that it could be switched. The node keeps running. */
+  test(): Promise<void>
+  readState(): Promise<PowerState>
+  switchTo(state: 'on' | 'off'): Promise<void>
+}
+
+/** What can be done to a node here, and who powers it on again. */
+export interface DrillMeans {
+  /** Its power can be cut. */
+  power: boolean
+  /** Its network can be cut. */
+  network: boolean
+  /** It can be cut off from a storage. */
+  storage: boolean
+  /** The lab, a power device, another node by Wake-on-LAN, or a person. */
+  restore: 'lab' | 'redfish' | 'webhook' | 'wake' | 'person'
+}
+
+/** Whether the node has a power device of its own in the configuration. */
+export const hasPowerDevice = ({ restore }: DrillMeans): boolean => restore === 'webhook' || restore === 'redfish'
+
+export interface PowerReader {
+  means(node: string): DrillMeans
+  /** What the BMC of the node reports. Without one, or if it fails, the state is unknown. */
+  readPower(node: string): Promise<PowerState>
+}
+
+export const deviceTimeoutMs = 10_000
+
+type Reason = keyof Words['hosts']['deviceErrors']
+
+/** `detail` is shown in the chat, so it never holds the address of a webhook or a login. */
+export class PowerDeviceError extends Error {
+  override readonly name = 'PowerDeviceError'
+  readonly reason: Reason
+  readonly detail: string
+
+  constructor(reason: Reason, detail = '') {
+    super(`${reason} ${detail}`.trim())
+    this.reason = reason
+    this.detail = detail
+  }
+}
+
+export function errorOfStatus(status: number): PowerDeviceError {
+  return new PowerDeviceError(status === 401 || status === 403 ? 'login' : 'answered', String(status))
+}
+
+/** Why a device failed, as a part of a sentence. */
+export function describeDeviceError(error: unknown, { hosts }: Words): string {
+  if (!(error instanceof PowerDeviceError)) return hosts.deviceErrors.unreachable
+  return fill(hosts.deviceErrors[error.reason], { detail: error.detail })
+}

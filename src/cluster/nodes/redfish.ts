@@ -1,0 +1,169 @@
+import { readFile } from 'node:fs/promises'
+import { Client } from 'undici'
+import { z } from 'zod'
+import type { Secret } from '../../core/secret.ts'
+import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors.ts'
+import { trustingConnector } from '../../proxmox/http/tls.ts'
+import { deviceTimeoutMs, errorOfStatus, type PowerDevice, PowerDeviceError, type PowerState } from './power-device.ts'
+
+interface RedfishSettings {
+  /** The BMC, or one of its systems: `https://bmc/redfish/v1/Systems/1`. */
+  url: string
+  user: string
+  password: Secret
+  /** `ca` is the path of a PEM file. */
+  tls?: { ca?: string | undefined; fingerprints?: readonly string[] | undefined } | undefined
+}
+
+const systemsPath = '/redfish/v1/Systems'
+const maxAnswerBytes = 1024 ** 2
+const maxRedirectCount = 2
+
+const collectionSchema = z.object({ Members: z.array(z.object({ '@odata.id': z.string() })) })
+const systemSchema = z.object({
+  PowerState: z.string().nullish(),
+  Actions: z.object({
+    '#ComputerSystem.Reset': z.object({
+      target: z.string(),
+      'ResetType@Redfish.AllowableValues': z.array(z.string()).optional(),
+      '@Redfish.ActionInfo': z.string().optional(),
+    }),
+  }),
+})
+const actionInfoSchema = z.object({
+  Parameters: z.array(z.object({ Name: z.string(), AllowableValues: z.array(z.string()).optional() })),
+})
+
+/** In order of preference. `PushPowerButton` is never used: sent twice, it would undo itself. */
+const resetTypes = { on: ['On', 'ForceOn'], off: ['ForceOff'] } as const
+
+interface System {
+  state: PowerState
+  resetPath: string
+  allowedResetTypes: readonly string[]
+}
+
+/** Switches a server by its BMC (iDRAC, iLO, OpenBMC and others), with the action `ComputerSystem.Reset` of DMTF Redfish. */
+export class RedfishDevice implements PowerDevice {
+  readonly #settings: RedfishSettings
+
+  constructor(settings: RedfishSettings) {
+    this.#settings = settings
+  }
+
+  async test(): Promise<void> {
+    const system = await this.#readSystem()
+    if (system.state === 'off') throw new PowerDeviceError('other-server')
+    chooseResetType(system, 'off')
+    // Only a command shows whether the account may switch. A server that is on ignores this one, or answers 400 or 409.
+    const status = await this.#reset(system, 'on')
+    if (!isSuccess(status) && status !== 400 && status !== 409) throw errorOfStatus(status)
+  }
+
+  async readState(): Promise<PowerState> {
+    return (await this.#readSystem()).state
+  }
+
+  async switchTo(state: 'on' | 'off'): Promise<void> {
+    const system = await this.#readSystem()
+    if (system.state === state) return
+    const status = await this.#reset(system, state)
+    if (!isSuccess(status) && (await this.readState()) !== state) throw errorOfStatus(status)
+  }
+
+  async #reset(system: System, state: 'on' | 'off'): Promise<number> {
+    const body = JSON.stringify({ ResetType: chooseResetType(system, state) })
+    return (await this.#request('POST', system.resetPath, body)).status
+  }
+
+  async #readSystem(): Promise<System> {
+    const { PowerState, Actions } = await this.#read(await this.#findSystemPath(), systemSchema)
+    const action = Actions['#ComputerSystem.Reset']
+    let allowed = action['ResetType@Redfish.AllowableValues']
+    if (!allowed && action['@Redfish.ActionInfo']) {
+      const { Parameters } = await this.#read(action['@Redfish.ActionInfo'], actionInfoSchema)
+      allowed = Parameters.find(({ Name }) => Name === 'ResetType')?.AllowableValues
+    }
+    return {
+      state: parsePowerState(PowerState),
+      resetPath: action.target,
+      allowedResetTypes: allowed ?? ['On', 'ForceOff'],
+    }
+  }
+
+  async #findSystemPath(): Promise<string> {
+    const { pathname } = new URL(this.#settings.url)
+    if (/^\/redfish\/v1\/Systems\/./.test(pathname)) return pathname
+    const paths = (await this.#read(systemsPath, collectionSchema)).Members.map((member) => member['@odata.id'])
+    if (paths.length > 1) throw new PowerDeviceError('several-systems', paths.join(', '))
+    if (paths[0] === undefined) throw new PowerDeviceError('not-redfish')
+    return paths[0]
+  }
+
+  async #read<T>(path: string, schema: z.ZodType<T>): Promise<T> {
+    let answer = await this.#request('GET', path, null)
+    // Some BMCs redirect to the same path with a slash at its end.
+    for (let count = 0; count < maxRedirectCount && !isSuccess(answer.status) && answer.location !== ''; count++) {
+      answer = await this.#request('GET', answer.location, null)
+    }
+    if (!isSuccess(answer.status)) throw errorOfStatus(answer.status)
+    try {
+      return schema.parse(JSON.parse(answer.text))
+    } catch {
+      throw new PowerDeviceError('not-redfish')
+    }
+  }
+
+  /** Only the path of `link` is used, so the login never goes to another host. */
+  async #request(
+    method: 'GET' | 'POST',
+    link: string,
+    body: string | null,
+  ): Promise<{ status: number; text: string; location: string }> {
+    const { url, user, password, tls } = this.#settings
+    const ca = tls?.ca && (await readFile(tls.ca, 'utf8'))
+    const connect = trustingConnector({ ca, fingerprints: tls?.fingerprints }, deviceTimeoutMs)
+    const client = new Client(new URL(url).origin, { connect, maxResponseSize: maxAnswerBytes })
+    const headers = {
+      authorization: `Basic ${Buffer.from(`${user}:${password.reveal()}`).toString('base64')}`,
+      accept: 'application/json',
+      'content-type': 'application/json',
+      'odata-version': '4.0',
+    }
+    try {
+      const path = new URL(link, url).pathname
+      const response = await client.request({
+        method,
+        path,
+        headers,
+        body,
+        signal: AbortSignal.timeout(deviceTimeoutMs),
+      })
+      return {
+        status: response.statusCode,
+        text: await response.body.text(),
+        location: String(response.headers.location ?? ''),
+      }
+    } catch (error) {
+      const { cause } = error as Error
+      const isCertificate = cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted
+      throw new PowerDeviceError(isCertificate ? 'certificate' : 'unreachable')
+    } finally {
+      await client.destroy()
+    }
+  }
+}
+
+function parsePowerState(reported: string | null | undefined): PowerState {
+  if (!reported) return 'unknown'
+  const state = reported.toLowerCase()
+  return state === 'on' || state === 'off' ? state : 'transitional'
+}
+
+const isSuccess = (status: number): boolean => status >= 200 && status < 300
+
+function chooseResetType({ allowedResetTypes }: System, state: 'on' | 'off'): string {
+  const type = resetTypes[state].find((one) => allowedResetTypes.includes(one))
+  if (type === undefined) throw new PowerDeviceError('no-reset-type', resetTypes[state][0])
+  return type
+}

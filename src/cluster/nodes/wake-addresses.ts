@@ -1,0 +1,42 @@
+import { requestEach } from '../../core/parallel.ts'
+import type { Redis } from '../../engine/store/redis.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
+
+/**
+ * Remembers which nodes have a Wake-on-LAN address. Proxmox passes the request for a node's configuration on to that node, so
+ * it cannot be read when it matters: while the node is off.
+ */
+export class WakeAddresses {
+  readonly #redis: Redis
+  readonly #prefix: string
+
+  constructor(redis: Redis, prefix: string) {
+    this.#redis = redis
+    this.#prefix = prefix
+  }
+
+  #key = (cluster: string): string => `${this.#prefix}:no-wake-address:${cluster}`
+
+  /** The nodes that had no address when they were last read. One that was never read may have one. */
+  listMissing(cluster: string): Promise<string[]> {
+    return this.#redis.smembers(this.#key(cluster))
+  }
+
+  async note(cluster: string, node: string, address: string | undefined): Promise<void> {
+    if (address === undefined) await this.#redis.sadd(this.#key(cluster), node)
+    else await this.#redis.srem(this.#key(cluster), node)
+  }
+
+  /** Reads the nodes that are online. What is known of a node that does not answer is kept. */
+  async refresh(cluster: string, proxmox: Proxmox, signal: AbortSignal): Promise<void> {
+    const { members } = await proxmox.clusterStatus({ signal })
+    const online = members.filter(({ online }) => online)
+
+    await requestEach(online, ({ name }) =>
+      proxmox.wakeAddress(name, { signal }).then(
+        (address) => this.note(cluster, name, address),
+        () => {},
+      ),
+    )
+  }
+}

@@ -1,0 +1,78 @@
+import { Refused } from '../../core/errors.ts'
+import { quoteForShell, shellOptions } from '../../core/shell.ts'
+
+/** Loopback, link-local and unspecified addresses. */
+const isLocal = (host: string) =>
+  /^(localhost\.?|.*\.localhost\.?|127\..*|0\..*|169\.254\..*|\[::1?\]|\[fe[89ab].*|\[::ffff:.*)$/i.test(host)
+
+/**
+ * The URL that was typed; undefined if it is not one.
+ * @throws Refused `url-secret`, `url-local`
+ */
+export function parseAddress(given: string): URL | undefined {
+  if (!/^https?:\/\//i.test(given) || !URL.canParse(given)) return undefined
+  const url = new URL(given)
+  if (url.username !== '' || url.password !== '') throw new Refused('url-secret')
+  if (isLocal(url.hostname)) throw new Refused('url-local', { host: url.hostname })
+  return url
+}
+
+/**
+ * The file name on the storage: the given one, or the last part of the URL. Other characters become `_`, as Proxmox
+ * does.
+ */
+export function nameIn(url: URL, given: string | undefined): string {
+  const last = url.pathname.split('/').at(-1) ?? ''
+  return (given ?? decoded(last)).replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}
+
+/** The content type for a file ending. */
+export function contentOf(name: string): 'iso' | 'vztmpl' | 'import' | undefined {
+  if (/.\.(iso|img)$/i.test(name)) return 'iso'
+  if (/.\.tar\.(gz|xz|zst|bz2)$/i.test(name)) return 'vztmpl'
+  return /.\.(qcow2|raw|vmdk|ova)$/i.test(name) ? 'import' : undefined
+}
+
+const algorithms: Readonly<Record<number, string>> = {
+  32: 'md5',
+  40: 'sha1',
+  56: 'sha224',
+  64: 'sha256',
+  96: 'sha384',
+  128: 'sha512',
+}
+
+export interface Checksum {
+  algorithm: string
+  sum: string
+}
+
+/** A checksum and its algorithm, which follows from its length. Undefined if the text is not a checksum. */
+export function parseChecksum(text: string): Checksum | undefined {
+  const algorithm = /^[0-9a-f]+$/i.test(text) ? algorithms[text.length] : undefined
+  return algorithm === undefined ? undefined : { algorithm, sum: text.toLowerCase() }
+}
+
+interface Download {
+  node: string
+  storage: string
+  content: string
+  name: string
+  url: string
+  checksum?: Checksum | undefined
+}
+
+/** The shell command that lets a node download a file. */
+export function downloadLine({ node, storage, content, name, url, checksum }: Download): string {
+  const path = quoteForShell(`/nodes/${node}/storage/${storage}/download-url`)
+  const params = { content, filename: name, url, 'checksum-algorithm': checksum?.algorithm, checksum: checksum?.sum }
+  return `pvesh create ${path} ${shellOptions(params)}`
+}

@@ -1,0 +1,73 @@
+import { Refused } from '../../core/errors.ts'
+import { closestMatches } from '../../core/parsing/closest-matches.ts'
+import type { Proxmox, StorageOnNode } from '../../proxmox/port.ts'
+import { driversAmong } from '../guests/create/presets.ts'
+import { isSameStorage, readVolumes } from './volumes.ts'
+
+export interface Iso {
+  volid: string
+  storage: string
+  shared: boolean
+}
+
+const fileOf = ({ volid }: Pick<Iso, 'volid'>) => volid.slice(volid.lastIndexOf('/') + 1)
+
+/** Whether this is the file name or volume id of an image. */
+export const isIsoNamed = (image: Pick<Iso, 'volid'>, given: string): boolean =>
+  [image.volid, fileOf(image)].some((name) => name.toLowerCase() === given.toLowerCase())
+
+const forIsos = (storages: readonly StorageOnNode[]) =>
+  storages.filter(({ content, status }) => content.includes('iso') && status === 'available')
+
+/** The ISO images that a node can use, shared storages first. */
+export async function isosOn(
+  proxmox: Proxmox,
+  storages: readonly StorageOnNode[],
+  node: string,
+  signal?: AbortSignal,
+): Promise<Iso[]> {
+  const lists = await Promise.all(
+    forIsos(storages.filter((storage) => storage.node === node)).map(async ({ storage, shared }) => {
+      const images = await proxmox.storageContents(node, storage, 'iso', signal ? { signal } : undefined)
+      return images.map(({ volid }) => ({ volid, storage, shared }))
+    }),
+  )
+  return lists.flat().sort((a, b) => Number(b.shared) - Number(a.shared))
+}
+
+/**
+ * The image with this file name or volume id.
+ * @throws Refused `no-such-iso`, `no-such-iso-near`
+ */
+export function findIso(images: readonly Iso[], given: string, node: string): Iso {
+  const found = images.find((image) => isIsoNamed(image, given))
+  if (found) return found
+  const close = closestMatches(given.slice(given.lastIndexOf('/') + 1), images.map(fileOf))
+  if (close.length > 0) throw new Refused('no-such-iso-near', { given, node, near: close.join(', ') })
+  throw new Refused('no-such-iso', { given, node })
+}
+
+/** The nodes that can use an image of this name. Storages that cannot be read are skipped. */
+export async function nodesWithIso(
+  proxmox: Proxmox,
+  storages: readonly StorageOnNode[],
+  given: string,
+): Promise<string[]> {
+  const { volumes } = await readVolumes(proxmox, forIsos(storages), { content: 'iso' })
+  const found = volumes.filter(({ volume }) => isIsoNamed(volume, given))
+  const usable = forIsos(storages).filter((one) => found.some(({ storage }) => isSameStorage(storage, one)))
+  return [...new Set(usable.map(({ node }) => node))].sort()
+}
+
+/** The image with the VirtIO drivers for Windows. Storages that cannot be read are skipped. */
+export async function findDrivers(
+  proxmox: Proxmox,
+  storages: readonly StorageOnNode[],
+  node: string,
+): Promise<Iso | undefined> {
+  const there = forIsos(storages.filter((storage) => storage.node === node))
+  const { volumes } = await readVolumes(proxmox, there, { content: 'iso' })
+  const drivers = driversAmong(volumes.map(({ volume }) => volume.volid))
+  const found = volumes.find(({ volume }) => volume.volid === drivers)
+  return found && { volid: found.volume.volid, storage: found.storage.storage, shared: found.storage.shared }
+}

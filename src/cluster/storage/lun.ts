@@ -1,0 +1,59 @@
+import { formatSize } from '../../core/args.ts'
+import { Refused } from '../../core/errors.ts'
+import type { Proxmox, Volume, VolumeGroup } from '../../proxmox/port.ts'
+
+/** A LUN, and what is known about its contents. */
+export interface Lun {
+  volid: string
+  size: number
+  /** `ours`: it contains the volume group of that name. `unproved`: it may contain data. */
+  holds: 'ours' | 'unproved'
+}
+
+/** LVM reserves some space and rounds down to extents of 4 MiB. */
+const reservedBytes = 16 * 1024 ** 2
+
+/**
+ * Checks a LUN before a volume group is created on it. Proxmox shows existing volume groups, but no file systems. On a
+ * LUN without LVM it overwrites the first sector, even if the volume group cannot be created afterwards.
+ * @throws Refused `no-such-base`, `no-such-lun`, `lun-in-use`, `vg-elsewhere`, `lun-of-another`
+ */
+export async function lookAtLun(
+  proxmox: Proxmox,
+  { base, vg, node, signal }: { base: string; vg: string; node: string; signal?: AbortSignal },
+): Promise<Lun> {
+  const options = signal === undefined ? {} : { signal }
+  const array = base.slice(0, base.indexOf(':'))
+  const sections = await proxmox.storageConfig(options)
+  if (sections.find(({ storage }) => storage === array)?.type !== 'iscsi') {
+    throw new Refused('no-such-base', { base, array })
+  }
+  const user = sections.find((section) => section.options.base === base)
+  if (user) throw new Refused('lun-in-use', { base, storage: user.storage })
+  const [luns, groups] = await Promise.all([
+    proxmox.storageContents(node, array, undefined, options),
+    proxmox.volumeGroups(node, options),
+  ])
+  const lun = luns.find(({ volid }) => volid === base)
+  if (!lun) {
+    const all = luns.map(({ volid, size }) => `${volid} (${formatSize(size)})`).join(', ')
+    throw new Refused('no-such-lun', { base, array, luns: all || '-' })
+  }
+  return { volid: base, size: lun.size, holds: contentsOf(lun, luns, groups, vg) }
+}
+
+/** Proxmox does not say on which LUN a volume group is, so it is recognized by its size. */
+function contentsOf(lun: Volume, luns: readonly Volume[], groups: readonly VolumeGroup[], vg: string): Lun['holds'] {
+  const couldBeOnIt = ({ disks }: VolumeGroup) => {
+    const rest = lun.size - (disks[0]?.size ?? 0)
+    return disks.length === 1 && rest >= 0 && rest <= reservedBytes
+  }
+  const hasUniqueSize = luns.filter(({ size }) => Math.abs(size - lun.size) <= reservedBytes).length === 1
+  const named = groups.find(({ name }) => name === vg)
+  if (named && couldBeOnIt(named) && hasUniqueSize) return 'ours'
+  const values = { base: lun.volid, size: formatSize(lun.size), vg }
+  if (named) throw new Refused('vg-elsewhere', values)
+  const other = groups.find(couldBeOnIt)
+  if (other) throw new Refused('lun-of-another', { ...values, other: other.name })
+  return 'unproved'
+}

@@ -1,0 +1,37 @@
+import type { Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
+import { namesOfData } from './storage-compare.ts'
+import { readState } from './storage-reach.ts'
+import { isOnLunOf } from './storage-users.ts'
+
+/** A storage that a node loses in a drill, with its state before. */
+export interface StorageCut {
+  storage: string
+  /** All storages that become unavailable, this one first. */
+  gone: string[]
+  /** False for a local disk of the node. */
+  shared: boolean
+  /** Nodes that can use it now. */
+  reachedBy: string[]
+}
+
+/** A storage, others with the same data, and those on a LUN of one of them. */
+export function goneWith(sections: readonly StorageConfig[], storage: string): string[] {
+  const same = namesOfData(sections, storage)
+  const above = sections.filter((one) => same.some((array) => isOnLunOf(array, one)))
+  return [...new Set([...same, ...above.flatMap((one) => goneWith(sections, one.storage))])]
+}
+
+/** Asks each node that may use the storage whether it can. */
+export async function readCut(
+  proxmox: Pick<Proxmox, 'storageState'>,
+  storage: string,
+  { sections, nodes }: { sections: readonly StorageConfig[]; nodes: readonly Pick<Node, 'name' | 'status'>[] },
+): Promise<StorageCut> {
+  const section = sections.find((one) => one.storage === storage)
+  const isAllowed = (node: string) => section && !section.disabled && (section.nodes?.includes(node) ?? true)
+  const asked = nodes.filter(({ name, status }) => status === 'online' && isAllowed(name))
+  const answers = await Promise.all(
+    asked.map(async ({ name }) => ((await readState(proxmox, name, storage)).active ? [name] : [])),
+  )
+  return { storage, gone: goneWith(sections, storage), shared: section?.shared ?? false, reachedBy: answers.flat() }
+}

@@ -1,0 +1,101 @@
+import { formatSize } from '../../core/args.ts'
+import { percentOf } from '../../core/cards/marks.ts'
+import { fill } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
+import type { Words } from '../../core/ports.ts'
+import type { RunContext, WorkerWords } from '../../core/worker.ts'
+import type { Node, Proxmox, StorageConfig, StorageState } from '../../proxmox/port.ts'
+import { readStorage } from './find-storage.ts'
+
+type Until = RunContext<never, WorkerWords>['until']
+
+/** A node mounts a new storage when it is asked for it, which can take some seconds. */
+const mountedWithinMs = 30_000
+/** With less free space a storage counts as full. */
+const emptyShare = 0.01
+
+/** Whether the nodes of a storage can use it, for a card. */
+export interface Reach {
+  /** `available on 2 of 3 nodes`. */
+  summary: string
+  fields: Field[]
+  /** For nodes that cannot use the storage or have no space left. */
+  warnings: string[]
+}
+
+/** The last step of a job: asks every node until the storage is mounted. Proxmox reports no error if some cannot use it. */
+export async function checkEveryNode(
+  storage: string,
+  { proxmox, words, until }: { proxmox: Proxmox; words: Words; until: Until },
+): Promise<Reach> {
+  const [{ nodes }, section] = await Promise.all([proxmox.resources(), readStorage(proxmox, storage)])
+  return readReach(proxmox, section, { nodes, words, until })
+}
+
+/** Asks every node that may use a storage whether it can: once, or with `until` again until it can. */
+export async function readReach(
+  proxmox: Pick<Proxmox, 'storageState'>,
+  { storage, disabled, nodes: only }: StorageConfig,
+  { nodes, words, until = (ask) => ask() }: { nodes: readonly Node[]; words: Words; until?: Until },
+): Promise<Reach> {
+  const { storage: say } = words
+  if (disabled) return { summary: say.disabled, fields: [], warnings: [] }
+  const answers = await Promise.all(
+    nodes
+      .filter(({ name }) => only?.includes(name) ?? true)
+      .map(async ({ name, status }) => ({
+        node: name,
+        state: status === 'online' ? await waitUntilActive(name) : { active: false, line: say.offline },
+      })),
+  )
+  const count = answers.filter(({ state }) => state.active).length
+  const isLimited = answers.length < nodes.length
+  const allReach = isLimited ? fill(say.onlyReach, { nodes: answers.map(({ node }) => node).join(', ') }) : say.allReach
+  return {
+    summary: count === answers.length ? allReach : fill(say.someReach, { count, all: answers.length }),
+    fields: answers.map(({ node, state }) => nodeField(node, state, say)),
+    warnings: answers.flatMap(({ node, state }) => {
+      if (!state.active) return [fill(say.warns, { node, storage, line: state.line ?? say.unsaid })]
+      return isFull(state) ? [fill(say.full, { node, storage, ...sizes(state) })] : []
+    }),
+  }
+
+  /** The last answer. For a moment a new storage does not exist on every node. */
+  async function waitUntilActive(node: string): Promise<StorageState> {
+    let last: StorageState = { active: false }
+    await until(
+      async () => {
+        last = await readState(proxmox, node, storage)
+        return last.active || (last.line !== undefined && !/does not exist/.test(last.line)) ? last : undefined
+      },
+      { everyMs: 1000, withinMs: mountedWithinMs },
+    )
+    return last
+  }
+}
+
+/** Whether a node can use a storage. An error counts as no, with its message as the reason. */
+export const readState = (
+  proxmox: Pick<Proxmox, 'storageState'>,
+  node: string,
+  storage: string,
+): Promise<StorageState> =>
+  proxmox
+    .storageState(node, storage)
+    .catch((error: unknown) => ({ active: false, line: error instanceof Error ? error.message : String(error) }))
+
+function nodeField(node: string, state: StorageState, words: Words['storage']): Field {
+  const { active, free = 0, total } = state
+  const field: Field = { name: node, value: describeState(state, words), tone: active ? 'good' : 'bad' }
+  if (active && total) field.percent = percentOf(total - free, total)
+  if (active && isFull(state)) field.tone = 'warning'
+  return field
+}
+
+function describeState(state: StorageState, words: Words['storage']): string {
+  if (!state.active) return fill(words.inactive, { line: state.line ?? words.unsaid })
+  return state.total === undefined ? words.active : fill(words.room, sizes(state))
+}
+
+const sizes = ({ free = 0, total = 0 }: StorageState) => ({ free: formatSize(free), total: formatSize(total) })
+const isFull = ({ free = 0, total }: StorageState) => total !== undefined && free < total * emptyShare

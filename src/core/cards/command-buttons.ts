@@ -1,0 +1,54 @@
+import type { CardClicks, DispatchServices } from '../events.ts'
+import { readVmidEvents } from '../guests/guest-history.ts'
+import { bindToSeenGuests, readNamedVmids } from '../guests/order-guests.ts'
+import { executeOrder } from '../orders/execute.ts'
+import type { Order } from '../orders/order.ts'
+import { readOrder } from '../orders/read-order.ts'
+import { spellLine } from '../spanish/spell-line.ts'
+
+/** Runs the command of a button as if the person who clicked had typed it. The line is taken from the signed card. */
+export const commandClicks: CardClicks = async (clicked, locale, services) => {
+  const card = await services.outbox.find(clicked.card)
+  const offered = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
+  if (!card || offered === undefined) return undefined
+  // The same VMID is another guest in the default cluster of the channel.
+  const line = card.cluster && services.clusterNames.length > 1 ? `${offered} cluster:${card.cluster}` : offered
+  // A message that only one person sees cannot have a thread.
+  const thread = card.thread ?? (card.onlyTo === undefined ? card.key : undefined)
+  const { event, at = services.now(), identity, target, locales } = clicked
+  const text = `/pve ${spellLine(line, locale.language, services.catalogue)}`
+  const typed = { event, at, identity, target, locales, text, ...(thread && { thread }) }
+  return {
+    line,
+    isRepeatable: true,
+    async take() {
+      const order = await readOrder(typed, locale, services)
+      const seenAtSeconds = card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services))
+      await executeOrder(await bindToSeenGuests(order, seenAtSeconds, services), services)
+    },
+  }
+}
+
+/** Older cards are no longer stored. */
+const cardLifetimeSeconds = 14 * 86_400
+
+/**
+ * Dates a card that has no date, such as one of an earlier release, by the end of its job's last task. Any other card is taken to
+ * be older than the last deletion of its guests, so that its buttons never reach a successor.
+ */
+async function estimateSeenAt(card: string, order: Order, services: DispatchServices): Promise<number> {
+  const vmids = await readNamedVmids(order, services)
+  if (vmids.length === 0) return services.now() / 1000
+  const proxmox = services.clusters.get(order.cluster)
+  const upids = (await services.jobs.ofCard(card))?.upids ?? []
+  const node = upids.at(-1)?.split(':')[1]
+  const tasks = node === undefined ? [] : await proxmox.tasks(node, { source: 'all', limit: 1000 }).catch(() => [])
+  const endSeconds = tasks.find(({ upid }) => upids.includes(upid))?.endtime
+  if (endSeconds !== undefined) return endSeconds
+  const nowSeconds = await proxmox.nodeTime('localhost')
+  const eventsByVmid = await readVmidEvents(proxmox, await proxmox.resources(), vmids)
+  const deletions = [...eventsByVmid.values()]
+    .flat()
+    .filter(({ kind, atSeconds }) => kind === 'deleted' && atSeconds > nowSeconds - cardLifetimeSeconds)
+  return Math.min(nowSeconds, ...deletions.map(({ atSeconds }) => atSeconds))
+}

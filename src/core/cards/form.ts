@@ -1,0 +1,157 @@
+import type { z } from 'zod'
+import { type ArgFacts, describeArg } from '../args.ts'
+import type { Command } from '../command.ts'
+import { Refused } from '../errors.ts'
+import type { DispatchServices } from '../events.ts'
+import { findGuest } from '../guests/find.ts'
+import { fill, type Language } from '../language.ts'
+import type { FormField, Message } from '../message.ts'
+import type { Order } from '../orders/order.ts'
+import { limitToPools, requesterRights } from '../orders/rights.ts'
+import { type Choice, choices } from '../parsing/complete.ts'
+import { argumentFaults } from '../parsing/parse.ts'
+import type { ProxmoxPort } from '../ports.ts'
+import { errorOf } from '../refusal.ts'
+import { spellKey, spellOption } from '../spanish/spanish-arguments.ts'
+import { spellLine } from '../spanish/spell-line.ts'
+import { askOnCard, waitingFor } from './order-card.ts'
+
+/** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
+export async function askForArguments(order: Order, missing: string[], services: DispatchServices): Promise<void> {
+  const text = describeMissing(order, missing, services)
+  const command = services.catalogue.commandAt(order.path)
+  // What is missing was not asked for yet, so it is no fault.
+  const faults = argumentFaults(order, command).filter(({ code }) => code !== 'missing-argument')
+  await askOnCard(waitingFor('form', order, services), await formCard(order, services, { text, faults }), services)
+}
+
+/** The title of a form, with the command in the reader's language. */
+export const formTitle = ({ path, language }: Order, { catalogue }: DispatchServices): string =>
+  spellLine(`/pve ${path}`, language, catalogue)
+
+/** The sentence above a form. */
+export function describeMissing(
+  { path, language }: Order,
+  names: readonly string[],
+  services: DispatchServices,
+): string {
+  const command = spellLine(path, language, services.catalogue)
+  const missing = names.map((name) => spellKey(name, language)).join(', ')
+  return fill(services.words[language].say.formText, { command, missing })
+}
+
+/** The card with the form of an order's command; each fault is shown at its field. */
+export async function formCard(
+  order: Order,
+  services: DispatchServices,
+  { text, faults }: { text?: string; faults: readonly Refused[] },
+): Promise<Message> {
+  const { path, cluster, language, values } = order
+  const command = services.catalogue.commandAt(path)
+  const words = services.words[language]
+  const { pools } = await requesterRights(order, services)
+  const proxmox = command.cluster === false ? undefined : limitToPools(services.clusters.get(cluster), pools)
+  const [first, ...others] = faults
+  const fault = first && new Refused(first.code, first.values, { others })
+  return {
+    title: formTitle(order, services),
+    state: 'waiting',
+    ...(text === undefined ? {} : { text }),
+    form: { id: order.card, fields: await form(command, values, language, proxmox) },
+    ...(fault ? { error: errorOf(words, command.text[language].refusals, fault, { command: path }) } : {}),
+    actions: [
+      { id: 'form.submit', label: words.actions['form.submit'], style: 'primary' },
+      { id: 'form.cancel', label: words.actions['form.cancel'] },
+    ],
+  }
+}
+
+/** In Slack's selection lists. */
+const longestOption = 75
+
+/** A form begins with this many fields, unless more are required or were typed. */
+const mainFieldCount = 5
+
+/**
+ * The fields for a command's arguments, with live lists where the cluster answers and defaults filled in. Required ones come
+ * first, advanced ones last.
+ */
+export async function form(
+  command: Command,
+  given: Record<string, string>,
+  language: Language,
+  proxmox: ProxmoxPort | undefined,
+): Promise<FormField[]> {
+  const labels = command.text[language].args as Record<string, string>
+  const dependent = command.dependentArguments?.(given)
+  const shown = Object.entries(command.args.shape).filter(([name]) => !dependent?.hidden.includes(name))
+  const fields = await Promise.all(
+    shown.map(async ([name, schema]): Promise<FormField> => {
+      const facts = await narrowToGuest(describeArg(schema as z.ZodType), given.guest ?? given.source, proxmox)
+      const live = await selection(facts, language, proxmox)
+      const options = live?.map(({ value, label }) => ({ value, label }))
+      const written = given[name] ?? facts.default
+      const value = live?.find(({ typed }) => typed !== undefined && typed === written)?.value ?? written
+      // What was typed stays selected, also if the cluster lists it under another name or not at all.
+      const isUnlisted =
+        value !== undefined && facts.options === undefined && !options?.some((one) => one.value === value)
+      if (isUnlisted && value.length <= longestOption) options?.unshift({ value, label: value })
+      return {
+        name,
+        label: labels[name] ?? name,
+        type: typeOf(facts, options !== undefined),
+        required: facts.required || dependent?.required.includes(name) === true,
+        ...(options === undefined ? {} : { options }),
+        ...(value === undefined ? {} : { value }),
+      }
+    }),
+  )
+  return arrangeFields(fields, command, given)
+}
+
+/** A field with a fault is required or has a typed value, so it is never advanced. */
+function arrangeFields(fields: readonly FormField[], command: Command, given: Record<string, string>): FormField[] {
+  const preferred = command.mainArguments ?? command.positionals ?? []
+  const rankOf = ({ name, required }: FormField): number => {
+    if (required) return -1
+    return preferred.includes(name) ? preferred.indexOf(name) : preferred.length
+  }
+  const ordered = fields.toSorted((a, b) => rankOf(a) - rankOf(b))
+
+  const isMain = ({ name, required }: FormField, index: number): boolean =>
+    index < mainFieldCount || required || Object.hasOwn(given, name)
+  const advanced = ordered.filter((field, index) => !isMain(field, index))
+  return [...ordered.filter(isMain), ...advanced.map((field) => ({ ...field, isAdvanced: true }))]
+}
+
+/** Once the guest is known, a storage for its disks must take those of a VM, or those of a container. */
+async function narrowToGuest(
+  facts: ArgFacts,
+  typedGuest: string | undefined,
+  proxmox: ProxmoxPort | undefined,
+): Promise<ArgFacts> {
+  const isForAnyDisk = facts.content?.includes('images') && facts.content.includes('rootdir')
+  if (!isForAnyDisk || typedGuest === undefined || !proxmox) return facts
+
+  try {
+    const { kind } = findGuest((await proxmox.resources()).guests, typedGuest, proxmox.cluster)
+    return { ...facts, content: [kind === 'qemu' ? 'images' : 'rootdir'] }
+  } catch {
+    // The plan will say what is wrong with the guest or the cluster.
+    return facts
+  }
+}
+
+const typeOf = (facts: ArgFacts, listed: boolean): FormField['type'] =>
+  facts.kind === 'boolean' ? 'boolean' : listed ? 'select' : facts.kind === 'integer' ? 'number' : 'text'
+
+async function selection(
+  facts: ArgFacts,
+  language: Language,
+  proxmox: ProxmoxPort | undefined,
+): Promise<Choice[] | undefined> {
+  if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: spellOption(value, language) }))
+  const live = await choices(facts, proxmox).catch(() => [])
+  // A long list is typed with completion, not scrolled through.
+  return live.length > 0 && live.length < 100 ? live : undefined
+}

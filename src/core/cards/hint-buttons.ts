@@ -1,0 +1,86 @@
+import type { Conversation } from '../alerts.ts'
+import type { Entry } from '../catalogue.ts'
+import type { DispatchServices } from '../events.ts'
+import { dateButtons } from '../guests/guest-identity.ts'
+import type { Message } from '../message.ts'
+import { chooseCluster } from '../orders/choose-cluster.ts'
+import { placeOf, rightsFor } from '../orders/rights.ts'
+import { readArguments, type Token, tokenize } from '../parsing/parse.ts'
+import type { Words } from '../ports.ts'
+import { fixButtons, type OwnWords, withCommands } from '../refusal.ts'
+import { holds } from '../roles.ts'
+import type { Card } from './outbox.ts'
+
+interface CommandLine {
+  entry: Entry
+  rest: readonly Token[]
+}
+
+interface Refusal {
+  conversation: Conversation
+  /** The refused line, if its command is known. */
+  read: CommandLine | undefined
+  words: Words
+  own: OwnWords
+}
+
+/**
+ * Gives a refusal a button for each command in its hint, except those that would be refused for the reader's role or for a missing
+ * cluster. Returns the parts of its card.
+ */
+export async function withHintButtons(
+  message: Message,
+  { conversation, read, words, own }: Refusal,
+  services: DispatchServices,
+): Promise<Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>> {
+  if (!message.error) return { message }
+  const named = read && argumentsOf(read).cluster
+
+  const commands: string[] = []
+  const offers: CommandLine[] = []
+  for (const line of withCommands(message.error, services.catalogue).commands ?? []) {
+    const offer = services.catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))!
+    const cluster = await findCluster(argumentsOf(offer).cluster ?? named, conversation, services)
+    if (!(await canRun(offer.entry, cluster, conversation, services))) continue
+    commands.push(line)
+    offers.push(offer)
+  }
+
+  const error = { ...message.error, commands }
+  const [first] = offers
+  if (!first) return { message: { ...message, error } }
+
+  const offered = { ...message, error, actions: fixButtons(words, own, error) }
+  const ownCluster = argumentsOf(first).cluster
+  const cluster = await findCluster(ownCluster ?? named, conversation, services)
+  // Only a line with arguments can name a guest, and most refusals need not wait for the cluster's clock.
+  const needsDate = cluster !== undefined && offers.some(mayNameGuest)
+  return {
+    message: offered,
+    // A click adds the card's cluster to the line.
+    cluster: ownCluster === undefined ? cluster : undefined,
+    seenAtSeconds: needsDate ? await dateButtons(offered, () => services.clusters.get(cluster)) : undefined,
+  }
+}
+
+const argumentsOf = ({ entry, rest }: CommandLine) => readArguments(rest, entry.command).given
+
+const mayNameGuest = ({ entry, rest }: CommandLine): boolean => entry.command.cluster !== false && rest.length > 0
+
+/** The refusal must be shown whatever fails here, if only without its buttons. */
+const findCluster = (named: string | undefined, conversation: Conversation, services: DispatchServices) =>
+  chooseCluster(named, conversation, services).catch(() => undefined)
+
+async function canRun(
+  { command }: Entry,
+  cluster: string | undefined,
+  { identity, target }: Conversation,
+  { access }: DispatchServices,
+): Promise<boolean> {
+  if (command.cluster !== false && cluster === undefined) return false
+  if (command.role === 'anyone') return true
+
+  const place = placeOf({ ...command, cluster: cluster ?? '' }, target)
+  const rights = await rightsFor(access, command, identity, place).catch(() => undefined)
+  return holds(rights?.role, command.role)
+}

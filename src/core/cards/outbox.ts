@@ -1,0 +1,55 @@
+import type { Language } from '../language.ts'
+import type { Message, Target } from '../message.ts'
+import type { Order } from '../orders/order.ts'
+import type { Identity } from '../roles.ts'
+
+/** One message in a chat, which is edited whenever its state changes. */
+export interface Card {
+  /** Made from what caused it (an event id, a job id), so that the same cause gives the same card. */
+  key: string
+  target: Target
+  /** The key of the card whose thread it belongs to. */
+  thread?: string
+  message: Message
+  /**
+   * One of `CardStage`. A message with a lower number than the stored one is dropped, so that a late or repeated write
+   * never shows an older state.
+   */
+  order: number
+  /** The cluster in which the commands of its buttons run. */
+  cluster?: string | undefined
+  /** Its buttons mean the guests and snapshots of this moment, on the cluster's clock. */
+  seenAtSeconds?: number | undefined
+  /** Absent: the language of its channel. */
+  language?: Language
+  /** The card is about this student's simulated cluster, and its buttons act there. */
+  student?: Identity
+  /** Shown to this person only, where the platform can do that. */
+  onlyTo?: Identity
+  /** People and groups that its message notifies when it is posted. Quorum chooses them; no text of a card does. */
+  mentions?: readonly Identity[]
+  /** Of a direct message that a job waits for: where the person gave the order, in case they accept no direct messages. */
+  origin?: { target: Target; thread?: string | undefined }
+}
+
+/** The states of a card in their order. */
+export const CardStage = {
+  interim: -1,
+  waiting: 0,
+  decided: 10,
+  queued: 20,
+  running: 30,
+  final: 40,
+} as const
+
+/** The place of a state in the life of an order's card. What a later job of the order shows replaces all of an earlier one. */
+export const stageOf = ({ run = 0 }: Pick<Order, 'run'>, stage: number): number => run * 100 + stage
+
+/**
+ * Sends cards to the chats: in order per thread, only the newest state of each card, within the platform's rate limits. A
+ * card is stored first, so a crash neither loses nor repeats it.
+ */
+export interface Outbox {
+  /** Returns when the card is stored, not when it is sent. False: a later state was stored already. */
+  put(card: Card): Promise<boolean>
+}

@@ -1,0 +1,26 @@
+import type { Requested } from '../message.ts'
+import type { Order } from '../orders/order.ts'
+import { unwrapLine } from '../parsing/pasted.ts'
+import { redact } from '../redact.ts'
+
+const maxLineLength = 300
+
+/** Who asked for a change and with which line, as its cards show it. */
+export function describeRequest({ requester, requesterName, line, formLine }: Order): Requested {
+  // Secrets are removed first, because a shortened one is no longer recognized.
+  const characters = [...redact(unwrapLine(formLine ?? line)).replace(/\s+/g, ' ')]
+  if (characters.length > maxLineLength) characters.splice(maxLineLength - 1, characters.length, '…')
+
+  return { by: requesterName ?? requester, line: characters.join('') }
+}
+
+/** The line that orders the same as a form with these values. */
+export function formatFormLine({ path, values }: Pick<Order, 'path' | 'values'>): string {
+  const pairs = Object.entries(values).map(([name, value]) => `${name}:${quoteValue(value)}`)
+  return [path, ...pairs].join(' ')
+}
+
+function quoteValue(value: string): string {
+  if (!/[\s"']/.test(value)) return value
+  return value.includes('"') ? `«${value}»` : `"${value}"`
+}

@@ -1,0 +1,144 @@
+import { Refused } from '../errors.ts'
+import { requestEach } from '../parallel.ts'
+import { closestMatches } from '../parsing/closest-matches.ts'
+import type { ProxmoxPort } from '../ports.ts'
+
+type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
+type Guest = Resources['guests'][number]
+
+const nodeListTimeoutMs = 3000
+
+/** Lists whose new guests have been asked for their names: plans that share a list share the answers too. */
+const named = new WeakMap<Resources, Promise<Resources>>()
+
+/**
+ * Guests, nodes and storages of a cluster. For up to 10 s Proxmox lists a new guest without name, size and power state
+ * (status `unknown`); name and state of those are read from the list of their node, so that a guest is found by name at once.
+ */
+export async function readResources(proxmox: ProxmoxPort, signal?: AbortSignal): Promise<Resources> {
+  const resources = await proxmox.resources(signal === undefined ? {} : { signal })
+  const result = named.get(resources) ?? nameNewGuests(proxmox, resources)
+  named.set(resources, result)
+  return result
+}
+
+const hasNoStatistics = ({ status, maxMemory }: Guest): boolean => status === 'unknown' && maxMemory === 0
+
+const statisticsIntervalSeconds = 10
+
+/** Statistics that were taken during the creation of a guest carry Proxmox's default name until the next ones. */
+const mayBeJustCreated = ({ name, uptime }: Guest): boolean =>
+  uptime <= statisticsIntervalSeconds && /^(?:VM |CT ?)\d+$/.test(name)
+
+async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promise<Resources> {
+  const online = new Set(resources.nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const isNew = (guest: Guest): boolean => online.has(guest.node) && (hasNoStatistics(guest) || mayBeJustCreated(guest))
+  const byVmid = await readFromNodes(proxmox, resources.guests.filter(isNew))
+  const guests = resources.guests.map((guest) => {
+    const current = isNew(guest) && byVmid.get(guest.vmid)
+    return current ? { ...guest, name: current.name || guest.name, status: current.status } : guest
+  })
+  return { ...resources, guests }
+}
+
+/** The current name and state of guests by VMID, in at most two requests for each node. Nodes that do not answer are left out. */
+export async function readFromNodes(
+  proxmox: ProxmoxPort,
+  guests: readonly Guest[],
+): Promise<Map<number, Pick<Guest, 'name' | 'status' | 'uptime'>>> {
+  const lists = new Map(guests.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
+  const answers = await requestEach([...lists.values()], ({ node, kind }) =>
+    proxmox.nodeGuests(node, kind, { timeoutMs: nodeListTimeoutMs }).catch(() => []),
+  )
+  return new Map(answers.flat().map((guest) => [guest.vmid, guest]))
+}
+
+interface Named {
+  vmid: number
+  name: string
+  node?: string
+  status?: string
+}
+
+/** Five minutes after the last report of a node, Proxmox lists its guests without name and state. */
+const isNameUnknown = ({ name, status }: Named): boolean => status === 'unknown' && /^(?:VM|CT) \d+$/.test(name)
+
+const mostListedVmids = 20
+
+/** @throws Refused `guest-names-unknown` if `given` may be the name of a guest whose name Proxmox does not report */
+function refuseUnknownNames(guests: readonly Named[], given: string, close: readonly string[]): void {
+  const unnamed = guests.filter(isNameUnknown)
+  const [first] = unnamed
+  if (!first) return
+  const vmids = unnamed.slice(0, mostListedVmids).map(({ vmid }) => String(vmid))
+  if (unnamed.length > mostListedVmids) vmids.push('…')
+  const nodes = [...new Set(unnamed.map(({ node }) => node))].join(', ')
+  const values = { given, nodes, node: first.node, vmids: vmids.join(', ') }
+  if (close.length > 0) throw new Refused('guest-names-unknown-near', { ...values, near: close.join(', ') })
+  throw new Refused('guest-names-unknown', values)
+}
+
+/**
+ * The guest that a person means by its VMID, `vm:100`, or its name.
+ * @throws Refused `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `guest-names-unknown`
+ */
+export function findGuest<G extends Named>(guests: readonly G[], given: string, cluster: string): G {
+  const number = /^(?:(?:vm|ct):)?(\d+)$/i.exec(given.trim())?.[1]
+  const found =
+    number === undefined
+      ? guests.filter(({ name }) => name.toLowerCase() === given.trim().toLowerCase())
+      : guests.filter(({ vmid }) => vmid === Number(number))
+  if (found.length === 1) return found[0]!
+  if (found.length > 1) {
+    throw new Refused('ambiguous-guest', {
+      given,
+      vmids: found.map(({ vmid }) => vmid).join(', '),
+      first: found[0]!.vmid,
+    })
+  }
+  const close = closestMatches(given, guests.map(({ name }) => name).filter(Boolean))
+  if (number === undefined) refuseUnknownNames(guests, given, close)
+  if (close.length > 0) throw new Refused('unknown-guest-near', { given, cluster, near: close.join(', ') })
+  throw new Refused('unknown-guest', { given, cluster })
+}
+
+/** The VMIDs that have this name; Proxmox lets several guests have the same one. */
+export const guestsCalled = (guests: readonly Named[], given: string): number[] =>
+  guests.filter(({ name }) => name.toLowerCase() === given.toLowerCase()).map(({ vmid }) => vmid)
+
+/**
+ * The node of that name, whether it is online or not.
+ * @throws Refused `unknown-node`
+ */
+export function findAnyNode<N extends { name: string }>(nodes: readonly N[], given: string, cluster: string): N {
+  const node = nodes.find(({ name }) => name.toLowerCase() === given.trim().toLowerCase())
+  if (!node) throw new Refused('unknown-node', { given, cluster, nodes: nodes.map(({ name }) => name).join(', ') })
+  return node
+}
+
+/**
+ * The node of that name, to do something on it.
+ * @throws Refused `unknown-node`, `node-offline`
+ */
+export function findNode<N extends { name: string; status: string }>(
+  nodes: readonly N[],
+  given: string,
+  cluster: string,
+): N {
+  const node = findAnyNode(nodes, given, cluster)
+  if (node.status !== 'online') throw new Refused('node-offline', { node: node.name })
+  return node
+}
+
+/** Storages as their nodes see them now: what a node last said before it went offline is not believed. */
+export function seenNow<S extends { node: string; status: 'available' | 'unknown' }>(
+  storages: readonly S[],
+  nodes: readonly { name: string; status: string }[],
+): S[] {
+  const online = new Set(nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  return storages.map((storage) => (online.has(storage.node) ? storage : { ...storage, status: 'unknown' }))
+}
+
+/** A typed node name as the cluster spells it. An unknown one is returned as typed, for the caller to refuse in its own words. */
+export const spellNodeName = (nodes: readonly { name: string }[], given: string): string =>
+  nodes.find(({ name }) => name.toLowerCase() === given.toLowerCase())?.name ?? given

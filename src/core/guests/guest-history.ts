@@ -1,0 +1,82 @@
+/**
+ * Which guest had a VMID at which time. Proxmox gives a free VMID to the next guest, and a container has no id of its own, so
+ * guests are told apart by the tasks that deleted, created and restored them. All times are seconds on the cluster's clock.
+ */
+import { requestEach } from '../parallel.ts'
+import type { ProxmoxPort } from '../ports.ts'
+
+type Task = Awaited<ReturnType<ProxmoxPort['tasks']>>[number]
+type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
+
+/** A moment at which a VMID was freed or given to a guest. */
+export type VmidEvent =
+  | { kind: 'deleted' | 'created'; atSeconds: number }
+  | { kind: 'restored'; atSeconds: number; backupAtSeconds: number }
+
+/** More than the task index of a node holds. */
+const taskLimit = 10_000
+/** A node that has just failed is still listed as online, and must not hold up a click. */
+const otherNodeTimeoutMs = 3000
+const restoreLogLineCount = 100
+
+const hasSucceeded = ({ exit = '' }: Task): boolean => exit === 'OK' || exit.startsWith('WARNINGS')
+
+/** The events of each of these VMIDs, oldest first, with one request per online node. */
+export async function readVmidEvents(
+  proxmox: ProxmoxPort,
+  { nodes, guests }: Pick<Resources, 'nodes' | 'guests'>,
+  vmids: readonly number[],
+): Promise<Map<number, VmidEvent[]>> {
+  if (vmids.length === 0) return new Map()
+  const tasksByVmid = new Map(vmids.map((vmid): [number, Task[]] => [vmid, []]))
+  const filter: Parameters<ProxmoxPort['tasks']>[1] = { source: 'all', limit: taskLimit }
+  if (vmids.length === 1) filter.vmid = vmids[0]!
+  const ownNode = guests.find(({ vmid }) => vmid === filter.vmid)?.node
+  const online = nodes.filter(({ status }) => status !== 'offline')
+  const lists = await requestEach(online, ({ name, status }) => {
+    if (name === ownNode && status === 'online') return proxmox.tasks(name, filter)
+    return proxmox.tasks(name, filter, { timeoutMs: otherNodeTimeoutMs }).catch(() => [])
+  })
+  // Lists begin with the newest task. Reversing them keeps the order of tasks that began in the same second.
+  const tasks = lists.flat().filter(hasSucceeded).reverse()
+  for (const task of tasks.sort((a, b) => a.starttime - b.starttime)) tasksByVmid.get(Number(task.id))?.push(task)
+  return new Map(
+    await requestEach([...tasksByVmid], async ([vmid, own]) => [vmid, await toEvents(proxmox, own)] as const),
+  )
+}
+
+async function toEvents(proxmox: ProxmoxPort, tasks: readonly Task[]): Promise<VmidEvent[]> {
+  const events: VmidEvent[] = []
+  let isFree = false
+  for (const task of tasks) {
+    const action = /^(?:qm|vz)(\w+)$/.exec(task.type)?.[1]
+    if (action === 'destroy') events.push({ kind: 'deleted', atSeconds: task.starttime })
+    if (action === 'create') events.push({ kind: 'created', atSeconds: task.starttime })
+    if (action === 'restore' && isFree) events.push(await readRestore(proxmox, task))
+    if (action !== undefined) isFree = action === 'destroy'
+  }
+  return events
+}
+
+/** A restore into a free VMID brings a deleted guest back if the backup is of that VMID. Only the log names the backup. */
+async function readRestore(proxmox: ProxmoxPort, { upid, id, node, starttime: atSeconds }: Task): Promise<VmidEvent> {
+  const log = (await proxmox.taskLog(upid, { start: 0, limit: restoreLogLineCount })).lines.join('\n')
+  const [, utcTime] = new RegExp(`\\b(?:vm|ct)/${id}/([\\d-]{10}T[\\d:]{8}Z)`).exec(log) ?? []
+  if (utcTime) return { kind: 'restored', atSeconds, backupAtSeconds: Date.parse(utcTime) / 1000 }
+  const [, date, time] = new RegExp(`vzdump-(?:qemu|lxc)-${id}-([\\d_]{10})-([\\d_]{8})`).exec(log) ?? []
+  if (!date || !time) return { kind: 'created', atSeconds }
+  const localSeconds = Date.parse(`${date.replaceAll('_', '-')}T${time.replaceAll('_', ':')}Z`) / 1000
+  return { kind: 'restored', atSeconds, backupAtSeconds: localSeconds - (await proxmox.utcOffsetSeconds(node)) }
+}
+
+/** Numbers the guests that have had a VMID. A restored guest has the number of the one that was backed up. */
+function generationAt(events: readonly VmidEvent[], atSeconds: number): number {
+  // A guest that is seen in the second of its deletion was seen before it.
+  const past = events.filter((event) => event.atSeconds + (event.kind === 'deleted' ? 1 : 0) <= atSeconds)
+  const last = past.at(-1)
+  return last?.kind === 'restored' ? generationAt(past.slice(0, -1), last.backupAtSeconds) : past.length
+}
+
+/** Whether the guest that had the VMID at this time is the one that has it now. */
+export const isSameGuestSince = (events: readonly VmidEvent[], atSeconds: number): boolean =>
+  generationAt(events, atSeconds) === generationAt(events, Number.POSITIVE_INFINITY)

@@ -1,0 +1,81 @@
+/** Keeps buttons, orders and jobs on the guests and snapshots that people saw. See docs/guide/backups.md, "Reused VMIDs". */
+import { Refused } from '../errors.ts'
+import type { Message } from '../message.ts'
+import { requestEach } from '../parallel.ts'
+import type { ProxmoxPort } from '../ports.ts'
+import { readResources } from './find.ts'
+import { isSameGuestSince, readVmidEvents } from './guest-history.ts'
+
+/** The guests that had these VMIDs at one moment. They stay the same when they are renamed, migrated or restored. */
+export interface SeenGuests {
+  vmids: number[]
+  /** On the cluster's clock. */
+  atSeconds: number
+  /** The name of a snapshot of theirs that is meant too. */
+  snapshot?: string | undefined
+}
+
+/** The cluster lists about 25 ended tasks of each node, so a shorter list is complete. */
+const completeListLength = 20
+const clockTimeoutMs = 2000
+
+/** False if the cluster's recent tasks prove that nothing was replaced. That usual case costs one request. */
+async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot }: SeenGuests): Promise<boolean> {
+  if (vmids.length === 0) return false
+  const replacing = snapshot === undefined ? /^(?:qm|vz)(?:destroy|create)$/ : /^(?:qm|vz)(?:destroy|create|snapshot)$/
+  const recentCountByNode = new Map<string, number>()
+  for (const { node, type, id, starttime, endtime = starttime } of await proxmox.clusterTasks()) {
+    if (starttime >= atSeconds && replacing.test(type) && vmids.includes(Number(id))) return true
+    if (endtime >= atSeconds) recentCountByNode.set(node, (recentCountByNode.get(node) ?? 0) + 1)
+  }
+  return [...recentCountByNode.values()].some((count) => count >= completeListLength)
+}
+
+const creationTimeIn = ({ meta = '' }: Record<string, string>): number => Number(/\bctime=(\d+)/.exec(meta)?.[1] ?? 0)
+
+/** A refusal for each VMID whose guest or snapshot is another one now. */
+async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<Refused[]> {
+  if (!(await mayBeReplaced(proxmox, seen))) return []
+  const { vmids, atSeconds, snapshot } = seen
+  const resources = await readResources(proxmox)
+  const eventsByVmid = await readVmidEvents(proxmox, resources, vmids)
+  const guests = resources.guests.filter(({ vmid }) => vmids.includes(vmid))
+  const refusals = await requestEach(guests, async (guest) => {
+    const { vmid, name, node } = guest
+    const events = eventsByVmid.get(vmid)!
+    const isOffline = resources.nodes.some((one) => one.name === node && one.status === 'offline')
+    // A busy node drops old tasks from its list, but a VM also records its creation itself.
+    const needsConfig = events.length === 0 && guests.length === 1 && !isOffline
+    const createdAtSeconds = needsConfig ? creationTimeIn(await proxmox.guestConfig(guest)) : 0
+    if (!isSameGuestSince(events, atSeconds) || createdAtSeconds > atSeconds) {
+      return [new Refused('another-guest', { vmid, now: name })]
+    }
+    if (snapshot === undefined || isOffline) return []
+    const isNewer = (await proxmox.snapshots(guest)).some((one) => one.name === snapshot && one.takenAt > atSeconds)
+    return isNewer ? [new Refused('another-snapshot', { vmid, snapshot })] : []
+  })
+  return refusals.flat()
+}
+
+/** The VMIDs whose guest or snapshot is another one now. A VMID that is free is not among them. */
+export async function findReplacedGuests(proxmox: ProxmoxPort, seen: SeenGuests): Promise<number[]> {
+  return (await findReplacements(proxmox, seen)).map(({ values }) => Number(values.vmid))
+}
+
+/** @throws Refused `another-guest`, `another-snapshot` */
+export async function requireSameGuests(proxmox: ProxmoxPort, seen: SeenGuests): Promise<void> {
+  const [refusal] = await findReplacements(proxmox, seen)
+  if (refusal) throw refusal
+}
+
+export const hasCommandButtons = ({ actions = [] }: Message): boolean => actions.some(({ line }) => line !== undefined)
+
+/** The `seenAtSeconds` of a card. It is shown without one if it needs none, or if the cluster does not answer. */
+export async function dateButtons(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
+  if (!hasCommandButtons(message)) return undefined
+  try {
+    return await proxmox().nodeTime('localhost', { timeoutMs: clockTimeoutMs })
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,47 @@
+import { Refused } from '../errors.ts'
+import type { ProxmoxPort } from '../ports.ts'
+import { readFromNodes } from './find.ts'
+
+const nameRefusals = [
+  'unknown-guest',
+  'unknown-guest-near',
+  'ambiguous-guest',
+  'guest-names-unknown',
+  'guest-names-unknown-near',
+]
+
+/**
+ * Runs `read`, which looks for guests by name. For up to 10 s the cluster's list has the old name of a renamed guest, so if a name
+ * is refused, the nodes are asked and `read` runs again with their names.
+ */
+export async function retryWithCurrentNames<T>(
+  proxmox: ProxmoxPort,
+  read: (proxmox: ProxmoxPort) => Promise<T>,
+): Promise<T> {
+  try {
+    return await read(proxmox)
+  } catch (error) {
+    if (!(error instanceof Refused) || !nameRefusals.includes(error.code)) throw error
+    return read(await withCurrentNames(proxmox))
+  }
+}
+
+async function withCurrentNames(proxmox: ProxmoxPort): Promise<ProxmoxPort> {
+  const resources = await proxmox.resources()
+  const online = new Set(resources.nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
+  const current = await readFromNodes(
+    proxmox,
+    resources.guests.filter(({ node }) => online.has(node)),
+  )
+  const guests = resources.guests.map((guest) => ({ ...guest, name: current.get(guest.vmid)?.name || guest.name }))
+  return { ...proxmox, resources: async () => ({ ...resources, guests }) }
+}
+
+/**
+ * Prevents acting on a guest that was found by a name which it no longer has: another guest may have that name now.
+ * @throws Refused `unknown-guest`
+ */
+export function refuseOldName(given: string, names: { listed: string; current: string }, cluster: string): void {
+  const isGiven = (name: string): boolean => name.toLowerCase() === given.trim().toLowerCase()
+  if (isGiven(names.listed) && !isGiven(names.current)) throw new Refused('unknown-guest', { given, cluster })
+}

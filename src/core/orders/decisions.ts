@@ -1,0 +1,235 @@
+import { formCard } from '../cards/form.ts'
+import { type Agreement, shortTitle, showChange, showOnCard } from '../cards/order-card.ts'
+import { CardStage } from '../cards/outbox.ts'
+import { describeRequest, formatFormLine } from '../cards/request.ts'
+import type { ChangePlan } from '../command.ts'
+import { Refused, refuseAll } from '../errors.ts'
+import type { Click, DispatchServices } from '../events.ts'
+import { checkWaitingOrder } from '../guests/order-guests.ts'
+import { fill, type Language } from '../language.ts'
+import type { Message } from '../message.ts'
+import { argumentFaults } from '../parsing/parse.ts'
+import type { Words } from '../ports.ts'
+import type { Access, Identity } from '../roles.ts'
+import { moment } from '../time.ts'
+import { isAgreedPlan } from './agreed-plan.ts'
+import {
+  announceSolo,
+  approvalsNeeded,
+  askForApproval,
+  askToConfirm,
+  closeCopies,
+  possibleApprovers,
+} from './approvals.ts'
+import { checkDecider, validApprovals } from './deciders.ts'
+import { actNow, followPlan, startJob } from './execute.ts'
+import { type Decision, jobIdOf, type Order, type PendingOrder } from './order.ts'
+import { auditOrder, planForReaders, planOrder } from './planning.ts'
+import { locateOrder, requireRequesterRole } from './rights.ts'
+
+/**
+ * Takes a click on an order that waits. Of several clicks at once the first counts.
+ * @param language of the person who clicked
+ * @throws Refused
+ */
+export async function decide(
+  click: Click,
+  stored: PendingOrder,
+  language: Language,
+  services: DispatchServices,
+): Promise<void> {
+  // A form that opened as a dialog was stored without the name, and so was an order of an earlier release.
+  const order = { requesterName: services.access.nameOf(stored.order.requester), ...stored.order }
+  const pending = { ...stored, order }
+  if (!services.catalogue.get(pending.order.path)) throw new Refused('nothing-waits')
+  if (pending.expiresAt < services.now()) return expire(pending, services)
+  await checkDecider(click, pending, language, services)
+  const { action } = click
+  if (action === 'cancel' || action === 'form.cancel' || action === 'reject') return drop(click, pending, services)
+  if (action === 'form.submit') return submitForm(click, pending, services)
+  await confirmOrApprove(click, pending, services)
+}
+
+async function expire(pending: PendingOrder, services: DispatchServices): Promise<never> {
+  const { order } = pending
+  if (await services.pendingOrders.remove(pending)) {
+    await auditOrder('expired', order, services)
+    const title = shortTitle(describeRequest(order).line)
+    await closeCards(pending, services, ({ say }) => ({ title, state: 'warning', text: say.expiredText }))
+  }
+  throw new Refused('expired', { line: order.line })
+}
+
+/** Cancelled or rejected: nothing is done, and all cards say so. */
+async function drop(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
+  const { order } = pending
+  if (!(await services.pendingOrders.remove(pending, decisionOf(click, services)))) throw new Refused('nothing-waits')
+  const isRejected = click.action === 'reject'
+  await auditOrder(isRejected ? 'rejected' : 'dropped', order, services, { ...clickedBy(click), job: jobIdOf(order) })
+  const who = services.access.nameOf(click.identity)
+  await closeCards(pending, services, ({ say }) => ({
+    title: fill(isRejected ? say.rejectedTitle : say.droppedTitle, { title: shortTitle(describeRequest(order).line) }),
+    state: 'warning',
+    text: fill(isRejected ? say.rejectedText : say.droppedText, { who }),
+  }))
+}
+
+/** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
+async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
+  const sent = Object.entries({ ...pending.order.values, ...click.values }).filter(([, value]) => value.trim() !== '')
+  const filled = { ...pending.order, values: Object.fromEntries(sent) }
+  const faults = argumentFaults(filled, services.catalogue.commandAt(filled.path))
+  if (faults.length > 0) {
+    await showOnCard(filled, await formCard(filled, services, { faults }), CardStage.waiting, services)
+    refuseAll(faults)
+  }
+  const order = await locateOrder({ ...filled, formLine: formatFormLine(filled) }, services)
+  await followPlan(await planForReaders(order, services), services, pending)
+  // Last, so that after a crash the redelivered click finds the form. If a confirmation is asked for, that replaced the form.
+  await services.pendingOrders.remove(pending, decisionOf(click, services))
+}
+
+/** Plans once more: people decide about the plan on the card, and only that one is carried out. */
+async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
+  if (click.plan !== undefined && click.plan !== asked.plan) throw new Refused('old-plan')
+  // An approval does not replace the requester's own role.
+  await requireRequesterRole(asked.order, services)
+  const order = await locateOrder(await checkWaitingOrder(asked.order, services), services)
+  const pending = { ...asked, order }
+  const plan = await planOrder(order, services)
+  if (plan.kind === 'answer') {
+    await services.pendingOrders.remove(pending)
+    return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
+  }
+  if (!isAgreedPlan(plan, pending.plan, order, services)) {
+    const title = titleOf(plan, order, services)
+    await closeCopies(pending, services, (words) => ({
+      title: title(words),
+      state: 'warning',
+      text: words.say.changedText,
+    }))
+    return askToConfirm(order, plan, services, { after: pending, isChanged: true })
+  }
+  if (click.action === 'approve') return approve(click, pending, plan, services)
+  if (pending.kind === 'confirm') return confirm(click, pending, plan, services)
+  await confirmAgain(click, pending, plan, services)
+}
+
+async function confirm(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<void> {
+  const { order } = pending
+  await auditOrder('confirmed', order, services, { ...clickedBy(click), of: plan, approvals: [] })
+  if (approvalsNeeded(order, plan, services) === 0) return carryOut(click, pending, plan, services)
+  const from = await announceSolo(pending, plan, services)
+  const { now, decideWithinMs } = services
+  await waitForApproval(
+    {
+      ...pending,
+      kind: 'approve',
+      ...(from === undefined ? {} : { solo: { from, event: click.event } }),
+      expiresAt: (from ?? now()) + decideWithinMs,
+      version: pending.version + 1,
+    },
+    plan,
+    services,
+  )
+}
+
+/** The second confirmation of a requester who has nobody to ask. */
+async function confirmAgain(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<void> {
+  const { order, solo } = pending
+  // The first confirmation, delivered again: the card that asks for the approval may be missing.
+  if (solo === undefined || solo.event === click.event) return askForApproval(pending, plan, services)
+  const approvers = possibleApprovers(order, services)
+  if (services.soloMs === undefined || approvers.length > 0) {
+    throw new Refused('solo-no-more', { who: approvers.join(', '), line: order.line })
+  }
+  if (services.now() < solo.from) {
+    throw new Refused('solo-too-early', { time: moment(solo.from, order), line: order.line })
+  }
+  await auditOrder('confirmed', order, services, { ...clickedBy(click), of: plan, approvals: [], result: 'alone' })
+  await carryOut(click, pending, plan, services, { approvedBy: [], isAlone: true })
+}
+
+async function approve(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+): Promise<void> {
+  const { order } = pending
+  const approvedBy = onePerPerson(services.access, [...(await validApprovals(pending, services)), click.identity])
+  const approvedIn = { [click.identity]: click.target, ...pending.approvedIn }
+  await auditOrder('approved', order, services, { ...clickedBy(click), of: plan, approvals: approvedBy })
+  if (approvedBy.length >= approvalsNeeded(order, plan, services)) {
+    return carryOut(click, pending, plan, services, { approvedBy, approvedIn })
+  }
+  const { solo: _, ...rest } = pending
+  const expiresAt = services.now() + services.decideWithinMs
+  const next = { ...rest, approvedBy, approvedIn, expiresAt, version: pending.version + 1 }
+  await waitForApproval(next, plan, services)
+}
+
+async function waitForApproval(next: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> {
+  if (!(await services.pendingOrders.save(next))) throw new Refused('nothing-waits')
+  await askForApproval(next, plan, services)
+}
+
+/** Everybody has agreed: starts the job, or makes the change at once. */
+async function carryOut(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+  agreement: Agreement = { approvedBy: [] },
+): Promise<void> {
+  const { order } = pending
+  if (plan.kind === 'run') await startJob(order, plan, services, agreement)
+  else {
+    await auditOrder('ordered', order, services, { of: plan, approvals: agreement.approvedBy })
+    await actNow(order, plan, services, agreement)
+  }
+  const who = agreement.approvedBy.map((identity) => services.access.nameOf(identity)).join(', ')
+  const title = titleOf(plan, order, services)
+  await closeCopies(pending, services, (words) => ({
+    title: title(words),
+    state: 'info',
+    text: fill(words.say.approvedBy, { who }),
+  }))
+  // Last: after a crash the redelivered click finds the order, and starts the same job id, which is one job.
+  await services.pendingOrders.remove(pending, decisionOf(click, services))
+}
+
+/** Shows how it ended, on the requester's card and in the other channels. */
+async function closeCards(
+  pending: PendingOrder,
+  services: DispatchServices,
+  messageIn: (words: Words) => Message,
+): Promise<void> {
+  const { order } = pending
+  await showChange(order, messageIn(services.words[order.language]), CardStage.decided, services)
+  await closeCopies(pending, services, messageIn)
+}
+
+/** A plan has its title in one language only; in the other one the typed line stands for it. */
+const titleOf =
+  (plan: ChangePlan, order: Order, { words }: DispatchServices) =>
+  (shown: Words): string =>
+    shown === words[order.language] ? plan.title : shortTitle(describeRequest(order).line)
+
+const decisionOf = ({ identity }: Click, { now }: DispatchServices): Decision => ({ by: identity, at: now() })
+
+const clickedBy = ({ identity, target, action }: Click) => ({ who: identity, target, action })
+
+/** Two accounts that may belong to one person are one approval. */
+const onePerPerson = (access: Access, identities: Identity[]): Identity[] =>
+  identities.filter((identity, i) => identities.slice(0, i).every((other) => access.areTwoPeople(other, identity)))

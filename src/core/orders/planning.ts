@@ -1,0 +1,98 @@
+import type { AuditEntry } from '../audit.ts'
+import { shortTitle, showOnCard } from '../cards/order-card.ts'
+import { CardStage } from '../cards/outbox.ts'
+import type { ChangePlan, Plan } from '../command.ts'
+import { Unavailable } from '../errors.ts'
+import type { DispatchServices } from '../events.ts'
+import { withCurrentGuests } from '../guests/current-guests.ts'
+import { retryWithCurrentNames } from '../guests/renamed-guests.ts'
+import { fill } from '../language.ts'
+import { convert } from '../parsing/parse.ts'
+import type { ProxmoxPort } from '../ports.ts'
+import type { Order } from './order.ts'
+import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
+
+/** After this time the card says that the cluster is being read. */
+const progressAfterMs = 1200
+
+/**
+ * Asks the command what the order would do. This only reads the cluster.
+ * @throws Refused
+ */
+export async function planOrder(order: Order, services: DispatchServices): Promise<Plan> {
+  const { path, cluster, language } = order
+  const command = services.catalogue.commandAt(path)
+  const { role, pools } = await requesterRights(order, services)
+  const words = command.text[language].words as Record<string, string> | undefined
+  const signal = AbortSignal.timeout(planTimeoutMs)
+  const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> =>
+    command.plan({
+      args: convert(order, command),
+      // Lists show the requester's pools only; other commands see all guests, to notice whom they would affect.
+      proxmox: (proxmox && command.pools === 'shown' ? limitToPools(proxmox, pools) : proxmox) as never,
+      cluster,
+      asker: { identity: order.requester, role, pools, language, tz: order.tz },
+      channel: order.target,
+      path,
+      say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
+      services,
+      signal,
+    })
+  const planning =
+    cluster === '' ? planWith() : retryWithCurrentNames(withCurrentGuests(services.clusters.get(cluster)), planWith)
+  const plan = await planning.catch((error) => {
+    if (error !== signal.reason) throw error
+    throw new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error })
+  })
+  if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
+  return plan
+}
+
+/**
+ * Plans an order in the language of those who read its card. An answer is for the requester; a change concerns the whole
+ * channel, so it is planned again in the channel's language where one is configured.
+ */
+export async function planForReaders(order: Order, services: DispatchServices): Promise<{ order: Order; plan: Plan }> {
+  const plan = await planOrder(order, services)
+  const language = services.channels.languageOf(order.target) ?? order.language
+  if (plan.kind === 'answer' || order.explain || language === order.language) return { order, plan }
+  const shared = { ...order, language }
+  return { order: shared, plan: await planOrder(shared, services) }
+}
+
+/** Says on the card that the cluster is being read if `work` takes longer than a moment. */
+export async function withProgress<T>(order: Order, services: DispatchServices, work: () => Promise<T>): Promise<T> {
+  const { say } = services.words[order.language]
+  const timer = setTimeout(() => {
+    const text = fill(say.reading, { cluster: order.cluster })
+    showOnCard(order, { title: shortTitle(order.line), state: 'running', text }, CardStage.interim, services).catch(
+      (error) => services.report(error, { card: order.card }),
+    )
+  }, progressAfterMs)
+  try {
+    return await work()
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+/** Identifies what people confirm and approve: if the plan changes in a way that matters, so does its hash. */
+export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: DispatchServices): string {
+  const risk = plan.risk === undefined ? {} : { risk: plan.risk }
+  if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
+  const { worker, payload } = plan.job
+  return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state: plan.state, ...risk })
+}
+
+/** Writes to the audit trail what is wanted or was decided. Wait for it before acting: nothing happens unrecorded. */
+export async function auditOrder(
+  kind: AuditEntry['kind'],
+  order: Order,
+  services: DispatchServices,
+  more: Partial<AuditEntry> & { of?: ChangePlan } = {},
+): Promise<void> {
+  const { requester: who, target, cluster, card, path, line } = order
+  const { of: plan, ...entry } = more
+  const planned = plan && { title: plan.title, hash: planHash(order, plan, services), fields: plan.shows }
+  await services.audit({ kind, who, target, cluster: cluster || undefined, card, path, line, plan: planned, ...entry })
+}

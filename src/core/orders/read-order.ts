@@ -1,0 +1,127 @@
+import { shortTitle } from '../cards/order-card.ts'
+import type { Catalogue, Entry } from '../catalogue.ts'
+import { Refused } from '../errors.ts'
+import type { DispatchServices, TypedLine } from '../events.ts'
+import { type Language, type Locale, spoken } from '../language.ts'
+import type { Target } from '../message.ts'
+import { assignArguments, type Token, tokenize } from '../parsing/parse.ts'
+import { unwrapLine } from '../parsing/pasted.ts'
+import { refuseLongLine } from '../parsing/tokenize.ts'
+import { detectLanguage, interpret } from '../resolver/interpret.ts'
+import type { Identity } from '../roles.ts'
+import { askForCluster, chooseCluster, requireOpenChannel } from './choose-cluster.ts'
+import type { Order } from './order.ts'
+import { placeOf, requireRole, rightsFor } from './rights.ts'
+
+/**
+ * Turns a typed line into an order: finds its command, its arguments and its cluster, and checks the person's role.
+ * @throws Refused
+ */
+export async function readOrder(said: TypedLine, locale: Locale, services: DispatchServices): Promise<Order> {
+  const { identity, target, text, thread } = said
+  requireOpenChannel(said, services)
+  const { entry, rest } = readLine(text, services.catalogue)
+  const { command, path } = entry
+  const { values, explain, cluster: named } = assignArguments(rest, command)
+  const cluster = (await chooseCluster(named, said, services)) ?? (command.cluster === false ? '' : undefined)
+  const everything = command.everything === undefined ? {} : { everything: command.everything }
+  const place = placeOf({ cluster: cluster ?? '', ...everything }, target)
+  const { role, pools } = await rightsFor(services.access, command, identity, place)
+  if (pools === undefined) {
+    requireRole(role, { command: path, needs: command.role, identity, place, language: locale.language }, services)
+  }
+  if (cluster === undefined) throw await askForCluster(shortTitle(text), said, services)
+  return {
+    card: cardOf(said, services),
+    path,
+    values,
+    line: text,
+    explain,
+    cluster,
+    ...everything,
+    requester: identity,
+    askedAt: said.at ?? services.now(),
+    target,
+    ...(thread === undefined ? {} : { thread }),
+    ...locale,
+  }
+}
+
+/** The key of the card that answers an event; the same when the event is delivered again. */
+export const cardOf = ({ event }: Pick<TypedLine, 'event'>, { hash }: Pick<DispatchServices, 'hash'>): string =>
+  `c-${hash(event)}`
+
+/** Language and time zone of a person: what they set, then the configuration, then the platform, then the channel. */
+export async function localeOf(
+  { identity, target, locales }: { identity: Identity; target: Target; locales: readonly string[] },
+  { access, preferences, channels, defaultTz }: DispatchServices,
+): Promise<Locale> {
+  const person = access.person(identity)
+  const chosen = await preferences.language(identity).catch(() => undefined)
+  const language = chosen ?? person?.language ?? spoken(...locales) ?? channels.languageOf(target) ?? 'en'
+  return { language, tz: person?.tz ?? defaultTz }
+}
+
+/** How to answer a line: in the language that it is written in, if its words tell, else in the person's. */
+export async function localeOfLine(said: TypedLine, services: DispatchServices): Promise<Locale> {
+  const locale = await localeOf(said, services)
+  return { ...locale, language: languageOfLine(said.text, services.catalogue) ?? locale.language }
+}
+
+/** Undefined if the words of the line do not tell, as those of an English command do not. */
+export function languageOfLine(text: string, catalogue: Catalogue): Language | undefined {
+  const read = tryReadLine(text, catalogue)
+  return read ? read.language : detectLanguage(unwrapLine(text), catalogue)
+}
+
+/** The command that a line orders, or that it most likely means whatever the names in the cluster are. */
+export function guessCommand(text: string, catalogue: Catalogue): Entry | undefined {
+  const read = tryReadLine(text, catalogue)
+  if (read) return read.entry
+
+  const { verdict, readings } = interpret(unwrapLine(text), catalogue)
+  return verdict === 'sure' ? readings[0]?.entry : undefined
+}
+
+/** The command of a line and what is left for its arguments. */
+export interface ReadLine {
+  entry: Entry
+  rest: readonly Token[]
+  /** The language that the line is written in, where its words tell. */
+  language?: Language | undefined
+  /** The line is only the name of a group. */
+  isGroupAlone?: true
+}
+
+/**
+ * Finds the command that a line orders exactly. A group alone is read as `help GROUP`.
+ * @throws Refused `empty`, `unknown-command`, `unknown-command-in-group`
+ */
+export function readLine(text: string, catalogue: Catalogue): ReadLine {
+  refuseLongLine(text)
+  const tokens = tokenize(unwrapLine(text).replace(/^\/(?=\S)/, ''))
+  const [first, second] = tokens
+  if (!first) throw new Refused('empty')
+
+  const found = catalogue.findExact(tokens)
+  if (found) return found
+
+  const group = catalogue.groupNamed(first.text)
+  if (!group) throw new Refused('unknown-command', { given: first.text.slice(0, 80) })
+
+  const help = catalogue.get('help')
+  if (help && !second) return { entry: help, rest: tokens, language: group.language, isGroupAlone: true }
+
+  const given = `${first.text} ${second?.text ?? ''}`.trim().slice(0, 80)
+  throw new Refused('unknown-command-in-group', { given, group: group.name })
+}
+
+/** `readLine`, but undefined for a line that cannot be read. */
+export function tryReadLine(text: string, catalogue: Catalogue): ReadLine | undefined {
+  try {
+    return readLine(text, catalogue)
+  } catch (error) {
+    if (error instanceof Refused) return undefined
+    throw error
+  }
+}

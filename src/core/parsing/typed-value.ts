@@ -1,0 +1,78 @@
+import type { z } from 'zod'
+import { type ArgKind, describeArg } from '../args.ts'
+import { cleanName, withoutInvisible, withoutPunctuation } from './pasted.ts'
+import type { Token } from './tokenize.ts'
+import { parseDurationMs } from './values/duration.ts'
+import { parseSize } from './values/size.ts'
+
+/** An argument has the same name in every command, so its name says whether its text is free or a list. */
+const freeTextNames = ['comment', 'description', 'key', 'notes', 'text', 'why']
+const listNames = ['accept', 'content', 'guests', 'may', 'nodes', 'order', 'ports', 'prefer', 'tags', 'vmids']
+const kindsWithUnit: readonly ArgKind[] = ['size', 'disk', 'newSize', 'lifetime', 'choice', 'integer']
+/** `1 h 30 min` has three words after its first. */
+const mostUnitWords = 3
+
+export interface Argument {
+  name: string
+  schema: z.ZodType
+}
+
+export const isFreeText = (name: string): boolean => freeTextNames.includes(name)
+
+/**
+ * Reads the value that begins with `first`. It continues in the words that follow if they are its unit (`4 GB`) or more
+ * items of its list (`web1, db1`).
+ */
+export function readValue(
+  argument: Argument,
+  first: Token,
+  following: readonly Token[],
+): { value: string; extraCount: number } {
+  const words = [first, ...following]
+  if (listNames.includes(argument.name)) {
+    const extraCount = words.findIndex(({ text }, i) => !continuesList(text, following[i]?.text ?? ''))
+    const list = join(words.slice(0, extraCount + 1), ',')
+    return { value: cleanValue(argument, { ...list, text: list.text.replaceAll(',,', ',') }), extraCount }
+  }
+  if (kindsWithUnit.includes(describeArg(argument.schema).kind)) {
+    for (let extraCount = Math.min(mostUnitWords, following.length); extraCount > 0; extraCount--) {
+      const value = cleanValue(argument, join(words.slice(0, extraCount + 1), ' '))
+      if (argument.schema.safeParse(value).success) return { value, extraCount }
+    }
+    // A wrong number keeps its unit, so that the refusal is about `2,048 MB` and not about an extra word `MB`.
+    const isWrong = !argument.schema.safeParse(cleanValue(argument, first)).success
+    if (isWrong && isUnit(following[0]?.text ?? '')) {
+      return { value: cleanValue(argument, join(words.slice(0, 2), ' ')), extraCount: 1 }
+    }
+  }
+  return { value: cleanValue(argument, first), extraCount: 0 }
+}
+
+function isUnit(word: string): boolean {
+  const quantity = `1 ${withoutPunctuation(word)}`
+  return word !== '' && (parseSize(quantity, 'G') ?? parseDurationMs(quantity)) !== undefined
+}
+
+/** Nodes with priorities need no comma: `pve1:3 pve2:2`. In `web1, db1, 02:30` the time is the next argument. */
+function continuesList(item: string, next: string): boolean {
+  if (next === '' || /^\d+:/.test(next)) return false
+  return item.endsWith(',') || (/:\d+$/.test(item) && /:\d+[.,]?$/.test(next))
+}
+
+export const join = (words: readonly Token[], separator: string): Token => ({
+  ...words.at(-1)!,
+  text: words.map(({ text }) => text).join(separator),
+})
+
+/** Removes what cannot be meant as a part of this argument's value. */
+export function cleanValue({ name, schema }: Argument, { text, endsQuoted }: Token): string {
+  if (isFreeText(name)) return text
+  const { kind } = describeArg(schema)
+  const takesAnyCharacter = kind === 'text' || kind === 'iso'
+  if (takesAnyCharacter && endsQuoted) return text
+  const visible = withoutInvisible(text)
+  // Paths, addresses and LDAP names can have dashes and can end with a dot.
+  if (kind === 'text' && /[/=]/.test(text)) return visible.replace(/,$/, '')
+  const clean = cleanName(endsQuoted ? visible : withoutPunctuation(visible))
+  return clean.replace(/(?<=^|,)#(?=\d{3,9}(?:,|$))/g, '')
+}

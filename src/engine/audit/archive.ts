@@ -1,0 +1,246 @@
+import { randomUUID } from 'node:crypto'
+import { type FileHandle, link, mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import type { Head } from '../../core/audit.ts'
+import { readEntries, type TrailEntry, writeEntries } from './archive-file.ts'
+import { type Chain, headOf } from './chain.ts'
+
+/** The entries in Redis, oldest first. The bounds are those of XRANGE. */
+interface RecentEntries {
+  recent(from?: string, until?: string): AsyncIterable<TrailEntry>
+}
+
+const floorFile = 'floor'
+const draftLivesMs = 3600_000
+const mostTries = 5
+
+/**
+ * The audit trail in files on this host, one for each month (UTC). They have every entry that was in Redis while this host
+ * was running, also the recent ones. So each host has a copy of its own, and Redis can delete what is old.
+ *
+ * A file is replaced and never changed: `2026-09.4.gz` has all entries of `2026-09.3.gz` and newer ones. If two processes
+ * write version 4 at the same time, the slower one starts again from the version 4 of the other.
+ */
+export class Archive {
+  /** The name of its folder. */
+  readonly name: string
+  readonly #folder: string
+  readonly #chain: Chain
+
+  constructor(folder: string, chain: Chain) {
+    this.name = basename(folder)
+    this.#folder = folder
+    this.#chain = chain
+  }
+
+  /** The months that have a file, oldest first. */
+  async months(): Promise<string[]> {
+    const oldest = (await this.#readFloor())?.month ?? ''
+    const months = (await this.#files()).map(({ month }) => month)
+    return [...new Set(months)].filter((month) => month >= oldest).sort()
+  }
+
+  /** The entries of a month, oldest first. `onDamage` gets the name of a file that cannot be read to its end. */
+  async *month(month: string, onDamage: (file: string) => void = () => {}): AsyncGenerator<TrailEntry> {
+    const { name, file } = await this.#open(month)
+    if (file) yield* readEntries(file, () => onDamage(join(this.name, name)))
+  }
+
+  /** The entries of all months, or those since a time (ms). */
+  async *entries({ since = 0, onDamage }: { since?: number; onDamage?: (file: string) => void }) {
+    for (const month of await this.months()) {
+      if (endOf(month) <= since) continue
+      for await (const entry of this.month(month, onDamage)) if (timeOf(entry.id) >= since) yield entry
+    }
+  }
+
+  /** The newest entry that was deleted because of its age. Undefined: none was. */
+  async floor(): Promise<Head | undefined> {
+    return (await this.#readFloor())?.head
+  }
+
+  /** Adds the entries that are in Redis and not in the files. When it resolves, they are on the disk. */
+  async update(log: RecentEntries): Promise<void> {
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 })
+    await this.#deleteOldDrafts()
+    for (let from = '-'; ; ) {
+      const next = await first(log.recent(from))
+      if (!next) return
+      const month = new Date(timeOf(next.id)).toISOString().slice(0, 7)
+      const start = from
+      while (!(await this.#updateMonth(month, log.recent(start, String(endOf(month) - 1)))));
+      from = String(endOf(month))
+    }
+  }
+
+  /** Deletes the months that ended before `time` (ms), and returns how many entries they had. */
+  async deleteBefore(time: number): Promise<number> {
+    const months = await this.months()
+    const kept = months.find((month) => endOf(month) > time)
+    if (kept === undefined || kept === months[0]) return 0
+    const oldest = await first(this.#signedOf(months[0]!))
+    const next = await first(this.#signedOf(kept))
+    if (!oldest || !next) return 0
+    await this.#writeFloor(kept, headOf({ seq: next.seq - 1, mac: next.prev }))
+    for (const { month, name } of await this.#files()) {
+      if (month < kept) await rm(join(this.#folder, name), { force: true })
+    }
+    return next.seq - oldest.seq
+  }
+
+  /** False if another process has written the same version first. */
+  async #updateMonth(month: string, recent: AsyncIterable<TrailEntry>): Promise<boolean> {
+    const { version, name, file } = await this.#open(month)
+    let isDamaged = false
+    const onDamage = () => {
+      isDamaged = true
+    }
+    let isChanged = false
+    const onChange = () => {
+      isChanged = true
+    }
+    const old = file ? readEntries(file, onDamage) : none()
+    const draft = join(this.#folder, `${randomUUID()}.draft`)
+    try {
+      await writeEntries(draft, this.#merge(old, recent, onChange))
+      if (!isChanged) return true
+      // Somebody may still want to repair it by hand.
+      if (isDamaged) await link(join(this.#folder, name), join(this.#folder, `${name}.damaged`)).catch(() => {})
+      return await this.#publish(draft, month, version + 1)
+    } finally {
+      // Nobody has closed it if Redis failed before it was read.
+      await file?.close()
+      await rm(draft, { force: true })
+    }
+  }
+
+  /** The entries of both, by id. If the two copies of an entry differ, the one whose signature is right counts. */
+  async *#merge(old: AsyncIterable<TrailEntry>, recent: AsyncIterable<TrailEntry>, onChange: () => void) {
+    const others = recent[Symbol.asyncIterator]()
+    let other = await others.next()
+    for await (const entry of old) {
+      for (; !other.done && isBefore(other.value.id, entry.id); other = await others.next()) {
+        onChange()
+        yield other.value
+      }
+      let best = entry
+      if (!other.done && other.value.id === entry.id) {
+        if (!isSame(other.value, entry) && !this.#chain.open(entry) && this.#chain.open(other.value)) best = other.value
+        other = await others.next()
+      }
+      if (best !== entry) onChange()
+      yield best
+    }
+    for (; !other.done; other = await others.next()) {
+      onChange()
+      yield other.value
+    }
+  }
+
+  async #publish(draft: string, month: string, version: number): Promise<boolean> {
+    try {
+      await link(draft, join(this.#folder, `${month}.${version}.gz`))
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
+      throw error
+    }
+    await this.#sync()
+    const files = (await this.#files()).filter((file) => file.month === month)
+    // If this process was frozen, others may have replaced and deleted this version before it was written here.
+    if (files.some((file) => file.version > version)) return false
+    for (const old of files) if (old.version < version) await rm(join(this.#folder, old.name), { force: true })
+    return true
+  }
+
+  /** Opens the newest version of a month. Version 0, without a file: there is none. */
+  async #open(month: string): Promise<{ version: number; name: string; file?: FileHandle }> {
+    for (let tries = 1; ; tries++) {
+      const files = (await this.#files()).filter((file) => file.month === month)
+      const newest = files.sort((a, b) => b.version - a.version)[0]
+      if (!newest) return { version: 0, name: '' }
+      try {
+        return { ...newest, file: await open(join(this.#folder, newest.name)) }
+      } catch (error) {
+        // It was replaced in this moment, or is a link to a file that does not exist.
+        if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || tries === mostTries) throw error
+      }
+    }
+  }
+
+  async #files(): Promise<{ month: string; version: number; name: string }[]> {
+    return (await this.#names()).flatMap((name) => {
+      const [, month, version] = /^(\d{4}-\d\d)\.(\d{1,9})\.gz$/.exec(name) ?? []
+      return month === undefined ? [] : [{ month, version: Number(version), name }]
+    })
+  }
+
+  async #names(): Promise<string[]> {
+    return readdir(this.#folder).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return []
+      throw error
+    })
+  }
+
+  /** Files that were being written when a process was killed. */
+  async #deleteOldDrafts(): Promise<void> {
+    for (const name of await this.#names()) {
+      const path = join(this.#folder, name)
+      const isOld = async () => Date.now() - (await stat(path)).mtimeMs > draftLivesMs
+      if (name.endsWith('.draft') && (await isOld().catch(() => false))) await rm(path, { force: true })
+    }
+  }
+
+  async *#signedOf(month: string): AsyncGenerator<{ seq: number; prev: string }> {
+    for await (const entry of this.month(month)) {
+      const record = this.#chain.open(entry)
+      if (record) yield { seq: record.seq, prev: Buffer.from(entry.prev).toString() }
+    }
+  }
+
+  async #readFloor(): Promise<{ month: string; head: Head } | undefined> {
+    const text = await readFile(join(this.#folder, floorFile), 'utf8').catch(() => '')
+    const [month = '', ...sealed] = text.trim().split(' ')
+    const head = this.#chain.openFloor(sealed.join(' '))
+    return head === undefined ? undefined : { month, head }
+  }
+
+  /** Older months do not count from this moment on, also if the process is killed before it has deleted them. */
+  async #writeFloor(month: string, head: Head): Promise<void> {
+    const draft = join(this.#folder, `${randomUUID()}.draft`)
+    await writeFile(draft, `${month} ${this.#chain.sealFloor(head)}\n`, { mode: 0o600, flush: true })
+    await rename(draft, join(this.#folder, floorFile))
+    await this.#sync()
+  }
+
+  /** Makes new names in the folder survive a power failure. */
+  async #sync(): Promise<void> {
+    const folder = await open(this.#folder)
+    await folder.sync().finally(() => folder.close())
+  }
+}
+
+/** When the entry with this id was stored, in milliseconds. */
+export const timeOf = (id: string): number => Number(id.split('-')[0])
+
+export function isBefore(id: string, other: string): boolean {
+  const [ms = 0, number = 0] = id.split('-').map(Number)
+  const [otherMs = 0, otherNumber = 0] = other.split('-').map(Number)
+  return ms < otherMs || (ms === otherMs && number < otherNumber)
+}
+
+/** The first moment after a month, in milliseconds. */
+function endOf(month: string): number {
+  const [year, number] = month.split('-').map(Number)
+  return Date.UTC(year!, number!)
+}
+
+const isSame = (a: TrailEntry, b: TrailEntry): boolean =>
+  (['entry', 'prev', 'mac'] as const).every((part) => Buffer.compare(a[part], b[part]) === 0)
+
+/** The first of them; undefined if there is none. */
+export async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
+  for await (const item of items) return item
+  return undefined
+}
+
+async function* none(): AsyncGenerator<never> {}

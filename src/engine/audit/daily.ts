@@ -1,0 +1,92 @@
+import type { Head, WriteAudit } from '../../core/audit.ts'
+import type { Archive } from './archive.ts'
+import type { Trail } from './trail.ts'
+
+const checkEveryMs = 10 * 60_000
+const dayMs = 24 * 3600_000
+/** Redis keeps the entries of 30 days, but about 200,000 at most, which take 100 MB. */
+const recentMs = 30 * dayMs
+const mostRecent = 200_000
+
+interface Clock {
+  now(): number
+  report(error: unknown): void
+}
+
+interface HeadPorts extends Clock {
+  head(): Promise<Head>
+  /** Saves the head on this host, outside of Redis. */
+  save(at: string, head: Head): void
+  /** True for only one process per day. */
+  claim(day: string): Promise<boolean>
+  /** Posts the head of the day to the chat. */
+  post(day: string, head: Head): Promise<void>
+}
+
+/**
+ * Saves the head of the audit trail now and then once a day. The first process of a day also posts it. Returns a function
+ * that stops it.
+ */
+export function keepHeads(ports: HeadPorts): () => void {
+  let savedOn: string | undefined
+  return repeat(ports, async (at) => {
+    const day = at.slice(0, 10)
+    if (savedOn === day) return
+    const head = await ports.head()
+    if (head.startsWith('0.')) return
+    try {
+      ports.save(at, head)
+      savedOn = day
+    } catch (error) {
+      // The disk may be full. The head is posted all the same, and the next check tries to save it again.
+      ports.report(error)
+    }
+    if (await ports.claim(day)) await ports.post(day, head)
+  })
+}
+
+interface ArchivePorts extends Clock {
+  trail: Trail
+  archive: Archive
+  /** How many entries are in Redis. */
+  length(): Promise<number>
+  save(at: string, head: Head): void
+  append: WriteAudit
+  /** How long files are kept. */
+  keepMs: number
+}
+
+/**
+ * Copies the audit trail to files and deletes old entries from Redis, now and then once a day, or sooner if Redis has too
+ * many. Also deletes files after their retention time. Returns a function that stops it.
+ */
+export function keepArchive({ trail, archive, append, ...ports }: ArchivePorts): () => void {
+  let archivedOn: string | undefined
+  return repeat(ports, async (at) => {
+    const day = at.slice(0, 10)
+    if (archivedOn === day && (await ports.length()) <= mostRecent) return
+    const { head, modified } = await trail.moveToFiles({ before: ports.now() - recentMs, most: mostRecent })
+    archivedOn = day
+    // Proves later that this host has had these entries.
+    if (head !== undefined) ports.save(at, head)
+    if (modified > 0) await append({ kind: 'forged', result: 'trail-broken' })
+    const deleted = await archive.deleteBefore(ports.now() - ports.keepMs)
+    if (deleted > 0) await append({ kind: 'trimmed', result: String(deleted) })
+  })
+}
+
+/** Calls `check` with the time (ISO 8601) now and every ten minutes. Returns a function that stops it. */
+function repeat({ now, report }: Clock, check: (at: string) => Promise<void>): () => void {
+  let isStopped = false
+  const tick = () =>
+    void check(new Date(now()).toISOString()).catch((error) => {
+      if (!isStopped) report(error)
+    })
+  tick()
+  const timer = setInterval(tick, checkEveryMs)
+  timer.unref()
+  return () => {
+    isStopped = true
+    clearInterval(timer)
+  }
+}

@@ -1,0 +1,176 @@
+import type { AuditFault, AuditRecord, AuditTrail, AuditVerdict, Head, ReadEntry } from '../../core/audit.ts'
+import { Refused } from '../../core/errors.ts'
+import { type Archive, first, isBefore, timeOf } from './archive.ts'
+import type { TrailEntry } from './archive-file.ts'
+import { type Chain, headOf, splitHead } from './chain.ts'
+import { verify } from './verify.ts'
+import { verifyArchive } from './verify-archive.ts'
+
+/** The part of the trail that is in Redis. */
+interface RecentPart {
+  /** Oldest first. The bounds are those of XRANGE. */
+  recent(from?: string, until?: string): AsyncIterable<TrailEntry>
+  newest(): AsyncIterable<TrailEntry>
+  length(): Promise<number>
+  /** The signed head of the newest entry that was deleted from Redis. */
+  floor(): Promise<string | undefined>
+  trim(id: string, floor: string): Promise<void>
+}
+
+/** An entry with its id in Redis. */
+type LoggedEntry = ReadEntry & { id: string }
+
+/** If Redis has too many entries, a tenth is deleted, so that this is not necessary again at once. */
+const keptShare = 0.9
+
+/**
+ * The audit trail: recent entries in Redis, older ones in the files of this host. Entries whose MAC is wrong are returned
+ * without a record.
+ */
+export class Trail implements AuditTrail {
+  readonly #chain: Chain
+  readonly #log: RecentPart
+  readonly #savedHeads: () => readonly Head[]
+  readonly #archive: Archive | undefined
+
+  /**
+   * @param savedHeads heads that this host has saved outside of Redis
+   * @param archive without it, the whole trail is in Redis
+   */
+  constructor(chain: Chain, log: RecentPart, savedHeads: () => readonly Head[], archive?: Archive) {
+    this.#chain = chain
+    this.#log = log
+    this.#savedHeads = savedHeads
+    this.#archive = archive
+  }
+
+  async list(fits: (record: AuditRecord) => boolean, most: number): Promise<ReadEntry[]> {
+    let found: ReadEntry[] = []
+    // A modified entry matches every filter, so that nobody can hide it.
+    const matches = ({ record }: ReadEntry) => !record || fits(record)
+    let oldestId: string | undefined
+    for await (const stored of this.#log.newest()) {
+      oldestId = stored.id
+      const entry = this.#read(stored)
+      if (matches(entry)) found.unshift(entry)
+      if (found.length >= most) return found
+    }
+    for (const month of ((await this.#archive?.months()) ?? []).reverse()) {
+      const older: ReadEntry[] = []
+      for await (const stored of this.#archive!.month(month)) {
+        if (oldestId !== undefined && !isBefore(stored.id, oldestId)) break
+        const entry = this.#read(stored)
+        if (matches(entry)) older.push(entry)
+        if (older.length > most - found.length) older.shift()
+      }
+      found = [...older, ...found]
+      if (found.length >= most) break
+    }
+    return found
+  }
+
+  /** Everything since a time (ms), oldest first. */
+  async *entries(since = 0): AsyncGenerator<LoggedEntry> {
+    let lastId = String(since)
+    const oldest = await first(this.#log.recent())
+    const isInRedis = oldest !== undefined && timeOf(oldest.id) <= since
+    if (this.#archive && !isInRedis) {
+      for await (const stored of this.#archive.entries({ since })) {
+        yield this.#read(stored)
+        lastId = stored.id
+      }
+    }
+    yield* this.entriesAfter(lastId)
+  }
+
+  /** The entries in Redis after the one with this id, oldest first. */
+  async *entriesAfter(id: string): AsyncGenerator<LoggedEntry> {
+    for await (const stored of this.#log.recent(`(${id}`)) yield this.#read(stored)
+  }
+
+  async verify(heads: readonly Head[] = []): Promise<AuditVerdict> {
+    for (const head of heads) requireHead(head)
+    const savedHeads = this.#savedHeads()
+    const all = [...heads, ...savedHeads]
+    // The files first: what is moved to them in the meantime is then missing in neither part.
+    const archived =
+      this.#archive &&
+      (await verifyArchive(this.#chain, this.#archive, {
+        floor: await this.#floor(),
+        oldestId: (await first(this.#log.recent()))?.id,
+        heads: all,
+        savedHeads,
+      }))
+    const recent = await verify(this.#chain, this.#log.recent(), { floor: await this.#floor(), heads: all })
+    if (!archived) return recent
+    const isInBoth = (fault: AuditFault) =>
+      recent.faults.some(({ code, from, to }) => code === fault.code && from === fault.from && to === fault.to)
+    return {
+      ...recent,
+      ...(archived.entries > 0 ? { first: archived.first! } : {}),
+      entries: archived.entries + recent.entries,
+      heads: archived.heads + recent.heads,
+      absent: archived.absent,
+      faults: [...archived.faults.filter((fault) => !isInBoth(fault)), ...recent.faults],
+    }
+  }
+
+  /**
+   * Copies everything to the files of this host. Then deletes from Redis what was stored before `before` (ms), and the
+   * oldest entries if there are more than `most`. Returns the newest deleted entry, and how many were modified in Redis.
+   */
+  async moveToFiles({ before, most }: { before: number; most: number }): Promise<{ head?: Head; modified: number }> {
+    const newest = await first(this.#log.newest())
+    if (!this.#archive || !newest) return { modified: 0 }
+    const length = await this.#log.length()
+    await this.#archive.update(this.#log)
+    const surplus = length > most ? length - most * keptShare : 0
+    let last: { id: string; head: Head; modified: number } | undefined
+    let count = 0
+    let modified = 0
+    for await (const stored of this.#log.recent()) {
+      // Newer entries may not be in the files yet. This one stays too, so that Redis always has the end of the trail.
+      if (!isBefore(stored.id, newest.id) || (count >= surplus && timeOf(stored.id) >= before)) break
+      count += 1
+      const record = this.#chain.open(stored)
+      if (record) last = { id: stored.id, head: headOf({ seq: record.seq, mac: text(stored.mac) }), modified }
+      else modified += 1
+    }
+    if (!last) return { modified: 0 }
+    await this.#log.trim(last.id, this.#chain.sealFloor(last.head))
+    return last
+  }
+
+  async #floor(): Promise<Head | undefined> {
+    const sealed = await this.#log.floor()
+    return sealed === undefined ? undefined : this.#chain.openFloor(sealed)
+  }
+
+  #read(stored: TrailEntry): LoggedEntry {
+    const record = this.#chain.open(stored)
+    return {
+      id: stored.id,
+      seq: record?.seq ?? claimedSeq(text(stored.entry)),
+      mac: text(stored.mac),
+      prev: text(stored.prev),
+      ...(record === undefined ? {} : { record }),
+    }
+  }
+}
+
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
+
+/** @throws Refused `bad-head` */
+function requireHead(head: string): void {
+  try {
+    splitHead(head)
+  } catch {
+    throw new Refused('bad-head', { given: head.slice(0, 80) })
+  }
+}
+
+/** The number that a modified entry claims to have. */
+function claimedSeq(text: string): number {
+  const seq = Number(/"seq":(\d{1,15})/.exec(text)?.[1])
+  return Number.isFinite(seq) ? seq : 0
+}

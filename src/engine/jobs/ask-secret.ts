@@ -1,0 +1,62 @@
+import { Refused } from '../../core/errors.ts'
+import { pause } from '../../core/pause.ts'
+import type { Secret } from '../../core/secret.ts'
+import type { Secrets } from '../../core/secrets.ts'
+import type { JobRecord, Runs, StoredRun } from './runs.ts'
+
+/** How often to check whether the person has typed the secret. */
+const checkEveryMs = 500
+
+interface Question {
+  record: JobRecord
+  step: string
+  purpose: string
+  /** What the person is asked for, such as "root's password on pve4". */
+  label: string
+}
+
+/**
+ * Asks the person who ordered a job for a secret and waits for it. After a crash the same request goes on.
+ * @throws Refused `no-secret` when nobody has typed it in time
+ */
+export async function askForSecret(
+  question: Question,
+  job: { stored: StoredRun; runs: Runs; secrets: Secrets; token: string; signal: AbortSignal },
+): Promise<Secret> {
+  const { record, step, label } = question
+  const handle = (await findRequest(question, job)) ?? (await sendRequest(question, job))
+  for (;;) {
+    job.signal.throwIfAborted()
+    const secret = await job.secrets.take(handle, { job: record.id, step })
+    if (secret) return secret
+    if ((await job.secrets.state(handle)) === 'gone') throw new Refused('no-secret', { label, job: record.id })
+    await pause(checkEveryMs, job.signal)
+  }
+}
+
+const fieldOf = (step: string) => `step:secret ${step}` as const
+
+/** The request that an earlier run of this step has sent, if it can still be answered. */
+async function findRequest({ step }: Question, job: { stored: StoredRun; secrets: Secrets }) {
+  const handle = job.stored.read<{ result: string }>(fieldOf(step))?.result
+  return handle !== undefined && (await job.secrets.state(handle)) !== 'gone' ? handle : undefined
+}
+
+async function sendRequest(
+  { record, step, purpose, label }: Question,
+  { runs, secrets, token }: { runs: Runs; secrets: Secrets; token: string },
+): Promise<string> {
+  const { id, requester, language, target, card, thread = card } = record
+  const { handle } = await secrets.request({
+    purpose,
+    label,
+    job: id,
+    step,
+    person: requester,
+    language,
+    target,
+    thread,
+  })
+  await runs.write(id, token, fieldOf(step), { result: handle })
+  return handle
+}

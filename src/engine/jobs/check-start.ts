@@ -1,0 +1,62 @@
+import { Cancelled, Refused } from '../../core/errors.ts'
+import { begunOrderLivesMs, orderLivesMs } from './ended-jobs.ts'
+import type { Run } from './run.ts'
+import type { JobRecord, Runs } from './runs.ts'
+
+/** A job that was started five times in a row without any progress crashes its worker; it is ended. */
+const startsAllowed = 5
+
+interface Parts {
+  runs: Runs
+  /** Why the requester may no longer run this job; undefined if they still may. */
+  whyNotAllowed(record: JobRecord): Promise<Refused | undefined>
+  now(): number
+}
+
+/**
+ * Checks, each time a job starts, that it may still run. A job that has changed something and must restore it runs in
+ * any case, and is asked to restore at once.
+ * @throws Cancelled
+ * @throws Refused `keeps-crashing`, `order-too-old`, or what `whyNotAllowed` says
+ */
+export async function checkStart(run: Run, parts: Parts): Promise<void> {
+  const { record } = run
+  run.signal.throwIfAborted()
+  const { starts, cancelledBy } = await parts.runs.started(record.id)
+  const mustRestore = await run.mustRestore()
+  if (cancelledBy !== undefined && !mustRestore) throw new Cancelled(record.id)
+  if (starts > startsAllowed) {
+    throw new Refused('keeps-crashing', { starts: startsAllowed, left: await run.leftovers(), job: record.id })
+  }
+  const refusal = (await checkAge(record, parts)) ?? (await checkRights(record, parts, mustRestore))
+  if (refusal && !mustRestore) throw refusal
+  if (refusal) run.askToStop(refusal.code)
+}
+
+/** An order is valid for a day, or for a week once it has caused a task. */
+async function checkAge(
+  { id, createdAt, startBy = Infinity }: JobRecord,
+  { runs, now }: Parts,
+): Promise<Refused | undefined> {
+  const hasBegun = await runs.hasBegun(id)
+  if (now() > startBy && !hasBegun) return new Refused('too-late', { job: id })
+  const ageMs = now() - createdAt
+  if (ageMs <= orderLivesMs) return undefined
+  const hasTask = (await runs.upids(id)).length > 0
+  const limitMs = hasTask ? begunOrderLivesMs : orderLivesMs
+  return ageMs > limitMs ? new Refused('order-too-old', { hours: limitMs / 3600_000, job: id }) : undefined
+}
+
+async function checkRights(
+  record: JobRecord,
+  { whyNotAllowed }: Parts,
+  mustRestore: boolean,
+): Promise<Refused | undefined> {
+  try {
+    return await whyNotAllowed(record)
+  } catch (error) {
+    // Rights cannot be checked while the cluster does not answer. That must not keep a node switched off.
+    if (mustRestore) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,80 @@
+import type { Expectation, ExpectedChange } from '../../core/expected.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+import { SealedHash } from '../store/sealed-hash.ts'
+
+/** How long a problem that a job has caused and ended may still be reported: Proxmox checks storages every 10 s. */
+const settlesWithinMs = 60_000
+/** For so long, a node that was shut down by a job counts as off on purpose. */
+const rememberMs = 30 * 24 * 3600_000
+
+type NewExpectation = Omit<Expectation, 'from' | 'until' | 'overBy'>
+
+/** The watcher sees a migration some seconds after its end, when the job may have gone on to its next part. */
+function findMigrations(expectation: Expectation | undefined): ExpectedChange[] {
+  const changes = expectation?.changes.filter(({ kinds }) => kinds.includes('guest.moved')) ?? []
+  const guests = new Set(changes.flatMap(({ guests = [] }) => guests))
+  return guests.size === 0 ? [] : [{ kinds: ['guest.moved'], guests: [...guests] }]
+}
+
+/**
+ * The problems that running jobs cause on purpose, such as a node that reboots. They alert nobody. Signed, so that nobody
+ * who can write to Redis can hide a failure.
+ */
+export class Expectations {
+  readonly #o: { redis: Redis; prefix: string; seal: Seal; now(): number }
+  #lastBegin: Promise<void> = Promise.resolve()
+
+  constructor(options: { redis: Redis; prefix: string; seal: Seal; now(): number }) {
+    this.#o = options
+  }
+
+  #hash(cluster: string): SealedHash<Expectation> {
+    const { redis, seal, prefix } = this.#o
+    const key = `${prefix}:expected:${cluster}`
+    return new SealedHash({ redis, seal, key, cluster, kind: 'expectation', purpose: 'expected' })
+  }
+
+  #save = (expectation: Expectation) => this.#hash(expectation.cluster).set(expectation.job, expectation)
+
+  /** Replaces what the same job expected before, except migrations. Ends by itself after `forMs`, in case the job never does. */
+  begin(about: NewExpectation, forMs: number): Promise<void> {
+    // The parallel parts of a job would otherwise overwrite each other's migrations.
+    const begun = this.#lastBegin.then(() => this.#begin(about, forMs))
+    this.#lastBegin = begun.catch(() => {})
+    return begun
+  }
+
+  async #begin(about: NewExpectation, forMs: number): Promise<void> {
+    const now = this.#o.now()
+    // After a crash, or in the next part of a job, what was caused before still belongs to the job.
+    const before = (await this.list(about.cluster)).find(({ job }) => job === about.job)
+    const changes = [...about.changes, ...findMigrations(before)]
+    await this.#save({ ...about, changes, from: before?.from ?? now, until: now + forMs, overBy: now + forMs })
+  }
+
+  /** From now on new problems are incidents. After a success, those that the job has caused get a minute to disappear. */
+  async end(cluster: string, job: string, { succeeded }: { succeeded: boolean }): Promise<void> {
+    const one = (await this.list(cluster)).find((each) => each.job === job)
+    const now = this.#o.now()
+    if (!one || one.until <= now) return
+
+    if (!succeeded && one.afterFailureMs !== undefined) {
+      // Proxmox carries out the job's command all the same, so a node that was shut down stays off on purpose.
+      const until = Math.min(one.until, now + one.afterFailureMs)
+      await this.#save({ ...one, until, overBy: until, succeeded: true })
+      return
+    }
+
+    const ended = { ...one, until: now, overBy: succeeded ? now + settlesWithinMs : now }
+    await this.#save(succeeded ? { ...ended, succeeded } : ended)
+  }
+
+  async list(cluster: string): Promise<Expectation[]> {
+    const hash = this.#hash(cluster)
+    const all = await hash.values()
+    const old = all.filter(({ overBy }) => overBy < this.#o.now() - rememberMs).map(({ job }) => job)
+    await hash.delete(...old)
+    return all.filter(({ job }) => !old.includes(job))
+  }
+}

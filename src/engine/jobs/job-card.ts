@@ -1,0 +1,135 @@
+import { type Card, CardStage } from '../../core/cards/outbox.ts'
+import type { Catalogue } from '../../core/catalogue.ts'
+import { Refused, type Unavailable } from '../../core/errors.ts'
+import { fill } from '../../core/language.ts'
+import type { Message, State } from '../../core/message.ts'
+import type { Words } from '../../core/ports.ts'
+import { errorOf, fixButtons, withCommands } from '../../core/refusal.ts'
+import type { WorkerWords } from '../../core/worker.ts'
+import { attemptsAllowed, type JobState } from './job-state.ts'
+import type { RunCard } from './run-card.ts'
+import { type JobRecord, jobCard, type View } from './runs.ts'
+
+/** While a job runs, RunCard shows it. One whose plan has changed leaves the card to another job, or to a question. */
+type ShownState = Exclude<JobState, { name: 'running' | 'plan-changed' }>
+
+interface About {
+  record: JobRecord
+  /** The card of the run, for its fields and its progress. */
+  card: RunCard
+  catalogue: Catalogue
+  words: Words
+  /** What exists on the cluster because of a job that did not end well. */
+  left: string
+  cancelledBy: string
+  /** Of the tasks that had ended before the job failed or was cancelled. */
+  taskWarnings: string[]
+}
+
+/** The card of a job in each state. */
+export function cardOf(state: ShownState, about: About): Card {
+  const { record, card, words } = about
+  const { say, actions } = words
+  const left = { name: say.left, value: about.left }
+  const taskWarnings = about.taskWarnings.map((value) => ({ name: say.warning, value }))
+  const cancel = { id: 'cancel' as const, label: actions.cancel }
+  const log = { id: 'log' as const, label: actions.log }
+  const show = (order: number, shown: State, more: Partial<Message>) =>
+    jobCard(record, order, { title: record.title, state: shown, fields: card.fields(), ...more })
+
+  switch (state.name) {
+    case 'waiting-for-root':
+      return show(CardStage.queued, 'queued', { text: say.waitingForRoot, actions: [cancel] })
+    case 'waiting-for-lock': {
+      const lock = state.lock.slice(record.cluster.length + 1)
+      const text = fill(say.waitingFor, { owner: state.holder, lock })
+      return show(CardStage.queued, 'queued', { text, actions: [cancel] })
+    }
+    case 'retrying': {
+      const reason = explainError(state.error, about).says
+      const text = fill(say.retrying, { attempt: state.attempt, attempts: attemptsAllowed, reason })
+      const progress = card.progress && { progress: card.progress }
+      return show(CardStage.running, 'running', { text, actions: [cancel], ...progress })
+    }
+    case 'ok':
+    case 'warning': {
+      if (state.answer) return jobCard(record, CardStage.final, { state: 'ok', ...state.answer })
+      const { values, fields, warnings = [], table, actions: next = [] } = state.outcome
+      const { done } = about.catalogue.worker(record.worker)!.text[record.language] as WorkerWords
+      // The warnings of the plan are about what has ended now.
+      const shown = card.fields(fields).filter(({ name }) => name !== say.warning)
+      const warned = warnings.map((value) => ({ name: say.warning, value }))
+      return show(CardStage.final, state.name, {
+        title: state.outcome.title ?? fill(done, values),
+        fields: [...shown, ...warned],
+        ...(table && { table }),
+        ...(next.length === 0 ? {} : { actions: next }),
+      })
+    }
+    case 'failed': {
+      const error = explainError(state.error, about)
+      // Retry and Log are on the card already.
+      const fix = fixButtons(words, refusalsOf(about), error).filter(
+        ({ line = '' }) => !/^job (?:retry|log) /.test(line),
+      )
+      return show(CardStage.final, 'failed', {
+        fields: [...card.fields(), ...taskWarnings, left],
+        error,
+        actions: [...fix, { id: 'retry', label: actions.retry, style: 'primary' }, log],
+      })
+    }
+    case 'cancelled':
+      return show(CardStage.final, 'warning', {
+        title: fill(say.droppedTitle, { title: record.title }),
+        text: fill(say.stopped, { who: about.cancelledBy }),
+        fields: [...card.fields(), ...taskWarnings, left],
+        actions: [log],
+      })
+    case 'ended-before':
+      // Its order is lower: a card that still shows how the job ended is not replaced.
+      return show(CardStage.final - 1, state.as === 'cancelled' ? 'warning' : state.as, { text: say.endedBefore })
+  }
+}
+
+/** The card of a job that this version of Quorum does not know. */
+export const waitingForVersionCard = (record: JobRecord, { say, actions }: Words): Card =>
+  jobCard(record, CardStage.queued, {
+    title: record.title,
+    state: 'queued',
+    fields: record.shows,
+    text: say.waitingForVersion,
+    actions: [{ id: 'cancel', label: actions.cancel }],
+  })
+
+function explainError(error: Refused | Unavailable, about: About) {
+  const { record, catalogue, words } = about
+  const context = { job: record.id, command: record.path, line: record.path }
+  return withCommands(errorOf(words, refusalsOf(about), error, context), catalogue)
+}
+
+/** Also those of the command, which may refuse the job when it plans it again. */
+const refusalsOf = ({ record, card, catalogue }: About) => ({
+  ...catalogue.get(record.path)?.command.text[record.language].refusals,
+  ...card.refusals,
+})
+
+/** What lists of jobs show of a job in this state. */
+export function viewOf(state: ShownState, now: number): View {
+  switch (state.name) {
+    case 'waiting-for-root':
+      return { state: 'queued' }
+    case 'waiting-for-lock':
+    case 'retrying':
+      return { state: state.name }
+    case 'failed': {
+      const { error } = state
+      const values = error instanceof Refused ? error.values : { service: error.service }
+      const raw = error instanceof Refused && error.raw !== undefined ? { raw: error.raw } : {}
+      return { state: 'failed', endedAt: now, error: { code: error.code, values, ...raw } }
+    }
+    case 'ended-before':
+      return { state: state.as, endedAt: now }
+    default:
+      return { state: state.name, endedAt: now }
+  }
+}

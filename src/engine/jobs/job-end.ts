@@ -1,0 +1,136 @@
+import { LostJob } from '../../core/errors.ts'
+import { notifyOfResult } from '../../core/orders/notify.ts'
+import type { Identity } from '../../core/roles.ts'
+import { watchReconnect } from '../store/data-loss.ts'
+import { cardOf, viewOf } from './job-card.ts'
+import type { JobRunnerOptions } from './job-runner.ts'
+import type { EndState, JobState } from './job-state.ts'
+import type { Run } from './run.ts'
+import type { JobRecord } from './runs.ts'
+
+type Parts = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'jobs' | 'log' | 'ports' | 'report'>
+
+/** Says how a job has ended: on its card, in the audit trail and on this host. Then its locks are free. */
+export async function endJob(state: EndState, run: Run, parts: Parts): Promise<void> {
+  const { ports, log } = parts
+  const { id } = run.record
+  switch (state.name) {
+    case 'ok':
+    case 'warning':
+      await run.endExpectation({ succeeded: true })
+      await auditEnd(run, { result: state.name }, parts)
+      await showState(state, run, parts)
+      break
+    case 'failed': {
+      await run.endExpectation({ succeeded: false })
+      await cleanUp(run, parts)
+      const left = await run.leftovers()
+      await auditEnd(run, { result: state.error.code }, parts)
+      await showState(state, run, parts, { left })
+      break
+    }
+    case 'cancelled': {
+      const by = await ports.runs.read<Identity>(id, 'cancel')
+      const problems = await run.stopTasks()
+      await cleanUp(run, parts)
+      const left = [...problems, await run.leftovers()].join('\n')
+      await run.requireOwner()
+      await run.endExpectation({ succeeded: false })
+      await auditEnd(run, { result: 'cancelled', who: by }, parts)
+      await showState(state, run, parts, { left, by })
+      break
+    }
+    case 'plan-changed':
+      // The order's card belongs to its next job now, or to the question to the people who decide.
+      await auditEnd(run, { result: 'plan-changed' }, parts)
+      await run.setView({ state: 'cancelled', endedAt: ports.now() })
+      break
+    case 'ended-before':
+      log.error({ job: id, state: state.as }, 'an ended job was queued again; it was not run')
+      await ports.audit({ kind: 'forged', job: id, result: 'ended-before' })
+      await showState(state, run, parts)
+      break
+  }
+  await rememberEnd(state, run.record, parts)
+  await parts.jobs.releaseLocks(run.record)
+}
+
+/** The job ends also if this fails: its card then names what is left on the cluster. */
+async function cleanUp(run: Run, { log }: Parts): Promise<void> {
+  try {
+    await run.cleanUp()
+  } catch (error) {
+    if (error instanceof LostJob) throw error
+    log.error({ job: run.record.id, error: String(error) }, 'a job could not clean up')
+  }
+}
+
+/** In a file on this host, where nobody who can write to Redis can change it. */
+async function rememberEnd(state: EndState, { id }: JobRecord, { endedJobs, report }: Parts): Promise<void> {
+  const ended = { 'ended-before': 'as' in state ? state.as : '', 'plan-changed': 'cancelled' }
+  const name = (ended as Record<string, string>)[state.name] ?? state.name
+  await endedJobs?.add(id, name).catch((error) => report(error, { job: id }))
+}
+
+/** The end of a job is shown also when the audit trail cannot be written. */
+async function auditEnd(
+  run: Run,
+  { result, who = run.record.requester }: { result: string; who?: Identity | undefined },
+  { ports, report }: Parts,
+): Promise<void> {
+  const { id } = run.record
+  const upids = await ports.runs.upids(id)
+  await run.audit('ended', { who, result, upids }).catch((error) => report(error, { job: id, result }))
+}
+
+/** Shows a state on the job's card and in lists of jobs. */
+export async function showState(
+  state: Parameters<typeof cardOf>[0],
+  run: Run,
+  { catalogue, ports }: Pick<Parts, 'catalogue' | 'ports'>,
+  { left = '', by }: { left?: string; by?: Identity | undefined } = {},
+): Promise<void> {
+  const { record, card } = run
+  const words = ports.words[record.language]
+  const cancelledBy = by === undefined ? words.say.unknown : ports.nameOf(by)
+  card.end()
+  const shown = cardOf(state, {
+    record,
+    card,
+    catalogue,
+    words,
+    left,
+    cancelledBy,
+    taskWarnings: run.takeUnreportedWarnings(),
+  })
+  shown.seenAtSeconds = await run.dateButtons(shown.message)
+
+  const put = async (): Promise<void> => {
+    await ports.outbox.put(shown)
+    if (isWorthNotifying(state, record, ports.now(), by)) await notifyOfResult(record, shown.message, ports.outbox)
+  }
+
+  const progress = card.progress && { progress: card.progress }
+  const view = { ...progress, ...viewOf(state, ports.now()) }
+  const { endedAt, ...outcome } = view
+  const hasReconnected = watchReconnect(ports.runs.redis)
+  // People react to the card at once, so the outcome is stored before it. The end comes last: until then a crash shows the card again.
+  if (endedAt !== undefined) await run.setView(outcome)
+  await put()
+  await run.setView(view)
+  // Redis may have lost the card and stored the end, after which nobody shows the job again.
+  if (hasReconnected()) await put()
+}
+
+/** After this time the requester has probably stopped looking at the card. */
+const longJobMs = 60_000
+
+/** Whether the requester must be told of this state, which the card alone shows only to somebody who is watching. */
+function isWorthNotifying({ name }: JobState, record: JobRecord, nowMs: number, cancelledBy?: Identity): boolean {
+  if (name === 'failed') return true
+  if (name === 'cancelled') return cancelledBy !== record.requester
+
+  // Nobody waits for a job that a schedule has started.
+  const isOrderedByPerson = record.plan !== undefined
+  return (name === 'ok' || name === 'warning') && isOrderedByPerson && nowMs - record.createdAt >= longJobMs
+}

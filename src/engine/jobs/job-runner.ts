@@ -1,0 +1,323 @@
+import { type Job, UnrecoverableError, WaitingError, type Worker } from 'bullmq'
+import type { Catalogue } from '../../core/catalogue.ts'
+import { Cancelled, LostJob, Refused, Unavailable } from '../../core/errors.ts'
+import { isForRoot } from '../../core/needs.ts'
+import type { Replanned } from '../../core/orders/replan.ts'
+import type { ProxmoxWriterPort } from '../../core/ports.ts'
+import type { Identity } from '../../core/roles.ts'
+import { postpone, repeatAfterReconnect, startQueueWorker } from '../store/queues.ts'
+import type { Redis } from '../store/redis.ts'
+import { acquireLocks, keepLock } from './acquire-locks.ts'
+import type { AuditedJobEnds } from './audited-job-ends.ts'
+import { checkStart } from './check-start.ts'
+import { AlreadyEnded } from './effects.ts'
+import type { EndedJobs } from './ended-jobs.ts'
+import { waitingForVersionCard } from './job-card.ts'
+import { endJob, showState } from './job-end.ts'
+import { type JobService, jobsQueue } from './job-service.ts'
+import { type JobEvent, transition } from './job-state.ts'
+import type { Locks } from './locks.ts'
+import { Run } from './run.ts'
+import type { RunPorts } from './run-options.ts'
+import type { JobRecord, StoredRun } from './runs.ts'
+import type { RedisTaskBoard } from './task-board.ts'
+
+export interface JobRunnerOptions {
+  redis: Redis
+  /** A connection of its own, on which requests to cancel arrive. */
+  subscriber: Redis
+  prefix: string
+  catalogue: Catalogue
+  jobs: JobService
+  locks: Locks
+  ports: RunPorts
+  /** @throws Refused `unknown-cluster` */
+  proxmox(cluster: string): ProxmoxWriterPort
+  board(cluster: string): RedisTaskBoard
+  /** Undefined if the requester may still run this job. */
+  whyNotAllowed(record: JobRecord): Promise<Refused | undefined>
+  /** Plans a job again, right before its first change. Absent: it runs as it was ordered. */
+  replan?(record: JobRecord, mayGoOn: () => Promise<void>): Promise<Replanned>
+  /** Logs a bug and returns the id under which the log has it. */
+  report(error: unknown, about: Record<string, unknown>): string
+  log: { info(about: object, text: string): void; error(about: object, text: string): void }
+  /** Ended jobs according to the audit trail (all hosts). Without it only jobs that ended on this host are known. */
+  auditedEnds?: Pick<AuditedJobEnds, 'of' | 'catchUp'>
+  /** Jobs that have ended on this host. Without it, anyone who can write to Redis can run a job twice. */
+  endedJobs?: EndedJobs
+  /** How many jobs this process runs at the same time. They mostly wait for Proxmox. @default 400 */
+  concurrency?: number
+}
+
+/** How soon a job that waits for a lock or for another worker process is looked at again. */
+const waitMs = 1000
+const extendLocksEveryMs = 10_000
+
+/**
+ * Takes jobs from the queue and runs them. Each job is in one state at a time: `transition` (job-state.ts) says which one
+ * comes next. The diagram is in docs/develop/architecture.md, "The life of a job". What a kind of job does is in workers/.
+ */
+export class JobRunner {
+  /** BullMQ's own worker, which hands the jobs to this process. */
+  readonly bull: Worker
+  readonly #options: JobRunnerOptions
+  /** The jobs that run now. They hold their locks. */
+  readonly #runs = new Map<string, Run>()
+  readonly #extendTimer: NodeJS.Timeout
+  #isClosing = false
+
+  constructor(options: JobRunnerOptions) {
+    this.#options = options
+    const installation = { ...options, takeoverMs: options.ports.takeoverMs }
+    this.bull = startQueueWorker(jobsQueue, installation, (job, token) => this.#process(job, token!), {
+      concurrency: options.concurrency ?? 400,
+      settings: { backoffStrategy: (attemptsMade, _type, error) => backoffMs(attemptsMade, error) },
+      onError: (error) => options.log.error({ error: error.message }, 'job runner'),
+    })
+    repeatAfterReconnect(this.bull, options.redis)
+    this.bull.on('lockRenewalFailed', (ids) => {
+      for (const id of ids) this.#runs.get(id)?.abort(new LostJob(`job ${id}`))
+    })
+    this.#listenForCancel()
+    this.#extendTimer = setInterval(() => this.#extendLocks(), extendLocksEveryMs)
+  }
+
+  /** Stops this process's part. Running jobs go back to the queue, and the next process continues them. */
+  async close(): Promise<void> {
+    this.#isClosing = true
+    for (const run of this.#runs.values()) run.abort(new LostJob('this process is stopping'))
+    await this.bull.close()
+    clearInterval(this.#extendTimer)
+  }
+
+  hasRunningJobs(): boolean {
+    return this.#runs.size > 0
+  }
+
+  /** BullMQ calls this with each job. `token` proves that this process owns the job. */
+  async #process(job: Job, token: string): Promise<void> {
+    const run = await this.#open(job, token)
+    if (!run) return
+    try {
+      const attempt = job.attemptsMade + 1
+      let state = transition(attempt, await this.#prepare(run))
+      if (state.name === 'running') {
+        // After a freeze or a loss of data in Redis, this process can get a job that it is still running.
+        this.#runs.get(job.id!)?.abort(new LostJob(`job ${job.id}`))
+        this.#runs.set(job.id!, run)
+        if (this.#isClosing) run.abort(new LostJob('this process is stopping'))
+        state = transition(attempt, await this.#work(run, attempt))
+      }
+      switch (state.name) {
+        case 'running':
+          throw new Error('a job that has run is still running')
+        case 'waiting-for-root':
+        case 'waiting-for-lock':
+          await showState(state, run, this.#options)
+          // It always throws: that is how BullMQ is told.
+          return await postpone(job, token, waitMs)
+        case 'retrying':
+          await showState(state, run, this.#options)
+          // BullMQ runs the job again after `backoffMs`.
+          throw state.error
+        default:
+          await endJob(state, run, this.#options)
+      }
+    } catch (error) {
+      // From running back to queued: this process stops, or another one has taken over the job.
+      if (error instanceof LostJob) return await this.#returnToQueue(job, token)
+      throw error
+    } finally {
+      run.card.end()
+      // A newer run of the same job stays.
+      if (this.#runs.get(job.id!) === run) this.#runs.delete(job.id!)
+    }
+  }
+
+  /**
+   * Reads what is stored of a job. Undefined if the job has ended.
+   * @throws UnrecoverableError if this installation has not signed it
+   */
+  async #open(job: Job, token: string): Promise<Run | undefined> {
+    const { auditedEnds, catalogue, log, ports } = this.#options
+    const id = job.id!
+    const stored = await this.#read(job, token)
+    const { record } = stored
+    if (!record) {
+      log.error({ job: id }, 'a job in the queue was not signed by this installation')
+      await ports.audit({ kind: 'forged', job: id, result: 'forged-job' })
+      throw new UnrecoverableError('not signed by this installation')
+    }
+    if (stored.hasEnded) return undefined
+    const worker = catalogue.worker(record.worker)
+    if (!worker) return this.#leaveToNewerVersion(record, job, token)
+    // If set, the job has ended, on another host or before a crash here that kept its end from being shown. Then its stored results
+    // are shown again, and nothing is sent.
+    const endedInAudit = await auditedEnds?.of(id)
+    const proxmox = () => this.#options.proxmox(record.cluster)
+    const board = this.#options.board(record.cluster)
+    const hasBegun = stored.hasBegun || (await this.#mayHaveActed(id))
+    const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, token, ports })
+    if (endedInAudit === 'cancelled') run.abort(new Cancelled(id))
+    return run
+  }
+
+  /** Without that memory, each job may have sent something. */
+  async #mayHaveActed(id: string): Promise<boolean> {
+    const { actedJobs } = this.#options.ports
+    return actedJobs === undefined || (await actedJobs.of(id)) !== undefined
+  }
+
+  async #read(job: Job, token: string): Promise<StoredRun> {
+    const { auditedEnds, log, ports } = this.#options
+    try {
+      const [stored] = await Promise.all([ports.runs.open(job.id!), auditedEnds?.catchUp()])
+      return stored
+    } catch (error) {
+      // Redis did not answer. That is no failure of the job, so it costs no attempt.
+      log.error({ job: job.id, error: String(error) }, 'a job could not be read; it is tried again')
+      return postpone(job, token, waitMs)
+    }
+  }
+
+  /** While an installation is being updated, older processes meet jobs of kinds that only newer ones know. */
+  async #leaveToNewerVersion(record: JobRecord, job: Job, token: string): Promise<never> {
+    await this.#options.ports.outbox.put(waitingForVersionCard(record, this.#options.ports.words[record.language]))
+    return postpone(job, token, waitMs)
+  }
+
+  /** Finds out whether a job can run now, and acquires its locks. */
+  async #prepare(run: Run): Promise<JobEvent> {
+    const { record } = run
+    const { catalogue, endedJobs, jobs, ports } = this.#options
+    const { id, payload } = record
+    // Anyone who can write to Redis can queue an ended job again, but not change this host's file.
+    const endedOnThisHost = await endedJobs?.of(id)
+    if (endedOnThisHost !== undefined) return { type: 'ended-before', as: endedOnThisHost }
+    if (isForRoot({ worker: catalogue.worker(record.worker)!, payload }) && !ports.root) {
+      // Perhaps no process with root's password runs. Other jobs must not wait for that.
+      await jobs.releaseLocks(record)
+      return { type: 'needs-root' }
+    }
+    const blocker = await acquireLocks(record, { ...this.#options, runs: ports.runs })
+    if (blocker && (await run.mustRestore())) {
+      // Its locks expired while no worker was running. What it has switched off must not wait for the next job.
+      run.askToStop('lock-lost')
+      return { type: 'locks-acquired' }
+    }
+    // It was cancelled in a moment in which a process had it, so it could not be removed from the queue.
+    if (blocker && (await ports.runs.read(id, 'cancel'))) return { type: 'cancelled' }
+    return blocker ? { type: 'lock-held', ...blocker } : { type: 'locks-acquired' }
+  }
+
+  /** Runs the worker's code. Any error becomes an event, except LostJob. */
+  async #work(run: Run, attempt: number): Promise<JobEvent> {
+    const { record } = run
+    try {
+      await checkStart(run, {
+        ...this.#options.ports,
+        whyNotAllowed: (ordered) => this.#options.whyNotAllowed(ordered),
+      })
+      this.#requireReadable(record)
+      const instead = await this.#planAgain(run)
+      if (instead) return instead
+      await run.audit('started')
+      const outcome = await run.work(attempt)
+      await run.requireOwner()
+      return { type: 'finished', outcome }
+    } catch (thrown) {
+      // An aborted run can fail with any error; why it was aborted is what counts.
+      const error = run.abortReason ?? thrown
+      if (error instanceof LostJob) throw error
+      await run.requireOwner()
+      if (error instanceof Cancelled) return { type: 'cancelled' }
+      if (error instanceof AlreadyEnded) return { type: 'ended-before', as: error.as }
+      if (error instanceof Refused || error instanceof Unavailable) return { type: 'error', error }
+      const explained = this.#options.ports.explain(error)
+      if (explained) return { type: 'error', error: explained }
+      const incident = this.#options.report(error, { job: record.id, worker: record.worker })
+      return { type: 'error', error: new Refused('internal', { incident }) }
+    }
+  }
+
+  /** An older version may have ordered it with other data. @throws Refused `decide-again` */
+  #requireReadable({ worker, payload, line, askedAt }: JobRecord): void {
+    const isReadable = this.#options.catalogue.worker(worker)!.payload.safeParse(payload).success
+    if (askedAt === undefined || !isReadable) throw new Refused('decide-again', { line })
+  }
+
+  /** Undefined: the job may run. One that was taken up again after a crash goes on with the plan that it has. */
+  async #planAgain(run: Run): Promise<JobEvent | undefined> {
+    if ((await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())) return undefined
+    const mayGoOn = async () => {
+      run.signal.throwIfAborted()
+      await run.requireOwner()
+    }
+    const planned = await this.#options.replan?.(run.record, mayGoOn)
+    await mayGoOn()
+    if (planned?.kind === 'replaced') return { type: 'plan-changed' }
+    if (planned?.kind === 'answered') return { type: 'answered', answer: planned.answer }
+    if (planned) await run.usePlan(planned.job)
+    return undefined
+  }
+
+  /**
+   * Puts a job back at the front of the queue because this process stops or has lost it. Neither an attempt nor a start
+   * is counted, as nothing is wrong with the job.
+   */
+  async #returnToQueue(job: Job, token: string): Promise<never> {
+    const isOurs = await job.moveToWait(token).then(
+      () => true,
+      () => false,
+    )
+    if (isOurs) await this.#options.ports.runs.resetStarts(job.id!)
+    // If Redis is away, BullMQ returns the job to the queue when its lock has expired.
+    this.#options.log.info({ job: job.id }, isOurs ? 'returned to the queue' : 'no longer the job of this process')
+    throw new WaitingError()
+  }
+
+  #extendLocks(): void {
+    const { jobs, ports } = this.#options
+    for (const run of this.#runs.values()) {
+      for (const lock of jobs.lockNames(run.record)) {
+        keepLock(lock, run.record, { ...this.#options, runs: ports.runs }).then(
+          // The process was frozen, or Redis was away: another job may have the lock by now.
+          async (isExtended) => {
+            if (!isExtended && !(await run.mustRestore())) run.abort(new LostJob(`lock ${lock} has expired`))
+          },
+          () => {},
+        )
+      }
+    }
+  }
+
+  #listenForCancel(): void {
+    const { subscriber, prefix } = this.#options
+    const channel = `${prefix}:cancel`
+    subscriber.subscribe(channel).catch(() => {})
+    subscriber.on('message', (from: string, id: string) => {
+      if (from === channel) this.#cancelIfAsked(id).catch(() => {})
+    })
+    // Messages are lost while the connection is down.
+    subscriber.on('ready', () => {
+      for (const id of this.#runs.keys()) this.#cancelIfAsked(id).catch(() => {})
+    })
+  }
+
+  /** Anybody who reaches Redis can publish on the channel, so only a signed request counts. */
+  async #cancelIfAsked(id: string): Promise<void> {
+    const run = this.#runs.get(id)
+    if (!run || !(await this.#options.ports.runs.read<Identity>(id, 'cancel'))) return
+    // A job that must restore something reads the request itself, restores, and then ends.
+    if (!(await run.mustRestore())) run.abort(new Cancelled(id))
+  }
+}
+
+/** A job that waits longer than this would lose its locks. */
+const longestBackoffMs = 20_000
+
+/** 2, 4, 8, 16 s, or what the service has asked for. */
+function backoffMs(attemptsMade: number, error: Error | undefined): number {
+  const asked = error instanceof Unavailable ? error.retryAfterMs : undefined
+  return Math.min(asked ?? 1000 * 2 ** attemptsMade, longestBackoffMs)
+}

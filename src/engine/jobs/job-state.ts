@@ -1,0 +1,69 @@
+import type { Answer } from '../../core/command.ts'
+import { type Refused, Unavailable } from '../../core/errors.ts'
+import type { Outcome } from '../../core/worker.ts'
+
+/** The first run and four retries. */
+export const attemptsAllowed = 5
+
+/** What can happen to a job that a worker process has taken from the queue. */
+export type JobEvent =
+  | { type: 'needs-root' }
+  /** Its plan has changed since it was ordered: a new job runs instead, or people are asked again. */
+  | { type: 'plan-changed' }
+  /** By now its command only has something to say, such as that the VM is running already. */
+  | { type: 'answered'; answer: Answer }
+  | { type: 'lock-held'; lock: string; holder: string }
+  | { type: 'locks-acquired' }
+  | { type: 'finished'; outcome: Outcome }
+  | { type: 'error'; error: Refused | Unavailable }
+  | { type: 'cancelled' }
+  /** The job was queued again after its end. `as`: `ok`, `warning`, `cancelled`, or the code of the error. */
+  | { type: 'ended-before'; as: string }
+
+/** The state that an event leads to, with what its card and the audit trail say about it. */
+export type JobState =
+  | { name: 'waiting-for-root' }
+  | { name: 'waiting-for-lock'; lock: string; holder: string }
+  | { name: 'running' }
+  | { name: 'plan-changed' }
+  | { name: 'retrying'; error: Unavailable; attempt: number }
+  | { name: 'ok' | 'warning'; outcome: Outcome; answer?: Answer }
+  | { name: 'failed'; error: Refused | Unavailable }
+  | { name: 'cancelled' }
+  | { name: 'ended-before'; as: 'ok' | 'warning' | 'failed' | 'cancelled' }
+
+/** The states in which a job ends. */
+export type EndState = Exclude<JobState, { name: 'waiting-for-root' | 'waiting-for-lock' | 'running' | 'retrying' }>
+
+/**
+ * The life of a job, without side effects; JobRunner does what each new state asks for.
+ * Drawn in docs/develop/architecture.md, "The life of a job".
+ * @param attempt the number of this run of the job, from 1
+ */
+export function transition(attempt: number, event: JobEvent): JobState {
+  switch (event.type) {
+    case 'needs-root':
+      return { name: 'waiting-for-root' }
+    case 'lock-held':
+      return { name: 'waiting-for-lock', lock: event.lock, holder: event.holder }
+    case 'locks-acquired':
+      return { name: 'running' }
+    case 'plan-changed':
+      return { name: 'plan-changed' }
+    case 'answered':
+      return { name: 'ok', outcome: {}, answer: event.answer }
+    case 'finished':
+      return { name: event.outcome.warnings?.length ? 'warning' : 'ok', outcome: event.outcome }
+    case 'error':
+      return event.error instanceof Unavailable && attempt < attemptsAllowed
+        ? { name: 'retrying', error: event.error, attempt: attempt + 1 }
+        : { name: 'failed', error: event.error }
+    case 'cancelled':
+      return { name: 'cancelled' }
+    case 'ended-before':
+      return {
+        name: 'ended-before',
+        as: (['ok', 'warning', 'cancelled'] as const).find((as) => as === event.as) ?? 'failed',
+      }
+  }
+}

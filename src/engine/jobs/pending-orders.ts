@@ -1,0 +1,109 @@
+import type { AuditEntry } from '../../core/audit.ts'
+import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/orders/order.ts'
+import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+
+const keepForSeconds = 7 * 24 * 3600
+
+/**
+ * The version is also stored outside of the sealed entry, for Redis to compare.
+ * KEYS entry tombstone; ARGV version next sealed seconds
+ */
+const saveScript = `
+local version = redis.call('HGET', KEYS[1], 'version') or '0'
+if version ~= ARGV[1] then return 0 end
+redis.call('HSET', KEYS[1], 'version', ARGV[2], 'sealed', ARGV[3])
+redis.call('EXPIRE', KEYS[1], ARGV[4])
+redis.call('DEL', KEYS[2])
+return 1`
+
+/** KEYS entry decision tombstone; ARGV version decision seconds tombstone tombstoneMs. */
+const removeScript = `
+if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then return 0 end
+if ARGV[2] ~= '' then redis.call('SET', KEYS[2], ARGV[2], 'EX', ARGV[3]) end
+redis.call('SET', KEYS[3], ARGV[4], 'PX', ARGV[5])
+return redis.call('DEL', KEYS[1])`
+
+/** KEYS entry tombstone. */
+const readScript = `return {redis.call('HGET', KEYS[1], 'sealed'), redis.call('GET', KEYS[2])}`
+
+/** A card can ask several times, each time from version 1. So each question is monitored by itself. */
+const questionId = ({ order, version, expiresAt }: PendingOrder) =>
+  `${order.card} ${jobIdOf(order)} ${version} ${expiresAt}`
+const notYetAsked: RecordState = { revision: 0 }
+const open: RecordState = { revision: 1 }
+const closed: RecordState = { revision: 2, mayBeDeleted: true }
+
+const orderId = (job: string) => `order-${job}`
+
+/** If this entry says that an order was rejected or cancelled: the id under which hosts remember that. */
+export const droppedOrderOf = ({ kind, job }: Pick<AuditEntry, 'kind' | 'job'>): string | undefined =>
+  (kind === 'rejected' || kind === 'dropped') && job !== undefined ? orderId(job) : undefined
+
+/** Orders that wait for a click, in Redis, signed. */
+export class RedisPendingOrders implements PendingOrders {
+  readonly #redis: Redis
+  readonly #prefix: string
+  readonly #seal: Seal
+  readonly #track: TrackRecord
+  readonly #hasEnded: (id: string) => Promise<boolean>
+
+  /** @param hasEnded from outside Redis; without it, anyone who can write to Redis can put a rejected order back */
+  constructor(redis: Redis, prefix: string, seal: Seal, hasEnded = async (_id: string) => false) {
+    this.#hasEnded = hasEnded
+    this.#redis = redis
+    this.#prefix = prefix
+    this.#seal = seal
+    this.#track = seal.monitor.register('pending-order', (id) => this.#readRevision(id))
+  }
+
+  #key = (card: string) => `${this.#prefix}:pending:${card}`
+  #decisionKey = (card: string) => `${this.#prefix}:decision:${card}`
+  #tombstoneKey = (card: string) => `${this.#key(card)}:deleted`
+
+  async find(card: string): Promise<PendingOrder | undefined> {
+    const sealed = await this.#redis.hget(this.#key(card), 'sealed')
+    const pending = this.#seal.unwrap<PendingOrder>('pending', card, sealed)
+    // An order of a version that did not store its time would match every task.
+    if (pending?.order.askedAt === undefined) return undefined
+    return (await this.#hasEnded(orderId(jobIdOf(pending.order)))) ? undefined : pending
+  }
+
+  async save(pending: PendingOrder): Promise<boolean> {
+    const { version, order } = pending
+    const sealed = this.#seal.wrap('pending', order.card, pending)
+    const values = [version - 1, version, sealed, keepForSeconds]
+    const keys = [this.#key(order.card), this.#tombstoneKey(order.card)]
+    const isSaved = (await this.#redis.eval(saveScript, keys.length, ...keys, ...values)) === 1
+    if (isSaved) this.#track(questionId(pending), open)
+    return isSaved
+  }
+
+  async remove(pending: PendingOrder, decision?: Decision): Promise<boolean> {
+    const { card } = pending.order
+    const sealed = decision === undefined ? '' : this.#seal.wrap('decision', card, decision)
+    const tombstone = this.#seal.wrap('tombstone', this.#tombstoneKey(card), true)
+    const keys = [this.#key(card), this.#decisionKey(card), this.#tombstoneKey(card)]
+    const values = [pending.version, sealed, keepForSeconds, tombstone, monitorForMs]
+    const isRemoved = (await this.#redis.eval(removeScript, keys.length, ...keys, ...values)) === 1
+    if (isRemoved) this.#track(questionId(pending), closed)
+    return isRemoved
+  }
+
+  async #readRevision(id: string): Promise<RecordState | undefined> {
+    const [card = '', job, version, expiresAt] = id.split(' ')
+    const tombstoneKey = this.#tombstoneKey(card)
+    const [sealed, tombstone] = (await this.#redis.eval(readScript, 2, this.#key(card), tombstoneKey)) as unknown[]
+    const pending = this.#seal.unwrap<PendingOrder>('pending', card, sealed)
+    if (!pending) return this.#seal.unwrap('tombstone', tombstoneKey, tombstone) ? closed : undefined
+    if (questionId(pending) === id) return open
+    const isEarlier =
+      jobIdOf(pending.order) === job && pending.version < Number(version) && pending.expiresAt <= Number(expiresAt)
+    return isEarlier ? notYetAsked : closed
+  }
+
+  async decisionOf(card: string): Promise<Decision | undefined> {
+    return this.#seal.unwrap<Decision>('decision', card, await this.#redis.get(this.#decisionKey(card)))
+  }
+}

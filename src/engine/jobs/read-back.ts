@@ -1,0 +1,18 @@
+import type { WorkerWords } from '../../core/worker.ts'
+import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors.ts'
+
+/** Proxmox answers 500 also for lasting faults, so a job that has met one is not tried as often as after an outage. */
+export const attemptsAfterServerError = 3
+
+/** Whether Proxmox has failed to say what the cluster looks like. That something does not exist is an answer, not a failure. */
+export function isFailedRead(error: unknown): error is Error {
+  if (error instanceof Unreachable || error instanceof TruncatedReply) return true
+  if (!(error instanceof PveError) || error.method !== 'GET') return false
+
+  return error.status >= 500 && error.status !== 501 && !/does not exist/.test(error.text)
+}
+
+/** Whether this is the last step of a worker, and only reads the result of its changes back. */
+export function isFinalCheck(step: string | undefined, { steps }: WorkerWords): boolean {
+  return (step === 'check' || step === 'reach') && Object.keys(steps).at(-1) === step
+}

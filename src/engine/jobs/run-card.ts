@@ -1,0 +1,170 @@
+import { type Card, CardStage } from '../../core/cards/outbox.ts'
+import type { Field, Message, Progress } from '../../core/message.ts'
+import type { WorkerWords } from '../../core/worker.ts'
+import type { RunPorts } from './run-options.ts'
+import { type JobRecord, jobCard } from './runs.ts'
+
+/** The card of a running job changes at most this often. Chat platforms have limits of their own. */
+const updateEveryMs = 400
+
+/** The card of a running job: its current step and percent, the fields that the run adds, the last lines of its task. */
+export class RunCard {
+  readonly #record: JobRecord
+  readonly #words: WorkerWords
+  readonly #ports: RunPorts
+  readonly #stepNames: string[]
+  readonly #extra = new Map<string, Field>()
+  #part: { n: number; of: number; words: WorkerWords; steps: string[] } | undefined
+  #progress: Progress | undefined
+  #log: string[] = []
+  #note: string | undefined
+  #updatedAt = 0
+  #timer: NodeJS.Timeout | undefined
+  #ended = false
+  #isCounting = false
+
+  constructor(record: JobRecord, words: WorkerWords, ports: RunPorts) {
+    this.#record = record
+    this.#words = words
+    this.#ports = ports
+    this.#stepNames = Object.keys(words.steps)
+  }
+
+  /** The part that runs now, for a job that is made of parts. */
+  set part(part: { n: number; of: number; words: WorkerWords } | undefined) {
+    this.#part = part && { ...part, steps: Object.keys(part.words.steps) }
+  }
+
+  /** The texts for refusals, with those of the current part first. */
+  get refusals(): WorkerWords['refusals'] {
+    return { ...this.#words.refusals, ...this.#part?.words.refusals }
+  }
+
+  get progress(): Progress | undefined {
+    return this.#progress
+  }
+
+  /** One line of text under the title. */
+  get note(): string | undefined {
+    return this.#note
+  }
+
+  set note(note: string | undefined) {
+    this.#note = note
+    this.#update()
+  }
+
+  /** Shows how many parallel parts have ended. Until all have, their own steps and tasks are not shown. */
+  showCount(step: string, ended: number, of: number): void {
+    this.#isCounting = ended < of
+    const label = this.#words.steps[step] ?? step
+    this.#progress = { step: Math.min(ended + 1, of), of, percent: Math.round((ended / of) * 100), label }
+    this.#update()
+  }
+
+  showStep(step: string): void {
+    if (this.#isCounting) return
+    const progress = this.#progressAt(step, 0)
+    if (this.#progress?.label !== progress.label) this.#log = []
+    this.#progress = progress
+    this.#update()
+  }
+
+  /** Shows how far the Proxmox task of a step is. */
+  showTask(step: string, percent: number | undefined, log: string[]): void {
+    if (this.#isCounting) return
+    const before = this.#progress?.percent
+    this.#progress = this.#progressAt(step, percent ?? 0)
+    if (percent !== undefined && percent < 100) this.#progress.stepPercent = percent
+    this.#log = log.slice(-5)
+    if (this.#progress.percent !== before) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
+    this.#update()
+  }
+
+  /** Adds fields, or changes those of the same name. */
+  addFields(fields: Field[]): void {
+    for (const field of fields) this.#extra.set(field.name, field)
+    this.#update()
+  }
+
+  /** Changes only fields that the run has added before. */
+  updateFields(fields: Field[]): void {
+    this.addFields(fields.filter(({ name }) => this.#extra.has(name)))
+  }
+
+  /** All fields: those of the plan, then those of the run. A field of the same name is changed in its place. */
+  fields(more: Field[] = []): Field[] {
+    // A list, since a plan may have several fields of one name: its warnings.
+    const fields = [...this.#record.shows]
+    for (const field of [...this.#extra.values(), ...more]) {
+      const index = fields.findIndex(({ name }) => name === field.name)
+      if (index < 0) fields.push(field)
+      else fields[index] = field
+    }
+    return fields
+  }
+
+  /** See `says` in `RunContext`. */
+  async postInThread(name: string, message: Message, { isReminder = false } = {}): Promise<void> {
+    const { id, card, target, thread = card, language, requester } = this.#record
+    const line: Card = {
+      key: `${card}.${id}.${name}`,
+      target,
+      thread,
+      language,
+      order: this.#ports.now(),
+      message: { ...message, job: id, thread },
+    }
+    if (message.state === 'waiting' && !isReminder) line.mentions = [requester]
+
+    await this.#ports.outbox.put(line)
+  }
+
+  /** Ends all updates, also one that is still waiting. */
+  end(): void {
+    this.#ended = true
+    clearTimeout(this.#timer)
+  }
+
+  /** The progress of the whole job when a step is `stepPercent` done. */
+  #progressAt(name: string, stepPercent: number): Progress {
+    const part = this.#part
+    const [steps, words] = part ? [part.steps, part.words] : [this.#stepNames, this.#words]
+    const own = part ? name.slice(name.indexOf('/') + 1) : name
+    const index = steps.indexOf(own)
+    const share = (index + stepPercent / 100) / steps.length
+    const label = words.steps[own] ?? own
+    if (!part) return { step: index + 1, of: steps.length, percent: Math.round(share * 100), label }
+    return { step: part.n, of: part.of, percent: Math.round(((part.n - 1 + share) / part.of) * 100), label }
+  }
+
+  /** Updates the card now, or as soon as `updateEveryMs` have passed since the last update. */
+  #update(): void {
+    if (this.#ended || this.#timer) return
+    const wait = Math.max(0, this.#updatedAt + updateEveryMs - this.#ports.now())
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined
+      if (this.#ended) return
+      this.#updatedAt = this.#ports.now()
+      this.#putRunning().catch(() => {})
+    }, wait)
+  }
+
+  async #putRunning(): Promise<void> {
+    const words = this.#ports.words[this.#record.language]
+    const message: Message = {
+      title: this.#record.title,
+      state: 'running',
+      fields: this.fields(),
+      actions: [{ id: 'cancel', label: words.actions.cancel }],
+    }
+    if (this.#note !== undefined) message.text = this.#note
+    if (this.#progress) message.progress = this.#progress
+    if (this.#log.length > 0) message.log = this.#log
+    await this.#ports.runs.setView(this.#record.id, {
+      state: 'running',
+      ...(this.#progress ? { progress: this.#progress } : {}),
+    })
+    await this.#ports.outbox.put(jobCard(this.#record, CardStage.running, message))
+  }
+}

@@ -1,0 +1,58 @@
+import type { WriteAudit } from '../../core/audit.ts'
+import type { Outbox } from '../../core/cards/outbox.ts'
+import type { Refused, Unavailable } from '../../core/errors.ts'
+import type { Values } from '../../core/language.ts'
+import type { ProxmoxAccessPort, ProxmoxRootPort, ProxmoxWriterPort, Words } from '../../core/ports.ts'
+import type { Identity } from '../../core/roles.ts'
+import type { Secrets } from '../../core/secrets.ts'
+import type { RunServices, Worker } from '../../core/worker.ts'
+import type { EndedJobs } from './ended-jobs.ts'
+import type { Expectations } from './expectations.ts'
+import type { JobRecord, Runs, StoredRun } from './runs.ts'
+import type { RedisTaskBoard } from './task-board.ts'
+
+/** What the runs of all jobs in a process share. */
+export interface RunPorts {
+  runs: Runs
+  /** How long a silent process keeps its jobs. @default takeover.lockDuration */
+  takeoverMs?: number | undefined
+  audit: WriteAudit
+  outbox: Outbox
+  expectations: Expectations
+  /** The jobs that have sent something to Proxmox, by all hosts; kept on this one. Absent: each job may have. */
+  actedJobs?: Pick<EndedJobs, 'of' | 'add'>
+  /** root@pam; absent in a process that does not hold root's password. */
+  root?: ProxmoxRootPort
+  /** The tokens for managing access. */
+  access?: ProxmoxAccessPort
+  /** For workers that ask for a secret. */
+  secrets?: Secrets
+  /** What subjects offer to their workers. */
+  services: RunServices
+  words: { en: Words; es: Words }
+  nameOf(identity: Identity): string
+  /** True for the error of a call that was sent and whose answer was lost. */
+  isOutcomeUnknown(error: unknown): boolean
+  /** Undefined for an error that is a bug. */
+  explain(error: unknown): Refused | Unavailable | undefined
+  /** What the last line of a failed task means, where that is known. */
+  explainLine(line: string): { code: string; values?: Values } | undefined
+  now(): number
+}
+
+export interface RunOptions {
+  record: JobRecord
+  /** What earlier runs of the job have stored. */
+  stored: StoredRun
+  worker: Worker
+  /** How the job has ended, by the audit trail. Then its stored results are used again, and nothing is sent. */
+  endedInAudit: string | undefined
+  /** An earlier run of this job has stored a result, or may have sent something to Proxmox. */
+  hasBegun: boolean
+  /** @throws Refused when the cluster of the job is no longer configured */
+  proxmox: () => ProxmoxWriterPort
+  board: RedisTaskBoard
+  /** BullMQ's proof that this process owns the job. */
+  token: string
+  ports: RunPorts
+}

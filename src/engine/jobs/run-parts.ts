@@ -1,0 +1,103 @@
+import { Refused, type Unavailable } from '../../core/errors.ts'
+import { fill } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
+import { mapParallel } from '../../core/parallel.ts'
+import { errorOf } from '../../core/refusal.ts'
+import {
+  type JobRequest,
+  type Outcome,
+  type PartResult,
+  partOf,
+  type RunContext,
+  type WorkerWords,
+} from '../../core/worker.ts'
+import { withSharedResources } from '../../proxmox/cache.ts'
+import type { RunCard } from './run-card.ts'
+import type { RunPorts } from './run-options.ts'
+import type { JobRecord } from './runs.ts'
+
+type Context = RunContext<unknown, WorkerWords>
+
+/** The run of a job that is made of other jobs. */
+interface Parent {
+  record: JobRecord
+  request: JobRequest
+  card: RunCard
+  ports: RunPorts
+  takeTaskWarnings(part: number): string[]
+  /** The context of this run, with the payload and the rights of a part. */
+  contextFor(request: JobRequest): Context
+}
+
+/** Runs another kind of job as part `n` of this one. The card shows its steps. */
+export async function runPart(parent: Parent, place: { n: number; of: number }, request: JobRequest): Promise<Outcome> {
+  const { card, record } = parent
+  card.part = { ...place, words: request.worker.text[record.language] as WorkerWords }
+  const context = contextOfPart(parent, place.n, request)
+  const outcome = await request.worker.run(context)
+  await context.endExpectation({ succeeded: true })
+  card.updateFields(numbered(place.n, outcome.fields ?? []))
+  card.part = undefined
+  return outcome
+}
+
+/** See `RunContext.parallelParts`. The card shows how many have ended. */
+export async function runParallelParts(
+  parent: Parent,
+  stepName: string,
+  requests: readonly JobRequest[],
+  atOnce: number,
+): Promise<PartResult[]> {
+  const { step, proxmox } = parent.contextFor(parent.request)
+  const shared = withSharedResources(proxmox)
+  let ended = 0
+  parent.card.showCount(stepName, ended, requests.length)
+  return mapParallel(requests, atOnce, async (request, i) => {
+    const context = { ...contextOfPart(parent, i + 1, request), proxmox: shared }
+    const result = await step(stepName, () => tryPart(parent, request, context, i + 1), i + 1)
+    parent.card.showCount(stepName, ++ended, requests.length)
+    return result
+  })
+}
+
+/** @throws what concerns all parts: the job was cancelled or lost, the whole cluster does not answer, a bug */
+async function tryPart(
+  { record, ports, takeTaskWarnings }: Parent,
+  { worker }: JobRequest,
+  context: Context,
+  part: number,
+): Promise<PartResult> {
+  try {
+    const { warnings = [], isSkipped } = await worker.run(context)
+    return { warnings: [...warnings, ...takeTaskWarnings(part)], ...(isSkipped && { isSkipped }) }
+  } catch (thrown) {
+    const error = ports.explain(thrown)
+    if (!error || !concernsOnePart(error)) throw thrown
+    const { refusals } = worker.text[record.language] as WorkerWords
+    return { error: errorOf(context.words, refusals, error, { job: record.id, command: record.path }) }
+  }
+}
+
+const concernsOnePart = (error: Refused | Unavailable): boolean =>
+  error instanceof Refused || ['node-unreachable', 'outcome-unknown'].includes(error.code)
+
+/** The steps of part 2 are stored under names that begin with `2/`. */
+function contextOfPart({ record, contextFor }: Parent, n: number, request: JobRequest): Context {
+  const context = contextFor(request)
+  const { words } = request.worker.text[record.language] as WorkerWords
+  const own = (name: string) => `${n}/${name}`
+  return {
+    ...context,
+    job: { ...context.job, id: partOf(record.id, n) },
+    step: (name, work, round) => context.step(own(name), work, round),
+    effect: (name, look, round) => context.effect(own(name), look, round),
+    change: (name, look, round) => context.change(own(name), look, round),
+    secret: (name, ask) => context.secret(own(name), ask),
+    follow: (name, upid) => context.follow(own(name), upid),
+    shows: (fields) => context.shows(numbered(n, fields)),
+    says: (name, message, options) => context.says(own(name), message, options),
+    say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
+  }
+}
+
+const numbered = (n: number, fields: Field[]) => fields.map((field) => ({ ...field, name: `${n}. ${field.name}` }))

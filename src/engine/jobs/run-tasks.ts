@@ -1,0 +1,87 @@
+import { LostJob, Refused } from '../../core/errors.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { TaskEnd } from '../../core/worker.ts'
+import { readTaskError } from '../../proxmox/tasks/task-error.ts'
+import { readTaskWarnings } from '../../proxmox/tasks/task-warnings.ts'
+import type { Effects } from './effects.ts'
+import type { RunCard } from './run-card.ts'
+import type { RunOptions } from './run-options.ts'
+
+interface Options extends RunOptions {
+  card: RunCard
+  effects: Effects
+  signal: AbortSignal
+}
+
+/** How long a stopped task may take to end. */
+const stopWithinMs = 60_000
+
+/** The Proxmox tasks of one run: follows them on the card, keeps their warnings, and stops them. */
+export class RunTasks {
+  readonly #options: Options
+  /** These are not stored, because after a crash the tasks are followed again. */
+  readonly #warningsByUpid = new Map<string, { step: string; warnings: string[] }>()
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** @throws Refused with the meaning of the task's last line if it failed */
+  async follow(step: string, upid: string): Promise<TaskEnd> {
+    const { board, card, proxmox, signal } = this.#options
+    const end = await board.follow(upid, signal, ({ exit, percent, logTail }) =>
+      card.showTask(step, exit === undefined ? percent && Math.min(percent, 99) : 100, logTail),
+    )
+    const { exit, logTail, starttime, endtime } = end
+    if (exit === undefined) throw new Refused('task-vanished', { upid })
+    if (exit !== 'OK' && !exit.startsWith('WARNINGS')) throw await this.#explainFailure(upid, exit)
+    this.#warningsByUpid.set(upid, { step, warnings: await readTaskWarnings(proxmox(), { ...end, exit }) })
+    const taskEnd = { upid, exit, log: logTail, starttime }
+    return endtime === undefined ? taskEnd : { ...taskEnd, endtime }
+  }
+
+  async #explainFailure(upid: string, exit: string): Promise<Refused> {
+    const { ports, proxmox, record } = this.#options
+    const [, , , , , type = '', vmid] = upid.split(':')
+    const raw = await readTaskError(proxmox(), upid, exit)
+    const cause = ports.explainLine(raw)
+    const values = { type, job: record.id, vmid, cluster: record.cluster, ...cause?.values }
+    return new Refused(cause?.code ?? 'task-failed', values, { raw })
+  }
+
+  /** Returns the warnings of the steps with this prefix once, so that those of a part are not repeated for the whole job. */
+  takeWarnings(stepPrefix: string): string[] {
+    const taken = [...this.#warningsByUpid].filter(([, { step }]) => step.startsWith(stepPrefix))
+    for (const [upid] of taken) this.#warningsByUpid.delete(upid)
+    return taken.flatMap(([, { warnings }]) => warnings)
+  }
+
+  /**
+   * Stops the tasks of the job, whichever process started them, and waits for their end.
+   * @returns the error of each task that could not be stopped
+   */
+  async stopAll(): Promise<unknown[]> {
+    const { ports, record, worker } = this.#options
+    const tasks = await ports.runs.tasks(record.id)
+    const parts = worker.parts?.(record.payload) ?? []
+    const errors = await requestEach(tasks, async ({ step, upid }) => {
+      // The steps of part 2 begin with `2/`.
+      const { unstoppable } = parts[Number.parseInt(step, 10) - 1]?.worker ?? worker
+      try {
+        if (!unstoppable) await this.#stop(upid)
+        return []
+      } catch (error) {
+        if (error instanceof LostJob) throw error
+        return [error]
+      }
+    })
+    return errors.flat()
+  }
+
+  async #stop(upid: string): Promise<void> {
+    const { board, effects, proxmox } = this.#options
+    if ((await proxmox().task(upid)).exit !== undefined) return
+    await effects.stop(upid)
+    await board.follow(upid, AbortSignal.timeout(stopWithinMs), () => {})
+  }
+}

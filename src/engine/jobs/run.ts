@@ -1,0 +1,375 @@
+import type { AuditEntry } from '../../core/audit.ts'
+import { Cancelled, type LostJob, Refused, Unavailable } from '../../core/errors.ts'
+import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
+import { dateButtons, requireSameGuests } from '../../core/guests/guest-identity.ts'
+import { guestsOfJob } from '../../core/guests/order-guests.ts'
+import { fill, type Values } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
+import { isForAccess, isForRoot } from '../../core/needs.ts'
+import type { PlannedJob } from '../../core/orders/replan.ts'
+import { redact } from '../../core/redact.ts'
+import type { Identity } from '../../core/roles.ts'
+import type { Secret } from '../../core/secret.ts'
+import {
+  type ChangeEffect,
+  inRound,
+  type JobRequest,
+  mustRestore,
+  type Outcome,
+  type RunContext,
+  type StopAsked,
+  type TaskEffect,
+  type TaskEnd,
+  type WorkerWords,
+} from '../../core/worker.ts'
+import { askForSecret } from './ask-secret.ts'
+import { AlreadyEnded, Effects } from './effects.ts'
+import { attemptsAllowed } from './job-state.ts'
+import { attemptsAfterServerError, isFailedRead, isFinalCheck } from './read-back.ts'
+import { RunCard } from './run-card.ts'
+import type { RunOptions } from './run-options.ts'
+import { runParallelParts, runPart } from './run-parts.ts'
+import { RunTasks } from './run-tasks.ts'
+import { firstJobOf, type JobRecord, type View } from './runs.ts'
+import { waitFor } from './wait-for.ts'
+
+const cleanUpWithinMs = 120_000
+const maxSavedLogLines = 1000
+/** For this long after the job was planned again, its guests are taken to be the same. */
+const planFreshMs = 30_000
+
+/**
+ * One run of a job in this process. It gives the worker's `run` function its context: steps that are stored, effects
+ * that happen at most once, a card that follows. After a crash, the next run returns what this one has stored.
+ */
+export class Run {
+  readonly record: JobRecord
+  readonly card: RunCard
+  readonly #options: RunOptions
+  readonly #effects: Effects
+  readonly #words: WorkerWords
+  readonly #abort = new AbortController()
+  readonly #tasks: RunTasks
+  readonly #openedAtMs = performance.now()
+  #stopCode: string | undefined
+  #currentStep: string | undefined
+
+  constructor(options: RunOptions) {
+    const { record, worker, ports } = options
+    this.#options = options
+    this.record = record
+    this.#words = worker.text[record.language] as WorkerWords
+    this.card = new RunCard(record, this.#words, ports)
+    this.#effects = new Effects({ ...options, signal: this.signal })
+    this.#tasks = new RunTasks({ ...options, card: this.card, effects: this.#effects, signal: this.signal })
+  }
+
+  /** An earlier run of this job has stored a result, or may have sent something to Proxmox. */
+  get hasBegun(): boolean {
+    return this.#options.hasBegun
+  }
+
+  get signal(): AbortSignal {
+    return this.#abort.signal
+  }
+
+  /** Ends the run before its next step. Only the first reason counts. */
+  abort(reason: Cancelled | LostJob): void {
+    if (!this.signal.aborted) this.#abort.abort(reason)
+  }
+
+  get abortReason(): Cancelled | LostJob | undefined {
+    return this.signal.reason as Cancelled | LostJob | undefined
+  }
+
+  /** True for a job that has changed something and has to put it back: it is asked to stop, never aborted. */
+  async mustRestore(): Promise<boolean> {
+    return mustRestore(this.#request) && (await this.#options.ports.runs.hasBegun(this.record.id))
+  }
+
+  /** Asks a job that must restore to do that now. @param code why, as the code of a refusal */
+  askToStop(code: string): void {
+    this.#stopCode = code
+  }
+
+  /** @throws LostJob unless this process still owns the job: only the owner may say how it ended */
+  async requireOwner(): Promise<void> {
+    await this.#options.ports.runs.requireOwner(this.record.id, this.#options.token)
+  }
+
+  /** Stores what lists of jobs show. @throws LostJob unless this process still owns the job */
+  async setView(view: View): Promise<void> {
+    await this.#options.ports.runs.setView(this.record.id, view, this.#options.token)
+  }
+
+  audit(kind: AuditEntry['kind'], more: Partial<AuditEntry> = {}): Promise<void> {
+    return this.#effects.audit(kind, more)
+  }
+
+  /**
+   * Whether a job whose steps Redis may have lost must keep its plan, because a new one would count the job's own change as
+   * somebody else's. Waits for requests that may still run.
+   * @throws Refused `decide-again` for a cumulative plan that was made only after the loss
+   */
+  async keepsPlanAfterLoss(): Promise<boolean> {
+    const { worker, proxmox, stored } = this.#options
+    const { hasActed, showsWithinMs } = worker
+    if (stored.lossAt === undefined || stored.hasBegun) return false
+    const { isCumulative, createdAt, line } = this.record
+    if (isCumulative && createdAt > stored.lossAt) throw new Refused('decide-again', { line })
+    if (isCumulative) return true
+    if (!hasActed) return false
+    const find = async () =>
+      (await hasActed({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })) || undefined
+    return (await this.#effects.findAfterLoss(find, showsWithinMs)) === true
+  }
+
+  /** Whether this is a retry that finishes the work of the failed run. A new plan would do that work a second time. */
+  async canResume(): Promise<boolean> {
+    const { worker, proxmox } = this.#options
+    if (!this.record.run || !worker.canResume) return false
+    return worker.canResume({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })
+  }
+
+  /** Goes on with a newer plan, also after a crash. */
+  async usePlan(plan: PlannedJob): Promise<void> {
+    await this.#options.ports.runs.write(this.record.id, this.#options.token, 'plan', plan)
+    // The card and the effects have the same record.
+    Object.assign(this.record, plan)
+  }
+
+  /** Runs the worker's own code. @param attempt counts from 1 */
+  async work(attempt: number): Promise<Outcome> {
+    const outcome = await this.#options.worker
+      .run(this.#context(attempt, this.#request))
+      .catch((error: unknown) => this.#recoverFromFailedRead(error, attempt))
+    return { ...outcome, warnings: [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])] }
+  }
+
+  /**
+   * A change that Proxmox has accepted has not failed because a later read has. The job goes on in a new attempt. If the final
+   * check still cannot read the result, the job ends with a warning that says so.
+   */
+  async #recoverFromFailedRead(error: unknown, attempt: number): Promise<Outcome> {
+    if (!isFailedRead(error) || this.signal.aborted || !(await this.#hasChangedCluster())) throw error
+
+    const { ports } = this.#options
+    const { cluster, language, title } = this.record
+    const isOutage = ports.explain(error) instanceof Unavailable
+    if (isOutage && attempt < attemptsAllowed) throw error
+    if (!isOutage && attempt < attemptsAfterServerError) {
+      throw new Unavailable('read-failed', { service: `Proxmox ${cluster}`, cause: error })
+    }
+    if (!isFinalCheck(this.#currentStep, this.#words)) throw error
+
+    const { say } = ports.words[language]
+    return {
+      title: fill(say.unconfirmedTitle, { title }),
+      warnings: [fill(say.unconfirmed, { reason: error.message })],
+    }
+  }
+
+  /** Whether Proxmox has started a task or accepted a change for this job, in this run or an earlier one. */
+  async #hasChangedCluster(): Promise<boolean> {
+    const { runs } = this.#options.ports
+    const [upids, results] = await Promise.all([runs.upids(this.record.id), runs.results(this.record.id)])
+    return (
+      upids.length > 0 ||
+      Object.values(results).some((stored) => (stored as { result?: unknown } | undefined)?.result === 'made')
+    )
+  }
+
+  /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
+  takeUnreportedWarnings(): string[] {
+    return this.#tasks.takeWarnings('')
+  }
+
+  /** The `seenAtSeconds` of the job's card. */
+  dateButtons(message: Message): Promise<number | undefined> {
+    return dateButtons(message, this.#options.proxmox)
+  }
+
+  /** A job that is resumed, or has run for a while, checks before each change that its guest was not replaced meanwhile. */
+  #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
+    if (!this.hasBegun && performance.now() - this.#openedAtMs < planFreshMs) return effect
+    const seen = guestsOfJob(this.record, this.#options.worker)
+    const vmids = seen.vmids.filter((vmid) => String(vmid) === effect.id?.replace(/^(?:vm|ct):/, ''))
+    const send = async (): Promise<unknown> => {
+      await requireSameGuests(this.#options.proxmox(), { ...seen, vmids })
+      return effect.send()
+    }
+    return { ...effect, send }
+  }
+
+  /** From now on, problems in the cluster are no longer expected because of this job. */
+  async endExpectation(how: { succeeded: boolean }): Promise<void> {
+    await this.#options.ports.expectations.end(this.record.cluster, this.record.id, how)
+  }
+
+  /** @returns a text for the card for each Proxmox task that could not be stopped */
+  async stopTasks(): Promise<string[]> {
+    return (await this.#tasks.stopAll()).map((error) => this.#unknown(error))
+  }
+
+  /** Lets the worker remove what is temporary. */
+  async cleanUp(): Promise<void> {
+    const { worker, ports } = this.#options
+    if (!worker.cleanUp) return
+    // A cancelled run sends nothing any more, so this takes a new one.
+    const run = new Run({ ...this.#options, endedInAudit: undefined })
+    run.card.end()
+    const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpWithinMs)
+    try {
+      const { id } = this.record
+      await worker.cleanUp(run.#context(1, this.#request), await ports.runs.upids(id), await ports.runs.results(id))
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  /** Says what exists on the cluster because of this job. */
+  async leftovers(): Promise<string> {
+    const { worker, ports, proxmox } = this.#options
+    const { payload } = this.record
+    const words = ports.words[this.record.language]
+    try {
+      if (!worker.leftovers && (await this.#hasChangedCluster())) return this.#unknown(words.say.partlyDone)
+
+      const results = await ports.runs.results(this.record.id)
+      const context = { payload, job: this.#job(0), say: this.#say, proxmox: proxmox(), results, words }
+      return (await worker.leftovers?.(context))?.join('\n') || words.say.nothingLeft
+    } catch (error) {
+      return this.#unknown(error)
+    }
+  }
+
+  #unknown(error: unknown): string {
+    const reason = error instanceof Error ? error.message : String(error)
+    return fill(this.#options.ports.words[this.record.language].say.leftUnknown, { reason })
+  }
+
+  get #request(): JobRequest {
+    return { worker: this.#options.worker, payload: this.record.payload }
+  }
+
+  #job(attempt: number): RunContext<unknown, WorkerWords>['job'] {
+    const { id, cluster, requester, language, tz, node, since, run = 0 } = this.record
+    // What an earlier job of the same order has made may belong to this one.
+    const mayHaveActed = this.hasBegun || run > 0 || this.#options.stored.lossAt !== undefined
+    return { id, cluster, requester, language, tz, attempt, ordered: { node, at: since }, mayHaveActed }
+  }
+
+  #say = (key: string, values?: Values): string => fill(this.#words.words?.[key] ?? `{${key}}`, values)
+
+  #context(attempt: number, request: JobRequest): RunContext<unknown, WorkerWords> {
+    const { record, signal } = this
+    const { ports, proxmox } = this.#options
+    const parent = {
+      record,
+      request,
+      card: this.card,
+      ports,
+      takeTaskWarnings: (part: number) => this.#tasks.takeWarnings(`${part}/`),
+      contextFor: (job: JobRequest) => this.#context(attempt, job),
+    }
+    return {
+      payload: request.payload,
+      job: this.#job(attempt),
+      proxmox: proxmox(),
+      root:
+        (isForRoot(request) && ports.root) || unavailablePort(`${record.worker} does not declare that it needs root`),
+      access: isForAccess(request.worker)
+        ? (ports.access ?? unavailablePort('this process has no token for managing access'))
+        : unavailablePort(`${record.worker} does not declare that it changes rights`),
+      step: (name, work, round) => this.#step(name, work, round),
+      effect: (name, look, round) => this.#effect(name, look, round),
+      change: (name, look, round) =>
+        this.#step(name, () => this.#effects.change(inRound(name, round), this.#withGuestCheck(look)), round),
+      secret: (name, ask) => this.#secret(name, ask),
+      expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
+      endExpectation: (how) => this.endExpectation(how),
+      stopAsked: () => this.#stopAsked(),
+      // A retry runs under another id and may use what the failed run has claimed.
+      claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
+      until: (look, times) => waitFor(look, times, { signal, now: ports.now }),
+      follow: (name, upid) => this.#follow(name, upid),
+      saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
+      part: (place, job) => runPart(parent, place, job),
+      parallelParts: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
+      shows: async (fields) => this.card.addFields(fields),
+      says: (name, message, options) => this.card.postInThread(name, message, options),
+      words: ports.words[record.language],
+      ...ports.services,
+      say: this.#say,
+      signal,
+    }
+  }
+
+  #beginStep(step: string): void {
+    this.signal.throwIfAborted()
+    this.#currentStep = step
+    this.card.showStep(step)
+  }
+
+  async #step<T>(name: string, work: () => Promise<T>, round?: number): Promise<T> {
+    this.#beginStep(name)
+    const field = `step:${inRound(name, round)}` as const
+    const stored = this.#options.stored.read<{ result: T }>(field)
+    if (stored) return stored.result
+    const result = await work()
+    this.signal.throwIfAborted()
+    await this.#options.ports.runs.write(this.record.id, this.#options.token, field, { result })
+    return result
+  }
+
+  async #effect(name: string, look: TaskEffect, round?: number): Promise<string> {
+    this.#beginStep(name)
+    const { upid, adopted } = await this.#effects.cause(inRound(name, round), this.#withGuestCheck(look))
+    if (adopted) this.card.note = this.#options.ports.words[this.record.language].say.adopted
+    return upid
+  }
+
+  async #secret(step: string, ask: { purpose: string; label: string }): Promise<Secret> {
+    this.#beginStep(step)
+    const { stored, token, endedInAudit, ports } = this.#options
+    const { runs, secrets, words } = ports
+    if (!secrets) throw new Error('this process cannot ask for secrets')
+    if (endedInAudit !== undefined) throw new AlreadyEnded(endedInAudit)
+    const note = this.card.note
+    this.card.note = fill(words[this.record.language].pages.cardTitle, { label: ask.label })
+    const question = { record: this.record, step, ...ask }
+    const secret = await askForSecret(question, { stored, runs, secrets, token, signal: this.signal })
+    this.card.note = note
+    return secret
+  }
+
+  async #follow(step: string, upid: string): Promise<TaskEnd> {
+    this.#beginStep(step)
+    return this.#tasks.follow(step, upid)
+  }
+
+  async #saveTaskLog(upid: string, lines: readonly string[]): Promise<void> {
+    const { ports, token } = this.#options
+    await ports.runs.write(this.record.id, token, `log:${upid}`, lines.slice(-maxSavedLogLines).map(redact))
+  }
+
+  async #expectChanges(changes: readonly ExpectedChange[], { forMs, afterFailureMs }: ExpectationLimit): Promise<void> {
+    const { id: job, cluster, card, target, thread = card, language } = this.record
+    const shown = { card, target, thread, language }
+    await this.#options.ports.expectations.begin({ job, cluster, changes, shown, afterFailureMs }, forMs)
+  }
+
+  async #stopAsked(): Promise<StopAsked | undefined> {
+    if (this.#stopCode !== undefined) return { code: this.#stopCode }
+    const by = await this.#options.ports.runs.read<Identity>(this.record.id, 'cancel')
+    return by === undefined ? undefined : { by }
+  }
+}
+
+/** In place of rights that a worker has not declared: any use of them is a bug and throws. */
+function unavailablePort<T extends object>(reason: string): T {
+  const refuse = () => {
+    throw new Error(reason)
+  }
+  return new Proxy({} as T, { get: refuse })
+}

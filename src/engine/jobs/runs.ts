@@ -1,0 +1,325 @@
+import { type Card, stageOf } from '../../core/cards/outbox.ts'
+import { describeRequest } from '../../core/cards/request.ts'
+import { LostJob } from '../../core/errors.ts'
+import type { Message } from '../../core/message.ts'
+import type { OrderedJob } from '../../core/orders/order.ts'
+import type { PlannedJob } from '../../core/orders/replan.ts'
+import type { Identity } from '../../core/roles.ts'
+import type { JobView } from '../../core/worker.ts'
+import { readLossTime } from '../store/data-loss.ts'
+import type { RecordMonitor, RecordState, TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+
+/** A job as it was ordered. It is signed and never changes. */
+export interface JobRecord extends OrderedJob {
+  /** Milliseconds. Jobs get locks in this order. */
+  createdAt: number
+}
+
+/** The id of the order's first job; see `jobIdOf`. */
+export const firstJobOf = (id: string): string => id.replace(/-r\d+$/, '')
+
+/** The card of a job in one of its states. */
+export const jobCard = (record: JobRecord, order: number, message: Message): Card => ({
+  key: record.card,
+  target: record.target,
+  ...(record.thread === undefined ? {} : { thread: record.thread }),
+  language: record.language,
+  cluster: record.cluster,
+  order: stageOf(record, order),
+  message: {
+    ...message,
+    job: record.id,
+    request: describeRequest(record),
+    ...(record.thread === undefined ? {} : { thread: record.thread }),
+  },
+})
+
+/** Stored right before a change is sent to Proxmox, so that a crash after it is noticed. */
+export interface Intent {
+  /** Milliseconds, on our clock. */
+  sentAt: number
+  /**
+   * `sent`: perhaps; a crash came before the answer. `unanswered`: the answer was lost, so it must not be sent again.
+   * `failed`: it changed nothing.
+   */
+  state: 'sent' | 'unanswered' | 'failed'
+}
+
+/** What lists of jobs show besides the record. */
+export type View = Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'>
+
+/** Longer than any task. A VMID that was claimed and not used is free again afterwards. */
+const claimForSeconds = 12 * 3600
+const keepForSeconds = 30 * 24 * 3600
+/** As long as a job could take the task for its own: `begunOrderLivesMs`, and a day more. */
+const keepTaskForSeconds = 8 * 24 * 3600
+/** Of more jobs than these, the oldest that have ended are forgotten. */
+const keepJobs = 5000
+
+/**
+ * Does nothing if the job exists.
+ * KEYS run index cardJob; ARGV record createdAt id keepJobs keepForSeconds runPrefix
+ */
+const createScript = `
+if redis.call('HSETNX', KEYS[1], 'record', ARGV[1]) == 0 then return 0 end
+redis.call('EXPIRE', KEYS[1], ARGV[5])
+redis.call('ZADD', KEYS[2], 'NX', ARGV[2], ARGV[3])
+redis.call('SET', KEYS[3], ARGV[3], 'EX', ARGV[5])
+for _, id in ipairs(redis.call('ZRANGE', KEYS[2], 0, -1 - ARGV[4])) do
+  local run = ARGV[6] .. id
+  if redis.call('HGET', run, 'ended') == '1' or redis.call('EXISTS', run) == 0 then
+    -- Not at once: other processes must see that the job has ended, or they report it as missing.
+    redis.call('EXPIRE', run, 600)
+    redis.call('ZREM', KEYS[2], id)
+  end
+end
+return 1`
+
+/** KEYS run bullLock; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
+const viewScript = `
+if ARGV[3] ~= '' and redis.call('GET', KEYS[2]) ~= ARGV[3] then return 0 end
+if redis.call('HGET', KEYS[1], 'ended') == '1' then return 1 end
+redis.call('HSET', KEYS[1], 'view', ARGV[1], 'ended', ARGV[2])
+return 1`
+
+type RunField = 'plan' | `step:${string}` | `intent:${string}` | `upid:${string}` | `log:${string}`
+
+/** Once one of these is stored, a job goes on as it was planned. */
+const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
+
+/** Everything that is stored of a job. Values that this installation has not signed are undefined. */
+export interface StoredRun {
+  record: JobRecord | undefined
+  hasEnded: boolean
+  /** A step has stored something. */
+  hasBegun: boolean
+  /** When Redis may have lost data (ms), if that was after the order. The job may have sent more than is stored. */
+  lossAt?: number
+  read<T>(field: RunField): T | undefined
+}
+
+/** KEYS bullLock run; ARGV token field value. Writes only if the token owns the job. Returns for how long it still does. */
+const writeScript = `
+if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
+redis.call('HSET', KEYS[2], ARGV[2], ARGV[3], 'starts', '0')
+return redis.call('PTTL', KEYS[1])`
+
+/** KEYS claim; ARGV job seconds ownerToReplace. Returns the owner. Redis 6.2 cannot combine NX and GET in one SET. */
+const claimScript = `
+local owner = redis.call('GET', KEYS[1])
+if owner and owner ~= ARGV[3] then return owner end
+redis.call('SET', KEYS[1], ARGV[1], 'EX', ARGV[2])
+return ARGV[1]`
+
+function ownedFor(id: string, ms: number): number {
+  if (ms <= 0) throw new LostJob(`job ${id} is run by another process`)
+  return ms
+}
+
+/**
+ * What jobs have done so far: results of steps, intents, UPIDs, who wants to cancel, and what lists show. Each job has a
+ * hash in Redis. Only the process that holds BullMQ's lock of a job can write results; `token` proves that it does.
+ */
+export class Runs {
+  readonly redis: Redis
+  readonly prefix: string
+  readonly monitor: RecordMonitor
+  readonly #seal: Seal
+  readonly #track: TrackRecord
+
+  constructor(redis: Redis, prefix: string, seal: Seal) {
+    this.redis = redis
+    this.prefix = prefix
+    this.monitor = seal.monitor
+    this.#seal = seal
+    this.#track = seal.monitor.register('job', async (id) => this.#revisionOf(id, await redis.hgetall(this.#run(id))))
+  }
+
+  #run = (id: string) => `${this.prefix}:run:${id}`
+  #bullLock = (id: string) => `${this.prefix}:jobs:${id}:lock`
+  #index = () => `${this.prefix}:runs`
+  #cardJob = (card: string) => `${this.prefix}:card-job:${card}`
+
+  /** False if the job exists already; then nothing changes. */
+  async create(record: JobRecord): Promise<boolean> {
+    const created = await this.redis.eval(
+      createScript,
+      3,
+      this.#run(record.id),
+      this.#index(),
+      this.#cardJob(record.card),
+      this.#seal.wrap('record', record.id, record),
+      record.createdAt,
+      record.id,
+      keepJobs,
+      keepForSeconds,
+      this.#run(''),
+    )
+    this.#track(record.id, { revision: 0 })
+    return created === 1
+  }
+
+  /** Counts the signed values that a job only gains: its steps, the request to cancel it, and its end. */
+  #revisionOf(id: string, fields: Record<string, string>): RecordState | undefined {
+    if (!this.#seal.unwrap('record', id, fields.record)) return undefined
+    const signed = Object.entries(fields).filter(
+      ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#seal.unwrap(`run ${field}`, id, raw),
+    )
+    const mayBeDeleted = this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined
+    return { revision: signed.length + Number(mayBeDeleted), mayBeDeleted }
+  }
+
+  /** The job with its newest plan. Undefined if it is absent, or not signed by this installation. */
+  async record(id: string): Promise<JobRecord | undefined> {
+    const [record, plan] = await this.redis.hmget(this.#run(id), 'record', 'plan')
+    return this.#readRecord(id, record, plan)
+  }
+
+  #readRecord(id: string, record: unknown, plan: unknown): JobRecord | undefined {
+    const ordered = this.#seal.unwrap<JobRecord>('record', id, record)
+    return ordered && { ...ordered, ...this.#seal.unwrap<{ value: PlannedJob }>('run plan', id, plan)?.value }
+  }
+
+  /** Reads everything that is stored of a job, in one round trip. */
+  async open(id: string): Promise<StoredRun> {
+    const [fields, lossAt] = await Promise.all([
+      this.redis.hgetall(this.#run(id)),
+      readLossTime(this.redis, this.prefix),
+    ])
+    const record = this.#readRecord(id, fields.record, fields.plan)
+    if (record) this.#track(id, { revision: 0 })
+    return {
+      record,
+      ...(record && record.askedAt <= lossAt ? { lossAt } : {}),
+      // Only signed steps count: a job that has begun is not planned again.
+      hasBegun: Object.entries(fields).some(
+        ([field, raw]) => isProgress(field) && this.#seal.unwrap(`run ${field}`, id, raw),
+      ),
+      hasEnded: this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined,
+      read: <T>(field: RunField) => this.#seal.unwrap<{ value: T }>(`run ${field}`, id, fields[field])?.value,
+    }
+  }
+
+  /** The newest job of this card. The signed record of the job must name the card too. */
+  async ofCard(card: string): Promise<string | undefined> {
+    const id = await this.redis.get(this.#cardJob(card))
+    return id !== null && (await this.record(id))?.card === card ? id : undefined
+  }
+
+  /** Newest first. */
+  async ids(most: number): Promise<string[]> {
+    return this.redis.zrevrange(this.#index(), 0, most - 1)
+  }
+
+  async view(id: string): Promise<View> {
+    return this.#seal.unwrap<View>('run view', id, await this.redis.hget(this.#run(id), 'view')) ?? { state: 'queued' }
+  }
+
+  /**
+   * Does nothing once the job has ended.
+   * @param token of the process that runs the job
+   * @throws LostJob when another process owns it by now
+   */
+  async setView(id: string, view: View, token = ''): Promise<void> {
+    const sealed = this.#seal.wrap('run view', id, view)
+    const hasEnded = view.endedAt === undefined ? 0 : 1
+    const done = await this.redis.eval(viewScript, 2, this.#run(id), this.#bullLock(id), sealed, hasEnded, token)
+    if (done === 0) throw new LostJob(`job ${id} is run by another process`)
+  }
+
+  /** Counts one more start without progress. Returns their number, and who wants to cancel the job. */
+  async started(id: string): Promise<{ starts: number; cancelledBy: Identity | undefined }> {
+    const script = `return {redis.call('HINCRBY', KEYS[1], 'starts', 1), redis.call('HGET', KEYS[1], 'cancel') or ''}`
+    const [starts, cancel] = (await this.redis.eval(script, 1, this.#run(id))) as [number, string]
+    return { starts, cancelledBy: this.#seal.unwrap<{ value: Identity }>('run cancel', id, cancel)?.value }
+  }
+
+  /** Progress was made: starts are counted from 0 again. */
+  async resetStarts(id: string): Promise<void> {
+    await this.redis.hset(this.#run(id), 'starts', '0')
+  }
+
+  /** True once a step has stored something. */
+  async hasBegun(id: string): Promise<boolean> {
+    return (await this.redis.hkeys(this.#run(id))).some(isProgress)
+  }
+
+  /** One stored value. Undefined if it is absent, or not signed by this installation. */
+  async read<T>(id: string, field: RunField | 'cancel'): Promise<T | undefined> {
+    const raw = await this.redis.hget(this.#run(id), field)
+    return raw === null ? undefined : this.#seal.unwrap<{ value: T }>(`run ${field}`, id, raw)?.value
+  }
+
+  /**
+   * Stores a result, if this process still owns the job. Returns for how many milliseconds it does.
+   * @throws LostJob when another process owns it by now
+   */
+  async write(id: string, token: string, field: RunField, value: unknown): Promise<number> {
+    const sealed = this.#seal.wrap(`run ${field}`, id, { value })
+    const left = await this.redis.eval(writeScript, 2, this.#bullLock(id), this.#run(id), token, field, sealed)
+    return ownedFor(id, Number(left))
+  }
+
+  /**
+   * Returns for how many milliseconds this process owns the job.
+   * @throws LostJob when another process owns it by now
+   */
+  async requireOwner(id: string, token: string): Promise<number> {
+    const script = `return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('PTTL', KEYS[1]) or 0`
+    return ownedFor(id, Number(await this.redis.eval(script, 1, this.#bullLock(id), token)))
+  }
+
+  /** The results of all steps, by the name of the step. */
+  async results(id: string): Promise<Record<string, unknown>> {
+    const fields = (await this.redis.hkeys(this.#run(id))).filter((field) => field.startsWith('step:'))
+    const entries = await Promise.all(
+      fields.map(async (field) => [field.slice(5), await this.read(id, field as `step:${string}`)] as const),
+    )
+    return Object.fromEntries(entries)
+  }
+
+  async upids(id: string): Promise<string[]> {
+    return (await this.tasks(id)).map(({ upid }) => upid)
+  }
+
+  /** The Proxmox tasks that this job has caused, each with its step. */
+  async tasks(id: string): Promise<{ step: string; upid: string }[]> {
+    const fields = (await this.redis.hkeys(this.#run(id))).filter((field) => field.startsWith('upid:'))
+    const found = fields.map(async (field) => {
+      const upid = await this.read<string>(id, field as `upid:${string}`)
+      return upid === undefined ? [] : [{ step: field.slice('upid:'.length), upid }]
+    })
+    return (await Promise.all(found)).flat()
+  }
+
+  /** Stores the signed wish and notifies the process that runs the job. */
+  async askToCancel(id: string, by: Identity): Promise<void> {
+    await this.redis.hset(this.#run(id), 'cancel', this.#seal.wrap('run cancel', id, { value: by }))
+    await this.redis.publish(`${this.prefix}:cancel`, id)
+  }
+
+  /** Reserves a name, such as `vmid:105`, for one job. False if another job has it. */
+  async claim(cluster: string, name: string, id: string, forSeconds = claimForSeconds): Promise<boolean> {
+    const key = `${this.prefix}:claim:${cluster}:${name}`
+    const owner = String(await this.redis.eval(claimScript, 1, key, id, forSeconds, ''))
+    if (owner === id) return true
+    // Once its job has ended, Proxmox alone knows whether a VMID is in use.
+    if (!name.startsWith('vmid:') || !(await this.#hasOrderEnded(owner))) return false
+    return (await this.redis.eval(claimScript, 1, key, id, forSeconds, owner)) === id
+  }
+
+  /** True if the job and all of its retries have ended. */
+  async #hasOrderEnded(firstJob: string): Promise<boolean> {
+    const record = await this.record(firstJob)
+    if (!record) return false
+    const newest = (await this.ofCard(record.card)) ?? firstJob
+    return (await this.view(newest)).endedAt !== undefined
+  }
+
+  /** Reserves a Proxmox task for the job that has caused it, so that a retry does not take it for its own. */
+  async claimTask(cluster: string, upid: string, id: string): Promise<boolean> {
+    return this.claim(cluster, upid, id, keepTaskForSeconds)
+  }
+}

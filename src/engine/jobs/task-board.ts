@@ -1,0 +1,126 @@
+import { pause } from '../../core/pause.ts'
+import { redact } from '../../core/redact.ts'
+import type { TaskBoard, TaskState } from '../../proxmox/tasks/task-poller.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+
+interface Tracked {
+  upid: string
+  wantsLog: boolean
+}
+
+/** KEYS lease; ARGV holder ttlMs. */
+const leaseScript = `
+local holder = redis.call('GET', KEYS[1])
+if holder and holder ~= ARGV[1] then return 0 end
+redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
+return 1`
+
+/** How often to check without a notice, as notices are lost while the connection is down. */
+const checkEveryMs = 2000
+
+/**
+ * The Proxmox tasks of one cluster that jobs wait for, with their states. The process that holds the lease reads the
+ * states from the cluster (TaskPoller); all other processes read them here.
+ */
+export class RedisTaskBoard implements TaskBoard {
+  readonly #redis: Redis
+  readonly #base: string
+  readonly #holder: string
+  readonly #seal: Seal
+  readonly #waiters = new Map<string, Set<() => void>>()
+  readonly #onTracked = new Set<() => void>()
+
+  /** @param holder names this process; @param subscriber a connection of its own */
+  constructor(options: {
+    redis: Redis
+    subscriber: Redis
+    prefix: string
+    seal: Seal
+    cluster: string
+    holder: string
+  }) {
+    this.#redis = options.redis
+    this.#base = `${options.prefix}:tasks:${options.cluster}`
+    this.#holder = options.holder
+    this.#seal = options.seal
+    const channel = `${this.#base}:notice`
+    options.subscriber.subscribe(channel).catch(() => {})
+    options.subscriber.on('message', (from: string, notice: string) => {
+      if (from !== channel) return
+      if (notice === 'tracked') for (const callback of this.#onTracked) callback()
+      else for (const callback of this.#waiters.get(notice) ?? []) callback()
+    })
+  }
+
+  async lead(ttlMs: number): Promise<boolean> {
+    return (await this.#redis.eval(leaseScript, 1, `${this.#base}:lease`, this.#holder, ttlMs)) === 1
+  }
+
+  async tracked(): Promise<Tracked[]> {
+    const all = await this.#redis.hgetall(`${this.#base}:tracked`)
+    return Object.entries(all).map(([upid, wantsLog]) => ({ upid, wantsLog: wantsLog === '1' }))
+  }
+
+  async publish(upid: string, state: TaskState): Promise<void> {
+    // Nothing is stored for a task that nobody waits for any more.
+    const script = `
+if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 0 then return 0 end
+redis.call('HSET', KEYS[2], ARGV[1], ARGV[2])
+return redis.call('PUBLISH', KEYS[3], ARGV[1])`
+    const keys = [`${this.#base}:tracked`, `${this.#base}:states`, `${this.#base}:notice`]
+    // Anyone who may write to a task's log could have written a secret there.
+    const exit = state.exit === undefined ? {} : { exit: redact(state.exit) }
+    const clean: TaskState = { ...state, ...exit, logTail: state.logTail.map(redact) }
+    await this.#redis.eval(script, 3, ...keys, upid, this.#seal.wrap('task', upid, clean))
+  }
+
+  onTracked(callback: () => void): () => void {
+    this.#onTracked.add(callback)
+    return () => this.#onTracked.delete(callback)
+  }
+
+  /**
+   * Waits for the end of a task and returns its last state, without `exit` if the node no longer knows the task.
+   * Calls `seen` for every change. Rejects with the reason of the signal when that aborts.
+   */
+  async follow(upid: string, signal: AbortSignal, seen: (state: TaskState) => void): Promise<TaskState> {
+    await this.#track(upid)
+    let notice = new AbortController()
+    const callback = () => notice.abort()
+    const waiters = this.#waiters.get(upid) ?? new Set()
+    this.#waiters.set(upid, waiters.add(callback))
+    let last: string | null = null
+    try {
+      for (;;) {
+        signal.throwIfAborted()
+        notice = new AbortController()
+        const raw = await this.#redis.hget(`${this.#base}:states`, upid)
+        const state = raw === last ? undefined : this.#seal.unwrap<TaskState>('task', upid, raw)
+        if (state) {
+          last = raw
+          seen(state)
+          if (!state.running) return state
+        }
+        await pause(checkEveryMs, AbortSignal.any([signal, notice.signal]))
+        // A process that was frozen while this one took over its job untracks the task when it continues.
+        if (!notice.signal.aborted) await this.#track(upid)
+      }
+    } finally {
+      waiters.delete(callback)
+      if (waiters.size === 0) {
+        this.#waiters.delete(upid)
+        await this.#untrack(upid).catch(() => {})
+      }
+    }
+  }
+
+  async #track(upid: string): Promise<void> {
+    const isNew = await this.#redis.hset(`${this.#base}:tracked`, upid, '1')
+    if (isNew === 1) await this.#redis.publish(`${this.#base}:notice`, 'tracked')
+  }
+
+  async #untrack(upid: string): Promise<void> {
+    await this.#redis.multi().hdel(`${this.#base}:tracked`, upid).hdel(`${this.#base}:states`, upid).exec()
+  }
+}

@@ -1,0 +1,37 @@
+import { Unavailable } from '../../core/errors.ts'
+import { pause } from '../../core/pause.ts'
+import { PveError, TruncatedReply } from '../../proxmox/errors.ts'
+
+/**
+ * Reads the cluster every `everyMs` until `read` returns a value, for at most `withinMs`. A failed read means "not yet", because
+ * jobs wait exactly when nodes reboot, daemons restart and monitors elect.
+ * @returns undefined if the time has passed and the last read showed that it has not happened
+ * @throws the error of the last read if that failed, since nobody knows then whether it has happened; the signal's reason
+ */
+export async function waitFor<T>(
+  read: () => Promise<T | undefined>,
+  times: { everyMs: number; withinMs: number },
+  { signal, now }: { signal: AbortSignal; now: () => number },
+): Promise<T | undefined> {
+  const deadlineMs = now() + times.withinMs
+
+  for (;;) {
+    signal.throwIfAborted()
+
+    try {
+      const value = await read()
+      if (value !== undefined || now() >= deadlineMs) return value
+    } catch (error) {
+      if (!isTemporaryFailure(error) || now() >= deadlineMs) throw error
+    }
+
+    await pause(times.everyMs, signal)
+  }
+}
+
+/** Waiting does not help against a missing privilege, an untrusted certificate, a worker's own refusal or a bug. */
+function isTemporaryFailure(error: unknown): boolean {
+  if (error instanceof PveError) return error.method === 'GET' && error.status >= 500 && error.status !== 501
+
+  return error instanceof Unavailable || error instanceof TruncatedReply
+}

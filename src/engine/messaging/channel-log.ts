@@ -1,0 +1,197 @@
+import type { ListedMessage, Message } from '../../core/message.ts'
+import { lossKey, lossTimeLua } from '../store/data-loss.ts'
+import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+
+const keep = 2000
+/** Of more channels than these, the one that was quiet for longest is forgotten. */
+const keepChannels = 200
+/** Since the last message. */
+const keepForSeconds = 90 * 24 * 3600
+
+/**
+ * Stores a message or its new state. Does nothing if the state has not changed. After a loss of data the numbers go on
+ * from its time, because readers have seen higher ones than Redis remembers.
+ * KEYS counter order bodies revisions times channels loss; ARGV id body keep now channel signedNow keepForSeconds
+ */
+const writeScript = `${lossTimeLua}
+if redis.call('HGET', KEYS[3], ARGV[1]) == ARGV[2] then return 0 end
+local seq = math.max(redis.call('INCR', KEYS[1]), readLossTime(KEYS[7]))
+redis.call('SET', KEYS[1], string.format('%.0f', seq))
+redis.call('HSET', KEYS[3], ARGV[1], ARGV[2])
+redis.call('HINCRBY', KEYS[4], ARGV[1], 1)
+redis.call('ZADD', KEYS[2], seq, ARGV[1])
+local isNew = redis.call('HSETNX', KEYS[5], ARGV[1], ARGV[4]) == 1
+if isNew and ARGV[6] ~= '' then redis.call('HSET', KEYS[6], ARGV[5], ARGV[6]) end
+local old = redis.call('ZRANGE', KEYS[2], 0, -1 - tonumber(ARGV[3]))
+for _, id in ipairs(old) do
+  redis.call('ZREM', KEYS[2], id)
+  redis.call('HDEL', KEYS[3], id)
+  redis.call('HDEL', KEYS[4], id)
+  redis.call('HDEL', KEYS[5], id)
+end
+for i = 1, 5 do redis.call('EXPIRE', KEYS[i], ARGV[7]) end
+return seq`
+
+/** KEYS order bodies revisions times; ARGV after most. Flat: id seq revision body time … */
+const readScript = `
+local rows = redis.call('ZRANGEBYSCORE', KEYS[1], '(' .. ARGV[1], '+inf', 'WITHSCORES', 'LIMIT', 0, ARGV[2])
+local out = {}
+for i = 1, #rows, 2 do
+  out[#out + 1] = rows[i]
+  out[#out + 1] = rows[i + 1]
+  out[#out + 1] = redis.call('HGET', KEYS[3], rows[i])
+  out[#out + 1] = redis.call('HGET', KEYS[2], rows[i])
+  out[#out + 1] = redis.call('HGET', KEYS[4], rows[i])
+end
+return out`
+
+/** KEYS counter order bodies channels; ARGV channel. Returns the counter, or nil if a listed channel has lost its messages. */
+const revisionScript = `
+if redis.call('HEXISTS', KEYS[4], ARGV[1]) == 1 and redis.call('EXISTS', KEYS[2], KEYS[3]) < 2 then return nil end
+return redis.call('GET', KEYS[1])`
+
+type Body = Pick<ListedMessage, 'author' | 'threadId' | 'onlyTo' | 'message'>
+
+/**
+ * The messages of the web chat, signed. Every message and every edit gets the next number (`seq`) of its channel. Keeps
+ * 2,000.
+ */
+export class ChannelLog {
+  readonly #redis: Redis
+  readonly #subscriber: Redis
+  readonly #prefix: string
+  readonly #seal: Seal
+  readonly #track: TrackRecord
+  readonly #now: () => number
+  readonly #listeners = new Map<string, Set<() => void>>()
+
+  /** @param subscriber a connection of its own: Redis takes no other commands on one that listens */
+  constructor(redis: Redis, subscriber: Redis, prefix: string, seal: Seal, now: () => number) {
+    this.#now = now
+    this.#seal = seal
+    this.#track = seal.monitor.register('web-channel', (channel) => this.#readRevision(channel))
+    this.#redis = redis
+    this.#subscriber = subscriber
+    this.#prefix = prefix
+    this.#subscriber.subscribe(`${prefix}:chan`).catch(() => {})
+    this.#subscriber.on('message', (_channel: string, name: string) => {
+      for (const listener of this.#listeners.get(name) ?? []) listener()
+    })
+    // Notices are lost while the connection is down.
+    this.#subscriber.on('ready', () => {
+      for (const listeners of this.#listeners.values()) for (const listener of listeners) listener()
+    })
+  }
+
+  get #channels(): string {
+    return `${this.#prefix}:channel-times`
+  }
+
+  #keys = (channel: string) => {
+    const base = `${this.#prefix}:chan:${channel}`
+    return {
+      counter: `${base}:seq`,
+      order: `${base}:order`,
+      bodies: `${base}:bodies`,
+      revisions: `${base}:revisions`,
+      times: `${base}:times`,
+    }
+  }
+
+  async write(
+    channel: string,
+    entry: { id: string; author: string; threadId?: string; onlyTo?: string; message: Message },
+  ): Promise<void> {
+    const { counter, order, bodies, revisions, times } = this.#keys(channel)
+    const { id, ...body } = entry
+    const now = this.#now()
+    const seq = await this.#redis.eval(
+      writeScript,
+      7,
+      counter,
+      order,
+      bodies,
+      revisions,
+      times,
+      this.#channels,
+      lossKey(this.#prefix),
+      id,
+      this.#seal.wrap('message', `${channel}/${id}`, body),
+      keep,
+      now,
+      channel,
+      entry.onlyTo === undefined ? this.#seal.wrap('channel', channel, now) : '',
+      keepForSeconds,
+    )
+    if (seq === 0) return
+    this.#track(channel, { revision: Number(seq) })
+    await this.#redis.publish(`${this.#prefix}:chan`, channel)
+    if ((await this.#redis.hlen(this.#channels)) > keepChannels) await this.#forgetOldest()
+  }
+
+  async #forgetOldest(): Promise<void> {
+    const [oldest] = (await this.list()).sort((a, b) => a.at.localeCompare(b.at))
+    if (!oldest) return
+    const { counter, ...messages } = this.#keys(oldest.name)
+    // The counter stays for a while: other processes compare it with the number that they have seen.
+    await this.#redis
+      .multi()
+      .hdel(this.#channels, oldest.name)
+      .del(...Object.values(messages))
+      .pexpire(counter, monitorForMs)
+      .exec()
+  }
+
+  async #readRevision(channel: string): Promise<RecordState | undefined> {
+    const { counter, order, bodies } = this.#keys(channel)
+    const seq = await this.#redis.eval(revisionScript, 4, counter, order, bodies, this.#channels, channel)
+    return seq === null ? undefined : { revision: Number(seq) }
+  }
+
+  /** All channels, with the time of the newest message that everybody may see. */
+  async list(): Promise<{ name: string; at: string }[]> {
+    const times = await this.#redis.hgetall(this.#channels)
+    return Object.entries(times).flatMap(([name, sealed]) => {
+      const at = this.#seal.unwrap<number>('channel', name, sealed)
+      return at === undefined ? [] : [{ name, at: new Date(at).toISOString() }]
+    })
+  }
+
+  async has(channel: string, id: string): Promise<boolean> {
+    return (await this.#redis.zscore(this.#keys(channel).order, id)) !== null
+  }
+
+  /** The messages that have changed after `seq`, each once in its newest state, oldest change first. */
+  async after(channel: string, seq: number, most = keep): Promise<ListedMessage[]> {
+    const { order, bodies, revisions, times } = this.#keys(channel)
+    const flat = (await this.#redis.eval(readScript, 4, order, bodies, revisions, times, seq, most)) as string[]
+    const messages: ListedMessage[] = []
+    for (let i = 0; i < flat.length; i += 5) {
+      const id = flat[i]!
+      const body = this.#seal.unwrap<Body>('message', `${channel}/${id}`, flat[i + 3])
+      // Somebody else has written it.
+      if (!body) continue
+      messages.push({
+        id,
+        seq: Number(flat[i + 1]),
+        channel,
+        revision: Number(flat[i + 2]),
+        at: new Date(Number(flat[i + 4])).toISOString(),
+        ...body,
+      })
+    }
+    return messages
+  }
+
+  /** Calls `changed` whenever the channel may have something new. Returns a function that ends that. */
+  listen(channel: string, changed: () => void): () => void {
+    const listeners = this.#listeners.get(channel) ?? new Set()
+    this.#listeners.set(channel, listeners.add(changed))
+    return () => {
+      listeners.delete(changed)
+      if (listeners.size === 0) this.#listeners.delete(channel)
+    }
+  }
+}

@@ -1,0 +1,215 @@
+import { DelayedError } from 'bullmq'
+import type { Message } from '../../core/message.ts'
+import { watchReconnect } from '../store/data-loss.ts'
+import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
+import type { Redis } from '../store/redis.ts'
+import { type BullOutbox, type CardStore, deliveryQueue, laneOf, mustArrive, type StoredCard } from './outbox.ts'
+
+/** What a chat platform does to deliver a card. */
+export interface Carrier {
+  readonly platform: string
+  /**
+   * Posts a new message and returns the platform's id of it. `again`: an earlier try may have succeeded although its
+   * answer was lost, so search for the message by its key before posting. Only a message that is newer than
+   * `card.replaced` counts.
+   */
+  post(card: StoredCard, again: boolean, threadRoot: string | undefined): Promise<string>
+  /** Returns the platform's id if the message has got a new one. */
+  edit(card: StoredCard, posted: string, threadRoot: string | undefined): Promise<void> | Promise<string>
+  /**
+   * Shows the files of a card that has been posted, on platforms where they do not travel with its text. `again`: an earlier
+   * try may have succeeded.
+   */
+  attach?(card: StoredCard, posted: string, again: boolean): Promise<void>
+  /** Called when the platform has refused for good to post a card. */
+  onRefused?(card: StoredCard, reason: string): Promise<void>
+  /** True for a state that is soon replaced. While its edit is `Throttled`, the rest of the lane is delivered. */
+  passing?(card: StoredCard): boolean
+}
+
+/** The rate limit of the platform is reached. */
+export class Throttled extends Error {
+  override readonly name = 'Throttled'
+  readonly retryAfterMs: number
+
+  constructor(retryAfterMs: number) {
+    super(`retry after ${retryAfterMs} ms`)
+    this.retryAfterMs = retryAfterMs
+  }
+}
+
+/** The message cannot be edited or posted: it was deleted or is too old, its place is closed, or the bot was removed. */
+export class Gone extends Error {
+  override readonly name = 'Gone'
+}
+
+/** For carriers, which import nothing from here. */
+export const deliveryErrors = {
+  throttled: (retryAfterMs: number) => new Throttled(retryAfterMs),
+  gone: (reason: string) => new Gone(reason),
+}
+
+export interface DeliveryOptions {
+  redis: Redis
+  prefix: string
+  cards: CardStore
+  outbox: BullOutbox
+  carrier: Carrier
+  /** The message of a card as its reader gets it. Absent: as it is stored. */
+  present?(card: StoredCard): Message
+  /** Waits are so many times shorter, for tests that play hours. @default 1 */
+  tempo?: number
+  log: { warn(about: object, text: string): void; error(about: object, text: string): void }
+}
+
+/** 0.5 s after the first failure, 30 s at most. */
+const backoffMs = (attempts: number) => Math.min(500 * 2 ** Math.min(attempts - 1, 10), 30_000)
+
+/** A lane whose cards have new states, or a card whose files are to be shown. */
+type Delivery = { lane: string } | { filesOf: string }
+
+/** Delivers the cards of one platform: lanes at the same time, the cards of a lane in order, each in its newest state. */
+export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
+  const { cards, carrier, log, outbox, tempo = 1 } = options
+  const worker = startQueueWorker<Delivery>(
+    deliveryQueue(carrier.platform),
+    options,
+    async (job, token) => {
+      try {
+        if ('filesOf' in job.data) return await deliverFiles(job.data.filesOf, job.attemptsStarted > 1, options)
+        const heldBack = await deliverLane(job.data.lane, options)
+        if (heldBack) await holdPassing(job.data.lane, job, token!, heldBack.retryAfterMs, options)
+      } catch (error) {
+        if (!(error instanceof Throttled)) throw error
+        await postpone(job, token, error.retryAfterMs / tempo)
+      }
+    },
+    {
+      concurrency: 50,
+      settings: { backoffStrategy: (attempts) => backoffMs(attempts) / tempo },
+      onError: (error) => log.error({ error: error.message }, 'delivery worker'),
+    },
+  )
+  worker.on('failed', (job, error) =>
+    log.warn({ ...job?.data, error: error.message }, 'delivery failed, will be tried again'),
+  )
+  // A crash between storing a card and starting its delivery leaves a lane that nobody delivers.
+  const sweep = async () => {
+    for (const lane of await cards.lanes(carrier.platform)) await outbox.wake(lane)
+  }
+  const sweeper = setInterval(() => void sweep().catch(() => {}), 5_000)
+  sweep().catch(() => {})
+  worker.on('closing', () => clearInterval(sweeper))
+  return worker
+}
+
+/** Delays a lane in which only passing states are left. A final state that is stored meanwhile ends the wait. */
+async function holdPassing(
+  lane: string,
+  job: Job,
+  token: string,
+  ms: number,
+  { cards, carrier, outbox, tempo = 1 }: DeliveryOptions,
+) {
+  await job.moveToDelayed(Date.now() + ms / tempo, token)
+  await cards.hold(lane)
+  // A final state may have been stored before the lane was marked.
+  for (const key of await cards.waiting(lane)) {
+    const card = await cards.get(key)
+    if (card && !(card.posted !== undefined && carrier.passing?.(card))) await outbox.hurry(lane, job.id!)
+  }
+  throw new DelayedError()
+}
+
+/** Delivers the cards of a lane. Returns the wait that the platform asks for if passing states are left. */
+async function deliverLane(lane: string, options: DeliveryOptions): Promise<Throttled | undefined> {
+  const { cards, carrier, log } = options
+  let heldBack: Throttled | undefined
+  for (let skipped = 0; ; ) {
+    const key = await cards.first(lane, skipped)
+    if (key === undefined) break
+    const hasReconnected = watchReconnect(options.redis)
+    const card = await cards.get(key)
+    if (!card) {
+      const reason = await cards.drop(lane, key)
+      if (reason === 'absent') log.warn({ card: key }, 'a card waited until Redis had forgotten it, so it is not shown')
+      if (reason === 'forged') log.error({ card: key }, 'a card was not signed by this installation; not shown')
+      continue
+    }
+    if (laneOf(card) !== lane) {
+      // Sending removes a card only from its own lane, so it would be sent forever.
+      log.error({ card: key }, 'a card was in the lane of another thread; removed from it')
+      await cards.removeFromLane(lane, key)
+      continue
+    }
+    try {
+      await deliverCard(card, options)
+      // Redis may have lost the message of the web chat, or have given the version that was sent to a newer state.
+      if (hasReconnected()) await cards.requeue(lane, key)
+    } catch (error) {
+      if (error instanceof Throttled && card.posted !== undefined && carrier.passing?.(card)) {
+        heldBack = error
+        skipped += 1
+        continue
+      }
+      if (!(error instanceof Gone)) throw error
+      if (card.posted !== undefined && mustArrive(card)) {
+        log.warn({ card: key, reason: error.message }, 'a message cannot be edited, so its card is posted again')
+        await cards.replaceMessage(card, card.posted)
+        continue
+      }
+      log.warn(
+        { card: key, target: card.target, reason: error.message },
+        'message is gone, its card is not shown any more',
+      )
+      if (card.posted === undefined) await carrier.onRefused?.(card, error.message)
+      await cards.gone(card)
+      // A state that was stored meanwhile may be the last one, and may reach its reader another way.
+      if (((await cards.get(key))?.version ?? 0) > card.version) await cards.requeue(lane, key)
+    }
+  }
+  if (!heldBack) await cards.close(lane)
+  return heldBack
+}
+
+async function deliverCard(stored: StoredCard, { cards, carrier, outbox, present }: DeliveryOptions): Promise<void> {
+  const card = { ...stored, message: present?.(stored) ?? stored.message }
+  const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
+  let posted: string
+  if (card.posted === undefined) {
+    const mayBeShown = card.posting && !card.wasThrottled
+    if (!mayBeShown) await cards.posting(card.key)
+    posted = await carrier.post(card, card.posting, root).catch(async (error) => {
+      if (error instanceof Throttled && !mayBeShown) await cards.posting(card.key, 'throttled')
+      throw error
+    })
+    // The message of an earlier try may show the first state: the card stays in its lane and is edited next.
+    const firstVersion = card.replaced?.version ?? 1
+    if (mayBeShown && card.version > firstVersion) return cards.sent({ ...card, version: firstVersion }, posted)
+  } else {
+    posted = (await carrier.edit(card, card.posted, root)) ?? card.posted
+  }
+  // Before the card counts as sent, so that a crash in between loses no file.
+  if (carrier.attach && !card.attached && hasFiles(card)) await outbox.attach(card)
+  await cards.sent(card, posted)
+}
+
+const hasFiles = ({ message: { image, files } }: StoredCard): boolean =>
+  image?.url.startsWith('data:') === true || (files?.length ?? 0) > 0
+
+async function deliverFiles(key: string, again: boolean, { cards, carrier, log }: DeliveryOptions): Promise<void> {
+  const card = await cards.get(key)
+  if (!card || card.attached) return
+  if (card.posted === undefined) {
+    const isWaiting = (await cards.waiting(laneOf(card))).includes(key)
+    if (isWaiting) throw new Error('the text of the card is not sent yet')
+    return
+  }
+  try {
+    await carrier.attach?.(card, card.posted, again)
+  } catch (error) {
+    if (!(error instanceof Gone)) throw error
+    log.warn({ card: key, target: card.target, reason: error.message }, 'the files of a card cannot be shown')
+  }
+  await cards.attached(key)
+}

@@ -1,0 +1,105 @@
+import type { WriteAudit } from '../../core/audit.ts'
+import type { Click, TypedLine } from '../../core/events.ts'
+import { replaceMomentMarks } from '../../core/time.ts'
+import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from '../store/queues.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+
+/** A message or click in the inbox that is older is ignored. */
+export const eventLivesMs = 24 * 3600_000
+
+type Event = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
+/** With its time, so that nobody can put an old event back into Redis later. */
+type Entry = Event & { at: number }
+
+const queueName = 'inbox'
+/** An event that has crashed so many processes is ignored: one message must not stop every bot, one after the other. */
+const crashesAllowed = 5
+
+/**
+ * The messages and clicks of people. They are stored before the chat platform is told that they have arrived, so a crash
+ * loses none. An event that the platform delivers twice is stored once.
+ */
+export class Inbox {
+  readonly #queue: Queue<{ sealed: string }>
+  readonly #seal: Seal
+  readonly #now: () => number
+
+  constructor(redis: Redis, prefix: string, seal: Seal, now: () => number = Date.now) {
+    this.#seal = seal
+    this.#now = now
+    this.#queue = openQueue(
+      queueName,
+      { redis, prefix },
+      {
+        // Kept for a day, so that an event that is delivered again late is recognized.
+        removeOnComplete: { age: 24 * 3600, count: 20_000 },
+        removeOnFail: { age: 24 * 3600, count: 20_000 },
+        attempts: 8,
+        backoff: { type: 'exponential', delay: 250 },
+      },
+    )
+  }
+
+  async said(event: TypedLine): Promise<void> {
+    await this.#add({ kind: 'said', event })
+  }
+
+  async clicked(event: Click): Promise<void> {
+    await this.#add({ kind: 'clicked', event })
+  }
+
+  async #add(event: Event): Promise<void> {
+    const id = `i-${this.#seal.name(event.event.event)}`
+    const entry: Entry = { ...(JSON.parse(replaceMomentMarks(JSON.stringify(event))) as Event), at: this.#now() }
+    await this.#queue.add(entry.kind, { sealed: this.#seal.wrap('inbox', id, entry) }, { jobId: id })
+  }
+
+  async close(): Promise<void> {
+    await this.#queue.close()
+  }
+}
+
+/** Gives the stored events to `dispatch`. One that fails is tried again, which is safe: dispatch does nothing twice. */
+export function startInbox(options: {
+  redis: Redis
+  prefix: string
+  seal: Seal
+  audit: WriteAudit
+  now?: () => number
+  dispatch: { say(said: TypedLine): Promise<void>; click(clicked: Click): Promise<void> }
+  log: { error(about: object, text: string): void }
+}): Worker<{ sealed: string }> {
+  const worker = startQueueWorker<{ sealed: string }>(
+    queueName,
+    options,
+    async (job) => {
+      const entry = options.seal.unwrap<Entry>('inbox', job.id!, job.data.sealed)
+      if (!entry) {
+        options.log.error({ job: job.id }, 'an event in the inbox was not signed by this installation; ignored')
+        await options.audit({ kind: 'forged', card: job.id, result: 'forged-event' })
+        return
+      }
+      if ((options.now ?? Date.now)() - entry.at > eventLivesMs) {
+        options.log.error({ job: job.id }, 'an event waited in the inbox for more than a day; ignored')
+        return
+      }
+      if (job.stalledCounter >= crashesAllowed) {
+        options.log.error({ job: job.id }, 'an event killed every process that took it up; ignored')
+        return
+      }
+      const { at } = entry
+      if (entry.kind === 'said') await options.dispatch.say({ ...entry.event, at })
+      else await options.dispatch.click({ ...entry.event, at })
+    },
+    {
+      concurrency: 100,
+      onError: (error) => options.log.error({ error: error.message }, 'inbox worker'),
+    },
+  )
+  repeatAfterReconnect(worker, options.redis)
+  worker.on('failed', (job, error) =>
+    options.log.error({ job: job?.id, error: error.message }, 'an event could not be handled'),
+  )
+  return worker
+}

@@ -1,0 +1,306 @@
+import type { Card, Outbox } from '../../core/cards/outbox.ts'
+import type { State } from '../../core/message.ts'
+import { openQueue, type Queue } from '../store/queues.ts'
+import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+
+/** A card as it is stored: its newest state, and which version people see. */
+export interface StoredCard extends Card {
+  /** Goes up with each new state. */
+  version: number
+  /** The version that was sent last, 0 if none was. */
+  sent: number
+  /** The platform's own id of the message, once it is posted. */
+  posted?: string
+  /** Posting has begun. After a crash the message may exist although its id is not stored. */
+  posting: boolean
+  /** Every try to post it has met a rate limit. */
+  wasThrottled?: boolean
+  /** The message that could not be edited any more, and the version of the card at that time. */
+  replaced?: { posted: string; version: number } | undefined
+  /** Its files have been shown. */
+  attached: boolean
+}
+
+/** Since its last change. Buttons of older cards do nothing. */
+const keepForSeconds = 14 * 24 * 3600
+
+/**
+ * Stores the state of a card, unless the stored one is newer or the same, and puts the card at the end of its lane. A lane
+ * is a thread: its messages are sent one after the other.
+ * KEYS card lane lanes counter; ARGV key sealed order laneName seconds
+ */
+const putScript = `
+local order = redis.call('HGET', KEYS[1], 'order')
+if order and tonumber(order) > tonumber(ARGV[3]) then return {'outdated'} end
+if redis.call('HGET', KEYS[1], 'sealed') == ARGV[2] then
+  redis.call('HSET', KEYS[1], 'order', ARGV[3])
+  return {'unchanged'}
+end
+redis.call('HSET', KEYS[1], 'sealed', ARGV[2], 'order', ARGV[3])
+local version = redis.call('HINCRBY', KEYS[1], 'version', 1)
+redis.call('EXPIRE', KEYS[1], ARGV[5])
+redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
+redis.call('SADD', KEYS[3], ARGV[4])
+return {'stored', version}`
+
+/**
+ * KEYS card lane; ARGV key version posted. The card leaves its lane unless a newer state was stored meanwhile. A forged
+ * version never equals the number that was read from it, so the card would be sent forever.
+ */
+const sentScript = `
+redis.call('HSET', KEYS[1], 'sent', ARGV[2], 'posted', ARGV[3])
+redis.call('HDEL', KEYS[1], 'posting')
+local version = redis.call('HGET', KEYS[1], 'version') or ''
+local isForged = #version > 15 or not string.match(version, '^[1-9]%d*$')
+if version == ARGV[2] or isForged then redis.call('ZREM', KEYS[2], ARGV[1]) end`
+
+/** KEYS card lane; ARGV key sealed. Removes a card that cannot be read, unless a new state was stored meanwhile. */
+const dropScript = `
+if (redis.call('HGET', KEYS[1], 'sealed') or '') ~= ARGV[2] then return 0 end
+redis.call('DEL', KEYS[1])
+return redis.call('ZREM', KEYS[2], ARGV[1])`
+
+/** By then the text of the card is usually stored as sent. */
+const filesDelayMs = 250
+
+/** States that are soon replaced by another one. */
+const passing: readonly State[] = ['queued', 'running', 'stale']
+
+/** Whether the card shows a result or a question, and not progress. */
+export const mustArrive = ({ message }: Card): boolean => !passing.includes(message.state)
+
+export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) => `${card.target}|${card.thread ?? card.key}`
+export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
+export const deliveryQueue = (platform: string) => `deliver-${platform}`
+
+/**
+ * Cards in Redis. Every process stores them; the process that has the connection to the chat platform delivers them. They are
+ * signed, so that nobody who can write to Redis can show people another text above a button.
+ */
+export class CardStore {
+  readonly #redis: Redis
+  readonly #prefix: string
+  readonly #seal: Seal
+  readonly #track: TrackRecord
+
+  constructor(redis: Redis, prefix: string, seal: Seal) {
+    this.#redis = redis
+    this.#prefix = prefix
+    this.#seal = seal
+    this.#track = seal.monitor.register('card', (key) => this.#readRevision(key))
+  }
+
+  #card = (key: string) => `${this.#prefix}:card:${key}`
+  #lane = (lane: string) => `${this.#prefix}:lane:${lane}`
+  get #held(): string {
+    return `${this.#prefix}:lanes-held`
+  }
+
+  #lanes = (platform: string) => `${this.#prefix}:lanes:${platform}`
+
+  /** `stored` is false when a newer state is stored already. `lane` is there when it has something new to deliver. */
+  async put(card: Card): Promise<{ stored: boolean; lane?: string }> {
+    const lane = laneOf(card)
+    const platform = platformOf(card.target)
+    const { key, order, ...shown } = card
+    const reply = await this.#redis.eval(
+      putScript,
+      4,
+      this.#card(key),
+      this.#lane(lane),
+      this.#lanes(platform),
+      `${this.#prefix}:lane-counter`,
+      key,
+      this.#seal.wrap('card', key, shown),
+      order,
+      lane,
+      keepForSeconds,
+    )
+    const [result, version] = reply as ['outdated' | 'unchanged' | 'stored', number]
+    if (result !== 'stored') return { stored: result === 'unchanged' }
+    this.#track(key, { revision: version })
+    return { stored: true, lane }
+  }
+
+  async #readRevision(key: string): Promise<RecordState | undefined> {
+    const card = this.#card(key)
+    const [version, hasText] = await Promise.all([
+      this.#redis.hget(card, 'version'),
+      this.#redis.hexists(card, 'sealed'),
+    ])
+    return hasText ? { revision: Number(version) } : undefined
+  }
+
+  /** Undefined for a card that is not stored, or that this installation has not signed. */
+  async get(key: string): Promise<StoredCard | undefined> {
+    const hash = await this.#redis.hgetall(this.#card(key))
+    const shown = this.#seal.unwrap<Omit<Card, 'key' | 'order'>>('card', key, hash.sealed)
+    if (!shown) return undefined
+    const posted = this.#seal.unwrap<string>('posted', key, hash.posted)
+    return {
+      ...shown,
+      key,
+      order: Number(hash.order),
+      version: Number(hash.version),
+      sent: Number(hash.sent ?? 0),
+      ...(posted === undefined ? {} : { posted }),
+      posting: hash.posting !== undefined,
+      ...(hash.posting === 'throttled' && { wasThrottled: true }),
+      replaced: this.#seal.unwrap<StoredCard['replaced']>('replaced', key, hash.replaced),
+      attached: hash.attached === '1',
+    }
+  }
+
+  /** The card that has waited longest in this lane, after the first `skipped` ones. */
+  async first(lane: string, skipped = 0): Promise<string | undefined> {
+    return (await this.#redis.zrange(this.#lane(lane), String(skipped), String(skipped)))[0]
+  }
+
+  async waiting(lane: string): Promise<string[]> {
+    return this.#redis.zrange(this.#lane(lane), '0', '-1')
+  }
+
+  /** Marks a lane in which only passing states wait, so that a final state may end the wait. */
+  async hold(lane: string): Promise<void> {
+    await this.#redis.sadd(this.#held, lane)
+  }
+
+  /** Removes that mark. True for the process that has removed it. */
+  async letGo(lane: string): Promise<boolean> {
+    return (await this.#redis.srem(this.#held, lane)) === 1
+  }
+
+  async lanes(platform: string): Promise<string[]> {
+    return this.#redis.smembers(this.#lanes(platform))
+  }
+
+  /** Removes an empty lane. */
+  async close(lane: string): Promise<void> {
+    const script = `if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('SREM', KEYS[2], ARGV[1]) end`
+    const platform = platformOf(lane)
+    await this.#redis.eval(script, 2, this.#lane(lane), this.#lanes(platform), lane)
+  }
+
+  async posting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
+    await this.#redis.hset(this.#card(key), 'posting', state)
+  }
+
+  async attached(key: string): Promise<void> {
+    await this.#redis.hset(this.#card(key), 'attached', '1')
+  }
+
+  /** Gives up the message of a card, so that the card is posted again with its files. */
+  async replaceMessage({ key, version }: StoredCard, posted: string): Promise<void> {
+    await this.#redis
+      .multi()
+      .hset(this.#card(key), 'replaced', this.#seal.wrap('replaced', key, { posted, version }))
+      .hdel(this.#card(key), 'posted', 'posting', 'attached')
+      .exec()
+  }
+
+  async sent(card: StoredCard, posted: string): Promise<void> {
+    await this.#redis.eval(
+      sentScript,
+      2,
+      this.#card(card.key),
+      this.#lane(laneOf(card)),
+      card.key,
+      String(card.version),
+      this.#seal.wrap('posted', card.key, posted),
+    )
+  }
+
+  /** Puts a card back at the front of its lane. */
+  async requeue(lane: string, key: string): Promise<void> {
+    await this.#redis
+      .multi()
+      .zadd(this.#lane(lane), 0, key)
+      .sadd(this.#lanes(platformOf(lane)), lane)
+      .exec()
+  }
+
+  /** Removes a card that `get` cannot read. `forged`: it was there, but this installation had not signed it. */
+  async drop(lane: string, key: string): Promise<'forged' | 'absent' | 'readable'> {
+    const sealed = (await this.#redis.hget(this.#card(key), 'sealed')) ?? ''
+    if (this.#seal.unwrap('card', key, sealed)) return 'readable'
+    await this.#redis.eval(dropScript, 2, this.#card(key), this.#lane(lane), key, sealed)
+    return sealed === '' ? 'absent' : 'forged'
+  }
+
+  async removeFromLane(lane: string, key: string): Promise<void> {
+    await this.#redis.zrem(this.#lane(lane), key)
+  }
+
+  /** Removes a card that nobody can see any more: its message was deleted, or its channel archived. */
+  async gone(card: StoredCard): Promise<void> {
+    await this.removeFromLane(laneOf(card), card.key)
+  }
+}
+
+/** Stores cards and starts the delivery of their lanes (delivery.ts). */
+export class BullOutbox implements Outbox {
+  readonly #cards: CardStore
+  readonly #queues = new Map<string, Queue>()
+  readonly #redis: Redis
+  readonly #prefix: string
+
+  constructor(redis: Redis, prefix: string, seal: Seal) {
+    this.#cards = new CardStore(redis, prefix, seal)
+    this.#redis = redis
+    this.#prefix = prefix
+  }
+
+  async put(card: Card): Promise<boolean> {
+    const { stored, lane } = await this.#cards.put(card)
+    if (lane !== undefined) {
+      const job = await this.wake(lane)
+      if (mustArrive(card)) await this.hurry(lane, job)
+    }
+    return stored
+  }
+
+  find = (key: string): Promise<Card | undefined> => this.#cards.get(key)
+
+  /** Starts a delivery of this lane and returns its id. At most one runs and one waits, whatever the number of new states. */
+  async wake(lane: string): Promise<string> {
+    const queue = this.#queue(platformOf(lane))
+    const { id } = await queue.add('lane', { lane }, { deduplication: { id: lane, keepLastIfActive: true } })
+    return id!
+  }
+
+  /** Sends the files of a card, shortly after its text. They do not hold up the lane, however long the platform refuses them. */
+  async attach({ key, target }: Card): Promise<void> {
+    const queue = this.#queue(platformOf(target))
+    await queue.add('files', { filesOf: key }, { deduplication: { id: `files-${key}` }, delay: filesDelayMs })
+  }
+
+  /** Ends the wait of a delivery that was held back for passing states. */
+  async hurry(lane: string, id: string): Promise<void> {
+    if (!(await this.#cards.letGo(lane))) return
+    const job = await this.#queue(platformOf(lane)).getJob(id)
+    // Fails if the delivery has begun by itself meanwhile.
+    await job?.promote().catch(() => {})
+  }
+
+  #queue(platform: string): Queue {
+    let queue = this.#queues.get(platform)
+    if (!queue) {
+      const place = { redis: this.#redis, prefix: this.#prefix }
+      queue = openQueue(deliveryQueue(platform), place, {
+        removeOnComplete: true,
+        removeOnFail: true,
+        // After an outage of hours, the newest state of each card is still sent.
+        attempts: 100_000,
+        backoff: { type: 'delivery' },
+      })
+      this.#queues.set(platform, queue)
+    }
+    return queue
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#queues.values()].map((queue) => queue.close()))
+  }
+}

@@ -1,0 +1,36 @@
+import { type Language, spoken } from '../../core/language.ts'
+import type { Access, Identity } from '../../core/roles.ts'
+import type { Preferences } from '../../core/services.ts'
+import type { Redis } from '../store/redis.ts'
+
+/** What people have set for themselves. One setting for all accounts of a person that the configuration names. */
+export class RedisPreferences implements Preferences {
+  readonly #redis: Redis
+  readonly #prefix: string
+  readonly #access: Access
+
+  constructor(redis: Redis, prefix: string, access: Access) {
+    this.#redis = redis
+    this.#prefix = prefix
+    this.#access = access
+  }
+
+  #fieldOf = (identity: Identity) => {
+    const person = this.#access.person(identity)
+    return person ? `person:${person.name}` : identity
+  }
+
+  async language(identity: Identity): Promise<Language | undefined> {
+    // Somebody may have chosen a language before their account got a name.
+    const [ofPerson, ofAccount] = await this.#redis.hmget(
+      `${this.#prefix}:languages`,
+      this.#fieldOf(identity),
+      identity,
+    )
+    return spoken(ofPerson ?? ofAccount ?? undefined)
+  }
+
+  async setLanguage(identity: Identity, language: Language): Promise<void> {
+    await this.#redis.hset(`${this.#prefix}:languages`, this.#fieldOf(identity), language)
+  }
+}

@@ -1,0 +1,103 @@
+import { pause } from '../../core/pause.ts'
+import { openQueue, type Queue, startQueueWorker } from '../store/queues.ts'
+import type { Redis } from '../store/redis.ts'
+import type { Seal } from '../store/seal.ts'
+
+/** A kind of question that one process asks another, because only the other one holds the secret that it takes. */
+export interface Topic {
+  /** The BullMQ queue in which the questions wait. */
+  queue: string
+  /** How long an answer is used again. */
+  freshMs: number
+  /** How long the process that asks waits for an answer. */
+  waitMs: number
+  checkEveryMs: number
+}
+
+export interface Installation {
+  redis: Redis
+  prefix: string
+  seal: Seal
+  now: () => number
+}
+
+interface Asked<Q> {
+  question: Q
+}
+
+interface Sealed<A> {
+  answer: A
+  at: number
+}
+
+/**
+ * Where in Redis the answer to a question is. It follows from the question, so that nobody can have the answer to one question
+ * stored as the answer to another.
+ */
+const answerKey = ({ queue }: Topic, { prefix, seal }: Installation, question: unknown): string =>
+  `${prefix}:answer:${seal.name([queue, question])}`
+
+/** Answers the questions of other processes. Answers are signed, so that nobody else who reaches Redis can give one. */
+export function answerQuestions<Q, A>(
+  topic: Topic,
+  installation: Installation,
+  answer: (question: Q) => Promise<A>,
+  options: { concurrency: number; onError(error: Error): void },
+): { close(): Promise<void> } {
+  const { redis, seal, now } = installation
+  const worker = startQueueWorker<Asked<Q>>(
+    topic.queue,
+    installation,
+    async ({ data: { question }, timestamp }) => {
+      // Nobody waits for it any more.
+      if (now() - timestamp > topic.waitMs) return
+      const key = answerKey(topic, installation, question)
+      const sealed: Sealed<A> = { at: now(), answer: await answer(question) }
+      await redis.set(key, seal.wrap(topic.queue, key, sealed), 'PX', topic.freshMs)
+    },
+    options,
+  )
+  return { close: () => worker.close(true) }
+}
+
+/** Asks another process, or uses its last answer while that is fresh. */
+export class RemoteAnswers<Q, A> {
+  readonly #topic: Topic
+  readonly #installation: Installation
+  readonly #queue: Queue<Asked<Q>>
+
+  constructor(topic: Topic, installation: Installation) {
+    this.#topic = topic
+    this.#installation = installation
+    this.#queue = openQueue(topic.queue, installation, {
+      removeOnComplete: true,
+      removeOnFail: true,
+      attempts: 3,
+      backoff: 500,
+    })
+  }
+
+  /** Undefined when no process has answered in time. */
+  async ask(question: Q, signal?: AbortSignal): Promise<A | undefined> {
+    const key = answerKey(this.#topic, this.#installation, question)
+    const known = await this.#read(key)
+    if (known) return known.answer
+    // The same question of several processes is answered once.
+    await this.#queue.add('ask', { question }, { deduplication: { id: key } })
+    const timeout = AbortSignal.any([AbortSignal.timeout(this.#topic.waitMs), ...(signal ? [signal] : [])])
+    while (!timeout.aborted) {
+      await pause(this.#topic.checkEveryMs, timeout)
+      const given = await this.#read(key)
+      if (given) return given.answer
+    }
+    return undefined
+  }
+
+  async #read(key: string): Promise<Sealed<A> | undefined> {
+    const { redis, seal, now } = this.#installation
+    const found = seal.unwrap<Sealed<A>>(this.#topic.queue, key, await redis.get(key))
+    return found && now() - found.at < this.#topic.freshMs ? found : undefined
+  }
+
+  close = (): Promise<void> => this.#queue.close()
+}

@@ -1,0 +1,215 @@
+import type { AuditEntry, Head } from '../../core/audit.ts'
+import { Unavailable } from '../../core/errors.ts'
+import type { Redis } from './redis.ts'
+
+/** An entry as it is stored in Redis. */
+interface StoredEntry {
+  entry: Buffer
+  prev: Buffer
+  mac: Buffer
+}
+
+interface Options {
+  redis: Redis
+  prefix: string
+  /** Makes the entry that follows `head` in the signed chain. */
+  link(entry: AuditEntry, at: string, head: Head): { entry: string; prev: string; mac: string }
+  /** Milliseconds. */
+  now(): number
+}
+
+const beginning: Head = '0.start'
+/** Entries that wait for another write are written together, at most so many. */
+const mostAtOnce = 200
+const readAtOnce = 500
+/** How many entries to search for a write whose answer was lost. */
+const lookBack = 200
+
+/**
+ * Adds entries if the chain still ends where the writer expects. Otherwise another process was faster: the script returns
+ * the new head, and the writer links its entries to that one. Returns '' when the entries are stored, also when an earlier
+ * try has stored them and its answer was lost.
+ * KEYS stream head; ARGV expected next lookBack, then entry prev mac of each.
+ */
+const addScript = `
+local head = redis.call('GET', KEYS[2]) or '${beginning}'
+if head ~= ARGV[1] then
+  local mine = ARGV[#ARGV]
+  for _, row in ipairs(redis.call('XREVRANGE', KEYS[1], '+', '-', 'COUNT', ARGV[3])) do
+    if row[2][6] == mine then return '' end
+  end
+  return head
+end
+for i = 4, #ARGV, 3 do
+  redis.call('XADD', KEYS[1], '*', 'entry', ARGV[i], 'prev', ARGV[i + 1], 'mac', ARGV[i + 2])
+end
+redis.call('SET', KEYS[2], ARGV[2])
+return ''`
+
+interface Waiting {
+  entry: AuditEntry
+  at: string
+  done(): void
+  failed(error: unknown): void
+}
+
+/**
+ * The recent part of the audit trail, in a Redis stream. One round trip for an entry, or for as many as were handed over
+ * meanwhile.
+ */
+export class AuditLog {
+  /** Heads that this process has written. `AuditedJobEnds` removes each when it reads it back. */
+  readonly unread = new Set<Head>()
+  readonly #o: Options
+  readonly #keys: { stream: string; head: string; floor: string }
+  readonly #waiting: Waiting[] = []
+  #head: Head | undefined
+  #writing = false
+
+  constructor(options: Options) {
+    this.#o = options
+    const base = `${options.prefix}:audit`
+    this.#keys = { stream: base, head: `${base}:head`, floor: `${base}:floor` }
+  }
+
+  /**
+   * Resolves when the entry is stored, after all earlier ones of this process.
+   * @throws Unavailable `audit-gone` when Redis does not store it
+   */
+  append = (entry: AuditEntry): Promise<void> =>
+    new Promise((done, failed) => {
+      this.#waiting.push({ entry, at: new Date(this.#o.now()).toISOString(), done, failed })
+      if (!this.#writing) this.#write()
+    })
+
+  async #write(): Promise<void> {
+    this.#writing = true
+    try {
+      while (this.#waiting.length > 0) {
+        const some = this.#waiting.splice(0, mostAtOnce)
+        const error = await this.#add(some).then(
+          () => undefined,
+          (error: unknown) => error,
+        )
+        for (const { done, failed } of some) error ? failed(error) : done()
+      }
+    } finally {
+      this.#writing = false
+    }
+  }
+
+  async #add(some: readonly Waiting[]): Promise<void> {
+    const { redis } = this.#o
+    const { stream, head } = this.#keys
+    this.#head ??= await this.head().catch(gone)
+    for (;;) {
+      const before: Head = this.#head
+      const { rows, next } = this.#linked(some, before)
+      const now = String(await redis.eval(addScript, 2, stream, head, before, next, lookBack, ...rows).catch(gone))
+      this.#head = now === '' ? next : validHead(now)
+      if (now === '') {
+        this.unread.add(next)
+        return
+      }
+      // Somebody else has written an invalid head. A new chain begins, and `audit verify` reports the gap.
+      if (this.#head !== now) await redis.eval(replaceHeadScript, 1, head, now, this.#head).catch(gone)
+    }
+  }
+
+  #linked(some: readonly Waiting[], from: Head): { rows: string[]; next: Head } {
+    let next = from
+    const rows = some.flatMap(({ entry, at }) => {
+      const link = this.#o.link(entry, at, next)
+      next = `${Number(next.split('.')[0]) + 1}.${link.mac}`
+      return [link.entry, link.prev, link.mac]
+    })
+    return { rows, next }
+  }
+
+  /** The number and signature of the newest entry. */
+  async head(): Promise<Head> {
+    return validHead((await this.#o.redis.get(this.#keys.head)) ?? beginning)
+  }
+
+  /** The signed head of the newest entry that was deleted from Redis. The reader checks the signature. */
+  async floor(): Promise<string | undefined> {
+    return (await this.#o.redis.get(this.#keys.floor)) ?? undefined
+  }
+
+  /** The entries in Redis, oldest first. The bounds are ids as XRANGE takes them: `(` before an id excludes it. */
+  async *recent(from = '-', until = '+'): AsyncGenerator<StoredEntry & { id: string }> {
+    for (let next = from; ; ) {
+      const rows = await this.#o.redis.xrangeBuffer(this.#keys.stream, next, until, 'COUNT', readAtOnce)
+      for (const row of rows) yield storedEntry(row)
+      if (rows.length < readAtOnce) return
+      next = `(${rows.at(-1)![0]}`
+    }
+  }
+
+  /** The entries in Redis, newest first. */
+  async *newest(): AsyncGenerator<StoredEntry & { id: string }> {
+    for (let from = '+'; ; ) {
+      const rows = await this.#o.redis.xrevrangeBuffer(this.#keys.stream, from, '-', 'COUNT', readAtOnce)
+      for (const row of rows) yield storedEntry(row)
+      if (rows.length < readAtOnce) return
+      from = `(${rows.at(-1)![0]}`
+    }
+  }
+
+  /** True if an entry is neither in Redis nor among the old ones that were moved to files. */
+  async hasLost({ id, seq }: { id: string; seq: number }): Promise<boolean> {
+    if ((await this.#o.redis.xrange(this.#keys.stream, id, id)).length > 0) return false
+    return seq > (Number.parseInt((await this.floor()) ?? '', 10) || 0)
+  }
+
+  /** How many entries are in Redis. */
+  async length(): Promise<number> {
+    return this.#o.redis.xlen(this.#keys.stream)
+  }
+
+  /** Deletes the entries up to `id`, that one included. `floor` is its signed head. */
+  async trim(id: string, floor: string): Promise<void> {
+    const { stream, floor: key } = this.#keys
+    await this.#o.redis.eval(trimScript, 2, stream, key, id, floor)
+  }
+
+  /** True for the first process that asks for this name within that time. */
+  async first(name: string, withinSeconds = 2 * 24 * 3600): Promise<boolean> {
+    return (await this.#o.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', withinSeconds, 'NX')) === 'OK'
+  }
+}
+
+const gone = (cause: unknown): never => {
+  throw new Unavailable('audit-gone', { service: 'Redis', cause })
+}
+
+/** KEYS head; ARGV wrong right. */
+const replaceHeadScript = `
+if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end
+return 1`
+
+/**
+ * Does nothing if another process has already deleted the entry, perhaps with newer ones.
+ * It trims by length, because on Redis 6.2.6 trimming by MINID can delete newer entries too.
+ * KEYS stream floor; ARGV newestToDelete signedHead.
+ */
+const trimScript = `
+if #redis.call('XRANGE', KEYS[1], ARGV[1], ARGV[1]) == 0 then return 0 end
+redis.call('SET', KEYS[2], ARGV[2])
+repeat
+  local count = #redis.call('XRANGE', KEYS[1], '-', ARGV[1], 'COUNT', 1000)
+  redis.call('XTRIM', KEYS[1], 'MAXLEN', redis.call('XLEN', KEYS[1]) - count)
+until count == 0
+return 1`
+
+const validHead = (head: string): Head => (/^\d{1,15}\.([\w-]{43}|start)$/.test(head) ? head : beginning)
+
+/** Somebody else may have written an entry with any fields. A missing field becomes empty, so its signature is wrong. */
+function storedEntry([id, fields]: [id: Buffer, fields: Buffer[]]): StoredEntry & { id: string } {
+  const values = new Map<string, Buffer>()
+  for (let i = 0; i + 1 < fields.length; i += 2) values.set(fields[i]!.toString(), fields[i + 1]!)
+  const of = (name: string) => values.get(name) ?? Buffer.alloc(0)
+  // Additional fields make the entry invalid too.
+  const entry = fields.length === 6 ? of('entry') : Buffer.alloc(0)
+  return { id: id.toString(), entry, prev: of('prev'), mac: of('mac') }
+}

@@ -1,0 +1,86 @@
+import { isIP } from 'node:net'
+import type { ConnectionOptions } from 'node:tls'
+import { Redis, type RedisOptions } from 'ioredis'
+import type { RedisAddress } from '../../config/redis-url.ts'
+
+function options(at: RedisAddress): RedisOptions {
+  const login: RedisOptions = { db: at.db }
+  if (at.username !== undefined) login.username = at.username
+  if (at.password !== undefined) login.password = at.password.reveal()
+  if (at.kind === 'unix') return { ...login, path: at.path }
+  if (at.kind === 'tcp') return { ...login, host: at.host, port: at.port, ...(at.tls ? { tls: tlsOptions(at) } : {}) }
+  // A master whose host has failed closes no connection; BullMQ blocks for 10 s at most. Not `failoverDetector`: it ends a
+  // connection for good if the failover is announced while it reconnects.
+  const sentinel: RedisOptions = { ...login, sentinels: at.sentinels, name: at.master, socketTimeout: 15_000 }
+  if (at.sentinelPassword) sentinel.sentinelPassword = at.sentinelPassword.reveal()
+  return at.tls ? { ...sentinel, tls: { ca: at.ca }, enableTLSForSentinelMode: true } : sentinel
+}
+
+/** Hosted services route by the server name (SNI), which ioredis does not send by itself. An IP address is no valid name. */
+function tlsOptions({ host, ca }: { host: string; ca?: string | undefined }): ConnectionOptions {
+  return isIP(host) ? { ca } : { ca, servername: host }
+}
+
+/** 50 ms at first, 2 s at most, so that a Redis that is back is used again within two seconds. */
+const retryStrategy = (times: number) => Math.min(50 * 2 ** Math.min(times, 6), 2000)
+
+const requestTimeoutMs = 2000
+const timeoutStepMs = 250
+
+/**
+ * Fails a command that Redis leaves unanswered. The `commandTimeout` of ioredis would also fail one whose answer has arrived
+ * while this process was busy. So the time is counted in steps, and a stall of any length is only one of them.
+ */
+class RequestRedis extends Redis {
+  override sendCommand(...[command, stream]: Parameters<Redis['sendCommand']>): unknown {
+    let waitedMs = 0
+    const timer = setInterval(() => {
+      waitedMs += timeoutStepMs
+      if (waitedMs >= requestTimeoutMs) command.reject(new Error('Command timed out'))
+    }, timeoutStepMs)
+
+    const stopTimer = (): void => clearInterval(timer)
+    command.promise.then(stopTimer, stopTimer)
+    return super.sendCommand(command, stream)
+  }
+}
+
+const waitingOptions = {
+  queue: { maxRetriesPerRequest: null },
+  request: { maxRetriesPerRequest: 1, enableOfflineQueue: false, connectTimeout: requestTimeoutMs },
+}
+
+/**
+ * Opens a connection. `queue`: commands wait until Redis is back, as BullMQ's workers need it. `request`: they fail within
+ * two seconds, so that a person in a chat learns at once that Redis does not answer.
+ */
+export function connect(at: RedisAddress, patience: 'queue' | 'request', onError: (error: Error) => void): Redis {
+  const settings = { ...options(at), ...waitingOptions[patience], retryStrategy } as Omit<RedisOptions, 'replyMapping'>
+  const redis = patience === 'queue' ? new Redis(settings) : new RequestRedis(settings)
+  redis.on('error', onError)
+  return redis
+}
+
+/** For a backup or restore: a command may take a minute, and is never sent again. Rejects if Redis does not answer. */
+export async function connectOnce(at: RedisAddress): Promise<Redis> {
+  const never = (): null => null
+  const once = {
+    lazyConnect: true,
+    connectTimeout: 3000,
+    socketTimeout: 60_000,
+    retryStrategy: never,
+    sentinelRetryStrategy: never,
+  }
+  const redis = new Redis({ ...options(at), ...once } as Omit<RedisOptions, 'replyMapping'>)
+  redis.on('error', () => {})
+  await redis.connect()
+  return redis
+}
+
+/** Resolves when the connection takes commands. */
+export function ready(redis: Redis): Promise<void> {
+  if (redis.status === 'ready') return Promise.resolve()
+  return new Promise((resolve) => redis.once('ready', () => resolve()))
+}
+
+export type { Redis }

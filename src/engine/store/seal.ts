@@ -1,0 +1,109 @@
+import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, timingSafeEqual } from 'node:crypto'
+import { canonical } from '../../core/canonical.ts'
+import { RecordMonitor } from './record-monitor.ts'
+
+/** Checks the shape of a value whose signature is right. Returns it in the current format, or undefined to skip it. */
+type ReadValue = (purpose: string, id: string, value: unknown) => unknown
+
+/**
+ * Signs what this installation stores in Redis, so that nobody who can write to Redis can order, approve or report
+ * anything. A signature is valid for one purpose and one id: an entry that is copied to another place is refused.
+ * `wrap` signs and does not hide; secrets need `encrypt`.
+ */
+export class Seal {
+  /** An older copy of a record has a valid signature too. Stores register here to have that, and deletions, detected. */
+  readonly monitor = new RecordMonitor()
+  readonly #root: Buffer
+  readonly #key: Buffer
+  readonly #onBadSignature: (purpose: string) => void
+  readonly #readValue: ReadValue
+
+  /** @param key 32 bytes, `QUORUM_KEY` */
+  constructor(
+    key: Buffer,
+    onBadSignature = (_purpose: string) => {},
+    readValue: ReadValue = (_purpose, _id, value) => value,
+  ) {
+    if (key.length !== 32) throw new RangeError('the key must have 32 bytes')
+    this.#onBadSignature = onBadSignature
+    this.#readValue = readValue
+    this.#root = key
+    this.#key = Buffer.from(hkdfSync('sha256', key, '', 'quorum sign v1', 32))
+  }
+
+  #mac(purpose: string, id: string, body: string): Buffer {
+    // With the lengths, two different triples never give the same bytes.
+    return createHmac('sha256', this.#key)
+      .update(`${purpose.length}:${id.length}:${body.length}:${purpose}${id}${body}`)
+      .digest()
+  }
+
+  wrap(purpose: string, id: string, value: unknown): string {
+    const body = JSON.stringify(value)
+    return `${this.#mac(purpose, id, body).toString('base64url')}.${body}`
+  }
+
+  /** The value, or undefined if it is unreadable or was not signed by this installation for this purpose and id. */
+  unwrap<T>(purpose: string, id: string, raw: unknown): T | undefined {
+    if (typeof raw !== 'string' || raw === '') return undefined
+    const value = this.verify(purpose, id, raw)
+    if (value !== undefined) return this.#readValue(purpose, id, value) as T | undefined
+    this.#onBadSignature(purpose)
+    return undefined
+  }
+
+  /** The value as it was signed, in whatever format, or undefined if the signature is wrong. Reports nothing. */
+  verify(purpose: string, id: string, raw: string): unknown {
+    const dot = raw.indexOf('.')
+    const body = raw.slice(dot + 1)
+    // Compared as text, because the same bytes can be written in several ways in base64url.
+    const given = Buffer.from(raw.slice(0, dot))
+    const mac = Buffer.from(this.#mac(purpose, id, body).toString('base64url'))
+    if (dot >= 0 && given.length === mac.length && timingSafeEqual(given, mac)) return JSON.parse(body)
+    return undefined
+  }
+
+  /**
+   * Encrypts a text with AES-256-GCM and a key of its own (HKDF with a random salt).
+   * @param about what the text belongs to; `decrypt` needs the same value
+   */
+  encrypt(purpose: string, about: unknown, text: string): string {
+    const salt = randomBytes(saltLength)
+    const iv = randomBytes(ivLength)
+    const cipher = createCipheriv('aes-256-gcm', this.#cipherKey(purpose, salt), iv).setAAD(aad(purpose, about))
+    const hidden = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()])
+    return Buffer.concat([salt, iv, cipher.getAuthTag(), hidden]).toString('base64url')
+  }
+
+  /** The text, or undefined if it was not encrypted by this installation for `purpose` and `about`, or was changed. */
+  decrypt(purpose: string, about: unknown, hidden: unknown): string | undefined {
+    if (typeof hidden !== 'string') return undefined
+    const bytes = Buffer.from(hidden, 'base64url')
+    if (bytes.length < headLength || bytes.toString('base64url') !== hidden) return undefined
+    const salt = bytes.subarray(0, saltLength)
+    const iv = bytes.subarray(saltLength, saltLength + ivLength)
+    const decipher = createDecipheriv('aes-256-gcm', this.#cipherKey(purpose, salt), iv, { authTagLength: tagLength })
+    decipher.setAAD(aad(purpose, about)).setAuthTag(bytes.subarray(saltLength + ivLength, headLength))
+    try {
+      return Buffer.concat([decipher.update(bytes.subarray(headLength)), decipher.final()]).toString('utf8')
+    } catch {
+      return undefined
+    }
+  }
+
+  #cipherKey(purpose: string, salt: Buffer): Buffer {
+    return Buffer.from(hkdfSync('sha256', this.#root, salt, `quorum encrypt v1 ${purpose}`, 32))
+  }
+
+  /** A short name for any JSON value. Without the key nobody can compute it. */
+  name(value: unknown): string {
+    return this.#mac('name', '', canonical(value)).toString('base64url').replaceAll(/[-_]/g, 'x').slice(0, 20)
+  }
+}
+
+const saltLength = 16
+const ivLength = 12
+const tagLength = 16
+const headLength = saltLength + ivLength + tagLength
+
+const aad = (purpose: string, about: unknown): Buffer => Buffer.from(canonical([purpose, about]))

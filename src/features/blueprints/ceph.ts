@@ -1,0 +1,123 @@
+/** The storages of a blueprint with `type: ceph`. Each is a run of `ceph setup`. */
+import { setupCommand } from '../../cluster/ceph/setup/arguments.ts'
+import { findRisks, findShortages, listDisks, osdsAfter } from '../../cluster/ceph/setup/assess.ts'
+import type { ChosenDisk } from '../../cluster/ceph/setup/disks.ts'
+import {
+  copyCount,
+  isOwnCephStorage,
+  listRootNodes,
+  planLayout,
+  type SetupRequest,
+} from '../../cluster/ceph/setup/layout.ts'
+import { chooseRelease, requireOffered } from '../../cluster/ceph/setup/release.ts'
+import { poolLine } from '../../cluster/ceph/setup/services.ts'
+import type { SetupTexts } from '../../cluster/ceph/setup/setup-en.ts'
+import { readSurvey } from '../../cluster/ceph/setup/survey.ts'
+import { listCephRepositoryWarnings } from '../../cluster/nodes/repositories.ts'
+import { requireRootAccess } from '../../cluster/nodes/root-access.ts'
+import type { Services } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import { findAnyNode } from '../../core/guests/find.ts'
+import { fill, type Language } from '../../core/language.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
+import type { ClusterFacts } from './cluster-facts.ts'
+import type { Blueprint } from './schema.ts'
+import { compared, type Step, type StepTitle, todo } from './step.ts'
+
+interface Context {
+  blueprint: Blueprint
+  current: ClusterFacts
+  proxmox: Proxmox
+  cluster: string
+  language: Language
+  texts: SetupTexts
+  services: Services
+  signal: AbortSignal
+}
+
+interface CheckedSetup {
+  confirmedDisks: ChosenDisk[] | 'any-empty'
+  confirmedRelease?: string
+  /** The members of the cluster on which root will act. */
+  rootNodes: string[]
+  warnings: string[]
+}
+
+export const cephSteps = (context: Context): Promise<Step[]> =>
+  Promise.all(
+    context.blueprint.storage.filter(({ type }) => type === 'ceph').map((wanted) => cephStep(wanted, context)),
+  )
+
+async function cephStep(
+  { id, network, release, nodes = [], disks = [] }: Blueprint['storage'][number],
+  context: Context,
+): Promise<Step> {
+  const title: StepTitle = { kind: 'storage', values: { id, type: 'ceph' } }
+  const existing = context.current.storages.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
+  if (existing) return compared(title, [['type', isOwnCephStorage(existing) ? 'ceph' : existing.type, 'ceph']])
+  const request = { storage: id, network, release, nodes, disks, mayWipe: false }
+  const isJoining = plannedNodes(context).length > context.current.status.members.length
+  try {
+    const { rootNodes, warnings, ...confirmed } = isJoining
+      ? await checkBeforeJoins(request, context)
+      : await checkOnCluster(request, context)
+    // A job that joins hosts runs on a root worker in any case.
+    const { services, cluster, signal } = context
+    const hasRoot = isJoining || (await services.hasRootWorker(cluster))
+    if (hasRoot) await requireRootAccess(services, cluster, rootNodes, signal)
+    else warnings.push(context.texts.byPaste)
+
+    return todo(title, {
+      worker: 'ceph-setup',
+      payload: { request, ...confirmed, hasRoot },
+      command: setupCommand(request),
+      shell: poolLine(id),
+      warnings,
+    })
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error
+    return { title, state: 'impossible', reason: { code: 'refused', values: {}, refused: error } }
+  }
+}
+
+function plannedNodes({ blueprint: { cluster }, current }: Context): { name: string }[] {
+  const joining = cluster ? [cluster.first, ...cluster.join] : []
+  return [...new Set([...current.status.members.map(({ name }) => name), ...joining])].map((name) => ({ name }))
+}
+
+/** The tokens cannot read the disks of a host before it has joined, so the job checks them. */
+async function checkBeforeJoins({ nodes, disks, release }: SetupRequest, context: Context): Promise<CheckedSetup> {
+  const { proxmox, current, language, signal } = context
+  const planned = plannedNodes(context)
+  const named = new Set(nodes.map((name) => findAnyNode(planned, name, context.cluster)))
+  const count = named.size || planned.length
+  if (count < copyCount) throw new Refused('ceph-few-nodes', { count })
+
+  const isUsed = (name: string): boolean => named.size === 0 || [...named].some((node) => node.name === name)
+  const members = current.status.members.filter(({ name, online }) => online && isUsed(name)).map(({ name }) => name)
+  if (release !== undefined) await requestEach(members, (node) => requireOffered(proxmox, node, release, { signal }))
+
+  const { takesNamedDisks, takesAllDisks } = context.texts
+  const warning = disks.length > 0 ? fill(takesNamedDisks, { disks: disks.join(', ') }) : takesAllDisks
+  const repositoryWarnings = await listCephRepositoryWarnings(proxmox, members, language, { signal })
+  return { confirmedDisks: 'any-empty', rootNodes: members, warnings: [warning, ...repositoryWarnings] }
+}
+
+async function checkOnCluster(
+  request: SetupRequest,
+  { proxmox, cluster, language, texts, signal }: Context,
+): Promise<CheckedSetup> {
+  const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
+  const layout = planLayout(survey, request)
+  const { disks, network } = layout
+  const confirmedRelease = await chooseRelease(proxmox, survey, request.release, { signal })
+
+  const warnings = [
+    ...findShortages(survey, osdsAfter(survey, disks), texts),
+    ...findRisks(survey, disks, network, texts),
+    ...(await listCephRepositoryWarnings(proxmox, layout.installNodes, language, { signal })),
+  ]
+  if (disks.length > 0) warnings.unshift(fill(texts.takesDisks, { disks: listDisks(disks) }))
+  return { confirmedDisks: disks, confirmedRelease, rootNodes: listRootNodes(layout), warnings }
+}

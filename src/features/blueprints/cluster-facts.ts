@@ -1,0 +1,138 @@
+import { type HaSite, readHa } from '../../cluster/guests/ha-state.ts'
+import { readStartFacts, type StartFacts } from '../../cluster/ha/prediction/start-facts.ts'
+import { type Lun, lookAtLun } from '../../cluster/storage/lun.ts'
+import { readConfigs, withoutOfflineNodes } from '../../cluster/storage/storage-users.ts'
+import { Refused } from '../../core/errors.ts'
+import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../../proxmox/port.ts'
+import type { Blueprint } from './schema.ts'
+
+/** Each guest needs one request, and a plan must be ready within seconds. */
+const mostGuests = 300
+
+/** What Proxmox says about a cluster, or a host without one, as far as a blueprint describes it. */
+export interface ClusterFacts {
+  status: ClusterStatus
+  version: Version
+  ha: HaSite
+  storages: StorageConfig[]
+  /** The host that answers, if it is in no cluster. */
+  alone?: { name: string; addresses: NetworkAddress[] }
+  /** The cluster's links on one node; `cidr` is unknown if no interface has that address. Read for an export only. */
+  links: { number: number; cidr: string | undefined }[]
+  /** Configurations of the existing guests, by VMID. Those on a node that does not answer are missing. */
+  configs: ReadonlyMap<number, GuestConfig>
+  /** Node → its bridges, for the online nodes that get a new VM. */
+  bridges: ReadonlyMap<string, readonly string[]>
+  /** Storage → its files, for the storages that the blueprint uses. Absent when a storage cannot be read. */
+  files: ReadonlyMap<string, readonly string[]>
+  /** New storage → its LUN, or why it cannot be used. Absent when the LUN is not visible yet. */
+  luns: ReadonlyMap<string, Lun | Refused>
+  /** Decides where the existing guests that the blueprint puts under HA can start. */
+  startFacts: StartFacts
+}
+
+type Basics = Pick<ClusterFacts, 'status' | 'ha' | 'storages'>
+
+/** Reads the facts that a blueprint needs, or without a blueprint those for an export. */
+export async function readClusterFacts(
+  proxmox: Proxmox,
+  blueprint: Blueprint | undefined,
+  signal: AbortSignal,
+): Promise<ClusterFacts> {
+  const [status, ha, storages] = await Promise.all([
+    proxmox.clusterStatus({ signal }),
+    readHa(proxmox, signal),
+    proxmox.storageConfig({ signal }),
+  ])
+  const managed = new Set(blueprint?.ha.guests.map(({ guest }) => guest))
+  const guests = ha.guests.filter(({ vmid, kind, template }) =>
+    blueprint ? managed.has(vmid) || blueprint.guests.some(({ id }) => id === vmid) : kind === 'qemu' && !template,
+  )
+  if (guests.length > mostGuests) throw new Refused('blueprint-too-large', { count: guests.length, most: mostGuests })
+  const basics = { status, ha, storages }
+  const [{ version }, configs, bridges, files, luns, network] = await Promise.all([
+    proxmox.capabilities({ signal }),
+    readConfigs(proxmox, withoutOfflineNodes(guests, ha.nodes), signal),
+    readBridges(proxmox, blueprint?.guests ?? [], basics, signal),
+    blueprint ? readFiles(proxmox, blueprint, basics, signal) : [],
+    blueprint ? readLuns(proxmox, blueprint, basics, signal) : [],
+    blueprint ? readLoneHost(proxmox, blueprint, basics, signal) : readLinks(proxmox, basics, signal),
+  ])
+  const managedConfigs = configs.filter(({ guest }) => managed.has(guest.vmid)).map(({ config }) => config)
+  return {
+    ...basics,
+    startFacts: await readStartFacts(proxmox, managedConfigs, signal),
+    version,
+    bridges,
+    configs: new Map(configs.map(({ guest, config }) => [guest.vmid, config])),
+    files: new Map(files),
+    luns: new Map(luns),
+    ...network,
+  }
+}
+
+async function readBridges(
+  proxmox: Proxmox,
+  wanted: Blueprint['guests'],
+  { ha }: Basics,
+  signal: AbortSignal,
+): Promise<ClusterFacts['bridges']> {
+  const missing = wanted.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
+  const nodes = ha.nodes.filter(({ name, status }) => status === 'online' && missing.some(({ node }) => node === name))
+  return new Map(
+    await Promise.all(nodes.map(async ({ name }) => [name, await proxmox.bridges(name, { signal })] as const)),
+  )
+}
+
+/** The files on the storages that the blueprint uses for files. */
+async function readFiles(proxmox: Proxmox, { guests, downloads }: Blueprint, { ha }: Basics, signal: AbortSignal) {
+  const isos = guests.flatMap(({ iso }) => iso?.split(':')[0] ?? [])
+  const found = [...new Set([...isos, ...downloads.map(({ to }) => to)])].map(async (storage) => {
+    const available = ha.storages.find((one) => one.storage === storage && one.status === 'available')
+    if (!available) return []
+    const volumes = await proxmox.storageContents(available.node, storage, undefined, { signal })
+    return [[storage, volumes.map(({ volid }) => volid)] as const]
+  })
+  return (await Promise.all(found)).flat()
+}
+
+async function readLuns(proxmox: Proxmox, blueprint: Blueprint, { ha, storages }: Basics, signal: AbortSignal) {
+  const isThere = (id: string) => storages.some(({ storage }) => storage === id)
+  const found = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | Refused][]> => {
+    const node = ha.nodes.find(({ name, status }) => status === 'online' && (nodes?.includes(name) ?? true))?.name
+    if (isThere(id) || base === undefined || vg === undefined || node === undefined) return []
+    if (!isThere(base.slice(0, base.indexOf(':')))) return []
+    const lun = await lookAtLun(proxmox, { base, vg, node, signal }).catch((error: unknown) => {
+      if (error instanceof Refused) return error
+      throw error
+    })
+    return [[id, lun]]
+  })
+  return (await Promise.all(found)).flat()
+}
+
+const localName = ({ status: { members } }: Basics) => (members.find(({ local }) => local) ?? members[0])?.name ?? ''
+
+/** A host without a cluster: the links of a new cluster are chosen from its addresses. */
+async function readLoneHost(
+  proxmox: Proxmox,
+  { cluster }: Blueprint,
+  basics: Basics,
+  signal: AbortSignal,
+): Promise<Pick<ClusterFacts, 'alone' | 'links'>> {
+  if (basics.status.cluster || !cluster) return { links: [] }
+  const name = localName(basics)
+  return { links: [], alone: { name, addresses: await proxmox.addresses(name, { signal }) } }
+}
+
+async function readLinks(proxmox: Proxmox, basics: Basics, signal: AbortSignal): Promise<Pick<ClusterFacts, 'links'>> {
+  if (!basics.status.cluster) return { links: [] }
+  const local = localName(basics)
+  const [info, addresses] = await Promise.all([
+    proxmox.joinInfo(local, { signal }),
+    proxmox.addresses(local, { signal }),
+  ])
+  const { links = [], linkNumbers = [] } = info?.members.find(({ name }) => name === local) ?? {}
+  const cidrAt = (index: number) => addresses.find(({ address }) => address === links[index])?.cidr
+  return { links: linkNumbers.map((number, index) => ({ number, cidr: cidrAt(index) })) }
+}

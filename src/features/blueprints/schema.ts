@@ -1,0 +1,270 @@
+import { z } from 'zod'
+import { presets } from '../../cluster/guests/create/presets.ts'
+import { contentOf, parseAddress, parseChecksum } from '../../cluster/storage/download.ts'
+import {
+  contentTypes,
+  dependentStorageArgs,
+  forEachStorageArg,
+  storageTypes,
+} from '../../cluster/storage/storage-params.ts'
+import { parseSize } from '../../core/args.ts'
+import { cleanName } from '../../core/parsing/pasted.ts'
+import { parseBoolean } from '../../core/parsing/values/boolean.ts'
+import { parseChoice } from '../../core/parsing/values/choice.ts'
+import { parseDurationMs } from '../../core/parsing/values/duration.ts'
+import { findAmbiguousNumber } from '../../core/parsing/values/number.ts'
+import type { blueprintEn } from './blueprint-en.ts'
+
+/**
+ * The schema of a blueprint: one file that describes a cluster with its storages, guests, HA and drills. Errors are
+ * codes, so that they can be shown in the reader's language.
+ */
+export interface BlueprintFault {
+  line: number
+  column: number
+  /** Such as `guests[0].disk`. */
+  path: string
+  code: FaultCode
+  /** For `wrong`: the expected value. */
+  expects?: Expected
+  /** A similar key, or the keys that exist. */
+  near?: string
+}
+
+export type FaultCode = keyof (typeof blueprintEn)['faults']
+export type Expected = keyof typeof kinds
+
+/** The blueprints in the configured folder. */
+export interface Blueprints {
+  /** Undefined when no folder is configured. */
+  list(): Promise<string[] | undefined>
+  /** Undefined when the file does not exist. */
+  read(name: string): Promise<{ blueprint: Blueprint } | { faults: BlueprintFault[] } | undefined>
+  /** The text of a blueprint file; the inverse of `read`. */
+  write(blueprint: Blueprint): string
+}
+
+const nodeName = /^[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
+const guestName = /^(?=.{1,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/i
+const fits = (pattern: RegExp) => (text: string) => (pattern.test(text) ? text : undefined)
+const whole = (least: number, most: number) => (text: string) => {
+  const number = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN
+  return number >= least && number <= most ? number : undefined
+}
+
+/** One parser for each kind of value. Undefined: the text is not valid. */
+const kinds = {
+  clusterName: fits(/^[A-Za-z][A-Za-z0-9-]{0,14}$/),
+  node: fits(nodeName),
+  cidr: fits(/^[\da-fA-F:.]+\/\d{1,3}$/),
+  storage: fits(/^[A-Za-z][\w.-]*[A-Za-z0-9]$/),
+  word: fits(/^\S+$/),
+  vmid: whole(100, 999_999_999),
+  guestName: fits(guestName),
+  cores: whole(1, 512),
+  size: (text: string) => (parseSize(text, 'M') === undefined ? undefined : text),
+  /** Such as `Storage:32G`. */
+  disk: (text: string) => {
+    const [, storage, size] = /^([A-Za-z][\w.-]*):(\d.*)$/.exec(text) ?? []
+    return size !== undefined && parseSize(size, 'G') !== undefined ? { storage: storage!, size } : undefined
+  },
+  /** Such as `NASAccess:iso/Win11.iso`. */
+  iso: fits(/^[A-Za-z][\w.-]*:iso\/[^/\s]+$/),
+  priority: whole(0, 1000),
+  tries: whole(0, 10),
+  boolean: parseBoolean,
+  preset: (text: string) => parseChoice(presets, text),
+  storageType: (text: string) => parseChoice(blueprintStorageTypes, text),
+  content: (text: string) => parseChoice(contentTypes, text),
+  state: (text: string) => parseChoice(states, text),
+  drill: (text: string) => parseChoice(drills, text),
+  duration: (text: string) => (parseDurationMs(text) === undefined ? undefined : text),
+  /** A URL without a password that does not lead to the node itself. */
+  url: (text: string) => {
+    try {
+      return parseAddress(text) && text
+    } catch {
+      return undefined
+    }
+  },
+  /** A file name with a known ending, such as `debian-12.iso`. */
+  file: (text: string) => (/^[-\w.]+$/.test(text) && contentOf(text) ? text : undefined),
+  checksum: (text: string) => parseChecksum(text)?.sum,
+} as const
+
+/** `ceph` sets up Ceph on the nodes; `rbd` only adds a pool that exists. */
+const blueprintStorageTypes = [...storageTypes, 'ceph'] as const
+const states = ['started', 'stopped', 'disabled', 'ignored'] as const
+const drills = ['shutdown', 'power', 'network'] as const
+
+type Value<K extends Expected> = Exclude<ReturnType<(typeof kinds)[K]>, undefined>
+
+/** The allowed words of a kind, if there are few. */
+export const wordsOf: Partial<Record<Expected, readonly string[]>> = {
+  preset: presets,
+  storageType: blueprintStorageTypes,
+  content: contentTypes,
+  state: states,
+  drill: drills,
+  boolean: ['true', 'false'],
+}
+
+export interface Issue {
+  code: FaultCode
+  expects?: Expected
+  near?: string
+}
+
+/** Paths and addresses can have any dash; in a name it is a hyphen that was autocorrected. */
+const clean = (text: string): string => (text.includes('/') ? text : cleanName(text).trim())
+
+function issueOf(kind: Expected, value: unknown): Issue {
+  if (value === undefined) return { code: 'missing' }
+  const near = typeof value === 'object' ? undefined : findAmbiguousNumber(String(value))
+  return near && ['size', 'disk', 'duration'].includes(kind)
+    ? { code: 'ambiguous-number', near }
+    : { code: 'wrong', expects: kind }
+}
+
+/** A list of words, also as Proxmox writes it: `images,rootdir`. */
+const wordList = <K extends Expected>(kind: K): z.ZodType<Value<K>[]> =>
+  z.preprocess(
+    (value) => (typeof value === 'string' ? value.split(/[\s,;]+/).filter(Boolean) : value),
+    z.array(leaf(kind)),
+  )
+
+function leaf<K extends Expected>(kind: K) {
+  return z.unknown().transform((value, context): Value<K> => {
+    const parsed = value === undefined || typeof value === 'object' ? undefined : kinds[kind](clean(String(value)))
+    if (parsed !== undefined) return parsed as Value<K>
+    const issue = issueOf(kind, value)
+    context.addIssue({ code: 'custom', message: issue.code, params: { ...issue } })
+    return z.NEVER
+  })
+}
+
+const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
+  z.strictObject(shape, { error: () => Object.keys(shape).join(' ') })
+
+const cluster = map({
+  name: leaf('clusterName'),
+  first: leaf('node'),
+  join: wordList('node').default([]),
+  link0: leaf('cidr').optional(),
+  link1: leaf('cidr').optional(),
+})
+
+const cephKeys = ['disks', 'network', 'release'] as const
+
+const storage = map({
+  id: leaf('storage'),
+  type: leaf('storageType'),
+  ...forEachStorageArg(() => leaf('word').optional()),
+  content: wordList('content').optional(),
+  nodes: wordList('node').optional(),
+  shared: leaf('boolean').optional(),
+  /** Data on its LUN may be lost. */
+  wipe: leaf('boolean').optional(),
+  disks: wordList('word').optional(),
+  network: leaf('cidr').optional(),
+  release: leaf('word').optional(),
+}).superRefine((value, context) => {
+  function refuseKeys(keys: string[], near: string): void {
+    for (const key of keys)
+      context.addIssue({ code: 'custom', message: 'stray', path: [key], params: { code: 'unknown-key', near } })
+  }
+  if (value.type === 'ceph') {
+    const allowed = ['nodes', ...cephKeys]
+    const stray = Object.keys(value).filter((key) => !['id', 'type', ...allowed].includes(key))
+    return refuseKeys(stray, allowed.join(', '))
+  }
+  // A wrong type is reported on its own.
+  const { required, hidden } = dependentStorageArgs(typeof value.type === 'string' ? value.type : undefined)
+  const lacking = required.filter((key) => value[key] === undefined)
+  const stray = [...hidden, ...cephKeys].filter((key) => value[key] !== undefined)
+  for (const key of lacking)
+    context.addIssue({ code: 'custom', message: 'missing', path: [key], params: { code: 'missing' } })
+  refuseKeys(stray, required.join(', ') || 'content, nodes')
+})
+
+/** A file that a node downloads to a storage. */
+const download = map({
+  to: leaf('storage'),
+  url: leaf('url'),
+  name: leaf('file'),
+  checksum: leaf('checksum').optional(),
+})
+
+const guest = map({
+  id: leaf('vmid'),
+  name: leaf('guestName'),
+  preset: leaf('preset').optional(),
+  node: leaf('node'),
+  cores: leaf('cores').prefault('1'),
+  memory: leaf('size').prefault('2G'),
+  disk: leaf('disk'),
+  iso: leaf('iso').optional(),
+})
+
+const ha = map({
+  prefer: z.record(z.string(), z.record(z.string(), leaf('priority'))).default({}),
+  guests: z
+    .array(
+      map({
+        guest: leaf('vmid'),
+        prefer: leaf('word').optional(),
+        maxRestart: leaf('tries').prefault('1'),
+        maxRelocate: leaf('tries').prefault('1'),
+        state: leaf('state').prefault('started'),
+      }),
+    )
+    .default([]),
+})
+
+const drill = map({
+  drill: leaf('drill'),
+  node: leaf('node'),
+  expect: z.record(z.string(), leaf('node')).default({}),
+  within: leaf('duration').prefault('180s'),
+})
+
+export const blueprintSchema = map({
+  cluster: cluster.optional(),
+  storage: z.array(storage).default([]),
+  downloads: z.array(download).default([]),
+  guests: z.array(guest).default([]),
+  ha: ha.prefault({}),
+  validate: z.array(drill).default([]),
+})
+
+export type Blueprint = z.output<typeof blueprintSchema>
+
+interface Cross extends Issue {
+  path: (string | number)[]
+}
+
+/** Errors between several values: duplicate names, and references to names that do not exist. */
+export function crossFaults({ storage, guests, ha }: Blueprint): Cross[] {
+  const duplicates = (list: string[], key: string, names: readonly (string | number)[]): Cross[] =>
+    names.flatMap((name, i) => (names.indexOf(name) < i ? [{ path: [...list, i, key], code: 'twice' as const }] : []))
+  const rules = Object.keys(ha.prefer)
+  const unknown = ha.guests.flatMap(({ prefer }, i): Cross[] =>
+    prefer === undefined || rules.includes(prefer)
+      ? []
+      : [{ path: ['ha', 'guests', i, 'prefer'], code: 'unknown-name', near: rules.join(', ') }],
+  )
+  const ids = storage.map(({ id }) => id)
+  const vmids = guests.map(({ id }) => id)
+  const managed = ha.guests.map(({ guest }) => guest)
+  return [
+    ...duplicates(['storage'], 'id', ids),
+    ...duplicates(['guests'], 'id', vmids),
+    ...duplicates(['ha', 'guests'], 'guest', managed),
+    ...unknown,
+  ]
+}
+
+/** `3m` → 180. */
+export function secondsOf(duration: string): number {
+  return Math.round(parseDurationMs(duration)! / 1000)
+}

@@ -1,0 +1,81 @@
+import type { Refused } from '../../core/errors.ts'
+import type { Values } from '../../core/language.ts'
+import type { blueprintEn } from './blueprint-en.ts'
+
+type Texts = typeof blueprintEn
+
+export const sections = ['cluster', 'storage', 'guests', 'ha'] as const
+export type Section = (typeof sections)[number]
+
+/** What each kind of step belongs to. */
+export const sectionOf: Readonly<Record<keyof Texts['steps'], Section>> = {
+  create: 'cluster',
+  join: 'cluster',
+  storage: 'storage',
+  download: 'storage',
+  guest: 'guests',
+  group: 'ha',
+  rule: 'ha',
+  resource: 'ha',
+}
+
+/** The kind of a step, which is the key of its title in the texts, and the values in that title. */
+export interface StepTitle {
+  kind: keyof Texts['steps']
+  values: Values
+}
+
+/** A step of a blueprint: already `done`, still `todo` by its job, or `impossible` for a reason. */
+export type Step = { title: StepTitle } & (
+  | { state: 'done' }
+  | { state: 'todo'; job: Job }
+  | { state: 'impossible'; reason: Reason }
+)
+
+/** The job that does a step. */
+export interface Job {
+  worker:
+    | 'ceph-setup'
+    | 'cluster-create'
+    | 'cluster-join'
+    | 'ha-config'
+    | 'storage-add'
+    | 'storage-download'
+    | 'vm-create'
+  payload: unknown
+  /** The chat command for this step alone. */
+  command: string
+  /** The equivalent shell command. */
+  shell: string
+  /** A LUN that will be erased although it may contain data. Another person must approve. */
+  wipes?: string
+  /** What people should know before they confirm it. */
+  warnings?: string[]
+}
+
+/** A setting of something that exists: its name, its value on the cluster, and its value in the blueprint. */
+type Setting = [name: string, current: string | number | undefined, wanted: string | number | undefined]
+
+export interface Reason {
+  code: keyof Texts['reasons']
+  values: Values
+  /** For `differs`. */
+  settings?: Setting[]
+  /** For `refused`: the error of the step's own command. */
+  refused?: Refused
+}
+
+export const done = (title: StepTitle): Step => ({ title, state: 'done' })
+export const todo = (title: StepTitle, job: Job): Step => ({ title, state: 'todo', job })
+export const impossible = (title: StepTitle, code: Reason['code'], values: Values = {}): Step => ({
+  title,
+  state: 'impossible',
+  reason: { code, values },
+})
+
+/** What exists is compared with the blueprint and never changed. */
+export function compared(title: StepTitle, settings: Setting[]): Step {
+  const different = settings.filter(([, current, wanted]) => current !== wanted)
+  if (different.length === 0) return done(title)
+  return { title, state: 'impossible', reason: { code: 'differs', values: {}, settings: different } }
+}

@@ -1,0 +1,72 @@
+import { findClosedNodes, warnOfClosedNode } from '../../cluster/guests/create/closed-nodes.ts'
+import { guestTitle } from '../../cluster/guests/guest.ts'
+import { sidOf } from '../../cluster/guests/ha-state.ts'
+import { affinitiesOf, allowedNodes } from '../../cluster/ha/affinity.ts'
+import { findStartBlockers } from '../../cluster/ha/prediction/start-blockers.ts'
+import { isInNetwork } from '../../cluster/nodes/network/ipv4.ts'
+import { sharingOf } from '../../cluster/storage/storage-features.ts'
+import { storageParams } from '../../cluster/storage/storage-params.ts'
+import { fill } from '../../core/language.ts'
+import type { Words } from '../../core/ports.ts'
+import type { ClusterFacts } from './cluster-facts.ts'
+import type { Blueprint } from './schema.ts'
+
+/** Settings of a blueprint that are possible but risky. */
+export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, words: Words): string[] => [
+  ...linkWarnings(blueprint, words),
+  ...diskWarnings(blueprint, current, words),
+  ...startWarnings(blueprint, current, words),
+  ...nodeWarnings(blueprint, current, words),
+]
+
+/** A blueprint names the node of each guest, so one that HA has closed is used all the same. */
+function nodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, words: Words): string[] {
+  const closed = findClosedNodes(ha, [])
+  const missing = guests.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
+  return [...new Set(missing.map(({ node }) => node))].flatMap((node) => warnOfClosedNode(node, closed, words))
+}
+
+function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Words): string[] {
+  if (!cluster) return []
+  const withStorage = (['link0', 'link1'] as const).flatMap((link) => {
+    const network = cluster[link]
+    if (network === undefined) return []
+    const storages = storage.filter(({ server, portal }) => isInNetwork(hostOf(server ?? portal ?? ''), network))
+    const names = storages.map(({ id }) => id).join(', ')
+    return names === '' ? [] : [fill(warnings['link-with-storage'], { link, network, storages: names })]
+  })
+  return [...(cluster.link1 === undefined ? [warnings['one-link']] : []), ...withStorage]
+}
+
+const hostOf = (address: string): string => address.replace(/:\d+$/, '')
+
+/** What keeps the existing guests that are to be under HA from starting on other nodes. */
+function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ClusterFacts, words: Words): string[] {
+  const nodes = ha.nodes.map(({ name }) => name)
+  const affinities = affinitiesOf(ha)
+  const managed = ha.guests.filter(({ vmid }) => blueprint.ha.guests.some(({ guest }) => guest === vmid))
+  return managed.flatMap((guest) => {
+    const targets = allowedNodes(affinities, sidOf(guest), nodes)
+    const blockers = findStartBlockers(guest, configs.get(guest.vmid) ?? {}, startFacts, targets)
+    return blockers.map(({ code, values }) => fill(words.errors[code].says, { ...values, name: guestTitle(guest) }))
+  })
+}
+
+/** A VM that is still to be created has no replica, so HA can recover it only from a shared storage. */
+function diskWarnings(
+  { guests, ha, storage: planned }: Blueprint,
+  { storages, configs }: ClusterFacts,
+  { blueprint: { warnings } }: Words,
+): string[] {
+  const isShared = (name: string): boolean => {
+    const existing = storages.find(({ storage }) => storage === name)
+    const added = planned.find(({ id }) => id === name)
+    if (existing || !added) return existing?.shared ?? true
+    if (added.type === 'ceph') return true
+    return storageParams(added.type, added).shared === true || sharingOf(added.type) === 'always'
+  }
+  return guests
+    .filter(({ id }) => !configs.has(id))
+    .filter(({ id, disk }) => ha.guests.some(({ guest }) => guest === id) && !isShared(disk.storage))
+    .map(({ id, name, disk }) => fill(warnings['not-shared'], { name, id, storage: disk.storage }))
+}

@@ -1,0 +1,38 @@
+import { createRequire } from 'node:module'
+import { parentPort } from 'node:worker_threads'
+import { Resvg } from '@resvg/resvg-js'
+import { type EChartsCoreOption, init } from 'echarts'
+import { type UsageChart, usageChartOf } from '../../cluster/guests/usage-chart.ts'
+import { type PlatformChart, platformChartOf } from '../course/platform-chart.ts'
+import { chartOf } from '../drills/picture/options.ts'
+import type { Picture } from '../drills/report/report-picture.ts'
+
+/** The data of a chart. Its options are made in the thread, because they contain functions. */
+export type Chart = Picture | UsageChart | PlatformChart
+
+/** Twice the size, for the screens of phones. */
+const zoom = 2
+
+const { resolve } = createRequire(import.meta.url)
+
+/** With its own font, the same data gives the same picture on every machine. */
+const font = {
+  fontFiles: ['DejaVuSans.ttf', 'DejaVuSans-Bold.ttf'].map((face) => resolve(`dejavu-fonts-ttf/ttf/${face}`)),
+  loadSystemFonts: false,
+  defaultFontFamily: 'DejaVu Sans',
+}
+
+function layOut(data: Chart): { width: number; height: number; option: EChartsCoreOption } {
+  if (data.kind === 'usage') return usageChartOf(data)
+  if (data.kind === 'platforms') return platformChartOf(data)
+  return chartOf(data)
+}
+
+parentPort?.on('message', (data: Chart) => {
+  const { width, height, option } = layOut(data)
+  const chart = init(null, undefined, { renderer: 'svg', ssr: true, width, height })
+  chart.setOption(option)
+  const svg = chart.renderToSVGString()
+  chart.dispose()
+  parentPort?.postMessage(new Resvg(svg, { fitTo: { mode: 'zoom', value: zoom }, font }).render().asPng())
+})

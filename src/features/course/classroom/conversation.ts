@@ -1,0 +1,27 @@
+/** Which cluster a line means depends on where it is typed: a student's private conversation is the simulated one. */
+import { createHash } from 'node:crypto'
+import { isDirectMessage } from '../../../core/direct-messages.ts'
+import type { TypedLine } from '../../../core/events.ts'
+import type { Target } from '../../../core/message.ts'
+import type { Identity } from '../../../core/roles.ts'
+
+export type Speaker = Pick<TypedLine, 'identity' | 'target' | 'thread' | 'isDirect'>
+
+const webPrefix = 'web:learn.'
+
+/** A name for the files and the Redis keys of a student. */
+export const studentIdOf = (identity: Identity): string =>
+  createHash('sha256').update(identity).digest('hex').slice(0, 32)
+
+/** Where a student's cards go: the channel `learn.NAME` of the web chat, or direct messages in Slack and Discord. */
+export function conversationOf(identity: Identity): Target {
+  if (!identity.startsWith('web:')) return identity
+  const name = identity.slice('web:'.length)
+  // A plain name is shorter than an id, so nobody can be named like the channel of another person.
+  return webPrefix + (/^[\p{L}\p{N}_.-]{1,30}$/u.test(name) ? name : studentIdOf(identity))
+}
+
+export const isCourseChannel = (target: Target): boolean => target.startsWith(webPrefix)
+
+export const isInOwnConversation = ({ identity, target, isDirect = false }: Speaker): boolean =>
+  isDirect || isDirectMessage({ identity, target }) || target === conversationOf(identity)

@@ -1,0 +1,30 @@
+import type { Card } from '../../../core/cards/outbox.ts'
+import { BullOutbox } from '../../../engine/messaging/outbox.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Seal } from '../../../engine/store/seal.ts'
+import { conversationOf } from './conversation.ts'
+import { languageOf, type StudentRecord } from './student-files.ts'
+
+/** The only way out of a student's lab. Whomever a card is addressed to, it reaches that student and nobody else. */
+export class StudentOutbox extends BullOutbox {
+  readonly #student: StudentRecord
+
+  constructor(student: StudentRecord, { queueRedis, prefix, seal }: { queueRedis: Redis; prefix: string; seal: Seal }) {
+    super(queueRedis, prefix, seal)
+    this.#student = student
+  }
+
+  override put({ onlyTo, origin, ...card }: Card): Promise<boolean> {
+    const student = this.#student.identity
+    const own = { language: languageOf(this.#student), ...card, target: conversationOf(student), student }
+    return super.put(isAnswerToCommand(card) ? withoutThread(own) : own)
+  }
+}
+
+const isAnswerToCommand = ({ key }: Card): boolean => /^c-\w+$/.test(key)
+
+/** A course that is followed by its buttons would otherwise take place in the thread of its first card. */
+function withoutThread({ thread, ...card }: Card): Card {
+  const { thread: _, ...message } = card.message
+  return { ...card, message }
+}

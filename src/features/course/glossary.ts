@@ -1,0 +1,40 @@
+import { plain } from '../../core/cards/plain.ts'
+import type { Language } from '../../core/language.ts'
+import { closestMatches } from '../../core/parsing/closest-matches.ts'
+import { clusterTerms } from './terms/cluster.ts'
+import { guestTerms } from './terms/guest.ts'
+import { haTerms } from './terms/ha.ts'
+import { storageTerms } from './terms/storage.ts'
+
+interface Explained {
+  name: string
+  /** Other words for it. */
+  also?: readonly string[]
+  means: string
+}
+
+export type Term = Readonly<Record<Language, Explained>> & {
+  /** A command that shows it. */
+  command: string
+}
+
+export const terms: readonly Term[] = [...clusterTerms, ...guestTerms, ...storageTerms, ...haTerms]
+
+/** A term by any of its names in either language; the plural is understood too. */
+export function findTerm(typed: string): Term | undefined {
+  const wanted = plain(typed.trim())
+  const isNamed = ({ name, also = [] }: Explained) =>
+    [name, ...also].some((one) => [plain(one), `${plain(one)}s`, `${plain(one)}es`].includes(wanted))
+  return terms.find((term) => isNamed(term.en) || isNamed(term.es))
+}
+
+const mostClosest = 3
+
+/** The terms with a name that is like the typed text, or like one of its longer words. */
+export function closestTerms(typed: string): Term[] {
+  const names = terms.flatMap(({ en, es }) => [en, es]).flatMap(({ name, also = [] }) => [name, ...also].map(plain))
+  const text = plain(typed.trim()).slice(0, 80)
+  const parts = [text, ...text.split(/\s+/).filter((word) => word.length > 4 || findTerm(word))]
+  const closest = parts.flatMap((part) => closestMatches(part, names)).flatMap((name) => findTerm(name) ?? [])
+  return [...new Set(closest)].slice(0, mostClosest)
+}

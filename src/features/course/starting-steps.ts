@@ -1,0 +1,44 @@
+/** The parts from which lessons build their starting states. */
+import type { ApiCall, StartingStep } from './classroom/student.ts'
+
+export const nodeNames = ['pve1', 'pve2', 'pve3'] as const
+
+export interface LessonVm {
+  vmid: number
+  name: string
+}
+
+export const web1: LessonVm = { vmid: 100, name: 'web1' }
+export const db1: LessonVm = { vmid: 101, name: 'db1' }
+
+export const call = (method: ApiCall['method'], path: string, params: ApiCall['params'] = {}): ApiCall => ({
+  kind: 'call',
+  method,
+  path,
+  params,
+})
+
+/** A stopped VM with its disk on the shared array, unless `settings` say otherwise. */
+export const createVm = (vm: LessonVm, node: string, settings: ApiCall['params'] = {}): ApiCall =>
+  call('POST', `/nodes/${node}/qemu`, {
+    ...vm,
+    cores: 1,
+    memory: 1024,
+    ostype: 'l26',
+    scsi0: 'Storage:4',
+    net0: 'virtio,bridge=vmbr0',
+    ...settings,
+  })
+
+export const startVm = ({ vmid }: LessonVm, node: string): ApiCall =>
+  call('POST', `/nodes/${node}/qemu/${vmid}/status/start`)
+
+/** Proxmox lists a new guest without its name until the next report of its node. */
+export const waitForStatistics: StartingStep = { kind: 'wait', seconds: 15 }
+
+/** Puts a VM under HA and waits until the manager has taken it. @param nodes with priorities: `pve1:2,pve2:1` */
+export const protectWithHa = ({ vmid }: LessonVm, nodes: string): StartingStep[] => [
+  call('POST', '/cluster/ha/resources', { sid: `vm:${vmid}`, state: 'started' }),
+  call('POST', '/cluster/ha/rules', { rule: 'web', type: 'node-affinity', resources: `vm:${vmid}`, nodes }),
+  { kind: 'wait', seconds: 60 },
+]

@@ -1,0 +1,80 @@
+import { collectionOf, held, keepKnownPrivileges } from '../../cluster/access/rights.ts'
+import type { Catalogue, Entry } from '../../core/catalogue.ts'
+import { everyPrivilege, type Need, needsOf, privilegesByPath, type TokenKind } from '../../core/needs.ts'
+import type { Look } from './cluster-checks.ts'
+import { grantLines } from './grant.ts'
+import { type Found, result, type Say } from './say.ts'
+
+export interface Looks extends Record<TokenKind, Look> {
+  /** Whether a worker with --root has reported. */
+  root: boolean
+  /** The major version of Proxmox VE. */
+  major: number
+}
+
+/** Checks for every command whether the tokens have its privileges, with the lines that add missing ones. */
+export function commandChecks(catalogue: Catalogue, looks: Looks, say: Say): Found[] {
+  const entries = catalogue.entries.filter(({ path, file }) => path === file)
+  return entries.map((entry) => commandCheck(entry, catalogue, looks, say))
+}
+
+const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
+
+function commandCheck(entry: Entry, catalogue: Catalogue, looks: Looks, say: Say): Found {
+  const { path: what } = entry
+  const needs = needsOf(entry, catalogue)
+  const missing = [
+    ...tokenKinds.flatMap((kind) => missingPrivileges(kind, needs[kind], catalogue, looks, say)),
+    ...(looks.root ? [] : rootCalls(needs.act, say)),
+  ]
+  if (missing.length === 0) {
+    const privileges = namesOf(Object.values(needs).flat(), looks.major)
+    return result('pass', what, privileges ? say('commandPass', { privileges }) : say('commandNothing'))
+  }
+  const worst = (['fail', 'warn', 'unknown'] as const).find((one) => missing.some(({ verdict }) => verdict === one))!
+  const next = new Set(missing.flatMap((one) => one.next))
+  return result(worst, what, missing.map(({ found }) => found).join('; '), ...next)
+}
+
+const namesOf = (needs: readonly Need[], major: number): string =>
+  [...new Set(privilegesByPath(needs, major).flatMap(({ privileges }) => privileges))].sort().join(', ')
+
+const tokenWords = { read: 'theReading', act: 'theActing', access: 'theAccess' } as const
+
+/** A result for each privilege that a token does not have everywhere. */
+function missingPrivileges(
+  kind: TokenKind,
+  needs: readonly Need[],
+  catalogue: Catalogue,
+  looks: Looks,
+  say: Say,
+): Found[] {
+  const look = looks[kind]
+  const names = namesOf(needs, looks.major)
+  if (names === '') return []
+  if (typeof look === 'string' || !('permissions' in look)) {
+    const token = typeof look === 'string' ? say(tokenWords[kind]) : look.token
+    return [result('unknown', '', say('commandUnknown', { privileges: names, token }))]
+  }
+  const { token } = look
+  return privilegesByPath(needs, looks.major).flatMap(({ path, privileges }) =>
+    keepKnownPrivileges(privileges, look.roles).flatMap((privilege) => {
+      const reach = held(look.permissions, path, privilege)
+      if (reach === 'everywhere') return []
+      const all = keepKnownPrivileges(everyPrivilege(catalogue, kind, looks.major), look.roles)
+      const next = grantLines(look, { path, privileges: [privilege] }, kind, all)
+      if (reach === 'nowhere') {
+        return result('fail', '', say('commandMissing', { token, privilege, path: collectionOf(path) }), ...next)
+      }
+      const only = reach.only.slice(0, 5).join(', ')
+      return result('warn', '', say('commandPartly', { token, privilege, only }), ...next)
+    }),
+  )
+}
+
+const rootCalls = (needs: readonly Need[], say: Say): Found[] =>
+  needs.flatMap((need) => {
+    if (!('rootOnly' in need)) return []
+    const found = `${say('commandRoot', { call: need.rootOnly })}; ${say('rootUnknown')}`
+    return result('unknown', '', found, 'quorum worker --root')
+  })

@@ -1,0 +1,140 @@
+import { setMaxListeners } from 'node:events'
+import type { Fault } from '../../config/faults.ts'
+import type { Catalogue } from '../../core/catalogue.ts'
+import { needsOf, type TokenKind } from '../../core/needs.ts'
+import type { KeyFit } from '../../engine/store/key-fit.ts'
+import type { RedisLook } from '../../engine/store/redis-look.ts'
+import type { CertificateLook } from '../../proxmox/http/certificate.ts'
+import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
+import { cardChecks, type ValidateCards } from './card-checks.ts'
+import { type ChatLooks, chatChecks } from './chat-checks.ts'
+import {
+  clockCheck,
+  endpointCheck,
+  type Look,
+  quorumCheck,
+  readTokenCheck,
+  rootCheck,
+  tokenCheck,
+} from './cluster-checks.ts'
+import { commandChecks } from './command-checks.ts'
+import { faultChecks, type InstallationLook, installationChecks, keyFitChecks } from './installation-checks.ts'
+import { isRedisLocal, type Locations, locationChecks, ownServicesAt, type Site } from './location-checks.ts'
+import type { Check, Doctor } from './port.ts'
+import { redisChecks } from './redis-checks.ts'
+import { placed, type Say, speaker } from './say.ts'
+
+export interface WatchedCluster {
+  name: string
+  endpoints: readonly string[]
+  isPinned: boolean
+  certificate(endpoint: string): Promise<CertificateLook>
+  /** Clients with the token `read`, if this process has it: for all endpoints, and for one of them. */
+  read: Proxmox | undefined
+  at(endpoint: string): Proxmox | undefined
+  rights(kind: TokenKind, signal: AbortSignal): Promise<Look>
+  hasRoot(): Promise<boolean>
+}
+
+export interface DoctorPorts extends Locations {
+  catalogue: Catalogue
+  /** With errors in the configuration there are no clusters to check. */
+  installation(): InstallationLook | { faults: readonly Fault[] }
+  redis: Locations['redis'] & { look(): Promise<RedisLook> }
+  clusters: readonly WatchedCluster[]
+  chat: ChatLooks
+  /** Absent without Slack. */
+  validateCards?: ValidateCards | undefined
+  /** Left out by a running bot, which has checked its key at the start. */
+  keyFit?(): Promise<KeyFit | 'unknown'>
+  now(): number
+}
+
+/** Runs all checks in parallel. Each check has its own timeout. */
+export function createDoctor(ports: DoctorPorts): Doctor {
+  return {
+    async examine({ language, clusters, signal }) {
+      // Dozens of requests listen to this signal; Node.js would print a warning.
+      setMaxListeners(0, signal)
+      const say = speaker(language)
+      const wanted = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
+      const isLocal = await isRedisLocal(ports)
+      const [keyFit, redis, chat, cards, examined] = await Promise.all([
+        ports.keyFit?.(),
+        redisChecks(ports.redis.at, isLocal, ports.redis.look, say),
+        chatChecks(ports.chat, say),
+        cardChecks(ports.validateCards, say),
+        Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal }, say))),
+      ])
+      const look = ports.installation()
+      const installation = 'faults' in look ? faultChecks(look.faults, say) : installationChecks(look, !isLocal, say)
+      const sites = examined.map(({ site }) => site)
+      return [
+        ...placed({ area: 'installation' }, installation),
+        ...placed({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', say)]),
+        ...placed({ area: 'installation' }, await locationChecks(ports, sites, say)),
+        ...placed({ area: 'chat' }, [...chat, ...cards]),
+        ...examined.flatMap(({ checks }) => checks),
+      ]
+    },
+    ownServicesAt: (addresses) => ownServicesAt(ports, addresses),
+  }
+}
+
+interface Examining extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network'> {
+  signal: AbortSignal
+}
+
+async function examineCluster(
+  cluster: WatchedCluster,
+  { catalogue, now, network, signal }: Examining,
+  say: Say,
+): Promise<{ checks: Check[]; site: Site }> {
+  const { read, name, isPinned } = cluster
+  const [status, version, readLook, actLook, accessLook, hasRoot, endpoints] = await Promise.all([
+    read ? read.clusterStatus({ signal }).catch(asError) : new Error(say('noReading')),
+    read?.version({ signal }).catch(() => undefined),
+    cluster.rights('read', signal),
+    cluster.rights('act', signal),
+    cluster.rights('access', signal),
+    cluster.hasRoot().catch(() => false),
+    Promise.all(
+      cluster.endpoints.map((endpoint) => {
+        const certificate = () => cluster.certificate(endpoint)
+        return endpointCheck({ endpoint, isPinned, certificate, proxmox: cluster.at(endpoint), now, signal }, say)
+      }),
+    ),
+  ])
+  const members = status instanceof Error ? [] : status.members
+  const online = members.filter((member) => member.online).map((member) => member.name)
+  const clocks = read && online.length > 1 ? [await clockCheck(read, online, { now, signal }, say)] : []
+  const looks = { read: readLook, act: actLook, access: accessLook, root: hasRoot, major: version?.major ?? 9 }
+  const checks = [
+    ...placed({ area: 'cluster', cluster: name }, [
+      ...endpoints,
+      quorumCheck(status, say),
+      ...clocks,
+      readTokenCheck(readLook, say),
+      tokenCheck('act', actLook, say),
+      ...(hasRoot || needsRoot(catalogue) ? [rootCheck(hasRoot, say)] : []),
+    ]),
+    ...placed({ area: 'command', cluster: name }, commandChecks(catalogue, looks, say)),
+  ]
+  return { checks, site: { cluster: name, nodes: await nodeAddresses(cluster, members, network) } }
+}
+
+const needsRoot = (catalogue: Catalogue): boolean =>
+  catalogue.entries.some((entry) => needsOf(entry, catalogue).act.some((need) => 'rootOnly' in need))
+
+const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
+
+async function nodeAddresses(
+  { endpoints }: WatchedCluster,
+  members: ClusterStatus['members'],
+  network: Locations['network'],
+): Promise<string[]> {
+  if (!network) return []
+  const hosts = endpoints.map((endpoint) => new URL(endpoint).hostname.replace(/^\[|\]$/g, ''))
+  const resolved = await Promise.all(hosts.map((host) => network.resolve(host)))
+  return [...new Set([...resolved.flat(), ...members.flatMap(({ ip }) => ip ?? [])])]
+}

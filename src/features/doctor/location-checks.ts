@@ -1,0 +1,69 @@
+import type { RedisAddress } from '../../config/redis-url.ts'
+import { type Found, result, type Say } from './say.ts'
+
+/** IP addresses of one machine, IPv6 in lower case. */
+export type Addresses = readonly string[]
+
+/** How to find out where something runs. */
+export interface Network {
+  /** The addresses of this machine. */
+  own(): Addresses
+  resolve(host: string): Promise<Addresses>
+}
+
+export interface Locations {
+  redis: { at: RedisAddress | undefined }
+  /** Absent in the lab, where the simulated cluster always runs on this machine. */
+  network?: Network | undefined
+}
+
+/** A watched cluster with the known addresses of its nodes. */
+export interface Site {
+  cluster: string
+  nodes: Addresses
+}
+
+async function redisAddresses({ redis: { at }, network }: Locations): Promise<Addresses> {
+  if (!at || at.kind === 'unix' || !network) return []
+  const hosts = at.kind === 'tcp' ? [at.host] : at.sentinels.map(({ host }) => host)
+  return (await Promise.all(hosts.map((host) => network.resolve(host)))).flat()
+}
+
+/** Whether Redis runs on this machine: through a socket, or at a local address. */
+export async function isRedisLocal(locations: Locations): Promise<boolean> {
+  const { redis, network } = locations
+  if (!redis.at || redis.at.kind === 'unix' || !network) return true
+  const addresses = await redisAddresses(locations)
+  return addresses.length > 0 && addresses.every((address) => network.own().includes(address))
+}
+
+/** Which parts of Quorum run on the machine with these addresses. */
+export async function ownServicesAt(locations: Locations, addresses: Addresses): Promise<('bot' | 'redis')[]> {
+  if (!locations.network) return []
+  const isThere = (all: Addresses) => all.some((one) => addresses.includes(one))
+  const own = locations.network.own()
+  const ofRedis = (await isRedisLocal(locations)) ? own : await redisAddresses(locations)
+  return [...(isThere(own) ? (['bot'] as const) : []), ...(isThere(ofRedis) ? (['redis'] as const) : [])]
+}
+
+export async function locationChecks(locations: Locations, sites: readonly Site[], say: Say): Promise<Found[]> {
+  if (!locations.network || sites.length === 0) return []
+  const ofBot = locationCheck(say('locationBot'), locations.network.own(), sites, say)
+  if (await isRedisLocal(locations)) return [ofBot]
+  return [ofBot, locationCheck(say('locationRedis'), await redisAddresses(locations), sites, say)]
+}
+
+/**
+ * Warns if Quorum or Redis runs on a node of a watched cluster. It cannot find out whether they run in a guest of the
+ * cluster, which would be as bad.
+ */
+function locationCheck(what: string, own: Addresses, sites: readonly Site[], say: Say): Found {
+  const known = sites.filter(({ nodes }) => nodes.length > 0)
+  for (const { cluster, nodes } of known) {
+    const address = own.find((one) => nodes.includes(one))
+    if (address === undefined) continue
+    return result('warn', what, say('locationWarn', { address, cluster }), say('locationMove', { cluster }))
+  }
+  if (known.length < sites.length || own.length === 0) return result('unknown', what, say('locationUnknown'))
+  return result('pass', what, say('locationPass'))
+}

@@ -1,0 +1,31 @@
+import type { Language } from '../../core/language.ts'
+
+/** `unknown`: the check could not run. It never counts as passed. */
+export type Verdict = 'pass' | 'warn' | 'fail' | 'unknown'
+
+/** One result, with texts in the asker's language. */
+export interface Check {
+  area: 'installation' | 'redis' | 'chat' | 'cluster' | 'command'
+  cluster?: string
+  what: string
+  verdict: Verdict
+  found: string
+  /** Commands to paste, in order. A line that starts with `#` describes a manual step. */
+  next: readonly string[]
+}
+
+export interface Doctor {
+  /** Runs all checks. Failed checks are results too, so it never rejects. `clusters`: default all. */
+  examine(ask: { language: Language; clusters?: readonly string[]; signal: AbortSignal }): Promise<Check[]>
+  /** Which parts of Quorum run at one of these addresses. Always empty in the lab. */
+  ownServicesAt(addresses: readonly string[]): Promise<('bot' | 'redis')[]>
+}
+
+/** The worst result, for the title and the exit code. */
+export const worstOf = (checks: readonly Check[]): Verdict =>
+  (['fail', 'warn', 'unknown'] as const).find((verdict) => checks.some((check) => check.verdict === verdict)) ?? 'pass'
+
+const worstFirst: readonly Verdict[] = ['fail', 'warn', 'unknown', 'pass']
+
+export const problemsFirst = (checks: readonly Check[]): Check[] =>
+  checks.toSorted((a, b) => worstFirst.indexOf(a.verdict) - worstFirst.indexOf(b.verdict))

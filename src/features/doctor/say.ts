@@ -1,0 +1,24 @@
+import { fill, type Language, type Values } from '../../core/language.ts'
+import type { Check, Verdict } from './port.ts'
+import { type Word, words } from './words.ts'
+
+export type Say = (word: Word, values?: Values) => string
+
+/** A check without its area and cluster. */
+export type Found = Omit<Check, 'area' | 'cluster'>
+
+export const speaker =
+  (language: Language): Say =>
+  (word, values) =>
+    fill(words[language][word], values)
+
+export const result = (verdict: Verdict, what: string, found: string, ...next: string[]): Found => ({
+  ...{ verdict, what, found, next },
+})
+
+export const placed = (about: Pick<Check, 'area' | 'cluster'>, found: readonly Found[]): Check[] =>
+  found.map((one) => ({ ...about, ...one }))
+
+/** The first line of an error, shortened for a table. */
+export const reason = (error: unknown): string =>
+  (error instanceof Error ? error.message || error.name : String(error)).split('\n')[0]!.slice(0, 200)

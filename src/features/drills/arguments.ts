@@ -1,0 +1,72 @@
+import { type DrillKind, drillKinds } from '../../cluster/ha/prediction/impact.ts'
+import { findStorage } from '../../cluster/storage/find-storage.ts'
+import { arg } from '../../core/args.ts'
+import type { CommandWords, PlanContext } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import { findNode } from '../../core/guests/find.ts'
+import type { DrillOrder } from './order.ts'
+import { findOtherNode, planDrill, readDrillFacts } from './predict.ts'
+
+/** The arguments of every command that plans a drill. */
+export const drillArguments = {
+  node: arg.node(),
+  kind: arg.choice(drillKinds).prefault('shutdown'),
+  storage: arg.storage().optional(),
+  accept: arg.text().optional(),
+  expect: arg.choice(['moves', 'nothing']).prefault('moves'),
+}
+
+export const drillArgumentTexts = {
+  en: {
+    node: 'The node that fails',
+    kind: 'How it fails',
+    storage: 'The storage that it loses (kind:storage)',
+    accept: 'Guests not managed by HA that may go down too',
+    expect: 'Whether HA should move something',
+  },
+  es: {
+    node: 'El nodo que falla',
+    kind: 'Cómo falla',
+    storage: 'El almacenamiento que pierde (kind:storage)',
+    accept: 'Guests sin HA que también pueden apagarse',
+    expect: 'Si HA debe mover algo',
+  },
+}
+
+/** `kind:storage` needs the argument `storage`; the other kinds do not take it. */
+export const requiredArguments = ({ kind }: Readonly<Record<string, string>>) =>
+  kind === 'storage' ? { required: ['storage'] as const, hidden: [] } : { required: [], hidden: ['storage'] as const }
+
+interface TypedDrill {
+  node: string
+  kind: DrillKind
+  storage?: string | undefined
+  accept?: string | undefined
+  expect: 'moves' | 'nothing'
+}
+
+/**
+ * Reads the cluster and plans the drill that a person has typed. The order has the node and the storage as the cluster
+ * spells them. `otherNode` does not fail in the drill.
+ * @throws Refused `unknown-node`, `node-offline`, `no-storage`, `no-storage-near`, `storage-of-kind`
+ */
+export async function planTypedDrill(
+  { kind, storage, accept = '', expect, ...typed }: TypedDrill,
+  { proxmox, services, cluster, signal }: Omit<PlanContext<unknown, CommandWords>, 'args' | 'say'>,
+) {
+  const { nodes } = await proxmox.resources({ signal })
+  const node = findNode(nodes, typed.node, cluster).name
+  if (storage !== undefined && kind !== 'storage') throw new Refused('storage-of-kind', { node, kind, storage })
+  const order: DrillOrder = {
+    node,
+    kind,
+    accept: accept.split(/[\s,;]+/).filter(Boolean),
+    expectsNothing: expect === 'nothing',
+  }
+  if (kind === 'storage') {
+    order.storage = findStorage(await proxmox.storageConfig({ signal }), storage ?? '', cluster).storage
+  }
+  const facts = await readDrillFacts(proxmox, { ...order, services, cluster, signal })
+  const { storages } = facts.look
+  return { order, plan: planDrill(facts, order), otherNode: findOtherNode(nodes, node), storages }
+}

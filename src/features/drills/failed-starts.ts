@@ -1,0 +1,53 @@
+import { numberOf } from '../../cluster/guests/ha-state.ts'
+import { redact } from '../../core/redact.ts'
+import type { Snapshot } from './observe.ts'
+import type { Baseline, DrillContext } from './prepare.ts'
+
+export interface FailedStart {
+  sid: string
+  node: string
+  /** Proxmox's own line. */
+  reason: string
+}
+
+/** Tells people of each guest that fails to start during a drill, as soon as that is known: its users are waiting. */
+export class FailedStarts {
+  readonly #context: DrillContext
+  readonly #baseline: Baseline
+  /** By guest and node, since HA tries several times on each. */
+  readonly #lines = new Map<string, string>()
+
+  constructor(context: DrillContext, baseline: Baseline) {
+    this.#context = context
+    this.#baseline = baseline
+  }
+
+  /** A sentence for each failure so far. */
+  get lines(): string[] {
+    return [...this.#lines.values()]
+  }
+
+  /** Shows the failure on the card and in its thread. After a crash the same message is edited. */
+  async announce({ sid, node, reason }: FailedStart): Promise<void> {
+    const key = `start.${numberOf(sid)}.${node}`
+    if (this.#lines.has(key)) return
+    const { say, says, shows, words } = this.#context
+    const name = this.#baseline.impact.predictions.find((one) => one.sid === sid)?.name
+    const title = say('startFailed', { name, sid, node })
+    const text = say('startFailedText', { reason, guest: numberOf(sid) })
+    await says(key, { title, state: 'failed', text })
+    this.#lines.set(key, `${title}: ${text}`)
+    await shows([{ name: words.say.warning, value: this.lines.join('\n') }])
+  }
+
+  /** Announces the starts by HA that have failed. HA's own state shows neither them nor their reason; only their tasks do. */
+  async announceTasks({ tasks }: Snapshot): Promise<void> {
+    const { at, managed, impact } = this.#baseline
+    for (const { type, id, node, starttime, exit } of tasks) {
+      const isStart = (type === 'qmstart' || type === 'vzstart') && starttime >= Math.floor(at)
+      if (!isStart || exit === undefined || /^(?:OK|WARNINGS)/.test(exit)) continue
+      const guest = impact.predictions.find(({ sid }) => String(numberOf(sid)) === id && managed.includes(sid))
+      if (guest) await this.announce({ sid: guest.sid, node, reason: redact(exit) })
+    }
+  }
+}

@@ -1,0 +1,124 @@
+import { readHa } from '../../cluster/guests/ha-state.ts'
+import { affinitiesOf, type HaConfiguration } from '../../cluster/ha/affinity.ts'
+import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
+import { fill } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
+import { moment } from '../../core/time.ts'
+import { isMoving } from './downtime.ts'
+import type { Drills } from './drills.ts'
+import type { DrillReport } from './report/report.ts'
+import type { ReportReader } from './report/report-card.ts'
+
+/** The last drill in which a guest recovered as predicted. `at`: seconds on Proxmox's clock. */
+export interface Proof {
+  at: number
+  kind: string
+  drill: string
+}
+
+interface ProvenGuest {
+  sid: string
+  name: string
+  node: string
+  proof: Proof | undefined
+}
+
+/** A HA group or rule. Without a name: the guests managed by HA that are in none. */
+export interface ProvenGroup {
+  name?: string
+  guests: ProvenGuest[]
+  /** The oldest proof of its guests. Undefined: at least one guest was never tested. */
+  proof: Proof | undefined
+  overdue: boolean
+}
+
+type Site = Omit<HaConfiguration, 'managed'> & {
+  managed: readonly { sid: string; state: string; group?: string }[]
+  guests: readonly { vmid: number; name: string; node: string }[]
+}
+
+/** When each HA group was last tested by a drill. A guest that only stayed where it was counts as not tested. */
+export function findProvenGroups(
+  site: Site,
+  reports: readonly DrillReport[],
+  { nowSeconds, withinSeconds }: { nowSeconds: number; withinSeconds: number },
+): ProvenGroup[] {
+  const { nodeAffinities, resourceAffinities } = affinitiesOf(site)
+  const started = site.managed.filter(({ state }) => state === 'started').map(({ sid }) => sid)
+  const rules = [...nodeAffinities, ...resourceAffinities].filter(({ disabled }) => !disabled)
+  const withoutRule = started.filter((sid) => !rules.some(({ sids }) => sids.includes(sid)))
+  const proofs = findProofs(reports)
+  const describeGuest = (sid: string): ProvenGuest => {
+    const guest = site.guests.find(({ vmid }) => sid.endsWith(`:${vmid}`))
+    return { sid, name: guest?.name || sid, node: guest?.node ?? '', proof: proofs.get(sid) }
+  }
+  return [...rules.map(({ name, sids }) => ({ name, sids })), { sids: withoutRule }].flatMap(({ sids, ...named }) => {
+    const guests = sids.filter((sid) => started.includes(sid)).map(describeGuest)
+    if (guests.length === 0) return []
+    const tested = guests.flatMap((guest) => guest.proof ?? []).sort((a, b) => a.at - b.at)
+    const proof = tested.length === guests.length ? tested[0] : undefined
+    const overdue = proof === undefined || nowSeconds - proof.at > withinSeconds
+    return [{ ...named, guests, proof, overdue }]
+  })
+}
+
+/** The same for a cluster as it is now. */
+export async function readProvenGroups(
+  proxmox: ProxmoxPort,
+  drills: Pick<Drills, 'list' | 'provenWithinMs'>,
+  { cluster, signal, now = Date.now() }: { cluster: string; signal: AbortSignal; now?: number },
+): Promise<ProvenGroup[]> {
+  const [site, reports] = await Promise.all([readHa(proxmox, signal), drills.list(cluster)])
+  return findProvenGroups(site, reports, { nowSeconds: now / 1000, withinSeconds: drills.provenWithinMs / 1000 })
+}
+
+function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof> {
+  const proofs = new Map<string, Proof>()
+  for (const { id, kind, startedAt, guests } of reports) {
+    for (const { sid, verdict, predicted } of guests) {
+      const hasRecovered = verdict === 'as-predicted' && isMoving(predicted)
+      if (hasRecovered && startedAt > (proofs.get(sid)?.at ?? 0)) proofs.set(sid, { at: startedAt, kind, drill: id })
+    }
+  }
+  return proofs
+}
+
+const maxRows = 20
+
+/** The groups that no drill has tested for `withinMs`. */
+export function overdueCard(groups: readonly ProvenGroup[], withinMs: number, reader: ReportReader): Message {
+  const days = withinMs / (24 * 3600_000)
+  const { labels, overdue: texts } = reader.words.ha.drill
+  const overdue = groups.filter((group) => group.overdue)
+  const [first] = overdue
+  if (!first) return { title: fill(texts.none, { days }), state: 'ok' }
+  return {
+    title: fill(overdue.length === 1 ? texts.one : texts.many, { count: overdue.length, days }),
+    state: 'warning',
+    text: fill(texts.next, { node: first.guests[0]!.node }),
+    table: {
+      columns: [texts.group, labels.guests, texts.tested],
+      rows: overdue
+        .slice(0, maxRows)
+        .map((group) => [
+          groupName(group, reader),
+          group.guests.map(({ name, sid }) => `${name} (${sid})`).join(', '),
+          describeProof(group, reader),
+        ]),
+    },
+  }
+}
+
+export const groupName = ({ name }: ProvenGroup, { words }: Pick<ReportReader, 'words'>): string =>
+  name ?? words.ha.drill.overdue.noGroup
+
+/** When and how a group was last tested, or which of its guests never were. */
+export function describeProof({ guests, proof }: ProvenGroup, { words, language, tz }: ReportReader): string {
+  if (proof) {
+    const kind = words.ha.impact.kinds[proof.kind as DrillKind]
+    return `${moment(proof.at * 1000, { language, tz })}, ${kind} (${proof.drill})`
+  }
+  const untested = guests.filter((guest) => guest.proof === undefined).map(({ name }) => name)
+  return fill(words.ha.drill.overdue.never, { guests: untested.join(', ') })
+}

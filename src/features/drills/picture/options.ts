@@ -1,0 +1,167 @@
+import type { BandState, Bands, Picture, Trend } from '../report/report-picture.ts'
+
+/** Told apart without colour too: light to dark in the order of trouble. */
+const colours: Record<BandState, string> = {
+  up: '#2f9e63',
+  leaving: '#e3b341',
+  down: '#c93c37',
+  unknown: '#9aa4af',
+}
+
+const ink = '#1f2328'
+const font = { fontFamily: 'DejaVu Sans', color: ink }
+const width = 960
+const right = 150
+const rowHeight = 44
+const top = 120
+const bottom = 90
+
+interface Sized {
+  width: number
+  height: number
+  option: Record<string, unknown>
+}
+
+/** The picture as a chart, wide enough for a phone held upright. */
+export function chartOf(picture: Picture): Sized {
+  const { height, ...option } = picture.kind === 'bands' ? bandsChart(picture.bands) : trendChart(picture.trend)
+  return { width, height, option: { animation: false, backgroundColor: '#ffffff', ...option } }
+}
+
+/** Without a canvas text is measured as if it were thin; bold letters take so much more. */
+const boldIsWider = 1.4
+
+/** A long title continues in a second line. */
+const titleOf = (text: string) => ({
+  text,
+  left: 24,
+  top: 18,
+  textStyle: {
+    ...font,
+    fontSize: 22,
+    fontWeight: 'bold',
+    width: (width - 2 * 24) / boldIsWider,
+    overflow: 'break',
+    lineHeight: 28,
+  },
+})
+
+/** An axis of seconds with about eight marks, the last of them at its end. */
+function secondsAxis(name: string, highest: number) {
+  const steps = [1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600, 900, 1800, 3600]
+  const interval = steps.find((step) => highest / step <= 9) ?? 7200
+  return {
+    type: 'value',
+    min: 0,
+    max: Math.ceil(highest / interval) * interval,
+    interval,
+    name,
+    nameTextStyle: { ...font, fontSize: 13 },
+    axisLabel: { ...font, fontSize: 13 },
+    splitLine: { lineStyle: { color: '#d0d7de' } },
+  }
+}
+
+/** Dashed lines across the chart, each with its label. */
+const dashedLines = (label: object, data: object[]) => ({
+  symbol: 'none',
+  silent: true,
+  lineStyle: { color: ink, type: 'dashed', width: 1 },
+  label: { ...font, ...label },
+  data,
+})
+
+function bandsChart({ title, to, rows, marks, legend, axis }: Bands) {
+  const spans = rows.flatMap((row, index) => row.spans.map((span) => ({ ...span, index })))
+  const states = (Object.keys(colours) as BandState[]).filter((state) => spans.some((span) => span.state === state))
+  const end = Math.max(to / 1000, 1)
+  const bands = states.map((state) => ({
+    type: 'custom',
+    name: legend[state],
+    itemStyle: { color: colours[state] },
+    encode: { x: [1, 2], y: 0 },
+    data: spans.filter((span) => span.state === state).map((span) => [span.index, span.from / 1000, span.to / 1000]),
+    renderItem: drawBand(colours[state]),
+  }))
+  const notes = {
+    type: 'custom',
+    data: rows.flatMap(({ note }, row) => (note === undefined ? [] : [[row, end, note]])),
+    renderItem: (_: unknown, api: Drawing) => {
+      const [x, y] = api.coord([api.value(1), api.value(0)])
+      const style = { text: rows[Number(api.value(0))]!.note, fontFamily: font.fontFamily, fontSize: 14, fill: ink }
+      return { type: 'text', x: x + 8, y: y - 8, style }
+    },
+  }
+  const lines = marks.map(({ at, label }) => ({ xAxis: at / 1000, label: { formatter: label } }))
+  return {
+    height: top + bottom + rows.length * rowHeight,
+    title: titleOf(title),
+    legend: {
+      bottom: 12,
+      data: states.map((state) => legend[state]),
+      textStyle: { ...font, fontSize: 14 },
+      icon: 'roundRect',
+      itemGap: 34,
+    },
+    grid: { left: 170, right, top, bottom },
+    xAxis: { ...secondsAxis(axis, end), nameLocation: 'middle', nameGap: 30 },
+    yAxis: {
+      type: 'category',
+      inverse: true,
+      data: rows.map(({ name }) => (name.length > 20 ? `${name.slice(0, 19)}…` : name)),
+      axisLabel: { ...font, fontSize: 14 },
+      axisTick: { show: false },
+    },
+    series: [
+      ...bands,
+      notes,
+      { type: 'line', data: [], markLine: dashedLines({ fontSize: 12, rotate: 0, position: 'start' }, lines) },
+    ],
+  }
+}
+
+interface Drawing {
+  value(dimension: number): number | string
+  coord(point: (number | string)[]): [number, number]
+  size(point: number[]): [number, number]
+}
+
+const drawBand = (fill: string) => (_: unknown, api: Drawing) => {
+  const [x, y] = api.coord([api.value(1), api.value(0)])
+  const [end] = api.coord([api.value(2), api.value(0)])
+  const height = api.size([0, 1])[1] * 0.62
+  return {
+    type: 'rect',
+    shape: { x, y: y - height / 2, width: Math.max(end - x, 2), height, r: 3 },
+    style: { fill },
+  }
+}
+
+function trendChart({ title, axis, bars }: Trend) {
+  const left = 80
+  const highest = Math.max(...bars.map(({ seconds }) => seconds), 1)
+  const labelWidth = (width - 2 * left) / bars.length - 8
+  return {
+    height: 560,
+    title: titleOf(title),
+    grid: { left, right: left, top: 90, bottom: 110 },
+    xAxis: {
+      type: 'category',
+      data: bars.map(({ label }) => label),
+      axisLabel: { ...font, fontSize: 13, interval: 0, width: labelWidth, overflow: 'break', lineHeight: 17 },
+      axisTick: { show: false },
+    },
+    yAxis: secondsAxis(axis, highest),
+    series: [
+      {
+        type: 'bar',
+        barMaxWidth: 60,
+        data: bars.map(({ seconds, ok }) => ({
+          value: seconds,
+          itemStyle: { color: ok ? colours.up : colours.down },
+        })),
+        label: { show: true, position: 'top', ...font, fontSize: 14, formatter: '{c} s', backgroundColor: '#ffffff' },
+      },
+    ],
+  }
+}

@@ -1,0 +1,54 @@
+import { describePrediction } from '../../cluster/guests/prediction.ts'
+import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
+import { fill, type Values } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
+import type { Words } from '../../core/ports.ts'
+import { formatDuration } from '../../core/time.ts'
+import { type Check, describeCheck } from './check.ts'
+import { acceptAll, type DrillOrder, formatOptions } from './order.ts'
+import type { DrillPlan } from './predict.ts'
+
+/** What people confirm: what the drill tests, and what happens to each running guest. */
+export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, words: Words): Field[] {
+  const { drill, impact: texts } = words.ha
+  const running = impact.predictions.filter(({ outcome }) => outcome !== 'off')
+  return [
+    { name: drill.labels.kind, value: `${texts.kinds[kind]}. ${drill.proves[kind]}` },
+    ...running.map((prediction) => ({
+      name: `${prediction.name} (${prediction.sid})`,
+      value: describeInDrill(prediction, words)[0],
+    })),
+    ...(kind === 'storage' ? [holdField({ impact }, words)] : []),
+  ]
+}
+
+/** What happens to a guest and why. Unlike a real failure, a drill starts the guests again that HA does not manage. */
+export function describeInDrill(prediction: Prediction, words: Words): [then: string, why: string] {
+  const { down, again, alone } = words.ha.drill
+  const values = { ...prediction.values, node: prediction.from }
+  const [then, why] = describePrediction(prediction, words)
+  if (prediction.code === 'not-ha') return [fill(again, values), fill(alone, values)]
+  return [prediction.outcome === 'down' ? fill(down, values) : then, why]
+}
+
+/** For how long the node loses its storage. */
+export const holdField = ({ impact }: Pick<DrillPlan, 'impact'>, words: Words): Field => ({
+  name: words.ha.drill.labels.held,
+  value: formatDuration(impact.down.to),
+})
+
+/** The checks with one result, in words. */
+export const describeChecks = (
+  checks: readonly Check[],
+  result: Check['result'],
+  { node }: DrillOrder,
+  words: Words,
+): string[] =>
+  checks.filter((check) => check.result === result).map((check) => describeCheck(check, node, words.ha.drill))
+
+/** What the refusal `checks-failed` says, with the options of `drill plan` for the same drill. Undefined: no check failed. */
+export function describeFailure(checks: readonly Check[], order: DrillOrder, words: Words): Values | undefined {
+  const failed = describeChecks(checks, 'fail', order, words)
+  if (failed.length === 0) return undefined
+  return { node: order.node, options: formatOptions(acceptAll(order, checks)), checks: failed.join('\n') }
+}

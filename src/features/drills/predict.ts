@@ -1,0 +1,140 @@
+import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
+import { readSite, type SiteLook } from '../../cluster/guests/prediction.ts'
+import { modelCluster } from '../../cluster/ha/cluster-model.ts'
+import { type Impact, impactOf } from '../../cluster/ha/prediction/impact.ts'
+import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
+import type { DrillMeans } from '../../cluster/nodes/power-device.ts'
+import { readCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
+import type { Services } from '../../core/services.ts'
+import { type Check, checkNodeFault, checkStorageFault, type Surroundings } from './check.ts'
+import type { DrillOrder } from './order.ts'
+
+/** What a drill is predicted to do, and whether it may run. */
+export interface DrillPlan {
+  impact: Impact
+  checks: Check[]
+  /** Guests that move must run again within this time. */
+  withinSeconds: number
+}
+
+/** What the prediction and the checks are made from. */
+interface DrillFacts extends Surroundings {
+  look: SiteLook
+  cephLoss: CephLoss
+  means: DrillMeans
+  hasWakeAddress: boolean
+  /** For a drill in which the node loses a storage. */
+  cut?: StorageCut
+}
+
+/** Added to the predicted downtime: the timers of Proxmox, and the start of a guest. */
+const toleranceSeconds = 60
+
+/** Predicts the effects of a drill and makes all checks. Pure: the facts have been read before. */
+export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
+  const { ha } = facts.look
+  const site = modelCluster(facts.look)
+  const { node, kind, accept: accepted, expectsNothing } = order
+  const lrm = ha.manager?.lrms[node]
+  const common = {
+    ...facts,
+    site,
+    accepted,
+    lrm: lrm?.mode === 'active' ? lrm.state : lrm?.mode,
+    hasServices: site.managed.some((one) => one.node === node && one.wanted === 'started'),
+  }
+  if (kind === 'storage') {
+    if (!facts.cut) throw new Error('a drill of the kind storage needs the facts of its storage')
+    const impact = storageImpact(site, { ...facts.cut, node })
+    const checks = checkStorageFault({ ...common, impact, cut: facts.cut })
+    return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
+  }
+  const impact = impactOf(site, { node, kind })
+  const checks = checkNodeFault({ ...common, kind, impact, expectsNothing })
+  return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
+}
+
+/** The part of a plan that an approval covers. If it changes before the drill starts, people are asked again. */
+export const approvedPart = ({ impact, checks }: DrillPlan) => ({
+  predictions: impact.predictions.map(({ sid, outcome, to, possibleTargets, code }) => ({
+    sid,
+    outcome,
+    to: to ?? possibleTargets,
+    code,
+  })),
+  checks: checks.filter(({ result }) => result !== 'pass').map(({ code, result }) => ({ code, result })),
+})
+
+type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
+
+/** Tasks that leave something broken when their node fails. */
+const fragileTask = /^(?:vzdump|qmigrate|vzmigrate|qmclone|vzclone|qmrestore|vzrestore|imgcopy|move|hamigrate|srv)/
+const consoleTask = /^(?:vnc|spice|term)/
+
+/** Reads from the cluster what a plan needs. */
+export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
+  const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
+    readSite(proxmox, (guest) => guest.node === node, signal),
+    proxmox.clusterTasks({ signal }).catch(() => []),
+    isOnlyWayIn(proxmox, node, signal),
+    proxmox.wakeAddress(node, { signal }).then(Boolean, () => false),
+    readCephLoss(proxmox, { node }, { signal }),
+  ])
+  const { nodes } = look.ha
+  const cut = storage === undefined ? {} : { cut: await readCut(proxmox, storage, { sections: look.storages, nodes }) }
+  // A task of any type may hang when its node loses a storage.
+  const mayHang = (type: string, at: string) => storage !== undefined && at === node && !consoleTask.test(type)
+  const running = tasks.filter(
+    ({ endtime, type, node: at }) => endtime === undefined && (fragileTask.test(type) || mayHang(type, at)),
+  )
+  return {
+    look,
+    isOnlyWay,
+    hasWakeAddress,
+    cephLoss,
+    ...cut,
+    tasks: running.map(({ type, id, node: at }) => `${type} ${id} (${at})`),
+  }
+}
+
+interface FactSources {
+  jobs: Pick<Services['jobs'], 'list'>
+  incidents: Pick<Services['incidents'], 'list'>
+  doctor: Pick<Services['doctor'], 'ownServicesAt'>
+  drills: Pick<Services['drills'], 'means'>
+}
+
+/** Reads everything that a plan needs, also what only Quorum knows: its jobs, incidents and own hosts. */
+export async function readDrillFacts(
+  proxmox: ProxmoxPort,
+  order: FaultTarget & { services: FactSources; cluster: string; signal: AbortSignal },
+): Promise<DrillFacts> {
+  const { services, cluster, node, signal } = order
+  const [facts, jobs, incidents] = await Promise.all([
+    readClusterFacts(proxmox, order, signal),
+    services.jobs.list({ cluster, live: true, most: 50 }),
+    services.incidents.list({ cluster, live: true, most: 50 }),
+  ])
+  const ip = facts.look.status.members.find(({ name }) => name === node)?.ip
+  return {
+    ...facts,
+    // Not those in the queue: two drills in the queue would both be refused because of the other.
+    jobs: jobs.filter(({ state }) => state === 'running' || state === 'retrying').map(({ id }) => id),
+    incidents: incidents.map(({ id }) => id),
+    lives: ip === undefined ? [] : await services.doctor.ownServicesAt([ip]),
+    means: services.drills.means(node),
+  }
+}
+
+/** An online node that does not fail in the drill, if there is one. Its clock dates the drill. */
+export const findOtherNode = (nodes: readonly { name: string; status: string }[], node: string): string =>
+  nodes.find(({ name, status }) => name !== node && status === 'online')?.name ?? node
+
+/** Whether no other node answers Quorum: without this one nobody could see the cluster. */
+export async function isOnlyWayIn(proxmox: ProxmoxPort, node: string, signal: AbortSignal): Promise<boolean> {
+  const { members } = await proxmox.clusterStatus({ avoid: [node], signal })
+  if (members.some(({ name, local }) => local && name !== node)) return false
+  // Slow, since it waits for every node: only asked when none of the others answered the first question.
+  return (await proxmox.reachableNodes({ signal })).every((name) => name === node)
+}

@@ -1,0 +1,104 @@
+import { lookup } from 'node:dns'
+import { request as http } from 'node:http'
+import { request as https } from 'node:https'
+import { connect, isIP, type LookupFunction } from 'node:net'
+import { isLinkLocal, isLoopback } from '../../config/address.ts'
+import type { DrillServices } from './drills.ts'
+
+/** Where a service of a guest answers: a TCP port, or a URL. */
+export interface ProbeAddress {
+  tcp?: { host: string; port: number } | undefined
+  http?: string | undefined
+}
+
+/** Asks the probes of the configuration. The lab has one for each guest that runs, at a port of this machine. */
+export function openProbes(
+  configured: Readonly<Record<string, ProbeAddress>>,
+  labControl: string | undefined,
+): Pick<DrillServices, 'probe'> {
+  // In the lab the services of guests run on this machine; elsewhere no probe may connect to this machine or its link.
+  const allows = (address: string) => labControl !== undefined || isForeign(address)
+  const ofLab = new Map<string, Promise<ProbeAddress | undefined>>()
+  const addressOf = async (sid: string): Promise<ProbeAddress | undefined> => {
+    if (configured[sid] || labControl === undefined) return configured[sid]
+    const asked = ofLab.get(sid) ?? probeOfLab(labControl, sid)
+    ofLab.set(sid, asked)
+    return asked
+  }
+  return {
+    async probe(sids) {
+      const answers = sids.map(async (sid) => {
+        const address = await addressOf(sid)
+        return address ? [[sid, await probe(address, allows)] as const] : []
+      })
+      return Object.fromEntries((await Promise.all(answers)).flat())
+    },
+  }
+}
+
+/** An IPv4 address may be written as an IPv6 one. */
+const isForeign = (address: string): boolean => {
+  const plain = address.replace(/^::ffff:(?=\d+\.)/i, '')
+  return !isLoopback(plain) && !isLinkLocal(plain)
+}
+
+async function probeOfLab(control: string, sid: string): Promise<ProbeAddress | undefined> {
+  const url = `${control}/api/lab/guests/${sid.slice(sid.indexOf(':') + 1)}/probe`
+  const response = await fetch(url).catch(() => undefined)
+  return response?.ok ? ((await response.json()) as ProbeAddress) : undefined
+}
+
+const timeoutMs = 1000
+
+/**
+ * Whether a TCP port accepts a connection, or a URL answers with a status below 500. Redirects are not followed. `allows`
+ * is asked about every address that a name resolves to; if it refuses one, nothing is connected.
+ */
+export async function probe(address: ProbeAddress, allows: (ip: string) => boolean): Promise<boolean> {
+  const url = address.http === undefined ? undefined : new URL(address.http)
+  const host = address.tcp?.host ?? url?.hostname.replace(/^\[|\]$/g, '') ?? ''
+  // Node looks up names only, not addresses.
+  if (isIP(host) !== 0 && !allows(host)) return false
+  if (address.tcp) return probeTcp(address.tcp, lookupAllowed(allows))
+  return url !== undefined && probeHttp(url, lookupAllowed(allows))
+}
+
+function probeTcp(address: { host: string; port: number }, lookup: LookupFunction): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ ...address, timeout: timeoutMs, lookup })
+    const end = (isAnswered: boolean) => {
+      socket.destroy()
+      resolve(isAnswered)
+    }
+    socket.once('connect', () => end(true))
+    socket.once('error', () => end(false))
+    socket.once('timeout', () => end(false))
+  })
+}
+
+function probeHttp(url: URL, lookup: LookupFunction): Promise<boolean> {
+  return new Promise((resolve) => {
+    const send = url.protocol === 'https:' ? https : http
+    const signal = AbortSignal.timeout(timeoutMs)
+    const request = send(url, { lookup, signal, agent: false, headers: { connection: 'close' } })
+    request.once('response', (response) => {
+      response.destroy()
+      resolve((response.statusCode ?? 500) < 500)
+    })
+    request.once('error', () => resolve(false))
+    request.end()
+  })
+}
+
+/** Checks the address in the same look-up that the connection uses, so that it cannot change in between. */
+const lookupAllowed =
+  (allows: (ip: string) => boolean): LookupFunction =>
+  (name, options, done) =>
+    lookup(name, { ...options, all: true }, (error, found) => {
+      if (error) return done(error, [])
+      const refused = found.find(({ address }) => !allows(address))
+      if (refused) return done(new Error(`${name} is ${refused.address}, which is not allowed`), [])
+      const [first] = found
+      if (options.all) return done(null, found)
+      done(null, first!.address, first!.family)
+    })

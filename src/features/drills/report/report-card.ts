@@ -1,0 +1,259 @@
+import { describeTarget } from '../../../cluster/guests/prediction.ts'
+import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
+import { asDetail } from '../../../core/cards/marks.ts'
+import { shortJobId } from '../../../core/job-id.ts'
+import { fill } from '../../../core/language.ts'
+import type { Field, Message, TextFile } from '../../../core/message.ts'
+import type { Words } from '../../../core/ports.ts'
+import { formatDay, formatDuration, moment, plainMoments } from '../../../core/time.ts'
+import type { Outcome } from '../../../core/worker.ts'
+import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import { isMoving } from '../downtime.ts'
+import { nameFaultTarget } from '../order.ts'
+import type { DrillGuest, DrillReport } from './report.ts'
+
+/** Language and time zone of the reader of a report. */
+export type ReportReader = Omit<Reader, 'nameOf'>
+
+/**
+ * Programs that were written against earlier releases read these keys of `compared`. They are downtimes after one graceful
+ * shutdown on other clusters, so no card or picture shows them.
+ */
+const deprecatedComparison = { thesisSeconds: 10, realClusterSeconds: 64 }
+
+const maxComparedDrills = 5
+
+const states = { passed: 'ok', failed: 'failed', stopped: 'warning' } as const
+
+const badVerdicts: readonly DrillGuest['verdict'][] = ['elsewhere', 'late', 'not-back', 'hit']
+
+/** A HA state is seen up to this much later than it began. */
+const stateDelaySeconds = 20
+const maxTimelineLines = 30
+
+/** `73 s`, `2 min 56 s`: the same in every language. */
+export const formatDowntime = (seconds: number): string => (seconds < 120 ? `${seconds} s` : formatDuration(seconds))
+
+/** The guests that HA recovered, or all that were down if there are none; the slowest first. */
+function recoveredGuests({ guests }: DrillReport): (DrillGuest & { downSeconds: number })[] {
+  const measured = guests.flatMap((guest) =>
+    guest.downSeconds === undefined ? [] : [{ ...guest, downSeconds: guest.downSeconds }],
+  )
+  const byHa = measured.filter(({ predicted }) => isMoving(predicted))
+  return (byHa.length > 0 ? byHa : measured).sort((a, b) => b.downSeconds - a.downSeconds)
+}
+
+export const longestDown = (report: DrillReport): (DrillGuest & { downSeconds: number }) | undefined =>
+  recoveredGuests(report)[0]
+
+/** The longest downtime in seconds. For a lost storage: what the probes noticed. */
+function longestDowntime(report: DrillReport): number | 'none' | 'unknown' {
+  const longest = longestDown(report)
+  if (longest) return longest.downSeconds
+  const hanging = report.guests.filter(({ predicted }) => predicted.outcome === 'stalls')
+  if (hanging.length === 0) return 'none'
+  const probed = hanging.flatMap(({ probeSeconds }) => probeSeconds ?? [])
+  return probed.length < hanging.length ? 'unknown' : Math.max(...probed)
+}
+
+/** Empty: no guest was down. */
+export function formatLongestDowntime(report: DrillReport, words: Words): string {
+  const seconds = longestDowntime(report)
+  if (seconds === 'none') return ''
+  return seconds === 'unknown' ? words.say.unknown : formatDowntime(seconds)
+}
+
+const findEarlierOfKind = (report: DrillReport, history: readonly DrillReport[]): DrillReport[] =>
+  history
+    .filter(({ cluster, kind }) => cluster === report.cluster && kind === report.kind)
+    .filter(({ startedAt }) => startedAt < report.startedAt)
+    .sort((a, b) => b.startedAt - a.startedAt)
+
+/** The newest of these drills that have measured a downtime. One that was stopped may not have seen its end. */
+function listComparable(earlier: readonly DrillReport[]) {
+  const measured = earlier.flatMap((report) => {
+    const { id, node, startedAt, verdict } = report
+    const downSeconds = longestDowntime(report)
+    return typeof downSeconds === 'number' && verdict !== 'stopped' ? [{ id, node, startedAt, downSeconds }] : []
+  })
+  return measured.slice(0, maxComparedDrills)
+}
+
+function comparisonText(report: DrillReport, history: readonly DrillReport[], reader: ReportReader): string {
+  const { labels } = reader.words.ha.drill
+  const earlier = findEarlierOfKind(report, history)
+  if (earlier.length === 0) return labels.noEarlier
+
+  const drills = listComparable(earlier).map(
+    ({ node, startedAt, downSeconds }) =>
+      `${formatDowntime(downSeconds)} (${node}, ${formatDay(startedAt * 1000, reader)})`,
+  )
+  return drills.length === 0 ? labels.noEarlierDowntime : fill(labels.compared, { drills: drills.join('; ') })
+}
+
+const subjectOf = (report: DrillReport, words: Words): string =>
+  `${nameFaultTarget(report)} (${words.ha.impact.kinds[report.kind as DrillKind]})`
+
+/** A title without the result: `Timeline: pve1 (graceful shutdown)`. */
+export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, words: Words): string =>
+  fill(words.ha.drill.headings[part], { subject: subjectOf(report, words) })
+
+/** `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
+function reportTitle(report: DrillReport, words: Words): string {
+  const { titles, faults } = words.ha.drill
+  const kind = report.kind as DrillKind
+  const { node, storage = '' } = report
+  const hasFailed = report.lostAt !== undefined
+  const what = hasFailed ? fill(faults[kind], { node, storage }) : subjectOf(report, words)
+  const detail = titleDetail(report, words)
+  return `${titles[report.verdict]}: ${what}${detail === '' ? '' : `, ${detail}`}`
+}
+
+function titleDetail(report: DrillReport, words: Words): string {
+  const texts = words.ha.drill.details
+  if (report.verdict === 'failed' && report.backAt === undefined) {
+    return report.storage === undefined ? texts.stillOffline : texts.stillCut
+  }
+  const longest = longestDown(report)
+  if (!longest) {
+    const time = formatLongestDowntime(report, words)
+    return time === '' || time === words.say.unknown ? '' : fill(texts.hung, { time })
+  }
+  if (longest.downSeconds === 0) return texts.noDowntime
+  const count = recoveredGuests(report).length
+  const time = formatDowntime(longest.downSeconds)
+  if (count > 1) return fill(texts.manyRecovered, { count, time })
+  return fill(longest.sid.startsWith('ct:') ? texts.containerRecovered : texts.recovered, { name: longest.name, time })
+}
+
+/** The end of the job's own card. */
+export function reportOutcome(report: DrillReport, words: Words): Outcome {
+  const fields = report.guests.map(({ name, sid, ...guest }): Field => {
+    const parts = [words.ha.drill.verdicts[guest.verdict], guest.to ?? '', downtimeText(guest, words)]
+    const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
+    return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
+  })
+  const warnings = [...(report.stop === undefined ? [] : [report.stop]), ...(report.left ?? [])]
+  if (report.verdict === 'failed' && warnings.length === 0) warnings.push(words.ha.drill.details.notAsPredicted)
+  return { values: { title: reportTitle(report, words) }, fields, warnings }
+}
+
+/**
+ * The whole report: a row for each guest with prediction and measurement, and the timeline.
+ * @param history the stored reports of the cluster
+ */
+export function reportCard(report: DrillReport, reader: ReportReader, history: readonly DrillReport[] = []): Message {
+  const { words, language, tz } = reader
+  const { labels, explanations } = words.ha.drill
+  const incidents = { name: labels.incidents, value: incidentsText(report, words) }
+  return {
+    title: reportTitle(report, words),
+    state: states[report.verdict],
+    text: explanations[report.kind as DrillKind],
+    fields: [
+      asDetail({ name: labels.drill, value: report.id, short: shortJobId(report.id) }),
+      asDetail({ name: labels.when, value: moment(report.startedAt * 1000, { language, tz }) }),
+      ...(report.stop === undefined ? [] : [{ name: labels.stopped, value: report.stop }]),
+      ...(report.left ?? []).map((value) => ({ name: labels.left, value })),
+      report.answered?.length ? incidents : asDetail(incidents),
+      ...phasesOfLongest(report).map((value) => asDetail({ name: labels.phases, value })),
+      asDetail({ name: labels.comparison, value: comparisonText(report, history, reader) }),
+    ],
+    table: {
+      columns: [labels.guest, labels.predicted, labels.actual, labels.downtime],
+      rows: report.guests.map((guest) => [
+        `${guest.name} (${guest.sid})`,
+        predictionText(guest, words),
+        actualText(guest, words),
+        downtimeText(guest, words),
+      ]),
+    },
+    log: report.timeline
+      .slice(-maxTimelineLines)
+      .map(({ at, what }) => `+${String(Math.round(at - report.startedAt)).padStart(4)} s  ${what}`),
+  }
+}
+
+function predictionText({ from, predicted }: DrillGuest, words: Words): string {
+  const outcomes = { ...words.ha.impact.outcomes, down: words.ha.drill.down }
+  return fill(outcomes[predicted.outcome as keyof typeof outcomes], {
+    node: from,
+    to: describeTarget(predicted, words),
+  })
+}
+
+/** `pve2 ✅`, or `pve3 ❌ not the predicted node`. */
+function actualText({ to, end = '', verdict }: DrillGuest, words: Words): string {
+  const node = to ?? end
+  if (verdict === 'as-predicted') return `${node} ✅`.trim()
+  const isBad = badVerdicts.includes(verdict)
+  return [node, isBad ? '❌' : '', words.ha.drill.verdicts[verdict]].filter((part) => part !== '').join(' ')
+}
+
+function downtimeText(guest: Omit<DrillGuest, 'sid' | 'name'>, words: Words): string {
+  const { downSeconds, uncertaintySeconds, probeSeconds, probeSilent, predicted } = guest
+  const { labels } = words.ha.drill
+  const uncertainty = uncertaintySeconds ? ` (± ${uncertaintySeconds} s)` : ''
+  const isUnmeasured = predicted.outcome === 'stalls' && probeSeconds === undefined && !probeSilent
+  return [
+    ...(downSeconds === undefined ? [] : [`${formatDowntime(downSeconds)}${uncertainty}`]),
+    ...(probeSeconds === undefined ? [] : [fill(labels.noAnswer, { time: formatDowntime(probeSeconds) })]),
+    ...(probeSilent ? [labels.probeSilent] : []),
+    ...(isUnmeasured ? [labels.unmeasured] : []),
+  ].join('; ')
+}
+
+function incidentsText({ answered = [] }: DrillReport, words: Words): string {
+  const { labels } = words.ha.drill
+  const lines = answered.map(({ incident, ackSeconds }) =>
+    ackSeconds === undefined
+      ? fill(labels.unacknowledged, { incident })
+      : fill(labels.acknowledged, { incident, time: formatDuration(ackSeconds) }),
+  )
+  return lines.join('; ') || labels.none
+}
+
+/** The HA states of the guest that was down for longest, with the seconds since it went down. */
+function phasesOfLongest(report: DrillReport): string[] {
+  const { sid, name, downAt, upAt = Number.POSITIVE_INFINITY, downSeconds } = longestDown(report) ?? {}
+  if (!downSeconds || downAt === undefined || sid === undefined) return []
+  const states = report.timeline
+    .filter(({ at, what }) => what.startsWith(`${sid} `) && at >= downAt && at <= upAt + stateDelaySeconds)
+    .map(({ at, what }) => `+${Math.round(at - downAt)} s ${what.slice(sid.length + 1)}`)
+  return states.length === 0 ? [] : [`${name}: ${states.join(' → ')}`]
+}
+
+/** The report as Markdown for a ticket, and as JSON for programs. */
+export const reportFiles = (report: DrillReport, reader: ReportReader, history: readonly DrillReport[]): TextFile[] => [
+  { name: `${report.id}.md`, text: reportMarkdown(report, reader, history) },
+  { name: `${report.id}.json`, text: reportJson(report, history) },
+]
+
+export function reportJson(report: DrillReport, history: readonly DrillReport[] = []): string {
+  const earlier = listComparable(findEarlierOfKind(report, history))
+  return JSON.stringify({ ...report, compared: { ...deprecatedComparison, earlier } })
+}
+
+export function reportMarkdown(
+  report: DrillReport,
+  reader: ReportReader,
+  history: readonly DrillReport[] = [],
+): string {
+  const card = reportCard(report, reader, history)
+  const row = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
+  const { columns = [], rows = [] } = card.table ?? {}
+  const lines = [
+    `# ${card.title}`,
+    '',
+    card.text ?? '',
+    '',
+    ...(card.fields ?? []).map(({ name, value }) => `- **${name}**: ${value}`),
+    '',
+    row(columns),
+    row(columns.map(() => '---')),
+    ...rows.map(row),
+    '',
+    ...(card.log ?? []).map((line) => `    ${line}`),
+  ]
+  return plainMoments(lines.join('\n'))
+}

@@ -1,0 +1,68 @@
+import type { Identity } from '../../../core/roles.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Seal } from '../../../engine/store/seal.ts'
+import { SealedHash } from '../../../engine/store/sealed-hash.ts'
+import type { DrillReport } from './report.ts'
+
+const reportsPerCluster = 200
+const handledForSeconds = 24 * 3600
+
+/**
+ * Stores the reports of drills, and who has handled the node of a drill. All entries are signed: anyone who can write to Redis
+ * can neither forge a successful drill nor end one.
+ */
+export class ReportStore {
+  readonly #redis: Redis
+  readonly #prefix: string
+  readonly #seal: Seal
+
+  constructor(redis: Redis, prefix: string, seal: Seal) {
+    this.#redis = redis
+    this.#prefix = prefix
+    this.#seal = seal
+  }
+
+  #helpAsked = (drill: string) => `${this.#prefix}:drill-asked:${drill}`
+  #handled = (drill: string) => `${this.#prefix}:drill-seen-to:${drill}`
+
+  #reports(cluster: string): SealedHash<DrillReport> {
+    const key = `${this.#prefix}:drills:${cluster}`
+    return new SealedHash({
+      redis: this.#redis,
+      seal: this.#seal,
+      key,
+      cluster,
+      kind: 'drill-report',
+      purpose: 'drill',
+    })
+  }
+
+  async save(report: DrillReport): Promise<void> {
+    const reports = this.#reports(report.cluster)
+    await reports.set(report.id, report)
+    const old = (await this.list(report.cluster)).slice(reportsPerCluster)
+    await reports.delete(...old.map(({ id }) => id))
+  }
+
+  /** Newest first. */
+  async list(cluster: string): Promise<DrillReport[]> {
+    return (await this.#reports(cluster).values()).sort((a, b) => b.startedAt - a.startedAt)
+  }
+
+  async noteHelpAsked(drill: string): Promise<void> {
+    const value = this.#seal.wrap('drill-asked', drill, true)
+    await this.#redis.set(this.#helpAsked(drill), value, 'EX', handledForSeconds)
+  }
+
+  /** False: nobody has been asked to handle the node, so nothing is stored. */
+  async markHandled(drill: string, by: Identity): Promise<boolean> {
+    const wasAsked = this.#seal.unwrap<true>('drill-asked', drill, await this.#redis.get(this.#helpAsked(drill)))
+    if (!wasAsked) return false
+    await this.#redis.set(this.#handled(drill), this.#seal.wrap('drill-seen-to', drill, by), 'EX', handledForSeconds)
+    return true
+  }
+
+  async handledBy(drill: string): Promise<Identity | undefined> {
+    return this.#seal.unwrap<Identity>('drill-seen-to', drill, await this.#redis.get(this.#handled(drill)))
+  }
+}

@@ -1,0 +1,194 @@
+import { fill } from '../../../core/language.ts'
+import type { Identity } from '../../../core/roles.ts'
+import { judgeGuest } from '../downtime.ts'
+import type { Measurements } from '../measure.ts'
+import { nameFaultTarget } from '../order.ts'
+import type { Drill } from '../prepare.ts'
+import { listRemains } from '../remains.ts'
+import type { Restored } from '../restore.ts'
+import type { Verification } from '../verify.ts'
+import { reportCard, reportFiles, reportHeading } from './report-card.ts'
+import { describePicture, drillPicture } from './report-picture.ts'
+
+/** One guest in a drill: what was predicted, and what was measured. Times are seconds on Proxmox's clock. */
+export interface DrillGuest {
+  sid: string
+  name: string
+  from: string
+  predicted: {
+    outcome: string
+    to?: string | undefined
+    /** In place of `to` where HA chooses by the load of the nodes. */
+    possibleTargets?: readonly string[] | undefined
+    home?: string | undefined
+    within?: number
+  }
+  /** Where it ran before its node was back. */
+  to?: string
+  downAt?: number
+  upAt?: number
+  downSeconds?: number
+  /** The downtime may be off by this. */
+  uncertaintySeconds?: number
+  /** For how long its probe got no answer: what its users noticed. */
+  probeSeconds?: number
+  /** Its probe did not answer before the drill either. */
+  probeSilent?: true
+  /** Where it ran at the end. */
+  end?: string | undefined
+  /**
+   * `untouched`: nothing was done. For a lost storage: `in-place`: not moved, and without a probe; `went-on`: it did not
+   * hang; `hit`: it hung, which was not predicted.
+   */
+  verdict: 'as-predicted' | 'elsewhere' | 'late' | 'not-back' | 'untouched' | 'unknown' | 'in-place' | 'went-on' | 'hit'
+}
+
+/** The result of a drill. Stored, and attached to its card as JSON. */
+export interface DrillReport {
+  id: string
+  cluster: string
+  node: string
+  kind: string
+  /** The storage that the node lost. */
+  storage?: string | undefined
+  by: Identity
+  startedAt: number
+  endedAt: number
+  verdict: 'passed' | 'failed' | 'stopped'
+  /** Why it was ended early. */
+  stop?: string | undefined
+  /** What is not as before, and what a person has to do. */
+  left?: string[]
+  guests: DrillGuest[]
+  /** At the end everything was as before. */
+  settled: boolean
+  timeline: { at: number; what: string }[]
+  /** The incidents that it did not predict, and after how many seconds each was acknowledged. */
+  answered?: { incident: string; ackSeconds?: number }[]
+  /** Mean time to acknowledge them. */
+  mttaSeconds?: number | undefined
+  /** When the node was lost, and when it was back. */
+  lostAt?: number | undefined
+  backAt?: number | undefined
+}
+
+/** What the phases have found. */
+export interface DrillResult {
+  measurements: Measurements
+  /** Absent: the drill was ended before the fault. */
+  restored?: Restored
+  verification: Verification
+}
+
+/** Whatever is not as before opens an incident within this time. */
+const incidentWithinMs = 5000
+
+/** The last phase: ends the expectation of events, stores the report, and posts it with its picture in the thread. */
+export async function reportDrill(drill: Drill, result: DrillResult): Promise<DrillReport> {
+  const { context } = drill
+  const { step, drills, job, payload, until, says, words } = context
+  const { verification } = result
+  const report = await step('report', async () => {
+    const isAsBefore = verification.missing.length === 0
+    await context.endExpectation({ succeeded: isAsBefore })
+    const hasIncident = async () => ((await drills.incidentsOf(job.cluster, job.id)).length > 0 ? true : undefined)
+    if (!isAsBefore) await until(hasIncident, { everyMs: 250, withinMs: incidentWithinMs })
+    const built = buildReport(drill, result, await drills.incidentsOf(job.cluster, job.id))
+    await drills.saveReport(built)
+    await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: verification.at })
+    return built
+  })
+  await postReport({ says, words, job, drills }, report, await drills.list(job.cluster))
+  return report
+}
+
+/** Posts a report in the thread of its card: as a card, as Markdown, as JSON and as a picture. */
+export async function postReport(
+  { says, words, job, drills }: Pick<Drill['context'], 'says' | 'words' | 'job' | 'drills'>,
+  report: DrillReport,
+  history: readonly DrillReport[] = [],
+): Promise<void> {
+  const reader = { words, language: job.language, tz: drills.tz }
+  const card = { ...reportCard(report, reader, history), files: reportFiles(report, reader, history) }
+  // The job's own card tells the result, unless the job fails because the node or storage is still down.
+  const isStillDown = report.verdict === 'failed' && report.backAt === undefined
+  if (!isStillDown) card.title = reportHeading('report', report, words)
+  await says('report', card)
+
+  if (report.guests.every(({ verdict }) => verdict === 'untouched')) return
+  const url = await drills.draw(drillPicture(report, words))
+  const title = reportHeading('timeline', report, words)
+  if (url !== undefined) await says('picture', { title, state: 'info', image: { alt: describePicture(report), url } })
+}
+
+function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<DrillReport['answered']>): DrillReport {
+  const { context, baseline } = drill
+  const { restored, verification } = result
+  const { guests: measured, timeline, lostAt, stop } = drill.probes.addTo(result.measurements)
+  const { node, kind, storage } = baseline.impact
+  const guests = buildGuests(drill, result, measured)
+  const settled = verification.missing.length === 0
+  const backAt = restored?.node === 'back' ? restored.at : undefined
+  const backLine = storage === undefined ? `${node} online` : `${nameFaultTarget(baseline.impact)} active`
+  const ackSeconds = answered.flatMap((one) => one.ackSeconds ?? [])
+  return {
+    id: context.job.id,
+    cluster: context.job.cluster,
+    by: context.job.requester,
+    node,
+    kind,
+    storage,
+    startedAt: baseline.at,
+    endedAt: verification.at,
+    verdict: judgeDrill(result, guests),
+    stop:
+      stop &&
+      fill(context.words.ha.drill.stops[stop.code], {
+        about: stop.code === 'aborted' ? context.drills.nameOf(stop.about) : stop.about,
+      }),
+    left: listRemains(drill, guests, result),
+    guests,
+    settled,
+    timeline: [
+      ...timeline,
+      ...(backAt === undefined ? [] : [{ at: backAt, what: backLine }]),
+      { at: verification.at, what: settled ? 'as before' : 'not as before' },
+    ],
+    answered,
+    mttaSeconds: ackSeconds.length === 0 ? undefined : mean(ackSeconds),
+    lostAt,
+    backAt,
+  }
+}
+
+const mean = (seconds: readonly number[]) => Math.round(seconds.reduce((sum, one) => sum + one, 0) / seconds.length)
+
+function judgeDrill({ measurements, restored, verification }: DrillResult, guests: readonly DrillGuest[]) {
+  if (restored?.node === 'still-down') return 'failed'
+  if (measurements.stop) return 'stopped'
+  const isGood = guests.every(({ verdict }) => verdict === 'as-predicted' || verdict === 'in-place')
+  return isGood && verification.missing.length === 0 ? 'passed' : 'failed'
+}
+
+function buildGuests(
+  { baseline: { running, impact }, withinSeconds: within }: Drill,
+  { measurements: { stop }, restored, verification }: DrillResult,
+  measurements: Measurements['guests'],
+): DrillGuest[] {
+  const started = impact.predictions.filter(({ sid }) => running[sid] !== undefined)
+  return started.map((prediction): DrillGuest => {
+    const { sid, name, from, outcome, to, possibleTargets, home } = prediction
+    const { downUncertainty: _, ...measured } = measurements[sid] ?? {}
+    // In a drill that was ended early, a guest that had not moved yet is not judged.
+    const isOpen = stop !== undefined && measured.to === undefined
+    const verdict = isOpen ? 'unknown' : judgeGuest(prediction, measured, within)
+    const isStillDown = restored?.node === 'back' && verification.missing.includes(sid) && !verification.ends[sid]
+    const finalVerdict = isStillDown ? 'not-back' : verdict
+    return {
+      ...{ sid, name, from, predicted: { outcome, within, to, possibleTargets, home } },
+      ...measured,
+      end: verification.ends[sid]?.node,
+      verdict: restored ? finalVerdict : 'untouched',
+    }
+  })
+}

@@ -1,0 +1,66 @@
+import { fill } from '../../../core/language.ts'
+import type { Words } from '../../../core/ports.ts'
+import type { Window as MaintenanceWindow } from '../../incidents/oncall/oncall.ts'
+import { type CheckCode, describeCheck } from '../check.ts'
+import type { DrillPlan } from '../predict.ts'
+import type { ApprovedEffects, SkipCode, SkipReason } from './schedule.ts'
+
+/** The part of a plan that is approved for all runs of a schedule. */
+export const effectsOf = ({ impact, checks }: DrillPlan): ApprovedEffects => ({
+  predictions: impact.predictions
+    .filter(({ outcome }) => outcome !== 'off' && outcome !== 'stays')
+    .map(({ sid, name, outcome, to, possibleTargets }) => ({ sid, name, outcome, to, possibleTargets })),
+  warnings: checks.filter(({ result }) => result === 'warn').map(({ code }) => code),
+})
+
+/**
+ * Guests that a plan affects although that was not approved, or in another way than approved. A guest that no longer
+ * exists, or that would start on another node, is no new effect.
+ */
+export function findNewEffects(
+  approved: ApprovedEffects,
+  plan: DrillPlan,
+  describe: (outcome: string) => string,
+): string[] {
+  return effectsOf(plan).predictions.flatMap(({ sid, name, outcome }) => {
+    const before = approved.predictions.find((one) => one.sid === sid)
+    if (before?.outcome === outcome) return []
+    return [`${name} (${sid}): ${before ? `${describe(before.outcome)} → ` : ''}${describe(outcome)}`]
+  })
+}
+
+/** Checks that can pass again by themselves, and how a skipped run names them. */
+const temporary: Partial<Record<CheckCode, SkipCode>> = {
+  quorum: 'quorum',
+  margin: 'quorum',
+  busy: 'task',
+  jobs: 'job',
+  incidents: 'incident',
+}
+
+/** Why a scheduled drill must not run now. A warning that nobody has approved counts like a failed check. */
+export function reasonsAgainst(plan: DrillPlan, approved: ApprovedEffects, { ha }: Words): SkipReason[] {
+  const { node } = plan.impact
+  const { outcomes } = ha.impact
+  const describe = (outcome: string) => fill(outcomes[outcome as keyof typeof outcomes], { node, to: '…' })
+  const newEffects = findNewEffects(approved, plan, describe)
+  // A new guest without HA also fails a check; one reason is enough.
+  if (newEffects.length > 0) return newEffects.map((about) => ({ code: 'does-more', about }))
+  return plan.checks
+    .filter(({ code, result }) => result === 'fail' || (result === 'warn' && !isAccepted(code, approved)))
+    .map((check) => {
+      const code = temporary[check.code]
+      return code ? { code, about: check.about } : { code: 'check', about: describeCheck(check, node, ha.drill) }
+    })
+}
+
+/** An open incident is never accepted in advance. Which node runs the HA manager changes by itself and does no harm. */
+const isAccepted = (code: CheckCode, approved: ApprovedEffects): boolean =>
+  code === 'master' || (code !== 'incidents' && approved.warnings.includes(code))
+
+/** The maintenance windows of a cluster that are open now. */
+export const findOpenWindows = (
+  windows: readonly MaintenanceWindow[],
+  cluster: string,
+  now: number,
+): MaintenanceWindow[] => windows.filter((one) => one.cluster === cluster && one.from <= now && one.until > now)

@@ -1,0 +1,144 @@
+import { pause } from '../../../core/pause.ts'
+import {
+  canWaitFor,
+  type DrillSchedule,
+  findDueTask,
+  isTooLate,
+  type RunOutcome,
+  type ScheduledRun,
+  type ScheduleTask,
+  type SkipReason,
+  skipped,
+  wasAnnouncedInTime,
+} from './schedule.ts'
+import type { ScheduleStore } from './schedule-store.ts'
+
+/**
+ * What a schedule manager needs from the application. Each may be called several times for the same run: after a crash, and while
+ * a run waits for its conditions.
+ */
+export interface ScheduleActions {
+  /** Announces a run in the channels of the cluster, with a button that cancels it. */
+  announce(schedule: DrillSchedule, at: number): Promise<void>
+  /** Whether a run may start, by the audit trail, the rights of people and the state of the cluster. */
+  checkConditions(schedule: DrillSchedule, at: number): Promise<RunOutcome>
+  /** Queues the drill, at most once. False: it was queued before a crash, and its job no longer exists. */
+  start(schedule: DrillSchedule, at: number, outcome: RunOutcome & { type: 'started' }): Promise<boolean>
+  reportWaiting(schedule: DrillSchedule, at: number, reasons: readonly SkipReason[]): Promise<void>
+  reportOutcome(schedule: DrillSchedule, at: number, outcome: RunOutcome): Promise<void>
+  /** Says that the schedule has ended after its year. */
+  reportEnd(schedule: DrillSchedule): Promise<void>
+}
+
+interface Options {
+  store: ScheduleStore
+  actions: ScheduleActions
+  /** The clusters that this worker knows. Schedules of other clusters are checked by other workers. */
+  clusters: readonly string[]
+  /** Milliseconds since 1970. */
+  now(): number
+  log: { error(about: object, text: string): void }
+}
+
+const checkEveryMs = 2000
+
+/**
+ * A drill breaks a node on purpose to see whether its guests recover. This announces the scheduled ones and starts them. Every worker has a schedule manager; a schedule is checked by one of
+ * them at a time. `findDueTask` says what is due.
+ */
+export class ScheduleManager {
+  readonly #options: Options
+  readonly #stop = new AbortController()
+  #done: Promise<void> | undefined
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  start(): this {
+    this.#done ??= this.#run()
+    return this
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort()
+    await this.#done
+  }
+
+  async #run(): Promise<void> {
+    const { clusters, log } = this.#options
+    while (!this.#stop.signal.aborted) {
+      for (const cluster of clusters) {
+        await this.#checkCluster(cluster).catch((err) =>
+          log.error({ cluster, err }, 'drill schedules were not checked'),
+        )
+      }
+      await pause(checkEveryMs, this.#stop.signal)
+    }
+  }
+
+  async #checkCluster(cluster: string): Promise<void> {
+    const { store, now, log } = this.#options
+    for (const schedule of await store.list(cluster)) {
+      if (!findDueTask(schedule, now()) || !(await store.reserve(schedule))) continue
+      // An error with one schedule must not stop the others. It is checked again when the reservation has expired.
+      const { id } = schedule
+      await this.check(schedule).catch((err) => log.error({ schedule: id, err }, 'a drill schedule was not checked'))
+    }
+  }
+
+  /** Does everything that is due for one schedule. A run that has to wait stays reserved, and is checked again later. */
+  async check(key: Pick<DrillSchedule, 'cluster' | 'id'>): Promise<void> {
+    const { store, now } = this.#options
+    for (;;) {
+      const schedule = await store.get(key)
+      const task = schedule && findDueTask(schedule, now())
+      if (!task) return store.release(key)
+      if ((await this.#perform(task, schedule)) === 'waits') return
+    }
+  }
+
+  async #perform(task: ScheduleTask, schedule: DrillSchedule): Promise<'done' | 'waits'> {
+    const { actions, store, now } = this.#options
+    switch (task.type) {
+      case 'carry-out':
+        await this.#carryOut(schedule, task.at, task.outcome)
+        break
+      case 'decide': {
+        const { at } = task.run
+        const outcome = await this.#outcomeOf(schedule, task.run)
+        if (outcome.type === 'skipped' && canWaitFor(outcome.reasons) && now() < at + schedule.withinMs) {
+          await actions.reportWaiting(schedule, at, outcome.reasons)
+          return 'waits'
+        }
+        await store.saveOutcome(schedule, at, outcome)
+        break
+      }
+      case 'announce':
+        await actions.announce(schedule, task.at)
+        await store.updateRun(schedule, task.at, (run) => ({ ...run, announcedAt: run.announcedAt ?? now() }))
+        break
+      case 'end':
+        if (schedule.removedBy === undefined) await actions.reportEnd(schedule)
+        await store.delete(schedule)
+    }
+    return 'done'
+  }
+
+  /** What happens to a run that is due. The first reason against it decides. */
+  async #outcomeOf(schedule: DrillSchedule, run: ScheduledRun): Promise<RunOutcome> {
+    if (schedule.removedBy !== undefined) return { type: 'cancelled', by: schedule.removedBy }
+    if (isTooLate(schedule, run.at, this.#options.now())) return skipped('missed')
+    if (!wasAnnouncedInTime(schedule, run)) return skipped('announced-late')
+    return this.#options.actions.checkConditions(schedule, run.at)
+  }
+
+  /** Starts the drill if that was decided, and tells people. */
+  async #carryOut(schedule: DrillSchedule, at: number, outcome: RunOutcome): Promise<void> {
+    const { actions, store } = this.#options
+    const hasFailed = outcome.type === 'started' && !(await actions.start(schedule, at, outcome))
+    const result = hasFailed ? skipped('start-failed') : outcome
+    await actions.reportOutcome(schedule, at, result)
+    await store.updateRun(schedule, at, (run) => ({ ...run, outcome: result, isDone: true }))
+  }
+}

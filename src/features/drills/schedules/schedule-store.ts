@@ -1,0 +1,122 @@
+import type { WriteAudit } from '../../../core/audit.ts'
+import type { Identity } from '../../../core/roles.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Seal } from '../../../engine/store/seal.ts'
+import { SealedHash } from '../../../engine/store/sealed-hash.ts'
+import { type DrillSchedule, nextOpenRun, type RunOutcome, type ScheduledRun } from './schedule.ts'
+
+type ScheduleKey = Pick<DrillSchedule, 'cluster' | 'id'>
+
+/** So many runs of each schedule are remembered. */
+const maxRuns = 24
+/** If the worker that has reserved a schedule crashes, another one continues after this time. */
+const reserveForMs = 60_000
+
+interface Options {
+  redis: Redis
+  prefix: string
+  seal: Seal
+  audit: WriteAudit
+  /** Notes the end of the audit trail outside of Redis, so that an entry cannot be cut off unnoticed. */
+  note(): Promise<void>
+  /** Milliseconds since 1970. */
+  now(): number
+}
+
+/**
+ * Stores drill schedules with their runs, one signed record for each schedule, and cancels runs. Anyone who can write to Redis
+ * could put back an older record: cancellations are therefore also in the audit trail, which is read before a run starts.
+ */
+export class ScheduleStore {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  #key = (cluster: string) => `${this.#options.prefix}:drill-schedules:${cluster}`
+  #reservation = ({ cluster, id }: ScheduleKey) => `${this.#key(cluster)}:reserved:${id}`
+
+  #hash(cluster: string): SealedHash<DrillSchedule> {
+    const { redis, seal } = this.#options
+    const key = this.#key(cluster)
+    return new SealedHash({ redis, seal, key, cluster, kind: 'drill-schedule', purpose: 'drill-schedule' })
+  }
+
+  /** Adding the same schedule twice changes nothing. */
+  async add(schedule: DrillSchedule): Promise<void> {
+    await this.#hash(schedule.cluster).update(schedule.id, (stored) => stored ?? schedule)
+  }
+
+  get({ cluster, id }: ScheduleKey): Promise<DrillSchedule | undefined> {
+    return this.#hash(cluster).get(id)
+  }
+
+  /** All schedules of a cluster, by their next run; ended ones until a worker has deleted them. */
+  async list(cluster: string): Promise<DrillSchedule[]> {
+    const now = this.#options.now()
+    const next = (schedule: DrillSchedule) => nextOpenRun(schedule, now) ?? Number.POSITIVE_INFINITY
+    return (await this.#hash(cluster).values()).sort((a, b) => next(a) - next(b))
+  }
+
+  async delete(key: ScheduleKey): Promise<void> {
+    await this.#hash(key.cluster).delete(key.id)
+  }
+
+  /** True for one worker at a time, until `release` or for a minute. */
+  async reserve(key: ScheduleKey): Promise<boolean> {
+    return (await this.#options.redis.set(this.#reservation(key), '1', 'PX', reserveForMs, 'NX')) === 'OK'
+  }
+
+  async release(key: ScheduleKey): Promise<void> {
+    await this.#options.redis.del(this.#reservation(key))
+  }
+
+  /** Changes one run of a schedule. Returns what is stored afterwards; undefined: the schedule was deleted. */
+  async updateRun(
+    key: ScheduleKey,
+    at: number,
+    change: (run: ScheduledRun) => ScheduledRun,
+  ): Promise<ScheduledRun | undefined> {
+    const schedule = await this.#update(key, (current) => {
+      const run = change(current.runs.find((one) => one.at === at) ?? { at })
+      const others = current.runs.filter((one) => one.at !== at)
+      return { ...current, runs: [run, ...others].sort((a, b) => b.at - a.at).slice(0, maxRuns) }
+    })
+    return schedule?.runs.find((one) => one.at === at)
+  }
+
+  /** Decides a run. The first decision stands, and is returned. */
+  async saveOutcome(key: ScheduleKey, at: number, outcome: RunOutcome): Promise<RunOutcome | undefined> {
+    return (await this.updateRun(key, at, (run) => ({ ...run, outcome: run.outcome ?? outcome })))?.outcome
+  }
+
+  /** Cancels the next run. False: the run at this time is already decided, or is not the next one. */
+  async cancelRun(key: ScheduleKey, at: number, by: Identity): Promise<boolean> {
+    const schedule = await this.get(key)
+    if (!schedule || nextOpenRun(schedule, this.#options.now()) !== at) return false
+    await this.#writeAudit('drill skip', key, by, `${key.id}@${at}`)
+    const outcome = await this.saveOutcome(key, at, { type: 'cancelled', by })
+    // A run that waits is reserved. Its announcement must change at once.
+    await this.release(key)
+    return outcome?.type === 'cancelled' && outcome.by === by
+  }
+
+  /** Ends a schedule. A worker then withdraws what was announced. False: it does not exist any more. */
+  async end(key: ScheduleKey, by: Identity): Promise<boolean> {
+    if (!(await this.get(key))) return false
+    await this.#writeAudit('drill unschedule', key, by, key.id)
+    await this.#update(key, (schedule) => ({ ...schedule, endsAt: this.#options.now(), removedBy: by }))
+    await this.release(key)
+    return true
+  }
+
+  #update({ cluster, id }: ScheduleKey, change: (schedule: DrillSchedule) => DrillSchedule) {
+    return this.#hash(cluster).update(id, (stored) => stored && change(stored))
+  }
+
+  async #writeAudit(path: string, { cluster, id }: ScheduleKey, who: Identity, result: string): Promise<void> {
+    await this.#options.audit({ kind: 'rejected', who, cluster, path, line: `${path} ${id}`, result })
+    await this.#options.note()
+  }
+}

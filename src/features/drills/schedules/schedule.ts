@@ -1,0 +1,178 @@
+import { z } from 'zod'
+import type { Language } from '../../../core/language.ts'
+import type { Target } from '../../../core/message.ts'
+import type { OrderedJob } from '../../../core/orders/order.ts'
+import type { Identity } from '../../../core/roles.ts'
+import { nextTime } from '../../../engine/store/queues.ts'
+import { drillOrder } from '../order.ts'
+
+/** What people approved. A run that would do more is skipped. */
+const approvedEffects = z.object({
+  /** The guests that are affected, and how. */
+  predictions: z.array(
+    z.object({
+      sid: z.string(),
+      name: z.string(),
+      outcome: z.string(),
+      to: z.string().optional(),
+      possibleTargets: z.array(z.string()).optional(),
+    }),
+  ),
+  /** Codes of the checks that warned. */
+  warnings: z.array(z.string()),
+})
+export type ApprovedEffects = z.output<typeof approvedEffects>
+
+/** A drill schedule as it is ordered. */
+export const newSchedule = z.object({
+  order: drillOrder,
+  /** The times as they were typed: `every monday 03:00`. */
+  when: z.string(),
+  /** The same as a cron pattern, in the time zone `tz` (IANA name). */
+  pattern: z.string(),
+  tz: z.string(),
+  /** How long before each run it is announced. */
+  noticeMs: z.number(),
+  /** How much later a run may still start if something is in its way. */
+  withinMs: z.number(),
+  approved: approvedEffects,
+})
+export type NewSchedule = z.output<typeof newSchedule>
+
+/** A drill that is run again and again, approved once for a year. Times are milliseconds since 1970. */
+export interface DrillSchedule extends NewSchedule {
+  id: string
+  cluster: string
+  /** The job that created the schedule. The audit trail has its approval. */
+  job: string
+  line: string
+  requester: Identity
+  approvedBy: Identity[]
+  approvedIn?: Record<Identity, Target> | undefined
+  target: Target
+  language: Language
+  createdAt: number
+  /** From then on no run starts: a year after the approval, or when somebody ended the schedule. */
+  endsAt: number
+  /** Who ended it early. */
+  removedBy?: Identity
+  /** Runs that were announced or decided, newest first. */
+  runs: ScheduledRun[]
+}
+
+export interface ScheduledRun {
+  /** When it is due. */
+  at: number
+  announcedAt?: number
+  /** Decided once. It changes only if a drill that was decided to start could not be started. */
+  outcome?: RunOutcome
+  /** The drill was started if it had to be, and the channels know the outcome. */
+  isDone?: true
+}
+
+export type RunOutcome =
+  | { type: 'started'; job: OrderedJob }
+  | { type: 'cancelled'; by: Identity }
+  | { type: 'skipped'; reasons: SkipReason[] }
+
+/** Why a run does not start. `true`: this can pass by itself, so the run waits for it as long as `withinMs` allows. */
+export const skipCodes = {
+  missed: false,
+  'announced-late': false,
+  'start-failed': false,
+  'audit-damaged': false,
+  'not-approved': false,
+  'rights-removed': false,
+  'does-more': false,
+  check: false,
+  quorum: true,
+  task: true,
+  job: true,
+  incident: true,
+  maintenance: true,
+  unreachable: true,
+  // Another worker may try it next, and have those entries.
+  'audit-elsewhere': true,
+} as const
+export type SkipCode = keyof typeof skipCodes
+
+export interface SkipReason {
+  code: SkipCode
+  /** What exactly: a guest, a task, an incident. May be empty. */
+  about: string
+}
+
+export const skipped = (code: SkipCode, about = ''): RunOutcome => ({ type: 'skipped', reasons: [{ code, about }] })
+
+/** Whether waiting can help: every reason may pass by itself. */
+export const canWaitFor = (reasons: readonly SkipReason[]): boolean => reasons.every(({ code }) => skipCodes[code])
+
+/** Workers that restart or are busy may be this late with an announcement or a start. */
+const graceMs = 5 * 60_000
+
+/** Whether a run can no longer start. */
+export const isTooLate = ({ withinMs }: DrillSchedule, at: number, now: number): boolean =>
+  now > at + withinMs + graceMs
+
+/** A run may be announced up to this moment, so that people have at least half of the promised time to cancel it. */
+const lastAnnouncementOf = ({ noticeMs }: DrillSchedule, at: number): number =>
+  at - noticeMs + Math.min(graceMs, noticeMs / 2)
+
+export const wasAnnouncedInTime = (schedule: DrillSchedule, { at, announcedAt }: ScheduledRun): boolean =>
+  announcedAt !== undefined && announcedAt <= lastAnnouncementOf(schedule, at)
+
+/** The first run after `after`. Undefined: the schedule ends before it, or the cron pattern is not valid. */
+export function nextRunAfter(
+  { pattern, tz, endsAt = Number.POSITIVE_INFINITY }: Pick<DrillSchedule, 'pattern' | 'tz'> & { endsAt?: number },
+  after: number,
+): number | undefined {
+  const at = nextTime({ pattern, tz }, after)
+  return at !== undefined && at < endsAt ? at : undefined
+}
+
+/** No run up to this time needs a decision: it has one, or it was due before the first announcement could be sent. */
+const decidedUntil = ({ createdAt, noticeMs, runs }: DrillSchedule): number =>
+  Math.max(createdAt + noticeMs, ...runs.filter(({ outcome }) => outcome).map(({ at }) => at))
+
+/** The next run that is still open, perhaps one that is due and waits. Undefined: the schedule has no more runs. */
+export const nextOpenRun = (schedule: DrillSchedule, now: number): number | undefined =>
+  nextRunAfter(schedule, Math.max(decidedUntil(schedule), now - schedule.withinMs - graceMs))
+
+/** The newest run that is due and open. Older ones were missed and are not made up for. */
+function findDueRun(schedule: DrillSchedule, now: number): ScheduledRun | undefined {
+  let due: number | undefined
+  let next = nextRunAfter(schedule, decidedUntil(schedule))
+  while (next !== undefined && next <= now) {
+    due = next
+    next = nextRunAfter(schedule, due)
+  }
+  return due === undefined ? undefined : (schedule.runs.find(({ at }) => at === due) ?? { at: due })
+}
+
+/** One thing that a worker has to do for a schedule. */
+export type ScheduleTask =
+  /** Starts the drill if that was decided, and reports the outcome. */
+  | { type: 'carry-out'; at: number; outcome: RunOutcome }
+  /** Decides whether a run starts. */
+  | { type: 'decide'; run: ScheduledRun }
+  | { type: 'announce'; at: number }
+  /** Deletes the schedule. */
+  | { type: 'end' }
+
+/**
+ * What is due for a schedule now: the first task that applies. It follows only from the stored schedule and the time, so
+ * after a crash the next worker continues where the last one stopped.
+ */
+export function findDueTask(schedule: DrillSchedule, now: number): ScheduleTask | undefined {
+  const { runs, removedBy, endsAt, noticeMs } = schedule
+  for (const { at, outcome, isDone } of runs) if (outcome && !isDone) return { type: 'carry-out', at, outcome }
+  // The end of a schedule cancels what was announced.
+  const open = removedBy === undefined ? findDueRun(schedule, now) : runs.find(({ outcome }) => !outcome)
+  if (open) return { type: 'decide', run: open }
+  if (endsAt <= now) return { type: 'end' }
+  const at = nextRunAfter(schedule, Math.max(now, decidedUntil(schedule)))
+  const isAnnounced = runs.some((run) => run.at === at)
+  // A run that can no longer be announced in time is skipped when it is due.
+  const isTime = at !== undefined && now >= at - noticeMs && now <= lastAnnouncementOf(schedule, at)
+  return isTime && !isAnnounced ? { type: 'announce', at } : undefined
+}

@@ -1,0 +1,64 @@
+import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
+import type { InjectedFault } from './inject-fault.ts'
+import type { Judge, Measurements } from './measure.ts'
+import { snapshotEveryMs } from './observe.ts'
+import { nameFaultTarget } from './order.ts'
+import type { Drill, DrillContext } from './prepare.ts'
+import type { Verification } from './verify.ts'
+
+/** A node notices within this time that a storage is lost; seconds on Proxmox's clock. */
+const reactionSeconds = 90
+/** If this process did not look for so long, the dead-man switch may have connected the storage again. */
+const maxGapMs = 5000
+const othersFollowMs = 60_000
+
+/** Waits until the node itself reports that the storage is lost. */
+export function waitForStorageLoss({ payload }: DrillContext, fault: InjectedFault, measurements: Measurements): Judge {
+  const about = nameFaultTarget(payload)
+  let hasSeenEverything = fault.isCertain && !fault.isResumed
+  let lastSnapshotAt = performance.now()
+  return async ({ storage }) => {
+    if (performance.now() - lastSnapshotAt > maxGapMs) hasSeenEverything = false
+    lastSnapshotAt = performance.now()
+    if (!storage || storage.at < fault.from) return undefined
+    if (!storage.active) {
+      measurements.lostAt = fault.isCertain ? fault.to : storage.at
+      measurements.timeline.push({ at: storage.at, what: `${about} inactive` })
+      return 'done'
+    }
+    if (storage.at - fault.to < reactionSeconds) return undefined
+    return { code: hasSeenEverything ? 'not-gone' : 'control-lost', about }
+  }
+}
+
+/** Keeps the storage away for longer than HA needs to react to a failed node: it must not react to this. */
+export function waitForStorageHold({ payload }: DrillContext, { lostAt = 0 }: Measurements): Judge {
+  return async ({ storage, now }) => {
+    if (storage?.active) return { code: 'back-early', about: nameFaultTarget(payload) }
+    return now - lostAt >= holdSeconds ? 'done' : undefined
+  }
+}
+
+/** Waits until the cluster lists the storage as available again, and the probes that answered before answer again. */
+export async function verifyStorage({ context, baseline, probes }: Drill, found: Verification): Promise<Verification> {
+  const { payload, proxmox, drills, until } = context
+  const { node, storage } = payload
+  const hanging = baseline.impact.predictions.filter(
+    ({ outcome, sid }) => outcome === 'stalls' && probes.answering.includes(sid),
+  )
+  let missing: string[] = []
+  const check = async () => {
+    const [{ storages }, answers] = await Promise.all([
+      proxmox.resources({ avoid: [node] }),
+      drills.probe(hanging.map(({ sid }) => sid)),
+    ])
+    const isAvailable = storages.some(
+      (one) => one.storage === storage && one.node === node && one.status === 'available',
+    )
+    const silent = Object.keys(answers).filter((sid) => !answers[sid])
+    missing = [...(isAvailable ? [] : [nameFaultTarget(payload)]), ...silent]
+    return missing.length === 0 ? true : undefined
+  }
+  await until(() => check().catch(() => undefined), { everyMs: 4 * snapshotEveryMs, withinMs: othersFollowMs })
+  return { ...found, missing: [...new Set([...found.missing, ...missing])] }
+}

@@ -1,0 +1,83 @@
+import { CardStage } from '../../core/cards/outbox.ts'
+import type { DispatchServices } from '../../core/events.ts'
+import { fill, type Locale } from '../../core/language.ts'
+import type { Message, Target } from '../../core/message.ts'
+import { checkCard, healthCard, type Summary, summarize } from './cards.ts'
+import { daySeconds } from './check.ts'
+import type { Announced } from './health-store.ts'
+import { groupFindings, type ListedFinding, type Report } from './report.ts'
+import { texts } from './texts.ts'
+
+export interface Channel extends Locale {
+  target: Target
+}
+
+/** A finding that returns sooner is not new. So a storage that crosses its limit every night is posted once. */
+const forgetAfterMs = 1.5 * daySeconds * 1000
+
+/**
+ * Posts the findings that are new or whose snooze has ended. The cards are stored before the note of them, and their keys follow
+ * from that note, so a crash neither loses nor repeats one.
+ * @param roundBeganAtMs a finding that was read before may have been fixed since, so it waits until it is read again
+ */
+export async function announceFindings(
+  services: Pick<DispatchServices, 'health' | 'outbox' | 'hash'>,
+  cluster: string,
+  report: Report,
+  channels: readonly Channel[],
+  roundBeganAtMs: number,
+): Promise<void> {
+  const { health, outbox, hash } = services
+  const whole = await summarize(health, cluster, report)
+  const summary = { ...whole, active: whole.active.filter(({ readAtMs }) => readAtMs >= roundBeganAtMs) }
+  const announced = await health.announced(cluster)
+  for (const channel of channels) {
+    const { target, language } = channel
+    for (const [topic, message] of cardsByTopic(summary, announced, channel)) {
+      const key = `h-${hash([cluster, target, topic, announced.roundCount])}`
+      await outbox.put({
+        key,
+        target,
+        language,
+        cluster,
+        message,
+        seenAtSeconds: report.seenAtSeconds,
+        order: CardStage.final,
+      })
+    }
+  }
+  const nowMs = health.now()
+  const postedEarlier = whole.active.filter(({ id }) => id in announced.lastSeenAtMsById)
+  const lastSeenAtMsById = Object.fromEntries([
+    ...Object.entries(announced.lastSeenAtMsById).filter(([, seenAtMs]) => nowMs - seenAtMs < forgetAfterMs),
+    ...[...summary.active, ...summary.snoozed, ...postedEarlier].map(({ id }) => [id, nowMs]),
+  ])
+  // A snooze is over when its finding was posted again, or is forgotten: its VMID may come to mean another guest.
+  const activeIds = new Set(summary.active.map(({ id }) => id))
+  const isOver = ([id, untilMs]: [string, number]): boolean =>
+    untilMs === summary.snoozes[id] && (activeIds.has(id) || !(id in lastSeenAtMsById))
+  if (Object.entries(summary.snoozes).some(isOver))
+    await health.changeSnoozes(cluster, (current) =>
+      Object.fromEntries(Object.entries(current).filter((snooze) => !isOver(snooze))),
+    )
+  await health.saveAnnounced(cluster, { roundCount: announced.roundCount + 1, lastSeenAtMsById })
+}
+
+/** A card for each check that has news. The first check of a cluster finds all that has piled up, which goes on one card. */
+function cardsByTopic(summary: Summary, announced: Announced, locale: Locale): [topic: string, card: Message][] {
+  const words = texts[locale.language]
+  const isFirst = announced.roundCount === 0
+  const isNews = ({ id, kind }: ListedFinding): boolean =>
+    isFirst || id in summary.snoozes || !(id in announced.lastSeenAtMsById || kind.opensIncident)
+  const groups = groupFindings(summary.active.filter(isNews), 'check')
+  if (isFirst && groups.length > 1) {
+    const card = healthCard(summary, locale)
+    const hint = fill(words.snoozeHint, { check: summary.active.at(-1)!.check.id })
+    return [['all', { ...card, text: `${card.text ?? ''} ${hint}`.trim() }]]
+  }
+  return groups.map((active) => {
+    const { check } = active[0]!
+    const card = checkCard({ ...summary, active, snoozed: [], unknowns: [], guestReadings: [] }, check, locale)
+    return [check.id, { ...card, title: fill(words.titleOfNew, { title: card.title }) }]
+  })
+}

@@ -1,0 +1,22 @@
+import { longestPauseDays } from '../../cluster/backups/schedule-days.ts'
+import type { Guest, Proxmox } from '../../proxmox/port.ts'
+
+type BackupJob = Awaited<ReturnType<Proxmox['backupJobs']>>[number]
+
+const daysWithoutJob = 7
+
+function covers(job: BackupJob, { vmid, node, pool }: Guest): boolean {
+  if (!job.enabled || (job.node ?? node) !== node) return false
+  if (job.all) return !job.exclude.includes(String(vmid))
+  return job.pool === undefined ? job.vmid.includes(String(vmid)) : job.pool === pool
+}
+
+/**
+ * The age from which the newest backup of a guest is too old: a day more than the longest pause between the runs of its
+ * jobs. A job that does not repeat counts as none.
+ */
+export function maxBackupAgeDays(guest: Guest, jobs: readonly BackupJob[], nowSeconds = Date.now() / 1000): number {
+  const schedules = jobs.filter((job) => covers(job, guest)).map(({ schedule }) => schedule)
+  const pauseDays = longestPauseDays(schedules, new Date(nowSeconds * 1000).getUTCFullYear())
+  return pauseDays === undefined ? daysWithoutJob : pauseDays + 1
+}

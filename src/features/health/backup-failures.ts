@@ -1,0 +1,61 @@
+import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { Task } from '../../proxmox/port.ts'
+import { hasFailed, parseBackupLine } from '../watch/backup-results.ts'
+import { type CheckContext, daySeconds } from './check.ts'
+import { type Unknown, unknownAfter } from './unknown.ts'
+
+export interface GuestFailure {
+  vmid: number
+  atSeconds: number
+  error: string
+}
+
+interface BackupFailures {
+  /** Oldest first. */
+  ofGuests: GuestFailure[]
+  /** The last job of a node, if it failed and its log blames no guest. */
+  ofJobs: Task[]
+  unknowns: Unknown[]
+}
+
+const lookBackSeconds = 8 * daySeconds
+const mostLogsPerNode = 3
+
+/** The failed backups of the last days. The task of a job names no guest: only its log does. */
+export async function readBackupFailures(context: CheckContext): Promise<BackupFailures> {
+  const ofNodes = await requestEach(context.onlineNodes, (node) =>
+    readNode(context, node).catch(
+      (error): BackupFailures => ({ ofGuests: [], ofJobs: [], unknowns: [unknownAfter(error, node)] }),
+    ),
+  )
+  const ofVmids = ofNodes.flatMap(({ ofGuests }) => ofGuests).sort((a, b) => a.atSeconds - b.atSeconds)
+  const eventsByVmid = await readVmidEvents(
+    context.proxmox,
+    context.resources,
+    ofVmids.map(({ vmid }) => vmid),
+  )
+  return {
+    ofGuests: ofVmids.filter(({ vmid, atSeconds }) => isSameGuestSince(eventsByVmid.get(vmid)!, atSeconds)),
+    ofJobs: ofNodes.flatMap(({ ofJobs }) => ofJobs),
+    unknowns: ofNodes.flatMap(({ unknowns }) => unknowns),
+  }
+}
+
+async function readNode({ proxmox, nowSeconds }: CheckContext, node: string): Promise<BackupFailures> {
+  const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: nowSeconds - lookBackSeconds, limit: 1000 })
+  const ended = tasks.filter(({ exit }) => exit !== undefined)
+  const lastJob = ended.find(({ id }) => id === '')
+  const failures: BackupFailures = { ofGuests: [], ofJobs: [], unknowns: [] }
+  for (const [index, task] of ended.filter(hasFailed).entries()) {
+    const { upid, id, exit = '', starttime: atSeconds } = task
+    const mayReadLog = index < mostLogsPerNode || task === lastJob
+    const lines = mayReadLog ? (await proxmox.taskLog(upid, { start: 0, limit: 0 })).lines : []
+    const logged = lines.flatMap(parseBackupLine).filter((result) => result.outcome === 'failed')
+    for (const { vmid, error } of logged) failures.ofGuests.push({ vmid: Number(vmid), atSeconds, error })
+    if (logged.length > 0) continue
+    if (id !== '') failures.ofGuests.push({ vmid: Number(id), atSeconds, error: exit })
+    if (task === lastJob) failures.ofJobs.push(task)
+  }
+  return failures
+}

@@ -1,0 +1,192 @@
+import { asDetail } from '../../core/cards/marks.ts'
+import { fill, type Locale } from '../../core/language.ts'
+import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
+import { moment, plainMoments } from '../../core/time.ts'
+import type { Check } from './check.ts'
+import { checks } from './checks.ts'
+import { countedFindings, describeFinding, showFindings } from './finding-lines.ts'
+import type { HealthStore } from './health-store.ts'
+import {
+  groupFindings,
+  isSnoozed,
+  type ListedFinding,
+  listFindings,
+  type Reading,
+  type Report,
+  readingsOf,
+  type Snoozes,
+} from './report.ts'
+import { texts } from './texts.ts'
+
+/** A report as people see it. */
+export interface Summary {
+  cluster: string
+  checkedAtMs: number
+  active: ListedFinding[]
+  snoozed: ListedFinding[]
+  snoozes: Snoozes
+  unknowns: Reading['unknowns']
+  guestReadings: Reading[]
+}
+
+/** Slack shows no more. */
+const mostButtons = 10
+const mostUnknownLines = 4
+const mostNamedSubjects = 6
+const mostLinesInFile = 1000
+const longestSubjectList = 1500
+
+export async function summarize(health: HealthStore, cluster: string, report: Report): Promise<Summary> {
+  const [findings, snoozes, nowMs] = [listFindings(report), await health.snoozes(cluster), health.now()]
+  return {
+    cluster,
+    checkedAtMs: report.checkedAtMs,
+    active: findings.filter((one) => !isSnoozed(one, snoozes, nowMs)),
+    snoozed: findings.filter((one) => isSnoozed(one, snoozes, nowMs)),
+    snoozes,
+    unknowns: readingsOf(report).flatMap(({ unknowns }) => unknowns),
+    guestReadings: Object.values(report.ofGuests),
+  }
+}
+
+const isComplete = ({ unknowns, guestReadings }: Summary): boolean =>
+  unknowns.length === 0 && guestReadings.every(({ readAtMs }) => readAtMs > 0)
+
+/** `3 findings (1 critical)` */
+export function describeCount(summary: Summary, locale: Locale): string {
+  const words = texts[locale.language]
+  const counted = countedFindings(summary.active, { ...locale, checkedAtMs: summary.checkedAtMs })
+  const count = counted.length
+  const criticalCount = counted.filter(({ kind }) => kind.severity === 'critical').length
+  let findings = fill([words.none, words.one][count] ?? words.many, { count })
+  if (criticalCount > 0) findings = fill(words.critical, { findings, count: criticalCount })
+  return isComplete(summary) ? findings : fill(words.partlyUnknown, { findings })
+}
+
+function stateOf(summary: Summary): State {
+  if (summary.active.some(({ kind }) => kind.severity !== 'notice')) return 'warning'
+  return summary.active.length === 0 && isComplete(summary) ? 'ok' : 'info'
+}
+
+/** The line for `status`, from the last check. It asks nothing of the cluster. */
+export async function readHealthLine(
+  health: HealthStore,
+  cluster: string,
+  locale: Locale,
+): Promise<Field & { state: State; problem?: string }> {
+  const words = texts[locale.language]
+  const report = await health.report(cluster)
+  if (!report) return { name: words.health, value: words.notChecked, state: 'info' }
+  const summary = await summarize(health, cluster, report)
+  const count = describeCount(summary, locale)
+  const value = fill(words.inStatus, { count, time: moment(report.checkedAtMs, locale) })
+  return { name: words.health, value, state: stateOf(summary), problem: fill(words.inStatusTitle, { count }) }
+}
+
+export function healthCard(summary: Summary, locale: Locale): Message {
+  const { cluster, checkedAtMs, active } = summary
+  const words = texts[locale.language]
+  const context = { ...locale, checkedAtMs }
+  const { fields, actions, omitted } = showFindings(active, context)
+  const unknownLines = describeUnknowns(summary, locale)
+  const omittedCount = omitted.length + unknownLines.slice(mostUnknownLines).length
+  const card: Message = {
+    title: fill(words.title, { cluster, count: describeCount(summary, locale) }),
+    state: stateOf(summary),
+    fields: [
+      ...fields,
+      ...unknownLines.slice(0, mostUnknownLines).map((value) => ({ name: `❔ ${words.unknown}`, value })),
+      ...optionalField(words.snoozed, describeSnoozed(summary, locale)).map(asDetail),
+    ],
+    actions: actions.slice(0, mostButtons),
+  }
+  const sentences = describeCoverage(summary, locale)
+  if (omittedCount > 0) {
+    const findingLines = active.slice(0, mostLinesInFile).map((one) => describeFinding(one, context))
+    card.files = [{ name: 'health.txt', text: plainMoments([...findingLines, ...unknownLines].join('\n')) }]
+    sentences.push(fill(words.omitted, { count: omittedCount }))
+    if (active.length > mostLinesInFile) sentences.push(fill(words.fileLimit, { count: mostLinesInFile }))
+  }
+  if (sentences.length > 0) card.text = sentences.join(' ')
+  return card
+}
+
+/** The card of one check, which also has buttons to snooze its findings. */
+export function checkCard(whole: Summary, check: Check, locale: Locale): Message {
+  const words = texts[locale.language]
+  const summary: Summary = {
+    ...whole,
+    active: whole.active.filter((one) => one.check === check),
+    snoozed: whole.snoozed.filter((one) => one.check === check),
+    unknowns: whole.unknowns.filter((one) => [check.id, 'visibility'].includes(one.check)),
+    guestReadings: check.checkGuests ? whole.guestReadings : [],
+  }
+  const title = fill(words.titleOfCheck, {
+    check: check.title[locale.language],
+    cluster: whole.cluster,
+    count: describeCount(summary, locale),
+  })
+  const card = { ...healthCard(summary, locale), title }
+  if (summary.active.length === 0) return card
+  const subjects = summary.active.map(({ finding }) => finding.subject).join(',')
+  const canBeTyped = subjects.length <= longestSubjectList && /^[\w./,-]+$/.test(subjects)
+  const snooze = canBeTyped ? `snooze ${check.id} ${subjects}` : `snooze ${check.id}`
+  const buttons = [
+    commandButton(`${snooze} for:7d`, words.snoozeWeek),
+    commandButton(`${snooze} for:30d`, words.snoozeMonth),
+  ]
+  return { ...card, actions: [...card.actions!.slice(0, mostButtons - buttons.length), ...buttons] }
+}
+
+export function listSubjects(subjects: readonly string[]): string {
+  const unique = [...new Set(subjects)]
+  const named = unique.slice(0, mostNamedSubjects).join(', ')
+  return unique.length > mostNamedSubjects ? `${named}, +${unique.length - mostNamedSubjects}` : named
+}
+
+/** One line for each reason, missing privileges first. */
+function describeUnknowns({ unknowns }: Summary, { language }: Locale): string[] {
+  const byReason = new Map<string, Summary['unknowns']>()
+  for (const one of unknowns.toSorted((a, b) => Number(b.reason === 'privilege') - Number(a.reason === 'privilege'))) {
+    const reason = fill(texts[language].reasons[one.reason], { detail: one.detail })
+    if (!byReason.has(reason)) byReason.set(reason, [])
+    byReason.get(reason)!.push(one)
+  }
+  return [...byReason].map(([reason, group]) => {
+    const titles = checks
+      .filter(({ id }) => group.some(({ check }) => check === id))
+      .map(({ title }) => title[language])
+    return `${titles.join(', ')} (${listSubjects(group.map(({ subject }) => subject))}): ${reason}`
+  })
+}
+
+function describeSnoozed({ snoozed, snoozes }: Summary, locale: Locale): string {
+  const describe = (group: ListedFinding[]): string =>
+    fill(texts[locale.language].snoozedUntil, {
+      check: group[0]!.check.title[locale.language],
+      subjects: listSubjects(group.map(({ finding }) => finding.subject)),
+      time: moment(Math.min(...new Set(group.map(({ id }) => snoozes[id]!))), locale),
+    })
+  return groupFindings(snoozed, 'check').map(describe).join('; ')
+}
+
+/** Says how many guests were read and when, unless all were read now. */
+function describeCoverage({ guestReadings, checkedAtMs }: Summary, locale: Locale): string[] {
+  const words = texts[locale.language]
+  const olderTimes = guestReadings.map(({ readAtMs }) => readAtMs).filter((readAtMs) => readAtMs < checkedAtMs)
+  if (olderTimes.length === 0) return []
+  const earlierTimes = olderTimes.filter((readAtMs) => readAtMs > 0)
+  const neverCount = olderTimes.length - earlierTimes.length
+  const sentences = [
+    fill(words.coverage, { nowCount: guestReadings.length - olderTimes.length, count: guestReadings.length }),
+  ]
+  if (earlierTimes.length > 0)
+    sentences.push(
+      fill(words.coverageEarlier, {
+        count: earlierTimes.length,
+        time: moment(Math.min(...new Set(earlierTimes)), locale),
+      }),
+    )
+  if (neverCount > 0) sentences.push(fill(words.coverageNever, { count: neverCount }))
+  return sentences
+}

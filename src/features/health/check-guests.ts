@@ -1,0 +1,62 @@
+import { requestEach } from '../../core/parallel.ts'
+import type { Guest } from '../../proxmox/port.ts'
+import { type CheckContext, type InspectedGuest, ownerOf, type Result } from './check.ts'
+import { checks } from './checks.ts'
+import { neverRead, type Reading, type Readings } from './report.ts'
+import { unknownAfter } from './unknown.ts'
+
+const guestChecks = checks.filter(({ checkGuests }) => checkGuests)
+const recheckedPerKind = 10
+
+/** A reading no longer holds when one of these changes. */
+const keyOf = ({ vmid, kind, name, node, haState }: Guest): string =>
+  `${vmid} ${kind} ${name} ${node} ${haState ? 'ha' : '-'}`
+
+/** Runs the checks that need the configuration of each guest, on as many guests as allowed. The others keep their readings. */
+export async function checkGuests(
+  context: CheckContext,
+  previous: Readings,
+  { checkedAtMs, mostGuests }: { checkedAtMs: number; mostGuests: number },
+): Promise<Readings> {
+  const { proxmox, resources, onlineNodes } = context
+  const guests = resources.guests.filter(({ template }) => !template)
+  const readingByVmid = new Map(guests.map((guest) => [guest.vmid, previous[keyOf(guest)] ?? neverRead]))
+  const reachable = guests.filter(({ node }) => onlineNodes.includes(node))
+
+  const inspected: InspectedGuest[] = []
+  await requestEach(sortByUrgency(reachable, readingByVmid).slice(0, mostGuests), async (guest) => {
+    const { vmid } = guest
+    try {
+      inspected.push({ guest, config: await proxmox.guestConfig(guest), snapshots: await proxmox.snapshots(guest) })
+      readingByVmid.set(vmid, { triedAtMs: checkedAtMs, readAtMs: checkedAtMs, findings: [], unknowns: [] })
+    } catch (error) {
+      const unknowns = guestChecks.map(({ id }) => ({ ...unknownAfter(error, vmid), check: id }))
+      readingByVmid.set(vmid, { ...readingByVmid.get(vmid)!, triedAtMs: checkedAtMs, unknowns })
+    }
+  })
+  for (const check of guestChecks) {
+    let results: Result[]
+    try {
+      results = await check.checkGuests!(context, inspected)
+    } catch (error) {
+      results = inspected.map(({ guest }) => unknownAfter(error, guest.vmid))
+    }
+    for (const result of results) {
+      const { findings, unknowns } = readingByVmid.get(Number(ownerOf(result)))!
+      if ('kind' in result) findings.push(result)
+      else unknowns.push({ ...result, check: check.id })
+    }
+  }
+  return Object.fromEntries(guests.map((guest) => [keyOf(guest), readingByVmid.get(guest.vmid)!]))
+}
+
+/** First the guests whose findings lead the card, so that a fix shows at once. Then those that have waited longest. */
+function sortByUrgency(guests: readonly Guest[], readingByVmid: ReadonlyMap<number, Reading>): Guest[] {
+  const readingOf = ({ vmid }: Guest): Reading => readingByVmid.get(vmid)!
+  const onCard = guestChecks
+    .flatMap(({ kinds }) => kinds)
+    .flatMap(({ id }) =>
+      guests.filter((guest) => readingOf(guest).findings.some(({ kind }) => kind === id)).slice(0, recheckedPerKind),
+    )
+  return [...new Set([...onCard, ...guests.toSorted((a, b) => readingOf(a).triedAtMs - readingOf(b).triedAtMs)])]
+}

@@ -1,0 +1,96 @@
+import type { TokenRights } from '../../../cluster/access/rights.ts'
+import type { Backup } from '../../../cluster/backups/backups.ts'
+import { readAllBackups } from '../../../cluster/backups/ownership.ts'
+import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { storageLabel } from '../../../cluster/storage/volumes.ts'
+import type { Guest, StorageOnNode } from '../../../proxmox/port.ts'
+import { shortIdOf } from '../../../proxmox/tasks/task-history.ts'
+import { maxBackupAgeDays } from '../backup-age.ts'
+import { type GuestFailure, readBackupFailures } from '../backup-failures.ts'
+import { backupKinds } from '../backup-kinds.ts'
+import { type Check, daySeconds, type Finding, finding, quote, type Result } from '../check.ts'
+import { hasPrivilege, type Unknown, unknown } from '../unknown.ts'
+
+export const backups: Check = {
+  id: 'backups',
+  title: { en: 'Backups', es: 'Respaldos' },
+  kinds: Object.values(backupKinds),
+  async checkCluster(context) {
+    const { proxmox, services, cluster, resources, onlineNodes, nowSeconds } = context
+    const [list, failures, jobs, permissions, readPermissions] = await Promise.all([
+      readAllBackups(context, resources),
+      readBackupFailures(context),
+      proxmox.backupJobs(),
+      services.volumes(cluster).permissions(),
+      proxmox.permissions(),
+    ])
+    const newestByVmid = new Map<number, Backup>()
+    for (const backup of list.backups) if (!newestByVmid.has(backup.vmid)) newestByVmid.set(backup.vmid, backup)
+    const failureByVmid = new Map(failures.ofGuests.map((failure) => [failure.vmid, failure]))
+    const seesAllStorages = hasPrivilege(readPermissions, '/storage/{storage}', 'Datastore.Audit')
+    const backupStorages = resources.storages.filter(({ content }) => content.includes('backup'))
+
+    const checkGuest = (guest: Guest): Result[] => {
+      const { vmid, node, lock } = guest
+      const facts = {
+        newest: newestByVmid.get(vmid),
+        failure: failureByVmid.get(vmid),
+        maxAgeDays: maxBackupAgeDays(guest, jobs, nowSeconds),
+      }
+      const found = judge(guest, facts, nowSeconds)
+      if (!found) return []
+      const storages = backupStorages.filter((storage) => storage.node === node)
+      const unseen = findUnseenBackups(guest, storages, list.unread, permissions)
+      for (const { storage, nodes = [node] } of list.disabled) {
+        if (nodes.includes(node)) unseen.push(unknown('disabled-storage', vmid, storage))
+      }
+      if (!seesAllStorages) unseen.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
+      // The failure of a task is certain. That a backup is missing is not, while some are out of sight.
+      if (unseen.length > 0 && found.kind !== backupKinds.failed.id) return unseen
+      if (lock || storages.length === 0 || !onlineNodes.includes(node)) return [found]
+      return [{ ...found, fix: `backup run ${vmid}` }]
+    }
+    return [
+      ...resources.guests.filter(({ template }) => !template).flatMap(checkGuest),
+      ...failures.ofJobs.map(({ node, upid, starttime, exit = '' }) =>
+        finding(backupKinds.jobFailed, node, { node, atSeconds: starttime, error: quote(exit), task: shortIdOf(upid) }),
+      ),
+      ...failures.unknowns,
+      ...list.unchecked.map(({ vmid }) => unknown('reused-vmid', vmid)),
+    ]
+  },
+}
+
+interface BackupFacts {
+  newest: Backup | undefined
+  failure: GuestFailure | undefined
+  maxAgeDays: number
+}
+
+function judge(guest: Guest, { newest, failure, maxAgeDays }: BackupFacts, nowSeconds: number): Finding | undefined {
+  const { vmid, name } = guest
+  const values = { guest: guestTitle(guest), name }
+  if (failure && failure.atSeconds >= (newest?.madeAt ?? 0))
+    return finding(backupKinds.failed, vmid, { ...values, atSeconds: failure.atSeconds, error: quote(failure.error) })
+  if (!newest) return finding(backupKinds.missing, vmid, values)
+  if (newest.isDamaged) return finding(backupKinds.damaged, vmid, values)
+  const days = Math.floor((nowSeconds - newest.madeAt) / daySeconds)
+  return days >= maxAgeDays ? finding(backupKinds.old, vmid, { ...values, days }) : undefined
+}
+
+/** Why the guest may have backups that were not listed. To a token without these privileges Proxmox lists none, and no error. */
+function findUnseenBackups(
+  { vmid }: Guest,
+  storages: readonly StorageOnNode[],
+  unread: readonly string[],
+  permissions: TokenRights['permissions'],
+): Unknown[] {
+  return storages.flatMap((storage) => {
+    const path = `/storage/${storage.storage}`
+    if (unread.includes(storageLabel(storage))) return unknown('unread-storage', vmid, storageLabel(storage))
+    if (hasPrivilege(permissions, path, 'Datastore.Allocate')) return []
+    if (!hasPrivilege(permissions, `/vms/${vmid}`, 'VM.Backup')) return unknown('privilege', vmid, 'VM.Backup (/vms)')
+    if (hasPrivilege(permissions, path, 'Datastore.AllocateSpace')) return []
+    return unknown('privilege', vmid, `Datastore.AllocateSpace (${path})`)
+  })
+}

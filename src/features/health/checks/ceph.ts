@@ -1,0 +1,29 @@
+import { listProblems } from '../../../cluster/ceph/problems.ts'
+import { readCeph } from '../../../cluster/ceph/read.ts'
+import { type Check, finding, type Kind } from '../check.ts'
+import { hasPrivilege, unknown } from '../unknown.ts'
+
+const warning: Kind = {
+  id: 'ceph-warning',
+  severity: 'warning',
+  en: { says: '{causeEn}', advice: 'What to do: `/pve ceph status`' },
+  es: { says: '{causeEs}', advice: 'Qué hacer: `/pve ceph status`' },
+}
+const critical: Kind = { ...warning, id: 'ceph-critical', severity: 'critical', opensIncident: true }
+
+export const ceph: Check = {
+  id: 'ceph',
+  title: { en: 'Ceph', es: 'Ceph' },
+  kinds: [critical, warning],
+  async checkCluster({ proxmox, cluster }) {
+    const reading = await readCeph(proxmox, {})
+    if (reading.state === 'unreadable') {
+      const mayRead = hasPrivilege(await proxmox.permissions(), '/', 'Sys.Audit')
+      return [mayRead ? unknown('no-answer', cluster) : unknown('privilege', cluster, 'Sys.Audit (/)')]
+    }
+    const inSpanish = listProblems(reading, 'es')
+    return listProblems(reading, 'en').map(({ code, severity, cause }, index) =>
+      finding({ critical, warning }[severity], code, { causeEn: cause, causeEs: inSpanish[index]!.cause }),
+    )
+  },
+}

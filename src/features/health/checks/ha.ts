@@ -1,0 +1,122 @@
+import { parseConfig } from '../../../cluster/guests/config/parse.ts'
+import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-storage.ts'
+import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { type Affinities, affinitiesOf, preferredNodes } from '../../../cluster/ha/affinity.ts'
+import { findStartBlockers, type StartBlocker } from '../../../cluster/ha/prediction/start-blockers.ts'
+import { readStartFacts } from '../../../cluster/ha/prediction/start-facts.ts'
+import { receivingNodes } from '../../../cluster/ha/receiving-nodes.ts'
+import type { Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
+import { type Check, finding, type InspectedGuest, type Kind, type Result } from '../check.ts'
+import { unknown } from '../unknown.ts'
+
+const localDisk: Kind = {
+  id: 'ha-local-disk',
+  severity: 'warning',
+  en: {
+    says: 'HA could not start {guest} on another node: {key} is on the local storage {source}.',
+    button: 'Move disk',
+    advice: 'Move the disk to a shared storage, or replicate it with ZFS.',
+  },
+  es: {
+    says: 'HA no podría iniciar {guest} en otro nodo: {key} está en el almacenamiento local {source}.',
+    button: 'Mover disco',
+    advice: 'Mueve el disco a un almacenamiento compartido, o replícalo con ZFS.',
+  },
+}
+const blocked: Kind = {
+  id: 'ha-blocked',
+  severity: 'warning',
+  en: {
+    says: 'HA could not start {guest} on {nodes}: {part} is not available there.',
+    button: 'Eject',
+    advice: 'Details: `/pve impact {node}`',
+  },
+  es: {
+    says: 'HA no podría iniciar {guest} en {nodes}: {part} no está disponible allí.',
+    button: 'Expulsar',
+    advice: 'Detalles: `/pve impact {node}`',
+  },
+}
+const pinned: Kind = {
+  id: 'ha-pinned',
+  severity: 'notice',
+  en: { says: 'HA may run {guest} only on {node}.', advice: 'Add another node to its rule: `/pve ha rules`' },
+  es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su regla: `/pve ha rules`' },
+}
+
+const mostNamedNodes = 4
+
+export const ha: Check = {
+  id: 'ha',
+  title: { en: 'HA', es: 'HA' },
+  kinds: [localDisk, blocked, pinned],
+  async checkGuests({ proxmox, resources, signal }, guests) {
+    const managed = guests.filter(({ guest: { haState } }) => haState && !['ignored', 'disabled'].includes(haState))
+    if (managed.length === 0 || resources.nodes.length < 2) return []
+    const facts = await readStartFacts(
+      proxmox,
+      managed.map(({ config }) => config),
+      signal,
+    )
+    const affinities = await readAffinities(proxmox)
+    const manager = await proxmox.managerStatus({ signal }).catch(() => undefined)
+    const receiving = receivingNodes({ nodes: resources.nodes, manager })
+
+    return managed.flatMap((inspected) => {
+      const { guest, config } = inspected
+      const otherNodes = resources.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
+      // HA chooses among these without asking whether the guest can start there.
+      const targets = preferredNodes(affinities, sidOf(guest), otherNodes)
+      if (targets.length === 0)
+        return finding(pinned, guest.vmid, { guest: guestTitle(guest), name: guest.name, node: guest.node })
+
+      // While the preferred nodes are offline or in maintenance mode, HA takes the next ones.
+      const receivingNow = otherNodes.filter((name) => receiving.includes(name))
+      const possibleTargets = new Set([...targets, ...preferredNodes(affinities, sidOf(guest), receivingNow)])
+      return findStartBlockers(guest, config, facts, [...possibleTargets]).map((blocker) =>
+        describe(blocker, inspected, resources),
+      )
+    })
+  },
+}
+
+async function readAffinities(proxmox: Proxmox): Promise<Affinities> {
+  if ((await proxmox.capabilities()).haRules) return affinitiesOf({ rules: await proxmox.haRules(), managed: [] })
+  return affinitiesOf({ groups: await proxmox.haGroups(), managed: await proxmox.haResources() })
+}
+
+function describe(
+  { code, values: { key, storage: source, nodes } }: StartBlocker,
+  inspected: InspectedGuest,
+  resources: Resources,
+): Result {
+  const { vmid, name, node } = inspected.guest
+  const subject = `${vmid}/${key}`
+  const values = { guest: guestTitle(inspected.guest), name, node }
+  if (code === 'ha-start-unknown') return unknown('unread-placement', subject)
+  if (code === 'ha-local-disk') {
+    const found = finding(localDisk, subject, { ...values, key, source })
+    const target = findMoveTarget(inspected, key, resources)
+    return target ? { ...found, fix: `vm disk move ${vmid} ${key} storage:${target.storage}` } : found
+  }
+  const part = source === '' ? key : `${key} (${source})`
+  const found = finding(blocked, subject, { ...values, part, nodes: nodes.split(', ', mostNamedNodes).join(', ') })
+  return code === 'ha-cdrom' ? { ...found, fix: `vm cdrom ${vmid} eject drive:${key}` } : found
+}
+
+/** A shared storage with room that all nodes have, if Proxmox can move the disk as the guest is now. */
+function findMoveTarget(
+  { guest, config, snapshots }: InspectedGuest,
+  key: string,
+  { storages, nodes }: Resources,
+): StorageOnNode | undefined {
+  const { kind, bytes = 0 } = parseConfig(config).disks.find((disk) => disk.key === key)!
+  const mustStopFirst = guest.status !== 'stopped' && (guest.kind === 'lxc' || kind === 'tpm')
+  if (mustStopFirst || snapshots.length > 0) return undefined
+  const isOnAllNodes = (name: string): boolean =>
+    storages.filter(({ storage }) => storage === name).length === nodes.length
+  return storagesFor(storages, guest.node, diskContent(guest.kind)).find(
+    ({ storage, shared, total = 0, used = 0 }) => shared && total - used > bytes && isOnAllNodes(storage),
+  )
+}

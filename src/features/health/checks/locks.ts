@@ -1,0 +1,42 @@
+import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { findLockTask } from '../../../cluster/guests/lock-task.ts'
+import { type Check, type Finding, finding, type Kind } from '../check.ts'
+
+const mostConfirmedPerNode = 20
+
+const stale: Kind = {
+  id: 'lock-stale',
+  severity: 'warning',
+  en: {
+    says: '{guest} is locked ({lock}), but no task is running for it.',
+    button: 'Unlock',
+    advice: 'Run `pct unlock {vmid}` on {node}.',
+  },
+  es: {
+    says: '{guest} tiene un bloqueo ({lock}), pero ninguna tarea en ejecución.',
+    button: 'Desbloquear',
+    advice: 'Ejecuta `pct unlock {vmid}` en {node}.',
+  },
+}
+
+export const locks: Check = {
+  id: 'locks',
+  title: { en: 'Locks', es: 'Bloqueos' },
+  kinds: [stale],
+  async checkNode({ proxmox, resources }, node) {
+    // A hibernated VM has the lock `suspended` until it starts.
+    const locked = resources.guests.filter((guest) => guest.node === node && guest.lock && guest.lock !== 'suspended')
+    if (locked.length === 0) return []
+    const tasks = [...(await proxmox.tasks(node, { source: 'active', limit: 1000 })), ...(await proxmox.clusterTasks())]
+    const suspects = locked.filter((guest) => !findLockTask(guest, guest.lock!, tasks))
+    const findings: Finding[] = []
+    for (const [index, guest] of suspects.entries()) {
+      const { vmid, name, kind, lock } = guest
+      // The list of guests still shows a lock for some seconds after its task has ended.
+      if (index < mostConfirmedPerNode && (await proxmox.guestConfig(guest)).lock !== lock) continue
+      const found = finding(stale, vmid, { guest: guestTitle(guest), name, vmid, node, lock })
+      findings.push(kind === 'qemu' ? { ...found, fix: `vm unlock ${vmid}` } : found)
+    }
+    return findings
+  },
+}

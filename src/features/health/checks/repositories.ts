@@ -1,0 +1,48 @@
+import { readRepositoryVerdict } from '../../../cluster/nodes/repositories.ts'
+import { type Check, finding, type Kind, quote } from '../check.ts'
+
+const malformed: Kind = {
+  id: 'repository-malformed',
+  severity: 'warning',
+  en: { says: '{node} cannot read the repository file {path}: {error}.', advice: 'Correct the file on the node.' },
+  es: {
+    says: '{node} no puede leer el archivo de repositorios {path}: {error}.',
+    advice: 'Corrige el archivo en el nodo.',
+  },
+}
+const unsubscribed: Kind = {
+  id: 'repository-unsubscribed',
+  severity: 'warning',
+  en: {
+    says: '{node} uses an enterprise repository without an active subscription, so its updates fail.',
+    button: 'Use no-subscription',
+  },
+  es: {
+    says: '{node} usa un repositorio enterprise sin suscripción activa, así que sus actualizaciones fallan.',
+    button: 'Usar no-subscription',
+  },
+}
+const missing: Kind = {
+  id: 'repository-missing',
+  severity: 'warning',
+  en: { says: '{node} has no Proxmox VE repository enabled.', button: 'Use no-subscription' },
+  es: { says: '{node} no tiene activado ningún repositorio de Proxmox VE.', button: 'Usar no-subscription' },
+}
+
+export const repositories: Check = {
+  id: 'repositories',
+  title: { en: 'Repositories', es: 'Repositorios' },
+  kinds: [malformed, unsubscribed, missing],
+  async checkNode({ proxmox }, node) {
+    const verdict = await readRepositoryVerdict(proxmox, node)
+    if (verdict.state === 'working') return []
+    if (verdict.state === 'malformed') {
+      return verdict.errors.map(({ path, error }) =>
+        finding(malformed, `${node}${path}`, { node, path, error: quote(error) }),
+      )
+    }
+
+    const kind = verdict.state === 'missing' ? missing : unsubscribed
+    return [{ ...finding(kind, node, { node }), fix: `node set ${node} repository:no-subscription` }]
+  },
+}

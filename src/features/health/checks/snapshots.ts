@@ -1,0 +1,33 @@
+import { expiryIn } from '../../../cluster/guests/expiry/expiry.ts'
+import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { type Check, daySeconds, finding, type Kind } from '../check.ts'
+
+const oldFromDays = 30
+
+const old: Kind = {
+  id: 'snapshot-old',
+  severity: 'notice',
+  en: { says: 'Snapshot {snapshot} of {guest} is {days} days old.', button: 'Delete snapshot' },
+  es: { says: 'El snapshot {snapshot} de {guest} tiene {days} días.', button: 'Eliminar snapshot' },
+}
+
+export const snapshots: Check = {
+  id: 'snapshots',
+  title: { en: 'Snapshots', es: 'Snapshots' },
+  kinds: [old],
+  checkGuests: ({ nowSeconds }, guests) =>
+    guests.flatMap(({ guest, snapshots }) =>
+      snapshots.flatMap(({ name: snapshot, takenAt, description }) => {
+        const days = Math.floor((nowSeconds - takenAt) / daySeconds)
+        const isStillWanted = (expiryIn(description) ?? 0) > nowSeconds
+        if (takenAt === 0 || days < oldFromDays || isStillWanted) return []
+        const found = finding(old, `${guest.vmid}/${snapshot}`, {
+          guest: guestTitle(guest),
+          name: guest.name,
+          snapshot,
+          days,
+        })
+        return { ...found, fix: `vm delsnapshot ${guest.vmid} ${snapshot}` }
+      }),
+    ),
+}

@@ -1,0 +1,99 @@
+import { readForecast } from '../../../cluster/storage/forecast.ts'
+import { storageLabel } from '../../../cluster/storage/volumes.ts'
+import type { StorageOnNode } from '../../../proxmox/port.ts'
+import { type Check, type CheckContext, finding, type Kind, type Result } from '../check.ts'
+import { unknown, unknownAfter } from '../unknown.ts'
+
+const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, days: 30 } }
+
+const en = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' }
+const es = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' }
+const filling: Kind = {
+  id: 'storage-filling',
+  severity: 'warning',
+  en: { ...en, says: '{label} is at {percent} % and will be full around {day}.' },
+  es: { ...es, says: '{label} está al {percent} % y se llenará hacia el {day}.' },
+}
+const nearlyFull: Kind = {
+  id: 'storage-nearly-full',
+  severity: 'warning',
+  en: { ...en, says: '{label} is {percent} % full.' },
+  es: { ...es, says: '{label} está al {percent} %.' },
+}
+const fullSoon: Kind = { ...filling, id: 'storage-full-soon', severity: 'critical' }
+const full: Kind = { ...nearlyFull, id: 'storage-full', severity: 'critical' }
+const metadataNearlyFull: Kind = {
+  id: 'thin-metadata-nearly-full',
+  severity: 'warning',
+  en: {
+    says: 'The metadata of thin pool {pool} on {node} is {percent} % full. At 100 % the pool fails, even with free space.',
+    advice: 'Enlarge it on the node: `lvextend --poolmetadatasize +1G {pool}`',
+  },
+  es: {
+    says: 'Los metadatos del thin pool {pool} en {node} están al {percent} %. Al 100 % el pool falla, aunque tenga espacio libre.',
+    advice: 'Amplíalos en el nodo: `lvextend --poolmetadatasize +1G {pool}`',
+  },
+}
+const metadataFull: Kind = { ...metadataNearlyFull, id: 'thin-metadata-full', severity: 'critical' }
+
+export const storage: Check = {
+  id: 'storage',
+  title: { en: 'Storage', es: 'Almacenamiento' },
+  kinds: [full, metadataFull, fullSoon, filling, nearlyFull, metadataNearlyFull],
+  checkCluster(context) {
+    const byName = new Map<string, StorageOnNode>()
+    for (const one of context.resources.storages) {
+      if (!one.shared || !context.onlineNodes.includes(one.node)) continue
+      if (byName.get(one.storage)?.status !== 'available') byName.set(one.storage, one)
+    }
+    return checkAll(context, [...byName.values()])
+  },
+  async checkNode(context, node) {
+    const local = context.resources.storages.filter((one) => !one.shared && one.node === node)
+    const results = await Promise.all([checkAll(context, local), checkThinPools(context, node)])
+    return results.flat()
+  },
+}
+
+/** The usage that Proxmox shows for a thin storage is that of its data alone. */
+async function checkThinPools({ proxmox }: CheckContext, node: string): Promise<Result[]> {
+  try {
+    const pools = await proxmox.thinPools(node)
+    return pools.flatMap(({ name: pool, metadataBytes, metadataUsedBytes }) => {
+      const percent = metadataBytes === 0 ? 0 : Math.round((metadataUsedBytes / metadataBytes) * 100)
+      if (percent < limits.warning.percent) return []
+
+      const kind = percent >= limits.critical.percent ? metadataFull : metadataNearlyFull
+      return [finding(kind, `${node}/${pool}`, { node, pool, percent })]
+    })
+  } catch (error) {
+    return [unknownAfter(error, node)]
+  }
+}
+
+async function checkAll(context: CheckContext, storages: readonly StorageOnNode[]): Promise<Result[]> {
+  const results: Result[] = []
+  for (const one of storages) results.push(...(await checkOne(context, one)))
+  return results
+}
+
+async function checkOne({ proxmox }: CheckContext, one: StorageOnNode): Promise<Result[]> {
+  const { storage, node, used = 0, total = 0 } = one
+  const subject = one.shared ? storage : `${storage}/${node}`
+  if (one.status !== 'available') return [unknown('no-answer', subject)]
+  // A storage of LUNs has no size.
+  if (total === 0 || used === 0) return []
+  const percent = Math.round((used / total) * 100)
+  const values = { label: storageLabel(one), storage, node, percent }
+  const forecast = await readForecast(proxmox, one)
+  if (forecast.kind === 'fills') {
+    const dated = { ...values, atSeconds: forecast.fullAtMs / 1000 }
+    if (percent >= limits.critical.percent || forecast.daysLeft <= limits.critical.days)
+      return [finding(fullSoon, subject, dated)]
+    if (percent >= limits.warning.percent || forecast.daysLeft <= limits.warning.days)
+      return [finding(filling, subject, dated)]
+  }
+  if (percent >= limits.critical.percent) return [finding(full, subject, values)]
+  if (percent >= limits.warning.percent) return [finding(nearlyFull, subject, values)]
+  return forecast.kind === 'unknown' && forecast.reason === 'unreadable' ? [unknown('unread-history', subject)] : []
+}

@@ -1,0 +1,37 @@
+import { parseConfig } from '../../../cluster/guests/config/parse.ts'
+import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { type Check, finding, type Kind } from '../check.ts'
+
+const unused: Kind = {
+  id: 'disk-unused',
+  severity: 'notice',
+  en: {
+    says: '{guest} has the unused disk {volid}.',
+    button: 'Delete disk',
+    advice: 'It cannot be deleted while the guest is protected.',
+  },
+  es: {
+    says: '{guest} tiene el disco sin usar {volid}.',
+    button: 'Eliminar disco',
+    advice: 'No se puede eliminar mientras el guest esté protegido.',
+  },
+}
+
+export const unusedDisks: Check = {
+  id: 'unused-disks',
+  title: { en: 'Unused disks', es: 'Discos sin usar' },
+  kinds: [unused],
+  checkGuests(_, guests) {
+    // People hand a disk to another guest by detaching it here and attaching it there.
+    const attached = new Set(guests.flatMap(({ config }) => parseConfig(config).disks.map(({ volid }) => volid)))
+    return guests.flatMap(({ guest, config }) => {
+      const { unusedDisks, isProtected } = parseConfig(config)
+      return unusedDisks
+        .filter(({ volid }) => !attached.has(volid))
+        .map(({ key, volid }) => {
+          const found = finding(unused, `${guest.vmid}/${key}`, { guest: guestTitle(guest), name: guest.name, volid })
+          return isProtected ? found : { ...found, fix: `vm disk delete ${guest.vmid} ${key}` }
+        })
+    })
+  },
+}

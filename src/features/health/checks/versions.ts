@@ -1,0 +1,44 @@
+import { requestEach } from '../../../core/parallel.ts'
+import { type Check, finding, type Kind, type Result } from '../check.ts'
+import { unknownAfter } from '../unknown.ts'
+
+const behind: Kind = {
+  id: 'version-behind',
+  severity: 'warning',
+  en: {
+    says: '{node} runs Proxmox VE {version}, another node {newest}.',
+    button: 'Update',
+    advice: "For a new major version, follow Proxmox's upgrade guide.",
+  },
+  es: {
+    says: '{node} tiene Proxmox VE {version}; otro nodo, {newest}.',
+    button: 'Actualizar',
+    advice: 'Para una nueva versión mayor, sigue la guía de actualización de Proxmox.',
+  },
+}
+
+const majorOf = (version: string): number => Number.parseInt(version, 10)
+
+export const versions: Check = {
+  id: 'versions',
+  title: { en: 'Versions', es: 'Versiones' },
+  kinds: [behind],
+  async checkCluster({ proxmox, onlineNodes }) {
+    const results: Result[] = []
+    const versionByNode = new Map<string, string>()
+    await requestEach(onlineNodes, async (node) => {
+      try {
+        versionByNode.set(node, await proxmox.nodeVersion(node))
+      } catch (error) {
+        results.push(unknownAfter(error, node))
+      }
+    })
+    const [newest = ''] = [...versionByNode.values()].sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+    for (const [node, version] of versionByNode) {
+      if (version === newest) continue
+      const found = finding(behind, node, { node, version, newest })
+      results.push(majorOf(version) === majorOf(newest) ? { ...found, fix: `node update ${node}` } : found)
+    }
+    return results
+  },
+}

@@ -1,0 +1,106 @@
+import { PveError } from '../../../proxmox/errors.ts'
+import type { ZfsDetails, ZfsRow } from '../../../proxmox/replies/health.ts'
+import { type Check, type Finding, finding, type Kind, quote, type Result } from '../check.ts'
+import { unknown, unknownAfter } from '../unknown.ts'
+
+const unhealthy: Kind = {
+  id: 'zfs-unhealthy',
+  severity: 'critical',
+  en: {
+    says: 'ZFS pool {pool} on {node} is {health}.',
+    advice: 'On the node, `zpool status -x` names the disk to replace.',
+  },
+  es: {
+    says: 'El pool ZFS {pool} en {node} está {health}.',
+    advice: 'En el nodo, `zpool status -x` indica qué disco reemplazar.',
+  },
+}
+const dataErrors: Kind = {
+  id: 'zfs-data-errors',
+  severity: 'critical',
+  en: {
+    says: 'ZFS pool {pool} on {node} has damaged data.',
+    advice: 'On the node, `zpool status -v {pool}` lists what to restore from a backup.',
+  },
+  es: {
+    says: 'El pool ZFS {pool} en {node} tiene datos dañados.',
+    advice: 'En el nodo, `zpool status -v {pool}` indica qué restaurar de un respaldo.',
+  },
+}
+const en = { advice: 'On the node, `zpool status {pool}` says what to do.' }
+const es = { advice: 'En el nodo, `zpool status {pool}` indica qué hacer.' }
+const diskFaults: Kind = {
+  id: 'zfs-disk-faults',
+  severity: 'warning',
+  en: { ...en, says: 'ZFS pool {pool} on {node} is online, but has errors or uses a spare: {disks}.' },
+  es: { ...es, says: 'El pool ZFS {pool} en {node} está en línea, pero tiene errores o usa un repuesto: {disks}.' },
+}
+const statusMessage: Kind = {
+  id: 'zfs-status',
+  severity: 'warning',
+  en: { ...en, says: 'ZFS pool {pool} on {node} reports: "{status}".' },
+  es: { ...es, says: 'El pool ZFS {pool} en {node} informa: «{status}».' },
+}
+
+/** Messages about features, the format or the block size of a pool. Every other one counts as a fault. */
+const harmlessStatus = /features are (?:not )?enabled|on-disk format|compatibility list|non-native block size/i
+const mostNamedDisks = 3
+
+export const zfs: Check = {
+  id: 'zfs',
+  title: { en: 'ZFS', es: 'ZFS' },
+  kinds: [unhealthy, dataErrors, diskFaults, statusMessage],
+  async checkNode({ proxmox }, node) {
+    const pools = await proxmox.zfsPools(node).catch((error) => {
+      if (error instanceof PveError && error.text.includes('not installed')) return []
+      throw error
+    })
+
+    const checkPool = async (pool: string, health: string): Promise<Result[]> => {
+      const subject = `${node}/${pool}`
+      if (health === 'UNKNOWN') return [unknown('no-answer', subject)]
+      if (health !== 'ONLINE') return [finding(unhealthy, subject, { node, pool, health: quote(health) })]
+      try {
+        return judgeDetails(node, pool, await proxmox.zfsDetails(node, pool))
+      } catch (error) {
+        return [unknownAfter(error, subject)]
+      }
+    }
+    const results = await Promise.all(pools.map(({ name, health }) => checkPool(name, health)))
+    return results.flat()
+  },
+}
+
+/** A pool stays `ONLINE` with damaged data, with errors that it has repaired, and with a failed cache disk or spare. */
+function judgeDetails(node: string, pool: string, { status, errors, rows }: ZfsDetails): Finding[] {
+  const subject = `${node}/${pool}`
+  const hasDamagedData = /^\d+ data errors?|permanent errors/i.test(errors) || /data corruption/i.test(status)
+  if (hasDamagedData) return [finding(dataErrors, subject, { node, pool })]
+
+  const faults = rows.flatMap(describeFaults)
+  if (faults.length > 0) {
+    const named = faults.slice(0, mostNamedDisks)
+    if (faults.length > named.length) named.push(`+${faults.length - named.length}`)
+    return [finding(diskFaults, subject, { node, pool, disks: named.join(', ') })]
+  }
+
+  if (status === '' || harmlessStatus.test(status)) return []
+  const firstSentence = status.replace(/\.(?:\s.*)?$/s, '')
+  return [finding(statusMessage, subject, { node, pool, status: quote(firstSentence) })]
+}
+
+/**
+ * `sdc (CKSUM)`, with the words of `zpool status`; nothing for a sound row. The counts are left out, because Proxmox
+ * reads `1.2K` as 1.2.
+ */
+function describeFaults({ name, state = 'ONLINE', read, write, cksum }: ZfsRow): string[] {
+  const faults: string[] = []
+  if (state !== 'ONLINE' && state !== 'AVAIL') faults.push(quote(state))
+  if (read > 0) faults.push('READ')
+  if (write > 0) faults.push('WRITE')
+  if (cksum > 0) faults.push('CKSUM')
+  if (faults.length === 0) return []
+
+  const disk = name.slice(name.lastIndexOf('/') + 1)
+  return [`${quote(disk)} (${faults.join(', ')})`]
+}

@@ -1,0 +1,136 @@
+import type { Locale } from '../../core/language.ts'
+import type { Target } from '../../core/message.ts'
+import type { Identity } from '../../core/roles.ts'
+import type { Installation } from '../../engine/messaging/remote-answers.ts'
+import { openQueue, type Queue } from '../../engine/store/queues.ts'
+import { SealedHash } from '../../engine/store/sealed-hash.ts'
+import type { Report, Snoozes } from './report.ts'
+
+/** A health report that is posted to a channel at fixed times. A channel has at most one for each cluster. */
+export interface Brief extends Locale {
+  cluster: string
+  target: Target
+  /** Set if it goes to this person's direct messages, which it does only while they have a role. */
+  reader?: Identity | undefined
+  /** As it was typed. */
+  when: string
+  cronPattern: string
+}
+
+/** Which findings the channels know. */
+export interface Announced {
+  /** How often this was stored. The keys of the next cards follow from it. */
+  roundCount: number
+  lastSeenAtMsById: Record<string, number>
+}
+
+export interface HealthStore {
+  /** Milliseconds. In the lab it is the simulated time. */
+  now(): number
+  report(cluster: string): Promise<Report | undefined>
+  saveReport(cluster: string, report: Report): Promise<void>
+  announced(cluster: string): Promise<Announced>
+  saveAnnounced(cluster: string, announced: Announced): Promise<void>
+  snoozes(cluster: string): Promise<Snoozes>
+  changeSnoozes(cluster: string, change: (current: Snoozes) => Snoozes): Promise<void>
+  briefs(): Promise<Brief[]>
+  saveBrief(brief: Brief): Promise<void>
+  deleteBrief(brief: Brief): Promise<void>
+}
+
+export const briefQueue = 'health-briefs'
+
+/** BullMQ reserves the colon in ids. */
+export const briefId = ({ cluster, target }: Brief): string => encodeURIComponent(`${cluster}/${target}`)
+
+/** What people have set is watched for loss. Reports are not, because the next check makes them again. */
+export class RedisHealthStore implements HealthStore {
+  readonly #installation: Installation
+  readonly #snoozes: SealedHash<{ untilMsById: Snoozes }>
+  readonly #briefs: SealedHash<Brief>
+
+  constructor(installation: Installation) {
+    const { redis, seal, prefix } = installation
+    this.#installation = installation
+    this.#snoozes = new SealedHash({
+      redis,
+      seal,
+      key: `${prefix}:health:snoozes`,
+      kind: 'snooze',
+      purpose: 'health-snoozes',
+    })
+    this.#briefs = new SealedHash({
+      redis,
+      seal,
+      key: `${prefix}:health:briefs`,
+      kind: 'brief',
+      purpose: 'health-brief',
+    })
+  }
+
+  now(): number {
+    return this.#installation.now()
+  }
+
+  report(cluster: string): Promise<Report | undefined> {
+    return this.#read('health-report', cluster)
+  }
+
+  saveReport(cluster: string, report: Report): Promise<void> {
+    return this.#write('health-report', cluster, report)
+  }
+
+  async announced(cluster: string): Promise<Announced> {
+    return (await this.#read('health-announced', cluster)) ?? { roundCount: 0, lastSeenAtMsById: {} }
+  }
+
+  saveAnnounced(cluster: string, announced: Announced): Promise<void> {
+    return this.#write('health-announced', cluster, announced)
+  }
+
+  async snoozes(cluster: string): Promise<Snoozes> {
+    return (await this.#snoozes.get(cluster))?.untilMsById ?? {}
+  }
+
+  async changeSnoozes(cluster: string, change: (current: Snoozes) => Snoozes): Promise<void> {
+    await this.#snoozes.update(cluster, (current) => ({ untilMsById: change(current?.untilMsById ?? {}) }))
+  }
+
+  briefs(): Promise<Brief[]> {
+    return this.#briefs.values()
+  }
+
+  /** The scheduler comes first: one without its record posts nothing, while a record without it would be a false promise. */
+  async saveBrief(brief: Brief): Promise<void> {
+    const id = briefId(brief)
+    await this.#useQueue((queue) =>
+      queue.upsertJobScheduler(id, { pattern: brief.cronPattern, tz: brief.tz }, { name: id }),
+    )
+    await this.#briefs.set(id, brief)
+  }
+
+  async deleteBrief(brief: Brief): Promise<void> {
+    await this.#briefs.delete(briefId(brief))
+    await this.#useQueue((queue) => queue.removeJobScheduler(briefId(brief)))
+  }
+
+  async #useQueue(use: (queue: Queue) => Promise<unknown>): Promise<void> {
+    const queue = openQueue(briefQueue, this.#installation, {
+      attempts: 3,
+      backoff: 60_000,
+      removeOnComplete: true,
+      removeOnFail: true,
+    })
+    await use(queue).finally(() => queue.close())
+  }
+
+  async #read<T>(purpose: string, cluster: string): Promise<T | undefined> {
+    const { redis, seal, prefix } = this.#installation
+    return seal.unwrap<T>(purpose, cluster, await redis.get(`${prefix}:${purpose}:${cluster}`))
+  }
+
+  async #write(purpose: string, cluster: string, value: object): Promise<void> {
+    const { redis, seal, prefix } = this.#installation
+    await redis.set(`${prefix}:${purpose}:${cluster}`, seal.wrap(purpose, cluster, value))
+  }
+}

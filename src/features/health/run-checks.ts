@@ -1,0 +1,125 @@
+import { readResources } from '../../core/guests/find.ts'
+import { mapParallel } from '../../core/parallel.ts'
+import type { Services } from '../../core/services.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
+import type { Check, CheckContext, Result } from './check.ts'
+import { checkGuests } from './check-guests.ts'
+import { checks } from './checks.ts'
+import { type Gate, gateCalls, untilAborted } from './gate.ts'
+import { mergeReports, neverRead, type Reading, type Readings, type Report } from './report.ts'
+import { type Unknown, unknown, unknownAfter } from './unknown.ts'
+
+export interface Target {
+  proxmox: Proxmox
+  services: Services
+  cluster: string
+}
+
+interface Budget {
+  /** Each guest costs two requests. */
+  mostGuests: number
+  gate: Gate
+  signal: AbortSignal
+}
+
+/** Shorter than the time limit of a command, so that a node that hangs costs only its own lines. */
+const answerWithinMs = 15_000
+const checksAtOnce = 12
+
+/** Checks a cluster while somebody waits for the answer, and stores the report. */
+export async function checkNow(target: Target): Promise<Report> {
+  const signal = AbortSignal.timeout(answerWithinMs)
+  return runChecks(target, { mostGuests: 100, gate: untilAborted(signal), signal })
+}
+
+/** Runs every check and stores the report. What is not read this time keeps its earlier findings, with their date. */
+export async function runChecks(
+  { proxmox, services, cluster }: Target,
+  { mostGuests, gate, signal }: Budget,
+): Promise<Report> {
+  const { health } = services
+  const checkedAtMs = health.now()
+  const [previous, resources, nowSeconds] = await Promise.all([
+    health.report(cluster),
+    readResources(proxmox),
+    proxmox.nodeTime('localhost').catch(() => Math.floor(checkedAtMs / 1000)),
+  ])
+  const context: CheckContext = {
+    proxmox: gateCalls(proxmox, gate),
+    services: { ...services, volumes: (name) => gateCalls(services.volumes(name), gate) },
+    cluster,
+    signal,
+    resources,
+    onlineNodes: resources.nodes.filter(({ status }) => status !== 'offline').map(({ name }) => name),
+    nowSeconds,
+  }
+  const [ofChecks, ofGuests] = await Promise.all([
+    checkClusterAndNodes(context, previous?.ofChecks ?? {}, checkedAtMs),
+    checkGuests(context, previous?.ofGuests ?? {}, { checkedAtMs, mostGuests }),
+  ])
+  // A process that is stopping has learned nothing about the cluster. After a timeout, the rest is rightly unknown.
+  if (signal.reason?.name === 'AbortError') throw signal.reason
+  let report: Report = { checkedAtMs, seenAtSeconds: nowSeconds, ofChecks, ofGuests }
+  const stored = await health.report(cluster)
+  if (stored && stored.checkedAtMs !== previous?.checkedAtMs) report = mergeReports(stored, report)
+  await health.saveReport(cluster, report)
+  return report
+}
+
+interface Step {
+  key: string
+  check: Check
+  subject: string
+  isOffline: boolean
+  run(): Promise<Result[]>
+}
+
+function listSteps(context: CheckContext): Step[] {
+  const ofCluster = checks
+    .filter(({ checkCluster }) => checkCluster)
+    .map((check) => ({
+      key: check.id,
+      check,
+      subject: context.cluster,
+      isOffline: false,
+      run: () => check.checkCluster!(context),
+    }))
+  const ofNodes = context.resources.nodes.flatMap(({ name, status }) =>
+    checks
+      .filter(({ checkNode }) => checkNode)
+      .map((check) => ({
+        key: `${check.id} ${name}`,
+        check,
+        subject: name,
+        isOffline: status === 'offline',
+        run: () => check.checkNode!(context, name),
+      })),
+  )
+  return [...ofCluster, ...ofNodes].sort((a, b) => Number(a.check.isSlow ?? false) - Number(b.check.isSlow ?? false))
+}
+
+async function checkClusterAndNodes(context: CheckContext, previous: Readings, checkedAtMs: number): Promise<Readings> {
+  const read = async ({ key, check, subject, isOffline, run }: Step): Promise<Reading> => {
+    const withCheck = (one: Unknown): Reading['unknowns'][number] => ({ ...one, check: check.id })
+    const unread = (why: Unknown): Reading => ({
+      ...(previous[key] ?? neverRead),
+      triedAtMs: checkedAtMs,
+      unknowns: [withCheck(why)],
+    })
+    if (isOffline) return unread(unknown('offline', subject))
+    try {
+      const results = await run()
+      return {
+        triedAtMs: checkedAtMs,
+        readAtMs: checkedAtMs,
+        findings: results.filter((result) => 'kind' in result),
+        unknowns: results.filter((result) => 'reason' in result).map(withCheck),
+      }
+    } catch (error) {
+      return unread(unknownAfter(error, subject))
+    }
+  }
+  return Object.fromEntries(
+    await mapParallel(listSteps(context), checksAtOnce, async (step) => [step.key, await read(step)]),
+  )
+}

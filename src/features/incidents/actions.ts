@@ -1,0 +1,46 @@
+import type { Identity } from '../../core/roles.ts'
+import type { Act, ActionResult, Incident, Notification, PersonAction } from './incidents.ts'
+import { append, raiseVersion } from './timeline.ts'
+
+/** How long an acknowledgement is valid unless the person says otherwise. */
+const ackForMs = 60 * 60_000
+
+/**
+ * Applies what a person does. Notes are always accepted. The first acknowledgement and the first resolution win; others
+ * learn whose it was. A person can renew their own acknowledgement, or take over a colleague's. A click that is
+ * delivered twice counts once.
+ */
+export function applyAction(
+  incident: Incident,
+  action: PersonAction,
+  { now, samePerson }: { now: number; samePerson(a: Identity, b: Identity): boolean },
+): ActionResult {
+  if (isApplied(incident, action)) return { done: true, incident }
+  const at = new Date(now).toISOString()
+  const { by, once } = action
+  const record = (act: Act): Incident => raiseVersion(append(incident, { at, act: { ...act, by, once } }))
+
+  if (action.kind === 'note') return { done: true, incident: record({ kind: 'note', text: action.text }) }
+  if (incident.state === 'resolved') return { done: false, why: 'resolved', incident }
+  if (action.kind === 'resolve') {
+    const recorded = record({ kind: 'resolve', text: action.text })
+    return { done: true, incident: { ...recorded, state: 'resolved', resolved: { at, by } } }
+  }
+  const { ack, firstAckAt = at } = incident
+  const isValid = incident.state === 'acknowledged' && ack !== undefined && Date.parse(ack.until) > now
+  const colleague = isValid && !samePerson(ack.by, by) ? ack.by : undefined
+  if (colleague !== undefined && action.kind === 'ack') return { done: false, why: 'acknowledged', incident }
+  const until = new Date(now + (action.forMs ?? ackForMs)).toISOString()
+  const recorded = record({ kind: 'ack', until, from: colleague })
+  return { done: true, incident: { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt } }
+}
+
+/** Whether the same click or command was applied before, by a process that crashed afterwards. */
+const isApplied = ({ timeline }: Incident, { once }: PersonAction): boolean =>
+  once !== undefined && timeline.some(({ act }) => act?.once === once)
+
+/** Adds to the timeline that somebody was notified, or could not be; once per notification. */
+export function recordNotification(incident: Incident, notification: Notification, now: number): Incident {
+  if (incident.timeline.some(({ told }) => told?.once === notification.once)) return incident
+  return raiseVersion(append(incident, { at: new Date(now).toISOString(), told: notification }))
+}

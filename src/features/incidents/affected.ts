@@ -1,0 +1,152 @@
+import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
+import type { Affected, Incident } from './incidents.ts'
+
+/** A guest as the cluster shows it now. */
+export interface ObservedGuest {
+  /** `vm:100`. */
+  guest: string
+  name: string
+  node: string
+  /** Undefined: unknown, its node does not answer. */
+  running: boolean | undefined
+  /** Seconds since it was started. */
+  uptime?: number | undefined
+  /** Proxmox's HA state; undefined: not managed by HA. */
+  haState?: string | undefined
+  /** Its status in `/cluster/resources`, which for a failed node is the last one from before the failure. */
+  listedStatus?: string
+  /** Its node is not among those that answer. */
+  isUnreachable?: boolean
+  /** HA cannot start it on another node. */
+  isTied?: boolean | undefined
+  /** The only nodes that could take it over are in maintenance mode. */
+  waitsForMaintenance?: boolean | undefined
+  /** Whether another node can start it could not be checked before its node failed. */
+  isStartUnverified?: boolean | undefined
+  /** It was running before the events that are being applied. */
+  ranBefore?: boolean
+  /** Milliseconds, Proxmox's clock: when somebody stopped it, if a recent task says so. */
+  stopRequestedAt?: number | undefined
+  /** Milliseconds, Proxmox's clock: when a guest with its VMID was deleted or created, if a recent task says so. */
+  replacedAt?: number | undefined
+}
+
+const mostAffected = 200
+/** HA states of a guest that was stopped on request. */
+const stoppedOnRequest = new Set(['stopped', 'request_stop', 'stopping', 'disabled'])
+
+export const isStoppedByHa = ({ haState = '' }: ObservedGuest): boolean => stoppedOnRequest.has(haState)
+
+/**
+ * Adds the guests that ran before a failure to its incident, or updates them.
+ * @param update gives the state of each after the failure
+ */
+export function addGuests(
+  incident: Incident,
+  guests: readonly ObservedGuest[],
+  update: (guest: Affected, seen: ObservedGuest) => Affected,
+): Incident {
+  const affected = new Map(incident.affected.map((one) => [one.guest, one]))
+  for (const seen of guests) {
+    const { guest, name, node, haState, isTied, waitsForMaintenance, isStartUnverified } = seen
+    const known = affected.get(guest)
+    const hasRun = seen.running || seen.ranBefore || known?.state === 'running'
+    if (!hasRun || isStoppedByHa(seen)) continue
+    const added: Affected = { guest, name, state: 'running', from: node, createdAtMs: seen.replacedAt }
+    const before = known && !known.isDeleted ? known : added
+    affected.set(guest, update({ ...before, node, haState, isTied, waitsForMaintenance, isStartUnverified }, seen))
+  }
+  return { ...incident, affected: [...affected.values()] }
+}
+
+/** The guest is no longer seen running. A downtime that has begun earlier goes on. */
+export function markDown(guest: Affected, since: string): Affected {
+  const unknown = { ...guest, stopped: undefined, isSeenStopped: undefined }
+  return guest.state === 'down' ? unknown : { ...unknown, state: 'down', downSince: since }
+}
+
+/** A guest that was started before it went down was only unreachable, and has had no downtime. */
+export function markRunning(guest: Affected, startedAtMs: number, { openedAt }: Incident): Affected {
+  const running: Affected = { ...guest, state: 'running', stopped: undefined, isSeenStopped: undefined }
+  const seconds = Math.round((startedAtMs - Date.parse(guest.downSince ?? openedAt)) / 1000)
+  if (guest.state !== 'down' || seconds <= 0) return running
+  return { ...running, downSeconds: (guest.downSeconds ?? 0) + seconds }
+}
+
+/** The state of the guest after an event. Events that are not listed do not change it. */
+const statesAfter: Partial<Record<EventKind, { state: Affected['state']; haState?: string }>> = {
+  'guest.recovered': { state: 'down', haState: 'started' },
+  'guest.error': { state: 'down', haState: 'error' },
+  'guest.no-target': { state: 'down', haState: 'recovery' },
+  'guest.frozen': { state: 'down', haState: 'freeze' },
+  'guest.error-cleared': { state: 'off' },
+  'guest.running': { state: 'running', haState: 'started' },
+  'guest.moved': { state: 'running', haState: 'started' },
+  'guest.restarted': { state: 'running' },
+  'task.done': { state: 'running' },
+  // A live migration that fails leaves the guest running where it was.
+  'guest.move-failed': { state: 'running' },
+}
+
+/** Updates the guest that the event is about, or adds it to the incident. */
+export function updateGuest(incident: Incident, event: ClusterEvent, guests: readonly ObservedGuest[] = []): Incident {
+  const { guest, kind, values } = event
+  // A failed backup, replication or shutdown does not tell whether the guest runs.
+  const isAboutRunning = !/^(backup|replication)\./.test(kind) && !/(shutdown|stop)$/.test(String(values?.type))
+  if (guest === undefined || !isAboutRunning) return incident
+  const before = incident.affected.find((one) => one.guest === guest)
+  if (!before && (incident.isNotice || incident.affected.length >= mostAffected)) return incident
+  if (before?.isDeleted) return incident
+  const seen = guests.find((one) => one.guest === guest)
+  const known: Affected = before ?? { guest, state: stateOf(seen), downSince: event.at, createdAtMs: seen?.replacedAt }
+  const after = statesAfter[kind]
+  const now: Affected = {
+    ...applyState(known, event, seen, incident),
+    haState: kind === 'guest.unmanaged' ? undefined : (after?.haState ?? known.haState ?? seen?.haState),
+    name: known.name ?? (typeof values?.name === 'string' ? values.name : seen?.name),
+    from: known.from ?? event.from ?? event.node,
+    node: (kind === 'guest.move-failed' ? event.from : event.to) ?? event.node ?? known.node,
+  }
+  // The guests of a resolved incident are not read again, so one that it took for down would stay so for good.
+  const isNewlyNotRunning = now.state !== 'running' && before?.state !== 'down'
+  if (incident.state === 'resolved' && isNewlyNotRunning) return incident
+  return { ...incident, affected: [...incident.affected.filter((one) => one !== before), now] }
+}
+
+/** A guest's uptime and the end of its start task differ by up to this much. */
+const sameDowntimeSeconds = 5
+
+function applyState(
+  guest: Affected,
+  event: ClusterEvent,
+  seen: ObservedGuest | undefined,
+  incident: Incident,
+): Affected {
+  const state = statesAfter[event.kind]?.state
+  if (state === undefined) return guest
+  if (state === 'off') return { ...markDown(guest, event.at), state }
+  // HA also freezes guests that keep running, while its service on their node restarts.
+  if (event.kind === 'guest.frozen' && seen?.running === true) return guest
+  if (state === 'down') return markDown(guest, event.at)
+  // HA also moves guests that are stopped, and a guest can fail again before its start is reported.
+  const isOutdated = guest.state === 'down' && event.at < (guest.downSince ?? '')
+  if (isOutdated || (seen && seen.running !== true)) return guest
+  const running = markRunning(guest, Date.parse(event.at), incident)
+  const { downSeconds, planned } = event
+  if (downSeconds === undefined) return running
+  // The watcher has the exact times of the tasks, but knows only the last of several downtimes.
+  const isSameDowntime = Math.abs((running.downSeconds ?? downSeconds) - downSeconds) <= sameDowntimeSeconds
+  return planned || isSameDowntime ? { ...running, downSeconds } : running
+}
+
+const stateOf = (seen: ObservedGuest | undefined): Affected['state'] =>
+  seen?.running === undefined ? 'down' : seen.running ? 'running' : 'off'
+
+/** The guests that ran before the incident and do not run again yet. */
+export const guestsStillDown = ({ affected }: Incident): Affected[] => affected.filter(({ state }) => state === 'down')
+
+const settledStates = ['started', 'ignored', undefined]
+
+/** It runs, and HA is not about to do anything with it. */
+export const isSettled = ({ running, haState }: ObservedGuest): boolean =>
+  running === true && settledStates.includes(haState)

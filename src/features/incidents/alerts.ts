@@ -1,0 +1,66 @@
+import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { isHarmless } from './effects.ts'
+import type { Incident, Problem } from './incidents.ts'
+import { isWorse } from './severity.ts'
+import { append, msBetween } from './timeline.ts'
+
+/** The person who acknowledged an incident is not alerted again about a problem that returns this soon. */
+const returnsSoonMs = 2 * 60_000
+/** Of a problem that comes and goes within this time, only the first return alerts people. */
+const flappingMs = 5 * 60_000
+/** If a problem stays for this long after it returned, an acknowledgement from before no longer counts. */
+const returnedForGoodMs = flappingMs
+
+const hasValidAcknowledgement = ({ ack }: Incident, now: number): boolean =>
+  ack !== undefined && Date.parse(ack.until) > now
+
+/**
+ * Whether an event alerts people again about an incident that exists already.
+ * @param incident as it was before the event; `resolved`: the event opens it again
+ * @param problem the new problem; undefined: the event brings none
+ */
+export function mustAlert(incident: Incident, event: ClusterEvent, problem: Problem | undefined, now: number): boolean {
+  if (isHarmless(event)) return false
+  if (isWorse(event.severity, incident.severity)) return true
+  const { state, problems, reopenedAt, node } = incident
+  // A person who knows of a failed node expects that its copies of the data are missing.
+  if (event.kind === 'ceph.degraded' && node !== undefined) return false
+  switch (state) {
+    case 'open':
+      return false
+    case 'acknowledged':
+      return (
+        problem !== undefined &&
+        !problems.some(({ key, over }) => key === problem.key && over && msBetween(over, event.at) <= returnsSoonMs)
+      )
+    case 'resolved':
+      return !hasValidAcknowledgement(incident, now) && (!reopenedAt || now - Date.parse(reopenedAt) >= flappingMs)
+  }
+}
+
+/** Opens the incident again for everybody: on-call notifies people whenever `alerts` has risen. */
+export function alertAgain(incident: Incident, now: number): Incident {
+  const alertedAt = new Date(now).toISOString()
+  // The acknowledgement ends here: it was about the earlier problems only.
+  const ack = incident.ack && { ...incident.ack, until: alertedAt }
+  return { ...incident, state: 'open', alerts: incident.alerts + 1, alertedAt, ack }
+}
+
+/** Opens an incident again that was resolved automatically. An acknowledgement goes on for a while. */
+export const reopen = (incident: Incident, now: number): Incident => ({
+  ...incident,
+  state: hasValidAcknowledgement(incident, now) ? 'acknowledged' : 'open',
+  resolved: undefined,
+  reopenedAt: new Date(now).toISOString(),
+})
+
+/** Alerts people again if the acknowledgement has ended. */
+export function expireAcknowledgement(incident: Incident, now: number): Incident {
+  const { state, ack, reopenedAt } = incident
+  if (state !== 'acknowledged' || !ack) return incident
+  const hasReturnedForGood =
+    reopenedAt !== undefined && reopenedAt > ack.at && now - Date.parse(reopenedAt) >= returnedForGoodMs
+  if (hasValidAcknowledgement(incident, now) && !hasReturnedForGood) return incident
+  const act = { kind: 'expired', by: ack.by } as const
+  return alertAgain(append(incident, { at: new Date(now).toISOString(), act }), now)
+}

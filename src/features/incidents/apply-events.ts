@@ -1,0 +1,191 @@
+import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
+import { alertAgain, mustAlert, reopen } from './alerts.ts'
+import { endedBy, isHarmless, problemOf, subjectOf } from './effects.ts'
+import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
+import { type Incident, isActive, type Problem } from './incidents.ts'
+import { labelMaintenance } from './maintenance.ts'
+import type { Window } from './oncall/oncall.ts'
+import { beginsOutage, followsGuests, updateOutage } from './outage.ts'
+import type { ClusterReading } from './read-cluster.ts'
+import { isWorse, type Severities, withSeverity } from './severity.ts'
+import { append, later, mostOwnLines, msBetween } from './timeline.ts'
+
+/** With what could be read of the cluster after the events. */
+export interface Context extends Partial<ClusterReading> {
+  /** Milliseconds, the clock of incidents. */
+  now: number
+  severities: Severities
+  /** Maintenance windows. */
+  windows?: readonly Window[] | undefined
+  /** See `Incident`. */
+  manualPowerNodes?: readonly string[] | undefined
+  /** Makes a short id from a value, always the same for the same value. */
+  makeId(value: unknown): string
+}
+
+/**
+ * Applies events to the incidents of their cluster; returns the new and the changed ones. Pure: the same events give the
+ * same incidents with the same ids, so it can be repeated after a crash.
+ *
+ * @param before open incidents, and those that ended lately
+ */
+export function applyEvents(
+  before: readonly Incident[],
+  events: readonly ClusterEvent[],
+  context: Context,
+): Incident[] {
+  const incidents = new Map(before.map((incident) => [incident.id, incident]))
+  const counts = new Map<string, number>()
+  for (const { kind } of events) counts.set(kind, (counts.get(kind) ?? 0) + 1)
+  for (const event of events) {
+    const sharesLine = counts.get(event.kind)! > mostOwnLines
+    applyEvent(incidents, withSeverity(event, context.severities), sharesLine, context)
+  }
+  const versions = new Map(before.map(({ id, version }) => [id, version]))
+  return [...incidents.values()]
+    .filter((incident) => !before.includes(incident))
+    .map((incident) => ({
+      ...labelMaintenance(incident, context.windows ?? [], context.now),
+      version: (versions.get(incident.id) ?? 0) + 1,
+    }))
+}
+
+/** Finds the event's incident or begins one, adds the event to it, and ends the problems that it shows to be over. */
+function applyEvent(
+  incidents: Map<string, Incident>,
+  event: ClusterEvent,
+  sharesLine: boolean,
+  context: Context,
+): void {
+  const { now, guests } = context
+  const all = [...incidents.values()]
+  const isApplied = all.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
+  if (isApplied) return
+  const found = findIncidentFor(all, event)
+  const before = found?.incident ?? newIncident(event, all, context)
+  let incident = append({ ...before, lastAt: later(before.lastAt, event.at) }, { at: event.at, event }, sharesLine)
+  if (found?.rule.reopens) incident = reopen(incident, now)
+  incident = updateGuest(incident, event, guests)
+  if (incident.state !== 'resolved' && event.severity !== 'info') {
+    const problem = newProblem(incident, event)
+    if (problem) incident = addProblem(incident, problem, event, guests ?? [])
+    const isMoreSevere = !isHarmless(event) && isWorse(event.severity, incident.severity)
+    if (isMoreSevere) incident = { ...incident, severity: event.severity }
+    if (found && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
+  }
+  if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
+  if (followsGuests(incident)) incident = { ...incident, manualPowerNodes: context.manualPowerNodes }
+  incidents.set(incident.id, updateOutage(incident, context, event.at))
+  for (const id of [incident.id, ...endProblems(incidents, event)]) {
+    incidents.set(id, resolveIfOver(incidents.get(id)!, context, event.at))
+  }
+}
+
+function newIncident(event: ClusterEvent, others: readonly Incident[], context: Context): Incident {
+  const { kind, cluster, key, at, severity } = event
+  const subject = subjectOf(event)
+  const isNotice = severity === 'info'
+  const now = new Date(context.now).toISOString()
+  const previous = newestFirst(others).find((one) => one.subject === subject && !one.isNotice)
+  return {
+    id: `i-${context.makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`,
+    cluster,
+    subject,
+    kind,
+    node: /^node (.*)/.exec(subject)?.[1],
+    severity,
+    state: isNotice ? 'resolved' : 'open',
+    isNotice: isNotice ? true : undefined,
+    previous: isNotice ? undefined : previous?.id,
+    version: 0,
+    alerts: isNotice ? 0 : 1,
+    alertedAt: now,
+    openedAt: at,
+    learntAt: now,
+    lastAt: at,
+    problems: [],
+    affected: [],
+    timeline: [],
+  }
+}
+
+/** The problem that the event begins; undefined: none, or the incident has it already. */
+function newProblem(incident: Incident, event: ClusterEvent): Problem | undefined {
+  const problem = problemOf(event)
+  const isKnown = incident.problems.some((one) => one.key === problem?.key && isActive(one))
+  // A failed node also takes its votes along. That is not a problem of its own.
+  const isPartOfFailure = event.kind === 'quorum.margin' && incident.subject !== 'margin'
+  return isKnown || isPartOfFailure || isAlreadyOver(incident, event) ? undefined : problem
+}
+
+/** After the failure of a node or of the whole cluster, everything that ran there counts as down until it is seen running. */
+function addProblem(
+  before: Incident,
+  problem: Problem,
+  event: ClusterEvent,
+  guests: readonly ObservedGuest[],
+): Incident {
+  const incident = { ...before, problems: [...before.problems, problem] }
+  const since = event.since ?? event.at
+  if (problem.key === `node ${incident.node}`) {
+    const lost = guests.filter(({ node }) => node === incident.node)
+    return addGuests(incident, lost, (guest) => markDown(guest, since))
+  }
+  if (!beginsOutage(event)) return incident
+  // Guests that this incident has seen running during the outage have not been down since its beginning.
+  const downSince = before.problems.some(isActive) ? event.at : since
+  return addGuests(incident, guests, (guest, { running }) => (running ? guest : markDown(guest, downSince)))
+}
+
+/** A guest that is down in another open incident has been down since the time that this one knows. */
+function continueDowntimes(incident: Incident, all: readonly Incident[]): Incident {
+  const others = all.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
+  const downSince = new Map(others.flatMap(guestsStillDown).map((one) => [one.guest, one.downSince]))
+  const affected = incident.affected.map((one) =>
+    one.state === 'down' ? { ...one, downSince: downSince.get(one.guest) ?? one.downSince } : one,
+  )
+  return { ...incident, affected }
+}
+
+/** Ends the problems that the event shows to be over, in all incidents; returns the ids of those that had one. */
+function endProblems(incidents: Map<string, Incident>, event: ClusterEvent): string[] {
+  const isEnded = endedBy(event)
+  const isOver = (problem: Problem) => isActive(problem) && isEnded(problem)
+  const changed = [...incidents.values()].filter(({ problems }) => problems.some(isOver))
+  for (const incident of changed) {
+    const problems = incident.problems.map((one) => (isOver(one) ? { ...one, over: event.at } : one))
+    incidents.set(incident.id, { ...incident, problems, lastAt: later(incident.lastAt, event.at) })
+  }
+  return changed.map(({ id }) => id)
+}
+
+/** Resolves an incident if all problems are over and all guests that ran before run again. */
+export function resolveIfOver(
+  incident: Incident,
+  reading: Partial<ClusterReading> & { now: number },
+  at: string,
+): Incident {
+  if (incident.state === 'resolved' || incident.problems.some(isActive)) return incident
+  if (guestsStillDown(incident).length > 0 || mayFailBack(incident, at)) return incident
+  if (followsGuests(incident) && !showsRecovery(reading, incident)) return incident
+  const resolvedAt = new Date(reading.now).toISOString()
+  const next = append(incident, { at: resolvedAt, act: { kind: 'recovered' } })
+  return { ...next, state: 'resolved', resolved: { at: resolvedAt } }
+}
+
+/** A guest that was recovered earlier may have failed again, so all of them must be seen running at the same moment. */
+function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterReading>, incident: Incident): boolean {
+  if (isQuorate === false || nodes.some(({ name, answers }) => name === incident.node && !answers)) return false
+  const running = new Set(guests.filter((seen) => seen.running).map(({ guest }) => guest))
+  return incident.affected.every(({ guest, state }) => state === 'off' || running.has(guest))
+}
+
+/** HA moves guests back to their preferred node within this time after it returned, or not at all. */
+const failbackMs = 120_000
+
+function mayFailBack({ node, problems, affected, lastAt }: Incident, at: string): boolean {
+  const hasReturned = problems.some(({ key }) => key === `node ${node}`)
+  const isElsewhere = affected.some((one) => one.haState && one.from === node && one.node && one.node !== node)
+  return hasReturned && isElsewhere && msBetween(lastAt, at) < failbackMs
+}

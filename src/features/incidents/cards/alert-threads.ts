@@ -1,0 +1,80 @@
+import type { Conversation } from '../../../core/alerts.ts'
+import { isDirectMessage, type Speaker } from '../../../core/direct-messages.ts'
+import type { Incident, Incidents } from '../incidents.ts'
+import type { PageCard } from '../oncall/page-cards.ts'
+import { cardKey, incidentOf } from './post-incident.ts'
+
+interface Options {
+  incidents: Pick<Incidents, 'list' | 'ofCard'>
+  pageCards(incident: string): Promise<PageCard[]>
+  /** What `thread` is in a line that is typed below this card. Undefined while the card is not posted. */
+  threadBelow(card: string): Promise<string | undefined>
+  /** The clock of incidents, in milliseconds. */
+  now(): number
+}
+
+/** A thread is searched among this many of the newest incidents. */
+const mostSearched = 200
+/** What people do this soon after the end of an incident, such as moving guests back, still belongs to it. */
+const aftermathMs = 3600_000
+
+/** Finds the incident that a conversation is about. */
+export class AlertThreads {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** The incident in whose thread somebody writes: below its card in a channel, or below their own direct message. */
+  async incidentOfThread(conversation: Conversation): Promise<Incident | undefined> {
+    const { incidents } = this.#options
+    const { thread } = conversation
+    if (thread === undefined) return undefined
+    if (incidentOf(thread) !== undefined) return incidents.ofCard(thread)
+
+    // Slack and Discord name a thread by their own id of its first message.
+    const newest = await incidents.list({ most: mostSearched })
+    const threads = await Promise.all(newest.map((incident) => this.#threadsOf(incident, conversation)))
+    return newest.find((_, index) => threads[index]!.includes(thread))
+  }
+
+  /** The unresolved incidents about which this account has got a direct message, the newest first. */
+  async alerting(speaker: Speaker): Promise<Incident[]> {
+    const open = await this.#options.incidents.list({ live: true, most: mostSearched })
+    const pages = await Promise.all(open.map((incident) => this.#pagesOf(incident, speaker)))
+    return open.filter((_, index) => pages[index]!.length > 0)
+  }
+
+  /**
+   * The incident that a change in a cluster belongs to: that of its thread, else the newest that the person is being alerted
+   * about, else the newest open one, else one that has just ended.
+   */
+  async incidentOfChange(cluster: string, conversation: Conversation): Promise<Incident | undefined> {
+    const { incidents, now } = this.#options
+    const ofThread = await this.incidentOfThread(conversation)
+    if (ofThread?.cluster === cluster) return ofThread
+
+    const alerting = (await this.alerting(conversation)).find((incident) => incident.cluster === cluster)
+    if (alerting) return alerting
+
+    const newest = await incidents.list({ cluster, most: mostSearched })
+    const open = newest.find(({ state }) => state !== 'resolved')
+    return open ?? newest.find(({ resolved }) => resolved && now() - Date.parse(resolved.at) < aftermathMs)
+  }
+
+  async #threadsOf(incident: Incident, speaker: Speaker): Promise<(string | undefined)[]> {
+    const cards = await this.#cardsOf(incident, speaker)
+    return Promise.all(cards.map((card) => this.#options.threadBelow(card)))
+  }
+
+  /** The keys of the cards that show an incident where somebody writes. */
+  async #cardsOf(incident: Incident, speaker: Speaker): Promise<string[]> {
+    const pages = isDirectMessage(speaker) ? await this.#pagesOf(incident, speaker) : []
+    return [cardKey(incident.id, speaker.target), ...pages.map(({ key }) => key)]
+  }
+
+  async #pagesOf({ id }: Incident, speaker: Speaker): Promise<PageCard[]> {
+    return (await this.#options.pageCards(id)).filter(({ identity }) => identity === speaker.identity)
+  }
+}

@@ -1,0 +1,80 @@
+import { fill, type Values } from '../../../core/language.ts'
+import { formatDuration } from '../../../core/time.ts'
+import { guestsStillDown } from '../affected.ts'
+import type { Affected, Incident } from '../incidents.ts'
+import { guestTitle, plural, type Reader, when } from './incident-lines.ts'
+
+const mostNames = 6
+
+export const nameOf = (guest: Pick<Affected, 'guest' | 'name'>): string => guest.name ?? guestTitle(guest)
+
+/** `web1, db1 and 3 more`. */
+export function listNames(names: readonly string[], { words, language }: Reader): string {
+  const restCount = names.length - mostNames
+  if (restCount <= 0) return new Intl.ListFormat(language, { type: 'conjunction' }).format(names)
+  return `${names.slice(0, mostNames).join(', ')} ${fill(words.incidents.moreGuests, { count: restCount })}`
+}
+
+/**
+ * A sentence about some guests; empty if there are none.
+ * @param texts the text for one guest, and the one for several
+ */
+export function aboutGuests(
+  texts: readonly string[],
+  guests: readonly Affected[],
+  reader: Reader,
+  values: Values = {},
+): string {
+  if (guests.length === 0) return ''
+  return fill(plural(texts, guests.length), { ...values, guests: listNames(guests.map(nameOf), reader) })
+}
+
+export const joinSentences = (sentences: readonly (string | false | undefined)[]): string =>
+  sentences.filter(Boolean).join(' ')
+
+/** Which guests of an incident are stopped, which cannot be reached, and which run. */
+export function describeGuests(incident: Incident, reader: Reader): string {
+  const { notRunning } = reader.words.incidents
+  const down = guestsStillDown(incident)
+  const stopped = down.filter(isKnownStopped)
+  const unknown = down.filter((guest) => !isKnownStopped(guest))
+  return joinSentences([
+    aboutGuests(notRunning, stopped, reader),
+    ...describeUnreachable(unknown, incident, reader),
+    ...describeRunning(incident, reader),
+  ])
+}
+
+const isoMinuteLength = '2026-01-01T00:00'.length
+
+/** One sentence for each minute in which guests went down, the earliest first. */
+function describeUnreachable(guests: readonly Affected[], { openedAt }: Incident, reader: Reader): string[] {
+  const minuteOf = ({ downSince = openedAt }: Affected): string => downSince.slice(0, isoMinuteLength)
+  const minutes = [...new Set(guests.map(minuteOf))].sort()
+  return minutes.map((minute) => {
+    const together = guests.filter((guest) => minuteOf(guest) === minute)
+    const [since] = together.map(({ downSince = openedAt }) => downSince).sort()
+    return aboutGuests(reader.words.incidents.unreachable, together, reader, { since: when(since!, reader) })
+  })
+}
+
+export const isKnownStopped = ({ isSeenStopped, stopped }: Affected): boolean => Boolean(isSeenStopped ?? stopped)
+
+/** One sentence for each node that guests run on now: `web1 runs on pve2 (downtime 2 min 56 s).` */
+function describeRunning({ affected }: Incident, reader: Reader): string[] {
+  const { runningNow, runningAfter, withDowntime } = reader.words.incidents
+  const running = affected.filter(({ state, node }) => state === 'running' && node !== undefined)
+  const nodes = [...new Set(running.map(({ node }) => node!))].sort()
+  const nameWithDowntime = (guest: Affected): string => {
+    if (guest.downSeconds === undefined) return nameOf(guest)
+    return fill(withDowntime, { guest: nameOf(guest), down: formatDuration(guest.downSeconds) })
+  }
+  return nodes.map((node) => {
+    const guests = running.filter((one) => one.node === node)
+    const first = guests[0]!
+    if (guests.length === 1 && first.downSeconds !== undefined) {
+      return fill(runningAfter, { guests: nameOf(first), node, down: formatDuration(first.downSeconds) })
+    }
+    return fill(plural(runningNow, guests.length), { guests: listNames(guests.map(nameWithDowntime), reader), node })
+  })
+}

@@ -1,0 +1,170 @@
+import type { OpenForm } from '../../../core/cards/forms.ts'
+import { Refused } from '../../../core/errors.ts'
+import type { CardClicks, Click, DispatchServices } from '../../../core/events.ts'
+import { fill, type Locale } from '../../../core/language.ts'
+import { lineOfAction, type Target } from '../../../core/message.ts'
+import { executeLine } from '../../../core/orders/execute.ts'
+import { localeOf } from '../../../core/orders/read-order.ts'
+import { requireRole } from '../../../core/orders/rights.ts'
+import { holds, type Role } from '../../../core/roles.ts'
+import { changeIncident } from '../incident-commands.ts'
+import { type Incident, isBroken, type PersonAction } from '../incidents.ts'
+import { takeOverAction, titleOf } from './incident-card.ts'
+import { readerOf } from './incident-lines.ts'
+import { outlookOf } from './incident-outlook.ts'
+import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
+
+/** The form field with the text of a note. */
+const noteField = 'text'
+
+/**
+ * The channels whose roles count for a click. For a click on a direct message from on-call these are also the channels of
+ * the incident, because the person would see the same card there.
+ */
+export function channelsOf(
+  { card, identity, target }: Pick<Click, 'card' | 'identity' | 'target'>,
+  incident: string,
+  posts: readonly Target[],
+): Target[] {
+  const isOwnPage = card.startsWith(`${incident}.`) && card.endsWith(`.${identity.replace(':', '.')}`)
+  return isOwnPage ? [target, ...posts] : [target]
+}
+
+/** Handles the buttons of an incident's card. The result is not answered: the card itself changes in every channel. */
+export const incidentClicks: CardClicks = async (clicked, locale, services) => {
+  const { card, action, identity, event, target, values } = clicked
+  const incident = await services.incidents.ofCard(card)
+  if (!incident) return undefined
+  const { id } = incident
+  const isTakeOver = action === takeOverAction
+  const command = isTakeOver ? undefined : lineOfAction(action)
+  const change = async (what: Pick<PersonAction, 'kind'> & { text?: string }) => {
+    await changeIncident(id, { ...what, by: identity, once: event } as PersonAction, { target, card }, locale, services)
+  }
+  return {
+    line: command ?? `${commandOf(action)} ${id}`,
+    isRepeatable: command !== undefined,
+    async take() {
+      await checkRole(clicked, incident, locale, services)
+      if (isResolveQuestion(clicked))
+        return answerQuestion(clicked, () => change({ kind: 'resolve' }), locale, services)
+      const isOffered = command === undefined || isCommandOffered(command, incident, locale, services)
+      if (!isOffered || isDoubleClickOnNextButton(incident, clicked, services.oncall.now())) {
+        throw new Refused('card-changed', { incident: id })
+      }
+      if (command !== undefined) return runCommand(command, clicked, incident, locale, services)
+      if (isTakeOver) return change({ kind: 'take' })
+      const text = values?.[noteField]?.trim()
+      switch (action) {
+        case 'ack':
+          return change({ kind: 'ack' })
+        case 'note':
+          // Without a text, the command asks for it.
+          return text ? change({ kind: 'note', text }) : executeLine(`incident note ${id}`, clicked, locale, services)
+        case 'resolve':
+          return isBroken(incident) ? askToResolve(clicked, incident, locale, services) : change({ kind: 'resolve' })
+        default:
+          throw new Refused('not-a-decision')
+      }
+    },
+  }
+}
+
+const commandOf = (action: Click['action']): string => lineOfAction(action) ?? `incident ${action}`
+
+/** A VMID on the card means the guest that had it when the incident learnt of it, in the cluster of the incident. */
+function runCommand(
+  command: string,
+  clicked: Click,
+  { cluster, affected, problems, openedAt }: Incident,
+  locale: Locale,
+  services: DispatchServices,
+): Promise<void> {
+  const line = services.clusterNames.length > 1 ? `${command} cluster:${cluster}` : command
+  const isSubject = (name: string): boolean => name.endsWith(`:${command.split(' ').at(-1)}`)
+  const downSince = affected.find(({ guest }) => isSubject(guest))?.downSince
+  const seenAt = downSince ?? problems.findLast(({ key }) => isSubject(key))?.at ?? openedAt
+  return executeLine(line, clicked, locale, services, Math.floor(Date.parse(seenAt) / 1000))
+}
+
+/** The answer to "Resolve although the problem is not over?". */
+async function answerQuestion(
+  clicked: Click,
+  resolve: () => Promise<void>,
+  locale: Locale,
+  services: DispatchServices,
+): Promise<void> {
+  const { action, identity } = clicked
+  const { acts, resolveCancelled } = services.words[locale.language].incidents
+  if (action === 'cancel') return closeQuestion(clicked, resolveCancelled, locale, services)
+  if (action !== 'confirm') throw new Refused('not-a-decision')
+  await resolve()
+  const who = readerOf(services.words, services.access, locale).nameOf(identity)
+  await closeQuestion(clicked, fill(acts.resolve, { who }), locale, services)
+}
+
+const isOperator = (role: Role | undefined) => holds(role, 'operator')
+
+/** The person's role in the channel of the click, then in the others that count for it. */
+function rolesFor(click: NoteClick, { id, cluster }: Incident, { access, channels }: DispatchServices) {
+  const places = channelsOf(click, id, channels.posts(cluster))
+  return Promise.all(places.map((channel) => access.roleOf(click.identity, { cluster, channel })))
+}
+
+/** @throws Refused `not-allowed` unless the person is an operator of the incident's cluster */
+async function checkRole(clicked: Click, incident: Incident, { language }: Locale, services: DispatchServices) {
+  const { action, identity, target } = clicked
+  const roles = await rolesFor(clicked, incident, services)
+  if (roles.some(isOperator)) return
+  const place = { cluster: incident.cluster, channel: target }
+  requireRole(roles[0], { command: commandOf(action), needs: 'operator', identity, place, language }, services)
+}
+
+/** Whether the card still suggests this command. */
+function isCommandOffered(command: string, incident: Incident, locale: Locale, services: DispatchServices): boolean {
+  const { commands } = outlookOf(incident, readerOf(services.words, services.access, locale))
+  return incident.state !== 'resolved' && commands.some(({ line }) => line === command)
+}
+
+/** The time between the clicks of a double click is shorter than this. */
+const doubleClickMs = 2000
+
+/**
+ * After Acknowledge the card changes, and the second click of a double click may hit the button that took its place. So a
+ * click by the same person on another button is ignored for a moment.
+ */
+function isDoubleClickOnNextButton({ timeline }: Incident, { identity, action, event }: Click, now: number): boolean {
+  const last = timeline.findLast(({ act }) => act?.by === identity)
+  if (last?.act?.kind !== 'ack' || action === 'ack' || last.act.once === event) return false
+
+  // A typed acknowledgement has the key of the card that answered it.
+  const wasTyped = last.act.once?.startsWith('c-') === true
+  return !wasTyped && now - Date.parse(last.at) < doubleClickMs
+}
+
+type NoteClick = Pick<Click, 'card' | 'identity' | 'target' | 'locales'>
+
+export type NoteForm = (click: NoteClick) => Promise<OpenForm | undefined>
+
+/**
+ * The dialog that asks for the text of a note. Undefined: there is no such incident, or the person may not write notes; the
+ * click is then handled like any other, and its answer says why.
+ */
+export async function noteForm(click: NoteClick, services: DispatchServices): Promise<OpenForm | undefined> {
+  const { access, incidents, words } = services
+  const { card } = click
+  const incident = await incidents.ofCard(card)
+  if (!incident || !(await rolesFor(click, incident, services)).some(isOperator)) return undefined
+  const locale = await localeOf(click, services)
+  const { incidents: say, actions } = words[locale.language]
+  const title = titleOf(incident, readerOf(words, access, locale))
+  return {
+    card,
+    action: 'note',
+    title: say.note,
+    text: fill(say.noteAsk, { incident: incident.id, title }),
+    fields: [{ name: noteField, label: say.note, type: 'text', required: true }],
+    completes: [],
+    labels: { submit: actions.note, cancel: actions['form.cancel'] },
+  }
+}

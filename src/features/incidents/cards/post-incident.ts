@@ -1,0 +1,44 @@
+import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
+import type { Target } from '../../../core/message.ts'
+import type { IncidentStore } from '../incident-store.ts'
+import type { Incident } from '../incidents.ts'
+import { incidentCard } from './incident-card.ts'
+import { type Reader, threadLines } from './incident-lines.ts'
+
+/** A channel that gets the incidents of a cluster, with its language and time zone. */
+export interface Post {
+  target: Target
+  reader: Reader
+}
+
+const separator = '.'
+
+/** The key of an incident's card in one channel. */
+export const cardKey = (id: string, target: Target): string => `${id}${separator}${target.replace(':', separator)}`
+
+/** The incident id in a card's key. */
+export const incidentOf = (card: string): string | undefined => /^(i-[a-z0-9]+)\./.exec(card)?.[1]
+
+/**
+ * Posts or updates an incident's card in every channel of its cluster, and adds new entries to its thread. Can be repeated
+ * after a crash: the keys depend on the incident alone, so nothing is posted twice.
+ */
+export async function postIncident(
+  incident: Incident,
+  posts: readonly Post[],
+  outbox: Outbox,
+  store: IncidentStore,
+): Promise<void> {
+  const after = await store.shownUpTo(incident.id)
+  const entries = incident.timeline.filter(({ seq }) => seq > after)
+  for (const { target, reader } of posts) {
+    const key = cardKey(incident.id, target)
+    await outbox.put({ key, target, message: incidentCard(incident, reader), order: incident.version })
+    for (const { line, message, order } of threadLines(incident, entries, reader)) {
+      const shown = { ...message, thread: key }
+      const lineKey = `${key}${separator}${line}`
+      await outbox.put({ key: lineKey, target, thread: key, message: shown, order: CardStage.final + order })
+    }
+  }
+  await store.markShown(incident)
+}

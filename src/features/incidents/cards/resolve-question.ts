@@ -1,0 +1,44 @@
+import { CardStage } from '../../../core/cards/outbox.ts'
+import type { Click, DispatchServices } from '../../../core/events.ts'
+import { fill, type Locale } from '../../../core/language.ts'
+import type { Incident } from '../incidents.ts'
+import { titleOf } from './incident-card.ts'
+import { readerOf } from './incident-lines.ts'
+
+/**
+ * The key of the card that asks whether to resolve an incident whose problems are not over: `i-4f2a9c.resolve.web.ops`. It
+ * ends like the key of the clicked card, `i-4f2a9c.web.ops`, so that the same roles count for it.
+ */
+const mark = '.resolve.'
+
+export const isResolveQuestion = ({ card }: Pick<Click, 'card'>): boolean => /^i-[a-z0-9]+\.resolve\./.test(card)
+
+/** Asks the person who pressed Resolve, where they pressed it. */
+export async function askToResolve(
+  { card: thread, target }: Click,
+  incident: Incident,
+  locale: Locale,
+  { access, words, outbox }: DispatchServices,
+): Promise<void> {
+  const { actions, incidents } = words[locale.language]
+  const title = fill(incidents.resolveAsk, { title: titleOf(incident, readerOf(words, access, locale)) })
+  const buttons = [
+    { id: 'confirm', label: actions.resolve, style: 'danger' } as const,
+    { id: 'cancel', label: actions.cancel } as const,
+  ]
+  const message = { title, state: 'waiting', text: incidents.resolveBroken, actions: buttons, thread } as const
+  const order = CardStage.waiting
+  await outbox.put({ key: thread.replace('.', mark), target, thread, language: locale.language, order, message })
+}
+
+/** Replaces the question by its answer, without buttons. */
+export async function closeQuestion(
+  { card: key, target }: Click,
+  title: string,
+  { language }: Locale,
+  { outbox }: DispatchServices,
+): Promise<void> {
+  const thread = key.replace(mark, '.')
+  const message = { title, state: 'info', thread } as const
+  await outbox.put({ key, target, thread, language, order: CardStage.decided, message })
+}

@@ -1,0 +1,70 @@
+/** One incident collects several problems of Ceph. Its card is about the worst one that is not over. */
+import { fill } from '../../core/language.ts'
+import { formatDay, formatDuration } from '../../core/time.ts'
+import { endKinds, type ProblemKind } from '../watch/ceph/findings.ts'
+import { cephEventTexts } from '../watch/ceph/texts.ts'
+import { guestsStillDown } from './affected.ts'
+import { joinSentences } from './cards/guest-sentences.ts'
+import { eventText, type Reader, valuesOf } from './cards/incident-lines.ts'
+import type { IncidentOutlook } from './cards/incident-outlook.ts'
+import type { Incident, IncidentEvent } from './incidents.ts'
+import { hasProblem, newestEvent } from './outage.ts'
+import { msBetween } from './timeline.ts'
+
+const mostSentences = 5
+
+export const isCephIncident = ({ kind }: Incident): boolean => kind in endKinds
+
+/** The events whose problems are not over, the worst first. */
+function openEvents({ timeline }: Incident): IncidentEvent[] {
+  const events = timeline.flatMap(({ event }) => event ?? [])
+  return Object.entries(endKinds).flatMap(([begins, ends]) => {
+    const related = events.filter(({ kind }) => kind === begins || kind === ends)
+    const newestByItem = new Map(related.map((event) => [event.values?.item, event]))
+    return [...newestByItem.values()].filter(({ kind }) => kind === begins)
+  })
+}
+
+export function cephTitle(incident: Incident, reader: Reader): string {
+  const ends = Object.values(endKinds).flatMap((kind) => newestEvent(incident, kind) ?? [])
+  const event = openEvents(incident)[0] ?? newestEvent(incident, 'ceph.recovered') ?? ends[0]
+  const line = event ? eventText(event, incident, reader) : 'Ceph'
+  return incident.state === 'resolved' ? fill(reader.words.incidents.resolvedTitle, { line }) : line
+}
+
+/** For how long data was degraded; empty if it was not, or still is. */
+export function describeDegradedTime(incident: Incident, { language }: Reader): string {
+  const since = newestEvent(incident, 'ceph.degraded')?.since
+  const until = newestEvent(incident, 'ceph.recovered')?.at
+  if (!since || !until || hasProblem(incident, 'ceph.degraded')) return ''
+  return fill(cephEventTexts[language].degradedFor, { time: formatDuration(msBetween(since, until) / 1000) })
+}
+
+/** Adds the problems that a failed node has caused in Ceph to the outlook of its incident. */
+export function withCeph(outlook: IncidentOutlook, incident: Incident, reader: Reader): IncidentOutlook {
+  const [worst] = openEvents(incident)
+  if (!worst) return outlook
+
+  const ceph = cephOutlook(incident, reader)
+  const broken = joinSentences([outlook.broken, `${eventText(worst, incident, reader)}.`, ceph.broken])
+  const commands = [...outlook.commands, ...ceph.commands]
+  // The remedy is to bring the node back. Only after that does Ceph need advice of its own.
+  const isOnlyCephLeft = !hasProblem(incident, `node ${incident.node}`) && guestsStillDown(incident).length === 0
+  return isOnlyCephLeft ? { ...ceph, broken } : { ...outlook, broken, commands }
+}
+
+export function cephOutlook(incident: Incident, reader: Reader): IncidentOutlook {
+  const texts = cephEventTexts[reader.language]
+  const commands = [{ line: 'ceph status', label: texts.statusButton }]
+  const [worst, ...others] = openEvents(incident)
+  if (!worst) return { broken: '', next: '', action: '', commands }
+  const sentences = others.slice(0, mostSentences).map((event) => `${eventText(event, incident, reader)}.`)
+  if (others.length > mostSentences) sentences.push(`(+${others.length - mostSentences})`)
+  const degradedTime = describeDegradedTime(incident, reader)
+  if (degradedTime && worst.kind !== 'ceph.unavailable')
+    sentences.push(`${texts.lines['ceph.recovered']}.`, degradedTime)
+  const fullAtMs = worst.values?.fullAtMs
+  if (fullAtMs) sentences.push(fill(texts.fullOn, { day: formatDay(Number(fullAtMs), reader) }))
+  const { next, action } = texts.advice[worst.kind as ProblemKind]
+  return { broken: sentences.join(' '), next, action: fill(action, valuesOf(worst, incident, reader)), commands }
+}

@@ -1,0 +1,104 @@
+import { shortTitle } from '../../core/cards/order-card.ts'
+import { describeRequest } from '../../core/cards/request.ts'
+import { isDirectMessage } from '../../core/direct-messages.ts'
+import type { DispatchServices } from '../../core/events.ts'
+import { type Bilingual, fill } from '../../core/language.ts'
+import type { Message, State, Target } from '../../core/message.ts'
+import type { Order } from '../../core/orders/order.ts'
+import type { StoredCard } from '../../engine/messaging/outbox.ts'
+import type { AlertThreads } from './cards/alert-threads.ts'
+import { cardKey } from './cards/post-incident.ts'
+
+interface Options extends Pick<DispatchServices, 'catalogue' | 'channels' | 'outbox'> {
+  threads: Pick<AlertThreads, 'incidentOfChange'>
+}
+
+interface TraceWords {
+  title: string
+  /** The title of a card in any other state tells the outcome by itself. */
+  outcomes: Partial<Record<State, string>>
+}
+
+const words: Bilingual<TraceWords> = {
+  en: {
+    title: '{by}, in a direct message: {line}',
+    outcomes: {
+      waiting: 'Waiting: {title}',
+      queued: 'In progress: {title}',
+      running: 'In progress: {title}',
+      ok: 'Done: {title}',
+      failed: 'Failed: {title}',
+      refused: 'Not done: {title}',
+    },
+  },
+  es: {
+    title: '{by}, por mensaje directo: {line}',
+    outcomes: {
+      waiting: 'En espera: {title}',
+      queued: 'En curso: {title}',
+      running: 'En curso: {title}',
+      ok: 'Hecho: {title}',
+      failed: 'Falló: {title}',
+      refused: 'No se hizo: {title}',
+    },
+  },
+}
+
+const traceKey = (card: string, target: Target): string => `trace-${card}.${target.replace(':', '.')}`
+
+/**
+ * Colleagues do not see a direct message. So each change that is asked for there has a line in the thread of the incident, in
+ * every channel of the cluster, which says who, what, and how it went.
+ */
+export class ChangeTraces {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Posts the trace of an order, if it comes from a direct message and its cluster has an incident. Can be repeated. */
+  async begin(order: Order): Promise<void> {
+    const { channels, outbox, threads } = this.#options
+    const conversation = { identity: order.requester, target: order.target, thread: order.thread }
+    if (!isDirectMessage(conversation) || !this.#needsTrace(order)) return
+
+    const incident = await threads.incidentOfChange(order.cluster, conversation)
+    if (!incident) return
+
+    const { by, line } = describeRequest(order)
+    for (const target of channels.posts(order.cluster).filter((channel) => channel !== order.target)) {
+      const language = channels.languageOf(target) ?? 'en'
+      const thread = cardKey(incident.id, target)
+      const title = fill(words[language].title, { by, line: shortTitle(line) })
+      const message: Message = { title, state: 'queued', thread, incident: incident.id }
+      await outbox.put({ key: traceKey(order.card, target), target, thread, message, language, order: 0 })
+    }
+  }
+
+  /** Shows the state of a card in its traces. Call it for each card that is delivered, since workers write cards too. */
+  async follow({ key, target, message, version }: StoredCard): Promise<void> {
+    const { channels, outbox } = this.#options
+    const allChannels = channels.taken() ?? []
+    const mayBeOrderInDirectMessage = key.startsWith('c-') && !allChannels.includes(target)
+    if (!mayBeOrderInDirectMessage) return
+
+    for (const channel of new Set(allChannels)) {
+      const trace = await outbox.find(traceKey(key, channel))
+      if (!trace) continue
+
+      const { language = 'en' } = trace
+      const outcome = fill(words[language].outcomes[message.state] ?? '{title}', { title: message.title })
+      const text = [outcome, message.error?.says].filter(Boolean).join('\n')
+      const shown: Message = { ...trace.message, state: message.state, text }
+      const thread = trace.thread!
+      await outbox.put({ key: trace.key, target: channel, thread, message: shown, language, order: version })
+    }
+  }
+
+  /** The thread tells by itself what was done to the incident, and what needs no role is a person's own setting. */
+  #needsTrace({ path, cluster }: Order): boolean {
+    const { role } = this.#options.catalogue.commandAt(path)
+    return cluster !== '' && role !== 'anyone' && !path.startsWith('incident ')
+  }
+}

@@ -1,0 +1,110 @@
+import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { knownGuestsOf } from '../watch/inventory.ts'
+import type { KnownGuest, WatchState } from '../watch/state.ts'
+import type { ObservedGuest } from './affected.ts'
+import type { Incident } from './incidents.ts'
+import { beginsOutage, hasProblem, isOutageEvent } from './outage.ts'
+import type { ClusterReading, ReadingOptions } from './read-cluster.ts'
+
+export type ReadCluster = (options: ReadingOptions) => Promise<ClusterReading>
+
+interface Options {
+  readCluster: ReadCluster
+  /** What the watcher has stored. */
+  readWatchState(): Promise<Partial<WatchState>>
+  /** Milliseconds: the wall clock, and the clock of incidents, which in the lab can run fast or stand still. */
+  now(): number
+  incidentNow(): number
+  signal: AbortSignal
+}
+
+/** An alert waits for the reading, so it is rather sent with what is known from before. */
+const alertTimeoutMs = 1500
+const refreshTimeoutMs = 6000
+const refreshEveryMs = 6000
+
+/** Reads the cluster for incidents, and only while one of them depends on it. */
+export class ClusterObserver {
+  readonly #options: Options
+  #lastRefresh = { now: 0, incidentNow: 0 }
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** The guests of these incidents now. Empty: they were read a moment ago, or cannot be read. */
+  async readIfDue(incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
+    const { readCluster, signal } = this.#options
+    const [now, incidentNow] = [this.#options.now(), this.#options.incidentNow()]
+    const elapsedMs = Math.max(now - this.#lastRefresh.now, incidentNow - this.#lastRefresh.incidentNow)
+    if (incidents.length === 0 || elapsedMs < refreshEveryMs) return {}
+    this.#lastRefresh = { now, incidentNow }
+    const wanted = new Set(incidents.flatMap(guestsOf))
+    const isWanted = (guest: string): boolean => wanted.has(guest)
+    return readCluster({ isWanted, timeoutMs: refreshTimeoutMs, signal }).then(
+      (reading) => doubtLostNodes(reading, incidents),
+      () => ({}),
+    )
+  }
+
+  /** HA and tasks know a guest by its number alone, which tells people little. */
+  async addGuestNames(events: readonly ClusterEvent[]): Promise<readonly ClusterEvent[]> {
+    const lacksName = ({ guest, values }: ClusterEvent): boolean => guest !== undefined && values?.name === undefined
+    if (!events.some(lacksName)) return events
+
+    const known = knownGuestsOf(await this.#options.readWatchState())
+    return events.map((event) => {
+      const name = lacksName(event) ? known.get(event.guest!)?.name : undefined
+      return name === undefined ? event : { ...event, values: { ...event.values, name } }
+    })
+  }
+
+  /** The cluster now, and which guests ran before these events. Empty: the events are about neither guests nor nodes. */
+  async readFor(events: readonly ClusterEvent[], incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
+    const { readCluster, readWatchState, signal } = this.#options
+    if (!events.some(needsReading)) return {}
+    const open = incidents.filter(({ state }) => state !== 'resolved')
+    const wanted = new Set([...events.flatMap(({ guest }) => guest ?? []), ...open.flatMap(guestsOf)])
+    const isOutage = events.some(beginsOutage)
+    const isWanted = (guest: string): boolean => isOutage || wanted.has(guest)
+    const state = await readWatchState()
+    const known = knownGuestsOf(state)
+    try {
+      const reading = await readCluster({ isWanted, timeoutMs: alertTimeoutMs, signal })
+      return { ...reading, guests: reading.guests.map((seen) => addHistory(seen, known.get(seen.guest))) }
+    } catch {
+      const guests = [...known].map(([guest, { name, node, haState, isRunning }]) => {
+        return { guest, name, node, haState, running: undefined, ranBefore: isRunning }
+      })
+      if (events.at(-1)?.kind !== 'cluster.unseen') return { guests, isQuorate: false }
+      const names = Object.keys(state.nodes ?? {}).sort()
+      return { guests, isQuorate: false, nodes: names.map((name) => ({ name, answers: false })) }
+    }
+  }
+}
+
+const guestsOf = ({ affected }: Incident): string[] => affected.map(({ guest }) => guest)
+
+const needsReading = (event: ClusterEvent): boolean =>
+  event.guest !== undefined || event.kind.startsWith('node.') || isOutageEvent(event)
+
+/** A node that left while the others still had quorum shows its HA guests as stopped, although HA may have started them elsewhere. */
+function doubtLostNodes(reading: ClusterReading, incidents: readonly Incident[]): ClusterReading {
+  if (reading.isQuorate) return reading
+  const lostNodes = new Set(incidents.filter((one) => hasProblem(one, `node ${one.node}`)).map(({ node }) => node))
+  const guests = reading.guests.map((seen) => {
+    const mayRunElsewhere = seen.haState !== undefined && seen.running === false && lostNodes.has(seen.node)
+    return mayRunElsewhere ? { ...seen, running: undefined, isUnreachable: true } : seen
+  })
+  return { ...reading, guests }
+}
+
+/** Adds what Proxmox no longer shows after a failure. A guest of which nothing is known may have been running. */
+function addHistory(seen: ObservedGuest, known: KnownGuest | undefined): ObservedGuest {
+  const wasStopped = seen.stopRequestedAt !== undefined && seen.haState === undefined
+  if (wasStopped) return { ...seen, ranBefore: false }
+  if (seen.listedStatus === 'unknown') {
+    return { ...seen, name: known?.name ?? seen.name, ranBefore: known?.isRunning ?? true }
+  }
+  return { ...seen, ranBefore: seen.listedStatus !== 'stopped' || known?.isRunning === true }
+}

@@ -1,0 +1,270 @@
+import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { endedBy, isGuestProblem, isHarmless, problemOf, subjectOf } from './effects.ts'
+import { type Incident, isActive } from './incidents.ts'
+import { isOutage, isOutageEvent } from './outage.ts'
+import { msBetween } from './timeline.ts'
+
+/** Guests that fail within this time are assumed to have one cause. */
+const togetherMs = 60_000
+/** A problem that returns this soon after it ended reopens its incident, so that a flapping node has only one card. */
+const reopenMs = 60_000
+/** Consequences, such as guests that fail back, are added to the thread of a resolved incident for this long. */
+const consequencesMs = 15 * 60_000
+/** Ceph shows what it has lost with a node within this time, also if that ran its manager. */
+const cephNoticesMs = 5 * 60_000
+/** Events that need no action share a card, until there is a pause of this length or the card is this old. */
+const noticesPauseMs = 120_000
+const noticesMs = 30 * 60_000
+
+/** An event of an example. `after`: seconds since the previous one. */
+type Sample = Pick<ClusterEvent, 'kind'> & Partial<ClusterEvent> & { after?: number }
+
+const resolvedByPerson = 'a person resolves the incident'
+
+export interface GroupingRule {
+  name: string
+  /** Run as a test: by this rule, the last event must join the incident of the first. */
+  example: readonly [Sample, ...(Sample | typeof resolvedByPerson)[]]
+  /** Which incidents the rule applies to. `notices`: cards that collect events which need no action. */
+  among: 'open' | 'resolved' | 'notices'
+  /** The resolved incident is opened again. */
+  reopens?: true
+  matches(incident: Incident, event: ClusterEvent): boolean
+}
+
+/**
+ * Decides which incident an event belongs to. Rules are tried from top to bottom, each on the newest incident first; the
+ * first match wins. An event that matches none begins an incident of its own.
+ */
+export const groupingRules: readonly GroupingRule[] = [
+  {
+    name: 'the same subject',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'node.fencing', node: 'pve1' },
+    ],
+    among: 'open',
+    matches: (incident, event) => incident.subject === subjectOf(event),
+  },
+  {
+    name: 'the same problem, or its end',
+    example: [
+      { kind: 'guest.error', guest: 'vm:100', node: 'pve1' },
+      { kind: 'guest.error-cleared', guest: 'vm:100' },
+    ],
+    among: 'open',
+    matches: changesProblemOf,
+  },
+  {
+    name: 'the same outage: nodes without quorum reset themselves, and then none answers',
+    example: [{ kind: 'quorum.lost' }, { kind: 'cluster.unseen', after: 60 }],
+    among: 'open',
+    matches: (incident, event) => isOutage(incident) && isOutageEvent(event),
+  },
+  {
+    name: 'a guest that leaves the failed node',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'guest.moved', guest: 'vm:100', from: 'pve1', to: 'pve2' },
+    ],
+    among: 'open',
+    matches: (incident, event) => isAboutNode(incident, event, event.from),
+  },
+  {
+    // Before the next rule, so that the incident in which the guest is down wins over a newer one.
+    name: 'a guest that is still down',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'guest.recovered', guest: 'vm:100', from: 'pve1', to: 'pve2' },
+      { kind: 'guest.error', guest: 'vm:100', node: 'pve2' },
+    ],
+    among: 'open',
+    matches: ({ affected }, { guest }) => affected.some((one) => one.guest === guest && one.state === 'down'),
+  },
+  {
+    name: 'a guest of the incident',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'guest.recovered', guest: 'vm:100', from: 'pve1', to: 'pve2' },
+      { kind: 'guest.running', guest: 'vm:100', node: 'pve2' },
+      { kind: 'guest.moved', guest: 'vm:100', from: 'pve2', to: 'pve3' },
+    ],
+    among: 'open',
+    matches: (incident, event) =>
+      // An outage lists all guests of the cluster, and would hide every new problem of one that runs.
+      (!isOutage(incident) || problemOf(event) === undefined) &&
+      incident.affected.some(({ guest }) => guest === event.guest),
+  },
+  {
+    name: 'something on the failed node, or on its way there',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'storage.lost', storage: 'nas', node: 'pve1' },
+    ],
+    among: 'open',
+    matches: (incident, event) => isAboutNode(incident, event, event.node) || isAboutNode(incident, event, event.to),
+  },
+  {
+    name: 'the votes that are lost with a failed node',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'quorum.margin', values: { margin: 0 } },
+    ],
+    among: 'open',
+    matches: ({ problems }, { kind }) =>
+      kind === 'quorum.margin' && problems.some((problem) => isActive(problem) && problem.key.startsWith('node ')),
+  },
+  {
+    name: 'the votes that return with a node',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'guest.recovered', guest: 'vm:100', from: 'pve1', to: 'pve2' },
+      { kind: 'node.back', node: 'pve1', after: 60 },
+      { kind: 'quorum.margin', values: { margin: 1 } },
+    ],
+    among: 'open',
+    matches: isReturnOfVotes,
+  },
+  {
+    name: 'what Ceph loses with a failed node',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'ceph.degraded', after: 300 },
+    ],
+    among: 'open',
+    matches: isCephLossOfNode,
+  },
+  {
+    name: 'guests that fail together',
+    example: [
+      { kind: 'guest.error', guest: 'vm:100', node: 'pve1' },
+      { kind: 'guest.error', guest: 'vm:101', node: 'pve2', after: 30 },
+    ],
+    among: 'open',
+    matches: ({ problems, lastAt }, event) =>
+      event.guest !== undefined &&
+      problemOf(event) !== undefined &&
+      problems.some((problem) => isActive(problem) && isGuestProblem(problem)) &&
+      Math.abs(msBetween(lastAt, event.at)) <= togetherMs,
+  },
+  {
+    name: 'a failed task that is listed after its later success',
+    example: [
+      { kind: 'task.failed', guest: 'vm:100', values: { type: 'qmstart' } },
+      { kind: 'task.done', guest: 'vm:100', values: { type: 'qmstart' }, after: 20 },
+      { kind: 'task.failed', guest: 'vm:100', values: { type: 'qmstart' }, after: -10 },
+    ],
+    among: 'resolved',
+    matches: isAlreadyOver,
+  },
+  {
+    name: 'the same problem again within a minute',
+    example: [{ kind: 'quorum.lost' }, { kind: 'quorum.back', after: 10 }, { kind: 'quorum.lost', after: 30 }],
+    among: 'resolved',
+    reopens: true,
+    matches({ problems, resolved }, event) {
+      const key = problemOf(event)?.key
+      const ended = problems.findLast((problem) => problem.key === key)?.over
+      const isByPerson = resolved?.by !== undefined
+      return !isByPerson && event.severity !== 'info' && ended !== undefined && msBetween(ended, event.at) <= reopenMs
+    },
+  },
+  {
+    name: 'what was already wrong when a person resolved the incident',
+    example: [{ kind: 'node.lost', node: 'pve1' }, resolvedByPerson, { kind: 'node.fencing', node: 'pve1', after: 60 }],
+    among: 'resolved',
+    matches: changesProblemOf,
+  },
+  {
+    name: 'a consequence soon after the end, such as a guest that fails back, or cannot',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'node.back', node: 'pve1', after: 60 },
+      { kind: 'guest.move-failed', guest: 'vm:100', from: 'pve2', to: 'pve1', after: 30 },
+    ],
+    among: 'resolved',
+    matches({ node, affected, lastAt }, event) {
+      const isOfNode = node !== undefined && [event.node, event.from, event.to].includes(node)
+      const isOfGuest = affected.some(({ guest }) => guest === event.guest)
+      return isHarmless(event) && (isOfNode || isOfGuest) && msBetween(lastAt, event.at) <= consequencesMs
+    },
+  },
+  {
+    name: 'the votes that return with a node, after its incident has ended',
+    example: [
+      { kind: 'node.lost', node: 'pve1' },
+      { kind: 'node.back', node: 'pve1', after: 60 },
+      { kind: 'quorum.margin', values: { margin: 1 } },
+    ],
+    among: 'resolved',
+    matches: isReturnOfVotes,
+  },
+  {
+    name: 'events that need no action, close together',
+    example: [
+      { kind: 'maintenance.on', node: 'pve3' },
+      { kind: 'guest.moved', guest: 'vm:100', from: 'pve3', to: 'pve2', after: 30 },
+    ],
+    among: 'notices',
+    matches: ({ openedAt, lastAt }, event) =>
+      event.severity === 'info' &&
+      msBetween(lastAt, event.at) <= noticesPauseMs &&
+      msBetween(openedAt, event.at) <= noticesMs,
+  },
+]
+
+/** The incident that an event belongs to and the rule that says so; undefined: it begins a new one. */
+export function findIncidentFor(
+  incidents: readonly Incident[],
+  event: ClusterEvent,
+): { incident: Incident; rule: GroupingRule } | undefined {
+  const newest = newestFirst(incidents)
+  for (const rule of groupingRules) {
+    const incident = newest.find((candidate) => categoryOf(candidate) === rule.among && rule.matches(candidate, event))
+    if (incident) return { incident, rule }
+  }
+  return undefined
+}
+
+export const newestFirst = (incidents: readonly Incident[]): Incident[] =>
+  incidents.toSorted((a, b) => Date.parse(b.lastAt) - Date.parse(a.lastAt))
+
+const categoryOf = ({ isNotice, state }: Incident): GroupingRule['among'] =>
+  isNotice ? 'notices' : state === 'resolved' ? 'resolved' : 'open'
+
+/** Whether the event repeats a problem that the incident has, or shows that it is over. */
+function changesProblemOf({ problems }: Incident, event: ClusterEvent): boolean {
+  const key = problemOf(event)?.key
+  const isEnded = endedBy(event)
+  return problems.some((problem) => isActive(problem) && (problem.key === key || isEnded(problem)))
+}
+
+/** Whether the cluster can lose a node again, soon after a node or the quorum of this incident has returned. */
+function isReturnOfVotes({ problems }: Incident, { kind, values, at }: ClusterEvent): boolean {
+  if (kind !== 'quorum.margin' || !(Number(values?.margin) > 0)) return false
+  return problems.some(
+    ({ key, over }) => /^(node |quorum$|qdevice$)/.test(key) && over && msBetween(over, at) <= consequencesMs,
+  )
+}
+
+/** The health checks that the loss of a node raises. */
+const nodeLossChecks = ['MGR_DOWN', 'SLOW_OPS', 'FS_WITH_FAILED_MDS']
+
+/** Whether a problem of Ceph began together with the failure of the incident's node. It is reported minutes later. */
+function isCephLossOfNode({ node, problems }: Incident, { kind, values, at, since = at }: ClusterEvent): boolean {
+  const isNodeLossCheck = kind === 'ceph.unhealthy' && nodeLossChecks.includes(String(values?.item))
+  if (kind !== 'ceph.degraded' && kind !== 'ceph.unavailable' && !isNodeLossCheck) return false
+  return problems.some(({ key, at }) => key === `node ${node}` && Math.abs(msBetween(at, since)) <= cephNoticesMs)
+}
+
+/** Nodes list their tasks with a delay, so a failure can be reported after the success that followed it. */
+export function isAlreadyOver({ problems }: Incident, event: ClusterEvent): boolean {
+  if (event.kind !== 'task.failed' && event.kind !== 'backup.failed') return false
+  const key = problemOf(event)?.key
+  return problems.some((problem) => problem.key === key && problem.over && msBetween(event.at, problem.over) > 0)
+}
+
+/** Whether the incident is about this node. Lost quorum, lost connections and Ceph concern the whole cluster. */
+function isAboutNode(incident: Incident, { kind }: ClusterEvent, node: string | undefined): boolean {
+  return node !== undefined && incident.node === node && !isOutageEvent({ kind }) && !kind.startsWith('ceph.')
+}

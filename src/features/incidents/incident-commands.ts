@@ -1,0 +1,107 @@
+import type { CommandWords, Explanation, PlanContext } from '../../core/command.ts'
+import { Refused } from '../../core/errors.ts'
+import { fill, type Locale } from '../../core/language.ts'
+import type { Target } from '../../core/message.ts'
+import { requireRole } from '../../core/orders/rights.ts'
+import { holds } from '../../core/roles.ts'
+import type { Services } from '../../core/services.ts'
+import { moment } from '../../core/time.ts'
+import { type Reader, readerOf } from './cards/incident-lines.ts'
+import type { Incident, PersonAction } from './incidents.ts'
+
+type Context = Pick<PlanContext<unknown, CommandWords>, 'asker' | 'channel' | 'cluster' | 'path' | 'services'>
+
+/** Incidents are searched among this many of the newest. */
+const mostSearched = 200
+
+const isOpen = ({ state }: Incident) => state !== 'resolved'
+
+/** The newest incidents of the command's cluster, or of all, as far as the person may see them. */
+export async function visibleIncidents(context: Context, { live = false } = {}): Promise<Incident[]> {
+  const { services, cluster } = context
+  const filter = { live, most: mostSearched, ...(cluster === '' ? {} : { cluster }) }
+  return onlyVisible(context, await services.incidents.list(filter))
+}
+
+async function onlyVisible({ services, asker, channel }: Context, incidents: Incident[]): Promise<Incident[]> {
+  const roles = await Promise.all(
+    incidents.map(({ cluster }) => services.access.roleOf(asker.identity, { cluster, channel })),
+  )
+  return incidents.filter((_, i) => holds(roles[i], 'viewer'))
+}
+
+/**
+ * Finds an incident by its id or the beginning of it. Without an id: the newest open one, else the newest.
+ * @throws Refused `unknown-incident`
+ */
+export async function findIncident(context: Context, given: string | undefined): Promise<Incident> {
+  const found = given === undefined ? await visibleIncidents(context) : await incidentsWithId(context, given)
+  const incident = given === undefined ? (found.find(isOpen) ?? found[0]) : found.length === 1 ? found[0] : undefined
+  if (!incident) throw new Refused('unknown-incident', { given: given ?? '' })
+  return incident
+}
+
+async function incidentsWithId(context: Context, given: string): Promise<Incident[]> {
+  const { incidents } = context.services
+  const id = given
+    .trim()
+    .toLowerCase()
+    .replace(/^(?!i-)/, 'i-')
+  const exact = await incidents.get(id)
+  const all = exact ? [exact] : await incidents.list({ most: mostSearched })
+  return onlyVisible(
+    context,
+    all.filter((incident) => incident.id.startsWith(id)),
+  )
+}
+
+/**
+ * Like `findIncident`, for an operator who wants to change it: without an id there must not be several open ones.
+ * @throws Refused `unknown-incident`, `which-incident`, `not-allowed`
+ */
+export async function findIncidentToChange(context: Context, given: string | undefined): Promise<Incident> {
+  const { services, asker, channel, path } = context
+  const open = given === undefined ? await visibleIncidents(context, { live: true }) : []
+  if (open.length > 1) {
+    const ids = open.map(({ id }) => id)
+    throw new Refused('which-incident', { ids: ids.join(', '), command: path, newest: ids[0]! })
+  }
+  const incident = open[0] ?? (await findIncident(context, given))
+  const { identity, language } = asker
+  const place = { cluster: incident.cluster, channel }
+  const role = await services.access.roleOf(identity, place)
+  requireRole(role, { command: path, needs: 'operator', identity, place, language }, services)
+  return incident
+}
+
+/**
+ * Applies an action and returns the changed incident.
+ * @throws Refused with the person who was faster, or the time when the incident ended
+ */
+export async function changeIncident(
+  id: string,
+  action: PersonAction,
+  where: { target: Target; card?: string },
+  locale: Locale,
+  { incidents, words, access }: Pick<Services, 'incidents' | 'words' | 'access'>,
+): Promise<Incident> {
+  const result = await incidents.act(id, action, where)
+  if (result.done) return result.incident
+  if (result.why === 'unknown') throw new Refused('unknown-incident', { given: id })
+  const { nameOf } = readerOf(words, access, locale)
+  const when = (at: string) => moment(Date.parse(at), locale)
+  const { ack, resolved, lastAt } = result.incident
+  if (result.why === 'acknowledged' && ack) {
+    const values = { incident: id, who: nameOf(ack.by), at: when(ack.at), until: when(ack.until) }
+    throw new Refused('already-acknowledged', values)
+  }
+  const at = when(resolved?.at ?? lastAt)
+  if (resolved?.by === undefined) throw new Refused('incident-over', { incident: id, at })
+  throw new Refused('already-resolved', { incident: id, who: nameOf(resolved.by), at })
+}
+
+/** For `--explain`: the button that does the same. */
+export const explainButton = (button: 'ack' | 'note' | 'resolve', { words }: Reader): Explanation => ({
+  shell: [],
+  clicks: [fill(words.incidents.pressButton, { label: words.actions[button] })],
+})

@@ -1,0 +1,89 @@
+import type { AuditKind, WriteAudit } from '../../core/audit.ts'
+import type { Outbox } from '../../core/cards/outbox.ts'
+import type { Target } from '../../core/message.ts'
+import type { Identity } from '../../core/roles.ts'
+import { applyAction, recordNotification } from './actions.ts'
+import { incidentOf, type Post, postIncident } from './cards/post-incident.ts'
+import type { IncidentStore } from './incident-store.ts'
+import type { ActionResult, Incident, Incidents, Notification, PersonAction } from './incidents.ts'
+
+interface Options {
+  store: IncidentStore
+  outbox: Outbox
+  posts(cluster: string): readonly Post[]
+  audit: WriteAudit
+  samePerson(a: Identity, b: Identity): boolean
+  now(): number
+}
+
+const auditKinds: Record<PersonAction['kind'], AuditKind> = {
+  ack: 'acknowledged',
+  take: 'acknowledged',
+  note: 'noted',
+  resolve: 'resolved',
+}
+
+/** Reads and changes incidents for commands, buttons and on-call. A change that another process forestalled is repeated. */
+export class IncidentService implements Incidents {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  async list({ cluster, live, most }: { cluster?: string; live?: boolean; most: number }): Promise<Incident[]> {
+    const newest = await this.#options.store.newest()
+    return newest
+      .filter((incident) => cluster === undefined || incident.cluster === cluster)
+      .filter(({ state }) => !live || state !== 'resolved')
+      .slice(0, most)
+  }
+
+  async get(id: string): Promise<Incident | undefined> {
+    const incident = await this.#options.store.get(id)
+    return incident?.isNotice ? undefined : incident
+  }
+
+  async ofCard(card: string): Promise<Incident | undefined> {
+    const id = incidentOf(card)
+    return id === undefined ? undefined : this.get(id)
+  }
+
+  async act(
+    id: string,
+    action: PersonAction,
+    where: { target?: Target | undefined; card?: string | undefined },
+  ): Promise<ActionResult> {
+    const { samePerson, now, audit } = this.#options
+    const first = await this.get(id)
+    if (!first) return { done: false, why: 'unknown' }
+    const { kind, by } = action
+    const line = `incident ${kind} ${id}${'text' in action && action.text ? ` ${action.text}` : ''}`
+    await audit({ kind: auditKinds[kind], who: by, cluster: first.cluster, line, action: kind, ...where })
+    for (let incident: Incident | undefined = first; incident; incident = await this.get(id)) {
+      const result = applyAction(incident, action, { now: now(), samePerson })
+      if (!result.done || (await this.#store(incident, result.incident))) return result
+    }
+    return { done: false, why: 'unknown' }
+  }
+
+  async recordNotification(id: string, notification: Notification): Promise<boolean> {
+    for (let incident = await this.get(id); incident; incident = await this.get(id)) {
+      if (await this.#store(incident, recordNotification(incident, notification, this.#options.now()))) return true
+    }
+    return false
+  }
+
+  async changed(after: number, most: number): Promise<{ seq: number; incidents: Incident[] }> {
+    return this.#options.store.changed(after, most)
+  }
+
+  /** False if another process has changed the incident. After a crash before `postIncident`, a worker posts the change. */
+  async #store(before: Incident, after: Incident): Promise<boolean> {
+    if (after === before) return true
+    const { store, outbox, posts } = this.#options
+    if (!(await store.commit(after.cluster, [{ before, after }]))) return false
+    await postIncident(after, posts(after.cluster), outbox, store)
+    return true
+  }
+}

@@ -1,0 +1,188 @@
+import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
+import type { Redis } from '../../engine/store/redis.ts'
+import type { Seal } from '../../engine/store/seal.ts'
+import { type Incident, isActive } from './incidents.ts'
+import type { PendingProblem } from './separate-expected.ts'
+
+const keepSeconds = 180 * 24 * 3600
+/** Resolved incidents accept further events for this long. */
+const recentMs = 30 * 60_000
+/** How many of the newest a list considers. */
+const mostListed = 500
+/** Workers show a change that another process stored only if that one has not done so within this time. */
+const showAfterMs = 5000
+
+/**
+ * Stores changed incidents and the position up to which events were read, in one step. Returns 0 and stores nothing if
+ * somebody else has changed one of the incidents, or the position, in the meantime.
+ * KEYS seq order all live due from cursor, then one per incident; ARGV cursorBefore ('-': unchanged) cursorAfter now
+ * seconds, then seven per incident: id versionBefore version sealed learntMs isListed lastShown
+ */
+const commitScript = `
+if ARGV[1] ~= '-' and (redis.call('GET', KEYS[7]) or '') ~= ARGV[1] then return 0 end
+for i = 8, #KEYS do
+  local a = 5 + (i - 8) * 7
+  if (redis.call('HGET', KEYS[i], 'version') or '0') ~= ARGV[a + 1] then return 0 end
+end
+for i = 8, #KEYS do
+  local a = 5 + (i - 8) * 7
+  local id = ARGV[a]
+  redis.call('HSET', KEYS[i], 'version', ARGV[a + 2], 'sealed', ARGV[a + 3])
+  redis.call('EXPIRE', KEYS[i], ARGV[4])
+  if ARGV[a + 5] == '1' then
+    redis.call('ZADD', KEYS[2], redis.call('INCR', KEYS[1]), id)
+    redis.call('ZADD', KEYS[3], ARGV[a + 4], id)
+  end
+  redis.call('SADD', KEYS[4], id)
+  redis.call('ZADD', KEYS[5], ARGV[3], id)
+  redis.call('HSETNX', KEYS[6], id, ARGV[a + 6])
+end
+if ARGV[1] ~= '-' then redis.call('SET', KEYS[7], ARGV[2]) end
+return 1`
+
+/** Marks an incident as shown, unless it has changed in the meantime. KEYS incident due from; ARGV id version. */
+const shownScript = `
+if redis.call('HGET', KEYS[1], 'version') == ARGV[2] then
+  redis.call('ZREM', KEYS[2], ARGV[1])
+  redis.call('HDEL', KEYS[3], ARGV[1])
+end
+return 1`
+
+/** Up to where the events of a cluster have been applied to incidents. */
+export interface ReadPosition {
+  cursor: number
+  /** The stored text, which `commit` compares. */
+  raw: string
+  /** Problems that jobs expected and that are not over yet. */
+  pending: readonly PendingProblem[]
+  /** It does not carry our seal: somebody else wrote to Redis. */
+  isForged?: true
+}
+
+/** With the events that made the changes: where reading began, and the new position. */
+export interface CommittedEvents {
+  from: ReadPosition
+  to: number
+  pending: readonly PendingProblem[]
+}
+
+/** Sealed incidents in Redis. The version is stored in the clear too, so that Redis can compare it. */
+export class IncidentStore {
+  readonly #redis: Redis
+  readonly #base: string
+  readonly #seal: Seal
+  readonly #track: TrackRecord
+  readonly #now: () => number
+
+  /** @param now this host's clock, also in the lab, whose simulated clock can stop */
+  constructor(redis: Redis, prefix: string, seal: Seal, now = Date.now) {
+    this.#redis = redis
+    this.#base = `${prefix}:incidents`
+    this.#seal = seal
+    this.#track = seal.monitor.register('incident', (id) => this.#readRevision(id))
+    this.#now = now
+  }
+
+  #key = (name: string) => `${this.#base}:${name}`
+  #one = (id: string) => this.#key(`one:${id}`)
+
+  async get(id: string): Promise<Incident | undefined> {
+    return this.#seal.unwrap<Incident>('incident', id, await this.#redis.hget(this.#one(id), 'sealed'))
+  }
+
+  /** An unresolved incident also counts as missing if the list of its cluster lacks it: nobody would be paged for it. */
+  async #readRevision(id: string): Promise<RecordState | undefined> {
+    const incident = await this.get(id)
+    if (!incident) return undefined
+    const { state, cluster, version } = incident
+    const isListed = state === 'resolved' || (await this.#redis.sismember(this.#key(`live:${cluster}`), id)) === 1
+    return isListed ? { revision: version } : undefined
+  }
+
+  /** Those that exist. */
+  async getAll(ids: readonly string[]): Promise<Incident[]> {
+    return (await Promise.all(ids.map((id) => this.get(id)))).filter((one) => one !== undefined)
+  }
+
+  /**
+   * Unresolved incidents, and resolved ones that may still get events.
+   * @param now milliseconds, the clock of incidents
+   */
+  async recent(cluster: string, now: number): Promise<Incident[]> {
+    const key = this.#key(`live:${cluster}`)
+    const all = await this.getAll(await this.#redis.smembers(key))
+    for (const { id, version, state } of all) if (state !== 'resolved') this.#track(id, { revision: version })
+    const finished = all.filter((incident) => isFinished(incident, now))
+    if (finished.length > 0) await this.#redis.srem(key, ...finished.map(({ id }) => id))
+    return all.filter((incident) => !finished.includes(incident))
+  }
+
+  async readPosition(cluster: string): Promise<ReadPosition> {
+    const raw = (await this.#redis.get(this.#key(`cursor:${cluster}`))) ?? ''
+    if (raw === '') return { cursor: 0, raw, pending: [] }
+    const position = this.#seal.unwrap<Pick<ReadPosition, 'cursor' | 'pending'>>('incident-cursor', cluster, raw)
+    return position ? { ...position, raw } : { cursor: 0, raw, pending: [], isForged: true }
+  }
+
+  /** Stores all changes in one step. False, and nothing is stored, if somebody else was faster. */
+  async commit(
+    cluster: string,
+    changes: readonly { before: Incident | undefined; after: Incident }[],
+    read?: CommittedEvents,
+  ): Promise<boolean> {
+    const shared = ['seq', 'order', 'all', `live:${cluster}`, 'due', 'from', `cursor:${cluster}`].map(this.#key)
+    const rows = changes.flatMap(({ before, after }) => [
+      after.id,
+      before?.version ?? 0,
+      after.version,
+      this.#seal.wrap('incident', after.id, after),
+      Date.parse(after.learntAt),
+      after.isNotice ? '0' : '1',
+      before?.timeline.at(-1)?.seq ?? 0,
+    ])
+    const keys = [...shared, ...changes.map(({ after }) => this.#one(after.id))]
+    const next = read ? this.#seal.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending }) : ''
+    const head = [read ? read.from.raw : '-', next, this.#now(), keepSeconds]
+    if ((await this.#redis.eval(commitScript, keys.length, ...keys, ...head, ...rows)) !== 1) return false
+    for (const { after } of changes) this.#track(after.id, { revision: after.version })
+    return true
+  }
+
+  /** Newest first. */
+  async newest(): Promise<Incident[]> {
+    return this.getAll(await this.#redis.zrevrange(this.#key('all'), 0, mostListed - 1))
+  }
+
+  /** See `Incidents.changed`. */
+  async changed(after: number, most: number): Promise<{ seq: number; incidents: Incident[] }> {
+    const newest = Number((await this.#redis.get(this.#key('seq'))) ?? 0)
+    // Redis lost its data and counts from the beginning again.
+    const from = newest < after ? 0 : after
+    const rows = await this.#redis.zrangebyscore(this.#key('order'), `(${from}`, '+inf', 'WITHSCORES', 'LIMIT', 0, most)
+    const ids = rows.filter((_, i) => i % 2 === 0)
+    return { seq: Number(rows.at(-1) ?? from), incidents: await this.getAll(ids) }
+  }
+
+  /** Incidents that changed a while ago and whose cards do not show it, because a process crashed. */
+  async notShown(): Promise<Incident[]> {
+    const ids = await this.#redis.zrangebyscore(this.#key('due'), '-inf', this.#now() - showAfterMs)
+    const incidents = await this.getAll(ids)
+    const unreadable = ids.filter((id) => !incidents.some((incident) => incident.id === id))
+    if (unreadable.length > 0) await this.#redis.zrem(this.#key('due'), ...unreadable)
+    return incidents
+  }
+
+  /** The `seq` up to which the timeline has been posted. */
+  async shownUpTo(id: string): Promise<number> {
+    return Number((await this.#redis.hget(this.#key('from'), id)) ?? 0)
+  }
+
+  async markShown({ id, version }: Incident): Promise<void> {
+    await this.#redis.eval(shownScript, 3, this.#one(id), this.#key('due'), this.#key('from'), id, version)
+  }
+}
+
+const isFinished = ({ state, resolved, learntAt, problems }: Incident, now: number): boolean =>
+  state === 'resolved' &&
+  now - Date.parse(resolved?.at ?? learntAt) > recentMs &&
+  (resolved?.by === undefined || !problems.some(isActive))

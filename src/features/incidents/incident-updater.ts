@@ -1,0 +1,258 @@
+import type { StartBlockerCache } from '../../cluster/ha/prediction/start-blocker-cache.ts'
+import type { WriteAudit } from '../../core/audit.ts'
+import type { Outbox } from '../../core/cards/outbox.ts'
+import type { ClusterEvent } from '../../core/cluster-events.ts'
+import type { Expectation } from '../../core/expected.ts'
+import { pause } from '../../core/pause.ts'
+import { repeat } from '../../core/repeat.ts'
+import type { EventLog } from '../watch/event-log.ts'
+import { guestsStillDown } from './affected.ts'
+import { applyEvents, type Context } from './apply-events.ts'
+import { type Post, postIncident } from './cards/post-incident.ts'
+import { ClusterObserver, type ReadCluster } from './cluster-observer.ts'
+import type { CommittedEvents, IncidentStore, ReadPosition } from './incident-store.ts'
+import { type Incident, isActive } from './incidents.ts'
+import type { Window } from './oncall/oncall.ts'
+import { needsGuests, type Observation, refreshIncident } from './refresh-incident.ts'
+import { separateExpected } from './separate-expected.ts'
+import type { Severities } from './severity.ts'
+
+interface Options {
+  cluster: string
+  store: IncidentStore
+  events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view'>
+  /** How often the watcher polls. */
+  pollMs: number
+  severities: Severities
+  outbox: Outbox
+  posts: readonly Post[]
+  /** What running jobs are about to cause. */
+  expectations(): Promise<readonly Expectation[]>
+  /** Shows an expected event in the thread of its job. */
+  showExpected(expectation: Expectation, event: ClusterEvent): Promise<void>
+  /** Maintenance windows. */
+  windows(): Promise<readonly Window[]>
+  readCluster: ReadCluster
+  startBlockers?: StartBlockerCache
+  /** Knows which nodes only a person can power on. */
+  power?: { refresh(signal: AbortSignal): Promise<void>; listManualNodes(): Promise<string[]> }
+  audit: WriteAudit
+  /** Makes a short id from a value, always the same for the same value. */
+  makeId(value: unknown): string
+  /** Milliseconds, wall clock. */
+  now(): number
+  /** Milliseconds, for the times in incidents: in the lab the clock of the simulated cluster. */
+  incidentNow(): number
+  /** The simulator's clock, in milliseconds. Absent: Proxmox's clock is ours plus the skew that the watcher measures. */
+  clusterTime?: (() => number) | undefined
+  log: { error(about: object, text: string): void }
+}
+
+const mostEvents = 500
+/** Keeps a forged event, which nobody can read, from causing a busy loop. */
+const pauseBetweenEventsMs = 100
+const startBlockersEveryMs = 30_000
+const wakeAddressesEveryMs = 60_000
+const refreshEveryMs = 1000
+/** Incident cards show a lack of quorum or of answers only after this time. */
+const staleAfterMs = 6000
+/** Without a poll for this long (or five times the interval), the watcher counts as stopped. */
+const watcherStoppedAfterMs = 30_000
+
+/**
+ * Turns the events of a cluster into incidents. Runs in every worker: each change is stored together with the position up
+ * to which events were read, and only if nobody else changed either. So one of several workers wins, and a crashed one
+ * leaves nothing half done.
+ */
+export class IncidentUpdater {
+  readonly #options: Options
+  readonly #stop = new AbortController()
+  readonly #observer: ClusterObserver
+  readonly #damagedIds = new Set<string>()
+  #done: Promise<unknown> | undefined
+
+  constructor(options: Options) {
+    this.#options = options
+    const readWatchState = async (): Promise<object> => (await options.events.loadState()).state ?? {}
+    this.#observer = new ClusterObserver({ ...options, readWatchState, signal: this.#stop.signal })
+  }
+
+  start(): this {
+    const { store, events, cluster } = this.#options
+    const { signal } = this.#stop
+    const processNext = async () => {
+      await events.wait((await store.readPosition(cluster)).cursor, signal)
+      if (!signal.aborted) await this.processEvents()
+    }
+    const readStartBlockers = async (): Promise<void> =>
+      this.#options.startBlockers?.refresh(this.#options.now(), signal)
+    const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
+    this.#done ??= Promise.all([
+      // A cluster that cannot be read is an incident of its own.
+      repeat(readStartBlockers, { everyMs: startBlockersEveryMs, signal, onError: () => {} }),
+      repeat(readWakeAddresses, { everyMs: wakeAddressesEveryMs, signal, onError: () => {} }),
+      repeat(processNext, { everyMs: pauseBetweenEventsMs, signal, onError: this.#logError }),
+      repeat(() => this.refresh(), { everyMs: refreshEveryMs, signal, onError: this.#logError }),
+    ])
+    return this
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#done
+  }
+
+  #logError = (error: Error): void => {
+    const { log, cluster } = this.#options
+    log.error({ cluster, err: error }, 'incidents could not be updated')
+  }
+
+  /** Applies all events that no worker has applied yet. */
+  async processEvents(): Promise<void> {
+    const { store, cluster } = this.#options
+    for (;;) {
+      const position = await store.readPosition(cluster)
+      if (position.isForged) {
+        await this.#skipForgedPosition(position)
+        continue
+      }
+      const next = await this.#nextEvents(position)
+      if (!next) return
+      const { unexpected, ...read } = next
+      const { before, after } = await this.#apply(unexpected)
+      // Refused if another worker was faster: wait a moment, then read the new position.
+      if (!(await this.#commit(before, after, read))) await pause(20, this.#stop.signal)
+    }
+  }
+
+  async #apply(events: readonly ClusterEvent[]): Promise<{ before: Incident[]; after: Incident[] }> {
+    const { store, severities, makeId, windows, startBlockers, power } = this.#options
+    const reading = await this.#observer.readFor(events, await this.#recent())
+    // Reading takes a moment, in which people may have changed an incident.
+    const before = await this.#recent()
+    for (const seen of reading.guests ?? []) {
+      seen.isTied = startBlockers?.isTied(seen.guest, seen.node)
+      seen.waitsForMaintenance = startBlockers?.waitsForMaintenance(seen.node)
+      seen.isStartUnverified = startBlockers?.isStartUnverified(seen.guest, seen.node)
+    }
+    const known = { windows: await windows(), manualPowerNodes: await power?.listManualNodes() }
+    const context = { ...reading, ...known, severities, makeId, now: this.#options.incidentNow() }
+    const after = this.#applyToIntact(before, events, context)
+    // After a lost position, events are read again whose incidents ended long ago: these are not new.
+    const existing = await store.getAll(after.filter(({ version }) => version === 1).map(({ id }) => id))
+    if (existing.length === 0) return { before, after }
+    const all = [...before, ...existing]
+    return { before: all, after: this.#applyToIntact(all, events, context) }
+  }
+
+  /** A damaged incident must not keep a new failure from being announced, so the events are then applied without it. */
+  #applyToIntact(incidents: readonly Incident[], events: readonly ClusterEvent[], context: Context): Incident[] {
+    try {
+      return applyEvents(incidents, events, context)
+    } catch {
+      const intact = incidents.filter((one) => this.#isIntact(one, () => applyEvents([one], events, context)))
+      return applyEvents(intact, events, context)
+    }
+  }
+
+  /** The incidents that may still change, without those whose lists cannot be read. */
+  async #recent(): Promise<Incident[]> {
+    const { store, cluster, incidentNow } = this.#options
+    const incidents = await store.recent(cluster, incidentNow())
+    return incidents.filter((one) => this.#isIntact(one, () => [one.problems.map(isActive), guestsStillDown(one)]))
+  }
+
+  /** Whether `use` works for the incident. A failure is logged once for each incident. */
+  #isIntact({ id }: Incident, use: () => unknown): boolean {
+    try {
+      use()
+      return true
+    } catch (error) {
+      if (!this.#damagedIds.has(id))
+        this.#options.log.error({ incident: id, err: error }, 'a damaged incident is skipped')
+      this.#damagedIds.add(id)
+      return false
+    }
+  }
+
+  /** The next events without those that jobs expected. Undefined: there is nothing to apply or store. */
+  async #nextEvents(position: ReadPosition) {
+    const { events, now, expectations, showExpected } = this.#options
+    const logged = await events.read(position.cursor, mostEvents)
+    if (logged.length === 0 && position.pending.length === 0) return undefined
+    const problems = (await this.#recent()).flatMap((one) => one.problems).filter(isActive)
+    const { expected, unexpected, pending } = separateExpected(
+      await this.#observer.addGuestNames(logged.map(({ event }) => event)),
+      await expectations(),
+      { pending: position.pending, problems, now: now() },
+    )
+    if (logged.length === 0 && unexpected.length === 0) return undefined
+    for (const { of, event } of expected) await showExpected(of, event)
+    return { unexpected, from: position, to: logged.at(-1)?.cursor ?? position.cursor, pending }
+  }
+
+  /** The author of a false position must not choose which events are read: continue after the newest one. */
+  async #skipForgedPosition(position: ReadPosition): Promise<void> {
+    const { store, events, cluster, audit } = this.#options
+    await audit({ kind: 'forged', cluster, result: 'forged-incident-cursor' })
+    const { lastCursor } = await events.loadState()
+    await store.commit(cluster, [], { from: position, to: lastCursor, pending: [] })
+  }
+
+  /** Changes that need no event: expired acknowledgements, guests that run again, outdated data. Posts what was not shown. */
+  async refresh(): Promise<void> {
+    const { store, cluster, windows } = this.#options
+    // An expected problem that lasts too long becomes an incident without another event.
+    if ((await store.readPosition(cluster)).pending.length > 0) await this.processEvents()
+    const open = (await this.#recent()).filter(({ state }) => state !== 'resolved')
+    // One incident that fails must not stop the others, so the first error is thrown at the end.
+    const errors: unknown[] = []
+    const keepError = (error: unknown): void => void errors.push(error)
+    if (open.length > 0) {
+      const observation = { ...(await this.#observe(open)), windows: await windows() }
+      for (const incident of open) await this.#refreshOne(incident, observation).catch(keepError)
+    }
+    for (const incident of await store.notShown()) {
+      if (incident.cluster === cluster) await this.#post(incident).catch(keepError)
+    }
+    if (errors.length > 0) throw errors[0]
+  }
+
+  async #refreshOne(incident: Incident, observation: Observation): Promise<void> {
+    const after = refreshIncident(incident, observation)
+    if (after !== incident) await this.#commit([incident], [after])
+  }
+
+  /** False, and nothing is stored, if another worker was faster. */
+  async #commit(before: readonly Incident[], after: readonly Incident[], read?: CommittedEvents): Promise<boolean> {
+    const { store, cluster } = this.#options
+    const changes = after.map((one) => ({ before: before.find(({ id }) => id === one.id), after: one }))
+    if (!(await store.commit(cluster, changes, read))) return false
+    // `refresh` posts a card again that fails here.
+    for (const incident of after) await this.#post(incident).catch(this.#logError)
+    return true
+  }
+
+  #post(incident: Incident): Promise<void> {
+    const { store, posts, outbox } = this.#options
+    return postIncident(incident, posts, outbox, store)
+  }
+
+  /** Whether the data is current, and the guests if an incident depends on them. */
+  async #observe(incidents: readonly Incident[]): Promise<Observation> {
+    const { events, now, incidentNow, pollMs } = this.#options
+    const [view, polledAt] = await Promise.all([events.view(), events.lastPolledAt()])
+    const observation: Observation = { now: incidentNow() }
+    const isWatcherStopped = polledAt !== undefined && now() - polledAt > Math.max(watcherStoppedAfterMs, pollMs * 5)
+    if (isWatcherStopped) return { ...observation, staleSince: new Date(polledAt).toISOString() }
+    if (view === undefined) return observation
+    const reading = view.state === 'unseen' ? {} : await this.#observer.readIfDue(incidents.filter(needsGuests))
+    // Uptimes are subtracted from this time, so it must be that of the reading and not that of the last poll.
+    const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
+    const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
+    const seen = { ...observation, ...reading, seenAt }
+    if (view.state === 'fresh') return seen
+    if (now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs) return { ...seen, isQuorate: false }
+    return { ...seen, isQuorate: false, isUnseen: view.state === 'unseen', staleSince: view.since }
+  }
+}

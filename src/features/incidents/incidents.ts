@@ -1,0 +1,212 @@
+import type { ClusterEvent, Severity } from '../../core/cluster-events.ts'
+import type { Target } from '../../core/message.ts'
+import type { Identity } from '../../core/roles.ts'
+
+/** An event as incidents store it. `kind` may be one that this version does not know. */
+export type IncidentEvent = Omit<ClusterEvent, 'kind' | 'seenAt'> & { kind: string }
+
+/** Something that was done to the incident, as its timeline shows it. */
+export interface Act {
+  /** `recovered`: all problems are over. `expired`: nobody renewed the acknowledgement. */
+  kind: 'ack' | 'note' | 'resolve' | 'expired' | 'recovered'
+  /** Absent: it happened by itself. */
+  by?: Identity | undefined
+  /** The person from whom an acknowledgement took the incident over. */
+  from?: Identity | undefined
+  /** The note, or the reason for resolving. */
+  text?: string | undefined
+  /** ISO 8601: when an acknowledgement ends. */
+  until?: string | undefined
+  /** Id of the click or command, so that it is applied only once. */
+  once?: string | undefined
+}
+
+/** Somebody was notified outside of the incident's card, or could not be. */
+export interface Notification {
+  how: 'person' | 'pager'
+  /** Name of the person. */
+  to: string
+  result: 'delivered' | 'failed'
+  detail?: string
+  /** Id of the notification, so that it is recorded only once. */
+  once: string
+}
+
+/** One line of the timeline. */
+export interface Entry {
+  /** 1, 2, 3… in this incident. */
+  seq: number
+  /** ISO 8601: an event's own time on Proxmox's clock; of people and time, ours. */
+  at: string
+  /** Its line in the thread: its own `seq`, or that of the first of many similar events that share a line. */
+  line: number
+  /** How many entries share the line so far; absent: it has a line of its own. */
+  crowd?: number
+  event?: IncidentEvent
+  act?: Act
+  told?: Notification
+}
+
+/** A guest that ran before the incident, and its state now. */
+export interface Affected {
+  /** As HA names it: `vm:100`. */
+  guest: string
+  name?: string | undefined
+  /** Proxmox's HA state as last seen (`started`, `error`…); absent: not managed by HA, so nothing restarts it elsewhere. */
+  haState?: string | undefined
+  /** `down`: stopped, or its state is unknown. `off`: stopped on request, or deleted. */
+  state: 'down' | 'running' | 'off'
+  /** ISO 8601, Proxmox's clock: when it last went down. Absent: when the incident began, or never. */
+  downSince?: string | undefined
+  /** When its node failed, it was known that HA cannot start it on another one. */
+  isTied?: boolean | undefined
+  /** The only nodes that could take it over are in maintenance mode. */
+  waitsForMaintenance?: boolean | undefined
+  /** Whether another node can start it could not be checked before its node failed. */
+  isStartUnverified?: boolean | undefined
+  /** Proxmox's clock: the end of the task that created it, if that was still listed when it joined the incident. */
+  createdAtMs?: number | undefined
+  /** It no longer exists. A guest that has its VMID now is another one. */
+  isDeleted?: true | undefined
+  /** Its node answers and shows it as stopped. */
+  isSeenStopped?: true | undefined
+  /** It has stayed stopped for so long that Proxmox will not start it at boot any more. */
+  stopped?: true | undefined
+  /** Where it ran when the incident began, and where it was last seen. */
+  from?: string | undefined
+  node?: string | undefined
+  /** The sum of its downtimes that have ended. */
+  downSeconds?: number | undefined
+}
+
+/** A node that does not answer may be off, or running without a network. */
+export interface NodeReach {
+  name: string
+  answers: boolean
+}
+
+/** The nodes during an outage of the whole cluster. */
+interface Outage {
+  nodes: readonly NodeReach[]
+  /** Nodes answer that do not see each other. */
+  isSplit: boolean
+  /** Nodes that are about to reset themselves (self-fencing). */
+  resetting: readonly string[]
+}
+
+/** Something that is wrong until an event, or the state of the cluster, shows that it is over. */
+export interface Problem {
+  /** `node pve1`, `guest vm:100`, `quorum`. */
+  key: string
+  kind: string
+  at: string
+  node?: string | undefined
+  /** No event ends it, so a person must resolve the incident. */
+  byHand?: true | undefined
+  /** ISO 8601: when it ended; absent: it is active. */
+  over?: string
+}
+
+/**
+ * One or more related problems in a cluster, from the first event until they are over; see "The life of an incident" in
+ * docs/develop/architecture.md. Stored as JSON for half a year, so fields keep their names.
+ */
+export interface Incident {
+  /** `i-4f2a9c`: derived from the cluster and the first event. */
+  id: string
+  cluster: string
+  /** `node pve1`, `quorum`, `storage nas`… At most one incident per subject is open. */
+  subject: string
+  /** Kind of the first event. */
+  kind: string
+  /** Set if the subject is a node. */
+  node?: string | undefined
+  /** The highest so far. */
+  severity: Severity
+  state: 'open' | 'acknowledged' | 'resolved'
+  /** A card that collects events which need no action (severity `info`). It counts as resolved, alerts nobody and is not listed. */
+  isNotice?: true | undefined
+  /** The maintenance window that explains it, so that nobody is alerted. Remains after the end. */
+  announced?: { id: string; until: string; why?: string | undefined } | undefined
+  /** Raised by every change. A change to an older version is refused. */
+  version: number
+  /** How often people had to be alerted: at the beginning, and for each reason in `alerts.ts`. */
+  alerts: number
+  /** ISO 8601, our clock: when `alerts` was last raised. */
+  alertedAt: string
+  /** ISO 8601, Proxmox's clock: time of the first event. */
+  openedAt: string
+  /** ISO 8601, our clock: when it was created. */
+  learntAt: string
+  /** ISO 8601, our clock: when a problem last returned after the incident had been resolved automatically. */
+  reopenedAt?: string
+  /** ISO 8601, Proxmox's clock: time of the newest event. */
+  lastAt: string
+  problems: Problem[]
+  affected: Affected[]
+  outage?: Outage
+  /** The nodes that only a person can power on, as known at the newest event. */
+  manualPowerNodes?: readonly string[] | undefined
+  /** The current or the last acknowledgement. */
+  ack?: { by: Identity; at: string; until: string } | undefined
+  /** ISO 8601, our clock: the first acknowledgement, for MTTA. */
+  firstAckAt?: string
+  /** HA should have restarted its guests by now, and has not. */
+  overdue?: true | undefined
+  /** The previous incident with the same subject, if this one began soon after it. */
+  previous?: string | undefined
+  /** `at`: our clock. Without `by`: resolved automatically. */
+  resolved?: { at: string; by?: Identity } | undefined
+  /** ISO 8601: since when the cluster cannot be read, so that what the card shows may be old. */
+  staleSince?: string | undefined
+  /** Oldest first. `left`: how many entries were removed from the middle of a very long one. */
+  timeline: Entry[]
+  left?: number
+}
+
+export const isActive = ({ over }: Pick<Problem, 'over'>): boolean => over === undefined
+
+/** Whether a problem is active, or a guest that ran before is still down. */
+export const isBroken = ({ problems, affected }: Incident): boolean =>
+  problems.some(isActive) || affected.some(({ state }) => state === 'down')
+
+/** The event that the card is about: the failure of a node, else the first one. */
+export function mainEvent({ timeline }: Incident): IncidentEvent | undefined {
+  const events = timeline.flatMap(({ event }) => event ?? [])
+  return events.find(({ kind }) => kind === 'node.lost') ?? events[0]
+}
+
+/** What a person can do. `take` acknowledges even if a colleague has. `forMs`: how long an acknowledgement is valid. */
+export type PersonAction = { by: Identity; once?: string | undefined } & (
+  | { kind: 'ack' | 'take'; forMs?: number }
+  | { kind: 'note'; text: string }
+  | { kind: 'resolve'; text?: string | undefined }
+)
+
+/** `acknowledged`: by somebody else, see `incident.ack`. `resolved`: it can no longer be changed, except by notes. */
+export type ActionResult =
+  | { done: true; incident: Incident }
+  | { done: false; why: 'acknowledged' | 'resolved'; incident: Incident }
+  | { done: false; why: 'unknown' }
+
+/** What commands, buttons and on-call can do with incidents. */
+export interface Incidents {
+  /** Newest first. `live`: only unresolved ones. */
+  list(filter: { cluster?: string; live?: boolean; most: number }): Promise<Incident[]>
+  get(id: string): Promise<Incident | undefined>
+  /** The incident that the card with this key shows. */
+  ofCard(card: string): Promise<Incident | undefined>
+  /** Applies an action and updates all cards. The audit trail is written first. */
+  act(
+    id: string,
+    action: PersonAction,
+    where: { target?: Target | undefined; card?: string | undefined },
+  ): Promise<ActionResult>
+  /** Adds a notification to the timeline. False: there is no such incident. */
+  recordNotification(id: string, notification: Notification): Promise<boolean>
+  /**
+   * The incidents that changed after position `after` (0: all), each once in its newest state, the oldest change first.
+   * Continue with `seq`.
+   */
+  changed(after: number, most: number): Promise<{ seq: number; incidents: Incident[] }>
+}

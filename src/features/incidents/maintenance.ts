@@ -1,0 +1,35 @@
+import { type Incident, isActive } from './incidents.ts'
+import type { Window } from './oncall/oncall.ts'
+
+/** What maintenance of a node is expected to cause. Other events notify people even during the window. */
+const expectedKinds = new Set([
+  'node.lost',
+  'node.fencing',
+  'node.fenced',
+  'guest.frozen',
+  'guest.recovered',
+  'lrm.dead',
+  'storage.lost',
+  'quorum.margin',
+])
+
+/** The maintenance window that explains all open problems of an incident; a window for a whole cluster explains all. */
+export function findMaintenance(incident: Incident, windows: readonly Window[], at: number): Window | undefined {
+  return windows.find((window) => {
+    if (window.cluster !== incident.cluster || at < window.from || at >= window.until) return false
+    if (window.node === undefined) return true
+    const isExpected = ({ kind, node }: Pick<Incident, 'kind' | 'node'>) =>
+      expectedKinds.has(kind) && (kind === 'quorum.margin' || node === window.node)
+    const active = incident.problems.filter(isActive)
+    return active.length > 0 ? active.every(isExpected) : isExpected(incident)
+  })
+}
+
+/** Notes the current maintenance window in an open incident, or removes it. The same object if nothing changed. */
+export function labelMaintenance(incident: Incident, windows: readonly Window[], at: number): Incident {
+  if (incident.state === 'resolved') return incident
+  const window = findMaintenance(incident, windows, at)
+  const announced = window && { id: window.id, until: new Date(window.until).toISOString(), why: window.why }
+  const { id, until } = incident.announced ?? {}
+  return id === announced?.id && until === announced?.until ? incident : { ...incident, announced }
+}

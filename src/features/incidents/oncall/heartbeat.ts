@@ -1,0 +1,103 @@
+import type { Outbox } from '../../../core/cards/outbox.ts'
+import type { Secret } from '../../../core/secret.ts'
+import type { CardStore } from '../../../engine/messaging/outbox.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+
+interface Options {
+  redis: Redis
+  prefix: string
+  outbox: Outbox
+  cards: Pick<CardStore, 'get'>
+  everyMs: number
+  /** When each cluster was polled last, and how often it should be. */
+  watched(): Promise<readonly { polledAt: number | undefined; pollMs: number }[]>
+  /** Sends the heartbeat to the external monitor. */
+  send(): Promise<void>
+  now(): number
+}
+
+/** The probe has a platform of its own, so that it does not wait behind the messages of a chat platform. */
+export const probePlatform = 'probe'
+const probe = 'heartbeat'
+/** A shorter interval also means that problems stop the heartbeat sooner. */
+const lateAfterMs = (everyMs: number) => Math.min(30_000, 2 * everyMs)
+
+/** The bot "delivers" probes by doing nothing: that a probe arrived there is the result. */
+export const probeCarrier = {
+  platform: probePlatform,
+  post: async () => 'delivered',
+  edit: async () => {},
+}
+
+/**
+ * A dead man's switch: sends a heartbeat to an external monitor while every cluster is polled and messages pass through Redis
+ * and the bot. If one of these fails, or this host, the heartbeat stops and the monitor raises the alarm.
+ */
+export class Heartbeat {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** `sendIfDue` must be called this often. */
+  get checkEveryMs(): number {
+    return Math.min(this.#options.everyMs / 4, 5000)
+  }
+
+  /** Sends a heartbeat if all is well and no worker has sent one in this period. True: it was sent. */
+  async sendIfDue(): Promise<boolean> {
+    const { redis, prefix, everyMs, send } = this.#options
+    await this.#probe()
+    if (!(await this.isWell())) return false
+    const reserved = await redis.set(`${prefix}:heartbeat`, '1', 'PX', Math.max(1, everyMs - 50), 'NX')
+    if (reserved !== 'OK') return false
+    try {
+      await send()
+    } catch (error) {
+      // Lets this or another worker try again soon.
+      await redis.del(`${prefix}:heartbeat`)
+      throw error
+    }
+    return true
+  }
+
+  /** Sends the next probe when the last one has arrived. */
+  async #probe(): Promise<void> {
+    const { outbox, cards, now } = this.#options
+    const card = await cards.get(probe)
+    if (card && card.sent !== card.version) return
+    const at = now()
+    const message = { title: String(at), state: 'ok' } as const
+    await outbox.put({ key: probe, target: `${probePlatform}:${probe}`, message, order: at })
+  }
+
+  /** Whether every cluster is polled and the probes arrive. */
+  async isWell(): Promise<boolean> {
+    const { cards, watched, now, everyMs } = this.#options
+    const at = now()
+    const lateMs = lateAfterMs(everyMs)
+    const isLate = ({ polledAt, pollMs }: { polledAt: number | undefined; pollMs: number }) =>
+      polledAt === undefined || at - polledAt > Math.max(lateMs, pollMs * 5)
+    if ((await watched()).some(isLate)) return false
+    const card = await cards.get(probe)
+    if (!card || card.sent === 0) return false
+    // A probe may still be on its way, but not for long.
+    return card.sent === card.version || at - Number(card.message.title) <= lateMs
+  }
+}
+
+/**
+ * Sends one heartbeat. A monitor that has no route for POST gets a GET: Uptime Kuma before version 2 accepts nothing else.
+ * @throws if the monitor accepts neither
+ */
+export async function sendHeartbeat(url: Secret): Promise<void> {
+  const request = async (method: 'POST' | 'GET'): Promise<Response> => {
+    const response = await fetch(url.reveal(), { method, redirect: 'error', signal: AbortSignal.timeout(10_000) })
+    await response.body?.cancel()
+    return response
+  }
+  const posted = await request('POST')
+  const { ok, status } = [404, 405].includes(posted.status) ? await request('GET') : posted
+  if (!ok) throw new Error(`the heartbeat monitor answered with HTTP ${status}`)
+}

@@ -1,0 +1,203 @@
+import type { Outbox } from '../../../core/cards/outbox.ts'
+import { fill } from '../../../core/language.ts'
+import type { Identity } from '../../../core/roles.ts'
+import type { CardStore } from '../../../engine/messaging/outbox.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Seal } from '../../../engine/store/seal.ts'
+import { incidentCard, titleOf } from '../cards/incident-card.ts'
+import type { Reader } from '../cards/incident-lines.ts'
+import type { Post } from '../cards/post-incident.ts'
+import type { Incident, Incidents } from '../incidents.ts'
+import type { Oncall } from './oncall.ts'
+import { addPageCard, keepPagesSeconds, type PageCard, readPageCards } from './page-cards.ts'
+import { type OncallContext, type Page, pagesDue, readOncallContext } from './paging.ts'
+
+interface Options {
+  redis: Redis
+  prefix: string
+  seal: Seal
+  incidents: Incidents
+  oncall: Oncall
+  outbox: Outbox
+  cards: CardStore
+  /** A person's accounts, in the order in which to try them. Empty: they cannot be reached. */
+  accountsOf(person: string): readonly Identity[]
+  /** The person's language and time zone. */
+  readerOf(person: string, account: Identity): Promise<Reader>
+  posts(cluster: string): readonly Post[]
+  /** Sends changes of an incident to the pager; true: there are none. Absent: no pager is configured. */
+  updatePager?: ((incident: Incident, context: OncallContext) => Promise<boolean>) | undefined
+  log: { error(about: object, text: string): void }
+}
+
+/** A direct message that the platform has not accepted yet. */
+interface PendingPage {
+  incident: string
+  page: string
+  person: string
+  /** Milliseconds: when the first account was tried. */
+  at: number
+  /** How many of the person's accounts were tried. */
+  tried: number
+  /** All accounts were tried, and the incident says so. */
+  failed?: true
+}
+
+/** The next account is tried if the platform of the previous one has not accepted the message within this time. */
+const acceptedWithinMs = 30_000
+const giveUpAfterMs = 24 * 3600_000
+/** Direct messages about a resolved incident are updated for this long. */
+const updateResolvedForMs = 24 * 3600_000
+const mostChanges = 200
+
+/**
+ * Notifies the people on call, in every worker. Whom and when follows from the incident and the time alone (`pagesDue`), and
+ * the key of each message is made of incident, alert, step and person. So after a crash nothing is left out, and two
+ * workers send nothing twice.
+ */
+export class OncallNotifier {
+  readonly #options: Options
+  /** Incidents that are open, or resolved and the pager does not know it yet. */
+  readonly #incidents = new Map<string, Incident>()
+  /** Incidents whose direct messages do not show their last change yet. */
+  readonly #outdatedIds = new Set<string>()
+  /** Position in the changes of incidents. */
+  #seq = 0
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Sends everything that is due now. Call it every second. */
+  async notify(): Promise<void> {
+    const { oncall, updatePager, log } = this.#options
+    await this.#readChanges()
+    const context = await readOncallContext(oncall)
+    for (const incident of this.#incidents.values()) {
+      // An error with one incident must not stop the notifications of the others.
+      try {
+        if (this.#outdatedIds.has(incident.id)) await this.#updateMessages(incident)
+        this.#outdatedIds.delete(incident.id)
+        const isPagerDone = !updatePager || (await updatePager(incident, context))
+        for (const page of pagesDue(incident, context)) await this.#send(page, incident.id)
+        if (incident.state === 'resolved' && isPagerDone) this.#incidents.delete(incident.id)
+      } catch (error) {
+        log.error({ incident: incident.id, err: error }, 'people on call could not be notified')
+      }
+    }
+    await this.#checkPending()
+  }
+
+  async #readChanges(): Promise<void> {
+    const { incidents, oncall } = this.#options
+    for (;;) {
+      const { seq, incidents: changed } = await incidents.changed(this.#seq, mostChanges)
+      for (const incident of changed) {
+        const { id, resolved } = incident
+        if (resolved !== undefined && oncall.now() - Date.parse(resolved.at) > updateResolvedForMs) continue
+        this.#outdatedIds.add(id)
+        this.#incidents.set(id, incident)
+      }
+      if (seq === this.#seq) return
+      this.#seq = seq
+    }
+  }
+
+  #key = (name: string) => `${this.#options.prefix}:oncall:${name}`
+
+  /** Direct messages show the same card as the channels, so they change with the incident. */
+  async #updateMessages(incident: Incident): Promise<void> {
+    for (const card of await readPageCards(incident.id, this.#options)) await this.#putMessage(card, incident)
+  }
+
+  async #putMessage({ key, person, identity }: PageCard, incident: Incident): Promise<void> {
+    const { readerOf, outbox } = this.#options
+    const reader = await readerOf(person, identity)
+    const message = incidentCard(incident, reader)
+    await outbox.put({ key, target: identity, message, order: incident.version, language: reader.language })
+  }
+
+  async #send({ id: page, person }: Page, id: string): Promise<void> {
+    const { redis, incidents, oncall } = this.#options
+    const sent = this.#key(`paged:${id}`)
+    if ((await redis.sismember(sent, page)) === 1) return
+    // Somebody may have acknowledged it a moment ago.
+    const incident = await incidents.get(id)
+    if (incident?.state !== 'open') return
+    if (person === undefined) await this.#notifyChannels(page, incident)
+    else await this.#tryNextAccount({ incident: id, page, person, at: oncall.now(), tried: 0 }, incident)
+    await redis.multi().sadd(sent, page).expire(sent, keepPagesSeconds).exec()
+  }
+
+  async #notifyChannels(page: string, incident: Incident): Promise<void> {
+    const { posts, outbox } = this.#options
+    const state = incident.severity === 'critical' ? 'failed' : 'warning'
+    for (const { target, reader } of posts(incident.cluster)) {
+      const title = fill(reader.words.incidents.unanswered, { title: titleOf(incident, reader) })
+      const message = { title, state, incident: incident.id } as const
+      await outbox.put({ key: keyOf(page, target), target, message, order: 0 })
+    }
+  }
+
+  async #tryNextAccount(pending: PendingPage, incident: Incident): Promise<void> {
+    const { accountsOf } = this.#options
+    const { person, page, tried } = pending
+    const identity = accountsOf(person)[tried]
+    if (identity === undefined) return this.#recordFailure(pending)
+    const card = { key: keyOf(page, identity), person, identity }
+    await addPageCard(incident.id, card, this.#options)
+    await this.#putMessage(card, incident)
+    await this.#storePending({ ...pending, tried: tried + 1 })
+  }
+
+  async #storePending(pending: PendingPage): Promise<void> {
+    const { redis, seal } = this.#options
+    await redis.hset(this.#key('pending'), pending.page, seal.wrap('oncall-pending', pending.page, pending))
+  }
+
+  async #recordFailure(pending: PendingPage): Promise<void> {
+    const { page, person, incident, tried, failed } = pending
+    if (failed) return
+    const notification = { how: 'person', to: person, result: 'failed', once: `${page}.failed` } as const
+    await this.#options.incidents.recordNotification(incident, notification)
+    // The platform may still accept a message later, which is then recorded as delivered.
+    if (tried > 0) await this.#storePending({ ...pending, failed: true })
+  }
+
+  async #checkPending(): Promise<void> {
+    const { redis, log } = this.#options
+    for (const [page, sealed] of Object.entries(await redis.hgetall(this.#key('pending')))) {
+      await this.#checkPage(page, sealed).catch((err) =>
+        log.error({ page, err }, 'a direct message could not be checked'),
+      )
+    }
+  }
+
+  async #checkPage(page: string, sealed: string): Promise<void> {
+    const { redis, seal, oncall, incidents } = this.#options
+    const pending = seal.unwrap<PendingPage>('oncall-pending', page, sealed)
+    const waitedMs = oncall.now() - (pending?.at ?? 0)
+    if (!pending || waitedMs > giveUpAfterMs || (await this.#recordDelivery(pending))) {
+      await redis.hdel(this.#key('pending'), page)
+    } else if (waitedMs >= acceptedWithinMs * pending.tried) {
+      const incident = await incidents.get(pending.incident)
+      if (incident?.state === 'open') await this.#tryNextAccount(pending, incident)
+    }
+  }
+
+  /** False: no platform has accepted the message yet. */
+  async #recordDelivery({ page, person, tried, incident }: PendingPage): Promise<boolean> {
+    const { accountsOf, cards, incidents } = this.#options
+    for (const identity of accountsOf(person).slice(0, tried)) {
+      const card = await cards.get(keyOf(page, identity))
+      if (!card?.posted) continue
+      const to = `${person} (${identity.split(':')[0]})`
+      const notification = { how: 'person', to, result: 'delivered', once: `${page}.delivered` } as const
+      await incidents.recordNotification(incident, notification)
+      return true
+    }
+    return false
+  }
+}
+
+const keyOf = (page: string, target: string) => `${page}.${target.replace(':', '.')}`

@@ -1,0 +1,100 @@
+import { createHash, randomUUID } from 'node:crypto'
+import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
+import type { WriteAudit } from '../../../core/audit.ts'
+import type { Identity } from '../../../core/roles.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Seal } from '../../../engine/store/seal.ts'
+import { SealedHash } from '../../../engine/store/sealed-hash.ts'
+import type { Oncall, Swap, Window } from './oncall.ts'
+
+/** Ended swaps and windows are kept this long, because incidents that they delayed may still be open. */
+const keepEndedMs = 7 * 24 * 3600_000
+
+interface Options {
+  redis: Redis
+  prefix: string
+  seal: Seal
+  plan: OncallPlan
+  /** Where the rotation can be set in the chat, its plan counts instead. */
+  team?: { readonly oncall: OncallPlan; refresh(): Promise<void> }
+  audit: WriteAudit
+  now(): number
+}
+
+/** Swaps and maintenance windows in Redis, sealed: anyone who can write to Redis cannot suppress a page or choose who gets it. */
+export class OncallStore implements Oncall {
+  readonly #options: Options
+  readonly #swaps: SealedHash<Swap>
+  readonly #windows: SealedHash<Window>
+
+  constructor(options: Options) {
+    this.#options = options
+    const { redis, seal, prefix } = options
+    const base = `${prefix}:oncall`
+    this.#swaps = new SealedHash({ redis, seal, key: `${base}:swap`, kind: 'oncall-swap', purpose: 'oncall-swap' })
+    this.#windows = new SealedHash({
+      redis,
+      seal,
+      key: `${base}:window`,
+      kind: 'maintenance-window',
+      purpose: 'oncall-window',
+    })
+  }
+
+  /** As of the last call of `swaps`, or of the last question about a role. */
+  get plan(): OncallPlan {
+    return this.#options.team?.oncall ?? this.#options.plan
+  }
+
+  now(): number {
+    return this.#options.now()
+  }
+
+  async swaps(): Promise<Swap[]> {
+    const { team } = this.#options
+    const [swaps] = await Promise.all([this.#all(this.#swaps), team?.refresh()])
+    if (!team) return swaps
+
+    // Somebody who has left the rotation must get no more alerts.
+    const everyone = this.plan.rotation?.everyone ?? []
+    return swaps.filter(({ person }) => everyone.includes(person))
+  }
+
+  async addSwap(swap: Omit<Swap, 'id'>): Promise<Swap> {
+    // Swaps that begin at the same time are sorted by id, and the last one counts.
+    const added = { ...swap, id: `s-${this.now().toString(36)}${randomUUID().slice(0, 4)}` }
+    await this.#store(this.#swaps, added, `oncall swap ${swap.person}`, swap.by)
+    return added
+  }
+
+  windows(): Promise<Window[]> {
+    return this.#all(this.#windows)
+  }
+
+  async openWindow(window: Omit<Window, 'id'>, once: string): Promise<Window> {
+    const opened = { ...window, id: `w-${createHash('sha256').update(once).digest('hex').slice(0, 6)}` }
+    await this.#store(this.#windows, opened, `oncall maintenance ${window.node ?? window.cluster}`, window.by)
+    return opened
+  }
+
+  async endWindow(id: string, by: Identity): Promise<boolean> {
+    const now = this.#options.now()
+    const window = (await this.windows()).find((one) => one.id === id && one.until > now)
+    if (!window) return false
+    await this.#store(this.#windows, { ...window, until: now }, `oncall maintenance end:${id}`, by)
+    return true
+  }
+
+  async #store<T extends Swap | Window>(hash: SealedHash<T>, one: T, line: string, who: Identity): Promise<void> {
+    const cluster = 'cluster' in one ? { cluster: one.cluster } : {}
+    await this.#options.audit({ kind: 'asked', who, line, path: line.split(' ').slice(0, 2).join(' '), ...cluster })
+    await hash.set(one.id, one)
+  }
+
+  async #all<T extends Swap | Window>(hash: SealedHash<T>): Promise<T[]> {
+    const all = await hash.values()
+    const old = all.filter(({ until }) => until < this.now() - keepEndedMs).map(({ id }) => id)
+    await hash.delete(...old)
+    return all.filter(({ id }) => !old.includes(id)).sort((a, b) => a.from - b.from || (a.id < b.id ? -1 : 1))
+  }
+}

@@ -1,0 +1,40 @@
+import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
+import type { Identity } from '../../../core/roles.ts'
+
+/** A person who takes over for a time. Milliseconds, the clock of `Oncall.now`. */
+export interface Swap {
+  id: string
+  person: string
+  from: number
+  until: number
+  by: Identity
+}
+
+/** A maintenance window: problems that the work is expected to cause are shown but notify nobody. */
+export interface Window {
+  id: string
+  cluster: string
+  /** Absent: the whole cluster. */
+  node?: string
+  /** The reason that the person gave. */
+  why?: string | undefined
+  from: number
+  /** Its end; earlier than planned if somebody ended it. */
+  until: number
+  by: Identity
+}
+
+/** What commands and on-call can do with swaps and maintenance windows. */
+export interface Oncall {
+  /** Milliseconds: the clock for rotation, swaps and windows. */
+  now(): number
+  readonly plan: OncallPlan
+  /** Current, future and lately ended ones, by their beginning. */
+  swaps(): Promise<Swap[]>
+  addSwap(swap: Omit<Swap, 'id'>): Promise<Swap>
+  windows(): Promise<Window[]>
+  /** @param once id of the command: if a crashed process repeats it, the window is not opened twice */
+  openWindow(window: Omit<Window, 'id'>, once: string): Promise<Window>
+  /** False: there is no such window, or it has ended. */
+  endWindow(id: string, by: Identity): Promise<boolean>
+}

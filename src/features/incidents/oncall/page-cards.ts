@@ -1,0 +1,37 @@
+import type { Identity } from '../../../core/roles.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Seal } from '../../../engine/store/seal.ts'
+
+interface Recipient {
+  person: string
+  identity: Identity
+}
+
+/** A direct message that shows an incident to somebody on call. */
+export interface PageCard extends Recipient {
+  key: string
+}
+
+interface Store {
+  redis: Redis
+  prefix: string
+  seal: Seal
+}
+
+export const keepPagesSeconds = 30 * 24 * 3600
+
+const hashOf = (incident: string, { prefix }: Store): string => `${prefix}:oncall:shown:${incident}`
+
+export async function addPageCard(incident: string, { key, person, identity }: PageCard, store: Store): Promise<void> {
+  const { redis, seal } = store
+  await redis.hset(hashOf(incident, store), key, seal.wrap('oncall-shown', key, { person, identity }))
+  await redis.expire(hashOf(incident, store), keepPagesSeconds)
+}
+
+export async function readPageCards(incident: string, store: Store): Promise<PageCard[]> {
+  const sealedByKey = await store.redis.hgetall(hashOf(incident, store))
+  return Object.entries(sealedByKey).flatMap(([key, sealed]) => {
+    const recipient = store.seal.unwrap<Recipient>('oncall-shown', key, sealed)
+    return recipient ? [{ ...recipient, key }] : []
+  })
+}

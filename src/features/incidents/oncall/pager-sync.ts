@@ -1,0 +1,200 @@
+import { plainMoments } from '../../../core/time.ts'
+import {
+  type Job,
+  openQueue,
+  postpone,
+  type Queue,
+  startQueueWorker,
+  type Worker,
+} from '../../../engine/store/queues.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Seal } from '../../../engine/store/seal.ts'
+import { titleOf } from '../cards/incident-card.ts'
+import type { Reader } from '../cards/incident-lines.ts'
+import type { Incident, Incidents } from '../incidents.ts'
+import { type PagerEvent, PagerRefused, PagerUnavailable, type PagerUserAction } from './pagerduty.ts'
+import { escalationStart, type OncallContext } from './paging.ts'
+
+type PagerAction = 'trigger' | 'acknowledge' | 'resolve'
+
+/** What the pager knows of an incident. */
+export interface PagerState {
+  /** `Incident.alerts` when it was triggered last. */
+  alerts: number
+  state: 'triggered' | 'acknowledged' | 'resolved'
+  /** How many alerts of its own the pager has for the incident; absent: 1. */
+  keys?: number
+}
+
+interface PagerUpdate {
+  action: PagerAction
+  /** Numbers of the pager's alerts to which the action applies: 1, 2, 3… */
+  keys: number[]
+  /** What the pager knows after the action. */
+  leaves: PagerState
+}
+
+/**
+ * The next action to send to the pager so that it agrees with the incident; undefined: it does. A pager does not ring for
+ * additions to an acknowledged alert, so a new problem after an acknowledgement triggers another alert. All of them are
+ * resolved together.
+ */
+export function pagerDue(
+  incident: Incident,
+  sent: PagerState | undefined,
+  context: OncallContext,
+): PagerUpdate | undefined {
+  const { alerts, state, severity } = incident
+  const newest = sent?.keys ?? 1
+  if (state === 'resolved') {
+    if (!sent || sent.state === 'resolved') return undefined
+    const all = Array.from({ length: newest }, (_, i) => i + 1)
+    return { action: 'resolve', keys: all, leaves: { ...sent, state: 'resolved' } }
+  }
+  if (state === 'acknowledged') {
+    if (sent?.state !== 'triggered') return undefined
+    return { action: 'acknowledge', keys: [newest], leaves: { ...sent, state: 'acknowledged' } }
+  }
+  if (sent && sent.alerts >= alerts && sent.state !== 'resolved') return undefined
+  const start = escalationStart(incident, context)
+  const step = context.plan.policy[severity].find(({ notify }) => notify.includes('pager'))
+  if (start === undefined || !step || start + step.afterMs > context.now) return undefined
+  const key = sent?.state === 'acknowledged' ? newest + 1 : newest
+  return { action: 'trigger', keys: [key], leaves: { alerts, state: 'triggered', ...(key > 1 ? { keys: key } : {}) } }
+}
+
+interface Storage {
+  redis: Redis
+  prefix: string
+  seal: Seal
+}
+
+interface Options extends Storage {
+  incidents: Incidents
+  context(): Promise<OncallContext>
+  /** See `pagerClient`. */
+  send(event: PagerEvent): Promise<void>
+  /** Language and time zone of the alerts. */
+  reader: Reader
+  /** Divides all waiting times, for tests. */
+  speed?: number
+}
+
+/** The dedup key of an incident at the pager. New problems after an acknowledgement get the numbers 2, 3… */
+const dedupKeyOf = (id: string, number: number) => `quorum-${id}${number > 1 ? `#${number}` : ''}`
+const dedupKeyPattern = /^quorum-(i-[a-z0-9]+)(?:#(\d+))?$/
+
+const keyOf = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
+
+/** What the pager knows of an incident; undefined: nothing. */
+const loadSent = async ({ redis, prefix, seal }: Storage, id: string): Promise<PagerState | undefined> =>
+  seal.unwrap<PagerState>('pager', id, await redis.get(keyOf(prefix, id)))
+
+const backoffMs = (attempts: number) => Math.min(500 * 2 ** Math.min(attempts - 1, 10), 30_000)
+const keepSeconds = 180 * 24 * 3600
+
+/**
+ * Keeps the pager in agreement with the incidents. One queued job per incident sends the actions in order and retries each
+ * until the pager accepts it. After a crash an action may be sent again, with the same dedup key, which the pager ignores.
+ */
+export class PagerSync {
+  readonly #options: Options
+  readonly #queue: Queue
+  readonly #worker: Worker<{ incident: string }>
+
+  constructor(options: Options) {
+    this.#options = options
+    const { speed = 1 } = options
+    this.#queue = openQueue('pager', options, {
+      removeOnComplete: true,
+      removeOnFail: true,
+      attempts: 100_000,
+      backoff: { type: 'pager' },
+    })
+    const work = async (job: Job<{ incident: string }>, token?: string) => {
+      try {
+        await this.#sendAll(job.data.incident)
+      } catch (error) {
+        const retryAfterMs = error instanceof PagerUnavailable ? error.retryAfterMs : undefined
+        if (retryAfterMs === undefined) throw error
+        await postpone(job, token, retryAfterMs / speed)
+      }
+    }
+    const settings = { backoffStrategy: (attempts: number) => backoffMs(attempts) / speed }
+    this.#worker = startQueueWorker('pager', options, work, { concurrency: 10, settings })
+  }
+
+  /** Queues a job if the pager does not agree with the incident. True: it agrees. */
+  async update(incident: Incident, context: OncallContext): Promise<boolean> {
+    const { id } = incident
+    const isInAgreement = pagerDue(incident, await loadSent(this.#options, id), context) === undefined
+    if (!isInAgreement) await this.#queue.add('pager', { incident: id }, { deduplication: { id } })
+    return isInAgreement
+  }
+
+  async #sendAll(id: string): Promise<void> {
+    const { incidents, context, send, redis, prefix, seal } = this.#options
+    for (;;) {
+      const incident = await incidents.get(id)
+      const update = incident && pagerDue(incident, await loadSent(this.#options, id), await context())
+      if (!update) return
+      const { action, keys, leaves } = update
+      const record = (result: 'delivered' | 'failed', detail: string) => {
+        const once = `pager.${leaves.alerts}.${action}.${result}`
+        return incidents.recordNotification(id, { how: 'pager', to: 'pager', result, detail, once })
+      }
+      const store = (state: PagerState) =>
+        redis.set(keyOf(prefix, id), seal.wrap('pager', id, state), 'EX', keepSeconds)
+      // If this process is killed after the pager has accepted it, the alert must still be resolved some day.
+      if (action === 'trigger') await store({ ...leaves, alerts: leaves.alerts - 1 })
+      try {
+        for (const key of keys) await send(this.#eventFor(action, incident, key))
+      } catch (error) {
+        await record('failed', `${action}: ${(error as Error).message}`)
+        if (!(error instanceof PagerRefused)) throw error
+        // Sending it again would change nothing, so it counts as sent.
+        await store(leaves)
+        continue
+      }
+      await store(leaves)
+      await record('delivered', action)
+    }
+  }
+
+  #eventFor(action: PagerAction, incident: Incident, key: number): PagerEvent {
+    const { id, cluster, severity, openedAt, kind, node, problems } = incident
+    return {
+      action,
+      dedupKey: dedupKeyOf(id, key),
+      summary: `${cluster}: ${plainMoments(titleOf(incident, this.#options.reader))}`,
+      source: cluster,
+      severity,
+      timestamp: openedAt,
+      component: node ?? problems[0]?.node,
+      class: kind,
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#worker.close(true)
+    await this.#queue.close()
+  }
+}
+
+/** The pager's clock may differ by this much. */
+const clockToleranceMs = 5000
+
+/**
+ * Applies what a person did in the pager to the incident. Ignores actions on an alert that is not the newest one, and those
+ * from before the incident's last alert.
+ */
+export const applyPagerAction =
+  (storage: Storage, incidents: Incidents) =>
+  async ({ kind, key, by, at }: PagerUserAction): Promise<void> => {
+    const [, id = '', number = '1'] = dedupKeyPattern.exec(key) ?? []
+    const incident = await incidents.get(id)
+    if (!incident || incident.state === 'resolved' || at < Date.parse(incident.alertedAt) - clockToleranceMs) return
+    const newest = (await loadSent(storage, id))?.keys ?? 1
+    if (Number(number) !== newest || (kind === 'ack' && incident.state === 'acknowledged')) return
+    await incidents.act(id, { kind, by }, {})
+  }

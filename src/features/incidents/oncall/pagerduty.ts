@@ -1,0 +1,140 @@
+import { createHmac, timingSafeEqual } from 'node:crypto'
+import type { Hono } from 'hono'
+import { bodyLimit } from 'hono/body-limit'
+import { z } from 'zod'
+import type { Secret } from '../../../core/secret.ts'
+
+/** An alert for PagerDuty's Events API v2. */
+export interface PagerEvent {
+  action: 'trigger' | 'acknowledge' | 'resolve'
+  dedupKey: string
+  summary: string
+  source: string
+  severity: 'info' | 'warning' | 'critical'
+  timestamp: string
+  component?: string | undefined
+  class: string
+}
+
+/** The pager rejected the event for good: a retry would be rejected as well. */
+export class PagerRefused extends Error {
+  override readonly name = 'PagerRefused'
+}
+
+/** The pager could not be reached, or is overloaded: retry, after `retryAfterMs` if it says so. */
+export class PagerUnavailable extends Error {
+  override readonly name = 'PagerUnavailable'
+  readonly retryAfterMs: number | undefined
+
+  constructor(message: string, retryAfterMs?: number) {
+    super(message)
+    this.retryAfterMs = retryAfterMs
+  }
+}
+
+const timeoutMs = 10_000
+const longestSummary = 1024
+
+/**
+ * Returns the function that sends an event; it resolves when the pager has accepted it.
+ * @throws PagerRefused, PagerUnavailable
+ */
+export function pagerClient({ url, key }: { url: string; key: Secret }) {
+  return async (event: PagerEvent): Promise<void> => {
+    const { action, dedupKey, summary, ...rest } = event
+    // The summary becomes the title of PagerDuty's incident, by which `readAction` recognises it.
+    const suffix = ` [${dedupKey}]`
+    const payload = { summary: summary.slice(0, longestSummary - suffix.length) + suffix, ...rest }
+    const body = {
+      routing_key: key.reveal(),
+      event_action: action,
+      dedup_key: dedupKey,
+      ...(action === 'trigger' ? { payload, client: 'Quorum' } : {}),
+    }
+    const response = await fetch(url, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+      redirect: 'error',
+      signal: AbortSignal.timeout(timeoutMs),
+    }).catch((error: Error) => {
+      throw new PagerUnavailable(error.name === 'TimeoutError' ? 'no answer' : 'not reached')
+    })
+    await response.body?.cancel()
+    if (response.ok) return
+    const { status } = response
+    const seconds = Number(response.headers.get('retry-after') ?? Number.NaN)
+    if (status === 429 || status === 408 || status >= 500) {
+      throw new PagerUnavailable(`HTTP ${status}`, seconds >= 0 ? seconds * 1000 : undefined)
+    }
+    throw new PagerRefused(`HTTP ${status}`)
+  }
+}
+
+/** What a person did in the pager. */
+export interface PagerUserAction {
+  kind: 'ack' | 'resolve'
+  /** The dedup key that we sent. */
+  key: string
+  by: string
+  /** Milliseconds, the pager's clock. */
+  at: number
+}
+
+const kinds = { 'incident.acknowledged': 'ack', 'incident.resolved': 'resolve' } as const
+/** Only what a person did: PagerDuty also reports our own actions, as those of a `service_reference`. */
+const webhook = z.object({
+  event: z.object({
+    event_type: z.enum(['incident.acknowledged', 'incident.resolved']),
+    occurred_at: z.string().transform(Date.parse).pipe(z.number()),
+    agent: z.object({ id: z.string(), type: z.literal('user_reference') }),
+    data: z.object({ incident_key: z.string().nullish(), title: z.string().nullish() }),
+  }),
+})
+const mostBytes = 64 * 1024
+
+/** Receives PagerDuty's V3 webhooks. Without a valid signature they are answered with 401 and ignored. */
+export function pagerHook(
+  app: Hono,
+  secret: Secret,
+  onAction: (action: PagerUserAction) => Promise<void>,
+  log: { info(text: string): void },
+): void {
+  app.post('/hooks/pager', bodyLimit({ maxSize: mostBytes }), async (c) => {
+    const body = await c.req.text()
+    if (!isSigned(body, c.req.header('x-pagerduty-signature'), secret)) return c.body(null, 401)
+    const action = readAction(body)
+    if (action) await onAction(action)
+    else log.info('a webhook of the pager was ignored: it is no action of a person on an alert of Quorum')
+    return c.body(null, 202)
+  })
+}
+
+/** An incident that PagerDuty made from an alert has no `incident_key` (REST reference, "List incidents"), only its title. */
+function readAction(body: string): PagerUserAction | undefined {
+  const parsed = webhook.safeParse(parseJson(body))
+  if (!parsed.success) return undefined
+  const { event_type, occurred_at, agent, data } = parsed.data.event
+  const keyInTitle = /\[(quorum-[\w#-]+)\]\s*$/.exec(data.title ?? '')?.[1]
+  const key = [data.incident_key, keyInTitle].find((one) => one?.startsWith('quorum-'))
+  if (!key) return undefined
+  const by = `pager:${agent.id.replaceAll(/[^\w.-]/g, '').slice(0, 64)}`
+  return { kind: kinds[event_type], key, at: occurred_at, by }
+}
+
+/** While the secret is being replaced, the header has one signature for each valid secret. */
+function isSigned(body: string, header: string | undefined, secret: Secret): boolean {
+  const expected = Buffer.from(`v1=${createHmac('sha256', secret.reveal()).update(body).digest('hex')}`)
+  return (header ?? '').split(',').some((signature) => {
+    const given = Buffer.from(signature.trim())
+    return given.length === expected.length && timingSafeEqual(given, expected)
+  })
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

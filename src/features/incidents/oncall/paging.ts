@@ -1,0 +1,87 @@
+import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
+import type { Incident } from '../incidents.ts'
+import { findMaintenance } from '../maintenance.ts'
+import type { Oncall, Swap, Window } from './oncall.ts'
+import { chainAt, quietUntil } from './rotation.ts'
+
+/** A notification that must have been sent by now. */
+export interface Page {
+  /** Made of incident, alert, step and recipient: the same page always has the same id, and is sent once. */
+  id: string
+  /** A name of `people`; absent: the incident's channels. */
+  person?: string
+}
+
+export interface OncallContext {
+  /** Milliseconds, the clock of incidents. */
+  now: number
+  plan: OncallPlan
+  swaps: readonly Swap[]
+  /** By their beginning. */
+  windows: readonly Window[]
+}
+
+export async function readOncallContext(oncall: Oncall): Promise<OncallContext> {
+  const [swaps, windows] = await Promise.all([oncall.swaps(), oncall.windows()])
+  return { now: oncall.now(), plan: oncall.plan, swaps, windows }
+}
+
+/**
+ * When the escalation steps of the last alert begin. Undefined: nobody may be notified now, because of a maintenance window
+ * or, unless the incident is critical, because of quiet hours. What held the alert back delays all steps. What began later
+ * only interrupts them: at its end, the steps that have become due are taken at once.
+ */
+export function escalationStart(incident: Incident, { now, plan, windows }: OncallContext): number | undefined {
+  if (findMaintenance(incident, windows, now)) return undefined
+  let start = Date.parse(incident.alertedAt)
+  for (const window of windows) {
+    const hasHeldBack = window.from <= start && start < window.until && window.until <= now
+    if (hasHeldBack && findMaintenance(incident, [window], window.until - 1)) start = window.until
+  }
+  if (incident.severity === 'critical') return start
+  return quietUntil(now, plan) === undefined ? (quietUntil(start, plan) ?? start) : undefined
+}
+
+/** Reminders are at least this far apart. */
+const shortestReminderMs = 5 * 60_000
+
+/**
+ * The notifications that are due for an open incident: those of the configured escalation steps, then reminders to the
+ * people on call in turn until somebody acknowledges it. Of missed reminders only the newest is returned.
+ */
+export function pagesDue(incident: Incident, context: OncallContext): Page[] {
+  const { now, plan, swaps } = context
+  const start = incident.state === 'open' ? escalationStart(incident, context) : undefined
+  if (start === undefined) return []
+  const steps = plan.policy[incident.severity]
+  const people = chainAt(start, plan, swaps)
+  const alert = `${incident.id}.${incident.alerts}`
+  const pages: Page[] = []
+  const pagePerson = (step: number | string, index: number) => {
+    const person = people[index % people.length]
+    if (person !== undefined) pages.push({ id: `${alert}.${step}.${slug(person)}`, person })
+  }
+
+  /** Index in `people` of the last person that a step reached. */
+  let reached = 0
+  for (const [i, { afterMs, notify }] of steps.entries()) {
+    if (start + afterMs > now) continue
+    // Channels already have the incident's card, so the first alert needs no other message there.
+    const hasCard = incident.alerts === 1 && afterMs === 0
+    for (const means of notify) {
+      if (means === 'person') pagePerson(i, 0)
+      if (means === 'next') pagePerson(i, ++reached)
+      if (means === 'channel' && !hasCard) pages.push({ id: `${alert}.${i}.channel` })
+    }
+  }
+
+  const notifiesPeople = steps.some(({ notify }) => notify.includes('person') || notify.includes('next'))
+  if (!notifiesPeople) return pages
+  const lastStepMs = steps.at(-1)!.afterMs
+  const everyMs = Math.max(shortestReminderMs, lastStepMs - (steps.at(-2)?.afterMs ?? 0))
+  const reminder = Math.floor((now - start - lastStepMs) / everyMs)
+  if (reminder >= 1) pagePerson(`again${reminder}`, reached + reminder)
+  return pages
+}
+
+const slug = (person: string) => person.replaceAll(/[^\p{L}\p{N}_-]/gu, '_')

@@ -1,0 +1,121 @@
+import {
+  findColleague,
+  grantsOfAccounts,
+  highestRole,
+  nameOfColleague,
+} from '../../../cluster/access/find-colleague.ts'
+import type { Turns } from '../../../cluster/access/oncall-plan.ts'
+import { isSameName } from '../../../cluster/access/team-record.ts'
+import { handoff as handoffKind } from '../../../config/people-kinds.ts'
+import { Refused } from '../../../core/errors.ts'
+import type { Language } from '../../../core/language.ts'
+import type { Target } from '../../../core/message.ts'
+import type { Identity, Person } from '../../../core/roles.ts'
+import type { Services } from '../../../core/services.ts'
+import { chainAt, findPerson, startingWith } from './rotation.ts'
+
+type Handoff = Turns['handoff']
+
+interface TypedRotation {
+  people?: string | undefined
+  handoff?: string | undefined
+}
+
+interface Participant {
+  name: string
+  account: Identity
+}
+
+const mondayMorning: Handoff = { weekday: 1, minute: 9 * 60 }
+const mostWordsInName = 4
+const fillerWords = ['and', 'then', 'set', 'to', 'y', 'luego']
+const timeOfDay = /(?<=^|\s)\d{1,2}(?:[:.h]\d\d(?: ?[ap]m)?| ?[ap]m)(?=\s|$)/i
+
+/**
+ * The rotation that somebody typed; what they left out stays as it is. `viewers` are those in it who cannot acknowledge.
+ * @throws Refused `no-people`, `not-in-team`, `twice-in-rotation`, `bad-handoff`, and what `findColleague` throws
+ */
+export async function readRotation(
+  typed: TypedRotation,
+  channel: Target,
+  services: Services,
+): Promise<{ turns: Turns; viewers: Participant[] }> {
+  const plan = services.team.oncall
+  const now = services.oncall.now()
+  const { people = '', handoff: typedHandoff } = moveTimeToHandoff(typed)
+  const handoff = readHandoff(typedHandoff, plan.rotation?.handoff ?? mondayMorning)
+
+  const names: string[] = []
+  const viewers: Participant[] = []
+  for (const word of splitPeople(people, services.access.people)) {
+    const colleague = await findColleague(word, channel, services)
+    const participant = { name: nameOfColleague(colleague), account: colleague.account }
+    const role = highestRole(await grantsOfAccounts(colleague.person?.ids ?? [colleague.account], services))
+    if (role === undefined) throw new Refused('not-in-team', participant)
+    if (names.includes(participant.name)) throw new Refused('twice-in-rotation', participant)
+
+    names.push(participant.name)
+    if (role === 'viewer') viewers.push(participant)
+  }
+
+  const keepsPeople = people.trim() === '' && typedHandoff !== undefined
+  const everyone = keepsPeople ? chainAt(now, plan, []) : names
+  if (everyone.length === 0) throw new Refused('no-people')
+  return { turns: startingWith({ everyone, handoff }, now, plan.tz), viewers }
+}
+
+/** Without quotes, `handoff:fri 17:00` leaves its time among the people. */
+function moveTimeToHandoff(typed: TypedRotation): TypedRotation {
+  const time = timeOfDay.exec(typed.people ?? '')?.[0]
+  if (typed.handoff === undefined || time === undefined) return typed
+  return { people: typed.people?.replace(timeOfDay, ''), handoff: `${typed.handoff} ${time}` }
+}
+
+/** A weekday alone keeps the time of day. */
+function readHandoff(typed: string | undefined, current: Handoff): Handoff {
+  if (typed === undefined) return current
+
+  const handoff = handoffKind.safeParse(typed).data ?? handoffKind.safeParse(`${typed} ${clockOf(current)}`).data
+  if (!handoff) throw new Refused('bad-handoff', { given: typed })
+  return handoff
+}
+
+/** Splits at commas, arrows and spaces, except inside a mention or the name of a known person. */
+function splitPeople(text: string, people: readonly Person[]): string[] {
+  const words: string[] = text.match(/<[^<>]*>|[^\s,;<→]+/g) ?? []
+  const isKnown = (name: string): boolean => people.some((person) => isSameName(person.name, name))
+
+  const found: string[] = []
+  while (words.length > 0) {
+    let count = Math.min(mostWordsInName, words.length)
+    while (count > 1 && !isKnown(words.slice(0, count).join(' '))) count -= 1
+
+    const name = words.splice(0, count).join(' ')
+    if (isKnown(name) || !fillerWords.includes(name.toLowerCase())) found.push(name)
+  }
+  return found
+}
+
+/** The name in the rotation that a mention or a name means; undefined: that person has no turn. */
+export async function findInRotation(typed: string, channel: Target, services: Services): Promise<string | undefined> {
+  const { plan } = services.oncall
+  const named = findPerson(typed, plan)
+  if (named !== undefined) return named
+
+  try {
+    const colleague = await findColleague(typed, channel, services)
+    return findPerson(nameOfColleague(colleague), plan)
+  } catch (error) {
+    if (error instanceof Refused) return undefined
+    throw error
+  }
+}
+
+const clockOf = ({ minute }: Handoff): string => new Date(minute * 60_000).toISOString().slice(11, 16)
+
+/** `Monday 09:00`. */
+export function describeHandoff(handoff: Handoff, language: Language): string {
+  // January 2024 began on a Monday.
+  const day = new Date(Date.UTC(2024, 0, handoff.weekday))
+  return `${day.toLocaleDateString(language, { weekday: 'long', timeZone: 'UTC' })} ${clockOf(handoff)}`
+}

@@ -1,0 +1,110 @@
+import { type HaSite, sidOf } from '../../cluster/guests/ha-state.ts'
+import { affinitiesOf, allowedNodes } from '../../cluster/ha/affinity.ts'
+import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/outlook.ts'
+import { type Intake, intakeOf } from '../../cluster/ha/receiving-nodes.ts'
+import type { Incident } from './incidents.ts'
+import { isOutage } from './outage.ts'
+
+type Guest = HaSite['guests'][number]
+
+/** What the cluster says of a node, for its outlook. */
+export function outlookNode({ nodes, entries, manager }: HaSite, name: string): OutlookNode {
+  // In the first seconds after its start, the status of an online node is `unknown`.
+  if (nodes.some((node) => node.name === name && node.status !== 'offline')) return { name, state: 'online' }
+  const isManager = entries.some(({ type, node }) => type === 'master' && node === name)
+  const offlineSeconds = secondsSinceSeen(entries, name)
+  return {
+    name,
+    state: manager?.nodes[name] === 'fence' ? 'fencing' : 'offline',
+    isOff: manager?.lrms[name]?.mode === 'shutdown',
+    ...(offlineSeconds === undefined ? {} : { offlineSeconds }),
+    // Once another node has taken over, nothing tells which node had it.
+    ...(isManager ? { isManager } : {}),
+  }
+}
+
+/** Each node's HA service writes the time every few seconds; the newest of the others is "now" on the cluster's clock. */
+function secondsSinceSeen(entries: HaSite['entries'], name: string): number | undefined {
+  const times = entries.flatMap(({ type, node, timestamp }) =>
+    (type === 'lrm' || type === 'master') && timestamp !== undefined ? [{ node, timestamp }] : [],
+  )
+  const own = times.filter(({ node }) => node === name).map(({ timestamp }) => timestamp)
+  const others = times.filter(({ node }) => node !== name).map(({ timestamp }) => timestamp)
+  if (own.length === 0 || others.length === 0) return undefined
+  return Math.max(0, Math.max(...others) - Math.max(...own))
+}
+
+/** @param running as its own node says; the cluster's list lags behind by up to a minute */
+export function outlookGuest(
+  site: HaSite,
+  guest: Guest,
+  running: boolean | undefined = isRunning(guest),
+): OutlookGuest {
+  const sid = sidOf(guest)
+  const haState = haStateOf(site, sid)
+  const outlook: OutlookGuest = { guest: sid, running }
+  if (guest.name) outlook.name = guest.name
+  if (haState) outlook.haState = haState
+  if (haState && waitsForMaintenance(site, guest)) outlook.waitsForMaintenance = true
+  return outlook
+}
+
+/** Whether the rules of the guest allow other nodes that are online, but none that may receive it. */
+function waitsForMaintenance(site: HaSite, guest: Guest): boolean {
+  const others = site.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
+  const intakes: Intake[] = allowedNodes(affinitiesOf(site), sidOf(guest), others).map((name) => intakeOf(site, name))
+  return intakes.includes('maintenance') && !intakes.includes('open')
+}
+
+const isRunning = ({ status }: Guest): boolean | undefined => (status === 'unknown' ? undefined : status !== 'stopped')
+
+/** A guest that HA is to keep stopped counts as `stopped`, whatever HA does with it at the moment. */
+function haStateOf({ managed, entries }: HaSite, sid: string): string | undefined {
+  const wanted = managed.find((one) => one.sid === sid)?.state
+  if (wanted === undefined || wanted === 'ignored') return undefined
+  const entry = entries.find((one) => one.type === 'service' && one.sid === sid)
+  const state = entry?.crmState ?? entry?.state ?? 'started'
+  if (state === 'error') return state
+  if (wanted === 'stopped' || wanted === 'disabled') return 'stopped'
+  return state === 'stopped' ? 'request_start' : state
+}
+
+/** Whether HA is disarmed, and whether the cluster has quorum. */
+export function outlookCluster({ entries }: HaSite): Pick<OutlookFacts, 'hasQuorum' | 'isHaDisarmed'> {
+  return {
+    hasQuorum: entries.every(({ type, quorate }) => type !== 'quorum' || quorate !== false),
+    isHaDisarmed: entries.some(({ armedState }) => armedState?.startsWith('disarm')),
+  }
+}
+
+/**
+ * The guests that run on a node, or ran there when it failed. Which guests without HA ran is known to the open incidents,
+ * and so are their names; the cluster's list forgets both.
+ */
+export function outlookGuestsOfNode(site: HaSite, node: OutlookNode, incidents: readonly Incident[]): OutlookGuest[] {
+  const affected = incidents.filter((one) => one.node === node.name || isOutage(one)).flatMap((one) => one.affected)
+  const names = new Map(affected.filter(({ isDeleted }) => !isDeleted).map(({ guest, name }) => [guest, name]))
+  const missed = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))
+  const isListReliable = node.state === 'online' || affected.length === 0
+  return site.guests
+    .filter((guest) => guest.node === node.name && !guest.template)
+    .map((guest) => ({ ...outlookGuest(site, guest), isListed: isListReliable && guest.status !== 'stopped' }))
+    .filter(({ guest, haState, isListed }) => haState !== undefined || missed.has(guest) || isListed)
+    .map(({ isListed, ...guest }) => ({
+      ...guest,
+      name: names.get(guest.guest) ?? guest.name,
+      ...startChancesIn(incidents, guest.guest),
+    }))
+}
+
+/** Only an incident knows this of a guest on a failed node, whose configuration cannot be read. */
+export function startChancesIn(
+  incidents: readonly Incident[],
+  sid: string,
+): Pick<OutlookGuest, 'isTied' | 'isStartUnverified'> {
+  const records = incidents.flatMap(({ affected }) => affected).filter(({ guest }) => guest === sid)
+  return {
+    isTied: records.some(({ isTied }) => isTied),
+    isStartUnverified: records.some(({ isStartUnverified }) => isStartUnverified),
+  }
+}

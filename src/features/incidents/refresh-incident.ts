@@ -1,0 +1,85 @@
+import { guestsStillDown, isSettled } from './affected.ts'
+import { expireAcknowledgement } from './alerts.ts'
+import { resolveIfOver } from './apply-events.ts'
+import { isGuestProblem } from './effects.ts'
+import { followGuests, forgetGuestStates } from './follow-guests.ts'
+import { type Affected, type Incident, isActive } from './incidents.ts'
+import { labelMaintenance } from './maintenance.ts'
+import type { Window } from './oncall/oncall.ts'
+import { followsGuests, hasProblem, isOutage, updateOutage } from './outage.ts'
+import type { ClusterReading } from './read-cluster.ts'
+import { later, msBetween, raiseVersion } from './timeline.ts'
+
+/** What is known of the cluster besides its events. */
+export interface Observation extends Partial<ClusterReading> {
+  /** Milliseconds, the clock of incidents. */
+  now: number
+  /** ISO 8601: since when no node with quorum answers. Undefined: one does, or it is too early to say. */
+  staleSince?: string | undefined
+  /** ISO 8601, Proxmox's clock: the time of this observation. Undefined: the cluster is not being watched. */
+  seenAt?: string | undefined
+  /** No node has answered for some seconds. */
+  isUnseen?: boolean
+  /** Maintenance windows. */
+  windows?: readonly Window[] | undefined
+}
+
+/**
+ * Applies what changes without an event: an acknowledgement expires, the data gets old, HA is late, guests run again, a
+ * maintenance window begins or ends. Returns the same object if nothing changed.
+ */
+export function refreshIncident(incident: Incident, observation: Observation): Incident {
+  if (incident.state === 'resolved') return incident
+  const { now, staleSince, seenAt, isUnseen, windows = [] } = observation
+  let next = markStale(expireAcknowledgement(incident, now), staleSince)
+  if (seenAt !== undefined) {
+    const at = later(seenAt, next.lastAt)
+    next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)
+    next = updateOutage(next, observation, at)
+    // Missing data never resolves an incident.
+    if (staleSince === undefined) {
+      next = resolveIfOver(endGuestProblems(markOverdue(next, at), observation, at), observation, at)
+    }
+  }
+  next = labelMaintenance(next, windows, now)
+  return next === incident ? incident : raiseVersion(next)
+}
+
+/** Whether the incident depends on the state of guests, so that reading it is worth the requests. */
+export function needsGuests(incident: Incident): boolean {
+  if (incident.state === 'resolved') return false
+  const hasGuestProblem = incident.problems.filter(isActive).some(isGuestProblem)
+  return followsGuests(incident) || hasGuestProblem || guestsStillDown(incident).length > 0
+}
+
+function markStale(incident: Incident, since: string | undefined): Incident {
+  // An incident about lost quorum or lost connections says so itself.
+  const saysSo = isOutage(incident) && (hasProblem(incident, 'quorum') || hasProblem(incident, 'unseen'))
+  const staleSince = saysSo ? undefined : since
+  const isUnchanged = (incident.staleSince === undefined) === (staleSince === undefined)
+  return isUnchanged ? incident : { ...incident, staleSince }
+}
+
+/** HA restarts the guests of a failed node within 2 to 4 minutes; see `recoveryTime` in src/cluster/ha/prediction/outlook.ts. */
+const recoveredWithinMs = 5 * 60_000
+
+const isAwaitingRecovery = ({ haState }: Affected): boolean => haState === 'started' || haState === 'fence'
+
+/** Marks the incident if HA should have restarted the guests of the failed node by now. */
+function markOverdue(incident: Incident, at: string): Incident {
+  const failed = incident.problems.find((problem) => problem.key === `node ${incident.node}` && isActive(problem))
+  const isLate = failed !== undefined && msBetween(failed.at, at) > recoveredWithinMs
+  const overdue = isLate && guestsStillDown(incident).some(isAwaitingRecovery) ? true : undefined
+  return overdue === incident.overdue ? incident : { ...incident, overdue }
+}
+
+/** HA's state in the list of guests counts only after this time without an event, because it lags behind them. */
+const listLagMs = 30_000
+
+/** Ends the problems of guests that run again. */
+function endGuestProblems(incident: Incident, { guests }: Observation, at: string): Incident {
+  if (!guests || msBetween(incident.lastAt, at) < listLagMs) return incident
+  const ended = new Set(guests.filter(isSettled).map(({ guest }) => `guest ${guest}`))
+  const problems = incident.problems.map((one) => (isActive(one) && ended.has(one.key) ? { ...one, over: at } : one))
+  return problems.every((one, i) => one === incident.problems[i]) ? incident : { ...incident, problems }
+}

@@ -1,0 +1,79 @@
+/** What must be true of a cluster before one of its nodes goes down for an update. */
+import { readCephLoss, requireSafeLoss } from '../../cluster/ceph/loss.ts'
+import { numberOf } from '../../cluster/guests/ha-state.ts'
+import { findObjections, findQuorumObjections, isUnsettled } from '../../cluster/ha/node-stop.ts'
+import type { Voters } from '../../cluster/ha/quorum.ts'
+import { readVoters } from '../../cluster/ha/voters.ts'
+import { silentAfterSeconds } from '../../cluster/ha/why/why-facts.ts'
+import { Refused } from '../../core/errors.ts'
+import type { Language } from '../../core/language.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { ManagerStatus, Proxmox } from '../../proxmox/port.ts'
+import type { UpdateContext } from './update-job.ts'
+
+/** @throws Refused unless quorum, HA and Ceph can do without each one of `nodes` */
+export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[], language: Language): Promise<void> {
+  const voters = await readVoters(proxmox, {})
+  requireSpareVotes(voters, nodes)
+
+  const manager = await proxmox.managerStatus()
+  const services = Object.entries(manager.services).map(([sid, { state }]) => ({ sid, state }))
+  await requestEach(nodes, async (node) => {
+    const cephLoss = await readCephLoss(proxmox, { node })
+    // The drain finds the guests that no node may receive.
+    const objections = findObjections(node, { voters, cephLoss, services, predictions: [] })
+    if (objections.includes('ha-unsettled')) {
+      const { sid, state } = services.filter(isUnsettled).sort((a, b) => numberOf(a.sid) - numberOf(b.sid))[0]!
+      throw new Refused('update-ha-guest', { guest: numberOf(sid), state })
+    }
+    if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, language)
+    if (objections.includes('ceph-degraded')) throw new Refused('update-ceph-degraded')
+  })
+
+  const silent = voters.members.find(({ name }) => !isKnownToHa(name, manager))
+  if (silent && services.length > 0) throw new Refused('update-ha-service', { node: silent.name })
+}
+
+/** @throws Refused unless all nodes are online, and the cluster keeps quorum without each one of `nodes` */
+export function requireSpareVotes(voters: Voters, nodes: readonly string[]): void {
+  if (!voters.quorate) throw new Refused('update-no-quorum')
+  const offline = voters.members.find(({ online }) => !online)
+  if (offline) throw new Refused('update-node-offline', { node: offline.name })
+  const essential = nodes.find((node) => findQuorumObjections(node, voters).length > 0)
+  if (essential) throw new Refused('update-loses-quorum', { node: essential })
+}
+
+/** After a reboot, the HA service of a node and then the manager need a round each until the node can get its guests back. */
+function isKnownToHa(node: string, { nodes, lrms, timestamp = 0 }: ManagerStatus): boolean {
+  const state = nodes[node]
+  const lrm = lrms[node]
+  if (state === undefined || lrm?.timestamp === undefined) return true
+  if (timestamp - lrm.timestamp > silentAfterSeconds) return false
+  return state === 'online' || (state === 'maintenance' && lrm.mode === 'maintenance')
+}
+
+export async function readActiveStorages(proxmox: Proxmox, node: string): Promise<string[]> {
+  const { storages } = await proxmox.resources()
+  return storages.filter((one) => one.node === node && one.status === 'available').map(({ storage }) => storage)
+}
+
+/** @throws Refused unless the node has the storages that it had before the update */
+export async function requireStorages(proxmox: Proxmox, node: string, storages: readonly string[]): Promise<void> {
+  const active = await readActiveStorages(proxmox, node)
+  const storage = storages.find((name) => !active.includes(name))
+  if (storage) throw new Refused('update-storage-missing', { node, storage })
+}
+
+/** Repeats a check until it passes. @throws its last error when the time is over */
+export async function waitToPass(
+  { until }: UpdateContext,
+  withinMs: number,
+  check: () => Promise<void>,
+): Promise<void> {
+  const passes = (): Promise<true | undefined> =>
+    check().then(
+      () => true,
+      () => undefined,
+    )
+  if (!(await until(passes, { everyMs: 3000, withinMs }))) await check()
+}

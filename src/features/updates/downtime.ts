@@ -1,0 +1,58 @@
+/** Measures from the tasks of Proxmox for how long guests did not run. The boot of their operating system comes on top. */
+
+import { numberOf } from '../../cluster/guests/ha-state.ts'
+import { requestEach } from '../../core/parallel.ts'
+import { formatDuration } from '../../core/time.ts'
+import type { Proxmox, Task } from '../../proxmox/port.ts'
+import type { NamedGuest } from './update-job.ts'
+
+export interface Downtime extends NamedGuest {
+  downtimeMs: number | 'unknown'
+}
+
+const maxTaskCount = 5000
+
+export async function measureDowntimes(
+  proxmox: Proxmox,
+  guests: readonly NamedGuest[],
+  nodes: readonly string[],
+  sinceSeconds: number,
+): Promise<Downtime[]> {
+  const lists = await requestEach([...new Set(nodes)], (node) =>
+    proxmox.tasks(node, { source: 'all', since: sinceSeconds, limit: maxTaskCount }),
+  )
+  const tasks = lists.flat().sort((a, b) => a.starttime - b.starttime)
+  return requestEach(guests, async ({ sid, name }): Promise<Downtime> => {
+    const own = tasks.filter(({ id }) => id === String(numberOf(sid)))
+    const periodsMs = await readPeriodsMs(proxmox, own)
+    const totalMs = periodsMs.reduce((sum, ms) => sum + ms, 0)
+    return { sid, name, downtimeMs: periodsMs.length === 0 || Number.isNaN(totalMs) ? 'unknown' : totalMs }
+  })
+}
+
+/** The length of each interruption of one guest; NaN where its tasks do not tell. */
+async function readPeriodsMs(proxmox: Proxmox, tasks: readonly Task[]): Promise<number[]> {
+  const periodsMs: number[] = []
+  let stop: Task | undefined
+  let restartedAtSeconds = 0
+  for (const task of tasks) {
+    const { type, starttime, endtime = Number.NaN } = task
+    // The migration of a running container includes its shutdown and its start.
+    if (starttime < restartedAtSeconds) continue
+    if (/^(?:qm|vz)(?:shutdown|stop)$/.test(type)) {
+      stop ??= task
+    } else if (stop && /^(?:qm|vz)start$/.test(type)) {
+      periodsMs.push((endtime - stop.starttime) * 1000)
+      stop = undefined
+    } else if (!stop && type === 'vzmigrate') {
+      periodsMs.push((endtime - starttime) * 1000)
+      restartedAtSeconds = endtime
+    } else if (!stop && type === 'qmigrate') {
+      const { lines } = await proxmox.taskLog(task.upid, { start: 0, limit: 0 })
+      periodsMs.push(Number(/ - downtime (\d+) ms/.exec(lines.join('\n'))?.[1]))
+    }
+  }
+  return stop ? [Number.NaN] : periodsMs
+}
+
+export const formatDowntime = (ms: number): string => (ms < 1000 ? `${ms} ms` : formatDuration(ms / 1000))

@@ -1,0 +1,190 @@
+/** Where the guests of a node are during its update. Stopped guests stay, since a reboot does not interrupt them. */
+
+import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
+import { kindOfSid, numberOf, sidOf } from '../../cluster/guests/ha-state.ts'
+import { type MigrationFacts, readMigrationFacts } from '../../cluster/guests/migration.ts'
+import { type Drain, planDrain, type Stay } from '../../cluster/ha/drain.ts'
+import { findDrainedGuests, planReturn } from '../../cluster/ha/drain-return.ts'
+import {
+  type FailbackPlace,
+  findDisabledFailbacks,
+  findFailbacksToDisable,
+} from '../../cluster/nodes/maintenance/failback.ts'
+import { describeStay, type MoveFromNode, movedWithinMs } from '../../cluster/nodes/maintenance/move-guests.ts'
+import { Refused } from '../../core/errors.ts'
+import { withCurrentGuests } from '../../core/guests/current-guests.ts'
+import { readFromNodes } from '../../core/guests/find.ts'
+import type { Words } from '../../core/ports.ts'
+import type { Guest, Proxmox } from '../../proxmox/port.ts'
+import { waitToPass } from './cluster-checks.ts'
+import { listBriefly, listGuests, type NamedGuest, type UpdateContext } from './update-job.ts'
+
+const startsWithinMs = 5 * 60_000
+const bootStartsWithinMs = 30 * 60_000
+
+/** The guests that are not known to be stopped. Their nodes are asked, because the list of the cluster is up to 10 s old. */
+export async function readActiveGuests(
+  proxmox: Proxmox,
+  isWanted: (guest: Guest) => boolean,
+): Promise<(Guest & NamedGuest)[]> {
+  const guests = (await withCurrentGuests(proxmox).resources()).guests.filter(
+    (guest) => !guest.template && isWanted(guest),
+  )
+  const current = await readFromNodes(proxmox, guests)
+  return guests
+    .map((guest) => ({ ...guest, sid: sidOf(guest), status: current.get(guest.vmid)?.status ?? 'unknown' }))
+    .filter(({ status }) => status !== 'stopped')
+}
+
+/** What `planDrain` needs to migrate only the running guests of these nodes. */
+export async function readRunningFacts(
+  proxmox: Proxmox,
+  nodes: readonly string[],
+  signal: AbortSignal,
+): Promise<MigrationFacts> {
+  const sids = new Set((await readActiveGuests(proxmox, ({ node }) => nodes.includes(node))).map(({ sid }) => sid))
+  const facts = await readMigrationFacts(proxmox, (guest) => sids.has(sidOf(guest)), signal)
+  const running = facts.model.guests.filter(({ sid }) => sids.has(sid)).map((guest) => ({ ...guest, running: true }))
+  const elsewhere = facts.model.guests.filter(({ node }) => !nodes.includes(node))
+  return { ...facts, model: { ...facts.model, guests: [...running, ...elsewhere] } }
+}
+
+export function listStays(stays: readonly Stay[], node: string, words: Words): string {
+  const lines = stays.map((stay) => describeStay(stay, node, words)).map(({ name, value }) => `${name} ${value}`)
+  return listBriefly(lines, '\n')
+}
+
+/** @throws Refused if a guest cannot migrate and nobody has agreed to shut it down */
+export async function planDeparture(
+  context: UpdateContext,
+  node: string,
+): Promise<Drain & { failbacks: FailbackPlace[] }> {
+  const { proxmox, payload, drains, job, words, signal } = context
+  const facts = await readRunningFacts(proxmox, [node], signal)
+  const avoid = (await drains.list(job.cluster)).map((drain) => drain.node)
+  const { moves, stays } = planDrain(facts, node, { copies: payload.mayCopyDisks, avoid })
+  const unexpected = stays.filter(({ sid }) => !payload.stayingSids.includes(sid))
+  if (unexpected.length > 0) {
+    throw new Refused('update-cannot-drain', {
+      node,
+      stays: listStays(unexpected, node, words),
+      next: payload.retryLine,
+    })
+  }
+  return { moves, stays, failbacks: findFailbacksToDisable(facts.site.ha, moves) }
+}
+
+/**
+ * @param drainWarnings what the drain has said about the guests that it left
+ * @throws Refused if a reboot would stop a guest that nobody has agreed to shut down
+ */
+export async function requireDrained(
+  { proxmox, payload }: UpdateContext,
+  node: string,
+  drainWarnings: readonly string[] = [],
+): Promise<void> {
+  const left = await readActiveGuests(
+    proxmox,
+    (guest) => guest.node === node && !payload.stayingSids.includes(sidOf(guest)),
+  )
+  const reasons = drainWarnings.filter((warning) => left.some(({ sid }) => warning.includes(`(${sid})`)))
+  if (left[0])
+    throw new Refused(
+      'update-guests-left',
+      { node, guests: listGuests(left), guest: left[0].vmid },
+      { raw: listBriefly(reasons, '\n') },
+    )
+}
+
+interface Return {
+  moves: MoveFromNode[]
+  stays: Stay[]
+  failbacks: FailbackPlace[]
+  /** The running guests that return, also those that HA fails back by itself. */
+  returning: NamedGuest[]
+  /** The nodes that they are on now. */
+  sources: string[]
+  /** When the guests left, which may have been in an earlier job. */
+  leftAtSeconds: number[]
+}
+
+export async function planWayBack({ proxmox, drains, job, signal }: UpdateContext, node: string): Promise<Return> {
+  const drain = (await drains.list(job.cluster)).find((one) => one.node === node)
+  const sids = drain ? await findDrainedGuests(proxmox, drain) : []
+  const hasLeft = (guest: Guest): boolean => sids.includes(sidOf(guest))
+  const facts = await readMigrationFacts(proxmox, hasLeft, signal)
+  const { failbacks, failbackSids } = findDisabledFailbacks(facts.site.ha, node)
+  const active = await readActiveGuests(proxmox, hasLeft)
+  const guests = facts.model.guests.map((guest) => ({ ...guest, running: active.some(({ sid }) => sid === guest.sid) }))
+  const { moves, stays } = planReturn({ ...facts, model: { ...facts.model, guests } }, { node, sids, failbackSids })
+  const returning = active
+    .filter(({ sid }) => !stays.some((stay) => stay.sid === sid))
+    .map(({ sid, name }) => ({ sid, name }))
+  const leftAtSeconds = (drain?.guests ?? []).map(({ seenAtSeconds }) => seenAtSeconds)
+  return { moves, stays, failbacks, returning, sources: active.map((guest) => guest.node), leftAtSeconds }
+}
+
+async function findNotRunning(
+  proxmox: Proxmox,
+  guests: readonly NamedGuest[],
+  isInPlace: (guest: Guest) => boolean,
+): Promise<NamedGuest[]> {
+  const active = await readActiveGuests(
+    proxmox,
+    (guest) => isInPlace(guest) && guests.some(({ sid }) => sid === sidOf(guest)),
+  )
+  return guests.filter(({ sid }) => !active.some((guest) => guest.sid === sid && guest.status !== 'unknown'))
+}
+
+/** @throws Refused unless these guests run within minutes, on any node */
+export function waitUntilRunning(context: UpdateContext, guests: readonly NamedGuest[]): Promise<void> {
+  return waitToPass(context, startsWithinMs, async () => {
+    const down = await findNotRunning(context.proxmox, guests, () => true)
+    if (down[0]) throw new Refused('update-guests-down', { guests: listGuests(down), guest: numberOf(down[0].sid) })
+  })
+}
+
+/** @throws Refused unless these guests run on the node within minutes after HA's last migration */
+export function waitUntilBack(context: UpdateContext, node: string, guests: readonly NamedGuest[]): Promise<void> {
+  const { proxmox, until } = context
+  async function hasHaFinished(): Promise<true | undefined> {
+    const entries = (await proxmox.haStatus()).filter((entry) => guests.some(({ sid }) => sid === entry.sid))
+    return entries.every(({ state }) => state !== 'migrate' && state !== 'relocate') || undefined
+  }
+  return waitToPass(context, startsWithinMs, async () => {
+    await until(hasHaFinished, { everyMs: 3000, withinMs: movedWithinMs })
+    const away = await findNotRunning(proxmox, guests, (guest) => guest.node === node)
+    if (away[0])
+      throw new Refused('update-guests-away', { node, guests: listGuests(away), guest: numberOf(away[0].sid) })
+  })
+}
+
+/** Starts the guests that were shut down with the node, except those that Proxmox starts at boot or by HA. */
+export async function restartGuests(
+  context: UpdateContext,
+  node: string,
+  guests: readonly NamedGuest[],
+): Promise<void> {
+  const { proxmox, step, until } = context
+  if (guests.length === 0) return
+  const stopped = await step('start', async () => {
+    const hasBooted = async (): Promise<true | undefined> =>
+      (await proxmox.tasks(node, { source: 'active', typefilter: 'startall' })).length === 0 || undefined
+    await until(hasBooted, { everyMs: 3000, withinMs: bootStartsWithinMs })
+    const managed = (await proxmox.haResources()).filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
+    return findNotRunning(
+      proxmox,
+      guests.filter(({ sid }) => !managed.includes(sid)),
+      () => true,
+    )
+  })
+  for (const [i, { sid }] of stopped.entries()) {
+    const guest = { node, kind: kindOfSid(sid), vmid: numberOf(sid) }
+    await runTask(context, 'start', {
+      guest,
+      round: i + 1,
+      type: taskType(guest, 'start'),
+      send: () => proxmox.guestPower(guest, 'start'),
+    })
+  }
+}

@@ -1,0 +1,34 @@
+import { Refused } from '../../core/errors.ts'
+import { redact } from '../../core/redact.ts'
+import type { RunContext } from '../../core/worker.ts'
+
+type Context = Pick<RunContext<unknown, { steps: { refresh: string }; done: string }>, 'proxmox' | 'effect' | 'follow'>
+
+const maxLogLines = 500
+
+/** Runs `apt-get update` in the step `refresh`. Returns apt's error, if there is one. */
+export async function refreshPackageLists(
+  { proxmox, effect, follow }: Context,
+  node: string,
+  round: number,
+): Promise<string | undefined> {
+  const upid = await effect('refresh', { node, types: ['aptupdate'], send: () => proxmox.refreshUpdates(node) }, round)
+  let taskError: string | undefined
+  try {
+    await follow('refresh', upid)
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error
+    taskError = error.raw ?? error.code
+  }
+  const { lines } = await proxmox.taskLog(upid, { start: 0, limit: maxLogLines })
+  return findAptError(lines) ?? taskError
+}
+
+/** The first repository that apt could not read, and why. When a server is unreachable, apt only warns and the task ends OK. */
+function findAptError(lines: readonly string[]): string | undefined {
+  const index = lines.findIndex((line) => /^(?:Err:\d|E: |W: (?:Failed to fetch|Some index files failed))/.test(line))
+  if (index < 0) return undefined
+  const [line, next = ''] = lines.slice(index)
+  const detail = next.startsWith(' ') ? next : ''
+  return redact(`${line}${detail}`.replace(/\s+/g, ' '))
+}

@@ -1,0 +1,29 @@
+import { Refused } from '../../core/errors.ts'
+import type { CardClicks } from '../../core/events.ts'
+import { followPlan } from '../../core/orders/execute.ts'
+import { planOrder } from '../../core/orders/planning.ts'
+import type { Runs } from '../../engine/jobs/runs.ts'
+
+/**
+ * "Retry" continues a stopped update on its own card. It is planned, confirmed and approved again, because the approval was
+ * given before the surprise.
+ */
+export const resumeUpdateClicks =
+  (runs: Pick<Runs, 'record'>): CardClicks =>
+  async (clicked, _locale, services) => {
+    if (clicked.action !== 'retry') return undefined
+    const job = await services.jobs.ofCard(clicked.card)
+    const record = job?.worker === 'node-update' && (await runs.record(job.id))
+    if (!record) return undefined
+    const { card, path, values, line, cluster, target, thread, language, tz, run = 0 } = record
+    const asked = { card, path, values, line, cluster, target, language, tz, ...(thread && { thread }) }
+    const order = { ...asked, run: run + 1, requester: clicked.identity, askedAt: clicked.at ?? services.now() }
+    return {
+      line,
+      isRepeatable: true,
+      async take() {
+        if (job.state !== 'failed') throw new Refused('decide-again', { line })
+        await followPlan({ order, plan: await planOrder(order, services) }, services)
+      },
+    }
+  }

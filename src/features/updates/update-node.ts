@@ -1,0 +1,221 @@
+/** The update of one node, from the first check until its guests are back. Each step throws at the first surprise. */
+
+import { readVoters } from '../../cluster/ha/voters.ts'
+import { describeStay } from '../../cluster/nodes/maintenance/move-guests.ts'
+import { Refused } from '../../core/errors.ts'
+import type { Tone } from '../../core/message.ts'
+import type { JobRequest, Outcome, Worker } from '../../core/worker.ts'
+import { readActiveStorages, requireHealthy, requireSpareVotes, requireStorages, waitToPass } from './cluster-checks.ts'
+import { type Downtime, measureDowntimes } from './downtime.ts'
+import {
+  planDeparture,
+  planWayBack,
+  readActiveGuests,
+  requireDrained,
+  restartGuests,
+  waitUntilBack,
+  waitUntilRunning,
+} from './node-guests.ts'
+import {
+  listPending,
+  type NodeWork,
+  readPendingKernel,
+  upgradeAsRoot,
+  upgradeByPaste,
+  upgradeLine,
+} from './node-packages.ts'
+import { listBriefly, type NamedGuest, type UpdateContext } from './update-job.ts'
+
+/** The workers of `node update`, `node drain`, `node reboot` and `node undrain`. */
+export type UpdateWorkers = Record<'update' | 'drain' | 'power' | 'undrain', Pick<Worker, 'job'>>
+
+export interface NodeResult {
+  summary: string
+  downtimes: Downtime[]
+  warnings: string[]
+}
+
+/** The node after apt has ended. Jobs of earlier releases have stored it without the optional fields. */
+interface Installed {
+  newKernel: string | undefined
+  staying: NamedGuest[]
+  keptBack?: string[]
+  /** The node that tells the time during the reboot: another one, if there is one. */
+  clockNode?: string
+  atSeconds: number
+}
+
+/** Each is a part of the job, and so has its own stored steps. Their order must not change while jobs are stored. */
+const phases = ['check', 'drain', 'install', 'reboot', 'recover', 'undrain', 'verify'] as const
+type Phase = (typeof phases)[number]
+
+export const partNumber = (nodes: readonly string[], node: string, phase: Phase): number =>
+  nodes.indexOf(node) * phases.length + phases.indexOf(phase) + 1
+
+/** Ceph has to catch up on what was written while the node was away. */
+const healthyWithinMs = 30 * 60_000
+const servicesRestartWithinMs = 60_000
+
+export class NodeUpdate {
+  readonly #context: UpdateContext
+  readonly #workers: UpdateWorkers
+  readonly #work: NodeWork
+  readonly #node: string
+
+  constructor(context: UpdateContext, workers: UpdateWorkers, work: NodeWork) {
+    this.#context = context
+    this.#workers = workers
+    this.#work = work
+    this.#node = work.node
+  }
+
+  async run(): Promise<NodeResult> {
+    const { proxmox, payload, say, words } = this.#context
+    const node = this.#node
+
+    const before = await this.#runPhase('check', (context) =>
+      context.step('check', async () => {
+        await this.#requireHealthy()
+        const departure = await planDeparture(context, node)
+        return {
+          ...departure,
+          storages: await readActiveStorages(proxmox, node),
+          atSeconds: await proxmox.nodeTime(node),
+        }
+      }),
+    )
+    const drain = await this.#runJob(
+      'drain',
+      this.#workers.drain.job({ node, moves: before.moves, failbacks: before.failbacks }),
+    )
+
+    const installed = await this.#runPhase('install', (context) => this.#install(context, before.moves, drain))
+    const { newKernel, staying, keptBack = [], clockNode = node, atSeconds } = installed
+    const isRebooted = newKernel !== undefined && payload.mayReboot
+    const shutDown = isRebooted ? staying : []
+    if (isRebooted) await this.#reboot({ node: clockNode, at: atSeconds })
+
+    const wayBack = await this.#runPhase('recover', async (context) => {
+      await context.step('healthy', () =>
+        waitToPass(context, healthyWithinMs, async () => {
+          await this.#requireHealthy()
+          await requireStorages(proxmox, node, before.storages)
+        }),
+      )
+      await restartGuests(context, node, shutDown)
+      return context.step('return', () => planWayBack(context, node))
+    })
+    await this.#runJob(
+      'undrain',
+      this.#workers.undrain.job({ node, moves: wayBack.moves, failbacks: wayBack.failbacks }),
+    )
+
+    return this.#runPhase('verify', (context) =>
+      context.step('verify', async () => {
+        await waitUntilBack(context, node, [...wayBack.returning, ...shutDown])
+        const { version, kernel } = await proxmox.hostStatus(node)
+        if (isRebooted && kernel !== newKernel)
+          throw new Refused('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
+        const warnings = wayBack.stays.map((stay) => say('notReturned', { node, ...describeStay(stay, node, words) }))
+        if (newKernel && !isRebooted) warnings.push(say('rebootPending', { node, newKernel }))
+        if (keptBack.length > 0) warnings.push(say('keptBack', { node, packages: listBriefly(keptBack) }))
+        const count = this.#work.packages.length - keptBack.length
+        const interrupted = new Map(
+          [...before.moves, ...wayBack.returning, ...shutDown].map((guest) => [guest.sid, guest]),
+        )
+        const visited = [node, ...before.moves.map(({ target }) => target), ...wayBack.sources]
+        return {
+          summary: say(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel }),
+          downtimes: await measureDowntimes(
+            proxmox,
+            [...interrupted.values()],
+            visited,
+            Math.min(before.atSeconds, ...wayBack.leftAtSeconds),
+          ),
+          warnings,
+        }
+      }),
+    )
+  }
+
+  async #requireHealthy(): Promise<void> {
+    const { proxmox, job } = this.#context
+    await requireHealthy(proxmox, [this.#node], job.language)
+  }
+
+  async #install(context: UpdateContext, moved: readonly NamedGuest[], drain: Outcome): Promise<Installed> {
+    const { payload, step, say } = context
+    const node = this.#node
+    await step('drained', async () => {
+      await this.#requireHealthy()
+      await requireDrained(context, node, drain.warnings)
+      await waitUntilRunning(context, moved)
+    })
+    if (payload.usesRoot) {
+      await upgradeAsRoot(context, this.#work)
+    } else {
+      await this.#show(say('paste', { line: upgradeLine(node) }), 'warning')
+      await upgradeByPaste(context, this.#work)
+    }
+    return step('kernel', async () => {
+      const times = { everyMs: 3000, withinMs: servicesRestartWithinMs }
+      await waitToPass(context, servicesRestartWithinMs, () => this.#requireHealthy())
+      return (await context.until(() => this.#readInstalled(), times))!
+    })
+  }
+
+  async #readInstalled(): Promise<Installed> {
+    const { proxmox } = this.#context
+    const node = this.#node
+
+    const active = await readActiveGuests(proxmox, (guest) => guest.node === node)
+    const { members } = await proxmox.clusterStatus()
+    const clockNode = members.find(({ name, online }) => online && name !== node)?.name ?? node
+    return {
+      newKernel: await readPendingKernel(proxmox, node),
+      staying: active.map(({ sid, name }) => ({ sid, name })),
+      keptBack: await listPending(proxmox, this.#work),
+      clockNode,
+      atSeconds: await proxmox.nodeTime(clockNode),
+    }
+  }
+
+  /** @param ordered the end of the installation: only a later boot counts as this reboot */
+  async #reboot(ordered: UpdateContext['job']['ordered']): Promise<void> {
+    const { proxmox, payload } = this.#context
+    const node = this.#node
+    const reboot = this.#workers.power.job({ node, action: 'reboot', lone: payload.isSingleNode })
+    // A stored check can be hours old after a crash, so the last one is part of sending the command.
+    const hostPower: typeof proxmox.hostPower = async (...call) => {
+      await requireDrained(this.#context, node)
+      requireSpareVotes(await readVoters(proxmox, {}), [node])
+      await proxmox.hostPower(...call)
+    }
+    const run: Worker['run'] = (part) =>
+      reboot.worker.run({ ...part, job: { ...part.job, ordered }, proxmox: { ...proxmox, hostPower } })
+    await this.#runJob('reboot', { ...reboot, worker: { ...reboot.worker, run } })
+  }
+
+  async #runJob(phase: Phase, request: JobRequest): Promise<Outcome> {
+    const { payload, part, say } = this.#context
+    await this.#show(say(phase), 'busy')
+    const n = partNumber(payload.nodes, this.#node, phase)
+    return part({ n, of: payload.nodes.length * phases.length }, request)
+  }
+
+  /** Runs steps of the update's own worker as a part. */
+  async #runPhase<T>(phase: Phase, work: (context: UpdateContext) => Promise<T>): Promise<T> {
+    const request = this.#workers.update.job(this.#context.payload)
+    let result!: T
+    const run: Worker['run'] = async (part) => {
+      result = await work(part as UpdateContext)
+      return {}
+    }
+    await this.#runJob(phase, { ...request, worker: { ...request.worker, run } })
+    return result
+  }
+
+  #show(state: string, tone: Tone): Promise<void> {
+    return this.#context.shows([{ name: this.#node, value: state, tone }])
+  }
+}

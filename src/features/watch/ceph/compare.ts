@@ -1,0 +1,55 @@
+import { Draft } from '../copy-on-write.ts'
+import type { EventCollector } from '../event-collector.ts'
+import type { WatchState } from '../state.ts'
+import { endKinds, findProblems, type ProblemKind } from './findings.ts'
+import type { CephSnapshot } from './poller.ts'
+
+export interface CephProblemState {
+  kind: ProblemKind
+  item: string
+  node: string | undefined
+  /** On Proxmox's clock, like the timers of Ceph. */
+  firstSeenAtMs: number
+  isReported: boolean
+}
+
+/** Reports the problems of Ceph that have outlasted their grace time, and the end of those that were reported. */
+export function compareCeph(
+  { ceph = {}, nodes }: WatchState,
+  snapshot: CephSnapshot,
+  collector: EventCollector,
+): Readonly<Record<string, CephProblemState>> {
+  const problems = new Draft(ceph)
+  const lastReturnAtMs = Math.max(0, ...Object.values(nodes).map(({ onlineAt = 0 }) => onlineAt))
+  for (const kind of Object.keys(endKinds) as ProblemKind[]) {
+    const findings = findProblems(kind, snapshot, (node) => nodes[node]?.isOnline === false)
+    if (findings === 'unknown') continue
+
+    for (const [key, old] of Object.entries(ceph)) {
+      if (old.kind !== kind || findings.some(({ item }) => item === old.item)) continue
+      problems.delete(key)
+      if (old.isReported) collector.report(endKinds[kind], old.item, { node: old.node, values: { item: old.item } })
+    }
+
+    for (const { item, node, values, graceMs, isMinor } of findings) {
+      const key = `${kind} ${item}`
+      const old = problems.get(key)
+      if (old?.isReported) continue
+      if (isMinor) {
+        problems.delete(key)
+        continue
+      }
+      const firstSeenAtMs = old?.firstSeenAtMs ?? collector.now
+      // A node that has just returned heals most problems, so the grace time begins again.
+      const isDue = collector.now - Math.max(firstSeenAtMs, lastReturnAtMs) >= graceMs
+      problems.set(key, { kind, item, node, firstSeenAtMs, isReported: isDue })
+      if (isDue)
+        collector.report(kind, item, {
+          node,
+          since: new Date(firstSeenAtMs).toISOString(),
+          values: { ...values, item },
+        })
+    }
+  }
+  return problems.value
+}

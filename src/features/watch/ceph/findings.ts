@@ -1,0 +1,114 @@
+import { isPaused, listCountedChecks } from '../../../cluster/ceph/problems.ts'
+import { redundancyOf } from '../../../cluster/ceph/redundancy.ts'
+import type { CephCheck, CephStatus } from '../../../proxmox/replies/ceph-status.ts'
+import type { CephSnapshot } from './poller.ts'
+
+/** Each kind of problem with the event that ends it, the worst first. */
+export const endKinds = {
+  'ceph.unavailable': 'ceph.available',
+  'ceph.full': 'ceph.full-cleared',
+  'ceph.degraded': 'ceph.recovered',
+  'ceph.osd-down': 'ceph.osd-up',
+  'ceph.mon-down': 'ceph.mon-up',
+  'ceph.full-soon': 'ceph.space-ok',
+  'ceph.unhealthy': 'ceph.check-cleared',
+} as const
+
+export type ProblemKind = keyof typeof endKinds
+
+/** A problem that one snapshot shows. */
+export interface Finding {
+  /** The OSD, monitor or health check; empty for Ceph as a whole. */
+  item: string
+  /** It is reported when it has lasted this long. */
+  graceMs: number
+  node?: string
+  values?: Record<string, string | number>
+  /** It is not worth a report, but one that was made is not over. */
+  isMinor?: boolean
+}
+
+/** `unknown` neither begins nor ends a problem. */
+type Findings = Finding[] | 'unknown'
+
+/** Longer than an election of the monitors, or the peering after an OSD has stopped. */
+const urgentGraceMs = 60_000
+/** Longer than the restart of a service, and shorter than the 10 minutes after which Ceph gives an OSD up. */
+const graceMs = 5 * 60_000
+/** People set flags for maintenance. After a day they have probably forgotten them. */
+const flagGraceMs = 24 * 3600_000
+/** The time to buy disks. The warning ends at the larger figure, so that a forecast near the limit does not flap. */
+const fullSoonDays = { begins: 14, ends: 21 }
+
+const fullCodes = ['OSD_FULL', 'POOL_FULL']
+const nearlyFullCodes = ['OSD_NEARFULL', 'OSD_BACKFILLFULL', 'POOL_NEARFULL']
+/** Warnings that need a person. The others are advice, which `ceph status` shows. */
+const seriousCodes = ['MGR_DOWN', 'SLOW_OPS', 'MON_DISK_LOW', 'MON_CLOCK_SKEW', 'FS_WITH_FAILED_MDS', 'OSDMAP_FLAGS']
+
+const findingIf = (isFound: boolean, graceMs: number): Finding[] => (isFound ? [{ item: '', graceMs }] : [])
+const hasCheck = (status: CephStatus, codes: readonly string[]): boolean =>
+  listCountedChecks(status).some(({ code }) => codes.includes(code))
+const stopsAccess = (check: CephCheck): boolean => check.code === 'MDS_ALL_DOWN' || isPaused(check)
+
+/** The problems of one kind. @param isOffline the incident of an offline node covers its OSDs and its monitor */
+export function findProblems(
+  kind: ProblemKind,
+  { reading, downOsds, storages }: CephSnapshot,
+  isOffline: (node: string) => boolean,
+): Findings {
+  if (reading.state === 'silent' && kind === 'ceph.unavailable') return [{ item: '', graceMs: urgentGraceMs }]
+  if (reading.state !== 'running') return 'unknown'
+  const { status } = reading
+  const redundancy = redundancyOf(status)
+  switch (kind) {
+    case 'ceph.unavailable': {
+      const isStopped = redundancy === 'unavailable' || listCountedChecks(status).some(stopsAccess)
+      return redundancy === 'unknown' && !isStopped ? 'unknown' : findingIf(isStopped, urgentGraceMs)
+    }
+    case 'ceph.full':
+      return findingIf(hasCheck(status, fullCodes), 0)
+    case 'ceph.degraded':
+      return redundancy === 'unknown' ? 'unknown' : findingIf(redundancy !== 'whole', graceMs)
+    case 'ceph.osd-down':
+      if (downOsds === 'unknown') return 'unknown'
+      return downOsds.map(({ id, node }): Finding => {
+        const finding = { item: `osd.${id}`, graceMs, values: { id } }
+        return node === undefined ? finding : { ...finding, node, isMinor: isOffline(node) }
+      })
+    case 'ceph.mon-down':
+      return status.monitors
+        .filter(({ isInQuorum }) => !isInQuorum)
+        .map(({ name }) => ({ item: `mon.${name}`, graceMs, isMinor: isOffline(name) }))
+    case 'ceph.full-soon':
+      return findLackOfSpace(status, storages)
+    case 'ceph.unhealthy':
+      return listCountedChecks(status)
+        .filter(needsPerson)
+        .map(({ code, message }) => ({
+          item: code,
+          graceMs: code === 'OSDMAP_FLAGS' ? flagGraceMs : graceMs,
+          values: { summary: message },
+        }))
+  }
+}
+
+function needsPerson(check: CephCheck): boolean {
+  const hasOwnKind = fullCodes.includes(check.code) || stopsAccess(check)
+  return !hasOwnKind && (check.severity === 'HEALTH_ERR' || seriousCodes.includes(check.code))
+}
+
+function findLackOfSpace(status: CephStatus, storages: CephSnapshot['storages']): Findings {
+  // A forecast would only repeat what is reported as full, or what somebody has muted.
+  if (status.checks.some(({ code }) => fullCodes.includes(code))) return [{ item: '', graceMs, isMinor: true }]
+  if (hasCheck(status, nearlyFullCodes)) return [{ item: '', graceMs }]
+  if (status.checks.some(({ code }) => nearlyFullCodes.includes(code))) return []
+  if (storages === 'unknown') return 'unknown'
+  const forecasts = storages.map(({ forecast }) => forecast)
+  const [soonest] = forecasts.filter((forecast) => forecast.kind === 'fills').sort((a, b) => a.daysLeft - b.daysLeft)
+  if (soonest && soonest.daysLeft <= fullSoonDays.ends) {
+    return [
+      { item: '', graceMs, values: { fullAtMs: soonest.fullAtMs }, isMinor: soonest.daysLeft > fullSoonDays.begins },
+    ]
+  }
+  return forecasts.some((forecast) => forecast.kind === 'unknown' && forecast.reason === 'unreadable') ? 'unknown' : []
+}

@@ -1,0 +1,86 @@
+import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph } from '../../../cluster/ceph/read.ts'
+import { redundancyOf } from '../../../cluster/ceph/redundancy.ts'
+import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status-details.ts'
+import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
+import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
+import type { ClusterSnapshot } from '../snapshot.ts'
+
+export type CephRequests = CephReader & Pick<Proxmox, 'cephOsds' | 'storageHistory'>
+
+export interface CephSnapshot {
+  reading: CephReading
+  downOsds: Pick<CephOsd, 'id' | 'node'>[] | 'unknown'
+  storages: CephStorageUsage[] | 'unknown'
+}
+
+const statusEveryMs = 10_000
+const forecastEveryMs = 30 * 60_000
+/** How often a cluster without Ceph is asked whether it has one by now. A new Ceph storage ends the wait. */
+const probeEveryMs = 10 * 60_000
+
+/** Reads Ceph for the watcher: its status, the list of OSDs only while one is down, and seldom the forecasts. */
+export class CephPoller {
+  readonly #proxmox: CephRequests
+  #storageRows: NonNullable<ClusterSnapshot['resources']>['storages'] = []
+  #hasSeenStorages = false
+  #storages: CephSnapshot['storages'] = 'unknown'
+  /** In `ClusterSnapshot.watchedMs`. */
+  #statusDueMs = probeEveryMs
+  #forecastDueMs = 0
+
+  constructor(proxmox: CephRequests) {
+    this.#proxmox = proxmox
+  }
+
+  /** Call it with every snapshot. The result is empty if no request is due. It never throws. */
+  async poll(
+    { watchedMs, resources, status }: ClusterSnapshot,
+    options: CallOptions,
+  ): Promise<Pick<ClusterSnapshot, 'ceph'>> {
+    if (resources) {
+      const rows = resources.storages.filter(({ type = '' }) => isCephType({ type }))
+      if (rows.length > this.#storageRows.length) {
+        this.#statusDueMs = 0
+        this.#forecastDueMs = 0
+      }
+      this.#storageRows = rows
+      this.#hasSeenStorages = true
+    }
+    if (watchedMs < this.#statusDueMs || !status || !this.#hasSeenStorages) return {}
+    // No second round begins while this one waits for its answers.
+    this.#statusDueMs = watchedMs + probeEveryMs
+    const reading = await readCeph(this.#proxmox, options)
+    if (reading.state === 'absent') return {}
+    const downOsds = await this.#readDownOsds(reading, status.members, options)
+    // Ceph overstates the usage of a pool while copies are missing.
+    if (reading.state === 'running' && redundancyOf(reading.status) === 'whole')
+      await this.#refreshForecasts(watchedMs, options)
+    this.#statusDueMs = watchedMs + statusEveryMs
+    return { ceph: { reading, downOsds, storages: this.#storages } }
+  }
+
+  async #readDownOsds(
+    reading: CephReading,
+    members: readonly { name: string; online: boolean }[],
+    options: CallOptions,
+  ): Promise<CephSnapshot['downOsds']> {
+    if (reading.state !== 'running') return 'unknown'
+    const { status } = reading
+    if (status.upOsdCount === status.osdCount) return []
+    if (!status.hasActiveManager) return 'unknown'
+    try {
+      const osds = await this.#proxmox.cephOsds(chooseCephNode(status, members), options)
+      return osds.filter(({ isUp }) => !isUp).map(({ id, node }) => ({ id, node }))
+    } catch {
+      return 'unknown'
+    }
+  }
+
+  async #refreshForecasts(watchedMs: number, options: CallOptions): Promise<void> {
+    const isNoneAvailable =
+      this.#storageRows.length > 0 && this.#storageRows.every(({ status }) => status !== 'available')
+    if (watchedMs < this.#forecastDueMs || isNoneAvailable) return
+    this.#forecastDueMs = watchedMs + forecastEveryMs
+    this.#storages = await readStorageUsage(this.#proxmox, this.#storageRows, options).catch(() => 'unknown' as const)
+  }
+}

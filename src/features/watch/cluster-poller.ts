@@ -1,0 +1,214 @@
+import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors.ts'
+import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
+import { readBackupResults } from './backup-results.ts'
+import { CephPoller, type CephRequests } from './ceph/poller.ts'
+import { isBadNews, isOutside } from './freshness.ts'
+import { answeredBy, type ClusterSnapshot, isQuorate, type PollTime } from './snapshot.ts'
+import type { WatchState } from './state.ts'
+
+type Requests = Pick<
+  Proxmox,
+  | 'haStatus'
+  | 'managerStatus'
+  | 'clusterStatus'
+  | 'resources'
+  | 'clusterTasks'
+  | 'taskLog'
+  | 'votes'
+  | 'qdevice'
+  | 'replication'
+>
+type Part = 'manager' | 'ha' | 'status'
+
+/** Also limits how long a node that does not answer delays a snapshot. */
+const timeoutMs = 6_000
+/** A node waits 5 s for the monitors of Ceph before it says that they have no quorum. */
+const cephTimeoutMs = 15_000
+/** One slow request is sent per slot; a watcher that polls less often sends up to two at once. */
+const slotMs = 2_000
+const mostAtOnce = 2
+
+/** A request for data that changes slowly. */
+interface SlowRequest {
+  everyMs: number
+  send(
+    options: CallOptions,
+    snapshot: ClusterSnapshot,
+    state: WatchState | undefined,
+  ): Promise<Partial<ClusterSnapshot>>
+  sentAt?: number
+  isPending?: boolean
+}
+
+interface Options {
+  proxmox: Requests & CephRequests
+  /** Called for each request that failed. The snapshot goes without that part. */
+  onError(error: unknown): void
+}
+
+/**
+ * Takes snapshots of a cluster with a fixed number of requests, however many guests and nodes it has: three for HA and
+ * membership in each poll, and in turn one for data that changes slowly.
+ */
+export class ClusterPoller {
+  readonly #options: Options
+  readonly #slowRequests: SlowRequest[]
+  readonly #ceph: CephPoller
+  #lastSlotAt: number | undefined
+  /** Answers to slow requests since the last snapshot. */
+  #slowAnswers: Partial<ClusterSnapshot> = {}
+  #replicationTurn = 0
+
+  constructor(options: Options) {
+    this.#options = options
+    const { proxmox } = options
+    this.#ceph = new CephPoller(proxmox)
+    this.#slowRequests = [
+      {
+        everyMs: 6_000,
+        send: async (o, { watchedMs }) => ({ resources: { ...(await proxmox.resources(o)), watchedMs } }),
+      },
+      { everyMs: 6_000, send: (o, _, state) => this.#tasks(o, state) },
+      { everyMs: 15_000, send: async (o) => ({ qdevice: await proxmox.qdevice(o) }) },
+      { everyMs: 15_000, send: (o, snapshot) => this.#replication(o, snapshot) },
+      { everyMs: 60_000, send: async (o) => ({ votes: await proxmox.votes(o) }) },
+    ]
+  }
+
+  /** @param state what was known before, to recognise bad news that another node must confirm */
+  async poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
+    const first = await this.#fastParts(time, {})
+    const snapshot = isBadNews(state, first) ? await this.#confirm(first, state, time) : first
+    const answers = this.#slowAnswers
+    this.#slowAnswers = {}
+    if (isQuorate(snapshot) !== true || isOutside(state, snapshot)) return snapshot
+    const node = answeredBy(snapshot)
+    const options = { timeoutMs, ...(node === undefined ? {} : { prefer: node }) }
+    for (const request of this.#dueRequests(time.watchedMs)) void this.#sendSlow(request, options, snapshot, state)
+    const whole = { ...snapshot, ...answers }
+    void this.#ceph
+      .poll(whole, { ...options, timeoutMs: cephTimeoutMs })
+      .then((answer) => Object.assign(this.#slowAnswers, answer))
+    return whole
+  }
+
+  /** Requests the three fast parts, if possible all from one node. An unreadable answer is requested again elsewhere. */
+  async #fastParts(time: PollTime, options: CallOptions): Promise<ClusterSnapshot> {
+    const snapshot: ClusterSnapshot = { ...time }
+    const unreadable = await this.#request(snapshot, options, ['manager', 'ha', 'status'])
+    if (unreadable.length === 0) return snapshot
+    const node = answeredBy(snapshot)
+    await this.#request(snapshot, { ...options, ...(node === undefined ? {} : { avoid: [node] }) }, unreadable)
+    return snapshot
+  }
+
+  /** Adds these parts to the snapshot; returns the ones whose answer was unreadable. */
+  async #request(snapshot: ClusterSnapshot, options: CallOptions, parts: readonly Part[]): Promise<Part[]> {
+    const { proxmox, onError } = this.#options
+    const o = { timeoutMs, ...options }
+    const calls = {
+      manager: () => proxmox.managerStatus(o),
+      ha: () => proxmox.haStatus(o),
+      status: () => proxmox.clusterStatus(o),
+    }
+    const unreadable = await Promise.all(
+      parts.map(async (part) => {
+        try {
+          Object.assign(snapshot, { [part]: await calls[part]() })
+          return undefined
+        } catch (error) {
+          onError(error)
+          Object.assign(snapshot, refusalOf(error))
+          return error instanceof BadReply ? part : undefined
+        }
+      }),
+    )
+    return unreadable.filter((part) => part !== undefined)
+  }
+
+  /** Asks another node, because a node that is cut off believes that all others are offline. */
+  async #confirm(first: ClusterSnapshot, state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
+    const firstNode = answeredBy(first)
+    if (firstNode === undefined) return first
+    const second = await this.#fastParts(time, { avoid: [firstNode] })
+    const secondNode = answeredBy(second)
+    if (secondNode === undefined || secondNode === firstNode) return { ...first, witnesses: [firstNode] }
+    const isFirstOutside = isOutside(state, first)
+    if (isFirstOutside !== isOutside(state, second)) {
+      return isFirstOutside ? { ...second, witnesses: [secondNode] } : { ...first, witnesses: [firstNode] }
+    }
+    const best = isQuorate(second) || !isQuorate(first) ? second : first
+    const majority = isQuorate(best) ? undefined : await this.#findMajority([first, second], time)
+    return { ...(majority ?? best), witnesses: [firstNode, secondNode] }
+  }
+
+  /** In a larger cluster, several nodes can be cut off while the others have quorum. Undefined: no such node answers. */
+  async #findMajority(minorities: readonly ClusterSnapshot[], time: PollTime): Promise<ClusterSnapshot | undefined> {
+    const members = minorities.flatMap(({ status }) => status?.members ?? [])
+    const avoid = [...new Set(members.filter(({ online }) => online).map(({ name }) => name))]
+    const nodeCount = new Set(members.map(({ name }) => name)).size
+    if (avoid.length * 2 > nodeCount || minorities.length >= nodeCount) return undefined
+    const next = await this.#fastParts(time, { avoid })
+    const node = answeredBy(next)
+    if (node === undefined || avoid.includes(node) || !next.status?.cluster) return undefined
+    return isQuorate(next) ? next : this.#findMajority([...minorities, next], time)
+  }
+
+  /** The slow requests to send now, the longest overdue first. */
+  #dueRequests(watchedMs: number): SlowRequest[] {
+    this.#lastSlotAt ??= watchedMs - slotMs
+    // A poll may come a little early.
+    const toleranceMs = slotMs / 4
+    const slots = Math.floor((watchedMs - this.#lastSlotAt + toleranceMs) / slotMs)
+    if (slots < 1) return []
+    this.#lastSlotAt = watchedMs
+    const lateness = ({ sentAt, everyMs }: SlowRequest) =>
+      sentAt === undefined ? Number.MAX_VALUE : (watchedMs - sentAt + toleranceMs) / everyMs
+    const due = this.#slowRequests
+      .filter((request) => !request.isPending && lateness(request) >= 1)
+      .sort((a, b) => lateness(b) - lateness(a) || a.everyMs - b.everyMs)
+      .slice(0, Math.min(slots, mostAtOnce))
+    for (const request of due) request.sentAt = watchedMs
+    return due
+  }
+
+  /** Not awaited by `poll`, so that a long list never delays news of HA. The answer is in the next snapshot. */
+  async #sendSlow(
+    request: SlowRequest,
+    options: CallOptions,
+    snapshot: ClusterSnapshot,
+    state: WatchState | undefined,
+  ): Promise<void> {
+    request.isPending = true
+    try {
+      // A poll replaces `#slowAnswers` in the meantime, so it is looked up after the answer.
+      const answer = await request.send(options, snapshot, state)
+      Object.assign(this.#slowAnswers, answer)
+    } catch (error) {
+      this.#options.onError(error)
+    } finally {
+      request.isPending = false
+    }
+  }
+
+  async #tasks(o: CallOptions, state: WatchState | undefined): Promise<Partial<ClusterSnapshot>> {
+    const { proxmox } = this.#options
+    const tasks = await proxmox.clusterTasks(o)
+    return state ? { tasks, backups: await readBackupResults(proxmox, tasks, state, o) } : { tasks }
+  }
+
+  /** A node knows the jobs of its own guests only, so the online nodes are asked in turn. */
+  async #replication(o: CallOptions, snapshot: ClusterSnapshot): Promise<Partial<ClusterSnapshot>> {
+    const online = (snapshot.status?.members ?? []).filter((member) => member.online)
+    const node = online[this.#replicationTurn++ % Math.max(1, online.length)]?.name
+    if (node === undefined) return {}
+    return { replication: { node, jobs: await this.#options.proxmox.replication(node, o) } }
+  }
+}
+
+function refusalOf(error: unknown): Pick<ClusterSnapshot, 'refusal'> {
+  if (error instanceof PveError && error.status === 401) return { refusal: 'token-refused' }
+  if (error instanceof PveError && error.status === 403) return { refusal: 'token-forbidden' }
+  const isCertificate = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
+  return isCertificate ? { refusal: 'certificate-refused' } : {}
+}

@@ -1,0 +1,137 @@
+import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { compareCeph } from './ceph/compare.ts'
+import { EventCollector } from './event-collector.ts'
+import { type ClusterView, compareFreshness, describeView, isOutside } from './freshness.ts'
+import { compareManager } from './ha-manager.ts'
+import { updateInventory } from './inventory.ts'
+import { compareLrms, compareNodes, noteOutage } from './nodes.ts'
+import { reportRecoveredGuests } from './recovery.ts'
+import { compareStartTimes } from './restarts.ts'
+import { compareServices, keepServices } from './services.ts'
+import { type ClusterSnapshot, isQuorate } from './snapshot.ts'
+import { newState, stateVersion, type WatchState } from './state.ts'
+import { compareStorages } from './storages.ts'
+import { reportStuckServices } from './stuck.ts'
+import { compareReplication, compareTasks } from './tasks.ts'
+import { compareVotes } from './votes.ts'
+
+/** Clocks that differ by less than this count as equal. */
+const sameClockMs = 5_000
+
+export interface Comparison {
+  /** The same object as before if nothing has to be stored. */
+  state: WatchState
+  events: ClusterEvent[]
+  view: ClusterView
+}
+
+/**
+ * Compares a snapshot of the cluster with what was known before and returns the events in between. Pure: the same state
+ * and snapshot always give the same events with the same keys, so a watcher that crashed can repeat the comparison.
+ *
+ * 1. Freshness: does a node with quorum answer? If not, the data may be old, so nothing else is compared.
+ * 2. HA manager: which node is master, does it work, is HA armed? An outdated answer of the manager is ignored.
+ * 3. Nodes: online according to corosync and the HA manager; fencing and maintenance.
+ * 4. Guests under HA: state and node. Uses step 3 to tell a recovery after a failure from a migration.
+ * 5. What needs the result of step 4: crashed guests, downtime of recovered guests, guests that are stuck.
+ * 6. LRMs, the inventory of guests, failed tasks, storages, votes, replication jobs and Ceph.
+ *
+ * The first snapshot of a cluster yields no events: everything in it is only the starting point.
+ *
+ * @param state undefined: nothing is known of this cluster yet
+ * @param earlierEvents events in the log of this cluster; used only when a new state begins
+ */
+export function compareSnapshot(
+  cluster: string,
+  state: WatchState | undefined,
+  answers: ClusterSnapshot,
+  earlierEvents = 0,
+): Comparison {
+  const { at, watchedMs, gapMs } = answers
+  const snapshot = isOutside(state, answers) ? { at, watchedMs, gapMs } : answers
+  const before = usableState(state, snapshot, earlierEvents)
+  const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }
+  const collector = new EventCollector(cluster, next, snapshot)
+  next.freshness = compareFreshness(before, snapshot, collector)
+  if (next.freshness.state === 'fresh') {
+    next.nodes = noteOutage(before, snapshot)
+    // No node can take over as master without quorum, so that time does not count.
+    if (before.freshness.state !== 'fresh' && next.ha.deadSince !== undefined)
+      next.ha = { ...next.ha, deadSince: watchedMs }
+    compareCluster(next, snapshot, collector)
+  }
+  next.eventCounts = collector.counts
+  const keys = Object.keys(next) as (keyof WatchState)[]
+  const isUnchanged = state !== undefined && keys.every((key) => next[key] === state[key])
+  return {
+    state: isUnchanged ? state : { ...next, watchedMs },
+    // Steps report in their own order, but a guest is recovered before its node returns.
+    events: collector.events.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
+    view: describeView(next.freshness, snapshot, collector.now),
+  }
+}
+
+/** Steps 2 to 6. Writes the new values into `next`; until then it holds the old ones, which the steps compare with. */
+function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: EventCollector): void {
+  if (next.startedAt === 0) next.startedAt = Math.floor(collector.now / 1000)
+  if (answers.status) next.clusterName = answers.status.cluster?.name
+
+  const { ha, isCurrent } = compareManager(next, answers, collector)
+  const snapshot = isCurrent ? answers : withoutManager(answers)
+  const isManagerAlive = isCurrent && ha.deadSince === undefined
+
+  const haNodes = isManagerAlive ? snapshot.manager!.nodes : isCurrent ? {} : undefined
+  const nodes = compareNodes(next, snapshot, haNodes, collector)
+
+  const compared = isCurrent ? compareServices(next, snapshot, nodes, collector) : keepServices(next)
+  // From here on `ha` is the new state: HA that was just disarmed reports no stuck guests.
+  next.ha = ha
+
+  const guests = compareStartTimes(next, snapshot, compared, nodes.value, collector)
+  reportRecoveredGuests(compared, snapshot, guests, collector)
+  reportStuckServices(next, snapshot, compared, collector)
+  next.services = compared.services.value
+  next.guests = guests.value
+
+  if (isManagerAlive) compareLrms(snapshot, nodes, collector)
+  next.nodes = nodes.value
+  next.inventory = updateInventory(next, snapshot)
+  next.tasks = compareTasks(next, snapshot, compared.services, collector)
+  next.storages = compareStorages(next, snapshot, collector)
+  next.votes = compareVotes(next, snapshot, collector)
+  next.replication = compareReplication(next, snapshot, collector)
+  if (snapshot.ceph) next.ceph = compareCeph(next, snapshot.ceph, collector)
+}
+
+function withoutManager({ manager: _, ...rest }: ClusterSnapshot): ClusterSnapshot {
+  return rest
+}
+
+/** The state to compare with: a new one at the beginning, after an upgrade, and when the endpoint shows another cluster. */
+function usableState(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): WatchState {
+  if (state?.version !== stateVersion) return newState(earlierEvents, snapshot.watchedMs, snapshot.at)
+  if (!isOtherCluster(state, snapshot)) return state
+  const fresh = newState(state.earlierEvents, snapshot.watchedMs, snapshot.at)
+  return { ...fresh, eventCounts: state.eventCounts }
+}
+
+/** A cluster that was renamed still has some of its nodes. */
+const isOtherCluster = ({ clusterName, nodes }: WatchState, { status }: ClusterSnapshot): boolean =>
+  clusterName !== undefined &&
+  status?.cluster !== undefined &&
+  status.cluster.name !== clusterName &&
+  !status.members.some(({ name }) => nodes[name] !== undefined)
+
+/** Measured only when the HA manager has just written a new timestamp: an older one does not say what time it is now. */
+function measureClockSkew(before: WatchState, snapshot: ClusterSnapshot): number {
+  const { clockSkewMs, ha, freshness } = before
+  const { manager, at, gapMs } = snapshot
+  // Without quorum the manager writes nothing, so its last timestamp would stop the clock for the whole outage.
+  if (freshness.state !== 'fresh' || !isQuorate(snapshot)) return clockSkewMs
+  const seconds = manager?.timestamp
+  if (seconds === undefined || seconds <= ha.timestamp || ha.timestamp === 0) return clockSkewMs
+  const measured = seconds * 1000 - at
+  const toleranceMs = sameClockMs + gapMs
+  if (Math.abs(measured - clockSkewMs) <= toleranceMs) return clockSkewMs
+  return Math.abs(measured) > toleranceMs ? measured : 0
+}

@@ -1,0 +1,263 @@
+import type { ClusterEvent } from '../../core/cluster-events.ts'
+import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
+import type { Redis } from '../../engine/store/redis.ts'
+import type { Seal } from '../../engine/store/seal.ts'
+import type { ClusterView } from './freshness.ts'
+
+/** The right to watch one cluster. It expires unless it is renewed; the next holder gets another token. */
+export interface Lease {
+  token: string
+}
+
+/** The watcher's state as it was stored last. `append` accepts only changes to the newest revision. */
+export interface StoredState<S> {
+  /** Absent: none was stored yet, or it was forged. */
+  state?: S
+  revision: number
+  /** Cursor of the newest event. */
+  lastCursor: number
+  /** The stored state does not carry our seal: somebody else wrote to Redis. */
+  isForged?: true
+}
+
+/** The newest poll, stored even if nothing changed. */
+interface Poll {
+  /** Milliseconds, wall clock. */
+  at: number
+  /** Milliseconds that the cluster has been watched in total. */
+  watchedMs: number
+  view: ClusterView
+}
+
+export interface LoggedEvent {
+  /** Position in the log: 1, 2, 3… without gaps. */
+  cursor: number
+  event: ClusterEvent
+}
+
+/** Older events are deleted. */
+const mostEvents = 20_000
+/** A shared snapshot, and the request for it, expire after this time. */
+const sharedForMs = 20_000
+/** A notification can be lost with the connection, so waiting readers also check this often. */
+const checkEveryMs = 2000
+
+/** KEYS lease counter; ARGV holder ttlMs. Returns the lease's token, or '' when another process holds it. */
+const acquireScript = `
+local lease = redis.call('GET', KEYS[1])
+if lease then
+  if string.sub(lease, -#ARGV[1] - 1) ~= ':' .. ARGV[1] then return '' end
+  redis.call('PEXPIRE', KEYS[1], ARGV[2])
+  return lease
+end
+lease = redis.call('INCR', KEYS[2]) .. ':' .. ARGV[1]
+redis.call('SET', KEYS[1], lease, 'PX', ARGV[2])
+return lease`
+
+const releaseScript = `
+if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
+return 0`
+
+/**
+ * Stores state and events together. Returns 0 and stores nothing if the lease or the revision is no longer the current one.
+ * KEYS lease state events channel; ARGV lease revision state lastCursor mostEvents event…
+ */
+const appendScript = `
+if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
+local revision = redis.call('HGET', KEYS[2], 'revision') or '0'
+if revision ~= ARGV[2] then return 0 end
+local last = tonumber(ARGV[4])
+for i = 6, #ARGV do
+  last = last + 1
+  redis.call('XADD', KEYS[3], 'MAXLEN', '~', ARGV[5], last .. '-0', 'sealed', ARGV[i])
+end
+redis.call('HSET', KEYS[2], 'revision', revision + 1, 'memory', ARGV[3], 'last', last)
+if #ARGV > 5 then redis.call('PUBLISH', KEYS[4], last) end
+return 1`
+
+/** KEYS lease poll; ARGV lease poll. */
+const pollScript = `
+if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
+redis.call('SET', KEYS[2], ARGV[2])
+return 1`
+
+interface Options {
+  redis: Redis
+  /** A separate connection, because Redis accepts no other commands on one that subscribes. */
+  subscriber: Redis
+  prefix: string
+  cluster: string
+  seal: Seal
+}
+
+/**
+ * The events of one cluster in Redis, and the watcher's state from which they were derived. Both are stored in one step
+ * that also checks lease and revision. So a watcher that is killed, or lost its lease, leaves no event out and none twice.
+ * Every entry is sealed together with its position: anyone who can write to Redis cannot add or reorder events.
+ */
+export class EventLog<S extends object = object> {
+  readonly #redis: Redis
+  readonly #seal: Seal
+  readonly #track: TrackRecord
+  readonly #base: string
+  readonly #onEvent = new Set<() => void>()
+  readonly #onWake = new Set<() => void>()
+
+  constructor({ redis, subscriber, prefix, cluster, seal }: Options) {
+    this.#redis = redis
+    this.#seal = seal
+    this.#track = seal.monitor.register('cluster-events', () => this.#readRevision())
+    this.#base = `${prefix}:watch:${cluster}`
+    const listeners = new Map([
+      [this.#key('events'), this.#onEvent],
+      [this.#key('wake'), this.#onWake],
+    ])
+    subscriber.subscribe(...listeners.keys()).catch(() => {})
+    subscriber.on('message', (channel: string) => {
+      for (const callback of listeners.get(channel) ?? []) callback()
+    })
+    // Notifications were missed while the connection was down.
+    subscriber.on('ready', () => {
+      for (const callback of this.#onEvent) callback()
+    })
+  }
+
+  #key = (name: string) => `${this.#base}:${name}`
+
+  /** Acquires or renews the lease; undefined while another process holds it. */
+  async acquireLease(holder: string, ttlMs: number): Promise<Lease | undefined> {
+    const lease = await this.#redis.eval(acquireScript, 2, this.#key('lease'), this.#key('leases'), holder, ttlMs)
+    return lease === '' ? undefined : { token: lease as string }
+  }
+
+  async releaseLease(lease: Lease): Promise<void> {
+    await this.#redis.eval(releaseScript, 1, this.#key('lease'), lease.token)
+  }
+
+  async loadState(): Promise<StoredState<S>> {
+    const [revision, sealed, last] = await this.#redis.hmget(this.#key('kept'), 'revision', 'memory', 'last')
+    const position = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
+    if (!sealed) return position
+    const sealedFor = this.#position(position.revision, position.lastCursor)
+    const state = this.#seal.unwrap<S>('watch-memory', sealedFor, sealed)
+    if (state) this.#track(this.#base, { revision: position.revision })
+    return state ? { ...position, state } : { ...position, isForged: true }
+  }
+
+  /** Stores both in one step. Undefined, and nothing is stored, if the lease is lost or `stored` is not the newest. */
+  async append(
+    lease: Lease,
+    stored: StoredState<S>,
+    state: S,
+    events: readonly ClusterEvent[],
+  ): Promise<StoredState<S> | undefined> {
+    const { revision, lastCursor } = stored
+    const next = { state, revision: revision + 1, lastCursor: lastCursor + events.length }
+    const sealedState = this.#seal.wrap('watch-memory', this.#position(next.revision, next.lastCursor), state)
+    const sealedEvents = events.map((event, i) =>
+      this.#seal.wrap('watch-event', this.#position(lastCursor + i + 1), event),
+    )
+    const keys = ['lease', 'kept', 'stream', 'events'].map(this.#key)
+    const values = [lease.token, revision, sealedState, lastCursor, mostEvents, ...sealedEvents]
+    if ((await this.#redis.eval(appendScript, keys.length, ...keys, ...values)) !== 1) return undefined
+    this.#track(this.#base, { revision: next.revision })
+    return next
+  }
+
+  /** Undefined if the state or the newest event is missing. */
+  async #readRevision(): Promise<RecordState | undefined> {
+    const [revision, last] = await this.#redis.hmget(this.#key('kept'), 'revision', 'last')
+    if (!revision) return undefined
+    const hasNewest = last === '0' || (await this.read(Number(last) - 1, 1)).length > 0
+    return hasNewest ? { revision: Number(revision) } : undefined
+  }
+
+  /** Whether another process asked for snapshots lately. */
+  async isSnapshotWanted(): Promise<boolean> {
+    return (await this.#redis.exists(this.#key('wanted'))) === 1
+  }
+
+  async shareSnapshot(snapshot: object): Promise<void> {
+    await this.#redis.set(this.#key('look'), this.#seal.wrap('watch-look', this.#base, snapshot), 'PX', sharedForMs)
+  }
+
+  /**
+   * The watcher's newest snapshot, so that no other process has to send the same requests. The watcher shares snapshots
+   * only while this is called, so the first calls return undefined.
+   */
+  async sharedSnapshot<T>(): Promise<T | undefined> {
+    const [sealed] = await Promise.all([
+      this.#redis.get(this.#key('look')),
+      this.#redis.set(this.#key('wanted'), '1', 'PX', sharedForMs),
+    ])
+    return this.#seal.unwrap<T>('watch-look', this.#base, sealed)
+  }
+
+  /** The events after a cursor (0: all that are stored), oldest first. Forged ones are skipped. */
+  async read(after: number, most = 100): Promise<LoggedEvent[]> {
+    for (let from = `${after}-0`; ; ) {
+      const rows = await this.#redis.xrange(this.#key('stream'), `(${from}`, '+', 'COUNT', most)
+      const found = rows.flatMap(([id, fields]) => {
+        const cursor = Number(id.split('-')[0])
+        const event = this.#seal.unwrap<ClusterEvent>('watch-event', this.#position(cursor), fields[1])
+        return event ? [{ cursor, event }] : []
+      })
+      if (found.length > 0 || rows.length < most) return found
+      from = rows.at(-1)![0]
+    }
+  }
+
+  /** Resolves when there is an event after the cursor, or when the signal aborts. */
+  async wait(after: number, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      let check = () => {}
+      const notified = new Promise<void>((resolve) => {
+        check = resolve
+      })
+      const timer = setTimeout(check, checkEveryMs)
+      this.#onEvent.add(check)
+      signal.addEventListener('abort', check)
+      try {
+        if (Number((await this.#redis.hget(this.#key('kept'), 'last')) ?? 0) > after) return
+        await notified
+      } finally {
+        clearTimeout(timer)
+        this.#onEvent.delete(check)
+        signal.removeEventListener('abort', check)
+      }
+    }
+  }
+
+  /** False: another process holds the lease, and nothing was stored. */
+  async recordPoll(lease: Lease, poll: Poll): Promise<boolean> {
+    const sealed = this.#seal.wrap('watch-beat', this.#base, poll)
+    return (await this.#redis.eval(pollScript, 2, this.#key('lease'), this.#key('beat'), lease.token, sealed)) === 1
+  }
+
+  /** Undefined: the cluster was never polled. */
+  async lastPoll(): Promise<Poll | undefined> {
+    return this.#seal.unwrap('watch-beat', this.#base, await this.#redis.get(this.#key('beat')))
+  }
+
+  /** Milliseconds, wall clock. */
+  async lastPolledAt(): Promise<number | undefined> {
+    return (await this.lastPoll())?.at
+  }
+
+  async view(): Promise<ClusterView | undefined> {
+    return (await this.lastPoll())?.view
+  }
+
+  /** Makes the watcher poll early, in whichever process it runs. */
+  async wake(): Promise<void> {
+    await this.#redis.publish(this.#key('wake'), '')
+  }
+
+  /** Returns the function that unsubscribes. */
+  onWake(callback: () => void): () => void {
+    this.#onWake.add(callback)
+    return () => this.#onWake.delete(callback)
+  }
+
+  #position = (...numbers: number[]) => `${this.#base}#${numbers.join('.')}`
+}

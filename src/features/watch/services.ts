@@ -1,0 +1,158 @@
+import type { EventKind } from '../../core/cluster-events.ts'
+import type { ManagedService } from '../../proxmox/port.ts'
+import { type Draft, TableDraft } from './copy-on-write.ts'
+import type { EventCollector } from './event-collector.ts'
+import { explainNodeChange, type ServiceChange, sourceOf } from './node-changes.ts'
+import { inferFencing, plannedOf } from './nodes.ts'
+import type { ClusterSnapshot } from './snapshot.ts'
+import type { NodeState, ServiceState, WatchState } from './state.ts'
+import { canGetStuck } from './stuck.ts'
+
+export interface ComparedServices {
+  services: TableDraft<ServiceState>
+  /** Guests that were removed from HA since the previous snapshot. */
+  removed: readonly string[]
+  /** Guests in a state that must end, or not yet running after a recovery: few, however many guests there are. */
+  unsettled: readonly string[]
+}
+
+/** For a snapshot without a current manager status. */
+export const keepServices = ({ services }: WatchState): ComparedServices => ({
+  services: new TableDraft(services),
+  removed: [],
+  unsettled: [],
+})
+
+/**
+ * Reports what happened to guests under HA: recovered, moved, failed, frozen, without a target, removed while HA still
+ * had to do something. Reads the manager's status, whose entries are all of the same moment, unlike the list of
+ * `/cluster/ha/status/current`. A guest that is new under HA is not reported.
+ */
+export function compareServices(
+  before: WatchState,
+  snapshot: ClusterSnapshot,
+  nodes: Draft<NodeState>,
+  collector: EventCollector,
+): ComparedServices {
+  const services = new TableDraft(before.services)
+  const current = snapshot.manager?.services ?? {}
+  const unsettled: string[] = []
+  let count = 0
+  for (const sid in current) {
+    count += 1
+    const now = current[sid]!
+    let service = services.get(sid)
+    if (!service || !isUnchanged(service, now)) {
+      service = service
+        ? compareService({ sid, old: service, now, before, snapshot, nodes }, collector)
+        : firstState(now, snapshot)
+      services.set(sid, service)
+    }
+    if (service.recovery || canGetStuck(service.state)) unsettled.push(sid)
+  }
+  // With equal numbers none was removed, which saves a pass over all of them.
+  const removed = services.size === count ? [] : services.keepOnly((sid) => Object.hasOwn(current, sid))
+  const old = new TableDraft(before.services)
+  for (const sid of removed) reportRemoved(sid, old.get(sid)!, collector)
+  return { services, removed, unsettled }
+}
+
+const isUnchanged = (old: ServiceState, now: ManagedService): boolean =>
+  old.state === now.state &&
+  old.node === now.node &&
+  old.target === now.target &&
+  old.recovery === undefined &&
+  (old.state !== 'recovery' || old.noTargetCount === noTargetSnapshots)
+
+/** In one snapshot, HA may still be choosing a node. */
+const noTargetSnapshots = 2
+
+const newService = ({ node, state, target }: ManagedService, { watchedMs }: ClusterSnapshot): ServiceState => ({
+  ...(node === undefined ? {} : { node }),
+  state,
+  ...(target === undefined ? {} : { target }),
+  since: watchedMs,
+})
+
+/** Counts as reported, since it was like this when watching began. */
+const firstState = (now: ManagedService, snapshot: ClusterSnapshot): ServiceState => ({
+  ...newService(now, snapshot),
+  ...(now.state === 'recovery' ? { noTargetCount: noTargetSnapshots } : {}),
+})
+
+function compareService(change: ServiceChange, collector: EventCollector): ServiceState {
+  const { sid, old, now, snapshot, before } = change
+  const next = newService(now, snapshot)
+  if (old.state === now.state && old.node === now.node) next.since = old.since
+  if (old.isStuckReported && next.since === old.since) next.isStuckReported = true
+  if (old.recovery) next.recovery = old.recovery
+  const report = (kind: EventKind, details: object) =>
+    collector.report(kind, sid, { guest: sid, node: now.node, ...details }, collector.managerTime)
+
+  reportNodeChange(change, next, collector, report)
+  if (old.state !== now.state) {
+    if (old.state === 'error') report('guest.error-cleared', {})
+    if (now.state === 'error') report('guest.error', startFailure(now))
+    const isDisarmed = before.ha.isDisarmed || snapshot.manager?.disarm
+    if (now.state === 'freeze' && !isDisarmed) report('guest.frozen', freezeReason(change))
+  }
+  if (now.state === 'recovery') {
+    next.noTargetCount = Math.min((old.noTargetCount ?? 0) + 1, noTargetSnapshots)
+    const isNew = next.noTargetCount === noTargetSnapshots && old.noTargetCount !== noTargetSnapshots
+    if (isNew) report('guest.no-target', plannedOf(sourceOf(change)))
+  }
+  return next
+}
+
+/** States of a guest that should be running. */
+const runningStates = new Set(['started', 'request_start', 'request_start_balance', 'migrate', 'relocate'])
+
+function reportNodeChange(
+  change: ServiceChange,
+  next: ServiceState,
+  collector: EventCollector,
+  report: (kind: EventKind, details: object) => void,
+): void {
+  const { old, now, nodes, snapshot } = change
+  const route = { from: old.node, to: now.node }
+  const reason = explainNodeChange(change)
+  if (reason === 'failed') report('guest.move-failed', { from: old.node, to: old.target })
+  if (reason === 'unwatched') report('guest.moved', { ...route, cause: 'unwatched' })
+  if (reason === 'moved') {
+    const hasFailedThere = old.node !== undefined && now.failedNodes?.includes(old.node)
+    report('guest.moved', { ...route, cause: hasFailedThere ? 'start-failed' : undefined })
+  }
+  if (reason !== 'recovered') return
+  if (old.node !== undefined && old.node !== now.node) inferFencing(old.node, nodes, collector)
+  const source = sourceOf(change)
+  report('guest.recovered', { ...route, ...plannedOf(source) })
+  if (!runningStates.has(now.state)) return
+  next.recovery ??= {
+    downAt: source?.lostAt ?? collector.now,
+    uncertaintyMs: source?.lostUncertaintyMs ?? snapshot.gapMs,
+    ...plannedOf(source),
+  }
+}
+
+const startFailure = ({ failedNodes }: ManagedService) =>
+  failedNodes && failedNodes.length > 0 ? { cause: 'start-failed', values: { tried: failedNodes.join(', ') } } : {}
+
+/** An LRM freezes its guests when it restarts for an update, and when its node reboots. Only the first has this mode. */
+function freezeReason({ now, snapshot }: ServiceChange) {
+  const mode = now.node === undefined ? undefined : snapshot.manager?.lrms[now.node]?.mode
+  return mode === 'restart' ? { planned: true, cause: 'lrm-restart' } : {}
+}
+
+/** Reported problems that end when HA no longer manages the guest, because HA will not solve them any more. */
+const problemOfState: Readonly<Record<string, EventKind>> = {
+  error: 'guest.error',
+  recovery: 'guest.no-target',
+  freeze: 'guest.frozen',
+}
+
+function reportRemoved(sid: string, old: ServiceState, collector: EventCollector): void {
+  const problem = problemOfState[old.state]
+  const hasProblem = problem !== undefined && collector.hasReported(problem, sid)
+  if (!hasProblem && !old.recovery && !old.isStuckReported) return
+  collector.report('guest.unmanaged', sid, { guest: sid, node: old.node }, collector.managerTime)
+}

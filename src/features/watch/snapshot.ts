@@ -1,0 +1,75 @@
+import type {
+  Guest,
+  HaEntry,
+  ManagerStatus,
+  Qdevice,
+  ReplicationJob,
+  StorageOnNode,
+  Task,
+  Votes,
+} from '../../proxmox/port.ts'
+import type { BackupResult } from './backup-results.ts'
+import type { CephSnapshot } from './ceph/poller.ts'
+
+/** What Proxmox answered in one poll. A part that was not requested, or not answered, is absent: it means "unknown". */
+export interface ClusterSnapshot {
+  /** Milliseconds, wall clock. */
+  at: number
+  /** Milliseconds that this cluster has been watched in total. Unlike the wall clock it never goes back. */
+  watchedMs: number
+  /** Milliseconds since the previous snapshot; long after a time without a running watcher. */
+  gapMs: number
+  /** `GET /cluster/ha/status/current`. `status` is parsed only where no field has the same information. */
+  ha?: readonly (Partial<HaEntry> & Pick<HaEntry, 'type' | 'node' | 'status'>)[]
+  /** `GET /cluster/ha/status/manager_status`. The HA manager writes all of it at once, every 10 s. */
+  manager?: ManagerStatus
+  /** `GET /cluster/status`: the nodes as corosync sees them. No `cluster`: the node that answered is in none. */
+  status?: {
+    cluster?: { name: string; quorate: boolean }
+    members: readonly { name: string; online: boolean; local: boolean }[]
+  }
+  /** `GET /cluster/resources`. */
+  resources?: {
+    /** `ClusterSnapshot.watchedMs` when the list was requested. Absent: it was requested with this snapshot. */
+    watchedMs?: number
+    guests: readonly (Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' | 'status' | 'uptime'>)[]
+    storages: readonly (Partial<StorageOnNode> & Pick<StorageOnNode, 'storage' | 'node' | 'status'>)[]
+  }
+  /** `GET /cluster/tasks`. Times are seconds on the node's clock. */
+  tasks?: readonly Task[]
+  /** By UPID: what the logs of new backups among `tasks` say. */
+  backups?: Readonly<Record<string, readonly BackupResult[]>>
+  votes?: readonly Votes[]
+  /** Empty: the cluster has no QDevice. */
+  qdevice?: Qdevice
+  /** The replication jobs of one node. */
+  replication?: { node: string; jobs: readonly ReplicationJob[] }
+  ceph?: CephSnapshot
+  /** Why Proxmox refused to answer. Absent when nodes answered, or none could be reached. */
+  refusal?: 'token-refused' | 'token-forbidden' | 'certificate-refused'
+  /** The nodes that were asked because the first answer was bad news. */
+  witnesses?: readonly string[]
+}
+
+/** When a snapshot is taken. */
+export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs'>
+
+/** The node that answered, if the answers name it. */
+export const answeredBy = (snapshot: ClusterSnapshot): string | undefined =>
+  snapshot.manager?.answeredBy ??
+  snapshot.ha?.find(({ type }) => type === 'quorum')?.node ??
+  snapshot.status?.members.find(({ local }) => local)?.name
+
+/** Whether the node that answered has quorum: all of its answers must say so. Undefined: no answer says anything. */
+export function isQuorate(snapshot: ClusterSnapshot): boolean | undefined {
+  const answers = [
+    snapshot.manager?.quorate,
+    snapshot.ha?.find(({ type }) => type === 'quorum')?.quorate,
+    snapshot.status && (snapshot.status.cluster?.quorate ?? true),
+  ].filter((answer) => answer !== undefined)
+  return answers.length === 0 ? undefined : answers.every(Boolean)
+}
+
+/** Whether an HA manager (master) is active or idle, so neither dead nor with a wrong clock. */
+export const isMasterWorking = (snapshot: ClusterSnapshot): boolean =>
+  /\((active|idle)\b/.test(snapshot.ha?.find(({ type }) => type === 'master')?.status ?? '')

@@ -1,0 +1,207 @@
+import type { CephProblemState } from './ceph/compare.ts'
+import { emptyTable, type Table } from './copy-on-write.ts'
+
+/** Raise it when a field changes its meaning: the watcher discards stored state of another version and starts again. */
+export const stateVersion = 4
+
+/**
+ * What the watcher remembers from one snapshot to the next, stored in Redis as JSON. Fields named `since` hold
+ * `ClusterSnapshot.watchedMs`, so a changed clock or a time without a watcher never makes a timeout expire.
+ */
+export interface WatchState {
+  version: typeof stateVersion
+  /** Events in the log when this state was created. Part of every event key unless it is 0, so that keys stay unique. */
+  earlierEvents: number
+  watchedMs: number
+  /** Milliseconds that Proxmox's clock is ahead of ours; 0 if they agree within seconds. */
+  clockSkewMs: number
+  /** When the first snapshot was taken, in seconds on Proxmox's clock. Tasks that ended before are not reported. */
+  startedAt: number
+  /** The cluster's name in corosync. */
+  clusterName?: string | undefined
+  /** How many events there were, by kind and subject. */
+  eventCounts: Readonly<Record<string, number>>
+  freshness: Freshness
+  ha: ManagerState
+  nodes: Readonly<Record<string, NodeState>>
+  /** Guests under HA as the HA manager has them, by `vm:100`. */
+  services: Table<ServiceState>
+  /** When guests under HA were started, by `vm:100`. */
+  guests: Table<GuestState>
+  /** All guests, by `vm:100`. Absent until their list has been read. */
+  inventory?: Table<KnownGuest>
+  /** By `storage/node`. */
+  storages: Readonly<Record<string, StorageState>>
+  tasks: TaskState
+  votes: VotesState
+  /** By job id. */
+  replication: Readonly<Record<string, ReplicationState>>
+  /** By kind and item. Absent until Ceph has been seen. */
+  ceph?: Readonly<Record<string, CephProblemState>>
+}
+
+/** Whether the data is current. The states are those of `ClusterView`. */
+export interface Freshness {
+  state: 'fresh' | 'stale' | 'unseen'
+  since: number
+  /** ISO 8601: the same moment. */
+  sinceAt: string
+  /** ISO 8601: the last snapshot with quorum; absent while the data is fresh. */
+  lastSeen?: string
+  /** Milliseconds on Proxmox's clock: the first snapshot without quorum or without an answer; absent while the data is fresh. */
+  lostAt?: number
+  hasBeenFresh: boolean
+  isLossReported: boolean
+  isUnseenReported: boolean
+  /** How often `cluster.unseen` was reported lately; each time doubles the silence that is needed for the next one. */
+  flaps: number
+  flapSince: number
+}
+
+export interface ManagerState {
+  master?: string
+  /** Timestamp of the newest manager status that was accepted, in seconds. */
+  timestamp: number
+  /** Since when the answers are older than `timestamp`. */
+  outdatedSince?: number
+  /** Since when no HA manager works although guests are under HA. */
+  deadSince?: number
+  isDeadReported?: true
+  /** Absent: not known yet. */
+  isDisarmed?: boolean
+}
+
+export interface NodeState {
+  isOnline: boolean
+  /** It was online before, so that its return is reported. False for a node that is only just joining. */
+  wasOnline: boolean
+  /** The HA manager's state of the node: `online`, `unknown`, `fence`, `gone`, `maintenance`. */
+  ha?: string
+  /** The last mode of its LRM: `active`, or what it was about to do, such as `shutdown`. */
+  mode?: string
+  /** Since when `isOnline` has had its value. */
+  since: number
+  /** Milliseconds on Proxmox's clock: when it was seen to come online. */
+  onlineAt?: number
+  /** Milliseconds on Proxmox's clock: when it went offline last, and how much earlier that may have been. */
+  lostAt?: number
+  lostUncertaintyMs?: number
+  /** `lostAt` is the beginning of an outage of the whole cluster, and the node has not been seen since. */
+  isUnseenSinceOutage?: true
+  /** It was shut down or rebooted on request. */
+  planned?: true
+  /** Fencing was reported since it went offline. */
+  isFencingReported?: true
+  lrmDeadSince?: number
+  isLrmReported?: true
+}
+
+export interface ServiceState {
+  node?: string
+  state: string
+  target?: string
+  since: number
+  isStuckReported?: true
+  /** Snapshots in a row in which no node could take it; 2 or more: reported. */
+  noTargetCount?: number
+  /** HA has recovered it, and it has not been seen running yet. */
+  recovery?: Recovery
+}
+
+export interface Recovery {
+  /** Milliseconds on Proxmox's clock: when it stopped running, and how much earlier that may have been. */
+  downAt: number
+  uncertaintyMs: number
+  planned?: true
+  /** Since when the HA manager says that it runs; `runningAt` is the same on Proxmox's clock. */
+  runningSince?: number
+  runningAt?: number
+}
+
+export interface GuestState {
+  /** `ServiceState.since` when this was recorded. If that changes, HA may have started the guest, and this is void. */
+  serviceSince: number
+  /** When it was started according to its uptime, in `watchedMs`. */
+  startedAt: number
+  /** Two snapshots agree on `startedAt`. */
+  isConfirmed: boolean
+  /** A later start that is not confirmed yet. */
+  laterStart?: { startedAt: number; since: number }
+  /** Seconds: when the newest task that stops it ended. */
+  stoppedAt?: number
+  /** Seconds: start and end of the newest task that explains a new process. */
+  restartTask?: readonly [start: number, end: number]
+}
+
+/** A guest as it was last listed while its node was online. */
+export interface KnownGuest {
+  name: string
+  node: string
+  /** Absent: not managed by HA. */
+  haState?: string | undefined
+  isRunning: boolean
+  /** Since when it is listed as stopped although it still counts as running. */
+  stoppedSince?: number
+}
+
+export interface StorageState {
+  isAvailable: boolean
+  /** Snapshots in a row that contradict `isAvailable`. */
+  contradictions?: number
+  isLossReported?: true
+}
+
+export interface TaskState {
+  /** Failed tasks and backup jobs that were handled and may still be listed: UPID → node. */
+  handled: Readonly<Record<string, string>>
+  /** Guest and task type → error and end (seconds) of the last failure. Removed by a later success. */
+  failing: Readonly<Record<string, { error: string; at: number }>>
+  /** Guests that a task is migrating now. */
+  migrating: readonly string[]
+  /** VMIDs that HA could not start lately because a rollback, restore, reboot or backup had locked them. */
+  busy?: readonly string[]
+}
+
+export interface ReplicationState {
+  failCount: number
+  isReported?: true
+}
+
+export interface VotesState {
+  /** Votes of each node in corosync.conf. */
+  votes?: readonly { name: string; votes: number }[]
+  /** How many more nodes may fail. */
+  margin?: number
+  zeroMarginSince?: number
+  isZeroMarginReported?: true
+  qdevice?: string
+  qdeviceLostSince?: number
+  isQdeviceReported?: true
+}
+
+export const newState = (earlierEvents: number, watchedMs: number, at: number): WatchState => ({
+  version: stateVersion,
+  earlierEvents,
+  watchedMs,
+  clockSkewMs: 0,
+  startedAt: 0,
+  eventCounts: {},
+  freshness: {
+    state: 'unseen',
+    since: watchedMs,
+    sinceAt: new Date(at).toISOString(),
+    hasBeenFresh: false,
+    isLossReported: false,
+    isUnseenReported: false,
+    flaps: 0,
+    flapSince: watchedMs,
+  },
+  ha: { timestamp: 0 },
+  nodes: {},
+  services: emptyTable,
+  guests: emptyTable,
+  storages: {},
+  tasks: { handled: {}, failing: {}, migrating: [] },
+  votes: {},
+  replication: {},
+})

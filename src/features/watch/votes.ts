@@ -1,0 +1,61 @@
+import { quorumOf } from '../../cluster/ha/quorum.ts'
+import type { EventCollector } from './event-collector.ts'
+import type { ClusterSnapshot } from './snapshot.ts'
+import type { VotesState, WatchState } from './state.ts'
+
+/** A node that reboots, or a QDevice that reconnects, is back before this. */
+const marginLostAfterMs = 60_000
+const qdeviceLostAfterMs = 30_000
+
+/** Reports that no more node may fail without loss of quorum, that the QDevice is disconnected, and the end of either. */
+export function compareVotes(before: WatchState, snapshot: ClusterSnapshot, collector: EventCollector): VotesState {
+  const next = { ...before.votes }
+  if (snapshot.votes) next.votes = snapshot.votes
+  if (snapshot.status) compareMargin(next, snapshot, collector)
+  if (snapshot.qdevice) compareQdevice(next, snapshot.qdevice.state, snapshot, collector)
+  return JSON.stringify(next) === JSON.stringify(before.votes) ? before.votes : next
+}
+
+function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: EventCollector): void {
+  const members = snapshot.status?.members ?? []
+  const { margin, present, needed, expected } = quorumOf({ quorate: true, members, votes: next.votes ?? [] })
+  // The votes of a QDevice are in no reply, so with one the margin is not known.
+  if (margin === undefined || next.qdevice !== undefined) return
+  const oldMargin = next.margin
+  next.margin = margin
+  const values = { margin, present, needed, expected }
+  if (margin > 0) {
+    if (next.isZeroMarginReported) collector.report('quorum.margin', '', { severity: 'info', values })
+    delete next.zeroMarginSince
+    delete next.isZeroMarginReported
+    return
+  }
+  // Not reported for a cluster of two nodes, which never had a margin.
+  if (oldMargin !== undefined && oldMargin > 0) next.zeroMarginSince = snapshot.watchedMs
+  const { zeroMarginSince, isZeroMarginReported } = next
+  if (isZeroMarginReported || zeroMarginSince === undefined) return
+  if (snapshot.watchedMs - zeroMarginSince < marginLostAfterMs) return
+  next.isZeroMarginReported = true
+  collector.report('quorum.margin', '', { values })
+}
+
+function compareQdevice(
+  next: VotesState,
+  state: string | undefined,
+  { watchedMs }: ClusterSnapshot,
+  collector: EventCollector,
+): void {
+  if (state !== undefined && /^connected/i.test(state)) {
+    if (next.isQdeviceReported) collector.report('qdevice.back', '', {})
+    next.qdevice = state
+    delete next.qdeviceLostSince
+    delete next.isQdeviceReported
+    return
+  }
+  const hadQdevice = next.qdevice !== undefined
+  if (!hadQdevice) return
+  next.qdeviceLostSince ??= watchedMs
+  if (next.isQdeviceReported || watchedMs - next.qdeviceLostSince < qdeviceLostAfterMs) return
+  next.isQdeviceReported = true
+  collector.report('qdevice.lost', '', { raw: state })
+}

@@ -1,0 +1,154 @@
+import { pause } from '../../core/pause.ts'
+import type { Comparison } from './compare.ts'
+import type { EventLog, Lease, StoredState } from './event-log.ts'
+import type { ClusterSnapshot, PollTime } from './snapshot.ts'
+import type { WatchState } from './state.ts'
+
+interface WatcherOptions {
+  log: EventLog<WatchState>
+  /** Identifies this process as the holder of the lease. */
+  holder: string
+  pollMs: number
+  /** Milliseconds: the wall clock, and a monotonic one. */
+  clock: { now(): number; steady(): number }
+  poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot>
+  compare(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): Comparison
+  onError(error: unknown): void
+  /** Somebody else has written the state in Redis: the watcher starts with a new one. */
+  onForged(): void
+}
+
+/** After a crash of the watcher, another process takes over within this time. */
+const leaseMs = 10_000
+/** The shortest time between two polls, however often the watcher is woken. */
+const shortestPollMs = 1_000
+
+/** What is valid while this process holds the lease. */
+interface Session {
+  lease: Lease
+  stored: StoredState<WatchState>
+  /** `clock.steady()` and `watchedMs` at the same moment. */
+  start: { clock: number; watchedMs: number }
+  lastPollAt?: number
+  /** How long no process had watched before. */
+  unwatchedMs: number
+}
+
+/**
+ * Polls one cluster, compares each snapshot with the last state and appends the events to the log. Every worker runs one,
+ * and the one that holds the lease polls. A lease instead of a repeating BullMQ job, because a poll needs the connections
+ * and the state of the previous one, and a crashed watcher must be replaced within seconds.
+ */
+export class Watcher {
+  readonly #options: WatcherOptions
+  #session: Session | undefined
+  #running: { stop: AbortController; ended: Promise<void> } | undefined
+
+  constructor(options: WatcherOptions) {
+    this.#options = options
+  }
+
+  start(): void {
+    if (this.#running) return
+    const stop = new AbortController()
+    this.#running = { stop, ended: this.#pollUntil(stop.signal) }
+  }
+
+  /** Finishes the current poll and releases the lease. */
+  async stop(): Promise<void> {
+    const running = this.#running
+    this.#running = undefined
+    running?.stop.abort()
+    await running?.ended
+    const session = this.#session
+    this.#session = undefined
+    if (session) await this.#options.log.releaseLease(session.lease).catch(() => {})
+  }
+
+  /** Polls once and stores the result. False: another process holds the lease. */
+  async pollOnce(): Promise<boolean> {
+    const session = await this.#openSession()
+    if (!session) return false
+    const renewal = setInterval(() => void this.#acquireLease().catch(() => {}), leaseMs / 3)
+    try {
+      await this.#pollAndStore(session)
+    } finally {
+      clearInterval(renewal)
+    }
+    return true
+  }
+
+  async #pollAndStore(session: Session): Promise<void> {
+    const { log, poll, compare } = this.#options
+    const time = this.#pollTime(session)
+    const { stored, lease } = session
+    const snapshot = await poll(stored.state, time)
+    const { state, events, view } = compare(stored.state, snapshot, stored.lastCursor)
+    if (await log.isSnapshotWanted()) await log.shareSnapshot(snapshot)
+    if (state !== stored.state || events.length > 0) {
+      const dated = events.map((event) => ({ ...event, seenAt: time.at }))
+      const next = await log.append(lease, stored, state, dated)
+      if (!next) return this.#closeSession()
+      session.stored = next
+    }
+    if (!(await log.recordPoll(lease, { at: time.at, watchedMs: time.watchedMs, view }))) this.#closeSession()
+  }
+
+  /** Another process has taken over. The next session begins with the state that it stored. */
+  #closeSession(): void {
+    this.#session = undefined
+  }
+
+  #acquireLease(): Promise<Lease | undefined> {
+    return this.#options.log.acquireLease(this.#options.holder, leaseMs)
+  }
+
+  async #openSession(): Promise<Session | undefined> {
+    const lease = await this.#acquireLease()
+    if (!lease) this.#closeSession()
+    if (!lease || this.#session?.lease.token === lease.token) return this.#session
+    const { log, clock, onForged } = this.#options
+    const [stored, last] = await Promise.all([log.loadState(), log.lastPoll()])
+    if (stored.isForged) onForged()
+    const unwatchedMs = last === undefined ? 0 : Math.max(0, clock.now() - last.at)
+    // Polls without changes store no state but count as watched.
+    const watchedMs = stored.state ? Math.max(stored.state.watchedMs, last?.watchedMs ?? 0) : 0
+    this.#session = { lease, stored, start: { clock: clock.steady(), watchedMs }, unwatchedMs }
+    return this.#session
+  }
+
+  #pollTime(session: Session): PollTime {
+    const { clock, pollMs } = this.#options
+    const { start, lastPollAt, unwatchedMs } = session
+    const now = clock.steady()
+    const gapMs = lastPollAt === undefined ? Math.max(unwatchedMs, pollMs) : now - lastPollAt
+    session.lastPollAt = now
+    return { at: clock.now(), watchedMs: Math.round(start.watchedMs + now - start.clock), gapMs: Math.round(gapMs) }
+  }
+
+  async #pollUntil(stop: AbortSignal): Promise<void> {
+    const { clock, log, onError, pollMs } = this.#options
+    let sleep = new AbortController()
+    let isWoken = false
+    const wake = () => {
+      isWoken = true
+      sleep.abort()
+    }
+    const unsubscribe = log.onWake(wake)
+    stop.addEventListener('abort', wake, { once: true })
+    while (!stop.aborted) {
+      const startedAt = clock.steady()
+      isWoken = false
+      const isWatching = await this.pollOnce().catch((error) => {
+        onError(error)
+        return true
+      })
+      const remaining = (ms: number) => Math.max(0, ms - (clock.steady() - startedAt))
+      sleep = new AbortController()
+      if (isWoken) sleep.abort()
+      await pause(remaining(isWatching ? pollMs : leaseMs / 3), sleep.signal)
+      if (!stop.aborted) await pause(remaining(Math.min(shortestPollMs, pollMs)), stop)
+    }
+    unsubscribe()
+  }
+}

@@ -1,0 +1,70 @@
+import { replaceMomentMarks } from '../../core/time.ts'
+import { BadReply, type Call, PveError, TruncatedReply } from '../errors.ts'
+import type { Answer } from './exchange.ts'
+
+/** A successful answer. `data` must still be parsed with a schema of replies/. */
+export interface Reply extends Call {
+  endpoint: string
+  data: unknown
+  /** Beside `data` in lists that come in pages. */
+  total: unknown
+  /** Beside `data` in the list of interfaces, while changes wait. */
+  changes?: unknown
+}
+
+/**
+ * Parses a response. `redact` removes secrets from texts that go into errors.
+ * @throws PveError for every status except 200, the only one for success
+ * @throws BadReply for a body that is not Proxmox's JSON
+ */
+export function readAnswer(call: Call, answer: Answer, redact: (text: string) => string): Reply {
+  const { method, path } = call
+  const body = parseObject(answer.body)
+  if (answer.status !== 200) throw refusal(call, answer, body, redact)
+  if (!body || !('data' in body)) {
+    const bytes = Buffer.byteLength(answer.body)
+    const Failure = !body && answer.body.startsWith('{') ? TruncatedReply : BadReply
+    throw new Failure({ method, path }, `${answer.endpoint} answered with ${bytes} bytes of ${kindOf(answer)}`)
+  }
+  return { method, path, endpoint: answer.endpoint, data: body.data, total: body.total, changes: body.changes }
+}
+
+// The content type is not checked, since proxies may change it.
+function parseObject(text: string): Record<string, unknown> | undefined {
+  try {
+    const value: unknown = JSON.parse(replaceMomentMarks(text))
+    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function kindOf(answer: Answer): string {
+  const type = answer.contentType.split(';')[0]?.trim() || 'unnamed type'
+  return type.includes('json') ? `${type} that is cut or not Proxmox's` : type
+}
+
+function refusal(
+  call: Call,
+  { endpoint, status, reason }: Answer,
+  body: Record<string, unknown> | undefined,
+  redact: (text: string) => string,
+): PveError {
+  const clean = (text: string) => cutText(redact(text))
+  const message = typeof body?.message === 'string' ? clean(body.message).trimEnd() : ''
+  const errors = typeof body?.errors === 'object' ? body.errors : undefined
+  const fields = Object.entries(errors ?? {}).slice(0, mostFields)
+  return new PveError(call, {
+    endpoint,
+    status,
+    reason: clean(reason),
+    text: message || clean(reason) || `HTTP ${status}`,
+    fields: Object.fromEntries(fields.map(([name, text]) => [cutText(name), clean(String(text))])),
+  })
+}
+
+/** Far more than in any refusal or log line of Proxmox. Patterns would take seconds to search what a hostile node sends. */
+const mostCharacters = 4_000
+const mostFields = 20
+
+export const cutText = (text: string): string => text.slice(0, mostCharacters)

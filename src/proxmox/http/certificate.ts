@@ -1,0 +1,70 @@
+import type { X509Certificate } from 'node:crypto'
+import { hostOf } from '../../config/address.ts'
+import { CertificateMismatch, CertificateUntrusted } from '../errors.ts'
+import { NotConnected, type TlsTrust, trustingConnector } from './tls.ts'
+
+export interface Certificate {
+  fingerprint: string
+  subject: string
+  issuer: string
+  /** Milliseconds since the epoch. */
+  validUntil: number
+}
+
+/** The result of a look at the certificate of a node. */
+export type CertificateLook =
+  | ({ kind: 'trusted' } & Certificate)
+  | { kind: 'other-certificate'; got: string | undefined }
+  /** Not signed by a trusted authority, for another name, or expired; `code` is Node's. */
+  | { kind: 'untrusted'; code: string }
+  | { kind: 'silent'; why: string }
+
+/** Connects and verifies the certificate as the client does, and sends nothing. Never rejects. */
+export function lookAtCertificate(endpoint: string, trust: TlsTrust, timeoutMs: number): Promise<CertificateLook> {
+  const url = new URL(endpoint)
+  const { port, protocol, host } = url
+  const hostname = hostOf(url)
+  let shown: X509Certificate | undefined
+  const connect = trustingConnector(trust, timeoutMs, (certificate) => {
+    shown = certificate
+  })
+  return new Promise((resolve) => {
+    // The connector's socket does not keep the process alive, so without this timer a command would end before the answer.
+    const timer = setTimeout(() => resolve({ kind: 'silent', why: 'ETIMEDOUT' }), 2 * timeoutMs)
+    connect({ hostname, port: port || '443', protocol, host }, (error, socket) => {
+      clearTimeout(timer)
+      if (error) return resolve(refusal(error))
+      socket.destroy()
+      if (!shown) return resolve({ kind: 'other-certificate', got: undefined })
+      resolve({ kind: 'trusted', ...describe(shown) })
+    })
+  })
+}
+
+const matchesNothing = '00'.repeat(32)
+
+/** The certificate that a node shows, regardless of its issuer, so that a person can compare it. Sends nothing. */
+export async function readCertificate(endpoint: string, timeoutMs: number): Promise<Certificate | { why: string }> {
+  // A refused pin names the fingerprint, so there is no need for a connector that accepts every certificate.
+  let look = await lookAtCertificate(endpoint, { fingerprints: [matchesNothing] }, timeoutMs)
+  if (look.kind === 'other-certificate' && look.got !== undefined) {
+    look = await lookAtCertificate(endpoint, { fingerprints: [look.got] }, timeoutMs)
+  }
+  return look.kind === 'trusted' || look.kind === 'silent' ? look : { why: look.kind }
+}
+
+/** Node gives no subject for a certificate that has only alternative names. */
+const describe = ({ fingerprint256, subject = '', issuer = '', validTo }: X509Certificate): Certificate => ({
+  fingerprint: fingerprint256,
+  subject: subject.replaceAll('\n', ', '),
+  issuer: issuer.replaceAll('\n', ', '),
+  validUntil: Date.parse(validTo),
+})
+
+function refusal(error: Error): CertificateLook {
+  const cause = error instanceof NotConnected ? error.cause : error
+  if (cause instanceof CertificateMismatch) return { kind: 'other-certificate', got: cause.got }
+  if (cause instanceof CertificateUntrusted) return { kind: 'untrusted', code: cause.code }
+  const { code, message } = cause as { code?: unknown; message?: string }
+  return { kind: 'silent', why: typeof code === 'string' ? code : (message ?? String(cause)) }
+}

@@ -1,0 +1,154 @@
+import { isIP } from 'node:net'
+import { type KnownNode, KnownNodes } from '../known-nodes.ts'
+import type { CallOptions } from '../port.ts'
+
+/** Which endpoint to ask first, and which last. */
+export interface Preference extends Pick<CallOptions, 'prefer' | 'avoid'> {
+  /** The origin to ask, and no other. */
+  only?: string
+}
+
+const defaultPort = '8006'
+
+/**
+ * The origin of an endpoint, which may be written as `pve1`, `10.0.0.1:8006` or `https://pve1:8006/`. The default port is 8006.
+ * @throws TypeError for plain http, and for an address with a user, a password or a path
+ */
+export function endpointOrigin(text: string): string {
+  const address = text.includes('://') ? text : `https://${text}`
+  const url = URL.canParse(address) ? new URL(address) : undefined
+  const isPlain = url?.protocol === 'https:' && url.pathname === '/' && !url.search && !url.hash && !url.username
+  if (!url || !isPlain || url.password || address.includes('@')) {
+    throw new TypeError('an endpoint is an address like https://10.0.0.1:8006')
+  }
+  // `URL` omits port 443, which can be the right one behind a reverse proxy.
+  const port = /^https:\/\/[^/]*:(\d+)\/?$/i.exec(address)?.[1] ?? defaultPort
+  return `https://${url.hostname}:${port}`
+}
+
+/**
+ * The endpoints of one cluster: those of the configuration, and those of further nodes that the cluster itself has named.
+ * Each client remembers here which of them failed and which node answers at each.
+ */
+export class Endpoints {
+  readonly #configured: readonly string[]
+  readonly #now: () => number
+  readonly #pauseMs: number
+  readonly #nodes: KnownNodes
+  readonly #failedUntil = new Map<string, number>()
+  readonly #preferredNode: string | undefined
+  #answeredLast: string | undefined
+
+  /** `now` in milliseconds. An endpoint that failed is asked last for `pauseMs`. `prefer`: the node to ask first by default. */
+  constructor(
+    addresses: readonly string[],
+    now: () => number,
+    o: { pauseMs?: number; nodes?: KnownNodes | undefined; prefer?: string | undefined } = {},
+  ) {
+    this.#configured = [...new Set(addresses.map(endpointOrigin))]
+    if (this.#configured.length === 0) throw new TypeError('a cluster needs at least one endpoint')
+    this.#now = now
+    this.#preferredNode = o.prefer
+    this.#pauseMs = o.pauseMs ?? 10_000
+    this.#nodes = o.nodes ?? new KnownNodes()
+  }
+
+  /** All origins, the configured ones first. */
+  get origins(): readonly string[] {
+    return [...this.#configured, ...this.#further().map(({ origin }) => origin)]
+  }
+
+  /** Configured origins whose node is still unknown. */
+  get unidentified(): readonly string[] {
+    return this.#configured.filter((origin) => this.#nodes.nameAt(origin) === undefined)
+  }
+
+  /** All origins in the order in which to ask them. Avoided ones are last, then those that failed recently. */
+  order(preference: Preference = {}): string[] {
+    if (preference.only !== undefined) return [preference.only]
+    const { prefer = this.#preferredNode } = preference
+    const rank = (origin: string): number[] => [
+      preference.avoid?.some((node) => this.#isOf(origin, node)) ? 1 : 0,
+      (this.#failedUntil.get(origin) ?? 0) > this.#now() ? 1 : 0,
+      prefer !== undefined && this.#isOf(origin, prefer) ? 0 : 1,
+      this.#isOutsideQuorum(origin) ? 1 : 0,
+      this.#nodes.silentOrigins.has(origin) ? 1 : 0,
+      origin === this.#answeredLast ? 0 : 1,
+    ]
+    const ranked = this.origins.map((origin) => ({ origin, rank: rank(origin) }))
+    ranked.sort((a, b) => a.rank.map((r, i) => r - (b.rank[i] as number)).find((difference) => difference !== 0) ?? 0)
+    return ranked.map(({ origin }) => origin)
+  }
+
+  /** The origins of all nodes but these. */
+  except(nodes: readonly string[]): string[] {
+    return this.origins.filter((origin) => !nodes.some((node) => this.#isOf(origin, node)))
+  }
+
+  /** The endpoint works, but does not become the first choice. */
+  reached(origin: string): void {
+    this.#nodes.silentOrigins.delete(origin)
+  }
+
+  answered(origin: string): void {
+    this.reached(origin)
+    this.#answeredLast = origin
+    this.#failedUntil.delete(origin)
+  }
+
+  failed(origin: string): void {
+    if (this.#answeredLast === origin) this.#answeredLast = undefined
+    this.#nodes.silentOrigins.add(origin)
+    this.#failedUntil.set(origin, this.#now() + this.#pauseMs)
+  }
+
+  /** Makes all clients of this cluster leave these nodes, also those that never ask for the quorum themselves. */
+  noteOutsideQuorum(names: readonly string[]): void {
+    this.#nodes.outsideQuorum = { names, untilMs: this.#now() + this.#pauseMs }
+  }
+
+  #isOutsideQuorum(origin: string): boolean {
+    const { names, untilMs } = this.#nodes.outsideQuorum
+    return this.#now() < untilMs && names.some((node) => this.#isOf(origin, node))
+  }
+
+  /** Remembers which node answered at an endpoint, and finds other configured endpoints by the addresses of the members. */
+  identify(origin: string, members: readonly { name: string; ip?: string; local: boolean }[]): void {
+    const local = members.find((member) => member.local)
+    if (local) this.#nodes.identify(origin, local.name)
+    for (const { name, ip } of members) {
+      const own = this.unidentified.find((one) => new URL(one).hostname === ip)
+      if (own !== undefined) this.#nodes.identify(own, name)
+    }
+  }
+
+  /** Remembers the nodes as a trusted member describes them, except those without a valid address or certificate. */
+  learn(members: readonly { name: string; address?: string; fingerprint?: string }[]): void {
+    const described = members.flatMap(({ name, address, fingerprint }) =>
+      address && isIP(address) && fingerprint ? [{ name, origin: originOfAddress(address), fingerprint }] : [],
+    )
+    this.#nodes.learn(described)
+  }
+
+  /** Whether the endpoint is in the configuration, which then also says how to verify its certificate. */
+  isConfigured(origin: string): boolean {
+    return this.#configured.some((one) => new URL(one).origin === new URL(origin).origin)
+  }
+
+  /** The certificate that an endpoint must show that only the cluster has named. Undefined if it is no member (any more). */
+  fingerprintAt(origin: string): string | undefined {
+    return this.#nodes.fingerprintAt(origin)
+  }
+
+  /** Nodes that the cluster has named and that have no configured endpoint. */
+  #further(): readonly KnownNode[] {
+    return this.#nodes.members.filter(({ name }) => !this.#configured.some((origin) => this.#isOf(origin, name)))
+  }
+
+  #isOf(origin: string, node: string): boolean {
+    const known = this.#nodes.nameAt(origin)
+    return known === undefined ? new URL(origin).hostname.split('.')[0] === node : known === node
+  }
+}
+
+const originOfAddress = (address: string): string => endpointOrigin(address.includes(':') ? `[${address}]` : address)

@@ -1,0 +1,102 @@
+import { z } from 'zod'
+import { Secret } from '../../core/secret.ts'
+import { BadReply, PveError } from '../errors.ts'
+import { parseReply } from '../replies/parse.ts'
+import { readAnswer } from './answer.ts'
+import { removeSecrets, TicketReply } from './credentials.ts'
+import { startDeadline } from './deadline.ts'
+import { Endpoints } from './endpoints.ts'
+import type { Answer } from './exchange.ts'
+import { encodeParams } from './params.ts'
+import type { TlsTrust } from './tls.ts'
+import { createTransport, type Outgoing } from './transport.ts'
+
+/** One node, and how its certificate is verified. */
+export interface TrustedNode {
+  endpoint: string
+  tls: TlsTrust
+}
+
+/** A complete ticket can stand in for the password for two hours. An incomplete one is the challenge for the second factor. */
+export interface LoginResult {
+  ticket: Secret
+  needsSecondFactor: boolean
+}
+
+const loginTimeoutMs = 15_000
+
+/** The login of a person, who can be asked for a second factor. @throws PveError with status 401 for a wrong password */
+export const sendPassword = (node: TrustedNode, username: string, password: string): Promise<LoginResult> =>
+  requestTicket(node, { username, password })
+
+/** Accepts a TOTP code, a recovery key or a Yubico OTP. @throws PveError with status 401 for a wrong one */
+export function sendSecondFactor(
+  node: TrustedNode,
+  username: string,
+  challenge: Secret,
+  typed: string,
+): Promise<LoginResult> {
+  const code = typed.replace(/\s/g, '')
+  return requestTicket(node, {
+    username,
+    password: `${factorKindOf(code)}:${code}`,
+    'tfa-challenge': challenge.reveal(),
+  })
+}
+
+const RealmTypes = z.array(z.object({ type: z.string() }))
+
+/**
+ * Asks for the realms, as the login page does, without any credentials. Only Proxmox VE has one of the type `pve`.
+ * @throws CertificateMismatch, Unreachable
+ */
+export async function isProxmoxVe(node: TrustedNode): Promise<boolean> {
+  const call = { method: 'GET', path: '/access/domains' } as const
+  const answer = await sendWithoutSession(node, { ...call, headers: {}, repeatable: true })
+
+  try {
+    const realms = RealmTypes.safeParse(readAnswer(call, answer, (text) => text).data)
+    return realms.success && realms.data.some(({ type }) => type === 'pve')
+  } catch (error) {
+    if (error instanceof PveError || error instanceof BadReply) return false
+    throw error
+  }
+}
+
+function factorKindOf(code: string): 'totp' | 'recovery' | 'yubico' {
+  if (/^\d+$/.test(code)) return 'totp'
+  return code.includes('-') ? 'recovery' : 'yubico'
+}
+
+async function requestTicket(
+  node: TrustedNode,
+  params: { username: string; password: string; 'tfa-challenge'?: string },
+): Promise<LoginResult> {
+  const call = { method: 'POST', path: '/access/ticket' } as const
+  const answer = await sendWithoutSession(node, {
+    ...call,
+    headers: { 'content-type': 'application/x-www-form-urlencoded' },
+    // Version 7 uses challenges only with new-format, which later versions ignore.
+    body: encodeParams({ ...params, 'new-format': true }),
+    repeatable: false,
+  })
+
+  const reply = readAnswer(call, answer, (text) => removeSecrets(text, [params.password]))
+  const { ticket, NeedTFA } = parseReply(TicketReply, reply)
+  return { ticket: new Secret(ticket), needsSecondFactor: NeedTFA || ticket.startsWith('PVE:!tfa!') }
+}
+
+async function sendWithoutSession(
+  { endpoint, tls }: TrustedNode,
+  request: Omit<Outgoing, 'url' | 'isSlow'>,
+): Promise<Answer> {
+  const endpoints = new Endpoints([endpoint], Date.now)
+  const transport = createTransport({ cluster: endpoint, endpoints, tls, connectTimeoutMs: loginTimeoutMs })
+  const deadline = startDeadline(loginTimeoutMs)
+  try {
+    return await transport.send({ ...request, url: `/api2/json${request.path}`, isSlow: false }, deadline)
+  } finally {
+    deadline.end()
+    await transport.close()
+  }
+}

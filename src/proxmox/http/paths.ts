@@ -1,0 +1,45 @@
+import { InvalidName } from '../errors.ts'
+
+/** A volume, such as `local:iso/debian.iso`, is the only argument that may have a slash. */
+const volumePath = /\/storage\/\*\/content\/\*$/
+
+/**
+ * Escapes the arguments in the path of a call.
+ * @param path as proxmox-api builds it: in the arguments only `/` is escaped
+ * @param template the same path with `*` for each argument
+ * @throws InvalidName for an argument that is empty, `.` or `..`, or contains a slash, a control character or half of a
+ * character, escaped or not: no node, guest, storage or UPID does
+ */
+export function escapePath(path: string, template: string): string {
+  const given = path.split('/')
+  const wanted = template.split('/')
+  if (given.length !== wanted.length) throw new TypeError(`path does not fit ${template}`)
+  return given
+    .map((part, i) => {
+      if (wanted[i] !== '*') return fixed(part, i)
+      const isVolume = i === wanted.length - 1 && volumePath.test(template)
+      return isVolume ? part.split('%2F').map(segment).join('/') : segment(part)
+    })
+    .join('/')
+}
+
+function fixed(part: string, position: number): string {
+  if (position > 0 && !/^[A-Za-z0-9_-]+$/.test(part)) throw new TypeError(`no such path: ${JSON.stringify(part)}`)
+  return part
+}
+
+function segment(value: string): string {
+  if (isUnusable(value) || isUnusable(unescaped(value))) {
+    throw new InvalidName(`not usable in a path: ${JSON.stringify(value)}`)
+  }
+  return encodeURIComponent(value)
+}
+
+function isUnusable(value: string): boolean {
+  return value === '' || value === '.' || value === '..' || /[/\p{Cc}\p{Cs}]/u.test(value)
+}
+
+// Not `decodeURIComponent`, which throws for a text in which only some of the escapes are valid.
+function unescaped(value: string): string {
+  return value.replace(/%([\dA-F]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
+}

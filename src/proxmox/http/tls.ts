@@ -1,0 +1,124 @@
+import type { X509Certificate } from 'node:crypto'
+import { Socket } from 'node:net'
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
+import { buildConnector } from 'undici'
+import { CertificateMismatch, CertificateUntrusted } from '../errors.ts'
+
+/** How the certificates of a cluster are verified. Without settings: by the authorities of the system, as for web sites. */
+export interface TlsTrust {
+  /** PEM of the authority that has signed the certificates, `/etc/pve/pve-root-ca.pem`. Names are checked too. */
+  ca?: string | undefined
+  /** SHA-256 fingerprints, `AB:CD:…`, of which a node must show one. With `ca`, both must hold. */
+  fingerprints?: readonly string[] | undefined
+  /**
+   * Asked when these settings refuse a certificate: the fingerprints that a trusted member of a cluster reports for the host.
+   * A join replaces the certificate that the configuration names.
+   */
+  readMemberFingerprints?: (() => Promise<string[]>) | undefined
+}
+
+/** No connection was made, so nothing was sent. `cause` says why. */
+export class NotConnected extends Error {
+  constructor(cause: unknown) {
+    super(cause instanceof Error ? cause.message : String(cause), { cause })
+  }
+}
+
+/**
+ * A connector for undici that verifies the server before undici gets the socket. `seen` is called with each certificate that
+ * is trusted.
+ */
+export function trustingConnector(
+  trust: TlsTrust,
+  connectTimeoutMs: number,
+  seen?: (certificate: X509Certificate) => void,
+): buildConnector.connector {
+  const pins = (trust.fingerprints ?? []).map(normalizeFingerprint)
+  const connect = buildConnector({
+    timeout: connectTimeoutMs,
+    secureContext: secureContextOf(trust),
+    ...(pins.length === 0 ? {} : pinning(trust)),
+  })
+  return (options, callback) => {
+    const connecting: unknown = connect(options, (...result) => {
+      const [error, socket] = result
+      const endpoint = `https://${options.host}`
+      if (error) return callback(new NotConnected(untrusted(endpoint, error) ?? error), null)
+      // Asked for once: Node 20 takes it off the chain, and a second call gives the next one, the authority's.
+      const shown = pins.length > 0 || seen ? (socket as TLSSocket).getPeerX509Certificate() : undefined
+      const mismatch = pins.length === 0 ? undefined : compare(endpoint, pins, shown)
+      if (mismatch) {
+        socket.destroy()
+        return callback(new NotConnected(mismatch), null)
+      }
+      if (shown) seen?.(shown)
+      callback(null, socket)
+    })
+    // While a call waits, its deadline keeps the process alive. A connection alone must not.
+    if (connecting instanceof Socket) connecting.unref()
+  }
+}
+
+/** Like `trustingConnector`, but after a refused certificate it connects again with `readMemberFingerprints`. */
+export function memberConnector(trust: TlsTrust, connectTimeoutMs: number): buildConnector.connector {
+  const { readMemberFingerprints } = trust
+  let connector = trustingConnector(trust, connectTimeoutMs)
+  if (!readMemberFingerprints) return connector
+
+  return (options, callback) => {
+    connector(options, async (...first) => {
+      const cause = first[0]?.cause
+      const isRefused = cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted
+      const fingerprints = isRefused ? await readMemberFingerprints().catch(() => []) : []
+      const pins = fingerprints.filter(isFingerprint)
+      if (pins.length === 0) return callback(...first)
+
+      const asMember = trustingConnector({ fingerprints: pins }, connectTimeoutMs)
+      asMember(options, (...second) => {
+        if (second[0] === null) connector = asMember
+        callback(...second)
+      })
+    })
+  }
+}
+
+const isFingerprint = (text: string): boolean => /^(?:[\dA-F]{2}:){31}[\dA-F]{2}$/i.test(text)
+
+const secureContexts = new Map<TlsTrust['ca'], SecureContext>()
+
+/** Created once for each authority, because Node would otherwise read it again for every connection. */
+function secureContextOf({ ca }: TlsTrust): SecureContext {
+  const context = secureContexts.get(ca) ?? createSecureContext({ ca })
+  secureContexts.set(ca, context)
+  return context
+}
+
+// With pins alone there is no authority by which Node could verify the certificate, so it must not reject it. Instead `compare`
+// checks every socket before undici gets it and writes the first byte. A resumed TLS session has no certificate to compare,
+// hence no session cache.
+function pinning(trust: TlsTrust): { rejectUnauthorized: boolean; maxCachedSessions: number } {
+  return { rejectUnauthorized: trust.ca !== undefined, maxCachedSessions: 0 }
+}
+
+/** The names of all errors with which Node refuses a certificate: https://nodejs.org/api/tls.html#x509-certificate-error-codes */
+const certificateErrors = /CERT|SIGNATURE|ISSUER|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH/
+
+function untrusted(endpoint: string, error: Error): CertificateUntrusted | undefined {
+  const { code } = error as { code?: unknown }
+  return typeof code === 'string' && certificateErrors.test(code) ? new CertificateUntrusted(endpoint, code) : undefined
+}
+
+function compare(endpoint: string, pins: readonly string[], shown: X509Certificate | undefined) {
+  const got = shown?.fingerprint256
+  return got !== undefined && pins.includes(got) ? undefined : new CertificateMismatch(endpoint, pins, got)
+}
+
+/** In upper case with colons, as Node and Proxmox write it. @throws TypeError for anything but 32 bytes in hex */
+function normalizeFingerprint(text: string): string {
+  const hex = text
+    .trim()
+    .replace(/^sha-?256[:= ]\s*/i, '')
+    .replaceAll(':', '')
+  if (!/^[\dA-F]{64}$/i.test(hex)) throw new TypeError(`not a SHA-256 fingerprint: ${JSON.stringify(text)}`)
+  return (hex.toUpperCase().match(/../g) as string[]).join(':')
+}

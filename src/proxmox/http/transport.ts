@@ -1,0 +1,156 @@
+import { Agent, type buildConnector, WebSocket } from 'undici'
+import { LostJob } from '../../core/errors.ts'
+import {
+  type Attempt,
+  type Call,
+  CertificateMismatch,
+  CertificateUntrusted,
+  OutcomeUnknown,
+  Unreachable,
+} from '../errors.ts'
+import { type Deadline, startDeadline } from './deadline.ts'
+import type { Endpoints, Preference } from './endpoints.ts'
+import { type Answer, ExchangeFailed, exchange } from './exchange.ts'
+import { currentSendCheck } from './send-check.ts'
+import { memberConnector, NotConnected, type TlsTrust, trustingConnector } from './tls.ts'
+
+export interface Outgoing extends Call {
+  /** With its query. */
+  url: string
+  headers: Record<string, string>
+  body?: string
+  /** It changes nothing, so it may be sent to several endpoints one after another: reads and logins. */
+  repeatable: boolean
+  /** Slow even on a healthy node: one endpoint gets the whole time, and a timeout does not count against it. */
+  isSlow: boolean
+}
+
+export interface Transport {
+  /**
+   * Sends a request to the best endpoint and, if that fails, to the next one. A write is sent to another endpoint only if the
+   * first one cannot have received it. Throws `Unreachable`, `CertificateMismatch`, `CertificateUntrusted`, `OutcomeUnknown`, or the reason of the
+   * caller's signal.
+   */
+  send(outgoing: Outgoing, deadline: Deadline, preference?: Preference): Promise<Answer>
+  /** Its certificate is verified like that of any request. */
+  openSocket(url: string, headers: Record<string, string>): WebSocket
+  close(): Promise<void>
+}
+
+/** pveproxy closes idle connections after 5 s. Closing them earlier avoids requests on a connection that is just ending. */
+const keepAliveMs = 3_000
+const mostConnections = 24
+
+export function createTransport(o: {
+  cluster: string
+  endpoints: Endpoints
+  tls: TlsTrust
+  connectTimeoutMs: number
+}): Transport {
+  const common = {
+    connect: connectorFor(o),
+    connections: mostConnections,
+    // `Deadline` limits the whole request instead.
+    headersTimeout: 0,
+    bodyTimeout: 0,
+  }
+  const readAgent = new Agent({ ...common, keepAliveTimeout: keepAliveMs, keepAliveMaxTimeout: keepAliveMs })
+  // If the server closes a reused connection, nobody knows whether it received the write. So each write gets a new
+  // connection (`pipelining: 0` switches keep-alive off).
+  const writeAgent = new Agent({ ...common, pipelining: 0 })
+
+  function attempt(outgoing: Outgoing, endpoint: string, deadline: Deadline): Promise<Answer> {
+    const options = {
+      origin: endpoint,
+      path: outgoing.url,
+      method: outgoing.method,
+      headers: outgoing.headers,
+      body: outgoing.body ?? null,
+    }
+    if (outgoing.repeatable) return exchange(readAgent, options, deadline.signal)
+    return exchange(writeAgent, options, deadline.signal, currentSendCheck())
+  }
+
+  async function send(outgoing: Outgoing, deadline: Deadline, preference?: Preference): Promise<Answer> {
+    const attempts: Attempt[] = []
+    const untried = o.endpoints.order(preference)
+    let hasRetried = false
+    for (let endpoint = untried.shift(); endpoint !== undefined; endpoint = untried.shift()) {
+      const mayShorten = outgoing.repeatable && !outgoing.isSlow && untried.length > 0
+      const attemptDeadline = mayShorten ? shortenDeadline(deadline) : deadline
+      try {
+        const answer = await attempt(outgoing, endpoint, attemptDeadline)
+        // An endpoint that the caller insisted on does not become the first choice for others.
+        if (preference?.only === undefined) o.endpoints.answered(endpoint)
+        else o.endpoints.reached(endpoint)
+        return answer
+      } catch (error) {
+        const { sent, cause } = failureOf(error)
+        if (!outgoing.repeatable && sent) throw new OutcomeUnknown(outgoing, endpoint, cause)
+        if (cause instanceof LostJob) throw cause
+        if (deadline.isCancelled) throw deadline.signal.reason
+        const timedOut = sent && attemptDeadline.signal.aborted
+        if (!timedOut || !outgoing.isSlow) o.endpoints.failed(endpoint)
+        attempts.push({ endpoint: endpoint, cause, timedOut })
+        if (deadline.signal.aborted) break
+        // A reused connection may have been dead already, so one endpoint gets a second attempt.
+        if (sent && !attemptDeadline.signal.aborted && !hasRetried) {
+          hasRetried = true
+          untried.push(endpoint)
+        }
+      } finally {
+        if (attemptDeadline !== deadline) attemptDeadline.end()
+      }
+    }
+    throw errorOf(outgoing, o, attempts)
+  }
+
+  return {
+    send,
+    openSocket: (url, headers) => new WebSocket(url, { protocols: ['binary'], headers, dispatcher: writeAgent }),
+    async close() {
+      await Promise.all([readAgent.destroy(), writeAgent.destroy()])
+    },
+  }
+}
+
+/** Checks configured endpoints as the configuration says. For others, a trusted node has named the certificate. */
+function connectorFor(o: { endpoints: Endpoints; tls: TlsTrust; connectTimeoutMs: number }): buildConnector.connector {
+  const configured = memberConnector(o.tls, o.connectTimeoutMs)
+  const learned = new Map<string, buildConnector.connector>()
+  return (options, callback) => {
+    const endpoint = `https://${options.host}`
+    if (o.endpoints.isConfigured(endpoint)) return configured(options, callback)
+    const fingerprint = o.endpoints.fingerprintAt(endpoint)
+    if (fingerprint === undefined) return callback(new NotConnected(new Error('not a member any more')), null)
+    const connector = learned.get(fingerprint) ?? trustingConnector({ fingerprints: [fingerprint] }, o.connectTimeoutMs)
+    learned.set(fingerprint, connector)
+    connector(options, callback)
+  }
+}
+
+/** Proxmox delays the refusal of a token by 3 s. With less time, a refusal would look like a timeout. */
+const tokenRefusalMs = 4_000
+
+/** While there are other endpoints to try, one gets half of the remaining time, but if possible enough to refuse a token. */
+function shortenDeadline(deadline: Deadline): Deadline {
+  const remainingMs = deadline.remainingMs()
+  const shareMs = remainingMs > tokenRefusalMs ? Math.max(tokenRefusalMs, remainingMs / 2) : remainingMs / 2
+  return startDeadline(shareMs, deadline.signal)
+}
+
+function failureOf(error: unknown): { sent: boolean; cause: unknown } {
+  if (!(error instanceof ExchangeFailed)) throw error
+  return { sent: error.sent, cause: error.cause instanceof NotConnected ? error.cause.cause : error.cause }
+}
+
+function errorOf(
+  call: Call,
+  { cluster, endpoints }: { cluster: string; endpoints: Endpoints },
+  attempts: readonly Attempt[],
+): Error {
+  // A wrong certificate at a configured endpoint is the most useful error, because it does not go away by itself.
+  const causes = attempts.filter(({ endpoint }) => endpoints.isConfigured(endpoint)).map(({ cause }) => cause)
+  const refused = causes.find((cause) => cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted)
+  return refused ?? new Unreachable(call, cluster, attempts)
+}

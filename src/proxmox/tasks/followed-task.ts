@@ -1,0 +1,113 @@
+import type { Task, TaskLog, Upid } from '../port.ts'
+import { percentOf } from './progress.ts'
+import { type ParsedUpid, parseUpid } from './upid.ts'
+
+/** The last known state of a task. */
+export interface TaskState {
+  upid: Upid
+  /** False without `exit`: the node no longer has the task. */
+  running: boolean
+  /** `OK`, `WARNINGS: n`, or the error. */
+  exit?: string
+  /** Seconds on the clock of the node that runs it. */
+  starttime: number
+  endtime?: number
+  /** 0 to 100, from its log; of the current disk or guest if there are several. */
+  percent?: number
+  /** The newest lines, oldest first. */
+  logTail: string[]
+  logTotal: number
+  /** Milliseconds on our clock: since then its node does not answer, and everything else may be out of date. */
+  unknownSince?: number
+}
+
+const tailLines = 20
+
+/** Computes the state of one task from the answers of Proxmox. Sends no requests. */
+export class FollowedTask {
+  readonly parsed: ParsedUpid
+  wantsLog = false
+  /** It is not in the task list of its node, so its own status must be read. */
+  isUnlisted = false
+  /** Its log has its last line, so it should have ended. */
+  hasLastLine = false
+  #state: TaskState
+  /** The number of lines up to the end of `logTail`. */
+  #tailEnd = 0
+  #nextLine = 0
+  #readAfterEnd = false
+
+  constructor(upid: Upid) {
+    this.parsed = parseUpid(upid)
+    this.#state = { upid, running: true, starttime: this.parsed.starttime, logTail: [], logTotal: 0 }
+  }
+
+  get state(): TaskState {
+    return this.#state
+  }
+
+  get isRunning(): boolean {
+    return this.#state.running
+  }
+
+  get hasEndtime(): boolean {
+    return this.#state.endtime !== undefined
+  }
+
+  get isUnknown(): boolean {
+    return this.#state.unknownSince !== undefined
+  }
+
+  /** The task is running, or its log has not been read since it ended. */
+  get hasUnreadLog(): boolean {
+    return this.wantsLog && !this.#readAfterEnd
+  }
+
+  /** Takes over what a task list or the task's own status says. */
+  update(task: Task): void {
+    const { unknownSince: _, ...known } = this.#state
+    this.isUnlisted = false
+    if (task.exit === undefined) {
+      this.#state = known // Once a task has ended it stays so: a list may be older than its own status.
+      return
+    }
+    const end = task.endtime === undefined ? {} : { endtime: task.endtime }
+    this.#state = { ...known, running: false, exit: task.exit, ...end }
+  }
+
+  /** The node no longer has the task. */
+  markVanished(): void {
+    const { unknownSince: _, ...known } = this.#state
+    this.#state = { ...known, running: false }
+    this.#readAfterEnd = true
+  }
+
+  markUnreachable(nowMs: number): void {
+    this.#state = { ...this.#state, unknownSince: this.#state.unknownSince ?? nowMs }
+  }
+
+  /** The next line to read, counted from 0. The last line is read again: it may have been incomplete. */
+  get nextLogStart(): number {
+    return this.#nextLine
+  }
+
+  /** Adds a page of the log. `wasRunning`: when the page was requested. */
+  addLog(page: TaskLog, start: number, wasRunning: boolean): void {
+    const end = start + page.lines.length
+    const isWhole = page.total <= end
+    const before = start === this.#tailEnd - 1 ? this.#state.logTail.slice(0, -1) : []
+    const logTail = [...before, ...page.lines].slice(-tailLines)
+    const percent = percentOf(this.parsed.type, page.lines)
+    this.#tailEnd = end
+    // Of a log that is much longer than a page, only the end is read.
+    this.#nextLine = isWhole ? Math.max(0, page.total - 1) : Math.max(end, page.total - tailLines)
+    this.#state = { ...this.#state, logTail, logTotal: page.total, ...(percent === undefined ? {} : { percent }) }
+    this.hasLastLine = isWhole && (logTail.at(-1)?.startsWith('TASK ') ?? false)
+    if (isWhole && !wasRunning) this.#readAfterEnd = true
+  }
+
+  /** The log could not be read. If the task has ended, it is not tried again. */
+  skipLog(): void {
+    if (!this.#state.running) this.#readAfterEnd = true
+  }
+}

@@ -1,0 +1,91 @@
+import { createHash } from 'node:crypto'
+import { Refused } from '../../core/errors.ts'
+import { findGuest, findNode } from '../../core/guests/find.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { Words } from '../../core/ports.ts'
+import { redact } from '../../core/redact.ts'
+import type { Node, Proxmox, Resources, Task } from '../port.ts'
+import { isUpid, parseUpid } from './upid.ts'
+
+type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
+
+const nodeTimeoutMs = 4000
+const shownIdPattern = /^t-[\da-f]{6}$/i
+const mostSearchedPerNode = 5000
+const shortIdPattern = /^(.+)-([\da-f]{8})-([\da-f]{1,8})$/i
+
+/** Node, start time and process id, such as `pve1-6b2e238d-107b`. A UPID is too long for a table, and chats take `:100:` for an emoji. */
+export function shortIdOf(upid: string): string {
+  const { node, starttime, pid } = parseUpid(upid)
+  return `${node}-${starttime.toString(16).padStart(8, '0')}-${pid.toString(16)}`
+}
+
+/** `t-4f2a9c`: what people see of a task's id. */
+export const shownTaskId = (upid: string): string => `t-${createHash('sha256').update(upid).digest('hex').slice(0, 6)}`
+
+export function taskTone({ exit }: Task): 'busy' | 'good' | 'warning' | 'bad' {
+  if (exit === undefined) return 'busy'
+  if (exit === 'OK') return 'good'
+  return exit.startsWith('WARNINGS') ? 'warning' : 'bad'
+}
+
+/** `qmstart 100` */
+export const taskTitle = ({ type, id }: Task): string => `${type} ${id}`.trim()
+
+export const taskUser = ({ user, tokenid }: Task): string => (tokenid === undefined ? user : `${user}!${tokenid}`)
+
+/** Proxmox's own words for the end of a task. */
+export const taskResult = ({ exit }: Task, words: Words): string =>
+  exit === undefined ? words.jobStates.running : redact(exit)
+
+/** A deleted guest has no name any more, but its tasks are still listed. @throws Refused as `findGuest` */
+export const findTaskVmid = ({ guests }: Resources, given: string, cluster: string): number =>
+  /^[1-9]\d{2,8}$/.test(given) ? Number(given) : findGuest(guests, given, cluster).vmid
+
+/** The tasks of these nodes, newest first, in one request for each. `unreadNodes` are offline or do not answer. */
+export async function readTasks(
+  proxmox: Proxmox,
+  nodes: readonly Node[],
+  filter: Filter,
+): Promise<{ tasks: Task[]; unreadNodes: string[] }> {
+  const lists = await requestEach(nodes, async ({ name, status }) => {
+    if (status !== 'online') return 'unread'
+    return proxmox
+      .tasks(name, { source: 'all', ...filter }, { timeoutMs: nodeTimeoutMs })
+      .catch(() => 'unread' as const)
+  })
+  const tasks = lists.filter((list) => list !== 'unread').flat()
+  return {
+    tasks: tasks.sort((a, b) => b.starttime - a.starttime),
+    unreadNodes: nodes.filter((_, i) => lists[i] === 'unread').map(({ name }) => name),
+  }
+}
+
+export const isTaskId = (given: string): boolean =>
+  /^UPID:/i.test(given) || shortIdPattern.test(given) || shownIdPattern.test(given)
+
+/** The task with this UPID, short id or shown id. @throws Refused `unknown-task`, `ambiguous-id`, and as `findNode` */
+export async function findTask(proxmox: Proxmox, nodes: readonly Node[], given: string): Promise<Task> {
+  if (shownIdPattern.test(given)) return findByShownId(proxmox, nodes, given)
+  const shortId = (isUpid(given) ? shortIdOf(given) : given).toLowerCase()
+  const [, nodeName, hexTime] = shortIdPattern.exec(shortId) ?? []
+  if (nodeName === undefined || hexTime === undefined) throw new Refused('unknown-task', { given })
+  const startSeconds = Number.parseInt(hexTime, 16)
+  const node = findNode(nodes, nodeName, proxmox.cluster).name
+  const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds, limit: 1000 })
+  const task = tasks.find(({ upid }) => shortIdOf(upid).toLowerCase() === shortId)
+  if (!task) throw new Refused('unknown-task', { given })
+  return task
+}
+
+async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], given: string): Promise<Task> {
+  const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { limit: mostSearchedPerNode })
+  const matches = tasks.filter(({ upid }) => shownTaskId(upid) === given.toLowerCase())
+  const [task] = matches
+  if (!task && unreadNodes.length > 0) throw new Refused('no-tasks')
+  if (!task) throw new Refused('unknown-task', { given })
+  if (matches.length === 1) return task
+
+  const ids = matches.map(({ upid }) => shortIdOf(upid)).join(', ')
+  throw new Refused('ambiguous-id', { given, ids, list: 'task list' })
+}

@@ -1,0 +1,27 @@
+import { fill } from '../../core/language.ts'
+import type { Words } from '../../core/ports.ts'
+import type { Guest, Task } from '../port.ts'
+
+/** `qmstart` and `vzstart` are both `start`. */
+const guestTaskPattern = /^(?:qm|vz|ha)(.+)$/
+
+/**
+ * `Start web1 (100)` for `qmstart 100`. A type without words of its own keeps Proxmox's name.
+ * @param guests those that the task may be about
+ */
+export function describeTask({ type, id }: Task, guests: readonly Guest[], { taskTypes }: Words): string {
+  const texts: Record<string, string> = taskTypes
+  const name = guests.find(({ vmid }) => String(vmid) === id)?.name
+  const subject = name === undefined || name.endsWith(` ${id}`) ? id : `${name} (${id})`
+  const text = texts[type] ?? texts[guestTaskPattern.exec(type)?.[1] ?? type] ?? `${type} {subject}`
+  return fill(text, { subject }).trim()
+}
+
+/** The guests that have had their VMID since before this task, as far as the listed tasks tell. */
+export function guestsAtTimeOf(task: Task, listed: readonly Task[], guests: readonly Guest[]): readonly Guest[] {
+  const wasDeletedSince = listed.some(
+    ({ type, id, starttime, exit }) =>
+      id === task.id && type.endsWith('destroy') && exit === 'OK' && starttime >= task.starttime,
+  )
+  return wasDeletedSince ? [] : guests
+}

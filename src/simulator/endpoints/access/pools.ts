@@ -1,0 +1,117 @@
+/** Resource pools. */
+import { fail } from '../../fault.ts'
+import type { Pool } from '../../model/access.ts'
+import { storageOnNode } from '../../model/storages.ts'
+import { nodeByName } from '../../model.ts'
+import { type Context, type Json, type Routes, requireEntry, withCfsLock } from '../../router.ts'
+import { guestEntry, storageEntry } from '../resources.ts'
+import { USER_LOCK } from './users.ts'
+
+export const routes: Routes = {
+  'GET /pools': list,
+  'POST /pools': create,
+  'PUT /pools': update,
+  'DELETE /pools': remove,
+  'GET /pools/{poolid}': read,
+  'PUT /pools/{poolid}': update,
+  'DELETE /pools/{poolid}': remove,
+}
+
+function findPool(ctx: Context): Pool {
+  const poolid = ctx.str('poolid')
+  return requireEntry(ctx.config.access.pools, poolid, `pool '${poolid}' does not exist`)
+}
+
+function list(ctx: Context): Json {
+  const wanted = ctx.optStr('poolid')
+  if (wanted !== undefined) {
+    ctx.check(`/pool/${wanted}`, 'Pool.Audit')
+    return [read(ctx)]
+  }
+  return [...ctx.config.access.pools.values()]
+    .filter(({ poolid }) => ctx.can(`/pool/${poolid}`, 'Pool.Audit'))
+    .map(({ poolid, comment }) => ({ poolid, comment }))
+}
+
+function read(ctx: Context) {
+  const pool = findPool(ctx)
+  return { poolid: pool.poolid, comment: pool.comment, members: members(ctx, pool) }
+}
+
+function members(ctx: Context, pool: Pool): Json[] {
+  const type = ctx.optStr('type')
+  const guests = [...pool.vmids].flatMap((vmid) => {
+    const guest = ctx.config.guests.get(vmid)
+    if (!guest || (type !== undefined && type !== guest.type) || !ctx.can(`/vms/${vmid}`, 'VM.Audit')) return []
+    return [{ ...guestEntry(ctx, guest), pool: undefined, hastate: undefined, tags: undefined }]
+  })
+  if (type !== undefined && type !== 'storage') return guests
+  const storages = [...pool.storages].flatMap((storage) => {
+    const entry = ctx.config.storages.get(storage)
+    if (!entry || !ctx.can(`/storage/${storage}`, 'Datastore.Audit')) return []
+    const other = storageOnNode(entry, ctx.node.name) ? undefined : nodeByName(ctx.sim, entry.nodes?.[0] ?? '')
+    return [storageEntry(ctx, entry, other ?? ctx.node)]
+  })
+  return [...guests, ...storages]
+}
+
+function create(ctx: Context) {
+  const poolid = ctx.str('poolid')
+  return withCfsLock(ctx, USER_LOCK, 'create pool failed: ', () => {
+    const { pools } = ctx.config.access
+    if (pools.has(poolid)) throw fail(`pool '${poolid}' already exists`)
+    const parent = poolid.split('/').slice(0, -1).join('/')
+    if (parent !== '' && !pools.has(parent)) throw fail(`parent '${parent}' of pool '${poolid}' does not exist`)
+    pools.set(poolid, { poolid, comment: ctx.optStr('comment'), vmids: new Set(), storages: new Set() })
+  })
+}
+
+function update(ctx: Context) {
+  return withCfsLock(ctx, USER_LOCK, 'update pools failed: ', () => {
+    const pool = findPool(ctx)
+    pool.comment = ctx.optStr('comment') ?? pool.comment
+    for (const vmid of ctx.list('vms')) changeGuest(ctx, pool, Number(vmid))
+    for (const storage of ctx.list('storage')) changeStorage(ctx, pool, storage)
+  })
+}
+
+function changeGuest(ctx: Context, pool: Pool, vmid: number) {
+  ctx.checkAny(`/vms/${vmid}`, 'VM.Allocate', 'Permissions.Modify')
+  if (ctx.flag('delete')) {
+    if (!pool.vmids.delete(vmid)) throw fail(`VM ${vmid} is not a pool member`)
+    return
+  }
+  if (pool.vmids.has(vmid)) throw fail(`VM ${vmid} is already a pool member`)
+  const other = [...ctx.config.access.pools.values()].find((one) => one.vmids.has(vmid))
+  if (other && !ctx.flag('allow-move')) {
+    throw fail(`VM ${vmid} belongs already to pool '${other.poolid}' and 'allow-move' is not set`)
+  }
+  other?.vmids.delete(vmid)
+  pool.vmids.add(vmid)
+}
+
+function changeStorage(ctx: Context, pool: Pool, storage: string) {
+  ctx.checkAny(`/storage/${storage}`, 'Datastore.Allocate', 'Permissions.Modify')
+  if (ctx.flag('delete')) {
+    if (!pool.storages.delete(storage)) throw fail(`Storage '${storage}' is not a pool member`)
+    return
+  }
+  if (pool.storages.has(storage)) throw fail(`Storage '${storage}' is already a pool member`)
+  pool.storages.add(storage)
+}
+
+function remove(ctx: Context) {
+  return withCfsLock(ctx, USER_LOCK, 'delete pool failed: ', () => {
+    const pool = findPool(ctx)
+    const { poolid } = pool
+    const child = [...ctx.config.access.pools.keys()].find((one) => one.startsWith(`${poolid}/`))
+    if (child !== undefined) throw fail(`pool '${poolid}' is not empty (contains pool '${child}')`)
+    // A pool may name guests and storages that do not exist.
+    const vmid = [...pool.vmids].find((one) => ctx.config.guests.has(one))
+    if (vmid !== undefined) throw fail(`pool '${poolid}' is not empty (contains VM ${vmid})`)
+    const storage = [...pool.storages].find((one) => ctx.config.storages.has(one))
+    if (storage !== undefined) throw fail(`pool '${poolid}' is not empty (contains storage '${storage}')`)
+    ctx.config.access.pools.delete(poolid)
+    ctx.config.access.acl = ctx.config.access.acl.filter((entry) => entry.path !== `/pool/${poolid}`)
+  })
+}

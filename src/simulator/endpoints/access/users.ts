@@ -1,0 +1,182 @@
+/** Users and their API tokens. */
+
+import { badParams, fail } from '../../fault.ts'
+import { removeUserAcl, type Token, type User } from '../../model/access.ts'
+import type { ClusterConfig } from '../../model.ts'
+import { authId } from '../../permissions.ts'
+import { splitList } from '../../properties.ts'
+import { bit, type Context, type Json, type Routes, requireEntry, withCfsLock } from '../../router.ts'
+
+export const routes: Routes = {
+  'GET /access/users': listUsers,
+  'POST /access/users': createUser,
+  'GET /access/users/{userid}': (ctx) => describe(findUser(ctx)),
+  'PUT /access/users/{userid}': updateUser,
+  'DELETE /access/users/{userid}': deleteUser,
+  'GET /access/users/{userid}/token': (ctx) => tokenList(findUser(ctx)),
+  'GET /access/users/{userid}/token/{tokenid}': (ctx) => tokenInfo(findToken(ctx)),
+  'GET /access/tfa/{userid}': (ctx) => secondFactors(findUser(ctx)),
+  'POST /access/users/{userid}/token/{tokenid}': createToken,
+  'PUT /access/users/{userid}/token/{tokenid}': updateToken,
+  'DELETE /access/users/{userid}/token/{tokenid}': deleteToken,
+}
+
+/** pmxcfs's lock around user.cfg. */
+export const USER_LOCK = 'file-user_cfg'
+
+function findUser(ctx: Context): User {
+  const userid = ctx.str('userid')
+  return requireEntry(ctx.config.access.users, userid, `no such user ('${userid}')`)
+}
+
+function findToken(ctx: Context): Token {
+  const { userid, tokens } = findUser(ctx)
+  const tokenid = ctx.str('tokenid')
+  return requireEntry(tokens, tokenid, `no such token '${tokenid}' for user '${userid}'`)
+}
+
+const PERSONAL = ['comment', 'email', 'firstname', 'lastname', 'keys'] as const
+
+const personal = (user: User) => Object.fromEntries(PERSONAL.map((key) => [key, user[key]]))
+
+function listUsers(ctx: Context) {
+  const full = ctx.flag('full')
+  const enabled = ctx.optNum('enabled')
+  return [...ctx.config.access.users.values()]
+    .filter((user) => user.userid === authId(ctx.auth) || maySee(ctx, user))
+    .filter((user) => enabled === undefined || bit(user.enable) === enabled)
+    .sort((a, b) => (a.userid < b.userid ? -1 : 1))
+    .map((user) => ({
+      userid: user.userid,
+      enable: bit(user.enable),
+      expire: user.expire,
+      'realm-type': realmType(ctx.config, user),
+      ...personal(user),
+      groups: full ? user.groups.join(',') : undefined,
+      tokens: full ? tokensOrNull(user, tokenList(user)) : undefined,
+    }))
+}
+
+const secondFactors = ({ tfa }: User) =>
+  tfa ? [{ id: 'totp:1', type: 'totp', description: '', created: 1_700_000_000, enable: 1 }] : []
+
+function maySee(ctx: Context, user: User) {
+  const paths = ['/access/groups', ...user.groups.map((group) => `/access/groups/${group}`)]
+  return paths.some((path) => ctx.can(path, 'User.Modify') || ctx.can(path, 'Sys.Audit'))
+}
+
+const realmType = (config: ClusterConfig, user: User) =>
+  config.access.realms.get(user.userid.split('@').at(-1) ?? '')?.type
+
+function describe(user: User) {
+  const tokens = Object.fromEntries([...user.tokens.values()].map((token) => [token.tokenid, tokenInfo(token)]))
+  return {
+    enable: bit(user.enable),
+    expire: user.expire,
+    ...personal(user),
+    groups: user.groups,
+    tokens: tokensOrNull(user, tokens),
+  }
+}
+
+/** Proxmox answers null for a user without tokens. */
+const tokensOrNull = (user: User, tokens: Json): Json => (user.tokens.size === 0 ? null : tokens)
+
+const tokenInfo = (token: Token) => ({ privsep: bit(token.privsep), expire: token.expire, comment: token.comment })
+
+const tokenList = (user: User) =>
+  [...user.tokens.values()].map((token) => ({ tokenid: token.tokenid, ...tokenInfo(token) }))
+
+function createUser(ctx: Context) {
+  const userid = ctx.str('userid')
+  return withCfsLock(ctx, USER_LOCK, 'create user failed: ', () => {
+    const { users, realms } = ctx.config.access
+    if (users.has(userid)) throw fail(`user '${userid}' already exists`)
+    const realm = userid.split('@').at(-1) ?? ''
+    const password = ctx.optStr('password')
+    if (password !== undefined && !realms.has(realm)) throw fail(`authentication domain '${realm}' does not exist`)
+    const user: User = { userid, enable: true, expire: 0, email: '', groups: [], tokens: new Map() }
+    applyPersonal(ctx, user)
+    setGroups(ctx, user, false)
+    if (password !== undefined && realm === 'pam') ctx.node.shadow.set(userid, password)
+    else if (password !== undefined) user.password = password
+    users.set(userid, user)
+  })
+}
+
+function updateUser(ctx: Context) {
+  return withCfsLock(ctx, USER_LOCK, 'update user failed: ', () => {
+    const user = findUser(ctx)
+    applyPersonal(ctx, user)
+    setGroups(ctx, user, ctx.flag('append'))
+  })
+}
+
+function applyPersonal(ctx: Context, user: User) {
+  for (const key of PERSONAL) {
+    const value = ctx.optStr(key)
+    if (value !== undefined) user[key] = value
+  }
+  user.enable = (ctx.optNum('enable') ?? bit(user.enable)) === 1
+  user.expire = ctx.optNum('expire') ?? user.expire
+}
+
+function setGroups(ctx: Context, user: User, append: boolean) {
+  const text = ctx.optStr('groups')
+  if (text === undefined) return
+  const groups = splitList(text)
+  const missing = groups.find((group) => !ctx.config.access.groups.has(group))
+  if (missing !== undefined) throw fail(`no such group '${missing}'`)
+  user.groups = [...new Set([...(append ? user.groups : []), ...groups])]
+}
+
+function deleteUser(ctx: Context) {
+  return withCfsLock(ctx, USER_LOCK, 'delete user failed: ', () => {
+    ctx.config.access.users.delete(ctx.str('userid'))
+    removeUserAcl(ctx.config.access, ctx.str('userid'))
+  })
+}
+
+async function createToken(ctx: Context) {
+  const user = findUser(ctx)
+  const tokenid = ctx.str('tokenid')
+  if (user.tokens.has(tokenid)) throw badParams({ tokenid: 'Token already exists.' })
+  const given = ctx.optNum('privsep')
+  const expire = ctx.optNum('expire')
+  const comment = ctx.optStr('comment')
+  const secret = ctx.sim.random.uuid()
+  await withCfsLock(ctx, USER_LOCK, 'generating token failed: ', () => {
+    user.tokens.set(tokenid, { tokenid, secret, privsep: (given ?? 1) === 1, expire: expire ?? 0, comment })
+  })
+  return {
+    'full-tokenid': `${user.userid}!${tokenid}`,
+    value: secret,
+    // As text if it was sent, as a number if it is the default.
+    info: { privsep: given?.toString() ?? 1, expire: expire?.toString(), comment },
+  }
+}
+
+async function updateToken(ctx: Context) {
+  const token = findToken(ctx)
+  const dropped = ctx.list('delete')
+  const [expire, privsep] = [ctx.optNum('expire'), ctx.optNum('privsep')]
+  await withCfsLock(ctx, USER_LOCK, 'updating token info failed: ', () => {
+    token.comment = dropped.includes('comment') ? undefined : (ctx.optStr('comment') ?? token.comment)
+    token.expire = dropped.includes('expire') ? 0 : (expire ?? token.expire)
+    token.privsep = dropped.includes('privsep') || (privsep ?? bit(token.privsep)) === 1
+  })
+  // Proxmox returns as text what was sent.
+  const info = tokenInfo(token)
+  return { ...info, expire: expire?.toString() ?? info.expire, privsep: privsep?.toString() ?? info.privsep }
+}
+
+function deleteToken(ctx: Context) {
+  return withCfsLock(ctx, USER_LOCK, 'deleting token failed: ', () => {
+    const { tokenid } = findToken(ctx)
+    const user = findUser(ctx)
+    user.tokens.delete(tokenid)
+    const ugid = `${user.userid}!${tokenid}`
+    const { access } = ctx.config
+    access.acl = access.acl.filter((entry) => entry.type !== 'token' || entry.ugid !== ugid)
+  })
+}

@@ -1,0 +1,112 @@
+/** Backup jobs, and which guests and volumes they cover. The simulation stores the jobs but never runs them. */
+import { badParams, fail, forbidden } from '../../fault.ts'
+import { type DriveEntry, disksOf } from '../../model/drives.ts'
+import type { GuestConfig } from '../../model/guests.ts'
+import { parseProperties, splitList } from '../../properties.ts'
+import { bit, type Context, type Json, type Params, type Routes, withCfsLock } from '../../router.ts'
+
+export const routes: Routes = {
+  'GET /cluster/backup': (ctx) =>
+    [...ctx.config.backupJobs.keys()].map((id) => ({ ...show(ctx, id), 'next-run': nextRun(ctx.now) })),
+  'POST /cluster/backup': (ctx) => change(ctx, () => create(ctx)),
+  'GET /cluster/backup/{id}': (ctx) => show(ctx, ctx.str('id')),
+  'PUT /cluster/backup/{id}': (ctx) => change(ctx, () => update(ctx)),
+  'DELETE /cluster/backup/{id}': (ctx) =>
+    change(ctx, () => {
+      if (!ctx.config.backupJobs.delete(ctx.str('id'))) throw noSuchJob(ctx)
+    }),
+  'GET /cluster/backup/{id}/included_volumes'(ctx) {
+    const job = jobOf(ctx)
+    return { children: [...ctx.config.guests.values()].filter((guest) => covers(ctx, job, guest)).map(showVolumes) }
+  },
+  'GET /cluster/backup-info/not-backed-up'(ctx) {
+    const jobs = [...ctx.config.backupJobs.values()]
+    return [...ctx.config.guests.values()]
+      .filter((guest) => !jobs.some((job) => covers(ctx, job, guest)))
+      .map(({ vmid, type, keys }) => ({ vmid, type, name: keys.name ?? keys.hostname }))
+  },
+}
+
+type Job = Record<string, string | number>
+
+const noSuchJob = (ctx: Context) => badParams({ id: `No such job '${ctx.str('id')}'` })
+
+function jobOf(ctx: Context): Job {
+  const job = ctx.config.backupJobs.get(ctx.str('id'))
+  if (!job) throw noSuchJob(ctx)
+  return job
+}
+
+const show = (ctx: Context, id: string) => {
+  const { 'prune-backups': prune, ...job } = ctx.config.backupJobs.get(id) ?? jobOf(ctx)
+  return { id, type: 'vzdump', ...job, 'prune-backups': prune && parseProperties(String(prune)) }
+}
+
+/** Schedules are not evaluated: every job's next run is at the next full hour. */
+const nextRun = (now: number) => (Math.floor(now / 3600) + 1) * 3600
+
+function change(ctx: Context, apply: () => void) {
+  const pool = ctx.optStr('pool')
+  if (pool !== undefined && !ctx.config.access.pools.has(pool)) throw forbidden(`pool '${pool}' does not exist`)
+  return withCfsLock(ctx, 'file-jobs_cfg', '', apply)
+}
+
+function keysIn({ params }: Context): Job {
+  const { id: _, delete: __, starttime, dow, ...given } = params as Params & Job
+  const schedule = starttime === undefined ? {} : { schedule: [dow, starttime].filter(Boolean).join(' ') }
+  return { ...given, ...schedule }
+}
+
+function create(ctx: Context) {
+  const { config } = ctx
+  const id = ctx.optStr('id') ?? `backup-${ctx.sim.random.uuid().slice(0, 13)}`
+  const job = { enabled: 1, ...keysIn(ctx) }
+  checkSelection(job)
+  if (config.backupJobs.has(id)) throw fail(`Job '${id}' already exists`)
+  config.backupJobs.set(id, job)
+}
+
+function update(ctx: Context) {
+  const id = ctx.str('id')
+  const keys = keysIn(ctx)
+  const remove = ctx.list('delete')
+  if (Object.keys(keys).length + remove.length === 0) throw fail('no options specified')
+  const old = ctx.config.backupJobs.get(id)
+  if (!old) throw fail('no such vzdump job')
+  const job = { ...old, ...keys }
+  for (const key of remove) delete job[key]
+  checkSelection(job)
+  ctx.config.backupJobs.set(id, job)
+}
+
+function checkSelection({ all, vmid }: Job) {
+  if (all === 1 && vmid !== undefined) throw badParams({ all: `option conflicts with option 'vmid'` })
+}
+
+function covers({ config }: Context, { all, vmid, pool, exclude }: Job, guest: GuestConfig): boolean {
+  const id = String(guest.vmid)
+  if (all === 1) return !splitList(exclude).includes(id)
+  if (pool !== undefined) return config.access.pools.get(String(pool))?.vmids.has(guest.vmid) ?? false
+  return splitList(vmid).includes(id)
+}
+
+function showVolumes(guest: GuestConfig): Json {
+  const { vmid, type, keys } = guest
+  const children = volumesForBackup(guest).map(({ key, drive, included, reason }) => ({
+    ...{ id: `${vmid}:${key}`, name: drive.file, included: bit(included), reason, leaf: 1 },
+  }))
+  return { id: vmid, type, name: keys.name ?? keys.hostname, children, leaf: bit(children.length === 0) }
+}
+
+/** The volumes of a guest, and whether and why backups contain them. */
+export function volumesForBackup({
+  type,
+  keys,
+}: Pick<GuestConfig, 'type' | 'keys'>): (DriveEntry & { included: boolean; reason: string })[] {
+  return disksOf(keys).map((disk) => {
+    const { backup } = disk.drive.options
+    if (type === 'qemu') return { ...disk, included: backup !== '0', reason: `backup=${backup === '0' ? 'no' : 'yes'}` }
+    if (disk.key === 'rootfs') return { ...disk, included: true, reason: 'rootfs' }
+    return { ...disk, included: backup === '1', reason: backup === '1' ? 'enabled' : 'disabled' }
+  })
+}

@@ -1,0 +1,81 @@
+/** The configuration and the state of replication jobs. Not recorded. */
+
+import { fail } from '../../fault.ts'
+import type { ReplicationJob } from '../../model/replication.ts'
+import { isPve9 } from '../../model.ts'
+import type { Context, Json, Routes } from '../../router.ts'
+
+export const routes: Routes = {
+  'GET /cluster/replication': listJobs,
+  'GET /nodes/{node}/replication': listStates,
+  'PUT /cluster/replication/{id}': updateJob,
+  'POST /nodes/{node}/replication/{id}/schedule_now': runNow,
+  'DELETE /cluster/replication/{id}': (ctx) => {
+    if (!ctx.config.replication?.has(ctx.str('id'))) throw fail(`no such job '${ctx.str('id')}'`)
+    // Without `force` a job is removed by its next run.
+    if (ctx.flag('force')) ctx.config.replication.delete(ctx.str('id'))
+    return null
+  },
+}
+
+/** Proxmox's default schedule. */
+const INTERVAL_SECONDS = 15 * 60
+
+function listJobs({ config }: Context): Json {
+  return [...(config.replication ?? [])].map(([id, { guest, target, isDisabled }]) => ({
+    id,
+    guest,
+    target,
+    type: 'local',
+    source: config.guests.get(guest)?.node,
+    disable: isDisabled ? 1 : undefined,
+  }))
+}
+
+function listStates({ now, config, node }: Context): Json {
+  const startOfInterval = (seconds: number): number => Math.floor(seconds / INTERVAL_SECONDS) * INTERVAL_SECONDS
+  return [...(config.replication ?? [])]
+    .filter(([, job]) => config.guests.get(job.guest)?.node === node.name)
+    .map(([id, { guest, target, error, hasNeverSynced, isDisabled, stalledAt, requestedAt = 0 }]) => {
+      const failCount = error === undefined ? 0 : 1
+      const lastTry = stalledAt ?? Math.max(startOfInterval(now), requestedAt)
+      return {
+        id,
+        guest,
+        target,
+        type: 'local',
+        error,
+        disable: isDisabled ? 1 : undefined,
+        fail_count: failCount,
+        last_try: lastTry,
+        last_sync: hasNeverSynced ? 0 : lastTry - failCount * INTERVAL_SECONDS,
+        next_sync: startOfInterval(lastTry) + INTERVAL_SECONDS,
+      }
+    })
+}
+
+function findJobToChange(ctx: Context): ReplicationJob {
+  const job = ctx.config.replication?.get(ctx.str('id'))
+  if (!job) throw fail(`no such replication job '${ctx.str('id')}'`)
+  if (isPve9(ctx.sim)) ctx.check(`/vms/${job.guest}`, 'VM.Replicate')
+  return job
+}
+
+/** Of the settings of a job, only `disable` is simulated. */
+function updateJob(ctx: Context): Json {
+  const job = findJobToChange(ctx)
+  if (ctx.params.disable !== undefined) job.isDisabled = ctx.flag('disable')
+  if (ctx.list('delete').includes('disable')) job.isDisabled = false
+  return null
+}
+
+/** Proxmox runs the job within a minute. Here it has run when the call returns. */
+function runNow(ctx: Context): Json {
+  const job = findJobToChange(ctx)
+  job.requestedAt = Math.floor(ctx.now)
+  delete job.stalledAt
+  if (job.keepsFailing) return null
+  delete job.error
+  delete job.hasNeverSynced
+  return null
+}

@@ -1,0 +1,141 @@
+/** The backup of one guest: its volumes are read, and an archive is written that also has its configuration. */
+import { fail } from '../../fault.ts'
+import type { GuestConfig } from '../../model/guests.ts'
+import type { Volume } from '../../model/storages.ts'
+import type { Context } from '../../router.ts'
+import { GIB, MIB, renderBytes } from '../../sizes.ts'
+import { logTime, type TaskHandle } from '../../tasks.ts'
+import { checkLock, findGuest, whileLocked } from '../guests/guest-configs.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { kill, launch } from '../qemu/qemu-process.ts'
+import { activate, requireVolume, storageHere } from '../storage/storage-access.ts'
+import { copySeconds, waitInSteps } from '../storage/storage-copy.ts'
+import { volumePath } from '../storage/storage-types.ts'
+import { freeOn } from '../storage/storage-volumes.ts'
+import { volumesForBackup } from './backup-jobs.ts'
+
+export const backUpGuest = (ctx: Context, task: TaskHandle, { vmid, type }: GuestConfig, storage: string) =>
+  withGuestLock(ctx, vmid, task, async () => {
+    const guest = findGuest(ctx, vmid, type)
+    const mode = ctx.optStr('mode') ?? 'snapshot'
+    const running = ctx.node.processes.has(vmid)
+    task.log(`INFO: status = ${running ? 'running' : 'stopped'}`)
+    checkLock(guest)
+    task.log(`INFO: backup mode: ${running ? mode : 'stop'}`)
+    task.log('INFO: ionice priority: 7')
+    const volumes = type === 'lxc' ? selectMounts(ctx, task, guest) : selectDisks(ctx, task, guest)
+    await whileLocked(ctx, vmid, 'backup', async () => {
+      if (running && mode === 'stop') await restart(ctx, task, guest)
+      await writeArchive(ctx, task, guest, storage, volumes)
+    })
+  })
+
+function selectDisks(ctx: Context, task: TaskHandle, guest: GuestConfig): Volume[] {
+  const { keys } = guest
+  if (keys.name !== undefined) task.log(`INFO: VM Name: ${keys.name}`)
+  return volumesForBackup(guest).flatMap(({ key, drive, included, reason }) => {
+    const { volume } = requireVolume(ctx, drive.file)
+    if (included) task.log(`INFO: include disk '${key}' '${drive.file}' ${drive.options.size}`)
+    else task.log(`INFO: exclude disk '${key}' '${drive.file}' (${reason})`)
+    return included ? volume : []
+  })
+}
+
+function selectMounts(ctx: Context, task: TaskHandle, guest: GuestConfig): Volume[] {
+  task.log(`INFO: CT Name: ${guest.keys.hostname}`)
+  return volumesForBackup(guest).flatMap(({ key, drive, included, reason }) => {
+    const where = `${key} ('${key === 'rootfs' ? '/' : drive.options.mp}')`
+    if (included) task.log(`INFO: including mount point ${where} in backup`)
+    else task.log(`INFO: excluding volume mount point ${where} from backup (${reason})`)
+    return included ? requireVolume(ctx, drive.file).volume : []
+  })
+}
+
+/** Mode `stop`: the guest is stopped, and started again before its volumes are read. */
+async function restart(ctx: Context, task: TaskHandle, { vmid, type }: GuestConfig) {
+  task.log('INFO: stopping virtual guest')
+  await task.sleep(5)
+  kill(ctx, vmid)
+  launch(ctx, findGuest(ctx, vmid, type))
+  task.log('INFO: resume VM')
+}
+
+const SUFFIXES: Record<string, string> = { zstd: '.zst', gzip: '.gz', '1': '.lzo', lzo: '.lzo' }
+
+async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, storage: string, volumes: Volume[]) {
+  const entry = storageHere(ctx, storage)
+  const backing = activate(ctx, entry)
+  const written = volumes.reduce((sum, { size, used = size }) => sum + used, 0)
+  const suffix = SUFFIXES[ctx.optStr('compress') ?? ''] ?? ''
+  const { name, format } = entry.type === 'pbs' ? nameOnServer(ctx, guest) : nameOfFile(ctx, guest, suffix)
+  const size = Math.max(MIB, Math.round(written * (suffix === '' ? 1 : 0.45)))
+  const archive: Volume = {
+    ...{ name, content: 'backup', format, size, vmid: guest.vmid, notes: notesFor(ctx, guest) },
+    ctime: Math.floor(ctx.sim.clock.now()),
+    archived: { ...guest.keys },
+    protected: ctx.flag('protected'),
+  }
+  task.log(`INFO: creating vzdump archive '${volumePath(entry, name)}'`)
+  const checkSpace = () => {
+    if (size > freeOn(backing)) throw fail('vma_queue_write: write error - Broken pipe')
+  }
+  checkSpace()
+  await (guest.type === 'lxc' ? readFiles(task, written) : readDisks(ctx, task, volumes, written))
+  // Something else may have filled the storage meanwhile.
+  checkSpace()
+  task.log(`INFO: archive file size: ${size < GIB ? `${Math.floor(size / MIB)}MB` : `${(size / GIB).toFixed(2)}GB`}`)
+  backing.volumes.push(archive)
+  if (archive.notes !== undefined) task.log('INFO: adding notes to backup')
+  if (archive.protected) task.log('INFO: marking backup as protected')
+}
+
+function nameOfFile({ node, sim }: Context, { type, vmid }: GuestConfig, suffix: string) {
+  const time = logTime(node, sim.clock.now()).replace(/[-:]/g, '_').replace(' ', '-')
+  const format = `${type === 'lxc' ? 'tar' : 'vma'}${suffix}`
+  return { name: `backup/vzdump-${type}-${vmid}-${time}.${format}`, format }
+}
+
+/** On a Proxmox Backup Server. Not recorded. */
+function nameOnServer({ sim }: Context, { type, vmid }: GuestConfig) {
+  const group = type === 'lxc' ? 'ct' : 'vm'
+  const time = new Date(sim.clock.now() * 1000).toISOString().replace(/\.\d+/, '')
+  return { name: `backup/${group}/${vmid}/${time}`, format: `pbs-${group}` }
+}
+
+function notesFor(ctx: Context, { keys, vmid }: GuestConfig) {
+  const values: Record<string, unknown> = {
+    guestname: keys.name ?? keys.hostname ?? '',
+    vmid,
+    node: ctx.node.name,
+    cluster: ctx.config.corosync?.name ?? 'standalone node',
+  }
+  return ctx
+    .optStr('notes-template')
+    ?.replaceAll(/\{\{(\w+)\}\}/g, (text, name: string) => String(values[name] ?? text))
+}
+
+async function readFiles(task: TaskHandle, bytes: number) {
+  await task.sleep(1 + copySeconds(bytes))
+  task.log(`INFO: Total bytes written: ${bytes} (${renderBytes(bytes).replace(' ', '')}, 140MiB/s)`)
+}
+
+async function readDisks(ctx: Context, task: TaskHandle, volumes: Volume[], written: number) {
+  const total = volumes.reduce((sum, { size }) => sum + size, 0)
+  const seconds = Math.max(1, copySeconds(total))
+  const speed = `${renderBytes(total / seconds)}/s`
+  task.log(`INFO: started backup task '${ctx.sim.random.uuid()}'`)
+  await waitInSteps(
+    task,
+    seconds,
+    (done, elapsed) => {
+      const percent = String(Math.floor(done * 100)).padStart(3)
+      const amount = `${renderBytes(total * done)} of ${renderBytes(total)}`
+      task.log(`INFO: ${percent}% (${amount}) in ${Math.round(elapsed)}s, read: ${speed}, write: ${speed}`)
+    },
+    3,
+  )
+  task.log(`INFO: transferred ${(total / GIB).toFixed(2)} GiB in ${Math.round(seconds)} seconds`)
+  const zero = total - written
+  if (zero <= 0) return
+  task.log(`INFO: backup is sparse: ${renderBytes(zero, 2)} (${Math.round((zero / total) * 100)}%) total zero data`)
+}

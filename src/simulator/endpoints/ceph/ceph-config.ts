@@ -1,0 +1,97 @@
+/** ceph.conf and the flags of the OSD map. */
+import { newCeph } from '../../ceph/create.ts'
+import { runCeph, updateCeph } from '../../ceph/run.ts'
+import { fail } from '../../fault.ts'
+import { bit, type Context, type Json, type Routes, withCfsLock } from '../../router.ts'
+import { configuredCeph, connect } from './ceph-access.ts'
+
+export const routes: Routes = {
+  'POST /nodes/{node}/ceph/init': init,
+  'GET /nodes/{node}/ceph/cfg/raw': showConfig,
+  'GET /cluster/ceph/flags': listFlags,
+  'PUT /cluster/ceph/flags': setFlags,
+  'GET /cluster/ceph/flags/{flag}': async (ctx) => bit((await connect(ctx)).flags.has(ctx.str('flag'))),
+  'PUT /cluster/ceph/flags/{flag}': (ctx) => setFlag(ctx, ctx.str('flag'), ctx.flag('value')),
+}
+
+/** A second call keeps the sizes and overwrites the networks. */
+function init(ctx: Context): Promise<void> {
+  if (!ctx.node.cephPackages) throw fail("Ceph Nautilus required - please run 'pveceph install'")
+  return withCfsLock(ctx, 'file-ceph_conf', '', () => {
+    const { config } = ctx.node
+    config.ceph ??= {
+      ...newCeph(ctx.sim),
+      defaultSize: ctx.optNum('size') ?? 3,
+      defaultMinSize: ctx.optNum('min_size') ?? 2,
+    }
+    runCeph(ctx.sim)
+    const network = ctx.optStr('network')
+    if (network === undefined) return
+    config.ceph.publicNetwork = network
+    config.ceph.clusterNetwork = ctx.optStr('cluster-network') ?? network
+  })
+}
+
+function showConfig(ctx: Context): string {
+  const ceph = configuredCeph(ctx)
+  return [
+    section('global', {
+      auth_client_required: 'cephx',
+      auth_cluster_required: 'cephx',
+      auth_service_required: 'cephx',
+      cluster_network: ceph.clusterNetwork,
+      fsid: ceph.fsid,
+      mon_allow_pool_delete: 'true',
+      mon_host: ceph.monitors.map(({ address }) => address).join(' '),
+      osd_pool_default_min_size: ceph.defaultMinSize,
+      osd_pool_default_size: ceph.defaultSize,
+      public_network: ceph.publicNetwork,
+    }),
+    section('client', { keyring: '/etc/pve/priv/$cluster.$name.keyring' }),
+    ...ceph.monitors.map(({ name, address }) => section(`mon.${name}`, { public_addr: address })),
+  ].join('')
+}
+
+function section(name: string, settings: Record<string, string | number>): string {
+  const lines = Object.entries(settings)
+    .filter(([, value]) => value !== '')
+    .map(([key, value]) => `\t${key} = ${value}\n`)
+  return `[${name}]\n${lines.join('')}\n`
+}
+
+const FLAGS = [
+  'nobackfill',
+  'nodeep-scrub',
+  'nodown',
+  'noin',
+  'noout',
+  'norebalance',
+  'norecover',
+  'noscrub',
+  'notieragent',
+  'noup',
+  'pause',
+]
+
+async function listFlags(ctx: Context): Promise<Json> {
+  const { flags } = await connect(ctx)
+  return FLAGS.map((name) => ({ name, value: bit(flags.has(name)) }))
+}
+
+async function setFlag(ctx: Context, flag: string, value: boolean): Promise<void> {
+  const ceph = await connect(ctx)
+  if (value) ceph.flags.add(flag)
+  else ceph.flags.delete(flag)
+  updateCeph(ctx.sim, ceph)
+}
+
+function setFlags(ctx: Context): string {
+  configuredCeph(ctx)
+  return ctx.task('cephsetflags', '', async (task) => {
+    const { flags } = await connect(ctx)
+    for (const flag of FLAGS.filter((name) => name in ctx.params && ctx.flag(name) !== flags.has(name))) {
+      task.log(`${ctx.flag(flag) ? 'set' : 'unset'} ${flag}`)
+      await setFlag(ctx, flag, ctx.flag(flag))
+    }
+  })
+}

@@ -1,0 +1,173 @@
+/** `/nodes/{node}/ceph/osd`. An OSD has one whole disk: separate devices for its database and log are not simulated. */
+import { addOsd, removeOsd } from '../../ceph/create.ts'
+import { type BucketTree, bucketsOf, listRoots } from '../../ceph/crush.ts'
+import { diskOf, isIn } from '../../ceph/daemons.ts'
+import { flagNames } from '../../ceph/health.ts'
+import { sum } from '../../ceph/placement.ts'
+import { updateCeph } from '../../ceph/run.ts'
+import { groupCountOn, usedBytesOf } from '../../ceph/usage.ts'
+import { badParams, fail, PveFault } from '../../fault.ts'
+import type { Ceph, Osd } from '../../model/ceph.ts'
+import type { DiskDevice } from '../../model/hardware.ts'
+import { bit, type Context, type Json, type Routes } from '../../router.ts'
+import { GIB, KIB } from '../../sizes.ts'
+import { deviceName, eraseDisk, requireDisk } from '../storage/disks.ts'
+import { addressesIn, configuredCeph, connect, connectToManager, versionKeys } from './ceph-access.ts'
+
+export const routes: Routes = {
+  'GET /nodes/{node}/ceph/osd': tree,
+  'POST /nodes/{node}/ceph/osd': create,
+  'DELETE /nodes/{node}/ceph/osd/{osdid}': destroy,
+  'GET /nodes/{node}/ceph/osd/{osdid}/metadata': metadata,
+  'POST /nodes/{node}/ceph/osd/{osdid}/in': (ctx) => mark(ctx, 'in'),
+  'POST /nodes/{node}/ceph/osd/{osdid}/out': (ctx) => mark(ctx, 'out'),
+}
+
+const findOsd = (ctx: Context, { osds }: Ceph): Osd | undefined => osds.find(({ id }) => id === ctx.optNum('osdid'))
+
+async function tree(ctx: Context): Promise<Json> {
+  const ceph = await connectToManager(ctx)
+  function showBucket({ id, type, name, buckets, osds }: BucketTree): Json {
+    const children = buckets.map(showBucket)
+    for (const osd of osds) {
+      const row = showOsd(ctx, ceph, osd)
+      // Proxmox gives the name of the bucket, whatever the machine is called.
+      if (type === 'host') row.host = name
+      children.push(row)
+    }
+    const bucket = { id: String(id), type, name, leaf: 0, reweight: -1, pgs: 0 }
+    return children.length > 0 ? { ...bucket, children } : bucket
+  }
+
+  return {
+    flags: [...flagNames(ceph), 'sortbitwise,recovery_deletes,purged_snapdirs,pglog_hardlimit'].join(),
+    root: { leaf: 0, children: listRoots(ceph).map(showBucket) },
+  }
+}
+
+const showOsd = ({ sim }: Context, ceph: Ceph, osd: Osd): Record<string, Json> => ({
+  id: String(osd.id),
+  name: `osd.${osd.id}`,
+  type: 'osd',
+  leaf: 1,
+  status: osd.isUp ? 'up' : 'down',
+  in: bit(isIn(osd)),
+  reweight: bit(isIn(osd)),
+  crush_weight: osd.sizeBytes / (1024 * GIB),
+  device_class: osd.deviceClass,
+  osdtype: 'bluestore',
+  pgs: osd.isUp ? sum(ceph.pools.map((pool) => groupCountOn(pool, osd))) : 0,
+  ...versionKeys(sim, osd),
+  ...statistics(ceph, osd),
+})
+
+/** Proxmox shows 1 KiB for an OSD that reports no size, so that it need not divide by zero. */
+function statistics(ceph: Ceph, osd: Osd): Record<string, number> {
+  if (!osd.isUp && !isIn(osd)) return {}
+  if (!osd.isUp || !isIn(osd))
+    return { total_space: KIB, bytes_used: 0, percent_used: 0, commit_latency_ms: 0, apply_latency_ms: 0 }
+  const usedBytes = usedBytesOf(ceph, osd)
+  return {
+    total_space: osd.sizeBytes,
+    bytes_used: usedBytes,
+    percent_used: (100 * usedBytes) / osd.sizeBytes,
+    commit_latency_ms: osd.latencyMs,
+    apply_latency_ms: osd.latencyMs,
+  }
+}
+
+async function metadata(ctx: Context): Promise<Json> {
+  const osd = findOsd(ctx, await connect(ctx))
+  if (!osd) throw fail(`error with 'osd metadata': mon_cmd failed - osd.${ctx.str('osdid')} does not exist`)
+  if (osd.node !== ctx.node.name) throw fail(`OSD '${osd.id}' does not exists on host '${ctx.node.name}'`)
+  return {
+    osd: {
+      id: osd.id,
+      hostname: osd.node,
+      osd_data: `/var/lib/ceph/osd/ceph-${osd.id}`,
+      osd_objectstore: 'bluestore',
+      encrypted: 0,
+    },
+    devices: [
+      {
+        device: 'block',
+        dev_node: osd.devpath,
+        physical_device: deviceName(osd),
+        type: osd.deviceClass,
+        size: osd.sizeBytes,
+      },
+    ],
+  }
+}
+
+async function create(ctx: Context): Promise<string> {
+  const { clusterNetwork } = configuredCeph(ctx)
+  checkOneDevice(ctx)
+  if (addressesIn(ctx.node, clusterNetwork).length === 0) {
+    throw fail(
+      `No address from ceph cluster network (${clusterNetwork}) found on node '${ctx.node.name}'. Check your network config.`,
+    )
+  }
+  const disk = requireUnusedDisk(ctx)
+  const ceph = await connect(ctx)
+  return ctx.task('cephcreateosd', deviceName(disk), async (task) => {
+    task.log(`create OSD on ${disk.devpath} (bluestore)`)
+    task.log(`wiping block device ${disk.devpath}`)
+    await task.sleep(8)
+    // Another task may have taken the disk meanwhile.
+    eraseDisk(requireUnusedDisk(ctx))
+    const osd = addOsd(ctx, ceph, disk)
+    osd.deviceClass = ctx.optStr('crush-device-class') ?? osd.deviceClass
+    task.log(`--> ceph-volume lvm activate successful for osd ID: ${osd.id}`)
+    task.log(`--> ceph-volume lvm create successful for: ${disk.devpath}`)
+  })
+}
+
+function checkOneDevice({ params }: Context): void {
+  const extra = ['db_dev', 'wal_dev', 'osds-per-device'].find((name) => name in params)
+  if (extra === undefined) return
+  if (extra !== 'osds-per-device' && 'osds-per-device' in params)
+    throw badParams({ [extra]: `cannot use 'osds-per-device' parameter with '${extra}'` })
+  throw new PveFault(501, `'${extra}' is not simulated`)
+}
+
+function requireUnusedDisk(ctx: Context): DiskDevice {
+  const disk = requireDisk(ctx.node, ctx.str('dev'))
+  if (disk.used !== '') throw fail(`device '${disk.devpath}' is already in use`)
+  return disk
+}
+
+async function mark(ctx: Context, placement: 'in' | 'out'): Promise<void> {
+  const ceph = await connect(ctx)
+  const osd = findOsd(ctx, ceph)
+  if (!osd) throw fail(`no such OSD '${ctx.str('osdid')}'`)
+  osd.placement = placement
+  updateCeph(ctx.sim, ceph)
+}
+
+/** Like Proxmox, this destroys the last copy of data without a word. */
+async function destroy(ctx: Context): Promise<string> {
+  const ceph = await connect(ctx)
+  const osd = findOsd(ctx, ceph)
+  const name = `osd.${ctx.str('osdid')}`
+  // Proxmox goes by the CRUSH tree here, not by the machine.
+  const parent = osd && bucketsOf(osd).at(-1)
+  if (!osd || parent?.type !== 'host' || parent.name !== ctx.node.name) {
+    throw fail(
+      `OSD ${name} does not belong to node ${ctx.node.name}! at /usr/share/perl5/PVE/API2/Ceph/OSD.pm line 1008.`,
+    )
+  }
+  if (isIn(osd)) throw fail('osd is in use (in == 1)')
+  if (osd.isUp) throw fail('osd is still running (up == 1)')
+  return ctx.task('cephdestroyosd', name, async (task) => {
+    task.log(`destroy OSD ${name}`)
+    await task.sleep(3)
+    task.log(`Remove ${name} from the CRUSH map`)
+    removeOsd(ceph, osd)
+    updateCeph(ctx.sim, ceph)
+    if (!ctx.flag('cleanup')) return
+    const disk = diskOf(ctx.sim, osd)
+    if (disk && !disk.failsWipe) eraseDisk(disk)
+    else task.log(`command '/usr/sbin/ceph-volume lvm zap --osd-id ${osd.id} --destroy' failed: exit code 1`)
+  })
+}

@@ -1,0 +1,135 @@
+/** The status of Ceph, its CRUSH map and releases, and the versions and hosts of its daemons. */
+import { showCrushMap } from '../../ceph/crush.ts'
+import { isIn, listedManagers } from '../../ceph/daemons.ts'
+import { countCopies, healthChecks } from '../../ceph/health.ts'
+import { listReleases } from '../../ceph/install.ts'
+import { allGroups, isActive, misplacedCopyCount, sum } from '../../ceph/placement.ts'
+import { stateOfGroup } from '../../ceph/recovery.ts'
+import { OBJECT_BYTES, objectsPerGroup, usedBytesOf } from '../../ceph/usage.ts'
+import type { Ceph, CephDaemon } from '../../model/ceph.ts'
+import { usedOn } from '../../model/storages.ts'
+import { clusterNodes } from '../../model.ts'
+import { sha1Hex } from '../../random.ts'
+import type { Context, Json, Routes } from '../../router.ts'
+import { connect, versionKeys } from './ceph-access.ts'
+
+export const routes: Routes = {
+  'GET /cluster/ceph/status': status,
+  'GET /nodes/{node}/ceph/status': status,
+  'GET /cluster/ceph/metadata': metadata,
+  'GET /nodes/{node}/ceph/crush': async (ctx) => showCrushMap(await connect(ctx)),
+  'GET /nodes/{node}/ceph/releases': listReleases,
+}
+
+const MAX_DETAILS = 50
+
+async function status(ctx: Context): Promise<Json> {
+  const ceph = await connect(ctx)
+  const { fsid, osds, quorum } = ceph
+  const mons = ceph.monitors
+    .filter(({ membership }) => membership === 'member')
+    .map(({ name, address }, rank) => ({ name, rank, addr: `${address}:6789/0` }))
+  const [active, ...standbys] = listedManagers(ceph)
+  return {
+    fsid,
+    health: health(ceph),
+    quorum: mons.filter(({ name }) => quorum.includes(name)).map(({ rank }) => rank),
+    quorum_names: [...quorum],
+    monmap: { fsid, mons },
+    mgrmap: {
+      available: active !== undefined,
+      active_name: active?.name ?? '',
+      standbys: standbys.map(({ name }) => ({ name })),
+    },
+    osdmap: {
+      num_osds: osds.length,
+      num_up_osds: osds.filter(({ isUp }) => isUp).length,
+      num_in_osds: osds.filter(isIn).length,
+      num_remapped_pgs: allGroups(ceph).filter(({ group }) => misplacedCopyCount(group) > 0).length,
+    },
+    pgmap: { ...groupFigures(ceph), ...spaceFigures(ceph), ...recoveryFigures(ceph) },
+  }
+}
+
+function health(ceph: Ceph): Json {
+  const checks = healthChecks(ceph)
+  const isMuted = (code: string): boolean => ceph.mutedChecks?.includes(code) ?? false
+  const audible = checks.filter(({ code }) => !isMuted(code))
+  const worst = audible.find(({ severity }) => severity === 'HEALTH_ERR') ?? audible[0]
+  const entries = checks.map(({ code, severity, message, details }) => {
+    const detail = details.slice(0, MAX_DETAILS).map((line) => ({ message: line }))
+    return [code, { severity, muted: isMuted(code), summary: { message, count: details.length }, detail }]
+  })
+  const mutes = checks.filter(({ code }) => isMuted(code)).map(({ code, message }) => ({ code, summary: message }))
+  return { status: worst?.severity ?? 'HEALTH_OK', checks: Object.fromEntries(entries), mutes }
+}
+
+function groupFigures(ceph: Ceph): Record<string, Json> {
+  const states = allGroups(ceph).map(({ pool, group }) => stateOfGroup(ceph, pool, group))
+  return {
+    num_pools: ceph.pools.length,
+    num_pgs: states.length,
+    num_objects: sum(ceph.pools.map((pool) => objectsPerGroup(pool) * pool.groups.length)),
+    pgs_by_state: [...new Set(states)].map((name) => ({
+      state_name: name,
+      count: states.filter((state) => state === name).length,
+    })),
+  }
+}
+
+function spaceFigures(ceph: Ceph): Record<string, number> {
+  const osds = ceph.osds.filter(isIn)
+  const totalBytes = sum(osds.map(({ sizeBytes }) => sizeBytes))
+  const usedBytes = sum(osds.map((osd) => usedBytesOf(ceph, osd)))
+  return {
+    data_bytes: sum(ceph.pools.map(({ backing }) => usedOn(backing))),
+    bytes_total: totalBytes,
+    bytes_used: usedBytes,
+    bytes_avail: totalBytes - usedBytes,
+  }
+}
+
+/** Ceph leaves these out while they are zero. */
+function recoveryFigures(ceph: Ceph): Record<string, number> {
+  const figures: Record<string, number> = {}
+  const copies = countCopies(ceph)
+  for (const kind of ['degraded', 'misplaced'] as const) {
+    if (copies[kind] === 0) continue
+    figures[`${kind}_objects`] = copies[kind]
+    figures[`${kind}_total`] = copies.total
+    figures[`${kind}_ratio`] = copies[kind] / copies.total
+  }
+  const groups = allGroups(ceph)
+  const inactiveCount = groups.filter(({ pool, group }) => !isActive(pool, group)).length
+  if (inactiveCount > 0) figures.inactive_pgs_ratio = inactiveCount / groups.length
+  if (ceph.isRecovering) {
+    figures.recovering_bytes_per_sec = ceph.recoveryBytesPerSecond
+    figures.recovering_objects_per_sec = Math.floor(ceph.recoveryBytesPerSecond / OBJECT_BYTES)
+  }
+  return figures
+}
+
+async function metadata(ctx: Context): Promise<Json> {
+  const node: Record<string, Json> = {}
+  for (const { name, cephPackages } of clusterNodes(ctx.sim, ctx.node)) {
+    // A node reports its version only while /etc/pve/ceph.conf exists.
+    if (!cephPackages || !ctx.node.config.ceph) continue
+    const { version } = cephPackages
+    node[name] = { version: { str: version, parts: version.split('.') }, buildcommit: sha1Hex(version) }
+  }
+  if (ctx.optStr('scope') === 'versions') return { node }
+  const { monitors, managers, osds } = await connect(ctx)
+  const describe = (daemon: CephDaemon): Record<string, string> => ({
+    hostname: daemon.node,
+    ...versionKeys(ctx.sim, daemon),
+  })
+  const byId = (daemons: CephDaemon[]): Json =>
+    Object.fromEntries(daemons.map((daemon) => [`${daemon.name}@${daemon.node}`, describe(daemon)]))
+  return {
+    node,
+    mon: byId(monitors),
+    mgr: byId(managers),
+    mds: {},
+    osd: osds.map((osd) => ({ id: osd.id, ...describe(osd), hostname: osd.reportedHostname ?? osd.node })),
+  }
+}

@@ -1,0 +1,97 @@
+/** Deletes VMs and containers. Only a lock is reported in the task, other errors at once. */
+
+import { fail } from '../../fault.ts'
+import { dropFromRules } from '../../ha/config.ts'
+import { disksOf, unusedOf } from '../../model/drives.ts'
+import { type GuestConfig, type GuestType, guestName, sidOf } from '../../model/guests.ts'
+import { isHaManaged } from '../../model/ha.ts'
+import { storageOnNode } from '../../model/storages.ts'
+import { splitList } from '../../properties.ts'
+import type { Context, Json, Routes } from '../../router.ts'
+import type { TaskHandle } from '../../tasks.ts'
+import { checkRootOnly } from '../qemu/qemu-rights.ts'
+import { ownVolume } from '../qemu/qemu-volumes.ts'
+import { activate, findVolume } from '../storage/storage-access.ts'
+import { deleteVolume } from '../storage/storage-volumes.ts'
+import { checkLock, checkProtection, checkWritable, findGuest, forgetGuest } from './guest-configs.ts'
+import { withGuestLock } from './guest-locks.ts'
+
+export const routes: Routes = {
+  'DELETE /nodes/{node}/qemu/{vmid}': (ctx) => remove(ctx, 'qemu'),
+  'DELETE /nodes/{node}/lxc/{vmid}': (ctx) => remove(ctx, 'lxc'),
+}
+
+function remove(ctx: Context, type: GuestType): Json {
+  checkRootOnly(ctx, 'skiplock')
+  check(ctx, type)
+  const taskType = type === 'lxc' ? 'vzdestroy' : 'qmdestroy'
+  return ctx.task(taskType, ctx.vmid, (task) => withGuestLock(ctx, ctx.vmid, task, () => destroy(ctx, type, task)))
+}
+
+function check(ctx: Context, type: GuestType): GuestConfig {
+  const { vmid } = ctx
+  const guest = findGuest(ctx, vmid, type)
+  const name = guestName(guest)
+  checkProtection(guest, `can't remove ${name}`)
+  if (!ctx.flag('purge') && isHaManaged(ctx.config, sidOf(guest))) {
+    throw fail(`unable to remove ${name} - used in HA resources and purge parameter not set.`)
+  }
+  if (!ctx.node.processes.has(vmid)) return guest
+  throw fail(
+    type === 'lxc' ? `unable to destroy ${name} - container is running` : `${name} is running - destroy failed`,
+  )
+}
+
+async function destroy(ctx: Context, type: GuestType, task: TaskHandle) {
+  const { vmid } = ctx
+  const guest = check(ctx, type)
+  if (!ctx.flag('skiplock')) checkLock(guest)
+  checkLinkedClones(ctx, guest)
+  for (const volid of volumesOf(ctx, guest)) await deleteVolume(ctx, task, volid)
+  if (ctx.flag('destroy-unreferenced-disks')) await deleteUnreferenced(ctx, task)
+  await task.sleep(0.9)
+  checkWritable(ctx, vmid)
+  if (ctx.flag('purge')) purge(ctx, guest, task)
+  forgetGuest(ctx, vmid)
+}
+
+/** Throws before any volume is deleted. */
+function checkLinkedClones(ctx: Context, guest: GuestConfig) {
+  for (const { drive } of disksOf(guest.keys)) {
+    const found = findVolume(ctx, drive.file)
+    if (found?.backing.volumes.some((other) => other.parent === found.volume.name)) {
+      throw fail(`base volume '${drive.file}' is still in use by linked cloned`)
+    }
+  }
+}
+
+/** Disks, unused disks and saved memory. */
+function volumesOf(ctx: Context, { vmid, keys, snapshots }: GuestConfig): string[] {
+  const disks = [...disksOf(keys), ...unusedOf(keys)].map(({ drive }) => drive.file)
+  const states = [keys, ...snapshots.map((snapshot) => snapshot.keys)].flatMap(({ vmstate }) => vmstate ?? [])
+  return [...new Set([...disks, ...states.map(String)])].flatMap((volid) => ownVolume(ctx, vmid, volid) ?? [])
+}
+
+/** Deletes volumes with the VM's number that are in no configuration. */
+async function deleteUnreferenced(ctx: Context, task: TaskHandle) {
+  for (const entry of ctx.config.storages.values()) {
+    if (!storageOnNode(entry, ctx.node.name) || !entry.content.includes('images')) continue
+    const { volumes } = activate(ctx, entry)
+    const own = volumes.filter(({ vmid, content }) => vmid === ctx.vmid && content === 'images')
+    for (const { name } of own) await deleteVolume(ctx, task, `${entry.storage}:${name}`)
+  }
+}
+
+/** Removes the guest from backup jobs, replication and HA. */
+function purge({ config, vmid }: Context, guest: GuestConfig, task: TaskHandle) {
+  const name = guestName(guest)
+  task.log(`purging ${name} from related configurations..`)
+  for (const job of config.backupJobs.values()) {
+    const others = splitList(job.vmid).filter((id) => id !== String(vmid))
+    if (job.vmid !== undefined) job.vmid = others.join(',')
+  }
+  for (const [id, job] of config.replication ?? []) if (job.guest === vmid) config.replication?.delete(id)
+  if (!config.ha.resources.delete(sidOf(guest))) return
+  dropFromRules(config.ha, sidOf(guest))
+  task.log(`NOTE: removed ${name} from HA resource configuration.`)
+}

@@ -1,0 +1,156 @@
+/** Snapshots of VMs and containers. Except for reserved names, errors are reported in the task (daily/snapshot.jsonl.gz). */
+
+import { fail } from '../../fault.ts'
+import { disksOf, isCloudinit, sizeOfDrive } from '../../model/drives.ts'
+import type { GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'
+import type { NodeContext } from '../../model.ts'
+import { bit, type Context, type Json, type Routes } from '../../router.ts'
+import type { TaskHandle } from '../../tasks.ts'
+import { startInTask } from '../qemu/qemu-power.ts'
+import { kill, launch } from '../qemu/qemu-process.ts'
+import { resumeLog, runningKeys, saveMemory } from '../qemu/qemu-suspend.ts'
+import { findVolume, requireVolume } from '../storage/storage-access.ts'
+import { deleteVolume } from '../storage/storage-volumes.ts'
+import { showSnapshot } from './guest-config.ts'
+import { checkLock, editGuest, findGuest, findSnapshot, guestDigest, whileLocked } from './guest-configs.ts'
+import { withGuestLock } from './guest-locks.ts'
+import { areSupported } from './guest-template.ts'
+
+type Run = (ctx: Context, guest: GuestConfig, task: TaskHandle) => Promise<void>
+
+const routesFor = (type: GuestType): Routes => {
+  const path = `/nodes/{node}/${type}/{vmid}/snapshot`
+  const prefix = type === 'lxc' ? 'vz' : 'qm'
+  // Only the beginning needs the file lock. Then the key `lock` protects the configuration.
+  const taskFor = (name: string, run: Run) => (ctx: Context) =>
+    ctx.task(prefix + name, ctx.vmid, async (task) => {
+      const guest = await withGuestLock(ctx, ctx.vmid, task, () => findGuest(ctx, ctx.vmid, type))
+      await run(ctx, guest, task)
+    })
+  const snapshotOf = (ctx: Context) => findSnapshot(findGuest(ctx, ctx.vmid, type), ctx.str('snapname'))
+  return {
+    [`GET ${path}`]: (ctx) => list(ctx, findGuest(ctx, ctx.vmid, type)),
+    [`POST ${path}`](ctx) {
+      const name = ctx.str('snapname')
+      if (name !== 'current' && name !== 'pending') return taskFor('snapshot', take)(ctx)
+      throw fail(`unable to use snapshot name '${name}' (reserved name)`)
+    },
+    [`DELETE ${path}/{snapname}`]: taskFor('delsnapshot', remove),
+    [`POST ${path}/{snapname}/rollback`]: taskFor('rollback', rollback),
+    [`GET ${path}/{snapname}/config`]: (ctx) => showSnapshot(ctx, snapshotOf(ctx)),
+    [`PUT ${path}/{snapname}/config`]: (ctx) =>
+      withGuestLock(ctx, ctx.vmid, ctx.worker, () => {
+        checkLock(findGuest(ctx, ctx.vmid, type))
+        const snapshot = snapshotOf(ctx)
+        snapshot.description = ctx.optStr('description') ?? snapshot.description
+      }),
+  }
+}
+
+export const routes: Routes = { ...routesFor('qemu'), ...routesFor('lxc') }
+
+function list(ctx: Context, guest: GuestConfig): Json {
+  const snapshots = guest.snapshots.map(({ name, description = '', snaptime, vmstate, parent, snapstate }) => ({
+    ...{ name, description, snaptime, parent, snapstate },
+    vmstate: guest.type === 'qemu' ? bit(vmstate) : undefined,
+  }))
+  const current = {
+    name: 'current',
+    description: 'You are here!',
+    digest: guestDigest(guest),
+    running: bit(ctx.node.processes.has(guest.vmid)),
+    parent: guest.parent,
+  }
+  return [...snapshots, current]
+}
+
+async function take(ctx: Context, guest: GuestConfig, task: TaskHandle) {
+  const { vmid } = ctx
+  const name = ctx.str('snapname')
+  if (guest.template) throw fail(`you can't take a snapshot if it's a template`)
+  checkLock(guest)
+  if (guest.snapshots.some((snapshot) => snapshot.name === name)) throw fail(`snapshot name '${name}' already used`)
+  if (!areSupported(ctx, guest.keys, 'snapshot')) throw fail('snapshot feature is not available')
+  const isRunning = ctx.node.processes.has(vmid) && guest.type === 'qemu'
+  const vmstate = isRunning && ctx.flag('vmstate')
+  const snapshot: GuestSnapshot = {
+    ...{ name, description: ctx.optStr('description'), parent: guest.parent, vmstate, snapstate: 'prepare' },
+    snaptime: Math.floor(ctx.sim.clock.now()),
+    keys: { ...guest.keys },
+  }
+  await whileLocked(ctx, vmid, 'snapshot', async () => {
+    editGuest(ctx, vmid, ({ snapshots }) => snapshots.push(snapshot))
+    try {
+      if (vmstate) {
+        const volid = await saveMemory(ctx, guest, `vm-${vmid}-state-${name}`, task)
+        Object.assign(snapshot.keys, { vmstate: volid, ...runningKeys(ctx, guest) })
+      }
+      for (const { key, drive } of disksOf(guest.keys)) {
+        if (guest.type === 'qemu') task.log(`snapshotting 'drive-${key}' (${drive.file})`)
+        if (isRunning) task.log('internal qemu snapshot')
+        await task.sleep(0.3)
+      }
+      editGuest(ctx, vmid, (edited) => {
+        delete snapshot.snapstate
+        edited.parent = name
+      })
+    } catch (error) {
+      editGuest(ctx, vmid, (edited) => removeSnapshot(edited, snapshot))
+      throw error
+    }
+  })
+}
+
+/** With saved memory the VM runs afterwards, otherwise it is off. */
+async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
+  const { vmid } = ctx
+  if (guest.template) throw fail(`you can't rollback if it's a template`)
+  const snapshot = findSnapshot(guest, ctx.str('snapname'))
+  checkLock(guest)
+  checkNewest(ctx, guest, snapshot)
+  await whileLocked(ctx, vmid, 'rollback', async () => {
+    kill(ctx, vmid)
+    await task.sleep(0.5)
+    for (const { drive } of disksOf(snapshot.keys).filter((disk) => !isCloudinit(disk.drive))) {
+      await task.sleep(0.3)
+      requireVolume(ctx, drive.file).volume.size = sizeOfDrive(drive)
+    }
+    editGuest(ctx, vmid, (edited) => {
+      const { vmstate: _, runningmachine: __, runningcpu: ___, 'running-nets-host-mtu': ____, ...keys } = snapshot.keys
+      const { description } = edited.keys
+      edited.keys = { ...keys, ...(description !== undefined && { description }) }
+      if (keys.vmgenid !== undefined) edited.keys.vmgenid = ctx.sim.random.uuid()
+      edited.pending = {}
+      edited.parent = snapshot.name
+    })
+  })
+  if (snapshot.vmstate) {
+    resumeLog(guest, task)
+    launch(ctx, guest)
+  } else if (ctx.flag('start')) startInTask(ctx, task, vmid)
+}
+
+/** ZFS can only go back to the newest snapshot of a disk. */
+function checkNewest(place: NodeContext, guest: GuestConfig, snapshot: GuestSnapshot) {
+  for (const { drive } of disksOf(snapshot.keys)) {
+    const found = findVolume(place, drive.file)
+    if (found?.entry.type !== 'zfspool' || guest.snapshots.at(-1) === snapshot) continue
+    throw fail(`can't rollback, '${snapshot.name}' is not most recent snapshot on '${drive.file}'`)
+  }
+}
+
+async function remove(ctx: Context, guest: GuestConfig, task: TaskHandle) {
+  const snapshot = findSnapshot(guest, ctx.str('snapname'))
+  if (!ctx.flag('force')) checkLock(guest)
+  await whileLocked(ctx, ctx.vmid, 'snapshot-delete', async () => {
+    await task.sleep(0.4 + 0.4 * disksOf(snapshot.keys).length)
+    if (snapshot.keys.vmstate !== undefined) await deleteVolume(ctx, task, String(snapshot.keys.vmstate))
+    editGuest(ctx, ctx.vmid, (edited) => removeSnapshot(edited, snapshot))
+  })
+}
+
+/** Snapshots after the removed one get its parent. */
+function removeSnapshot(guest: GuestConfig, { name, parent }: GuestSnapshot) {
+  guest.snapshots = guest.snapshots.filter((other) => other.name !== name)
+  for (const child of [...guest.snapshots, guest]) if (child.parent === name) child.parent = parent
+}

@@ -1,0 +1,131 @@
+/** Local disks of a guest that migrates: copied while it is stopped, mirrored by QEMU while it runs. */
+import { isDriveKey, parseDrive, printDrive } from '../../model/drives.ts'
+import type { NodeContext } from '../../model.ts'
+import { MIB, renderBytes } from '../../sizes.ts'
+import { logMirrorEnd, mirrorProgress, supportedFormat } from '../qemu/qemu-copy.ts'
+import { type FoundVolume, findVolume, requireVolume, storageHere } from '../storage/storage-access.ts'
+import { waitInSteps } from '../storage/storage-copy.ts'
+import { baseName, volumePath } from '../storage/storage-types.ts'
+import { createVolume, discardVolumes, imageName } from '../storage/storage-volumes.ts'
+import { editGuest } from './guest-configs.ts'
+import type { Migration } from './migration.ts'
+
+export const BYTES_PER_SECOND = 112 * MIB
+
+export interface LocalDisk {
+  key: string
+  volid: string
+  /** The volume on the target. */
+  copy?: FoundVolume
+}
+
+const onTarget = ({ place, target }: Migration): NodeContext => ({ sim: place.sim, node: target })
+
+/** Creates the volume on the target, with the same name if it is free there. */
+async function createCopy(migration: Migration, disk: LocalDisk, log = migration.log): Promise<FoundVolume> {
+  const there = onTarget(migration)
+  const { volume, entry: from } = requireVolume(migration.place, disk.volid)
+  const entry = storageHere(there, migration.mapping(from.storage))
+  const { size, used = size, content } = volume
+  const format = supportedFormat(entry, volume.format) ?? 'raw'
+  const name = imageName(entry, migration.vmid, baseName(volume.name).replace(/\.\w+$/, ''), format)
+  const isFree = !findVolume(there, `${entry.storage}:${name}`)
+  if (!isFree) log(`file '${volumePath(entry, name)}' already exists - importing with a different name`)
+  const wanted = { entry, vmid: migration.vmid, size, format, content, ...(isFree && { name }) }
+  disk.copy = await createVolume(there, { log, sleep: migration.sleep }, wanted)
+  if (disk.copy.volume.used !== undefined) disk.copy.volume.used = used
+  return disk.copy
+}
+
+const logTarget = ({ log }: Migration, { volid, copy }: LocalDisk) =>
+  log(`volume '${volid}' is '${copy?.volid}' on the target`)
+
+export async function copyOffline(migration: Migration, disks: LocalDisk[]) {
+  for (const disk of disks) {
+    await migration.sleep(1)
+    const { volid, volume } = await createCopy(migration, disk)
+    if (volume.format !== 'subvol') await copyWithDd(migration, volume.size)
+    migration.log(`successfully imported '${volid}'`)
+    logTarget(migration, disk)
+  }
+}
+
+async function copyWithDd(migration: Migration, size: number) {
+  const seconds = size / BYTES_PER_SECOND
+  await waitInSteps(
+    migration,
+    seconds,
+    (done, elapsed) => {
+      if (done < 1) migration.log(ddProgress(Math.floor(size * done), elapsed))
+    },
+    3,
+  )
+  const blocks = Math.floor(size / 65_536)
+  migration.log(`${blocks}+0 records in`)
+  migration.log(`${blocks}+0 records out`)
+  migration.log(ddProgress(size, seconds))
+}
+
+const ddProgress = (bytes: number, seconds: number) =>
+  `${bytes} bytes (${decimal(bytes)}, ${renderBytes(bytes, 0)}) copied, ${seconds.toFixed(0)} s, ` +
+  `${(bytes / Math.max(seconds, 0.01) / 1e6).toFixed(1)} MB/s`
+
+const decimal = (bytes: number) => (bytes < 1e9 ? `${Math.round(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`)
+
+/** The volumes are created when QEMU starts on the target. */
+export async function createMirrors(migration: Migration, disks: LocalDisk[]) {
+  for (const disk of disks) {
+    await createCopy(migration, disk, () => {})
+    logTarget(migration, disk)
+  }
+}
+
+export async function mirrorOnline(migration: Migration, disks: LocalDisk[]) {
+  const { vmid, log, task } = migration
+  log('starting storage migration')
+  for (const { key, copy } of disks) {
+    const { size } = copy!.volume
+    log(`${key}: start migration to nbd:unix:/run/qemu-server/${vmid}_nbd.migrate:exportname=drive-${key}`)
+    task.log(`drive mirror is starting for drive-${key}`)
+    await waitInSteps(migration, Math.max(1, size / BYTES_PER_SECOND), (done, elapsed) =>
+      task.log(mirrorProgress(key, size * done, size, elapsed)),
+    )
+  }
+  task.log(`all 'mirror' jobs are ready`)
+}
+
+export function endMirrors({ log, task }: Migration, disks: LocalDisk[]) {
+  task.log(`all 'mirror' jobs are ready`)
+  for (const { key } of disks) logMirrorEnd(task, key)
+  log('stopping NBD storage migration server on target.')
+}
+
+/** Replaces the volumes in the configuration, also in pending changes and snapshots, by their copies. */
+export function useCopies({ place, vmid, running }: Migration, disks: LocalDisk[]) {
+  const copies = new Map(disks.map(({ volid, copy }) => [volid, copy!]))
+  editGuest(place, vmid, ({ keys, pending, snapshots }) => {
+    for (const values of [keys, pending, ...snapshots.map((snapshot) => snapshot.keys)]) {
+      for (const [key, value] of Object.entries(values)) {
+        const { file, options } = parseDrive(String(value))
+        const copy = copies.get(file)
+        if (copy === undefined) continue
+        const format = running && isDriveKey(key) ? { format: copy.volume.format } : {}
+        values[key] = printDrive({ file: copy.volid, options: { ...options, ...format } })
+      }
+    }
+  })
+}
+
+/** After an error: from the target. */
+export function deleteCopies(migration: Migration, disks: LocalDisk[]) {
+  const copies = disks.flatMap(({ copy }) => copy?.volid ?? [])
+  discardVolumes(onTarget(migration), copies, migration.log)
+}
+
+/** After the migration: from the old node. */
+export const deleteSources = ({ place, log }: Migration, disks: LocalDisk[]) =>
+  discardVolumes(
+    place,
+    disks.map(({ volid }) => volid),
+    log,
+  )

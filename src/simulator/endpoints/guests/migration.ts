@@ -1,0 +1,105 @@
+/** Migrations of VMs and containers: the checks before the task, and what both tasks do alike. */
+import { badParams, fail } from '../../fault.ts'
+import { readRules } from '../../ha/rules.ts'
+import { type GuestType, guestName, sidOf } from '../../model/guests.ts'
+import { type NodeContext, nodeByName, reaches, type SimNode } from '../../model.ts'
+import { type Context, checkQuorum } from '../../router.ts'
+import { formatDuration, logTime, type TaskHandle } from '../../tasks.ts'
+
+/** The storage on the target for a storage of this node. */
+type StorageMap = (storage: string) => string
+
+export interface MigrationOptions {
+  withLocalDisks?: boolean
+  mapping?: StorageMap
+}
+
+export interface Migration extends Required<MigrationOptions> {
+  place: NodeContext
+  vmid: number
+  target: SimNode
+  task: TaskHandle
+  running: boolean
+  /** Adds the time to the line. */
+  log(line: string): void
+  /** Throws if the nodes lose their connection. */
+  sleep(seconds: number): Promise<void>
+  progress(percent: number): void
+  /** `duration 00:00:17` */
+  duration(): string
+}
+
+/** A parameter like `targetstorage`: one storage for all disks, or pairs `from:to`. Without it, or with `1`, the storages stay the same. */
+export function storageMap(text: string | undefined): StorageMap {
+  const pairs = text === undefined || text === '1' ? [] : text.split(',').map((pair) => pair.split(':'))
+  const all = pairs.find((pair) => pair.length === 1)?.[0]
+  return (storage) => pairs.find(([from, to]) => from === storage && to !== undefined)?.[1] ?? all ?? storage
+}
+
+const membersOf = ({ config }: Context) => (config.corosync?.nodes ?? []).map(({ name }) => name)
+
+export const otherNodes = (ctx: Context) => membersOf(ctx).filter((name) => name !== ctx.node.name)
+
+/** The node of the parameter `target`. */
+export function targetOf(ctx: Context): SimNode {
+  const target = ctx.str('target')
+  checkQuorum(ctx)
+  if (target === ctx.node.name) throw badParams({ target: 'target is local node.' })
+  const node = membersOf(ctx).includes(target) ? nodeByName(ctx.sim, target) : undefined
+  if (!node) throw fail(`no such cluster node '${target}'`)
+  return node
+}
+
+/** What HA rules mean for the migration of a guest. */
+export function haLimits({ config, vmid }: Context, type: GuestType) {
+  const rules = readRules(config.ha)
+  const sid = sidOf({ type, vmid })
+  const dependent = rules.together(sid)
+  const nodeOf = (other: string) => config.guests.get(Number(other.split(':')[1]))?.node
+  const blockingOn = (node: string) => {
+    const blocking = rules.apart(sid).filter((other) => nodeOf(other) === node)
+    return blocking.length > 0 ? blocking.map((other) => ({ sid: other, cause: 'resource-affinity' })) : undefined
+  }
+  return { dependent: dependent.length > 0 ? dependent : undefined, blockingOn }
+}
+
+export function newMigration(
+  place: NodeContext,
+  vmid: number,
+  target: SimNode,
+  task: TaskHandle,
+  { withLocalDisks = false, mapping = storageMap(undefined) }: MigrationOptions,
+): Migration {
+  const { clock } = place.sim
+  const startedAt = clock.now()
+  return {
+    ...{ place, vmid, target, task, withLocalDisks, mapping },
+    running: place.node.processes.has(vmid),
+    log: (line) => task.log(`${logTime(place.node, clock.now())} ${line}`),
+    progress: task.progress,
+    duration: () => `duration ${formatDuration(clock.now() - startedAt)}`,
+    async sleep(seconds) {
+      await task.sleep(seconds)
+      if (!reaches(place.node, target)) throw fail('lost connection to the target node')
+    },
+  }
+}
+
+/** Logs the reason and returns the task's error. */
+export function aborted({ log, duration }: Migration, why: string) {
+  log(`ERROR: migration aborted (${duration()}): ${why}`)
+  return fail('migration aborted')
+}
+
+/** Logs in to the target with ssh, as Proxmox does first. */
+export async function connect(migration: Migration, guest: { type: GuestType; vmid: number }) {
+  const { place, target, task, log } = migration
+  if (!reaches(place.node, target)) {
+    log(`# /usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target.name}' root@${target.ip} /bin/true`)
+    await task.sleep(3)
+    log(`ssh: connect to host ${target.ip} port 22: No route to host`)
+    throw aborted(migration, `Can't connect to destination address using public key`)
+  }
+  await task.sleep(1)
+  log(`starting migration of ${guestName(guest)} to node '${target.name}' (${target.ip})`)
+}

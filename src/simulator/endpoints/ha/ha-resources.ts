@@ -1,0 +1,149 @@
+/**
+ * `/cluster/ha/resources`: the guests that HA manages. Also the calls that only queue a command for the CRM. Recorded in
+ * test/recordings/ha.jsonl.gz and err.jsonl.gz.
+ */
+import { fail } from '../../fault.ts'
+import { dropFromRules, resourcesDigest } from '../../ha/config.ts'
+import { readRules } from '../../ha/rules.ts'
+import { type HaResource, isHaManaged } from '../../model/ha.ts'
+import { isPve9 } from '../../model.ts'
+import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../router.ts'
+import { keysIn, type Options, sidParam, updatedKeys, withHaLock } from './ha-sections.ts'
+
+export const routes: Routes = {
+  'GET /cluster/ha/resources': list,
+  'POST /cluster/ha/resources': create,
+  'GET /cluster/ha/resources/{sid}': read,
+  'PUT /cluster/ha/resources/{sid}': update,
+  'DELETE /cluster/ha/resources/{sid}': remove,
+  'POST /cluster/ha/resources/{sid}/migrate': (ctx) => requestMove(ctx, 'migrate'),
+  'POST /cluster/ha/resources/{sid}/relocate': (ctx) => requestMove(ctx, 'relocate'),
+  'POST /cluster/ha/status/disarm-ha': (ctx) => sendCommand(ctx, `disarm-ha ${ctx.str('resource-mode')}`),
+  'POST /cluster/ha/status/arm-ha': (ctx) => sendCommand(ctx, 'arm-ha'),
+}
+
+const OPTIONS: Options = {
+  ...{ state: 'optional', group: 'optional', max_restart: 'optional', max_relocate: 'optional' },
+  ...{ failback: 'optional', comment: 'optional' },
+}
+
+/** Since 9.0 groups are rules, unless some have not been migrated yet. */
+export const hasOnlyRules = ({ sim, config }: Context) => isPve9(sim) && config.ha.groups.size === 0
+
+const resourcesOf = (ctx: Context) => ctx.config.ha.resources
+
+function findResource(ctx: Context) {
+  const { sid } = sidParam(ctx)
+  return requireEntry(resourcesOf(ctx), sid, `no such resource '${sid}'`)
+}
+
+const show = (ctx: Context, { sid, type, keys }: HaResource) => ({
+  ...keys,
+  group: hasOnlyRules(ctx) ? undefined : keys.group,
+  ...{ sid, type, digest: resourcesDigest(ctx.config) },
+})
+
+function list(ctx: Context) {
+  const type = ctx.optStr('type')
+  return [...resourcesOf(ctx).values()]
+    .filter((resource) => type === undefined || resource.type === type)
+    .map((resource) => ({ ...show(ctx, resource), errors: missingGroup(ctx, resource) }))
+}
+
+function missingGroup(ctx: Context, { keys: { group } }: HaResource) {
+  if (group === undefined || hasOnlyRules(ctx) || ctx.config.ha.groups.has(String(group))) return undefined
+  return { group: `group '${group}' does not exist` }
+}
+
+function read(ctx: Context) {
+  return show(ctx, findResource(ctx))
+}
+
+function create(ctx: Context) {
+  checkQuorum(ctx)
+  const resource = newResource(ctx)
+  return withHaLock(ctx, 'create resource failed: ', () => {
+    if (resourcesOf(ctx).has(resource.sid)) throw fail(`resource ID '${resource.sid}' already defined`)
+    resourcesOf(ctx).set(resource.sid, resource)
+  })
+}
+
+/** Templates are accepted; the CRM finds out later that they cannot start. */
+function newResource(ctx: Context): HaResource {
+  const { sid, type, name } = sidParam(ctx)
+  if ((ctx.optStr('type') ?? type) !== type) throw fail('types does not match')
+  if (hasOnlyRules(ctx)) checkGroup(ctx)
+  if (type !== 'vm' && type !== 'ct') throw fail(`unknown section type '${type}'`)
+  if (!/^[1-9]\d+$/.test(name)) throw fail('invalid VMID')
+  const guest = requireEntry(ctx.config.guests, Number(name), `resource '${sid}' does not exist in cluster`)
+  if (guest.type !== (type === 'vm' ? 'qemu' : 'lxc')) {
+    throw fail(`resource '${sid}' - guest with ID ${name} is not a ${type === 'vm' ? 'virtual machine' : 'container'}`)
+  }
+  return { sid, type, keys: keysIn(ctx, OPTIONS) }
+}
+
+function checkGroup(ctx: Context) {
+  const group = ctx.optStr('group')
+  if (group === undefined) return
+  if (hasOnlyRules(ctx)) throw fail(`invalid parameter 'group': ha groups have been migrated to rules`)
+  requireEntry(ctx.config.ha.groups, group, `HA group '${group}' does not exist`)
+}
+
+function update(ctx: Context) {
+  const { sid } = sidParam(ctx)
+  checkGroup(ctx)
+  checkNotInError(ctx, sid)
+  return withHaLock(ctx, 'update resources config failed: ', () => {
+    checkDigest(ctx, resourcesDigest(ctx.config))
+    const resource = findResource(ctx)
+    resource.keys = updatedKeys(ctx, resource.keys, OPTIONS)
+  })
+}
+
+/** A service in state `error` accepts only a change to `disabled`. */
+function checkNotInError(ctx: Context, sid: string) {
+  const isInError = ctx.config.ha.manager.service_status?.[sid]?.state === 'error'
+  if (!isInError || !isHaManaged(ctx.config, sid) || ctx.optStr('state') === 'disabled') return
+  throw fail(`service '${sid}' in error state, must be disabled and fixed first`)
+}
+
+function remove(ctx: Context) {
+  const { sid } = sidParam(ctx)
+  requireEntry(resourcesOf(ctx), sid, `cannot delete service '${sid}', not HA managed!`)
+  return withHaLock(ctx, 'delete resource failed: ', () => {
+    resourcesOf(ctx).delete(sid)
+    if ((ctx.optNum('purge') ?? 1) === 1) dropFromRules(ctx.config.ha, sid)
+  })
+}
+
+/** Proxmox answers at once. The CRM may refuse the command later, and only its log says so. */
+const sendCommand = (ctx: Context, command: string) =>
+  withHaLock(ctx, '', () => void ctx.config.ha.commands.push(command))
+
+async function requestMove(ctx: Context, command: 'migrate' | 'relocate'): Promise<Json> {
+  const { sid } = sidParam(ctx)
+  if (!isHaManaged(ctx.config, sid)) throw fail(`resource '${sid}' is not HA managed`)
+  checkNotInError(ctx, sid)
+  const node = ctx.str('node')
+  const answer = isPve9(ctx.sim) ? { sid, 'requested-node': node, ...affectedResources(ctx, sid, node) } : null
+  await sendCommand(ctx, `${command} ${sid} ${node}`)
+  return answer
+}
+
+/** Resources that move too, and resources that prevent the move, both because of resource affinity. */
+function affectedResources({ config: { ha } }: Context, sid: string, node: string) {
+  const services = ha.manager.service_status ?? {}
+  const rules = readRules(ha)
+  const moving = rules.together(sid).filter((other) => services[other])
+  const isOnNode = (other: string) => {
+    const service = services[other]
+    return service?.node === node && (service.target === undefined || service.target === node)
+  }
+  const isOnline = ha.manager.node_status[node] === 'online'
+  const blocking = isOnline ? rules.apart(sid).filter(isOnNode) : []
+  return {
+    'comigrated-resources': moving.length > 0 ? moving : undefined,
+    'blocking-resources':
+      blocking.length > 0 ? blocking.map((other) => ({ sid: other, cause: 'resource-affinity' })) : undefined,
+  }
+}

@@ -1,0 +1,115 @@
+/** POST `/nodes/{node}/lxc/{vmid}/clone`: a full copy of a container, or a linked clone of a template. */
+import { fail } from '../../fault.ts'
+import { type DriveEntry, disksOf, driveValue, isMountKey, parseDrive } from '../../model/drives.ts'
+import { type ConfigKeys, type GuestConfig, guestName } from '../../model/guests.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
+import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import { addGuest, checkLock, editGuest, findGuest, findSnapshot, forgetGuest } from '../guests/guest-configs.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { withNewMacs } from '../guests/guest-values.ts'
+import { supportedFormat } from '../qemu/qemu-copy.ts'
+import { checkPool } from '../qemu/qemu-rights.ts'
+import { requireVolume, storageHere } from '../storage/storage-access.ts'
+import { copySeconds } from '../storage/storage-copy.ts'
+import { hasFeature, layoutOf } from '../storage/storage-types.ts'
+import { createVolume, discardVolumes, linkVolume } from '../storage/storage-volumes.ts'
+import { checkContainerStorage } from './lxc-volumes.ts'
+
+export const routes: Routes = { 'POST /nodes/{node}/lxc/{vmid}/clone': clone }
+
+function clone(ctx: Context): Json {
+  const { vmid } = ctx
+  const newid = Number(ctx.params.newid)
+  const pool = ctx.optStr('pool')
+  const storage = ctx.optStr('storage')
+  checkPool(ctx, pool)
+  if (storage !== undefined) checkContainerStorage(ctx, storage)
+  checkQuorum(ctx)
+  const guest = findGuest(ctx, vmid, 'lxc')
+  checkLock(guest)
+  const other = ctx.config.guests.get(newid)
+  if (other) throw fail(`${guestName(other)} already exists on node '${other.node}'`)
+  const snapname = ctx.optStr('snapname')
+  const keys = snapname === undefined ? guest.keys : findSnapshot(guest, snapname).keys
+  const isFull = ctx.params.full === undefined ? !guest.template : ctx.flag('full')
+  checkMounts(keys)
+  if (!isFull) checkLinks(ctx, keys)
+  const cloneVolume = isFull ? copyMount : linkMount
+  return ctx.task('vzclone', vmid, async (task) => {
+    await withGuestLock(ctx, vmid, task, () => copy(ctx, task, guest, keys, newid, cloneVolume), { shared: true })
+    if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(newid)
+  })
+}
+
+async function copy(
+  ctx: Context,
+  task: TaskHandle,
+  { vmid }: GuestConfig,
+  keys: ConfigKeys,
+  newid: number,
+  cloneVolume: CloneVolume,
+) {
+  addGuest(ctx, newid, withNewMacs(ctx, keys), 'create', 'lxc')
+  task.log(`creating a clone of container ${vmid} with ID ${newid}`)
+  const made: string[] = []
+  try {
+    for (const mount of disksOf(keys)) {
+      const value = await cloneVolume(ctx, task, mount, newid, made)
+      editGuest(ctx, newid, (guest) => {
+        guest.keys[mount.key] = value
+      })
+    }
+    editGuest(ctx, newid, (guest) => {
+      guest.keys.hostname = ctx.optStr('hostname') ?? `Copy-of-CT-${keys.hostname ?? vmid}`
+      guest.keys.description = ctx.optStr('description') ?? guest.keys.description ?? ''
+      if (guest.keys.description === '') delete guest.keys.description
+      guest.node = ctx.optStr('target') ?? guest.node
+      delete guest.lock
+    })
+  } catch (error) {
+    if (canCleanUp(task)) {
+      discardVolumes(ctx, made, task.log)
+      forgetGuest(ctx, newid)
+    }
+    throw fail(`clone failed: ${(error as Error).message}`)
+  }
+}
+
+function checkMounts(keys: ConfigKeys): void {
+  const bindKey = Object.keys(keys).find((key) => isMountKey(key) && parseDrive(String(keys[key])).file.startsWith('/'))
+  if (bindKey) throw fail(`unable to clone mountpoint '${bindKey}' (type bind)`)
+}
+
+/** A linked clone of an image file would be a qcow2 image, which a container cannot use. */
+function checkLinks(ctx: Context, keys: ConfigKeys): void {
+  for (const { drive } of disksOf(keys)) {
+    const { entry, volume } = requireVolume(ctx, drive.file)
+    const isImageFile = layoutOf(entry) === 'file' && entry.type !== 'btrfs'
+    if (isImageFile || !hasFeature(entry, volume, 'clone'))
+      throw fail(`Linked clone feature for '${drive.file}' is not available`)
+  }
+}
+
+/** Returns the value for the configuration of the clone, and adds the new volume to `made`. */
+type CloneVolume = (ctx: Context, task: TaskHandle, mount: DriveEntry, newid: number, made: string[]) => Promise<string>
+
+const copyMount: CloneVolume = async (ctx, task, { key, drive }, newid, made) => {
+  task.log(`create full clone of mountpoint ${key} (${drive.file})`)
+  const source = requireVolume(ctx, drive.file)
+  const entry = storageHere(ctx, ctx.optStr('storage') ?? source.entry.storage)
+  const { size, content } = source.volume
+  const format = supportedFormat(entry, source.volume.format)
+  const { volid } = await createVolume(ctx, task, { entry, vmid: newid, size, format, content }, made)
+  await task.sleep(1 + copySeconds(size))
+  return driveValue(volid, size, drive)
+}
+
+const linkMount: CloneVolume = async (ctx, task, { key, drive }, newid, made) => {
+  task.log(`create linked clone of mountpoint ${key} (${drive.file})`)
+  await task.sleep(0.4)
+  const source = requireVolume(ctx, drive.file)
+  const volume = linkVolume(ctx, source, newid, task.log)
+  const volid = `${source.entry.storage}:${volume.name}`
+  made.push(volid)
+  return driveValue(volid, volume.size, drive)
+}

@@ -1,0 +1,125 @@
+/**
+ * POST `/nodes/{node}/lxc`: creates a container from a template, or with `restore` from a backup. Recorded in
+ * test/recordings/daily/lxc.jsonl.gz and backup.jsonl.gz.
+ */
+
+import { fail, forbidden } from '../../fault.ts'
+import { disksOf, isMountKey, isUnusedKey, parseDrive, printDrive, sizeOfDrive } from '../../model/drives.ts'
+import { type ConfigKeys, guestName } from '../../model/guests.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
+import { GIB, renderBytes } from '../../sizes.ts'
+import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import { addGuest, editGuest, forgetGuest, lookUp } from '../guests/guest-configs.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { configKeysIn, withNewMacs } from '../guests/guest-values.ts'
+import { startInTask } from '../qemu/qemu-power.ts'
+import { checkPool } from '../qemu/qemu-rights.ts'
+import type { MadeDrives } from '../qemu/qemu-volumes.ts'
+import { requireVolume } from '../storage/storage-access.ts'
+import { discardVolumes } from '../storage/storage-volumes.ts'
+import { archivePath, checkContainerStorage, makeMounts } from './lxc-volumes.ts'
+
+export const routes: Routes = { 'POST /nodes/{node}/lxc': create }
+
+function create(ctx: Context): Json {
+  const { vmid } = ctx
+  const pool = ctx.optStr('pool')
+  checkPool(ctx, pool)
+  if (!ctx.can(`/vms/${vmid}`, 'VM.Allocate') && !(pool && ctx.can(`/pool/${pool}`, 'VM.Allocate'))) throw forbidden('')
+  checkQuorum(ctx)
+  const other = ctx.config.guests.get(vmid)
+  const overwrites = ctx.flag('restore') && ctx.flag('force') && lookUp(ctx, vmid)?.type === 'lxc'
+  if (other && !overwrites) throw fail(`${guestName(other)} already exists on node '${other.node}'`)
+  if (ctx.node.processes.has(vmid)) throw fail(`can't overwrite running container`)
+  const storage = ctx.optStr('storage') ?? 'local'
+  checkContainerStorage(ctx, storage)
+  const given = configKeysIn(ctx, 'lxc')
+  const hasMounts = Object.keys(given).some(isMountKey)
+  if (hasMounts && given.rootfs === undefined) throw fail(`mount points configured, but 'rootfs' not set - aborting`)
+  if (!other) addGuest(ctx, vmid, { hostname: given.hostname ?? `CT${vmid}` }, 'create', 'lxc')
+  const start = ctx.flag('start')
+  return ctx.task(ctx.flag('restore') ? 'vzrestore' : 'vzcreate', vmid, async (task) => {
+    await withGuestLock(ctx, vmid, task, () => fill(ctx, task, storage, given, other?.keys))
+    if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(vmid)
+    if (start) startInTask(ctx, task, vmid)
+  })
+}
+
+/** Creates the volumes and extracts the archive. After an error nothing of a new container is left. */
+async function fill(ctx: Context, task: TaskHandle, storage: string, given: ConfigKeys, old: ConfigKeys | undefined) {
+  const { vmid } = ctx
+  const archive = ctx.str('ostemplate')
+  const made: MadeDrives = { keys: {}, volids: [] }
+  try {
+    const keys = ctx.flag('restore')
+      ? { ...archivedKeys(ctx, task, archive, storage, given), ...given }
+      : { ...defaultKeys(ctx, archive, storage), ...given }
+    await makeMounts(ctx, vmid, keys, task, made)
+    if (ctx.flag('restore')) task.log(`restoring '${archive}' now..`)
+    await extract(task, archivePath(ctx, archive), 2 ** 21)
+    task.log(
+      ctx.flag('restore') ? 'merging backed-up and given configuration..' : 'Detected container architecture: amd64',
+    )
+    if (!ctx.isRoot) dropLxcLines(task, keys)
+    discardVolumes(
+      ctx,
+      disksOf(old ?? {}).map(({ drive }) => drive.file),
+      task.log,
+    )
+    editGuest(ctx, vmid, (guest) => {
+      guest.keys = { ...keys, ...made.keys }
+      guest.pending = {}
+      guest.snapshots = []
+      delete guest.lock
+    })
+  } catch (error) {
+    if (canCleanUp(task)) {
+      discardVolumes(ctx, made.volids, task.log)
+      if (old === undefined) forgetGuest(ctx, vmid)
+    }
+    throw fail(`unable to ${ctx.flag('restore') ? 'restore' : 'create'} CT ${vmid} - ${(error as Error).message}`)
+  }
+}
+
+const defaultKeys = ({ vmid }: Context, template: string, storage: string): ConfigKeys => ({
+  ...{ arch: 'amd64', ostype: /vztmpl\/([a-z]+)/.exec(template)?.[1] ?? 'unmanaged' },
+  ...{ hostname: `CT${vmid}`, rootfs: `${storage}:4` },
+})
+
+/** The configuration in a backup. Unless the caller gives other volumes, those in the backup are created again. */
+function archivedKeys(ctx: Context, task: TaskHandle, archive: string, storage: string, given: ConfigKeys): ConfigKeys {
+  task.log(`recovering backed-up configuration from '${archive}'`)
+  const { archived = {} } = requireVolume(ctx, archive).volume
+  const others = Object.entries(archived).filter(([key]) => !isMountKey(key) && !isUnusedKey(key))
+  const mounts = Object.keys(given).some(isMountKey) ? [] : archivedMounts(ctx, archived, storage)
+  const keys = Object.fromEntries([...others, ...mounts])
+  return ctx.flag('unique') ? withNewMacs(ctx, keys) : keys
+}
+
+/** Every volume is created on `storage`, an empty one if its files are not in the backup. */
+function archivedMounts(ctx: Context, archived: ConfigKeys, storage: string): [string, string][] {
+  return Object.keys(archived)
+    .filter(isMountKey)
+    .map((key) => {
+      const { file, options } = parseDrive(String(archived[key]))
+      if (!file.startsWith('/'))
+        return [key, printDrive({ options, file: `${storage}:${sizeOfDrive({ file, options }) / GIB}` })]
+      const type = file.startsWith('/dev/') ? 'device' : 'bind'
+      if (!ctx.isRoot) throw fail(`restoring '${key}' to ${type} mount is only possible for root`)
+      return [key, String(archived[key])]
+    })
+}
+
+function dropLxcLines(task: TaskHandle, keys: ConfigKeys): void {
+  if (keys.lxc === undefined) return
+  const rule = '-'.repeat(32)
+  task.warn('skipping custom lxc options, restore manually as root:')
+  task.log([rule, keys.lxc, rule].join('\n'))
+  delete keys.lxc
+}
+
+async function extract(task: TaskHandle, path: string, size: number) {
+  task.log(`extracting archive '${path}'`)
+  await task.sleep(2)
+  task.log(`Total bytes read: ${size} (${renderBytes(size).replace(' ', '')}, 66MiB/s)`)
+}

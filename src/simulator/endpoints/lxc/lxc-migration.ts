@@ -1,0 +1,139 @@
+/**
+ * Migration of containers, with the task `vzmigrate`. Proxmox cannot migrate them live: a running one is stopped and started
+ * again on the target. Recorded in test/recordings/daily/lxc.jsonl.gz.
+ */
+
+import { fail } from '../../fault.ts'
+import { disksOf, isMarkedShared, isPath, mountsOf, unusedOf } from '../../model/drives.ts'
+import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
+import type { NodeContext, SimNode } from '../../model.ts'
+import { bit, type Context, type Json, type Routes } from '../../router.ts'
+import { canCleanUp, type TaskRun } from '../../tasks.ts'
+import { checkLock, editGuest, findGuest, unlock } from '../guests/guest-configs.ts'
+import { haMigrate, haSid } from '../guests/guest-ha.ts'
+import { withMigrationLock } from '../guests/guest-locks.ts'
+import {
+  aborted,
+  connect,
+  haLimits,
+  type Migration,
+  type MigrationOptions,
+  newMigration,
+  otherNodes,
+  storageMap,
+  targetOf,
+} from '../guests/migration.ts'
+import { copyOffline, deleteCopies, deleteSources, type LocalDisk, useCopies } from '../guests/migration-disks.ts'
+import { launch, powerDown } from '../qemu/qemu-process.ts'
+import { findStorage, splitVolid } from '../storage/storage-access.ts'
+import { isShared } from '../storage/storage-types.ts'
+
+export const routes: Routes = {
+  'GET /nodes/{node}/lxc/{vmid}/migrate': preconditions,
+  'POST /nodes/{node}/lxc/{vmid}/migrate': migrate,
+}
+
+function preconditions(ctx: Context): Json {
+  findGuest(ctx, ctx.vmid, 'lxc')
+  const { dependent, blockingOn } = haLimits(ctx, 'lxc')
+  const others = otherNodes(ctx)
+  const blocked = others.filter((node) => blockingOn(node))
+  return {
+    running: bit(ctx.node.processes.has(ctx.vmid)),
+    'allowed-nodes': others.filter((node) => !blocked.includes(node)),
+    'not-allowed-nodes': Object.fromEntries(
+      blocked.map((node) => [node, { 'blocking-ha-resources': blockingOn(node) }]),
+    ),
+    'dependent-ha-resources': dependent,
+  }
+}
+
+function migrate(ctx: Context): Json {
+  const { vmid } = ctx
+  const target = targetOf(ctx)
+  checkLock(findGuest(ctx, vmid, 'lxc'))
+  const restart = ctx.flag('restart')
+  if (ctx.node.processes.has(vmid) && !ctx.flag('online') && !restart) {
+    throw fail(`can't migrate running container without --online or --restart`)
+  }
+  const sid = haSid(ctx)
+  if (sid !== undefined) return haMigrate(ctx, sid, target.name)
+  const mapping = storageMap(ctx.optStr('target-storage'))
+  const shutdownSeconds = restart ? (ctx.optNum('timeout') ?? 180) : undefined
+  return ctx.task('vzmigrate', vmid, containerMigration(ctx, vmid, target, { mapping, shutdownSeconds }))
+}
+
+/** With `shutdownSeconds` a running container is restarted. */
+export const containerMigration =
+  (
+    place: NodeContext,
+    vmid: number,
+    target: SimNode,
+    { shutdownSeconds, ...o }: MigrationOptions & { shutdownSeconds?: number | undefined } = {},
+  ): TaskRun =>
+  (task) =>
+    withMigrationLock(place, vmid, task, async () => {
+      checkLock(findGuest(place, vmid, 'lxc'))
+      const migration = newMigration(place, vmid, target, task, o)
+      if (migration.running && shutdownSeconds === undefined) {
+        throw aborted(migration, 'lxc live migration is currently not implemented')
+      }
+      const bound = mountsOf(findGuest(place, vmid, 'lxc').keys).find(
+        ({ drive }) => isPath(drive) && !isMarkedShared(drive),
+      )
+      if (bound) throw aborted(migration, `cannot migrate local bind mount point '${bound.key}'`)
+      await connect(migration, { type: 'lxc', vmid })
+      await run(migration, shutdownSeconds)
+      migration.log(`migration finished successfully (${migration.duration()})`)
+    })
+
+async function run(migration: Migration, shutdownSeconds = 0) {
+  const { place, vmid, target, running, task, log } = migration
+  const disks: LocalDisk[] = []
+  try {
+    if (running) {
+      log(`shutdown CT ${vmid}`)
+      await powerDown(place, vmid, task, shutdownSeconds)
+    }
+    editGuest(place, vmid, (guest) => {
+      guest.lock = 'migrate'
+    })
+    disks.push(...findLocalVolumes(migration))
+    await copyOffline(migration, disks)
+    log(
+      `# /usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target.name}' ` +
+        `-o 'UserKnownHostsFile=/etc/pve/nodes/${target.name}/ssh_known_hosts' -o 'GlobalKnownHostsFile=none' ` +
+        `root@${target.ip} pvesr set-state ${vmid} \\''{}'\\'`,
+    )
+    await migration.sleep(1)
+    useCopies(migration, disks)
+    editGuest(place, vmid, (guest) => {
+      delete guest.lock
+      moveGuest(place.sim, place.node.config, guest, target.name)
+    })
+  } catch (error) {
+    if (!canCleanUp(task)) throw error
+    deleteCopies(migration, disks)
+    unlock(place, vmid)
+    throw aborted(migration, (error as Error).message)
+  }
+  log('start final cleanup')
+  deleteSources(migration, disks)
+  await task.sleep(1)
+  if (!running) return
+  log('start container on target node')
+  launch({ sim: place.sim, node: target }, findGuest({ node: target }, vmid, 'lxc'))
+}
+
+function findLocalVolumes({ place, vmid, target, log }: Migration): LocalDisk[] {
+  const guest = findGuest(place, vmid, 'lxc')
+  const replicated = replicatedVolumes(place.node.config, guest, target.name)
+  return [...disksOf(guest.keys), ...unusedOf(guest.keys)]
+    .filter(({ drive }) => !replicated.includes(drive.file))
+    .map(({ key, drive }) => ({ key, volid: drive.file }))
+    .filter(({ volid }) => !isShared(findStorage(place.node.config, splitVolid(volid)[0])))
+    .map((disk) => {
+      log(`found local volume '${disk.volid}' (in current VM config)`)
+      return disk
+    })
+}

@@ -1,0 +1,91 @@
+/** Starts and stops containers. Unlike for VMs, a wrong state is an error of the call: test/recordings/daily/lxc.jsonl.gz. */
+
+import { fail } from '../../fault.ts'
+import { disksOf, storagesOf } from '../../model/drives.ts'
+import type { NodeContext } from '../../model.ts'
+import { type Context, checkQuorum, type Routes } from '../../router.ts'
+import type { TaskRun } from '../../tasks.ts'
+import { checkLock, findGuest } from '../guests/guest-configs.ts'
+import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { applyPending } from '../guests/guest-update.ts'
+import { kill, launch, powerDown } from '../qemu/qemu-process.ts'
+import { activate, requireVolume, storageHere } from '../storage/storage-access.ts'
+
+export const routes: Routes = {
+  'POST /nodes/{node}/lxc/{vmid}/status/start': start,
+  'POST /nodes/{node}/lxc/{vmid}/status/stop': (ctx) => {
+    const sid = requireRunning(ctx)
+    return sid === undefined ? ctx.task('vzstop', ctx.vmid, containerStop(ctx, ctx.vmid)) : haStop(ctx, sid, 0)
+  },
+  'POST /nodes/{node}/lxc/{vmid}/status/shutdown': shutdown,
+  'POST /nodes/{node}/lxc/{vmid}/status/reboot': reboot,
+}
+
+/** Seconds: Proxmox's default for shutdown and reboot. */
+const SHUTDOWN_TIMEOUT = 60
+
+/** What a `vzstart` task does. The HA daemons use it too. */
+export const containerStart =
+  (place: NodeContext, vmid: number): TaskRun =>
+  (task) =>
+    withGuestLock(place, vmid, task, async () => {
+      const guest = findGuest(place, vmid, 'lxc')
+      if (guest.template) throw fail(`you can't start a CT if it's a template`)
+      checkLock(guest)
+      applyPending(place, guest)
+      for (const storage of storagesOf(guest.keys)) activate(place, storageHere(place, storage))
+      for (const { drive } of disksOf(guest.keys)) requireVolume(place, drive.file)
+      await task.sleep(2)
+      launch(place, guest)
+    })
+
+function start(ctx: Context) {
+  checkQuorum(ctx)
+  if (ctx.node.processes.has(ctx.vmid)) throw fail(`CT ${ctx.vmid} already running`)
+  const sid = haSid(ctx)
+  return sid === undefined ? ctx.task('vzstart', ctx.vmid, containerStart(ctx, ctx.vmid)) : haStart(ctx, sid)
+}
+
+/** Returns the id with which HA manages the container. */
+function requireRunning(ctx: Context): string | undefined {
+  findGuest(ctx, ctx.vmid, 'lxc')
+  if (!ctx.node.processes.has(ctx.vmid)) throw fail(`CT ${ctx.vmid} not running`)
+  return haSid(ctx)
+}
+
+export const containerStop =
+  (place: NodeContext, vmid: number): TaskRun =>
+  (task) =>
+    withGuestLock(place, vmid, task, async () => {
+      await task.sleep(1)
+      kill(place, vmid)
+    })
+
+/** With `force` it kills a container that does not shut down in time. */
+export const containerShutdown =
+  (place: NodeContext, vmid: number, timeoutSeconds = SHUTDOWN_TIMEOUT, force = false): TaskRun =>
+  (task) =>
+    withGuestLock(place, vmid, task, async () => {
+      try {
+        await powerDown(place, vmid, task, timeoutSeconds)
+      } catch (error) {
+        if (!force || task.signal.aborted) throw error
+        kill(place, vmid)
+      }
+    })
+
+function shutdown(ctx: Context) {
+  const sid = requireRunning(ctx)
+  const timeout = ctx.optNum('timeout')
+  if (sid !== undefined) return haStop(ctx, sid, timeout ?? SHUTDOWN_TIMEOUT)
+  return ctx.task('vzshutdown', ctx.vmid, containerShutdown(ctx, ctx.vmid, timeout, ctx.flag('forceStop')))
+}
+
+function reboot(ctx: Context) {
+  requireRunning(ctx)
+  return ctx.task('vzreboot', ctx.vmid, async (task) => {
+    await containerShutdown(ctx, ctx.vmid, ctx.optNum('timeout'))(task)
+    launch(ctx, findGuest(ctx, ctx.vmid, 'lxc'))
+  })
+}

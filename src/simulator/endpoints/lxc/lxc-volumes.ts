@@ -1,0 +1,50 @@
+/** The volumes of a container: `rootfs` and mount points. */
+import { badParams } from '../../fault.ts'
+import { driveValue, isMountKey, isPath, parseDrive } from '../../model/drives.ts'
+import type { ConfigKeys } from '../../model/guests.ts'
+import type { NodeContext } from '../../model.ts'
+import type { Context } from '../../router.ts'
+import { KIB, MIB } from '../../sizes.ts'
+import type { Worker } from '../../tasks.ts'
+import { newDisk } from '../guests/guest-values.ts'
+import type { MadeDrives } from '../qemu/qemu-volumes.ts'
+import { findStorage, requireVolume, storageHere } from '../storage/storage-access.ts'
+import { layoutOf, volumePath } from '../storage/storage-types.ts'
+import { createVolume } from '../storage/storage-volumes.ts'
+
+/** Throws if the storage cannot have volumes of containers. */
+export function checkContainerStorage(ctx: Context, storage: string) {
+  ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
+  if (findStorage(ctx.config, storage).content.includes('rootdir')) return
+  throw badParams({ storage: `storage '${storage}' does not support container directories` })
+}
+
+/** Creates the new volumes among `keys` and adds them to `made` one by one. */
+export async function makeMounts(place: NodeContext, vmid: number, keys: ConfigKeys, worker: Worker, made: MadeDrives) {
+  for (const key of Object.keys(keys).filter(isMountKey)) {
+    const mount = parseDrive(String(keys[key]))
+    if (isPath(mount)) {
+      made.keys[key] = String(keys[key])
+      continue
+    }
+    const wanted = newDisk(mount)
+    if (!wanted) {
+      made.keys[key] = driveValue(mount.file, requireVolume(place, mount.file).volume.size, mount)
+      continue
+    }
+    const entry = storageHere(place, wanted.storage)
+    // Size 0 stands for a directory without a limit.
+    const format = wanted.gib === 0 || layoutOf(entry) === 'zfs' ? 'subvol' : 'raw'
+    const size = Math.ceil(wanted.gib * MIB) * KIB
+    const o = { entry, vmid, size, format, content: 'rootdir' as const }
+    const { volid, volume } = await createVolume(place, worker, o, made.volids)
+    if (format === 'raw') worker.log(`Creating filesystem with ${size / 4096} 4k blocks and ${size / 16_384} inodes`)
+    made.keys[key] = driveValue(volid, volume.size, mount)
+  }
+}
+
+/** The path of a template or backup. Throws if it does not exist. */
+export function archivePath(place: NodeContext, volid: string): string {
+  const { entry, volume } = requireVolume(place, volid)
+  return volumePath(entry, volume.name)
+}

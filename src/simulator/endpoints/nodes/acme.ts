@@ -1,0 +1,18 @@
+/** The renewal of a node's ACME certificate. Not recorded. The simulated node lists the certificate, but does not serve it. */
+import { fail } from '../../fault.ts'
+import type { Context, Routes } from '../../router.ts'
+
+export const routes: Routes = { 'PUT /nodes/{node}/certificates/acme/certificate': renew }
+
+const LIFETIME_SECONDS = 90 * 86_400
+
+function renew(ctx: Context): string {
+  const certificate = ctx.node.proxyCertificate
+  if (!certificate?.acmeDomain) throw fail('ACME domain list in node configuration is missing!')
+  return ctx.task('acmerenew', '', async (task) => {
+    task.log('Loading ACME account details')
+    await task.sleep(5)
+    task.log('Setting pveproxy certificate and key')
+    certificate.notAfter = Math.floor(ctx.sim.clock.now()) + LIFETIME_SECONDS
+  })
+}

@@ -1,0 +1,147 @@
+/** The network interfaces of a node. Changes are in `interfaces.new` until they are applied or reverted. */
+import { badParams } from '../../fault.ts'
+import { lineDiff, renderInterfaces } from '../../interfaces-file.ts'
+import type { NetworkInterface } from '../../model/hardware.ts'
+import { splitList } from '../../properties.ts'
+import { type Context, Reply, type Routes } from '../../router.ts'
+
+export const routes: Routes = {
+  'GET /nodes/{node}/network': list,
+  'POST /nodes/{node}/network': create,
+  'PUT /nodes/{node}/network': apply,
+  'DELETE /nodes/{node}/network': ({ node }) => void delete node.pendingInterfaces,
+  'GET /nodes/{node}/network/{iface}': read,
+  'PUT /nodes/{node}/network/{iface}': update,
+  'DELETE /nodes/{node}/network/{iface}': remove,
+}
+
+const isBridge = ({ type }: NetworkInterface) => type === 'bridge' || type === 'OVSBridge'
+
+function list(ctx: Context) {
+  const type = ctx.optStr('type')
+  const { interfaces, pendingInterfaces: pending } = ctx.node
+  const shown = (pending ?? interfaces)
+    .filter((iface) => type === undefined || matches(iface, type))
+    .filter((iface) => !isBridge(iface) || mayUse(ctx, iface.iface))
+    .map((iface) => ({ ...iface }))
+  return pending ? new Reply(shown, { changes: changesOf(interfaces, pending) }) : shown
+}
+
+const changesOf = (now: NetworkInterface[], next: NetworkInterface[]) =>
+  [
+    '--- /etc/network/interfaces',
+    '+++ /etc/network/interfaces.new',
+    lineDiff(renderInterfaces(now), renderInterfaces(next)),
+  ].join('\n')
+
+function matches(iface: NetworkInterface, type: string) {
+  if (type === 'any_bridge' || type === 'any_local_bridge') return isBridge(iface)
+  return type === 'include_sdn' || iface.type === type
+}
+
+/** Only users who may connect guests to a bridge see it. */
+function mayUse(ctx: Context, bridge: string) {
+  const path = `/sdn/zones/localnetwork/${bridge}`
+  return ctx.can(path, 'SDN.Audit') || ctx.can(path, 'SDN.Use')
+}
+
+const allInterfaces = ({ node }: Context) => node.pendingInterfaces ?? node.interfaces
+
+function findInterface(ctx: Context): NetworkInterface {
+  const found = allInterfaces(ctx).find(({ iface }) => iface === ctx.str('iface'))
+  if (!found) throw badParams({ iface: 'interface does not exist' })
+  return found
+}
+
+function read(ctx: Context) {
+  const { iface: _, ...rest } = findInterface(ctx)
+  return rest
+}
+
+function create(ctx: Context) {
+  const all = allInterfaces(ctx)
+  if (all.some(({ iface }) => iface === ctx.str('iface'))) throw badParams({ iface: 'interface already exists' })
+  checkConflicts(ctx)
+  const priority = 1 + Math.max(2, ...all.map((one) => Number(one.priority)))
+  const defaults = ctx.str('type') === 'bridge' ? { bridge_ports: '', bridge_stp: 'off', bridge_fd: '0' } : {}
+  ctx.node.pendingInterfaces = [...all, withoutUndefined({ ...defaults, ...interfaceFrom(ctx), priority })]
+}
+
+const portsOf = (iface: Record<string, unknown>): string[] =>
+  [iface.bridge_ports, iface.slaves].flatMap((ports) => splitList(String(ports ?? '')))
+
+/** A node has one default gateway, and a port belongs to one bridge or bond. */
+function checkConflicts(ctx: Context): void {
+  const others = allInterfaces(ctx).filter(({ iface }) => iface !== ctx.str('iface'))
+  const router = others.find(({ gateway }) => gateway !== undefined)
+  if (router && ctx.params.gateway) {
+    throw badParams({ gateway: `Default gateway already exists on interface '${router.iface}'.` })
+  }
+
+  const parameter = ctx.params.bridge_ports ? 'bridge_ports' : 'slaves'
+  for (const port of portsOf(ctx.params)) {
+    const owner = others.find((other) => portsOf(other).includes(port))
+    if (owner) throw badParams({ [parameter]: `${port} is already used on interface '${owner.iface}'.` })
+  }
+}
+
+/** What the call does not name stays as it is. */
+function update(ctx: Context) {
+  const before = findInterface(ctx)
+  checkConflicts(ctx)
+  const kept = Object.fromEntries(Object.entries(before).filter(([key]) => !ctx.list('delete').includes(key)))
+  const { address: _, netmask: __, ...rest } = kept
+  const cidr = ctx.optStr('cidr') ?? kept.cidr?.toString()
+  const { active, priority } = before
+  const changed = withoutUndefined({ ...rest, ...interfaceFrom(ctx), ...addressOf(cidr), active, priority })
+  for (const flag of ['autostart', 'bridge_vlan_aware']) if (ctx.optNum(flag) === 0) delete changed[flag]
+  ctx.node.pendingInterfaces = allInterfaces(ctx).map((one) => (one === before ? changed : one))
+}
+
+const withoutUndefined = (fields: Record<string, unknown>) =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as NetworkInterface
+
+function remove(ctx: Context) {
+  const gone = findInterface(ctx)
+  ctx.node.pendingInterfaces = allInterfaces(ctx).filter((one) => one !== gone)
+}
+
+const COPIED = [
+  ...['bond-primary', 'bond_mode', 'bond_xmit_hash_policy', 'bridge_ports', 'bridge_vids', 'gateway', 'mtu', 'slaves'],
+  ...['vlan-id', 'vlan-raw-device', 'ovs_ports', 'ovs_bridge', 'ovs_options', 'ovs_tag', 'ovs_bonds'],
+]
+
+/** The parameters of a call as the list shows them. */
+function interfaceFrom(ctx: Context): NetworkInterface {
+  const type = ctx.str('type')
+  const cidr = ctx.optStr('cidr')
+  const comments = ctx.optStr('comments')
+  return withoutUndefined({
+    iface: ctx.str('iface'),
+    type,
+    method: cidr === undefined ? 'manual' : 'static',
+    method6: 'manual',
+    families: ['inet'],
+    autostart: ctx.flag('autostart') ? 1 : undefined,
+    ...addressOf(cidr),
+    bridge_vlan_aware: ctx.flag('bridge_vlan_aware') ? 1 : undefined,
+    comments: comments && `${comments}\n`,
+    ...Object.fromEntries(COPIED.map((key) => [key, ctx.optStr(key)])),
+  })
+}
+
+function addressOf(cidr: string | undefined) {
+  if (cidr === undefined) return {}
+  const [address, netmask] = cidr.split('/') as [string, string]
+  return { cidr, address, netmask }
+}
+
+function apply(ctx: Context) {
+  return ctx.task('srvreload', 'networking', async (task) => {
+    await task.sleep(2)
+    const { node } = ctx
+    if (!node.pendingInterfaces) return
+    node.interfaces = node.pendingInterfaces.map((one) => ({ ...one, active: 1 }))
+    delete node.pendingInterfaces
+  })
+}

@@ -1,0 +1,119 @@
+/** A node's tasks: lists, status, log, stop. Recorded in test/recordings/tasks.jsonl.gz and task.jsonl.gz. */
+import { badParams, fail } from '../../fault.ts'
+import { type Context, Reply, type Routes } from '../../router.ts'
+import {
+  findTask,
+  isTaskRunning,
+  parseUpid,
+  stopTask,
+  type TaskRecord,
+  taskOwner,
+  type UpidParts,
+} from '../../tasks.ts'
+
+export const routes: Routes = {
+  'GET /nodes/{node}/tasks': list,
+  'GET /nodes/{node}/tasks/{upid}/status': status,
+  'GET /nodes/{node}/tasks/{upid}/log': log,
+  'DELETE /nodes/{node}/tasks/{upid}': (ctx) => stopTask(requireTask(readTask(ctx, 'Sys.Modify'))),
+}
+
+const DEFAULT_LIMIT = 50
+
+/** A token may see its own tasks, a user also those of the user's tokens. */
+const isOwner = ({ auth }: Context, { user, tokenid }: Pick<UpidParts, 'user' | 'tokenid'>) =>
+  user === auth.userid && (auth.tokenid === undefined || auth.tokenid === tokenid)
+
+function list(ctx: Context) {
+  const found = ctx.node.tasks.filter((task) => isListed(ctx, task)).sort(newestFirst)
+  const start = ctx.optNum('start') ?? 0
+  const page = found.slice(start, start + (ctx.optNum('limit') ?? DEFAULT_LIMIT)).map(show)
+  return new Reply(page, found.length === 0 ? {} : { total: found.length })
+}
+
+/** Running tasks first, then by their end. */
+function newestFirst(a: TaskRecord, b: TaskRecord) {
+  const [endA, endB] = [a.endtime ?? Number.POSITIVE_INFINITY, b.endtime ?? Number.POSITIVE_INFINITY]
+  if (endA !== endB) return endB - endA
+  return b.starttime - a.starttime || b.pid - a.pid
+}
+
+function isListed(ctx: Context, task: TaskRecord) {
+  const source = ctx.optStr('source') ?? 'archive'
+  const vmid = ctx.optNum('vmid')
+  const type = ctx.optStr('typefilter')
+  const states = ctx.list('statusfilter')
+  const owner = taskOwner(task).toLowerCase()
+  return [
+    source === 'all' || (source === 'active') === isTaskRunning(task),
+    isOwner(ctx, task) || ctx.can(`/nodes/${ctx.node.name}`, 'Sys.Audit'),
+    vmid === undefined || task.id === String(vmid),
+    type === undefined || task.type === type,
+    owner.includes((ctx.optStr('userfilter') ?? '').toLowerCase()),
+    states.length === 0 || states.includes(stateOf(task) ?? ''),
+    !ctx.flag('errors') || (task.exitstatus !== undefined && task.exitstatus !== 'OK'),
+    task.starttime >= (ctx.optNum('since') ?? 0),
+    task.starttime <= (ctx.optNum('until') ?? Number.POSITIVE_INFINITY),
+  ].every(Boolean)
+}
+
+function stateOf({ exitstatus }: TaskRecord) {
+  if (exitstatus === undefined) return undefined
+  if (exitstatus === 'OK') return 'ok'
+  if (exitstatus === 'unexpected status') return 'unknown'
+  return /^WARNINGS: \d+$/.test(exitstatus) ? 'warning' : 'error'
+}
+
+function show(task: TaskRecord) {
+  const { upid, node, pid, pstart, starttime, type, id, user, tokenid } = task
+  const base = { upid, node, pid, pstart, starttime, type, id }
+  if (isTaskRunning(task)) return { ...base, user: taskOwner(task), status: 'RUNNING', saved: '0' }
+  return { ...base, user, tokenid, endtime: task.endtime, status: task.exitstatus }
+}
+
+/** Throws if the text is not a UPID or the caller may not use the task. Undefined if there is no such task. */
+function readTask(ctx: Context, privilege = 'Sys.Audit'): TaskRecord | undefined {
+  const upid = ctx.str('upid')
+  const parts = parseUpid(upid)
+  if (!parts) throw badParams({ upid: 'unable to parse worker upid' })
+  if (!isOwner(ctx, parts)) ctx.check(`/nodes/${ctx.node.name}`, privilege)
+  return findTask(ctx.node, upid)
+}
+
+function requireTask(task: TaskRecord | undefined): TaskRecord {
+  if (!task) throw badParams({ upid: 'no such task' })
+  return task
+}
+
+function status(ctx: Context) {
+  const task = requireTask(readTask(ctx))
+  const { upid, node, pid, pstart, starttime, type, id, user, tokenid, exitstatus } = task
+  const state = isTaskRunning(task) ? 'running' : 'stopped'
+  return { upid, node, pid, pstart, starttime, type, id, user, tokenid, status: state, exitstatus }
+}
+
+function log(ctx: Context) {
+  const task = readTask(ctx)
+  if (ctx.flag('download')) return download(ctx, requireTask(task))
+  if (!task) return new Reply([{ n: 1, t: 'unable to open file - No such file or directory' }], { total: 1 })
+  if (task.lines.length === 0) return new Reply([{ n: 1, t: 'no content' }], { total: 1 })
+  return readLines(ctx, task.lines)
+}
+
+function download({ params }: Context, { lines }: TaskRecord) {
+  if (params.start !== undefined || params.limit !== undefined) {
+    throw fail("'download' cannot be used together with 'start' or 'limit' parameters")
+  }
+  return new Reply(null, {}, lines.map((line) => `${line}\n`).join(''))
+}
+
+/** A page of a text file, as the parameters `start` and `limit` ask for. A limit of 0 is none. */
+export function readLines(ctx: Context, lines: string[]) {
+  const start = ctx.optNum('start') ?? 0
+  const limit = ctx.optNum('limit') ?? DEFAULT_LIMIT
+  const page = lines.slice(start, limit === 0 ? undefined : start + limit)
+  return new Reply(
+    page.map((t, i) => ({ n: start + i + 1, t })),
+    { total: lines.length },
+  )
+}

@@ -1,0 +1,107 @@
+/** A node's version, status, time and settings, and the commands that shut it down or wake it. */
+import { badParams, fail } from '../../fault.ts'
+import { managerVersion, runningKernel } from '../../model/packages.ts'
+import { nodeByName, type SimNode } from '../../model.ts'
+import { powerOn, shutDown } from '../../power.ts'
+import { sha1Hex } from '../../random.ts'
+import type { Context, Routes } from '../../router.ts'
+import { nodeFigures, noise } from '../../stats.ts'
+import { routes as terminal } from '../../terminal/termproxy.ts'
+import { readLines } from './node-tasks.ts'
+
+export const routes: Routes = {
+  ...terminal,
+  'GET /version': version,
+  'GET /nodes/{node}/version': version,
+  'GET /nodes/{node}/status': status,
+  'POST /nodes/{node}/status': ({ sim, node, params }) =>
+    shutDown(sim, node, params.command === 'reboot' ? 'reboot' : 'shutdown'),
+  'GET /nodes/{node}/config': ({ node }) => ({
+    wakeonlan: node.wakeonlan,
+    acmedomain0: node.proxyCertificate?.acmeDomain,
+  }),
+  'PUT /nodes/{node}/config': configure,
+  'POST /nodes/{node}/wakeonlan': wake,
+  'GET /nodes/{node}/time': time,
+  'GET /nodes/{node}/dns': ({ node }) => ({ ...node.dns }),
+  'GET /nodes/{node}/hosts': ({ node }) => ({ data: node.hosts, digest: sha1Hex(node.hosts) }),
+  'GET /nodes/{node}/subscription': ({ node }) => ({
+    status: 'notfound',
+    message: 'There is no subscription key',
+    serverid: sha1Hex(`${node.name}.${node.domain} ${node.hardware.disks[0]?.serial}`).slice(0, 32).toUpperCase(),
+    url: 'https://www.proxmox.com/en/proxmox-virtual-environment/pricing',
+  }),
+  'GET /nodes/{node}/syslog': (ctx) => readLines(ctx, ctx.node.syslog),
+}
+
+function version({ sim, node }: Context) {
+  const { repoid } = sim.pve
+  const full = managerVersion(sim, node)
+  return { version: full, release: /^\d+\.\d+/.exec(full)?.[0] ?? full, repoid }
+}
+
+const BUILD = '#1 SMP PREEMPT_DYNAMIC'
+
+function status({ sim, node, now }: Context) {
+  const { cpuModel, cpuVendor, cpuFlags, mhz, cores, cpus, sockets, machine } = node.hardware
+  const { cpu, mem, maxmem, disk, maxdisk, uptime } = nodeFigures(sim, node)
+  const release = runningKernel(sim, node)
+  return {
+    uptime,
+    cpu,
+    wait: noise(`${node.name}w`, now) * 0.002,
+    idle: 0,
+    loadavg: loadAverages(node, cpu, now),
+    memory: { total: maxmem, used: mem, free: Math.round((maxmem - mem) * 0.92), available: maxmem - mem },
+    swap: { total: 0, used: 0, free: 0 },
+    ksm: { shared: 0 },
+    rootfs: { total: maxdisk, used: disk, avail: maxdisk - disk, free: maxdisk - disk },
+    cpuinfo: {
+      ...{ model: cpuModel, vendor: cpuVendor, mhz, flags: cpuFlags, cores, cpus, sockets, user_hz: 100 },
+      hvm: /\b(svm|vmx)\b/.test(cpuFlags) ? '1' : '',
+      family: cpuVendor === 'AuthenticAMD' ? '25' : '6',
+    },
+    'boot-info': { mode: 'legacy-bios' },
+    kversion: `Linux ${release} ${BUILD}`,
+    'current-kernel': { sysname: 'Linux', machine: machine ?? 'x86_64', release, version: BUILD },
+    pveversion: `pve-manager/${managerVersion(sim, node)}/${sim.pve.repoid}`,
+  }
+}
+
+const loadAverages = (node: SimNode, cpu: number, now: number) =>
+  [1, 5, 15].map((minutes) => (cpu * node.hardware.cpus * (0.8 + 0.4 * noise(`l${minutes}`, now))).toFixed(2))
+
+function configure(ctx: Context) {
+  const mac = ctx.optStr('wakeonlan')
+  if (mac !== undefined) ctx.node.wakeonlan = mac
+  if (ctx.list('delete').includes('wakeonlan')) delete ctx.node.wakeonlan
+}
+
+/** The node that received the call sends the packet. */
+function wake({ sim, config, entry, params }: Context) {
+  const name = String(params.node)
+  if (name === entry.name) throw badParams({ node: `'${name}' is local node, cannot wake my self!` })
+  const node = config.corosync?.nodes.some((member) => member.name === name) ? nodeByName(sim, name) : undefined
+  if (!node) throw fail(`no such cluster node '${name}'`)
+  if (!node.wakeonlan) throw fail(`No wake on LAN MAC address defined for '${name}'!`)
+  powerOn(sim, node)
+  return /(?:[\da-f]{2}:){5}[\da-f]{2}/i.exec(node.wakeonlan)?.[0] ?? node.wakeonlan
+}
+
+/** Proxmox VE 9 asks systemd for the time zone, which fails from the start of a shutdown. The status is still answered. */
+function time({ sim, node, now }: Context) {
+  if (node.power === 'stopping' && sim.pve.version === '9.2') {
+    throw fail("command 'timedatectl show '--property=Timezone' --value' failed: exit code 1")
+  }
+
+  const seconds = Math.floor(now + (node.clockAhead ?? 0))
+  return { time: seconds, localtime: seconds + utcOffset(node.timezone, seconds), timezone: node.timezone }
+}
+
+/** Seconds that the time zone is ahead of UTC at that moment. */
+function utcOffset(timezone: string, seconds: number) {
+  const local = new Date(seconds * 1000).toLocaleString('sv-SE', {
+    timeZone: timezone === 'Etc/UTC' ? 'UTC' : timezone,
+  })
+  return Math.round(Date.parse(`${local.replace(' ', 'T')}Z`) / 1000) - seconds
+}

@@ -1,0 +1,71 @@
+/** A node's systemd services. */
+import { renewCertificate } from '../../join.ts'
+import { emit, type SimNode } from '../../model.ts'
+import type { Context, Routes } from '../../router.ts'
+
+export const routes: Routes = {
+  'GET /nodes/{node}/services': ({ node }) => Object.keys(DESCRIPTIONS).map((service) => stateOf(node, service)),
+  'GET /nodes/{node}/services/{service}/state': (ctx) => stateOf(ctx.node, ctx.str('service')),
+  'POST /nodes/{node}/services/{service}/start': (ctx) => control(ctx, 'start'),
+  'POST /nodes/{node}/services/{service}/stop': (ctx) => control(ctx, 'stop'),
+  'POST /nodes/{node}/services/{service}/restart': (ctx) => control(ctx, 'restart'),
+  'POST /nodes/{node}/services/{service}/reload': (ctx) => control(ctx, 'reload'),
+}
+
+const DESCRIPTIONS: Record<string, string> = {
+  chrony: 'chrony, an NTP client/server',
+  corosync: 'Corosync Cluster Engine',
+  cron: 'Regular background program processing daemon',
+  ksmtuned: 'Kernel Samepage Merging (KSM) Tuning Daemon',
+  lxcfs: 'FUSE filesystem for LXC',
+  postfix: 'Postfix Mail Transport Agent',
+  'proxmox-firewall': 'Proxmox nftables firewall',
+  'pve-cluster': 'The Proxmox VE cluster filesystem',
+  'pve-firewall': 'Proxmox VE firewall',
+  'pve-ha-crm': 'PVE Cluster HA Resource Manager Daemon',
+  'pve-ha-lrm': 'PVE Local HA Resource Manager Daemon',
+  'pve-lxc-syscalld': 'Proxmox VE LXC Syscall Daemon',
+  pvedaemon: 'PVE API Daemon',
+  'pvefw-logger': 'Proxmox VE firewall logger',
+  pveproxy: 'PVE API Proxy Server',
+  pvescheduler: 'Proxmox VE scheduler',
+  pvestatd: 'PVE Status Daemon',
+  qmeventd: 'PVE Qemu Event Daemon',
+  spiceproxy: 'PVE SPICE Proxy Server',
+  sshd: 'OpenBSD Secure Shell server',
+  syslog: 'syslog.service',
+  'systemd-journald': 'Journal Service',
+  'systemd-timesyncd': 'systemd-timesyncd.service',
+}
+
+const NOT_INSTALLED = new Set(['syslog', 'systemd-timesyncd'])
+
+function stateOf(node: SimNode, service: string) {
+  const base = { service, name: service, desc: DESCRIPTIONS[service] ?? `${service}.service` }
+  if (NOT_INSTALLED.has(service)) {
+    return { ...base, state: 'dead', 'active-state': 'inactive', 'unit-state': 'not-found' }
+  }
+  const hasWork = service !== 'corosync' || node.config.corosync !== undefined
+  const isRunning = hasWork && node.services.get(service) !== 'stopped'
+  return {
+    ...base,
+    state: isRunning ? 'running' : 'dead',
+    'active-state': isRunning ? 'active' : 'inactive',
+    'unit-state': service === 'systemd-journald' ? 'static' : 'enabled',
+  }
+}
+
+function control(ctx: Context, action: 'start' | 'stop' | 'restart' | 'reload') {
+  const service = ctx.str('service')
+  const { sim, node } = ctx
+  return ctx.task(`srv${action}`, service, async (task) => {
+    await task.sleep(1)
+    if (action === 'reload') return
+    await sim.ha?.control(node, service, action)
+    if (service === 'pveproxy' && action === 'restart' && node.lacksCertificate) {
+      await renewCertificate(node)
+      emit(sim, { kind: 'certificate', node })
+    }
+    node.services.set(service, action === 'stop' ? 'stopped' : 'running')
+  })
+}

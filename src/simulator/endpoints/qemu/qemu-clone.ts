@@ -1,0 +1,182 @@
+/**
+ * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one. Two
+ * calls for the same VMID before that both get a task, and the second task fails (race.jsonl.gz).
+ */
+import { badParams, fail } from '../../fault.ts'
+import {
+  type DriveEntry,
+  disksOf,
+  drivesOf,
+  isCloudinit,
+  isDisk,
+  isDriveKey,
+  isUnusedKey,
+  printDrive,
+} from '../../model/drives.ts'
+import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
+import { storageOnNode } from '../../model/storages.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
+import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import {
+  addGuest,
+  checkLock,
+  checkWritable,
+  editGuest,
+  findGuest,
+  findSnapshot,
+  forgetGuest,
+  requireGuest,
+} from '../guests/guest-configs.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { identityKeys, withNewMacs } from '../guests/guest-values.ts'
+import { findStorage, requireVolume, splitVolid, storageOn } from '../storage/storage-access.ts'
+import { hasFeature, isShared } from '../storage/storage-types.ts'
+import { discardVolumes } from '../storage/storage-volumes.ts'
+import { cloneDisk } from './qemu-copy.ts'
+import { checkPool } from './qemu-rights.ts'
+
+export const routes: Routes = { 'POST /nodes/{node}/qemu/{vmid}/clone': clone }
+
+/** From the call until the new configuration exists. */
+const RACE_SECONDS = 0.3
+
+interface Plan {
+  newid: number
+  full: boolean
+  snapname: string | undefined
+  /** Undefined: this node. */
+  target: string | undefined
+}
+
+function clone(ctx: Context): Json {
+  const pool = ctx.optStr('pool')
+  checkPool(ctx, pool)
+  const plan = planOf(ctx)
+  checkTarget(ctx, plan)
+  checkQuorum(ctx)
+  const guest = requireGuest(ctx, ctx.vmid)
+  checkLock(guest)
+  checkSource(ctx, guest, plan)
+  return ctx.task('qmclone', ctx.vmid, (task) =>
+    withGuestLock(ctx, ctx.vmid, task, () => run(ctx, task, plan, pool), { shared: true }),
+  )
+}
+
+function planOf(ctx: Context): Plan {
+  const isTemplate = ctx.config.guests.get(ctx.vmid)?.template ?? false
+  const target = ctx.optStr('target')
+  return {
+    newid: Number(ctx.params.newid),
+    full: ctx.params.full === undefined ? !isTemplate : ctx.flag('full'),
+    snapname: ctx.optStr('snapname'),
+    target: target === ctx.node.name ? undefined : target,
+  }
+}
+
+function checkTarget(ctx: Context, { target }: Plan) {
+  const members = ctx.config.corosync?.nodes.map(({ name }) => name) ?? [ctx.node.name]
+  if (target !== undefined && !members.includes(target)) throw fail(`no such cluster node '${target}'`)
+  const storage = ctx.optStr('storage')
+  if (storage === undefined) return
+  ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
+  const entry = storageOn(ctx.config, storage, ctx.node.name)
+  if (!entry.content.includes('images')) throw badParams({ storage: `storage '${storage}' does not support vm images` })
+  if (target === undefined) return
+  storageOn(ctx.config, storage, target)
+  if (!isShared(entry)) throw fail(`can't clone to non-shared storage '${storage}'`)
+}
+
+function checkSource(ctx: Context, guest: GuestConfig, { full, snapname, target, newid }: Plan) {
+  const keys = sourceKeys(guest, snapname)
+  const notForLinked = ['storage', 'format'].find((name) => ctx.params[name] !== undefined)
+  if (!full && notForLinked) throw fail(`parameter '${notForLinked}' not allowed for linked clones`)
+  if (target !== undefined && !isSharedWith(ctx, keys, target)) {
+    throw fail(`can't clone VM to node '${target}' (VM uses local storage)`)
+  }
+  checkFree(ctx, newid)
+  if (full && snapname === undefined && keys.tpmstate0 !== undefined && ctx.node.processes.has(guest.vmid)) {
+    throw fail('cannot clone TPM state while VM is running')
+  }
+  for (const { key, drive } of disksOf(keys)) {
+    if (isCloudinit(drive)) continue
+    const { entry, volume } = requireVolume(ctx, drive.file)
+    if (hasFeature(entry, volume, full ? 'copy' : 'clone', snapname)) continue
+    const what = snapname === undefined ? `drive '${key}'` : `a snapshot of '${drive.file}' (${key})`
+    throw fail(`${full ? 'Full' : 'Linked'} clone feature is not supported for ${what}`)
+  }
+}
+
+const sourceKeys = (guest: GuestConfig, snapname: string | undefined): ConfigKeys =>
+  snapname === undefined ? guest.keys : findSnapshot(guest, snapname).keys
+
+/** Whether all volumes, also those of CD-ROMs, are on storages that the target has too. */
+const isSharedWith = (ctx: Context, keys: ConfigKeys, target: string) =>
+  drivesOf(keys).every(({ drive }) => {
+    if (!drive.file.includes(':')) return true
+    const entry = findStorage(ctx.config, splitVolid(drive.file)[0])
+    return isShared(entry) && storageOnNode(entry, target)
+  })
+
+function checkFree(ctx: Context, newid: number) {
+  if (ctx.config.guests.has(newid)) throw fail(`unable to create VM ${newid}: config file already exists`)
+}
+
+async function run(ctx: Context, task: TaskHandle, plan: Plan, pool: string | undefined) {
+  const { newid, target } = plan
+  await task.sleep(RACE_SECONDS)
+  checkFree(ctx, newid)
+  checkWritable(ctx, ctx.vmid)
+  const source = findGuest(ctx, ctx.vmid)
+  const keys = sourceKeys(source, plan.snapname)
+  addGuest(ctx, newid, newKeys(ctx, source, keys), 'clone')
+  task.log(`creating a clone of VM ${ctx.vmid} with ID ${newid}`)
+  const made: string[] = []
+  try {
+    for (const disk of drivesOf(keys)) {
+      const value = isDisk(disk.drive) ? await cloneOne(ctx, task, plan, disk, made) : printDrive(disk.drive)
+      editGuest(ctx, newid, (guest) => {
+        guest.keys[disk.key] = value
+      })
+    }
+    await task.sleep(0.2)
+    editGuest(ctx, newid, (guest) => {
+      delete guest.lock
+      guest.node = target ?? guest.node
+    })
+  } catch (error) {
+    if (canCleanUp(task)) {
+      discardVolumes(ctx, made, task.log)
+      forgetGuest(ctx, newid)
+    }
+    throw fail(`clone failed: ${(error as Error).message}`)
+  }
+  if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(newid)
+}
+
+function cloneOne(ctx: Context, task: TaskHandle, { full, newid, snapname }: Plan, disk: DriveEntry, made: string[]) {
+  const running = ctx.node.processes.has(ctx.vmid) && snapname === undefined
+  const to = { vmid: newid, storage: ctx.optStr('storage'), format: ctx.optStr('format') }
+  return cloneDisk(ctx, task, { disk, full, running, ...to }, made)
+}
+
+/** The source's keys without its disks, with new MAC addresses and ids. `meta` keeps the creation time of the source. */
+function newKeys(ctx: Context, source: GuestConfig, keys: ConfigKeys): ConfigKeys {
+  const copied = Object.fromEntries(
+    Object.entries(keys).filter(([key]) => !isUnusedKey(key) && !isDriveKey(key) && key !== 'vmstate'),
+  )
+  const { smbios1, vmgenid } = identityKeys(ctx.sim)
+  const description = ctx.optStr('description') ?? keys.description
+  return {
+    ...withNewMacs(ctx, copied),
+    name: ctx.optStr('name') ?? `Copy-of-VM-${source.keys.name ?? source.vmid}`,
+    ...(description !== undefined && { description }),
+    smbios1: [smbios1, ...otherSmbiosFields(keys.smbios1)].join(','),
+    ...(keys.vmgenid !== undefined && { vmgenid }),
+  }
+}
+
+/** The fields other than the UUID. */
+const otherSmbiosFields = (value: string | number = ''): string[] =>
+  String(value)
+    .split(',')
+    .filter((field) => field !== '' && !field.startsWith('uuid='))

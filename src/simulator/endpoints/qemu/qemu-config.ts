@@ -1,0 +1,106 @@
+/** Changes a VM's configuration, at once (PUT) or in a task (POST). */
+import { badParams, fail } from '../../fault.ts'
+import { isUnusedKey } from '../../model/drives.ts'
+import type { ConfigKeys } from '../../model/guests.ts'
+import type { Context, Json, Routes } from '../../router.ts'
+import type { Worker } from '../../tasks.ts'
+import { checkGuestDigest, checkLock, checkProtection, checkWritable, findGuest } from '../guests/guest-configs.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { bootOrder, type ConfigChange, changeConfig, withPending } from '../guests/guest-update.ts'
+import { configKeysIn, isConfigKey } from '../guests/guest-values.ts'
+import { discardVolumes } from '../storage/storage-volumes.ts'
+import { checkBridges, checkDrives, checkKeys, checkRootOnly } from './qemu-rights.ts'
+import { type MadeDrives, makeDrives } from './qemu-volumes.ts'
+
+export const routes: Routes = {
+  'PUT /nodes/{node}/qemu/{vmid}/config': (ctx) => updateNow(ctx, changeFrom(ctx)),
+  'POST /nodes/{node}/qemu/{vmid}/config': updateInTask,
+  'PUT /nodes/{node}/qemu/{vmid}/unlink': (ctx) =>
+    updateNow(ctx, checkChange(ctx, { keys: {}, remove: ctx.list('idlist'), revert: [], force: ctx.flag('force') })),
+}
+
+function changeFrom(ctx: Context): ConfigChange {
+  checkRootOnly(ctx, 'skiplock')
+  const change = { keys: configKeysIn(ctx), remove: ctx.list('delete'), revert: ctx.list('revert') }
+  return checkChange(ctx, { ...change, force: ctx.flag('force') })
+}
+
+/** Checks the parameters and the caller's privileges, in Proxmox's order. */
+function checkChange(ctx: Context, { keys, remove: names, revert, force }: ConfigChange): ConfigChange {
+  const remove = names.map((key) => (key === 'cdrom' ? 'ide2' : key))
+  if (Object.keys(keys).length + remove.length + revert.length === 0) throw fail('no options specified')
+  for (const key of revert) {
+    if (!isConfigKey(ctx.sim, key)) throw badParams({ revert: `unknown option '${key}'` })
+    if (keys[key] !== undefined) throw conflict('delete', `-${key}`, `-revert ${key}`)
+  }
+  for (const key of remove) {
+    if (keys[key] !== undefined) throw conflict('delete', `-${key}`, `-delete ${key}`)
+    if (revert.includes(key)) throw conflict('revert', `-delete ${key}`, `-revert ${key}`)
+    if (!isConfigKey(ctx.sim, key)) throw badParams({ delete: `unknown option '${key}'` })
+  }
+  const touched: ConfigKeys = Object.fromEntries([...remove, ...revert].map((key) => [key, '']))
+  checkKeys(ctx, ctx.vmid, { ...touched, ...keys })
+  checkDrives(ctx, ctx.vmid, keys)
+  checkBridges(ctx, keys)
+  return { keys, remove, revert, force }
+}
+
+const conflict = (param: string, one: string, other: string) =>
+  badParams({ [param]: `you can't use '${one}' and '${other}' at the same time` })
+
+/** Throws if somebody else has changed or locked the configuration, or if the change does not fit to it. */
+function checkState(ctx: Context, { keys, remove }: ConfigChange) {
+  const guest = findGuest(ctx, ctx.vmid)
+  checkGuestDigest(ctx, guest)
+  if (!ctx.flag('skiplock') && !remove.includes('lock')) checkLock(guest)
+  for (const key of remove.filter(isUnusedKey)) checkProtection(guest, `can't remove unused disk '${guest.keys[key]}'`)
+  const next: ConfigKeys = { ...withPending(guest), ...keys }
+  if (keys.boot !== undefined) {
+    const missing = bootOrder({ ...guest, pending: keys }).find(
+      (key) => next[key] === undefined || remove.includes(key),
+    )
+    if (missing !== undefined) throw fail(`invalid bootorder: device '${missing}' does not exist'`)
+  }
+  if ((keys.balloon ?? keys.memory) !== undefined && Number(next.balloon ?? 0) > Number(next.memory ?? 512)) {
+    throw fail('balloon value too large (must be smaller than assigned memory)')
+  }
+}
+
+async function update(ctx: Context, change: ConfigChange, worker: Worker) {
+  checkState(ctx, change)
+  checkWritable(ctx, ctx.vmid)
+  const made: MadeDrives = { keys: {}, volids: [] }
+  try {
+    await makeDrives(ctx, ctx.vmid, change.keys, worker, made)
+  } catch (error) {
+    discardVolumes(ctx, made.volids, worker.log)
+    throw error
+  }
+  await changeConfig(ctx, ctx.vmid, { ...change, keys: { ...change.keys, ...made.keys } }, worker)
+}
+
+async function updateNow(ctx: Context, change: ConfigChange) {
+  await withGuestLock(ctx, ctx.vmid, ctx.worker, () => update(ctx, change, ctx.worker))
+}
+
+function updateInTask(ctx: Context): Json {
+  const change = changeFrom(ctx)
+  checkState(ctx, change)
+  return ctx.task('qmconfig', ctx.vmid, (task) =>
+    withGuestLock(ctx, ctx.vmid, task, async () => {
+      task.log(`update VM ${ctx.vmid}: ${asOptions(ctx)}`)
+      await task.sleep(0.2)
+      await update(ctx, change, task)
+    }),
+  )
+}
+
+const NOT_LOGGED = new Set(['node', 'vmid', 'digest', 'background_delay'])
+
+/** The parameters as options of `qm set`. */
+const asOptions = ({ params }: Context) =>
+  Object.keys(params)
+    .filter((name) => !NOT_LOGGED.has(name))
+    .sort()
+    .map((name) => `-${name} ${name === 'cipassword' ? '<hidden>' : params[name]}`)
+    .join(' ')

@@ -1,0 +1,118 @@
+/** Copies a VM's disk: linked, by qemu-img while the VM is stopped, or by QEMU while it runs. */
+import { fail } from '../../fault.ts'
+import { type DriveEntry, driveValue, isCloudinit } from '../../model/drives.ts'
+import { hasAgent } from '../../model/guests.ts'
+import { isPve9, type NodeContext } from '../../model.ts'
+import { renderBytes } from '../../sizes.ts'
+import { isInterrupted, type TaskHandle } from '../../tasks.ts'
+import { type FoundVolume, requireVolume, storageHere, withStorageLock } from '../storage/storage-access.ts'
+import { copyDisk, transferred } from '../storage/storage-copy.ts'
+import { imageFormats, volumePath } from '../storage/storage-types.ts'
+import { createVolume, imageName, linkVolume } from '../storage/storage-volumes.ts'
+
+interface DiskCopy {
+  disk: DriveEntry
+  full: boolean
+  /** The VM that gets the copy. */
+  vmid: number
+  /** Default: the storage and format of the disk. */
+  storage: string | undefined
+  format: string | undefined
+  running: boolean
+}
+
+/** Returns the copy's value for the configuration. Adds the new volume to `made`. */
+export async function cloneDisk(place: NodeContext, task: TaskHandle, o: DiskCopy, made: string[]): Promise<string> {
+  const { disk, full, vmid } = o
+  const source = requireVolume(place, disk.drive.file)
+  task.log(`create ${full ? 'full' : 'linked'} clone of drive ${disk.key} (${disk.drive.file})`)
+  if (isCloudinit(disk.drive)) return copyCloudinit(place, task, o, source, made)
+  if (full) return copyFull(place, task, o, source, made)
+  await task.sleep(0.4)
+  const volume = await withStorageLock(place, source.entry, task, () => linkVolume(place, source, vmid, task.log))
+  const volid = `${source.entry.storage}:${volume.name}`
+  made.push(volid)
+  return driveValue(volid, volume.size, disk.drive)
+}
+
+async function copyFull(place: NodeContext, task: TaskHandle, o: DiskCopy, source: FoundVolume, made: string[]) {
+  const entry = storageHere(place, o.storage ?? source.entry.storage)
+  const isAlwaysRaw = o.disk.key === 'tpmstate0' && !isPve9(place.sim)
+  const format = isAlwaysRaw ? 'raw' : supportedFormat(entry, o.format ?? source.volume.format)
+  const { size } = source.volume
+  const target = await createVolume(place, task, { entry, vmid: o.vmid, size, format }, made)
+  task.log(`allocated target volume '${target.volid}'`)
+  if (o.running) await mirror(place, task, o, source, target)
+  else await convert(task, source, target)
+  return driveValue(target.volid, target.volume.size, o.disk.drive)
+}
+
+/** The format, or the default one of the storage if it does not support it. */
+export const supportedFormat = (entry: FoundVolume['entry'], format: string) =>
+  imageFormats(entry).includes(format) ? format : imageFormats(entry)[0]
+
+async function convert(task: TaskHandle, source: FoundVolume, target: FoundVolume) {
+  try {
+    await copyDisk(task, source, target, transferred)
+  } catch (error) {
+    const why = isInterrupted(task) ? 'interrupted by signal' : 'exit code 1'
+    if (!task.signal.aborted) task.log((error as Error).message)
+    throw fail(`copy failed: command '${convertCommand(source, target)}' failed: ${why}`)
+  }
+}
+
+function convertCommand(source: FoundVolume, target: FoundVolume) {
+  const path = ({ entry, volume }: FoundVolume) => volumePath(entry, volume.name)
+  return (
+    `/usr/bin/qemu-img convert -p -n -f ${source.volume.format} -O ${target.volume.format} ` +
+    `${path(source)} zeroinit:${path(target)}`
+  )
+}
+
+/** The log line of the block job `drive-KEY`. */
+export function mirrorProgress(key: string, done: number, total: number, elapsedSeconds: number) {
+  const percent = ((done / total) * 100).toFixed(2)
+  const ready = done === total ? ', ready' : ''
+  const amount = `${renderBytes(done)} of ${renderBytes(total)} (${percent}%)`
+  return `drive-${key}: transferred ${amount} in ${Math.round(elapsedSeconds)}s${ready}`
+}
+
+/** A VM then uses the copy of its own disk. The copy for another VM is left as it is. */
+async function mirror(place: NodeContext, task: TaskHandle, o: DiskCopy, source: FoundVolume, target: FoundVolume) {
+  const { key } = o.disk
+  const job = `drive-${key}`
+  task.log(`drive mirror is starting for ${job}`)
+  const cancel = () => {
+    task.log(`${job}: Cancelling block job`)
+    task.log(`${job}: Done.`)
+  }
+  try {
+    await copyDisk(task, source, target, (done, total, elapsed) => mirrorProgress(key, done, total, elapsed))
+  } catch (error) {
+    cancel()
+    if (isInterrupted(task)) throw fail('mirroring error: interrupted by signal')
+    throw fail(`block job (mirror) error: ${job}: ${(error as Error).message.replace(/^qemu-img: /, '')}`)
+  }
+  task.log(`all 'mirror' jobs are ready`)
+  if (source.volume.vmid === o.vmid) return logMirrorEnd(task, key)
+  const isFrozen = hasAgent(place.node.processes.get(Number(source.volume.vmid))?.keys ?? {})
+  if (isFrozen) task.log(`issuing guest agent 'guest-fsfreeze-freeze' command`)
+  cancel()
+  if (isFrozen) task.log(`issuing guest agent 'guest-fsfreeze-thaw' command`)
+}
+
+export function logMirrorEnd(task: TaskHandle, key: string) {
+  task.log(`drive-${key}: Completing block job...`)
+  task.log(`drive-${key}: Completed successfully.`)
+  task.log(`drive-${key}: mirror-job finished`)
+}
+
+async function copyCloudinit(place: NodeContext, task: TaskHandle, o: DiskCopy, source: FoundVolume, made: string[]) {
+  const entry = storageHere(place, o.storage ?? source.entry.storage)
+  const format = supportedFormat(entry, source.volume.format) ?? 'raw'
+  const name = imageName(entry, o.vmid, `vm-${o.vmid}-cloudinit`, format)
+  const { size } = source.volume
+  const { volid } = await createVolume(place, task, { entry, vmid: o.vmid, size, format, name }, made)
+  task.log(`allocated target volume '${volid}'`)
+  return driveValue(volid, size, o.disk.drive)
+}

@@ -1,0 +1,99 @@
+/**
+ * POST `/nodes/{node}/qemu`. The configuration exists from the first moment, with the lock `create` and the description;
+ * the task creates the disks. Recorded in test/recordings/qemu.jsonl.gz and race.jsonl.gz.
+ */
+import { fail, forbidden } from '../../fault.ts'
+import { defaultBoot } from '../../model/drives.ts'
+import type { ConfigKeys } from '../../model/guests.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
+import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import { addGuest, editGuest, forgetGuest } from '../guests/guest-configs.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { configKeysIn, identityKeys, QEMU_VERSIONS } from '../guests/guest-values.ts'
+import { discardVolumes } from '../storage/storage-volumes.ts'
+import { startInTask } from './qemu-power.ts'
+import { restore } from './qemu-restore.ts'
+import { checkBridges, checkDrives, checkKeys, checkPool } from './qemu-rights.ts'
+import { type MadeDrives, makeDrives } from './qemu-volumes.ts'
+
+export const routes: Routes = { 'POST /nodes/{node}/qemu': create }
+
+function create(ctx: Context): Json {
+  const { vmid } = ctx
+  const pool = ctx.optStr('pool')
+  checkPool(ctx, pool)
+  checkAllocate(ctx, pool)
+  if (ctx.params.archive !== undefined) return restore(ctx)
+  const keys = configKeysIn(ctx)
+  checkKeys(ctx, vmid, keys, pool)
+  checkDrives(ctx, vmid, keys)
+  checkBridges(ctx, keys)
+  checkQuorum(ctx)
+  const other = ctx.config.guests.get(vmid)
+  if (other) throw fail(`unable to create VM ${vmid} - VM ${vmid} already exists on node '${other.node}'`)
+  addGuest(ctx, vmid, keys.description === undefined ? {} : { description: keys.description }, 'create')
+  const start = ctx.flag('start')
+  return ctx.task('qmcreate', vmid, async (task) => {
+    await fill(ctx, task, keys)
+    if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(vmid)
+    if (ctx.flag('ha-managed')) addToHa(ctx, start ? 'started' : 'stopped')
+    if (!start) return
+    task.log('Execute autostart')
+    startInTask(ctx, task, vmid)
+  })
+}
+
+/** The parameter `ha-managed`, since 9.1. */
+function addToHa({ config, vmid }: Context, state: string) {
+  config.ha.resources.set(`vm:${vmid}`, { sid: `vm:${vmid}`, type: 'vm', keys: { state } })
+}
+
+/** The privilege on the VMID or on the new VM's pool. */
+function checkAllocate(ctx: Context, pool: string | undefined) {
+  const path = `/vms/${ctx.vmid}`
+  if (ctx.isRoot || ctx.can(path, 'VM.Allocate')) return
+  if (pool !== undefined && ctx.can(`/pool/${pool}`, 'VM.Allocate')) return
+  if (ctx.params.archive !== undefined && ctx.flag('force') && ctx.can(path, 'VM.Backup')) return
+  throw forbidden('')
+}
+
+/** Creates the disks and completes the configuration. After an error nothing of the VM is left. */
+async function fill(ctx: Context, task: TaskHandle, keys: ConfigKeys) {
+  const { vmid } = ctx
+  const made: MadeDrives = { keys: {}, volids: [] }
+  try {
+    await withGuestLock(ctx, vmid, task, async () => {
+      await task.sleep(0.4)
+      await makeDrives(ctx, vmid, keys, task, made)
+      await task.sleep(0.4)
+      editGuest(ctx, vmid, (guest) => {
+        const { template, ...rest } = keys
+        guest.keys = complete(ctx, { ...rest, ...made.keys })
+        guest.template = template === 1
+        delete guest.lock
+      })
+    })
+  } catch (error) {
+    if (canCleanUp(task)) {
+      discardVolumes(ctx, made.volids, task.log)
+      forgetGuest(ctx, vmid)
+    }
+    throw fail(`unable to create VM ${vmid} - ${(error as Error).message}`)
+  }
+}
+
+/** Adds the keys that Proxmox generates. */
+function complete(ctx: Context, given: ConfigKeys): ConfigKeys {
+  const keys: ConfigKeys = { ...identityKeys(ctx.sim), ...given }
+  if (keys.vmgenid === '0') delete keys.vmgenid
+  pinWindowsMachine(ctx, keys)
+  return { ...keys, boot: keys.boot ?? defaultBoot(keys) }
+}
+
+/** Windows takes a newer machine version for other hardware, so Proxmox writes the present one into the configuration. */
+function pinWindowsMachine({ sim }: Context, keys: ConfigKeys): void {
+  const { ostype = '', machine = 'pc' } = keys
+  if (!String(ostype).startsWith('w') || (machine !== 'pc' && machine !== 'q35')) return
+  const version = QEMU_VERSIONS[sim.pve.version].replace(/\.\d+$/, '')
+  keys.machine = `pc-${machine === 'q35' ? 'q35' : 'i440fx'}-${version}`
+}

@@ -1,0 +1,156 @@
+/** Makes a VM's disk larger, and moves it to another storage. */
+import { badParams, fail } from '../../fault.ts'
+import {
+  type Drive,
+  disksOf,
+  driveValue,
+  isCdrom,
+  isCloudinit,
+  isUnusedKey,
+  isVolume,
+  parseDrive,
+  printDrive,
+} from '../../model/drives.ts'
+import type { GuestConfig } from '../../model/guests.ts'
+import type { Context, Json, Routes } from '../../router.ts'
+import { parseSize } from '../../sizes.ts'
+import { canCleanUp, type TaskHandle, type Worker } from '../../tasks.ts'
+import { checkGuestDigest, checkLock, editGuest, findGuest } from '../guests/guest-configs.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { addUnused } from '../guests/guest-update.ts'
+import { requireVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
+import { deleteVolume, discardVolumes, renameVolume, resizeVolume } from '../storage/storage-volumes.ts'
+import { cloneDisk } from './qemu-copy.ts'
+import { checkRootOnly } from './qemu-rights.ts'
+
+export const routes: Routes = {
+  'PUT /nodes/{node}/qemu/{vmid}/resize': resize,
+  'POST /nodes/{node}/qemu/{vmid}/move_disk': move,
+}
+
+function driveOf(guest: GuestConfig, key: string): Drive {
+  const value = guest.keys[key]
+  if (value === undefined) throw fail(`disk '${key}' does not exist`)
+  return parseDrive(String(value))
+}
+
+function setDrive(ctx: Context, key: string, value: string) {
+  editGuest(ctx, ctx.vmid, (guest) => {
+    guest.keys[key] = value
+    const process = ctx.node.processes.get(ctx.vmid)
+    if (process) process.keys[key] = value
+  })
+}
+
+/** Before 8.0 there was no task: the call did the work and returned null. */
+async function resize(ctx: Context): Promise<Json> {
+  checkRootOnly(ctx, 'skiplock')
+  const run = (worker: Worker) => withGuestLock(ctx, ctx.vmid, worker, () => grow(ctx, worker))
+  if (ctx.sim.pve.version !== '7.2') return ctx.task('resize', ctx.vmid, run)
+  await run(ctx.worker)
+  return null
+}
+
+async function grow(ctx: Context, worker: Worker) {
+  const guest = findGuest(ctx, ctx.vmid)
+  checkGuestDigest(ctx, guest)
+  if (!ctx.flag('skiplock')) checkLock(guest)
+  const key = ctx.str('disk')
+  const drive = driveOf(guest, key)
+  if (isCdrom(drive)) throw fail(`you can't resize a cdrom`)
+  const found = requireVolume(ctx, drive.file)
+  const { volume } = found
+  const requested = ctx.str('size')
+  const size = parseSize(requested.replace(/^\+/, '')) + (requested.startsWith('+') ? volume.size : 0)
+  if (size < volume.size) throw fail('shrinking disks is not supported')
+  if (size > volume.size) {
+    // QEMU resizes the disk of a running VM, without a log line.
+    resizeVolume(found, size, ctx.node.processes.has(guest.vmid) ? () => {} : worker.log)
+    setDrive(ctx, key, driveValue(drive.file, volume.size, drive))
+  }
+  await worker.sleep(0.3)
+}
+
+function move(ctx: Context): Json {
+  const guest = findGuest(ctx, ctx.vmid)
+  const key = ctx.str('disk')
+  const storage = ctx.optStr('storage')
+  if (ctx.params['target-vmid'] !== undefined) return reassign(ctx, guest, key)
+  if (storage === undefined) {
+    const text = `both 'storage' and 'target-vmid' missing, either needs to be set`
+    throw badParams({ storage: text, 'target-vmid': text })
+  }
+  ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
+  checkGuestDigest(ctx, guest)
+  checkLock(guest)
+  const drive = driveOf(guest, key)
+  if (!isVolume(drive)) throw fail(`disk '${key}' has no associated volume`)
+  if (isCdrom(drive) && !isCloudinit(drive)) throw fail(`you can't move a cdrom`)
+  if (key === 'tpmstate0' && ctx.node.processes.has(ctx.vmid)) throw fail('cannot move TPM state while VM is running')
+  const { format } = requireVolume(ctx, drive.file).volume
+  if (splitVolid(drive.file)[0] === storage && (ctx.optStr('format') ?? format) === format) {
+    throw fail(`you can't move to the same storage with same format`)
+  }
+  if (
+    guest.snapshots.some(({ keys }) => disksOf(keys).some((disk) => disk.drive.file === drive.file)) &&
+    ctx.flag('delete')
+  ) {
+    throw fail(`you can't move a disk with snapshots and delete the source`)
+  }
+  storageHere(ctx, storage)
+  return ctx.task('qmmove', ctx.vmid, (task) =>
+    withGuestLock(ctx, guest.vmid, task, () => moveDisk(ctx, task, key, storage)),
+  )
+}
+
+async function moveDisk(ctx: Context, task: TaskHandle, key: string, storage: string) {
+  const drive = driveOf(findGuest(ctx, ctx.vmid), key)
+  const [current] = splitVolid(drive.file)
+  task.log(`copying volume '${drive.file}' from current storage '${current}' to target storage '${storage}'`)
+  const made: string[] = []
+  try {
+    const running = ctx.node.processes.has(ctx.vmid) && !isUnusedKey(key)
+    const copy = { disk: { key, drive }, full: true, vmid: ctx.vmid, storage, format: ctx.optStr('format'), running }
+    const value = await cloneDisk(ctx, task, copy, made)
+    setDrive(ctx, key, isUnusedKey(key) ? parseDrive(value).file : value)
+  } catch (error) {
+    if (canCleanUp(task)) discardVolumes(ctx, made, task.log)
+    throw fail(`storage migration failed: ${(error as Error).message}`)
+  }
+  if (ctx.flag('delete')) {
+    task.log(`removing source volume '${drive.file}' after successful copy`)
+    const { backing, volume } = requireVolume(ctx, drive.file)
+    // The task still ends with OK, and the source is in no configuration any more.
+    if (backing.volumes.some(({ parent }) => parent === volume.name))
+      return task.log(`base volume '${volume.name}' is still in use by linked clones`)
+    return deleteVolume(ctx, task, drive.file)
+  }
+  const unused = editGuest(ctx, ctx.vmid, (guest) => addUnused(guest, drive.file))
+  task.log(`adding source volume '${drive.file}' as '${unused}' to config`)
+}
+
+/** The parameter `target-vmid`: gives the disk to another VM of the same node. */
+function reassign(ctx: Context, guest: GuestConfig, key: string): Json {
+  const target = Number(ctx.params['target-vmid'])
+  const targetKey = ctx.optStr('target-disk') ?? key
+  const other = ctx.config.guests.get(target)
+  if (!other) throw fail(`could not find target VM ${target}`)
+  if (other.node !== guest.node) throw fail(`Both VMs need to be on the same node (${guest.node} != ${other.node})`)
+  ctx.check(`/vms/${target}`, 'VM.Config.Disk')
+  driveOf(guest, key)
+  return ctx.task('qmmove', `${ctx.vmid}-${key}>${target}-${targetKey}`, (task) =>
+    withGuestLock(ctx, ctx.vmid, task, () => {
+      task.log(`reassign disk '${key}' from VM '${ctx.vmid}' as '${targetKey}' to VM '${target}'`)
+      task.log(`removing disk '${key}' from VM '${ctx.vmid}' config`)
+      const drive = driveOf(findGuest(ctx, ctx.vmid), key)
+      const found = requireVolume(ctx, drive.file)
+      renameVolume(found, target)
+      const value = printDrive({ ...drive, file: `${found.entry.storage}:${found.volume.name}` })
+      task.log(`update VM ${target}: -${targetKey} ${value}`)
+      editGuest(ctx, ctx.vmid, ({ keys }) => delete keys[key])
+      editGuest(ctx, target, ({ keys }) => {
+        keys[targetKey] = value
+      })
+    }),
+  )
+}

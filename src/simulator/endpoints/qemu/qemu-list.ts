@@ -1,0 +1,86 @@
+/** Reads the VMs of a node: the list and `status/current`. */
+import { isNetKey } from '../../model/drives.ts'
+import { type GuestConfig, guestsOn, hasAgent, sidOf } from '../../model/guests.ts'
+import { isHaManaged } from '../../model/ha.ts'
+import { isPve9 } from '../../model.ts'
+import { bit, type Context, type Json, type Routes } from '../../router.ts'
+import { MIB } from '../../sizes.ts'
+import { localGuestFigures, noise } from '../../stats.ts'
+import { findGuest } from '../guests/guest-configs.ts'
+
+export const routes: Routes = {
+  'GET /nodes/{node}/qemu': list,
+  'GET /nodes/{node}/qemu/{vmid}/status/current': current,
+  'GET /nodes/{node}/qemu/{vmid}/firewall/rules': () => [],
+}
+
+function list(ctx: Context): Json {
+  return guestsOn(ctx.config, ctx.node)
+    .filter(({ type, vmid }) => type === 'qemu' && ctx.can(`/vms/${vmid}`, 'VM.Audit'))
+    .map((guest) => ({ ...show(ctx, guest), qmpstatus: ctx.flag('full') ? qmpStatus(ctx, guest) : undefined }))
+}
+
+const qmpStatus = ({ node }: Context, { vmid }: GuestConfig) => node.processes.get(vmid)?.qmpstatus ?? 'stopped'
+
+/** The keys that the list and `status/current` have in common. */
+function show(ctx: Context, guest: GuestConfig) {
+  const { maxcpu, memhost, diskread, diskwrite, ...figures } = localGuestFigures(ctx.sim, ctx.node, guest)
+  const process = ctx.node.processes.get(guest.vmid)
+  return {
+    vmid: guest.vmid,
+    ...figures,
+    cpus: Math.min(maxcpu, ctx.node.hardware.cpus),
+    ...(isPve9(ctx.sim) ? { memhost } : { diskread, diskwrite }),
+    ...(isPve9(ctx.sim) && process && pressure(ctx, guest.vmid)),
+    ...balloonFigures(guest),
+    pid: process?.pid,
+    tags: guest.keys.tags,
+    lock: process?.lock ?? guest.lock,
+    template: guest.template ? 1 : undefined,
+  }
+}
+
+function balloonFigures({ keys }: GuestConfig) {
+  const balloon = Number(keys.balloon ?? 0)
+  return balloon > 0 ? { balloon_min: balloon * MIB, shares: Number(keys.shares ?? 1000) } : {}
+}
+
+/** Pressure stall information: the percentage of time in which processes waited, with two decimals. */
+function pressure(ctx: Context, vmid: number) {
+  const some = Math.round(noise(`pressure${vmid}`, ctx.now) * 600) / 100
+  const cpu = { pressurecpusome: some, pressurecpufull: Math.round(some * 80) / 100 }
+  return { ...cpu, pressureiosome: 0, pressureiofull: 0, pressurememorysome: 0, pressurememoryfull: 0 }
+}
+
+function current(ctx: Context): Json {
+  const guest = findGuest(ctx, ctx.vmid)
+  const isRunning = ctx.node.processes.has(guest.vmid)
+  return {
+    ...show(ctx, guest),
+    qmpstatus: qmpStatus(ctx, guest),
+    ha: haStatus(ctx, guest),
+    agent: hasAgent(guest.keys) ? 1 : undefined,
+    serial: guest.keys.serial0 === undefined ? undefined : 1,
+    nics: isRunning && ctx.sim.pve.version !== '7.2' ? nics(ctx, guest) : undefined,
+  }
+}
+
+/** Also of containers. */
+export function haStatus({ config }: Context, guest: GuestConfig): Json {
+  const sid = sidOf(guest)
+  if (!isHaManaged(config, sid)) return { managed: 0 }
+  const keys = config.ha.resources.get(sid)?.keys
+  const state = config.ha.manager.service_status?.[sid]?.state
+  return { managed: 1, group: keys?.group, state: state ?? keys?.state ?? 'queued' }
+}
+
+function nics(ctx: Context, guest: GuestConfig): Json {
+  const { netin, netout } = localGuestFigures(ctx.sim, ctx.node, guest)
+  const nets = Object.keys(guest.keys).filter(isNetKey)
+  return Object.fromEntries(
+    nets.map((key, i) => [
+      `tap${guest.vmid}i${key.slice(3)}`,
+      { netin: netin * bit(i === 0), netout: netout * bit(i === 0) },
+    ]),
+  )
+}

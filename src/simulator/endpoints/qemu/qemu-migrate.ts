@@ -1,0 +1,102 @@
+/** GET and POST `migrate`: the preconditions, and the errors before the task. */
+
+import { fail } from '../../fault.ts'
+import { drivesOf, isCdrom, isCloudinit, isUnusedKey, isVolume } from '../../model/drives.ts'
+import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
+import { mappedDevicesOf } from '../../model/mappings.ts'
+import { storageOnNode } from '../../model/storages.ts'
+import { isPve9 } from '../../model.ts'
+import { bit, type Context, type Json, type Routes } from '../../router.ts'
+import { checkLock, findGuest } from '../guests/guest-configs.ts'
+import { haMigrate, haSid } from '../guests/guest-ha.ts'
+import { haLimits, otherNodes, storageMap, targetOf } from '../guests/migration.ts'
+import { findStorage, findVolume, splitVolid, storageOn } from '../storage/storage-access.ts'
+import { isShared } from '../storage/storage-types.ts'
+import { localDevices, migrateWorker, volumesOf } from './qemu-migration.ts'
+import { checkRootOnly } from './qemu-rights.ts'
+
+export const routes: Routes = {
+  'GET /nodes/{node}/qemu/{vmid}/migrate': preconditions,
+  'POST /nodes/{node}/qemu/{vmid}/migrate': migrate,
+}
+
+function preconditions(ctx: Context): Json {
+  const guest = findGuest(ctx, ctx.vmid)
+  const running = ctx.node.processes.has(guest.vmid)
+  const { dependent, blockingOn } = haLimits(ctx, 'qemu')
+  const obstacles = otherNodes(ctx).map(
+    (node) =>
+      [
+        node,
+        { unavailable_storages: missingStorages(ctx, guest, node), 'blocking-ha-resources': blockingOn(node) },
+      ] as const,
+  )
+  const is9 = isPve9(ctx.sim)
+  const hasNone = (found: object) => Object.values(found).every((value) => value === undefined)
+  return {
+    running: bit(running),
+    local_disks: localDisks(ctx, guest),
+    local_resources: localDevices(guest),
+    ...((is9 || !running) && {
+      allowed_nodes: obstacles.filter(([, found]) => hasNone(found)).map(([name]) => name),
+      not_allowed_nodes: Object.fromEntries(obstacles.filter(([, found]) => is9 || !hasNone(found))),
+    }),
+    ...(ctx.sim.pve.version !== '7.2' && {
+      'mapped-resources': mappedDevicesOf(guest).map(({ key }) => key),
+      'mapped-resource-info': {},
+    }),
+    'has-dbus-vmstate': is9 ? 1 : undefined,
+    'dependent-ha-resources': dependent,
+  }
+}
+
+function missingStorages({ config }: Context, { keys }: GuestConfig, node: string) {
+  const missing = storagesIn(keys).filter((storage) => {
+    const entry = config.storages.get(storage)
+    return !entry || !storageOnNode(entry, node)
+  })
+  return missing.length > 0 ? missing : undefined
+}
+
+/** The storages of all drives, also of CD-ROMs. */
+const storagesIn = (keys: ConfigKeys) => {
+  const volumes = drivesOf(keys).filter(({ drive }) => isVolume(drive))
+  return [...new Set(volumes.map(({ drive }) => splitVolid(drive.file)[0]))]
+}
+
+/** Also CD-ROM images and unused disks. `cdrom` is the node's own drive. */
+function localDisks(ctx: Context, guest: GuestConfig): Json[] {
+  return volumesOf(guest).flatMap(({ key, drive, pending }) => {
+    const isPhysical = drive.file === 'cdrom'
+    if (!isPhysical && !isVolume(drive)) return []
+    if (isVolume(drive) && isShared(findStorage(ctx.config, splitVolid(drive.file)[0]))) return []
+    const isUnused = isUnusedKey(key)
+    return {
+      volid: drive.file,
+      drivename: isUnused ? undefined : key,
+      size: isVolume(drive) && !isUnused ? findVolume(ctx, drive.file)?.volume.size : undefined,
+      cdrom: bit(isCdrom(drive) && !isCloudinit(drive)),
+      is_attached: bit(!isUnused && !pending),
+      is_unused: bit(isUnused),
+      is_cloudinit: bit(isCloudinit(drive)),
+      is_tpmstate: bit(key === 'tpmstate0'),
+      referenced_in_pending: pending ? 1 : undefined,
+      ...{ is_vmstate: 0, shared: 0, replicate: 1 },
+    }
+  })
+}
+
+function migrate(ctx: Context): Json {
+  const { vmid } = ctx
+  const target = targetOf(ctx)
+  checkRootOnly(ctx, 'force', 'migration_type', 'migration_network')
+  const guest = findGuest(ctx, vmid)
+  checkLock(guest)
+  if (ctx.node.processes.has(vmid) && !ctx.flag('online')) throw fail(`can't migrate running VM without --online`)
+  const mapping = storageMap(ctx.optStr('targetstorage'))
+  for (const storage of storagesIn(guest.keys)) storageOn(ctx.config, mapping(storage), target.name)
+  const sid = haSid(ctx)
+  if (sid !== undefined) return haMigrate(ctx, sid, target.name)
+  const withLocalDisks = ctx.flag('with-local-disks')
+  return ctx.task('qmigrate', vmid, migrateWorker(ctx, vmid, target, { withLocalDisks, mapping }))
+}

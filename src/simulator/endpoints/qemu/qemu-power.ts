@@ -1,0 +1,198 @@
+/**
+ * Starts and stops VMs. Which errors come before the task and which in it: test/recordings/qemu.jsonl.gz, locked2.jsonl.gz.
+ * For VMs under HA the calls only send a request to HA: ha.jsonl.gz.
+ */
+
+import { fail } from '../../fault.ts'
+import { isRunning, type NodeContext } from '../../model.ts'
+import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
+import { isTaskRunning, startTask, stopTask, type TaskHandle, type TaskRun } from '../../tasks.ts'
+import { checkLock, findGuest, lookUp, requireGuest, requireRunning } from '../guests/guest-configs.ts'
+import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { applyPending } from '../guests/guest-update.ts'
+import { containerStart } from '../lxc/lxc-power.ts'
+import { checkStartable, kill, launch, powerDown } from './qemu-process.ts'
+import { checkRootOnly } from './qemu-rights.ts'
+import { resumeFromDisk, suspendToDisk } from './qemu-suspend.ts'
+
+export const routes: Routes = {
+  'POST /nodes/{node}/qemu/{vmid}/status/start': start,
+  'POST /nodes/{node}/qemu/{vmid}/status/stop': stop,
+  'POST /nodes/{node}/qemu/{vmid}/status/shutdown': shutdown,
+  'POST /nodes/{node}/qemu/{vmid}/status/reboot': reboot,
+  'POST /nodes/{node}/qemu/{vmid}/status/reset': reset,
+  'POST /nodes/{node}/qemu/{vmid}/status/suspend': suspend,
+  'POST /nodes/{node}/qemu/{vmid}/status/resume': resume,
+}
+
+/** Seconds: Proxmox's default for shutdown and reboot. */
+const SHUTDOWN_TIMEOUT = 60
+
+interface Options {
+  skipLock?: boolean
+}
+
+/** What a `qmstart` task does. The HA daemons use it too. */
+export const startWorker =
+  (place: NodeContext, vmid: number, o: Options = {}): TaskRun =>
+  (task) =>
+    withGuestLock(place, vmid, task, async () => {
+      const guest = findGuest(place, vmid)
+      if (guest.template) throw fail(`you can't start a vm if it's a template`)
+      const isSuspended = guest.lock === 'suspended'
+      if (!o.skipLock && !isSuspended) checkLock(guest)
+      if (place.node.processes.has(vmid)) throw fail(`VM ${vmid} already running`)
+      // Changes are still pending if the node lost its power.
+      if (!isSuspended) applyPending(place, guest)
+      checkStartable(place, guest, task)
+      await task.sleep(isSuspended ? 3 : 1.8)
+      if (isSuspended) resumeFromDisk(place, vmid, task)
+      launch(place, findGuest(place, vmid))
+    })
+
+function start(ctx: Context): Json {
+  checkRootOnly(ctx, 'skiplock', 'stateuri', 'migratedfrom', 'migration_type', 'migration_network', 'targetstorage')
+  checkQuorum(ctx)
+  const sid = haSid(ctx)
+  if (sid !== undefined) return haStart(ctx, sid)
+  return ctx.task('qmstart', ctx.vmid, startWorker(ctx, ctx.vmid, { skipLock: ctx.flag('skiplock') }))
+}
+
+/** Starts a guest after another task has created it: in a task of its own, as the same user. */
+export function startInTask({ sim, auth }: Context, { node }: TaskHandle, vmid: number) {
+  const { userid: user, tokenid } = auth
+  const place = { sim, node }
+  const isContainer = lookUp(place, vmid)?.type === 'lxc'
+  const spec = { type: isContainer ? 'vzstart' : 'qmstart', id: String(vmid), user, tokenid }
+  startTask(sim, node, spec, isContainer ? containerStart(place, vmid) : startWorker(place, vmid))
+}
+
+/** What a `qmstop` task does. It succeeds if the VM is already stopped. */
+export const stopWorker =
+  (place: NodeContext, vmid: number, o: Options = {}): TaskRun =>
+  (task) =>
+    withGuestLock(place, vmid, task, async () => {
+      const guest = requireGuest(place, vmid)
+      if (!place.node.processes.has(vmid)) return
+      if (!o.skipLock) checkLock(guest)
+      await task.sleep(0.8)
+      kill(place, vmid)
+    })
+
+function stop(ctx: Context): Json {
+  checkRootOnly(ctx, 'skiplock', 'keepActive', 'migratedfrom')
+  const overrules = ctx.flag('overrule-shutdown')
+  const sid = haSid(ctx)
+  if (overrules && sid !== undefined) throw fail('cannot overrule shutdown tasks of HA-managed guests')
+  if (sid !== undefined) return haStop(ctx, sid, 0)
+  const overruled = overrules ? abortShutdowns(ctx) : []
+  const run = stopWorker(ctx, ctx.vmid, { skipLock: ctx.flag('skiplock') })
+  return ctx.task('qmstop', ctx.vmid, (task) => {
+    if (overruled.length > 0) task.log(`overruled qmshutdown tasks: ${overruled.join(', ')}`)
+    return run(task)
+  })
+}
+
+function abortShutdowns({ node, vmid }: Context): string[] {
+  const tasks = node.tasks.filter(
+    (task) => isTaskRunning(task) && task.type === 'qmshutdown' && task.id === String(vmid),
+  )
+  for (const task of tasks) stopTask(task)
+  return tasks.map((task) => task.upid)
+}
+
+/** What a `qmshutdown` task does. With `force` it kills a VM that does not shut down in time. */
+export const shutdownWorker =
+  (
+    place: NodeContext,
+    vmid: number,
+    o: Options & { timeoutSeconds?: number | undefined; force?: boolean } = {},
+  ): TaskRun =>
+  (task) =>
+    withGuestLock(place, vmid, task, async () => {
+      const guest = requireGuest(place, vmid)
+      if (!place.node.processes.has(vmid)) return
+      if (!o.skipLock) checkLock(guest)
+      try {
+        await powerDown(place, vmid, task, o.timeoutSeconds ?? SHUTDOWN_TIMEOUT)
+      } catch (error) {
+        if (!o.force || task.signal.aborted) throw error
+        task.log('VM still running - terminating now with SIGTERM')
+        await task.sleep(0.5)
+        kill(place, vmid)
+      }
+    })
+
+function shutdown(ctx: Context): Json {
+  const { vmid } = ctx
+  checkRootOnly(ctx, 'skiplock', 'keepActive')
+  const isPaused = ctx.node.processes.get(vmid)?.qmpstatus === 'paused'
+  const force = ctx.flag('forceStop')
+  if (isPaused && !force) throw fail('VM is paused - cannot shutdown')
+  const timeoutSeconds = ctx.optNum('timeout')
+  const sid = haSid(ctx)
+  if (sid !== undefined) return haStop(ctx, sid, timeoutSeconds ?? SHUTDOWN_TIMEOUT)
+  const skipLock = ctx.flag('skiplock')
+  const run = isPaused
+    ? stopWorker(ctx, vmid, { skipLock })
+    : shutdownWorker(ctx, vmid, { timeoutSeconds, force, skipLock })
+  return ctx.task('qmshutdown', vmid, run)
+}
+
+/** The task ends when the VM is off. qmeventd then starts it again. */
+function reboot(ctx: Context): Json {
+  const { vmid } = ctx
+  if (requireRunning(ctx, vmid).qmpstatus === 'paused') throw fail('VM is paused - cannot shutdown')
+  return ctx.task('qmreboot', vmid, (task) =>
+    withGuestLock(ctx, vmid, task, async () => {
+      checkLock(findGuest(ctx, vmid))
+      await powerDown(ctx, vmid, task, ctx.optNum('timeout') ?? SHUTDOWN_TIMEOUT)
+      ctx.sim.clock.after(1.5, () => {
+        const guest = lookUp(ctx, vmid)
+        if (isRunning(ctx.node) && guest && !ctx.node.processes.has(vmid)) launch(ctx, guest)
+      })
+    }),
+  )
+}
+
+/** A task on a running VM that respects the lock. */
+const withRunningVm = (ctx: Context, type: string, run: (task: TaskHandle) => Promise<void>): Json =>
+  ctx.task(type, ctx.vmid, (task) =>
+    withGuestLock(ctx, ctx.vmid, task, async () => {
+      if (!ctx.flag('skiplock')) checkLock(findGuest(ctx, ctx.vmid))
+      requireRunning(ctx, ctx.vmid)
+      await run(task)
+    }),
+  )
+
+function reset(ctx: Context): Json {
+  checkRootOnly(ctx, 'skiplock')
+  requireRunning(ctx, ctx.vmid)
+  return withRunningVm(ctx, 'qmreset', (task) => task.sleep(0.2))
+}
+
+function suspend(ctx: Context): Json {
+  checkRootOnly(ctx, 'skiplock')
+  requireRunning(ctx, ctx.vmid)
+  if (!ctx.flag('todisk')) {
+    return withRunningVm(ctx, 'qmpause', async (task) => {
+      await task.sleep(0.1)
+      requireRunning(ctx, ctx.vmid).qmpstatus = 'paused'
+    })
+  }
+  if (haSid(ctx) !== undefined) throw fail(`Cannot suspend HA managed VM to disk`)
+  return withRunningVm(ctx, 'qmsuspend', (task) => suspendToDisk(ctx, ctx.vmid, task))
+}
+
+function resume(ctx: Context): Json {
+  checkRootOnly(ctx, 'skiplock', 'nocheck')
+  if (requireGuest(ctx, ctx.vmid).lock === 'suspended') {
+    return ctx.task('qmresume', ctx.vmid, startWorker(ctx, ctx.vmid))
+  }
+  requireRunning(ctx, ctx.vmid)
+  return withRunningVm(ctx, 'qmresume', async (task) => {
+    await task.sleep(0.1)
+    requireRunning(ctx, ctx.vmid).qmpstatus = 'running'
+  })
+}

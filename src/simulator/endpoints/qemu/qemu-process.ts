@@ -1,0 +1,124 @@
+/**
+ * A VM's QEMU process: what it needs to start, and how it ends.
+ *
+ * A VM reacts to ACPI requests within 5 to 15 seconds, always the same for the same VMID. With the tag `no-acpi` (or
+ * `acpi: 0`) it does not react, like a VM without an operating system.
+ */
+
+import { fail } from '../../fault.ts'
+import { drivesOf, isCloudinit, isNetKey, isVolume, parseNet } from '../../model/drives.ts'
+import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
+import { unmappedDevicesOn } from '../../model/mappings.ts'
+import { isBlockedByStorage } from '../../model/storages.ts'
+import { isQuorate, type NodeContext, takePid } from '../../model.ts'
+import { MIB } from '../../sizes.ts'
+import { coresOf, keepReportedFigures, memoryOf } from '../../stats.ts'
+import type { TaskHandle, Worker } from '../../tasks.ts'
+import { hasTag, lookUp } from '../guests/guest-configs.ts'
+import { applyPending } from '../guests/guest-update.ts'
+import { activate, findVolume, requireVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
+
+/** Undefined: it does not react to ACPI requests. */
+function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
+  if (Number(keys.acpi ?? 1) === 0 || hasTag(keys, 'no-acpi')) return undefined
+  return 5 + ((vmid * 7) % 11)
+}
+
+/** Creates the process. */
+export function launch(place: NodeContext, guest: GuestConfig, o: { paused?: boolean } = {}) {
+  const { sim, node } = place
+  keepReportedFigures(place, guest)
+  node.processes.set(guest.vmid, {
+    vmid: guest.vmid,
+    type: guest.type,
+    pid: takePid(node),
+    startedAt: sim.clock.now(),
+    qmpstatus: o.paused ? 'paused' : 'running',
+    keys: { ...guest.keys },
+    shutdownSeconds: shutdownSeconds(guest.vmid, guest.keys),
+  })
+}
+
+/** Ends the process. Pending changes of the configuration take effect. */
+export function kill(place: NodeContext, vmid: number) {
+  const guest = lookUp(place, vmid)
+  if (guest) keepReportedFigures(place, guest)
+  place.node.processes.delete(vmid)
+  if (guest && isQuorate(place.sim, place.node)) applyPending(place, guest)
+}
+
+/** Throws the error with which Proxmox or QEMU would fail, in their order. */
+export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log' | 'warn'>) {
+  const { keys } = guest
+  const { hardware } = place.node
+  if (coresOf(keys) > hardware.cpus) throw fail(`MAX ${hardware.cpus} vcpus allowed per VM on this node`)
+  for (const { drive } of drivesOf(keys)) {
+    if (isCloudinit(drive)) provideCloudinit(place, guest.vmid, drive.file)
+    if (isVolume(drive)) requireVolume(place, drive.file)
+  }
+  const [unmapped] = unmappedDevicesOn(place.node.config, guest, place.node.name)
+  if (unmapped) throw fail(`${unmapped.type.toUpperCase()} device mapping not found for '${unmapped.id}'`)
+  if (drivesOf(keys).some(({ drive }) => isCloudinit(drive))) task.log('generating cloud-init ISO')
+  const efi = keys.bios === 'ovmf'
+  if (efi && keys.efidisk0 === undefined) task.warn('no efidisk configured! Using temporary efivars disk.')
+  const physical = drivesOf(keys).find(({ drive }) => drive.file === 'cdrom')
+  if (physical) {
+    task.warn('no physical CD-ROM available, ignoring')
+    exit(
+      task,
+      `-blockdev {"driver":"host_cdrom","filename":"","node-name":"drive-${physical.key}"}: The 'host_cdrom' block driver requires a file name`,
+    )
+  }
+  if (memoryOf(keys) > hardware.memory) exit(task, `cannot set up guest memory 'pc.ram': Cannot allocate memory`)
+  checkNets(place, guest, task)
+}
+
+/** A start creates the cloud-init volume on a node that does not have it. */
+function provideCloudinit(place: NodeContext, vmid: number, volid: string): void {
+  if (findVolume(place, volid)) return
+  const [storage, name] = splitVolid(volid)
+  const format = name.endsWith('.qcow2') ? 'qcow2' : 'raw'
+  const ctime = Math.floor(place.sim.clock.now())
+  activate(place, storageHere(place, storage)).volumes.push({
+    name,
+    vmid,
+    content: 'images',
+    format,
+    size: 4 * MIB,
+    ctime,
+  })
+}
+
+function checkNets(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>) {
+  const bridges = place.node.interfaces.map(({ iface }) => iface)
+  for (const [key, value] of Object.entries(guest.keys)) {
+    const bridge = isNetKey(key) ? parseNet(String(value)).options.bridge : undefined
+    if (bridge === undefined || bridges.includes(bridge)) continue
+    task.log(`bridge '${bridge}' does not exist`)
+    exit(
+      task,
+      `-netdev type=tap,id=${key},ifname=tap${guest.vmid}i${key.slice(3)},script=/usr/libexec/qemu-server/pve-bridge: ` +
+        'network script /usr/libexec/qemu-server/pve-bridge failed with status 512',
+    )
+  }
+}
+
+function exit(task: Pick<TaskHandle, 'log'>, error: string): never {
+  task.log(`kvm: ${error}`)
+  throw fail('start failed: QEMU exited with code 1')
+}
+
+/** Sends an ACPI request and waits until the VM is off. Throws `VM quit/powerdown failed - got timeout`. */
+export async function powerDown(place: NodeContext, vmid: number, worker: Worker, timeoutSeconds: number) {
+  const process = place.node.processes.get(vmid)
+  if (!process) return
+  const reacts = process.qmpstatus === 'running' && !isBlockedByStorage(place, process)
+  const needed = reacts ? process.shutdownSeconds : undefined
+  const until = place.sim.clock.now() + Math.min(needed ?? timeoutSeconds, timeoutSeconds)
+  while (place.sim.clock.now() < until && place.node.processes.get(vmid) === process) {
+    await worker.sleep(Math.min(1, until - place.sim.clock.now()))
+  }
+  if (place.node.processes.get(vmid) !== process) return
+  if (needed === undefined || needed > timeoutSeconds) throw fail('VM quit/powerdown failed - got timeout')
+  kill(place, vmid)
+}

@@ -1,0 +1,151 @@
+/** The parameter `archive` of POST `/nodes/{node}/qemu`: creates a VM from a backup of vzdump, or overwrites one. */
+
+import { badParams, fail } from '../../fault.ts'
+import { type DriveEntry, disksOf, driveValue, isCloudinit, sizeOfDrive } from '../../model/drives.ts'
+import type { ConfigKeys } from '../../model/guests.ts'
+import { type Context, checkQuorum, type Json } from '../../router.ts'
+import { canCleanUp, type TaskHandle } from '../../tasks.ts'
+import { addGuest, checkLock, editGuest, lookUp, unlock } from '../guests/guest-configs.ts'
+import { withGuestLock } from '../guests/guest-locks.ts'
+import { configKeysIn, identityKeys, withNewMacs } from '../guests/guest-values.ts'
+import { type FoundVolume, requireVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
+import { copySeconds, waitInSteps } from '../storage/storage-copy.ts'
+import { volumePath } from '../storage/storage-types.ts'
+import { createVolume, discardVolumes } from '../storage/storage-volumes.ts'
+import { supportedFormat } from './qemu-copy.ts'
+import { startInTask } from './qemu-power.ts'
+import { checkKeys } from './qemu-rights.ts'
+import { makeCloudinit, ownVolume } from './qemu-volumes.ts'
+
+export function restore(ctx: Context): Json {
+  const { vmid } = ctx
+  const archive = ctx.str('archive')
+  ctx.checkAny(`/storage/${splitVolid(archive)[0]}`, 'Datastore.Audit', 'Datastore.AllocateSpace')
+  const target = ctx.optStr('storage')
+  if (target !== undefined) ctx.check(`/storage/${target}`, 'Datastore.AllocateSpace')
+  checkQuorum(ctx)
+  const backup = requireVolume(ctx, archive)
+  const { content, archived } = backup.volume
+  if (content !== 'backup' || archived === undefined) throw badParams({ archive: 'not a VM backup archive' })
+  const overwritten = reserve(ctx)
+  const start = ctx.flag('start')
+  return ctx.task('qmrestore', vmid, async (task) => {
+    await withGuestLock(ctx, vmid, task, () => extract(ctx, task, backup, archived, overwritten))
+    if (start) startInTask(ctx, task, vmid)
+  })
+}
+
+/** Returns the configuration that is overwritten, which needs `force` and a stopped VM. */
+function reserve(ctx: Context): ConfigKeys | undefined {
+  const { vmid } = ctx
+  const other = ctx.config.guests.get(vmid)
+  if (!other) return void addGuest(ctx, vmid, {}, 'create')
+  const refuse = (why: string) => fail(`unable to restore VM ${vmid} - ${why}`)
+  if (!ctx.flag('force') || !lookUp(ctx, vmid)) throw refuse(`VM ${vmid} already exists on node '${other.node}'`)
+  checkLock(other)
+  if (ctx.node.processes.has(vmid)) throw refuse('vm is running')
+  other.lock = 'create'
+  return other.keys
+}
+
+async function extract(
+  ctx: Context,
+  task: TaskHandle,
+  { entry, volume }: FoundVolume,
+  archived: ConfigKeys,
+  overwritten: ConfigKeys | undefined,
+) {
+  const { vmid } = ctx
+  const made: string[] = []
+  const path = volumePath(entry, volume.name)
+  try {
+    if (volume.name.includes('vzdump-lxc-')) {
+      throw fail(`ERROR: file '${path}' does not look like a QemuServer vzdump backup`)
+    }
+    const devices = Object.entries(archived).filter(([key]) => /^(?:usb|hostpci)\d+$/.test(key))
+    checkKeys(ctx, vmid, Object.fromEntries(devices))
+    task.log(commandLine(entry, volume.name))
+    const disks = disksOf(archived).filter(({ drive }) => !isCloudinit(drive))
+    for (const [i, { key, drive }] of disks.entries()) {
+      task.log(`DEV: dev_id=${i + 1} size: ${sizeOfDrive(drive)} devname: drive-${key}`)
+    }
+    const keys: ConfigKeys = { ...archived }
+    for (const disk of disks) keys[disk.key] = await createDisk(ctx, task, disk, made)
+    if (volume.isCorrupt) {
+      task.log('vma: restore failed - wrong vma extent header chechsum')
+      throw fail(`command 'set -o pipefail && zstd -q -d -c ${path} | vma extract -v -' failed: exit code 133`)
+    }
+    await readArchive(
+      task,
+      disks.reduce((sum, { drive }) => sum + sizeOfDrive(drive), 0),
+      volume.size,
+    )
+    task.log('rescan volumes...')
+    const old = disksOf(overwritten ?? {}).flatMap(({ drive }) => ownVolume(ctx, vmid, drive.file) ?? [])
+    discardVolumes(ctx, old, task.log)
+    // A backup does not contain the cloud-init drive: it is generated again.
+    for (const { key, drive } of disksOf(archived).filter((disk) => isCloudinit(disk.drive))) {
+      keys[key] = await makeCloudinit(ctx, vmid, ctx.optStr('storage') ?? splitVolid(drive.file)[0], task, made)
+    }
+    editGuest(ctx, vmid, (guest) => {
+      guest.keys = { ...(ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys), ...configKeysIn(ctx) }
+      guest.pending = {}
+      guest.snapshots = []
+      delete guest.lock
+    })
+  } catch (error) {
+    if (canCleanUp(task)) {
+      task.log(
+        'error before or during data restore, some or all disks were not completely restored. ' +
+          `VM ${vmid} state is NOT cleaned up.`,
+      )
+      discardVolumes(ctx, made, task.log)
+      unlock(ctx, vmid)
+    }
+    throw error
+  }
+}
+
+/** The line of the log that names the backup. That for a backup server is not recorded. */
+function commandLine(entry: FoundVolume['entry'], name: string): string {
+  if (entry.type === 'pbs') {
+    const repository = `${entry.options.server}:${entry.options.datastore}`
+    return `restore proxmox backup image: /usr/bin/pbs-restore --repository ${repository} ${name.replace('backup/', '')}`
+  }
+  return `restore vma archive: zstd -q -d -c ${volumePath(entry, name)} | vma extract -v -r /var/tmp/vzdumptmp.fifo - /var/tmp/vzdumptmp`
+}
+
+async function createDisk(ctx: Context, task: TaskHandle, { key, drive }: DriveEntry, made: string[]) {
+  const entry = storageHere(ctx, ctx.optStr('storage') ?? splitVolid(drive.file)[0])
+  const format = supportedFormat(entry, /\.(qcow2|vmdk)$/.exec(drive.file)?.[1] ?? 'raw')
+  const { volid, volume } = await createVolume(
+    ctx,
+    task,
+    { entry, vmid: ctx.vmid, size: sizeOfDrive(drive), format },
+    made,
+  )
+  task.log(`new volume ID is '${volid}'`)
+  task.log(`map 'drive-${key}' to '${volumePath(entry, volume.name)}' (write zeros = 0)`)
+  return driveValue(volid, volume.size, drive)
+}
+
+async function readArchive(task: TaskHandle, total: number, size: number) {
+  await waitInSteps(
+    task,
+    Math.max(1, copySeconds(total)),
+    (done, elapsed) => {
+      const read = Math.floor(total * done)
+      task.log(`progress ${Math.round(done * 100)}% (read ${read} bytes, duration ${Math.floor(elapsed)} sec)`)
+    },
+    0.01,
+  )
+  const sparse = Math.max(0, total - size)
+  const percent = total === 0 ? 0 : Math.round((sparse / total) * 1000) / 10
+  task.log(`total bytes read ${total}, sparse bytes ${sparse} (${percent}%)`)
+}
+
+/** The parameter `unique`: new MAC addresses and ids. */
+const withNewIdentity = (ctx: Context, keys: ConfigKeys): ConfigKeys => {
+  const { smbios1, vmgenid } = identityKeys(ctx.sim)
+  return { ...withNewMacs(ctx, keys), smbios1, vmgenid }
+}

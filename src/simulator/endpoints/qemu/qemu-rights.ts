@@ -1,0 +1,135 @@
+/** The privileges that each key of a VM's configuration needs, in addition to those of the endpoint. */
+import { badParams, fail, forbidden } from '../../fault.ts'
+import {
+  drivesOf,
+  isCdrom,
+  isCloudinit,
+  isDriveKey,
+  isEmptyCdrom,
+  isNetKey,
+  isUnusedKey,
+  parseDrive,
+  parseNet,
+} from '../../model/drives.ts'
+import type { ConfigKeys } from '../../model/guests.ts'
+import type { Context } from '../../router.ts'
+import { newCloudinit, newDisk } from '../guests/guest-values.ts'
+import { findStorage, splitVolid } from '../storage/storage-access.ts'
+import { parseVolumeName } from '../storage/storage-types.ts'
+
+const KEYS: Record<string, string> = {
+  'VM.Config.CPU': 'cores cpu cpulimit cpuunits numa smp sockets vcpus affinity',
+  'VM.Config.Memory': 'memory balloon shares hugepages keephugepages allow-ksm',
+  'VM.Config.HWType':
+    'acpi arch audio0 bios hotplug kvm machine scsihw smbios1 tablet vga watchdog rng0 tpmstate0 vmgenid ivshmem',
+  'VM.Config.Options':
+    'agent autostart boot description keyboard localtime migrate_downtime migrate_speed name onboot ostype protection reboot startdate startup tags tdf template freeze spice_enhancements vmstatestorage parallel amd-sev intel-tdx',
+  'VM.Config.Disk': 'bootdisk vmstate',
+  'VM.Config.Cloudinit': 'cicustom cipassword citype ciupgrade ciuser nameserver searchdomain sshkeys',
+}
+
+const PRIVILEGES = new Map(
+  Object.entries(KEYS).flatMap(([priv, keys]) => keys.split(' ').map((key) => [key, priv] as const)),
+)
+
+/** Throws if the caller is not root@pam and uses one of these parameters. */
+export function checkRootOnly(ctx: Context, ...names: string[]) {
+  const name = names.find((candidate) => ctx.params[candidate] !== undefined)
+  if (name !== undefined && !ctx.isRoot) throw badParams({ [name]: 'Only root may use this option.' })
+}
+
+/** Throws for the first key that the caller may not change. `pool`: where a new VM will be. */
+export function checkKeys(ctx: Context, vmid: number, keys: ConfigKeys, pool?: string) {
+  if (ctx.isRoot) return
+  for (const [key, value] of Object.entries(keys)) {
+    const privs = privilegesFor(key, String(value))
+    if (!privs) throw fail(rootOnlyText(key))
+    if (pool === undefined || !privs.some((priv) => ctx.can(`/pool/${pool}`, priv))) {
+      ctx.checkAny(`/vms/${vmid}`, ...privs)
+    }
+  }
+}
+
+/** One of these is enough. Undefined: only root@pam may change the key. */
+function privilegesFor(key: string, value: string): string[] | undefined {
+  if (isDriveKey(key)) return [isCdrom(parseDrive(value)) ? 'VM.Config.CDROM' : 'VM.Config.Disk']
+  if (isUnusedKey(key)) return ['VM.Config.Disk']
+  if (/^numa\d+$/.test(key)) return ['VM.Config.HWType']
+  if (isNetKey(key) || /^ipconfig\d+$/.test(key)) return ['VM.Config.Network']
+  if (/^serial\d+$/.test(key) && (value === 'socket' || value === '')) return ['VM.Config.HWType']
+  if (/^(usb|hostpci)\d+$/.test(key) && /(^|,)(mapping=|host=spice|spice)/.test(value)) return ['VM.Config.HWType']
+  const priv = PRIVILEGES.get(key)
+  if (priv === 'VM.Config.Cloudinit') return [priv, 'VM.Config.Network']
+  return priv === undefined ? undefined : [priv]
+}
+
+function rootOnlyText(key: string): string {
+  const devices = /^(serial|usb)\d+$/.test(key)
+    ? ' for real devices'
+    : /^hostpci/.test(key)
+      ? ' for non-mapped devices'
+      : ''
+  return `only root can set '${key}' config${devices}`
+}
+
+/** Checks the storages and volumes that drives name, and whether the caller may use them. */
+export function checkDrives(ctx: Context, vmid: number, keys: ConfigKeys) {
+  for (const [key, value] of Object.entries(keys)) {
+    const drive = parseDrive(String(value))
+    if (!isDriveKey(key) || isEmptyCdrom(drive)) continue
+    if (newCloudinit(drive) !== undefined) checkOnlyCloudinit(ctx, vmid, key)
+    const storage = newDisk(drive)?.storage ?? newCloudinit(drive)
+    if (storage !== undefined) {
+      checkNewDisk(ctx, storage)
+      const source = drive.options['import-from']
+      if (source === undefined) continue
+      checkVolume(ctx, vmid, source)
+      checkImport(ctx, key, source, newDisk(drive)?.gib)
+    } else if (!drive.file.startsWith('/')) checkVolume(ctx, vmid, drive.file)
+    else if (!ctx.isRoot) throw fail(`Only root can pass arbitrary filesystem paths.`)
+  }
+}
+
+function checkImport({ config }: Context, key: string, source: string, sizeGiB: number | undefined): void {
+  if (sizeGiB !== 0)
+    throw badParams({ [key]: `'import-from' requires special syntax - use <storage ID>:0,import-from=<source>` })
+  const [storage, name] = splitVolid(source)
+  const { content } = parseVolumeName(findStorage(config, storage), name)
+  if (content === 'images' || content === 'import') return
+  throw badParams({ [key]: `${source} has wrong type '${content}' - needs to be 'images' or 'import'` })
+}
+
+function checkOnlyCloudinit({ config }: Context, vmid: number, key: string) {
+  const other = drivesOf(config.guests.get(vmid)?.keys ?? {}).find(({ drive }) => isCloudinit(drive))
+  if (other && other.key !== key) throw fail(`${key} - cloud-init drive is already attached at '${other.key}'`)
+}
+
+function checkNewDisk(ctx: Context, storage: string) {
+  if (!ctx.isRoot) ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
+  if (findStorage(ctx.config, storage).content.includes('images')) return
+  throw badParams({ storage: `storage '${storage}' does not support vm images` })
+}
+
+/** Throws `unable to parse directory volume name 'abc'` for a name that the storage cannot have. */
+function checkVolume(ctx: Context, vmid: number, volid: string) {
+  const [storage, name] = splitVolid(volid)
+  const { vmid: owner, content } = parseVolumeName(findStorage(ctx.config, storage), name)
+  if (ctx.can(`/storage/${storage}`, 'Datastore.Allocate')) return
+  if (owner === vmid && content === 'images') return ctx.check(`/vms/${vmid}`, 'VM.Config.Disk')
+  ctx.checkAny(`/storage/${storage}`, 'Datastore.AllocateSpace', 'Datastore.Audit')
+}
+
+/** Since 8.0 the use of a bridge needs SDN.Use. */
+export function checkBridges(ctx: Context, keys: ConfigKeys) {
+  if (ctx.sim.pve.version === '7.2' || ctx.isRoot) return
+  for (const [key, value] of Object.entries(keys)) {
+    const bridge = isNetKey(key) ? parseNet(String(value)).options.bridge : undefined
+    if (bridge !== undefined) ctx.check(`/sdn/zones/localnetwork/${bridge}`, 'SDN.Use')
+  }
+}
+
+/** Throws 403 `(pool 'x' does not exist)`. */
+export function checkPool(ctx: Context, pool: string | undefined) {
+  if (pool === undefined || ctx.config.access.pools.has(pool)) return
+  throw forbidden(`pool '${pool}' does not exist`)
+}

@@ -1,0 +1,121 @@
+/** Finds storages and volumes, with Proxmox's errors. */
+import { fail, PveFault } from '../../fault.ts'
+import { type Backing, backingOf, type StorageEntry, storageOnNode, type Volume } from '../../model/storages.ts'
+import { type ClusterConfig, isQuorate, type NodeContext, type SimCluster, type SimNode, viewOf } from '../../model.ts'
+import { requireEntry } from '../../router.ts'
+import type { Worker } from '../../tasks.ts'
+import { isShared, layoutOf, mountPoint } from './storage-types.ts'
+
+export const findStorage = (config: ClusterConfig, storage: string): StorageEntry =>
+  requireEntry(config.storages, storage, `storage '${storage}' does not exist`)
+
+/** Like `findStorage`, but also throws if storage.cfg does not enable the storage on that node. */
+export function storageOn(config: ClusterConfig, storage: string, node: string): StorageEntry {
+  const entry = findStorage(config, storage)
+  if (entry.disable) throw fail(`storage '${storage}' is disabled`)
+  if (!storageOnNode(entry, node)) throw fail(`storage '${storage}' is not available on node '${node}'`)
+  return entry
+}
+
+/** The storage as the node that executes the call can use it. */
+export const storageHere = ({ node }: Pick<NodeContext, 'node'>, storage: string) =>
+  storageOn(viewOf(node), storage, node.name)
+
+/** The disk space behind a storage. Throws Proxmox's error if the storage cannot be activated. */
+export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backing {
+  const backing = backingOf(sim, node, entry) ?? newFolder(node, entry)
+  if (!backing) throw fail(activationError(sim, entry))
+  if (backing.condition === 'stalled') throw new PveFault(596, 'Connection timed out', { bare: true })
+  return backing
+}
+
+function activationError({ shared }: SimCluster, entry: StorageEntry): string {
+  const { type, storage, options } = entry
+  const { server } = options
+  const answers = [...shared].some(([key, backing]) => key.startsWith(`${type}:${server}:`) && !backing.unreachable)
+  if (type === 'nfs' && answers) {
+    return `mount error: mount.nfs: access denied by server while mounting ${server}:${options.export}`
+  }
+  if (type === 'pbs' && answers) {
+    return `${storage}: Cannot find datastore '${options.datastore}', check permissions and existence!`
+  }
+  if (type === 'pbs') {
+    return `${storage}: error fetching datastores - 500 Can't connect to ${server}:8007 (No route to host)`
+  }
+  if (['nfs', 'cifs', 'iscsi', 'iscsidirect'].includes(type)) return `storage '${storage}' is not online`
+  if (layoutOf(entry) === 'file') {
+    return `unable to activate storage '${storage}' - directory '${mountPoint(entry)}' does not exist or is unreachable`
+  }
+  if (type === 'zfspool') {
+    return `could not activate storage '${storage}', zfs error: cannot import '${options.pool}': no such pool available`
+  }
+  if (type === 'rbd') return `rbd error: rbd: couldn't connect to the cluster!`
+  return `no such volume group '${options.vgname}'`
+}
+
+/** Throws the server's error for a wrong user or password. */
+export function logIn({ storage, type, options }: StorageEntry, { login }: Backing, password: string | undefined) {
+  if (!login || (login.username === options.username && login.password === password)) return
+  if (type === 'pbs') throw fail(`${storage}: error fetching datastores - 401 Unauthorized`)
+  throw fail('session setup failed: NT_STATUS_LOGON_FAILURE')
+}
+
+/** Proxmox creates the directory of a storage when it is first used. */
+export function newFolder(node: SimNode, entry: StorageEntry): Backing | undefined {
+  if (!['dir', 'btrfs'].includes(entry.type) || entry.shared || node.local.has(entry.storage)) return undefined
+  const folder = folderOn(node)
+  node.local.set(entry.storage, folder)
+  return folder
+}
+
+/** A directory on the root file system. */
+export const folderOn = ({ hardware }: SimNode): Backing => ({
+  total: hardware.rootTotal,
+  baseUsed: hardware.rootUsed,
+  volumes: [],
+})
+
+/** `[storage, name]`; throws `unable to parse volume ID 'x'`. */
+export function splitVolid(volid: string): [storage: string, name: string] {
+  const [, storage, name] = /^([a-z][a-z0-9\-_.]*[a-z0-9]):(.+)$/i.exec(volid) ?? []
+  if (storage === undefined || name === undefined) throw fail(`unable to parse volume ID '${volid}'`)
+  return [storage, name]
+}
+
+export interface FoundVolume {
+  entry: StorageEntry
+  backing: Backing
+  volume: Volume
+  volid: string
+}
+
+/** Undefined if the volume does not exist. Throws if its storage cannot be used. */
+export function findVolume(place: NodeContext, volid: string): FoundVolume | undefined {
+  const [storage, name] = splitVolid(volid)
+  const entry = storageHere(place, storage)
+  const backing = activate(place, entry)
+  const volume = backing.volumes.find((candidate) => candidate.name === name)
+  return volume && { entry, backing, volume, volid }
+}
+
+export function requireVolume(place: NodeContext, volid: string): FoundVolume {
+  const found = findVolume(place, volid)
+  if (!found) throw fail(`volume '${volid}' does not exist`)
+  return found
+}
+
+/** Changes a shared storage with pmxcfs's lock. Without quorum it logs a line a second and fails after ten. */
+export async function withStorageLock<T>(
+  place: NodeContext,
+  entry: StorageEntry,
+  worker: Worker,
+  change: () => T,
+): Promise<T> {
+  if (!isShared(entry)) return change()
+  for (let tries = 0; !isQuorate(place.sim, place.node); tries++) {
+    if (tries === 10) throw fail(`cfs-lock 'storage-${entry.storage}' error: no quorum!`)
+    worker.log(`trying to acquire cfs lock 'storage-${entry.storage}' ...`)
+    await worker.sleep(1)
+  }
+  return change()
+}

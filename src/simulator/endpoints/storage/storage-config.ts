@@ -1,0 +1,216 @@
+/** `/storage`: the sections of storage.cfg. */
+
+import { badParams, fail } from '../../fault.ts'
+import type { Backing, StorageEntry } from '../../model/storages.ts'
+import { backingKey, storageOnNode } from '../../model/storages.ts'
+import type { ClusterConfig, SimNode } from '../../model.ts'
+import { clusterNodes, isRunning } from '../../model.ts'
+import { splitList } from '../../properties.ts'
+import { sha1Hex } from '../../random.ts'
+import { type Context, checkDigest, type Json, type Params, type Routes, withCfsLock } from '../../router.ts'
+import { awaitStorageFigures } from '../../stats.ts'
+import { activate, findStorage, folderOn, logIn, newFolder, splitVolid } from './storage-access.ts'
+import { isFixed, isShared, takesProperty, typeFacts, volumePath } from './storage-types.ts'
+
+const NOT_OPTIONS = new Set(['storage', 'type', 'content', 'shared', 'nodes', 'disable', 'digest', 'delete', 'node'])
+
+/** Digest of storage.cfg. After the installation the file is empty, and the storage `local` has a priority. */
+function storageDigest(config: ClusterConfig): string {
+  const untouched = [...config.storages.values()].every((entry) => entry.options.priority !== undefined)
+  if (untouched) return sha1Hex('')
+  return sha1Hex(
+    JSON.stringify([...config.storages.values()].map((entry) => [entry, Object.entries(entry.options).sort()])),
+  )
+}
+
+const show = (config: ClusterConfig, entry: StorageEntry) => ({
+  ...entry.options,
+  storage: entry.storage,
+  type: entry.type,
+  content: entry.content.join(','),
+  digest: storageDigest(config),
+  shared: isShared(entry) ? 1 : undefined,
+  nodes: entry.nodes?.join(','),
+  disable: entry.disable ? 1 : undefined,
+})
+
+function list(ctx: Context): Json {
+  const type = ctx.optStr('type')
+  return [...ctx.config.storages.values()]
+    .filter((entry) => type === undefined || entry.type === type)
+    .filter((entry) => maySeeStorage(ctx, entry.storage))
+    .map((entry) => show(ctx.config, entry))
+}
+
+export const maySeeStorage = (ctx: Context, storage: string) =>
+  ctx.can(`/storage/${storage}`, 'Datastore.Audit') || ctx.can(`/storage/${storage}`, 'Datastore.AllocateSpace')
+
+const read = (ctx: Context): Json => show(ctx.config, findStorage(ctx.config, ctx.str('storage')))
+
+async function create(ctx: Context): Promise<Json> {
+  const entry = newEntry(ctx)
+  await withCfsLock(ctx, 'file-storage_cfg', 'create storage failed: ', () => {
+    const { storages } = ctx.config
+    if (storages.has(entry.storage)) throw fail(`storage ID '${entry.storage}' already defined`)
+    prepareDisk(ctx, entry)
+    if (storageOnNode(entry, ctx.node.name)) logIn(entry, activate(ctx, entry), ctx.optStr('password'))
+    storages.set(entry.storage, entry)
+    awaitStorageFigures(ctx.sim, nodesWith(ctx, entry), entry.storage)
+    const local = storages.get('local')
+    if (local) delete local.options.priority
+  })
+  return { storage: entry.storage, type: entry.type }
+}
+
+const nodesWith = (ctx: Context, entry: StorageEntry): SimNode[] =>
+  clusterNodes(ctx.sim, ctx.node).filter((node) => storageOnNode(entry, node.name))
+
+function newEntry(ctx: Context): StorageEntry {
+  const { params } = ctx
+  const type = ctx.str('type')
+  const facts = typeFacts(type)
+  const odd = Object.keys(params).find((name) => !NOT_OPTIONS.has(name) && !takesProperty(type, name))
+  if (odd !== undefined) throw fail(`unexpected property '${odd}'`)
+  const missing = facts.required.find((name) => params[name] === undefined)
+  if (missing !== undefined) throw fail(`missing value for required option '${missing}'`)
+  const content = params.content === undefined ? facts.defaultContent : contentList(type, params.content)
+  return {
+    storage: ctx.str('storage'),
+    type,
+    content,
+    shared: ctx.flag('shared'),
+    nodes: params.nodes ? ctx.list('nodes') : undefined,
+    disable: ctx.flag('disable'),
+    options: optionsIn(params),
+  }
+}
+
+const optionsIn = (params: Params): StorageEntry['options'] =>
+  Object.fromEntries(
+    Object.entries(params)
+      .filter(([name]) => !NOT_OPTIONS.has(name) && name !== 'password')
+      .map(([name, value]) => [name, Array.isArray(value) ? value.join(',') : value]),
+  )
+
+function contentList(type: string, value: unknown): string[] {
+  const wanted = splitList(String(value))
+  const odd = wanted.find((content) => !typeFacts(type).contents.includes(content))
+  if (odd !== undefined) throw fail(`storage does not support content type '${odd}'`)
+  return wanted
+}
+
+/**
+ * Creates what Proxmox creates for a new storage: directories, and the volume group of an LVM storage on a LUN. Shares of a
+ * NAS must exist already.
+ */
+function prepareDisk(ctx: Context, entry: StorageEntry) {
+  const nodes = nodesWith(ctx, entry).filter(isRunning)
+  const key = backingKey(entry)
+  if (entry.type === 'dir' || entry.type === 'btrfs') {
+    const [first] = nodes
+    if (key === undefined) for (const node of nodes) newFolder(node, entry)
+    else if (first && !ctx.sim.shared.has(key)) ctx.sim.shared.set(key, folderOn(first))
+    return
+  }
+  if (entry.type === 'lvm' && entry.options.base !== undefined) return makeVolumeGroup(ctx, entry)
+  if (key !== undefined) return
+  const other = [...ctx.config.storages.values()].find((one) => isSameDisk(one, entry))
+  for (const node of nodes) {
+    const backing = (other && node.local.get(other.storage)) ?? poolFor(node, entry)
+    if (backing) node.local.set(entry.storage, backing)
+  }
+}
+
+function poolFor({ pools = [] }: SimNode, { type, options }: StorageEntry): Backing | undefined {
+  const name = type === 'lvmthin' ? `${options.vgname}/${options.thinpool}` : String(options.pool)
+  const pool = pools.find((one) => one.kind === type && (one.name === name || one.datasets?.includes(name)))
+  return pool && { total: pool.total, baseUsed: 0, volumes: [] }
+}
+
+const isSameDisk = (a: StorageEntry, b: StorageEntry) =>
+  a.type === b.type && ['vgname', 'thinpool', 'pool'].every((name) => a.options[name] === b.options[name])
+
+function makeVolumeGroup(ctx: Context, entry: StorageEntry) {
+  const key = backingKey(entry) ?? ''
+  const [storage, lun] = splitVolid(String(entry.options.base))
+  const array = findStorage(ctx.config, storage)
+  const device = volumePath(array, lun)
+  const disk = activate(ctx, array).volumes.find((volume) => volume.name === lun)
+  if (!disk) throw fail(`device '${device}' does not exist`)
+  const vg = String(entry.options.vgname)
+  if (disk.holds?.vg === vg) return
+  if (disk.holds?.vg !== undefined) throw fail(`device '${device}' is already used by volume group '${disk.holds.vg}'`)
+  // Proxmox clears the first sector before it calls LVM.
+  disk.holds = {}
+  if (ctx.sim.shared.has(key)) {
+    throw fail(`vgcreate error:   A volume group called ${vg} already exists.`)
+  }
+  disk.holds = { vg }
+  ctx.sim.shared.set(key, { total: disk.size, baseUsed: 0, volumes: [] })
+}
+
+function update(ctx: Context): Promise<Json> {
+  const storage = ctx.str('storage')
+  return withCfsLock(ctx, 'file-storage_cfg', 'update storage failed: ', () => {
+    const entry = findStorage(ctx.config, storage)
+    checkDigest(ctx, storageDigest(ctx.config))
+    const { type } = entry
+    const options = optionsIn(ctx.params)
+    for (const [name, value] of Object.entries(options)) {
+      if (!takesProperty(type, name)) throw fail(`unexpected property '${name}'`)
+      if (isFixed(type, name) && entry.options[name] !== value) {
+        throw fail(`can't change value of fixed parameter '${name}'`)
+      }
+    }
+    const dropped = ctx.list('delete')
+    checkDropped(entry, dropped)
+    const content = ctx.params.content === undefined ? undefined : contentList(type, ctx.params.content)
+    const nodesBefore = nodesWith(ctx, entry)
+    Object.assign(entry.options, options)
+    if (content) entry.content = content
+    // Proxmox accepts `nodes` for the storage `local`, and ignores it when it reads the file.
+    if (ctx.params.nodes !== undefined && storage !== 'local') entry.nodes = ctx.list('nodes')
+    if (ctx.params.shared !== undefined) entry.shared = ctx.flag('shared')
+    if (ctx.params.disable !== undefined) entry.disable = ctx.flag('disable')
+    for (const name of dropped) drop(entry, name)
+    const addedNodes = nodesWith(ctx, entry).filter((node) => !nodesBefore.includes(node))
+    awaitStorageFigures(ctx.sim, addedNodes, storage)
+    return { storage, type }
+  })
+}
+
+function checkDropped({ type }: StorageEntry, names: string[]) {
+  for (const name of names) {
+    if (!NOT_OPTIONS.has(name) && !takesProperty(type, name)) throw badParams({ delete: `unknown option '${name}'` })
+    if (isFixed(type, name) || name === 'type')
+      throw badParams({ delete: `unable to delete required option '${name}'` })
+  }
+}
+
+function drop(entry: StorageEntry, name: string) {
+  if (name === 'nodes') delete entry.nodes
+  else if (name === 'disable') entry.disable = false
+  else if (name === 'shared') entry.shared = false
+  else if (name === 'content') entry.content = typeFacts(entry.type).defaultContent
+  else delete entry.options[name]
+}
+
+function remove(ctx: Context) {
+  const storage = ctx.str('storage')
+  return withCfsLock(ctx, 'file-storage_cfg', 'delete storage failed: ', () => {
+    findStorage(ctx.config, storage)
+    if ([...ctx.config.storages.values()].some((other) => String(other.options.base ?? '').startsWith(`${storage}:`))) {
+      throw fail(`can't remove storage - storage is used as base of another storage`)
+    }
+    ctx.config.storages.delete(storage)
+    for (const pool of ctx.config.access.pools.values()) pool.storages.delete(storage)
+  })
+}
+
+export const routes: Routes = {
+  'GET /storage': list,
+  'POST /storage': create,
+  'GET /storage/{storage}': read,
+  'PUT /storage/{storage}': update,
+  'DELETE /storage/{storage}': remove,
+}

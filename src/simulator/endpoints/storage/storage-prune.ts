@@ -1,0 +1,79 @@
+/** `/nodes/{node}/storage/{storage}/prunebackups`: which backups the retention options keep. */
+import type { Volume } from '../../model/storages.ts'
+import { parseProperties } from '../../properties.ts'
+import type { Context, Routes } from '../../router.ts'
+import { logTime } from '../../tasks.ts'
+import { activate, storageHere } from './storage-access.ts'
+
+export const routes: Routes = {
+  'GET /nodes/{node}/storage/{storage}/prunebackups': (ctx) =>
+    markBackups(ctx).map(({ volume, type, mark }) => ({
+      volid: `${ctx.str('storage')}:${volume.name}`,
+      ...{ ctime: volume.ctime, vmid: volume.vmid, type, mark },
+    })),
+  'DELETE /nodes/{node}/storage/{storage}/prunebackups'(ctx) {
+    const { vmid } = ctx.params
+    const storage = ctx.str('storage')
+    if (vmid === undefined) ctx.check(`/storage/${storage}`, 'Datastore.Allocate')
+    else {
+      ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
+      ctx.check(`/vms/${vmid}`, 'VM.Backup')
+    }
+    return ctx.task('prunebackups', vmid === undefined ? storage : `${vmid}@${storage}`, () => {
+      const removed = new Set(markBackups(ctx).flatMap(({ volume, mark }) => (mark === 'remove' ? volume : [])))
+      const backing = activate(ctx, storageHere(ctx, storage))
+      backing.volumes = backing.volumes.filter((volume) => !removed.has(volume))
+    })
+  },
+}
+
+interface MarkedBackup {
+  volume: Volume
+  type: string
+  mark?: 'keep' | 'remove' | 'protected'
+}
+
+/** The period in which a time like `2026-12-17 07:26:12` is. */
+const PERIODS: Record<string, (time: string) => string> = {
+  'keep-last': (time) => time,
+  'keep-hourly': (time) => time.slice(0, 13),
+  'keep-daily': (time) => time.slice(0, 10),
+  'keep-weekly': (time) => String(Math.floor((Date.parse(time.slice(0, 10)) / 86_400_000 + 3) / 7)),
+  'keep-monthly': (time) => time.slice(0, 7),
+  'keep-yearly': (time) => time.slice(0, 4),
+}
+
+function markBackups(ctx: Context): MarkedBackup[] {
+  const entry = storageHere(ctx, ctx.str('storage'))
+  const options = parseProperties(ctx.optStr('prune-backups') ?? String(entry.options['prune-backups'] ?? 'keep-all=1'))
+  const backups = activate(ctx, entry)
+    .volumes.flatMap((volume): MarkedBackup[] => {
+      const [, type] = /^backup\/vzdump-(qemu|lxc)-/.exec(volume.name) ?? []
+      if (type === undefined || (ctx.params.vmid ?? volume.vmid) !== volume.vmid) return []
+      if ((ctx.params.type ?? type) !== type) return []
+      return [{ volume, type, ...(volume.protected && { mark: 'protected' }) }]
+    })
+    .sort((a, b) => b.volume.ctime - a.volume.ctime)
+  const vmids = new Set(backups.map(({ volume }) => volume.vmid))
+  for (const vmid of vmids) {
+    const own = backups.filter(({ volume, mark }) => volume.vmid === vmid && mark === undefined)
+    for (const [option, period] of Object.entries(PERIODS)) {
+      keepNewest(own, Number(options[option] ?? 0), ({ volume }) => period(logTime(ctx.node, volume.ctime)))
+    }
+    for (const backup of own) backup.mark ??= options['keep-all'] === '1' ? 'keep' : 'remove'
+  }
+  return backups
+}
+
+/** Keeps the newest backup of each of the last `count` periods that have none yet. */
+function keepNewest(backups: MarkedBackup[], count: number, periodOf: (backup: MarkedBackup) => string) {
+  const covered = new Set(backups.filter(({ mark }) => mark === 'keep').map(periodOf))
+  let left = count
+  for (const backup of backups) {
+    if (left === 0) return
+    if (backup.mark !== undefined || covered.has(periodOf(backup))) continue
+    covered.add(periodOf(backup))
+    backup.mark = 'keep'
+    left--
+  }
+}

@@ -1,0 +1,56 @@
+/**
+ * `node src/tooling/run.mjs lab|test|bench|proof|build [arguments]`: installs and builds what is missing, then runs the command with its
+ * arguments and exits with its code. Plain JavaScript without dependencies, since it runs before packages are installed.
+ */
+
+import { build } from './build.mjs'
+import { ensureBundle, removeBundle } from './bundle.mjs'
+import { handOver } from './children.mjs'
+import { Fault, nodeFault } from './fault.mjs'
+import { unlinkTemporaryClone } from './global-install.mjs'
+import { installPackages } from './packages.mjs'
+import { ensureProgram, tryToInstallProgram } from './programs.mjs'
+import { buildOnChange } from './watch.mjs'
+
+const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts']
+
+const commands = {
+  lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
+  test: { needs: ['redis', 'chromium'], run: [...vitest, '--project', '!long'] },
+  'test:long': { needs: ['redis'], optional: ['buildah'], run: [...vitest, '--project', 'long'] },
+  bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
+  proof: { needs: ['redis'], run: ['dist/test/proof/run.js'] },
+  build: { needs: [], run: undefined },
+}
+
+async function main([name, ...args]) {
+  const fault = nodeFault(process.versions.node)
+  if (fault) throw new Fault(fault)
+  if (process.platform === 'win32') throw new Fault('Quorum runs on Linux and macOS: on Windows use WSL.')
+  const command = Object.hasOwn(commands, name ?? '') ? commands[name] : undefined
+  if (!command) throw new Fault(`Unknown command "${name ?? ''}": use one of ${Object.keys(commands).join(', ')}.`)
+  const env = { ...process.env }
+  if (name.startsWith('test')) delete env.REDIS_URL // The tests always start their own Redis.
+  const needs = name === 'lab' && env.REDIS_URL ? [] : command.needs
+  for (const program of needs) await ensureProgram(program)
+  for (const program of command.optional ?? []) await tryToInstallProgram(program)
+  await installPackages()
+  await build()
+  if (name === 'bench' || args.includes('--bundle')) await ensureBundle()
+  unlinkTemporaryClone(env)
+  if (name === 'lab' && args.includes('--watch')) {
+    await removeBundle()
+    buildOnChange()
+  }
+  return command.run ? await handOver([...command.run, ...args], env) : 0
+}
+
+main(process.argv.slice(2)).then(
+  (code) => {
+    process.exitCode = code
+  },
+  (error) => {
+    console.error(error instanceof Fault ? error.message : error)
+    process.exitCode = 1
+  },
+)

@@ -1,0 +1,49 @@
+/** examples/ceph.yaml with a real worker process, whose watcher reports the failure of a node. */
+import { expect, onTestFinished, test } from 'vitest'
+import { labBlueprints } from '../../../src/features/blueprints/blueprint-files.ts'
+import { cutPower, powerOn } from '../../../src/simulator/power.ts'
+import { Crew, until } from '../../fixtures/test-installation.ts'
+
+const withinMs = 120_000
+
+test('three single hosts become a cluster whose VM on Ceph survives the loss of its node', async () => {
+  const crew = await Crew.start({ scenario: 'azuay', seed: 7, speed: 30 })
+  onTestFinished(() => crew.close())
+  const { sim, folder } = crew
+  const root = { password: sim.root.password }
+  const tls = { ca: `${folder}/ca.pem` }
+  const settings = {
+    hosts: sim.cluster.nodes.map(({ name }, i) => ({ name, endpoint: sim.endpoints[i], tls, ...root })),
+    clusters: [
+      {
+        name: 'main',
+        endpoints: sim.endpoints,
+        tokens: { read: sim.readToken, act: sim.token },
+        tls,
+        root,
+        poll: '250ms',
+      },
+    ],
+    channels: [{ cluster: 'main', post: ['web:general'] }],
+    blueprints: labBlueprints,
+  }
+  const [chat] = await Promise.all([crew.bot('ceph', settings), crew.worker('ceph', settings, ['--root'])])
+  const shown = (text: RegExp) =>
+    chat.card((message) => text.test(JSON.stringify(message)), text.source, 'general', withinMs)
+
+  await chat.say('admin', 'blueprint apply ceph', 'general')
+  await chat.click('admin', (await shown(/Ceph overwrites the disks sdb/)).id, 'confirm')
+  expect((await shown(/Blueprint ceph applied|"error"/)).message).toMatchObject({ state: 'ok' })
+  const pve3 = sim.cluster.nodes[2]!
+  await until(() => pve3.processes.has(600), 'the VM to start', withinMs)
+  expect(pve3.config.guests.get(600)?.keys.scsi0).toMatch(/^vms:/)
+  await chat.say('admin', 'blueprint plan ceph', 'general')
+  await shown(/nothing to do/)
+  await sim.cluster.clock.sleep(120)
+
+  cutPower(sim.cluster, pve3)
+  await until(() => sim.cluster.nodes.some(({ processes }) => processes.has(600)), 'HA to recover the VM', withinMs)
+  await shown(/"ceph.degraded"|[Cc]eph[^"]*degraded/)
+  powerOn(sim.cluster, pve3)
+  await shown(/Ceph redundancy is whole again/)
+}, 400_000)

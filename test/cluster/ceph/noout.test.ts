@@ -1,0 +1,141 @@
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { Expectations } from '../../../src/engine/jobs/expectations.ts'
+import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
+import { fail } from '../../../src/simulator/fault.ts'
+import { cutPower, powerOn } from '../../../src/simulator/power.ts'
+import { addVm } from '../../commands/fixtures/example-cluster.ts'
+import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
+import { cancelAtOnce, writerOf } from '../../features/updates/cluster.ts'
+import { World } from '../../proof/world.ts'
+import { Caller } from '../../simulator/calls.ts'
+import { until } from '../../until.ts'
+
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
+
+let world: World
+beforeAll(async () => {
+  world = await World.open({ scenario: 'ceph' })
+})
+beforeEach(async () => {
+  await world.stopWorker()
+  world.around = (_, proceed) => proceed()
+  world.intercept = (_, carryOut) => carryOut()
+  await world.crew.sim.cluster.clock.sleep(180)
+  await setNoout(0)
+})
+afterAll(() => world.close())
+
+async function setNoout(value: number) {
+  await new Caller(world.crew.sim).call('PUT', '/cluster/ceph/flags/noout', { value })
+  world.effects.length = 0
+}
+
+const run = async (line: string) => (await world.runToEnd(await world.order(line))).message
+const sent = () => world.effects.map(({ params }) => params.command ?? `noout=${Number(params.value)}`)
+
+test('a reboot sets and removes noout once, although its worker is killed around each of these steps', async () => {
+  const tried = new Set<string>()
+  const dieOnce = async (point: string) => {
+    if (!/noout|redundancy/.test(point) || tried.has(point)) return
+    tried.add(point)
+    world.killWorker()
+    await new Promise(() => {})
+  }
+  world.around = async (what, proceed) => {
+    await dieOnce(`before ${what}`)
+    const result = await proceed()
+    await dieOnce(`after ${what}`)
+    return result
+  }
+  expect(fieldOf(await run('node reboot pve2'), 'Ceph')).toMatch(/^Redundancy is whole.*is removed/)
+  expect(sent()).toEqual(['noout=1', 'reboot', 'noout=0'])
+  expect(tried.size).toBeGreaterThanOrEqual(12)
+})
+
+test('a flag that a person has set stays', async () => {
+  await setNoout(1)
+  expect(fieldOf(await run('node reboot pve2'), 'Ceph')).toContain('so it stays')
+  expect(sent()).toEqual(['reboot'])
+})
+
+test('a reboot that is cancelled while the node goes down keeps noout and the expected outage, and says so', async () => {
+  const card = await world.order('node reboot pve2')
+  let cancelling: Promise<void> | undefined
+  world.intercept = async ({ params }, carryOut) => {
+    if (params.command) cancelling = cancelAtOnce(world, card.id)
+    return carryOut()
+  }
+  const { message } = await world.runToEnd(card)
+  await cancelling
+
+  expect(message.title).toMatch(/cancelled/i)
+  expect(fieldOf(message, 'Left on the cluster')).toMatch(
+    /(?:is rebooting|not come back from its reboot yet).*noout stays set.*flags\/noout --value 0/s,
+  )
+  expect(sent()).toEqual(['noout=1', 'reboot'])
+
+  const expectations = new Expectations({ redis: world.redis, prefix: 'proof', seal: world.crew.seal, now: () => 0 })
+  const { from, until } = (await expectations.list('main')).find(({ job }) => job === card.message.job)!
+  expect(until - from).toBeGreaterThanOrEqual(900_000)
+})
+
+test('a reboot that Proxmox refuses removes noout', async () => {
+  world.intercept = ({ params }, carryOut) => (params.command ? Promise.reject(fail('refused')) : carryOut())
+  expect(fieldOf(await run('node reboot pve2'), 'Left on the cluster')).toBe('Node pve2 is online.')
+  expect(sent()).toEqual(['noout=1', 'noout=0'])
+})
+
+test('a node that does not return keeps noout, and its frozen guest can leave HA while the job waits', async () => {
+  const { cluster } = world.crew.sim
+  const node = cluster.nodes[2]!
+  const failBoot = () => void (node.power === 'booting' && cutPower(cluster, node))
+  cluster.listeners.add(failBoot)
+  onTestFinished(() => {
+    cluster.listeners.delete(failBoot)
+    powerOn(cluster, node)
+  })
+  const proxmox = writerOf(world.crew.sim)
+  await addVm(proxmox, 300, 'frozen', { node: 'pve3', running: true })
+  await proxmox.close()
+  node.config.ha.resources.set('vm:300', { sid: 'vm:300', type: 'vm', keys: { state: 'started' } })
+  await world.settle()
+
+  const reboot = await world.order('node reboot pve3')
+  await world.startWorker()
+  await until(async () => node.offBy === 'cut', 'the failed boot')
+  // `order` would take the newest card, which may be that of the reboot.
+  const earlierIds = (await world.messages()).map(({ id }) => id)
+  await world.bot.say('admin', 'ha remove 300', 'general')
+  const findCard = async () =>
+    (await world.messages()).find(({ id, author }) => author === 'quorum' && !earlierIds.includes(id))
+  const removal = await world.endOf((await until(findCard, 'the card of the removal')).id)
+  expect(removal.message.error).toBeUndefined()
+  expect(node.config.ha.resources.has('vm:300')).toBe(false)
+  expect((await world.card(reboot.id)).message.state).toBe('running')
+
+  const { message } = await world.endOf(reboot.id)
+  expect(message.error?.code).toBe('not-back')
+  expect(fieldOf(message, 'Left on the cluster')).toMatch(/pve3 is offline.*node recover pve3.*noout stays set/s)
+  expect(sent()).not.toContain('noout=0')
+})
+
+test('the card names a flag that could not be removed', async () => {
+  world.intercept = (_, carryOut) => (world.effects.length === 0 ? carryOut() : Promise.reject(fail('refused')))
+  expect(JSON.stringify(await run('node reboot pve2'))).toContain('flags/noout --value 0')
+})
+
+test('a drill holds noout until redundancy is whole', async () => {
+  expect(fieldOf(await run('drill run pve3'), 'Ceph')).toMatch(/^Redundancy is whole.*is removed/)
+  expect(sent()).toEqual(['noout=1', 'shutdown', 'noout=0'])
+})
+
+test('a disk that fails at the last moment stops the reboot, and noout is removed', async () => {
+  const { cluster } = world.crew.sim
+  world.intercept = async (_, carryOut) => {
+    if (world.effects.length === 0) pullDisk(cluster, cluster.nodes[0]!, '/dev/sdb')
+    await cluster.clock.sleep(30)
+    return carryOut()
+  }
+  expect((await run('node reboot pve2')).error?.code).toBe('ceph-unsafe')
+  expect(sent()).toEqual(['noout=1', 'noout=0'])
+})

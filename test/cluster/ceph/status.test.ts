@@ -1,0 +1,83 @@
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { fillPool, pullDisk, setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
+import { cutPower } from '../../../src/simulator/power.ts'
+import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
+import { Stage } from '../../commands/fixtures/harness.ts'
+
+let stage: Stage
+beforeEach(async () => {
+  stage = await Stage.open({ scenario: 'ceph', speed: 0 })
+  const { clock } = stage.sim.cluster
+  clock.pause = clock.advance
+  await advance(60)
+})
+afterEach(() => stage.close())
+
+const node = (number: number) => stage.sim.cluster.nodes[number - 1]!
+const advance = (seconds: number) => stage.sim.cluster.clock.advance(seconds)
+const say = (line: string) => stage.say(line, 'admin')
+
+test('a healthy Ceph shows its usage, the day on which it is full and slow disks', async () => {
+  const ceph = node(1).config.ceph!
+  fillPool(stage.sim.cluster, 'vms', 0.5)
+  ceph.pools.find(({ name }) => name === 'vms')!.backing.growthBytesPerDay = 10 * 2 ** 30
+  ceph.osds[3]!.latencyMs = 400
+  await advance(20)
+  const card = await say('ceph status')
+  expect(card).toMatchObject({ state: 'ok', title: 'Ceph on main: healthy' })
+  expect(fieldOf(card, 'Storage vms')).toMatch(/\(50 %\); full around .* by 10 ?G\w* a day/)
+  expect(fieldOf(card, 'Slow OSDs')).toContain('osd.3 (pve2) 400 ms')
+  expect(fieldOf(await say('status'), 'Ceph')).toBe('healthy · 6 of 6 OSDs up')
+  expect(fieldOf(await say('impact pve1'), 'Ceph')).toContain('2 of 3 copies remain')
+})
+
+test('after a disk has failed, no other node is stopped and no drill runs until the data has recovered', async () => {
+  fillPool(stage.sim.cluster, 'vms', 0.1)
+  pullDisk(stage.sim.cluster, node(2), '/dev/sdb')
+  await advance(60)
+  for (const line of ['node reboot pve1', 'node shutdown pve3'])
+    expect((await say(line)).error?.code).toBe('ceph-unsafe')
+  for (const line of ['drill run pve1', 'drill run pve2'])
+    expect((await say(line)).error?.says).toContain('Data on Ceph is degraded')
+  expect((await say('impact pve1')).state).toBe('failed')
+  expect((await say('node shutdown pve2')).state).toBe('waiting')
+  await advance(620)
+  expect((await say('ceph status')).text).toMatch(/Recovery: \d+ % .* about \d+ min/)
+  await advance(900)
+  expect((await say('node reboot pve1')).state).toBe('waiting')
+  const card = await say('ceph estado')
+  expect(card).toMatchObject({ state: 'warning', text: expect.stringContaining('La redundancia está completa') })
+  expect(fieldOf(card, 'OSD caídos')).toContain('`ceph osd replace 2`')
+})
+
+test('while an OSD is down, the size that Ceph overstates is not shown', async () => {
+  pullDisk(stage.sim.cluster, node(2), '/dev/sdb')
+  await advance(60)
+  expect(fieldOf(await say('ceph status'), 'Storage vms')).toMatch(/^Size and usage unknown/)
+})
+
+test('a muted check is shown only if it decides whether a node may stop', async () => {
+  const ceph = node(1).config.ceph!
+  ceph.extraChecks.push({ code: 'POOL_FULL', severity: 'HEALTH_WARN', message: '1 pool(s) full', details: [] })
+  ceph.mutedChecks = ['POOL_FULL', 'MON_DOWN']
+  expect((await say('ceph status')).state).toBe('ok')
+
+  setMonitorBlocked(stage.sim.cluster, node(3), true)
+  await advance(20)
+  expect(fieldOf(await say('ceph status'), 'MON_DOWN')).toContain('muted in Ceph, but counts')
+})
+
+test('a node with missing copies is not removed from the cluster', async () => {
+  cutPower(stage.sim.cluster, node(3))
+  await advance(300)
+  expect((await say('cluster remove pve3 unplugged:yes')).error?.code).toBe('leave-ceph-copies')
+  expect(fieldOf(await say('ceph status'), 'OSDs down')).toBe('osd.4 (pve3), osd.5 (pve3)')
+})
+
+test('while Ceph does not answer, cards say so and no node is stopped', async () => {
+  for (const number of [2, 3]) setMonitorBlocked(stage.sim.cluster, node(number), true)
+  await advance(60)
+  expect(await say('ceph status')).toMatchObject({ state: 'failed', text: expect.stringContaining('no quorum') })
+  expect((await say('node reboot pve1')).error?.says).toContain('It is unknown')
+  expect((await say('drill run pve1')).error?.says).toContain('It is unknown')
+})

@@ -1,0 +1,55 @@
+import { localMembership } from '../../../src/app/membership.ts'
+import { startWorker } from '../../../src/app/worker.ts'
+import { loadConfig, readEnvironment } from '../../../src/config.ts'
+import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
+import type { SimOptions } from '../../../src/simulator/sim.ts'
+import { Crew, realTakeover } from '../../fixtures/test-installation.ts'
+import { Channel, guestsOf } from './installation.ts'
+
+export type Site = Awaited<ReturnType<typeof startSite>>
+
+/** A simulated site with a bot and a root worker in this process. `student` is an operator of the pool `class` only. */
+export async function startSite(options: SimOptions) {
+  const crew = await Crew.start({ speed: 50, ...options })
+  const { endpoints, token, readToken, ca, root, cluster, control } = crew.sim
+  const hosts = cluster.nodes.map(({ name, certificate }, i) => ({
+    name,
+    endpoint: endpoints[i],
+    tls: { fingerprints: [certificate.fingerprint] },
+    ...root,
+  }))
+  const settings = {
+    hosts,
+    clusters: [
+      { name: 'main', endpoints, tokens: { read: readToken, act: token }, tls: { ca: `${crew.folder}/ca.pem` }, root },
+    ],
+    power: Object.fromEntries(hosts.map(({ name }) => [name, { webhook: `${control}/api/lab/nodes/${name}` }])),
+    roles: [
+      { role: 'admin', who: ['web:admin', 'web:operator'] },
+      { role: 'operator', who: ['web:student'], pools: ['class'] },
+    ],
+  }
+  const env = await crew.environment('site', settings)
+  const worker = await startWorker({
+    config: loadConfig({ role: 'root-worker', env }),
+    environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
+    key: Buffer.from(env.QUORUM_KEY!, 'hex'),
+    membership: localMembership(true),
+    root: true,
+  })
+  const chat = await crew.bot('site', settings)
+  const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
+  return {
+    crew,
+    chat,
+    cluster,
+    proxmox,
+    channel: (user?: string) => new Channel(chat, user),
+    guest: (name: string) => guestsOf(crew).find((one) => one.name === name)!,
+    async close() {
+      await worker.close()
+      await proxmox.close()
+      await crew.close()
+    },
+  }
+}

@@ -1,0 +1,79 @@
+import { expect } from 'vitest'
+import type { Language } from '../../../src/core/language.ts'
+import type { Crew } from '../../fixtures/test-installation.ts'
+import { guestsOf, sshKey } from './installation.ts'
+
+/** A person in a chat. Both functions take the decisions that a card asks for, and resolve with its last text. */
+export interface Person {
+  type(line: string): Promise<string>
+  /** A button of the last card. */
+  press(label: string): Promise<string>
+}
+
+/** A day of a small team. After each order, the card and the cluster are checked. */
+export async function playTuesday(crew: Crew, person: Person, language: Language): Promise<void> {
+  const pick = (en: string, es: string) => (language === 'en' ? en : es)
+  const type = async (line: string, en: string, es: string) =>
+    expect(await person.type(line), line).toContain(pick(en, es))
+  const guest = (name: string) => guestsOf(crew).find((one) => one.name === name)!
+  const team = () => ['erp', 'web', 'dns'].map(guest)
+
+  await type(
+    'vm create erp node:pve2 iso:debian-12.iso disk:8G tags:lab',
+    '(erp) created on pve2',
+    '(erp) creada en pve2',
+  )
+  expect(guest('erp').keys.ide2).toContain('NASAccess:iso/debian-12.iso')
+
+  const login = 'ssh ana@172.16.1.151'
+  await type(`vm create web node:pve2 image:debian-13 user:ana key:"${sshKey}" disk:8G tags:lab`, login, login)
+  expect(guest('web').process?.keys).toMatchObject({
+    ciuser: 'ana',
+    sshkeys: encodeURIComponent(sshKey),
+    scsi0: expect.stringContaining('size=8G'),
+  })
+
+  await type('ct create dns debian-13 node:pve2 tags:lab', 'CT 102 (dns) created', 'Se creó CT 102 (dns)')
+  expect(guest('dns').process?.keys).toMatchObject({ unprivileged: 1, ostype: 'debian' })
+
+  await type('vm set web memory:4G', '2 GiB → 4 GiB (after a reboot)', '2 GiB → 4 GiB (después de reiniciar)')
+  expect(guest('web').process?.keys.memory).toBe('2048')
+  expect(await person.press(pick('Reboot', 'Reiniciar'))).toContain(pick('rebooted', 'se reinició'))
+  expect(guest('web').process?.keys.memory).toBe('4096')
+
+  await type('vm disk add erp 4G', 'Storage, 4 GiB', 'Storage, 4 GiB')
+  expect(guest('erp').keys.scsi1).toContain('size=4G')
+
+  await type('vm snapshot web before-upgrade', 'These storages do: local-lvm', 'Estos almacenamientos sí: local-lvm')
+  expect(await person.press(pick('Move the disk', 'Mover el disco'))).toContain(
+    pick('moved to local-lvm', 'movido a local-lvm'),
+  )
+  await type('vm snapshot web before-upgrade keep:7d', 'before-upgrade taken', 'before-upgrade creado')
+
+  // The upgrade fails: the VM no longer boots from its disk.
+  await type('vm set web boot:net0', 'scsi0 → net0', 'scsi0 → net0')
+  await type('vm rollback web before-upgrade', 'rolled back to before-upgrade', 'se revirtió a before-upgrade')
+  expect([guest('web').process?.keys.boot, guest('web').pending]).toEqual(['order=scsi0', {}])
+  await type('vm delsnapshot web before-upgrade', 'before-upgrade deleted', 'before-upgrade eliminado')
+
+  await type('backup run web', 'backed up to NASAccess', 'Se respaldó VM 101 (web) en NASAccess')
+  await type('backup restore web', 'restored as VM 103 (web-restored)', 'restaurado como VM 103 (web-restored)')
+  expect(guest('web-restored')).toMatchObject({ process: undefined, keys: { memory: '4096', tags: 'restored' } })
+  expect(guest('web-restored').keys.net0).not.toBe(guest('web').keys.net0)
+
+  await type('vm migrate web pve3', 'it has to be copied', 'hay que copiarlo')
+  expect(await person.press(pick('Migrate with its disks', 'Migrar con sus discos'))).toContain(
+    pick('migrated to pve3', 'migró a pve3'),
+  )
+  expect(guest('web')).toMatchObject({ node: 'pve3', process: { qmpstatus: 'running' } })
+  await type('vm show web', 'Last backup', 'Último respaldo')
+
+  await type('node drain pve2 local:true', '3 guests migrated, 0 left', '3 guests migrados, quedan 0')
+  expect(guestsOf(crew).filter(({ node }) => node === 'pve2')).toEqual([])
+
+  await type('vm start tag:lab', '3 of 3 done', '3 de 3 listos')
+  expect(team().filter(({ process }) => !process)).toEqual([])
+  expect(guest('web-restored').process).toBeUndefined()
+  await type('vm shutdown tag:lab', '3 of 3 done', '3 de 3 listos')
+  expect(team().filter(({ process }) => process)).toEqual([])
+}

@@ -1,0 +1,239 @@
+import { expect, test } from 'vitest'
+import { words } from '../../../src/app/runtime.ts'
+import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
+import { impactOf, type Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
+import { type CheckCode, checkNodeFault, type NodeFaultFacts } from '../../../src/features/drills/check.ts'
+import { correctMeasurement, judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
+import { findStopReason, hasRecovered } from '../../../src/features/drills/measure.ts'
+import type { Snapshot } from '../../../src/features/drills/observe.ts'
+import type { Baseline } from '../../../src/features/drills/prepare.ts'
+import type { DrillReport } from '../../../src/features/drills/report/report.ts'
+import { reportCard, reportMarkdown } from '../../../src/features/drills/report/report-card.ts'
+import { drillBands } from '../../../src/features/drills/report/report-picture.ts'
+
+const nodes = ['pve1', 'pve2', 'pve3'].map((name) => ({ name, online: true, memory: 0, maxMemory: 0 }))
+const guest = (sid: string, more: object = {}) => ({
+  ...{ sid, name: sid, node: 'pve1', running: true, memory: 0, onBoot: false, listens: true, startBlockers: [] },
+  ...more,
+})
+const site = (more: Partial<ClusterModel> = {}): ClusterModel => ({
+  nodes,
+  quorate: true,
+  votes: [],
+  disarmed: false,
+  policy: 'conditional',
+  affinities: { nodeAffinities: [], resourceAffinities: [] },
+  guests: [guest('vm:100')],
+  managed: [{ sid: 'vm:100', wanted: 'started', failback: true, maxRelocate: 1, node: 'pve1', state: 'started' }],
+  ...more,
+})
+
+function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
+  const { kind = 'shutdown', site: of = site() } = more
+  return {
+    ...{
+      kind,
+      site: of,
+      impact: impactOf(of, { node: 'pve1', kind }),
+      lrm: 'active',
+      hasWakeAddress: true,
+      cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
+      hasServices: true,
+      tasks: [],
+    },
+    ...{
+      jobs: [],
+      accepted: [],
+      lives: [],
+      isOnlyWay: false,
+      means: { power: true, network: true, storage: true, restore: 'lab' },
+      incidents: [],
+    },
+    expectsNothing: false,
+    ...more,
+  }
+}
+
+const codesOf = (of: NodeFaultFacts, result = 'fail') =>
+  checkNodeFault(of).flatMap((check) => (check.result === result ? [check.code] : []))
+
+test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
+  ['all is well', {}, []],
+  ['reboot under conditional moves nothing', { kind: 'reboot' }, ['moves-nothing']],
+  ['unless that is the hypothesis', { kind: 'reboot', expectsNothing: true }, []],
+  [
+    'a guest that is not under HA',
+    { site: site({ guests: [guest('vm:100'), guest('vm:7', { name: 'alone' })] }) },
+    ['not-ha'],
+  ],
+  [
+    'accepted by name',
+    { site: site({ guests: [guest('vm:100'), guest('vm:7', { name: 'alone' })] }), accepted: ['Alone'] },
+    [],
+  ],
+  ['migrate without its policy', { kind: 'migrate' }, ['policy']],
+  ['disarmed', { site: site({ disarmed: true }) }, ['armed']],
+  ['an agent that has no lock', { lrm: 'wait_for_agent_lock' }, ['lrm']],
+  ['a backup', { tasks: ['vzdump 100'] }, ['busy']],
+  ['another job', { jobs: ['j-1'] }, ['jobs']],
+  ['the bot lives there', { lives: ['bot'] }, ['lives']],
+  ['no other node that answers us', { isOnlyWay: true }, ['only-way']],
+  [
+    'no hand at the plug',
+    { kind: 'power', means: { power: false, network: false, storage: false, restore: 'person' } },
+    ['means'],
+  ],
+  ['two nodes', { site: site({ nodes: nodes.slice(0, 2) }) }, ['quorum']],
+])('failed checks: %s', (_, more, codes) => expect(codesOf(facts(more))).toEqual(codes))
+
+test('what warns: the last margin, what hears no request, a person who must start the node', () => {
+  const of = facts({
+    site: site({ guests: [guest('vm:100', { listens: false })] }),
+    means: { power: false, network: false, storage: false, restore: 'person' },
+  })
+  expect(codesOf(of, 'warn')).toEqual(['margin', 'acpi', 'restore'])
+})
+
+const baseline: Baseline = {
+  at: 1000,
+  online: ['pve1', 'pve2', 'pve3'],
+  running: { 'vm:100': 'pve1', 'vm:200': 'pve2' },
+  errors: ['vm:9'],
+  impact: impactOf(site(), { node: 'pve1', kind: 'shutdown' }),
+  managed: ['vm:100', 'vm:200'],
+}
+const snapshot = (more: Partial<Snapshot> = {}): Snapshot => ({
+  now: 1100,
+  seenAt: 1100,
+  quorate: true,
+  online: ['pve2', 'pve3'],
+  services: {
+    'vm:100': { node: 'pve2', state: 'started' },
+    'vm:200': { node: 'pve2', state: 'started' },
+    'vm:9': { node: 'pve3', state: 'error' },
+  },
+  running: { 'vm:100': { node: 'pve2', uptime: 10 } },
+  tasks: [],
+  ...more,
+})
+
+test.each<[string, Partial<Snapshot>, string | undefined]>([
+  ['nothing', {}, undefined],
+  ['another node', { online: ['pve2'] }, 'another-node'],
+  ['quorum', { quorate: false }, 'quorum-gone'],
+  ['a guest in error that was not', { services: { 'vm:100': { node: 'pve2', state: 'error' } } }, 'guest-error'],
+  ['a guest that nobody predicted', { services: { 'vm:200': { node: 'pve2', state: 'fence' } } }, 'unpredicted'],
+])('stops for %s', (_, more, code) => expect(findStopReason(baseline, snapshot(more))?.code).toBe(code))
+
+test('recovered when the node is gone and every guest that moves runs elsewhere', () => {
+  expect(hasRecovered(baseline, snapshot(), 1050)).toBe(true)
+  expect(hasRecovered(baseline, snapshot(), undefined)).toBe(false)
+  expect(hasRecovered(baseline, snapshot({ running: {} }), 1050)).toBe(false)
+  expect(hasRecovered(baseline, snapshot({ services: { 'vm:100': { node: 'pve2', state: 'starting' } } }), 1050)).toBe(
+    false,
+  )
+})
+
+const prediction = baseline.impact.predictions[0]!
+const task = (type: string, node: string, starttime: number, endtime: number) => ({
+  type,
+  node,
+  id: '100',
+  starttime,
+  endtime,
+  exit: 'OK',
+})
+
+const cut = (at: number) => ({ at, uncertainty: 1 })
+
+test('downtime is measured by Proxmox tasks, else by the uptime of the guest', () => {
+  const tasks = [
+    task('qmshutdown', 'pve1', 1005, 1020),
+    task('qmstart', 'pve2', 1085, 1090),
+    task('qmstart', 'pve2', 100, 101),
+  ]
+  expect(measureGuest(prediction, baseline, snapshot({ tasks }), cut(1030), 2)).toEqual({
+    to: 'pve2',
+    downAt: 1020,
+    upAt: 1090,
+    downSeconds: 70,
+    downUncertainty: 1,
+    uncertaintySeconds: 2,
+  })
+  expect(measureGuest(prediction, baseline, snapshot(), cut(1002), 2)).toMatchObject({
+    downAt: 1002,
+    upAt: 1090,
+    uncertaintySeconds: 4,
+  })
+  expect(measureGuest(prediction, baseline, snapshot({ running: {} }), cut(1002), 2)).toEqual({
+    downAt: 1002,
+    downUncertainty: 2,
+  })
+  const live: Prediction = { ...prediction, outcome: 'migrates' }
+  expect(
+    measureGuest(live, baseline, snapshot({ running: { 'vm:100': { node: 'pve2', uptime: 5000 } } }), cut(1002), 2),
+  ).toMatchObject({ downSeconds: 0 })
+})
+
+test('the tasks of the node itself replace an estimate when it is back', () => {
+  const seen = measureGuest(prediction, baseline, snapshot(), { at: 1045, uncertainty: 20 }, 2)
+  expect(seen).toMatchObject({ downSeconds: 45, uncertaintySeconds: 23 })
+  const end = { node: 'pve1', since: 1200 }
+  expect(correctMeasurement(prediction, baseline, seen, [task('qmshutdown', 'pve1', 1005, 1062)], end)).toEqual({
+    ...{ to: 'pve2', downAt: 1062, upAt: 1090, downSeconds: 28, downUncertainty: 1, uncertaintySeconds: 3 },
+  })
+  expect(correctMeasurement(prediction, baseline, seen, [], end)).toEqual(seen)
+})
+
+test('a guest that waited for its node was down until it ran there again', () => {
+  const waits: Prediction = { ...prediction, outcome: 'waits' }
+  const seen = measureGuest(waits, baseline, snapshot({ running: {} }), cut(1030), 2)
+  const tasks = [task('qmshutdown', 'pve1', 1005, 1020), task('qmstart', 'pve1', 1180, 1184)]
+  const end = { node: 'pve1', since: 1183.4 }
+  expect(correctMeasurement(waits, baseline, seen, tasks, end)).toMatchObject({
+    downSeconds: 164,
+    uncertaintySeconds: 2,
+  })
+  expect(correctMeasurement(waits, baseline, seen, tasks.slice(0, 1), end)).toMatchObject({
+    downAt: 1020,
+    upAt: 1183.4,
+  })
+  expect(correctMeasurement(waits, baseline, seen, tasks, undefined)).toEqual({ downAt: 1020, downUncertainty: 1 })
+})
+
+test.each([
+  [{ to: 'pve2', downSeconds: 70 }, 'as-predicted'],
+  [{ to: 'pve2', downSeconds: 700 }, 'late'],
+  [{ to: 'pve3', downSeconds: 70 }, 'elsewhere'],
+  [{}, 'not-back'],
+  [{ to: 'pve2' }, 'unknown'],
+])('%o is %s', (seen, verdict) => expect(judgeGuest(prediction, seen, 180)).toBe(verdict))
+
+const report: DrillReport = {
+  ...{ id: 'j-1', cluster: 'main', node: 'pve1', kind: 'shutdown', by: 'web:ana', startedAt: 1000, endedAt: 1240 },
+  ...{ verdict: 'passed', settled: true, lostAt: 1070, backAt: 1180 },
+  timeline: [{ at: 1070, what: 'pve1 offline' }],
+  guests: [
+    {
+      ...{ sid: 'vm:100', name: 'Win|11', from: 'pve1', predicted: { outcome: 'moves', to: 'pve2' }, to: 'pve2' },
+      ...{ downAt: 1020, upAt: 1090, downSeconds: 70, uncertaintySeconds: 2, verdict: 'as-predicted' },
+    },
+  ],
+}
+
+test('a report in both languages, as Markdown, and as what a picture of it shows', () => {
+  const reader = { words: words.es, language: 'es', tz: 'UTC' } as const
+  expect(reportCard(report, reader)).toMatchObject({
+    title: 'Simulacro superado: nodo pve1 apagado, Win|11 recuperada en 70 s',
+    state: 'ok',
+  })
+  expect(reportMarkdown(report, { ...reader, words: words.en, language: 'en' })).toContain(
+    '| Win\\|11 (vm:100) | restarts on pve2 | pve2 ✅ | 70 s (± 2 s) |',
+  )
+  const { rows, to } = drillBands(report, words.en)
+  expect(to).toBe(240_000)
+  expect(rows.map(({ name, spans }) => [name, spans.map(({ state }) => state)])).toEqual([
+    ['pve1', ['leaving', 'down', 'up']],
+    ['Win|11 (vm:100)', ['up', 'down', 'up']],
+  ])
+})

@@ -1,0 +1,251 @@
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { readNodeStop } from '../../../src/cluster/ha/node-stop.ts'
+import { predictQuorum } from '../../../src/cluster/ha/prediction/quorum-outcome.ts'
+import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-blocker-cache.ts'
+import { intakeOf } from '../../../src/cluster/ha/receiving-nodes.ts'
+import { judgeGuest } from '../../../src/features/drills/downtime.ts'
+import { cutPower } from '../../../src/simulator/power.ts'
+import { waitForTask } from '../../commands/fixtures/example-cluster.ts'
+import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
+import { Stage } from '../../commands/fixtures/harness.ts'
+
+let stage: Stage
+const signal = new AbortController().signal
+const config = () => stage.sim.cluster.nodes[0]!.config
+const advance = (seconds: number) => stage.sim.cluster.clock.advance(seconds)
+const explain = (line: string, locale = 'en') => stage.say(`${line} --explain`, 'admin', locale)
+const predictionFor = async (line: string, locale = 'en') =>
+  (await stage.say(line, 'admin', locale)).table?.rows.find(([guest]) => guest === 'web (vm:100)')?.slice(1)
+
+async function setMaintenance(mode: 'enable' | 'disable', ...nodes: string[]): Promise<void> {
+  config().ha.commands.push(...nodes.map((node) => `node-maintenance ${mode} ${node}`))
+  await advance(60)
+}
+
+function setOption(key: string, value: string): void {
+  config().options[key] = value
+  onTestFinished(() => void delete config().options[key])
+}
+
+beforeAll(async () => {
+  stage = await Stage.open()
+  const onSharedStorage = { running: true, config: { scsi0: 'Storage:1' } }
+  await stage.machine(100, 'web', onSharedStorage)
+  await stage.machine(102, 'files', { ...onSharedStorage, node: 'pve3' })
+  await stage.machine(110, 'plain', onSharedStorage)
+  await stage.machine(120, 'parked', { node: 'pve2', config: { scsi0: 'Storage:1' } })
+  await stage.machine(121, 'local', { node: 'pve2', config: { scsi0: 'local-lvm:1' } })
+  await waitForTask(
+    stage.proxmox,
+    await stage.proxmox.backUp({ node: 'pve2', kind: 'qemu', vmid: 120 }, { storage: 'NASAccess' }),
+  )
+  stage.sim.cluster.clock.setSpeed(0)
+  for (const node of stage.sim.cluster.nodes) node.repositories = { 'no-subscription': true }
+  for (const sid of ['vm:100', 'vm:102']) await stage.proxmox.createHaResource({ sid })
+  await advance(60)
+})
+afterAll(() => stage.close())
+
+describe('with the idle node pve2 in maintenance mode', () => {
+  beforeAll(() => setMaintenance('enable', 'pve2'))
+  afterAll(() => setMaintenance('disable', 'pve2'))
+
+  test('impact predicts the restart on pve3, and counts the vote of pve2', async () => {
+    expect((await predictionFor('impact pve1'))?.[0]).toBe('restarts on pve3')
+    expect(fieldOf(await stage.say('impact pve1'), 'Quorum then')).toMatch(/^Quorate: 2 of 3 votes/)
+  })
+
+  test('a drain moves the guests with and without HA to pve3', async () => {
+    const card = await explain('node drain pve1')
+    expect(fieldOf(card, 'web (vm:100)')).toBe('→ pve3, live, by HA')
+    expect(fieldOf(card, 'plain (vm:110)')).toBe('→ pve3, live')
+  })
+
+  test.each(['vm create new1', 'vm migrate plain', 'vm migrate web', 'node update pve1'])(
+    '%s chooses another node',
+    async (line) => {
+      const card = await explain(line)
+      expect(card.error).toBeUndefined()
+      expect(JSON.stringify(card)).not.toContain('pve2')
+    },
+  )
+
+  test.each(['vm create new1 node:pve2', 'vm migrate plain pve2', 'vm clone plain copy node:pve2'])(
+    '%s warns',
+    async (line) => expect(warningsOf(await explain(line)).join()).toContain('pve2 is in maintenance mode'),
+  )
+
+  test.each(['vm clone parked copy', 'backup restore parked'])('%s leaves the node of the original', async (line) => {
+    expect(fieldOf(await explain(line), 'Node')).toMatch(/^pve[13]$/)
+  })
+
+  test('a clone that only pve2 could take is refused until pve2 is named', async () => {
+    expect((await explain('vm clone local copy')).error?.code).toBe('only-closed-node')
+    expect((await explain('vm clone local copy node:pve2')).error).toBeUndefined()
+  })
+
+  test('undrain is refused, so that the guests can return later', async () => {
+    const guests = [{ sid: 'vm:100', name: 'web', seenAtSeconds: await stage.proxmox.nodeTime('pve1') }]
+    await stage.drains.save('main', { node: 'pve2', drainedAtMs: 0, guests })
+    onTestFinished(() => stage.drains.delete('main', 'pve2'))
+    expect((await explain('node undrain pve2')).error?.code).toBe('undrain-in-maintenance')
+  })
+
+  test('the only node left is a certain target with any scheduler', async () => {
+    setOption('crs', 'ha=static')
+    expect(await predictionFor('impact pve1')).toEqual([
+      'restarts on pve3',
+      'HA recovers it on pve3, the only node that can take it.',
+    ])
+  })
+})
+
+describe('with the scheduler static or dynamic', () => {
+  test.each(['static', 'dynamic'])('impact says that the target is open: %s', async (scheduler) => {
+    setOption('crs', `ha=${scheduler},ha-rebalance-on-start=1`)
+    expect(await predictionFor('impact pve1')).toEqual(['restarts on pve2 or pve3', expect.stringContaining('is open')])
+    expect((await predictionFor('impact pve1', 'es'))?.[0]).toContain('pve2 o pve3')
+  })
+
+  test('a drill accepts each of the possible nodes, and no other', async () => {
+    setOption('crs', 'ha=static')
+    const { impact } = await readNodeStop(stage.proxmox, { node: 'pve1', kind: 'power' }, signal)
+    const verdicts = ['pve2', 'pve3', 'pve4'].map((to) =>
+      judgeGuest(impact.predictions[0]!, { to, downSeconds: 130 }, 240),
+    )
+    expect(verdicts).toEqual(['as-predicted', 'as-predicted', 'elsewhere'])
+  })
+
+  test('a drain still names each target, and warns that HA may undo it', async () => {
+    setOption('crs', 'ha=dynamic,ha-auto-rebalance=1')
+    const card = await explain('node drain pve1')
+    expect(fieldOf(card, 'web (vm:100)')).toBe('→ pve2, live, by HA')
+    expect(warningsOf(card).join()).toContain('may put some on pve1 again')
+  })
+})
+
+describe('a frozen guest', () => {
+  const setState = (state: 'freeze' | 'started') => () => {
+    config().ha.manager.service_status!['vm:100']!.state = state
+  }
+  beforeAll(setState('freeze'))
+  afterAll(setState('started'))
+
+  test('is promised no restart', async () => {
+    expect(await predictionFor('impact pve1')).toEqual(['down until pve1 is back', expect.stringContaining('"freeze"')])
+    expect((await stage.say('impact pve1')).text).not.toContain('HA restarts')
+  })
+
+  test('stays in a drain', async () => {
+    expect(fieldOf(await explain('node drain pve1'), 'web (vm:100)')).toBe('stays: it is in the HA state freeze')
+  })
+
+  test('prevents an update and a drill of any node', async () => {
+    expect((await explain('node update pve2')).error?.code).toBe('update-ha-guest')
+    expect((await explain('drill run pve3')).error?.code).toBe('checks-failed')
+    expect(JSON.stringify(await explain('drill run pve3'))).toContain('(vm:100)')
+  })
+})
+
+describe('with all other nodes in maintenance mode', () => {
+  beforeAll(() => setMaintenance('enable', 'pve2', 'pve3'))
+
+  test('impact promises no restart, and names the cause', async () => {
+    expect(await predictionFor('impact pve1')).toEqual([
+      'down until pve1 is back',
+      expect.stringContaining('node-maintenance disable pve2'),
+    ])
+    expect((await stage.say('impact pve1')).text).toContain('are in maintenance mode')
+  })
+
+  test('a shutdown warns that the guests stay down', async () => {
+    expect(warningsOf(await explain('node shutdown pve1')).join()).toContain(
+      'stay down until pve1 is back: web (vm:100)',
+    )
+  })
+
+  test('a reboot under the policy migrate warns that it would hang', async () => {
+    setOption('ha', 'shutdown_policy=migrate')
+    const card = await explain('node reboot pve1')
+    expect(warningsOf(card).join()).toContain('pve1 does not finish shutting down')
+    expect(fieldOf(card, 'web (vm:100)')).toMatch(/^keeps pve1 from shutting down/)
+  })
+
+  test('a drill whose shutdown would hang is refused', async () => {
+    setOption('ha', 'shutdown_policy=migrate')
+    const { error } = await explain('drill run pve1 kind:migrate accept:plain expect:nothing')
+    expect(error?.says).toContain('pve1 would not finish shutting down')
+  })
+
+  test.each([
+    ['node drain pve1', 'nothing-moves'],
+    ['node update pve1', 'update-cannot-drain'],
+    ['vm migrate plain', 'ha-in-maintenance'],
+  ])('%s is refused', async (line, code) => {
+    const card = await explain(line)
+    expect(card.error?.code).toBe(code)
+    expect(JSON.stringify(card)).toContain('in maintenance')
+  })
+
+  test('an incident knows that no node can take over', async () => {
+    const cache = new StartBlockerCache(stage.proxmox)
+    await cache.refresh(Date.now(), signal)
+    expect(['pve1', 'pve2'].map((node) => cache.waitsForMaintenance(node))).toEqual([true, false])
+  })
+})
+
+describe('on the last node, after pvecm expected 1', () => {
+  let survivor: Stage
+  beforeAll(async () => {
+    survivor = await Stage.open()
+    const { cluster } = survivor.sim
+    cluster.clock.setSpeed(0)
+    for (const node of cluster.nodes.slice(1)) cutPower(cluster, node)
+    await cluster.clock.advance(60)
+    cluster.nodes[0]!.expectedVotes = 1
+    await cluster.clock.advance(20)
+  })
+  afterAll(() => survivor.close())
+
+  test('a reboot says that the votes were lowered and that quorum is lost', async () => {
+    const card = await survivor.say('node reboot pve1 --explain', 'admin')
+    expect(fieldOf(card, 'Votes')).toBe('1 → 0; the expected votes were lowered by hand')
+    expect(warningsOf(card).join()).toContain('Quorum will be LOST')
+  })
+
+  test('impact says the same', async () => {
+    expect(fieldOf(await survivor.say('impact pve1'), 'Quorum then')).toMatch(
+      /^No quorum: the expected votes were lowered/,
+    )
+  })
+})
+
+describe('whether a node may receive guests', () => {
+  const nodes = [{ name: 'pve1', status: 'online', haState: 'maintenance' }]
+  const services = { 'vm:100': { state: 'started', running: true } }
+
+  test.each([
+    ['online', 'open'],
+    ['unknown', 'not-ready'],
+    ['fence', 'not-ready'],
+  ])('the state %s of the manager counts, not the list that lags', (state, intake) => {
+    expect(intakeOf({ nodes, manager: { nodes: { pve1: state }, services, lrms: {} } }, 'pve1')).toBe(intake)
+  })
+
+  test('the list counts if the manager cannot be read', () => {
+    expect(intakeOf({ nodes }, 'pve1')).toBe('maintenance')
+  })
+
+  test('an old state of an idle manager closes no node', () => {
+    expect(intakeOf({ nodes, manager: { nodes: { pve1: 'unknown' }, services: {}, lrms: {} } }, 'pve1')).toBe('open')
+  })
+})
+
+test.each([
+  [1, 3, 'lost'],
+  [2, 5, 'lost'],
+  [3, 7, 'unknown'],
+])('with lowered votes and %i of %i nodes online, quorum after a stop is %s', (online, count, outcome) => {
+  const members = Array.from({ length: count }, (_, i) => ({ name: `pve${i + 1}`, online: i < online }))
+  expect(predictQuorum('pve1', { quorate: true, members, votes: [] })).toBe(outcome)
+})

@@ -1,0 +1,177 @@
+/** The plan of `cluster join ADDRESS`, and who can make Quorum connect to an address. */
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import { parseAddress, resolveAddress } from '../../../src/cluster/nodes/membership/join-address.ts'
+import { Refused } from '../../../src/core/errors.ts'
+import { complete } from '../../../src/core/parsing/complete.ts'
+import type { NodeCertificate } from '../../../src/simulator/model.ts'
+import { makeAuthority } from '../../../src/simulator/pki.ts'
+import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
+import { catalogue, Stage } from '../../commands/fixtures/harness.ts'
+import { makeHostCertificate, RecordingHost } from './recording-host.ts'
+
+let stage: Stage
+let certificate: NodeCertificate
+let host: RecordingHost
+
+beforeAll(async () => {
+  stage = await Stage.open()
+  stage.grants.push({ role: 'admin', who: ['web:second'] })
+  stage.services.approvals = (of) => (of === 'access' ? 1 : 0)
+  certificate = await makeHostCertificate('pve4')
+})
+afterAll(() => stage.close())
+
+beforeEach(async () => {
+  stage.services.isSimulated = false
+  stage.enqueued.length = 0
+  host = await RecordingHost.start(certificate)
+})
+afterEach(() => host.close())
+
+const join = (rest = '', who = 'admin', locale = 'en') => stage.say(`cluster join ${host.address} ${rest}`, who, locale)
+
+test('the plan shows the fingerprint, and the job waits for the approval of another admin', async () => {
+  const card = await join()
+  expect(fieldOf(card, `Fingerprint of ${host.address} before the join`)).toBe(certificate.fingerprint)
+
+  await stage.click(card.key, 'confirm', 'admin')
+  expect(stage.enqueued).toEqual([])
+
+  await stage.click(card.key, 'approve', 'second')
+  expect(stage.enqueued).toMatchObject([
+    { worker: 'cluster-join-address', payload: { fingerprint: certificate.fingerprint } },
+  ])
+  expect(host.requests).toEqual([])
+})
+
+test('another certificate at the approval has to be confirmed again', async () => {
+  const card = await join()
+  await stage.click(card.key, 'confirm', 'admin')
+  const other = await makeHostCertificate('pve4')
+  host.showCertificate(other)
+
+  const { message } = await stage.click(card.key, 'approve', 'second')
+
+  expect(stage.enqueued).toEqual([])
+  expect(fieldOf(message, `Fingerprint of ${host.address} before the join`)).toBe(other.fingerprint)
+  expect(message.actions?.map(({ id }) => id)).toContain('confirm')
+})
+
+test.each([
+  ['operator', ''],
+  ['operator', '--explain'],
+  ['viewer', '--explain'],
+  ['stranger', ''],
+])('a line of %s with "%s" makes no connection', async (who, rest) => {
+  expect((await join(rest, who)).error?.code).toBe('not-allowed')
+  expect(host.connectionCount).toBe(0)
+})
+
+test("an operator who sends an admin's form makes no connection", async () => {
+  const { key } = await stage.say('cluster join', 'admin')
+
+  await stage.click(key, 'form.submit', 'operator', { host: host.address })
+
+  expect(host.connectionCount).toBe(0)
+})
+
+test('a form that is sent after its requester has lost the role makes no connection', async () => {
+  stage.grants.push({ role: 'admin', who: ['web:operator'] })
+  const { key } = await stage.say('cluster join', 'operator')
+  stage.grants.pop()
+
+  const { reply } = await stage.click(key, 'form.submit', 'operator', { host: host.address })
+
+  expect(reply?.error?.code).toBe('not-allowed')
+  expect(host.connectionCount).toBe(0)
+})
+
+test('completion makes no connection', async () => {
+  const ask = { language: 'en', proxmox: stage.proxmox, may: () => true, most: 20 } as const
+
+  await complete(`cluster join ${host.address} fingerprint:`, catalogue, ask)
+
+  expect(host.connectionCount).toBe(0)
+})
+
+test('the admin of a simulated cluster reaches only its simulated hosts', async () => {
+  stage.services.isSimulated = true
+
+  expect((await join()).error?.code).toBe('join-not-simulated')
+  expect(host.connectionCount).toBe(0)
+})
+
+test.each([
+  'http://HOST',
+  'https://HOST/api2/json',
+  'HOST/?a=1',
+  'https://root:hunter22@HOST',
+  'root:hunter22@HOST',
+  'root@HOST',
+  'HOST0000',
+])('%s is refused without a connection, and no password is repeated', async (pattern) => {
+  const card = await stage.say(`cluster join ${pattern.replace('HOST', host.address)}`, 'admin')
+
+  expect(card.error?.code).toBe('join-bad-address')
+  expect(JSON.stringify(card)).not.toContain('hunter22')
+  expect(host.connectionCount).toBe(0)
+})
+
+test.each([
+  ['10.0.0.4', 'https://10.0.0.4:8006'],
+  ['https://10.0.0.4:443/', 'https://10.0.0.4:443'],
+  ['fd00::4', 'https://[fd00::4]:8006'],
+  ['[fd00::4]:8007', 'https://[fd00::4]:8007'],
+])('%s means %s', async (typed, endpoint) => {
+  expect(await resolveAddress(parseAddress(typed), 'https://10.0.0.1:8006')).toBe(endpoint)
+})
+
+test.each(['127.0.0.1', '127.1', '0x7f.0.0.1', 'localhost:8006', '::1', '::ffff:127.0.0.1', '169.254.7.7', 'fe80::4'])(
+  '%s cannot join a cluster in another network',
+  async (typed) => {
+    const resolving = resolveAddress(parseAddress(typed), 'https://10.0.0.1:8006')
+
+    await expect(resolving).rejects.toEqual(expect.any(Refused))
+    await expect(resolving).rejects.toMatchObject({ code: 'join-local-address' })
+  },
+)
+
+test.each(['0.0.0.0', '::', '224.0.0.1', '169.254.7.7'])('%s cannot join a cluster on loopback', async (typed) => {
+  const resolving = resolveAddress(parseAddress(typed), 'https://127.0.0.1:8006')
+
+  await expect(resolving).rejects.toMatchObject({ code: 'join-local-address' })
+})
+
+test('an address where nothing answers is refused', async () => {
+  const { address } = host
+  host.close()
+
+  expect((await stage.say(`cluster join ${address}`, 'admin')).error?.code).toBe('join-no-answer')
+})
+
+test('a certificate that Proxmox VE has not generated needs its fingerprint', async () => {
+  const own = await makeAuthority('own', Date.now())
+  host.showCertificate(own)
+
+  expect((await join()).error?.code).toBe('join-foreign-certificate')
+  expect((await join(`fingerprint:${certificate.fingerprint}`)).error?.code).toBe('join-other-fingerprint')
+  expect((await join(`fingerprint:${own.fingerprint.toLowerCase()}`)).state).toBe('waiting')
+  expect(host.requests).toEqual([])
+})
+
+test('a member is recognised by its certificate', async () => {
+  const { error } = await stage.say(`cluster join ${stage.sim.endpoints[1]}`, 'admin')
+
+  expect(error).toMatchObject({ code: 'join-already-member', hint: 'node status pve2' })
+})
+
+test('an unknown name points to the address, also without any host in the configuration', async () => {
+  const hosts = stage.hosts.splice(0)
+  const { error } = await stage.say('cluster join pve4', 'admin')
+  const member = await stage.say('cluster join pve2', 'admin')
+  stage.hosts.push(...hosts)
+
+  expect(error).toMatchObject({ code: 'unknown-host', hint: 'cluster join ADDRESS' })
+  expect(error?.says).toContain('Hosts in quorum.yaml: none.')
+  expect(member.title).toBe('pve2 is already a member of pvecluster')
+})

@@ -1,0 +1,123 @@
+/** What is checked before a join, and how messages of a failed join are explained. */
+import { describe, expect, test } from 'vitest'
+import { refuseOtherClock } from '../../../src/cluster/nodes/membership/join-facts.ts'
+import {
+  chooseLinks,
+  explainJoinFailure,
+  type JoiningHost,
+  lostOnJoin,
+  refuseUnfitHost,
+  type TargetCluster,
+  wrongHostsEntry,
+} from '../../../src/cluster/nodes/membership/join-rules.ts'
+import { isInNetwork } from '../../../src/cluster/nodes/network/ipv4.ts'
+import { Refused } from '../../../src/core/errors.ts'
+import { errorOf } from '../../../src/core/refusal.ts'
+import { en } from '../../../src/text/en.ts'
+import { es } from '../../../src/text/es.ts'
+
+const host: JoiningHost = {
+  name: 'pve2',
+  version: '9.2.11',
+  guests: 0,
+  addresses: [
+    { address: '10.1.1.4', cidr: '10.1.1.4/16' },
+    { address: '172.16.1.104', cidr: '172.16.1.104/24' },
+    { address: '172.16.3.104', cidr: '172.16.3.104/24' },
+  ],
+  hosts: '127.0.0.1 localhost\n172.16.1.104 pve2.lab.test pve2\n',
+  users: [{ id: 'root@pam', tokens: ['t'] }],
+  storages: ['local', 'backup2'],
+}
+const cluster: TargetCluster = {
+  name: 'pvecluster',
+  member: 'pve1',
+  version: '9.2.11',
+  quorate: true,
+  links: [{ address: '172.16.1.103', cidr: '172.16.1.103/24' }],
+  members: ['pve1'],
+  users: [{ id: 'root@pam', tokens: [] }],
+  storages: ['local'],
+}
+
+/** The code of a refusal, after checking that its texts exist in both languages and have no unfilled places. */
+function codeOf(thrown: unknown) {
+  expect(thrown).toBeInstanceOf(Refused)
+  const refused = thrown as Refused
+  const context = { host: 'pve2', member: 'pve1', place: 'pve1', cluster: 'pvecluster', job: 'j-1' }
+  const both = [en, es].map((words) => errorOf(words as typeof en, undefined, refused, context))
+  for (const { says, hint } of both) expect(says + hint, refused.code).not.toMatch(/\{[a-z]\w*\}/i)
+  expect(both[0]!.says).not.toBe(both[1]!.says)
+  return refused.code
+}
+
+const thrownBy = (work: () => unknown): unknown => {
+  try {
+    work()
+  } catch (error) {
+    return error
+  }
+  return undefined
+}
+
+describe('before a join', () => {
+  const lenient = { name: 'pve2', lose: true }
+  test.each<[string, Partial<JoiningHost>, Partial<TargetCluster>]>([
+    ['join-other-host', { name: 'pve7' }, {}],
+    ['join-in-cluster', { cluster: 'another' }, {}],
+    ['join-name-taken', {}, { members: ['pve1', 'pve2'] }],
+    ['no-quorum', {}, { quorate: false }],
+    ['join-guests', { guests: 2 }, {}],
+    ['join-version', { version: '8.4.1' }, {}],
+    ['join-hosts-file', { hosts: '127.0.1.1 pve2.lab.test pve2 # by the installer\n' }, {}],
+  ])('%s', (code, its, theirs) => {
+    expect(codeOf(thrownBy(() => refuseUnfitHost({ ...host, ...its }, { ...cluster, ...theirs }, lenient)))).toBe(code)
+  })
+
+  test('a fit host is accepted; losing its users, tokens and storages needs lose:yes', () => {
+    expect(thrownBy(() => refuseUnfitHost(host, cluster, lenient))).toBeUndefined()
+    expect(lostOnJoin(host, cluster)).toEqual(['root@pam!t', 'backup2'])
+    expect(codeOf(thrownBy(() => refuseUnfitHost(host, cluster, { name: 'pve2', lose: false })))).toBe(
+      'join-would-lose',
+    )
+  })
+
+  test('the link uses the address in the network of the cluster; other networks and unknown addresses are refused', () => {
+    expect(chooseLinks(host, cluster, [])).toEqual(['172.16.1.104'])
+    const second = { ...cluster, links: [...cluster.links, { address: '172.16.3.103', cidr: '172.16.3.103/24' }] }
+    expect(chooseLinks(host, second, [])).toEqual(['172.16.1.104', '172.16.3.104'])
+    expect(codeOf(thrownBy(() => chooseLinks(host, cluster, ['10.1.1.4'])))).toBe('join-range')
+    expect(codeOf(thrownBy(() => chooseLinks(host, cluster, ['172.16.1.99'])))).toBe('join-link')
+    const far = { ...host, addresses: host.addresses.slice(0, 1) }
+    expect(codeOf(thrownBy(() => chooseLinks(far, cluster, [])))).toBe('join-range')
+  })
+
+  test('networks, and names in /etc/hosts', () => {
+    expect(isInNetwork('172.16.1.104', '172.16.1.103/24')).toBe(true)
+    expect(isInNetwork('172.16.2.104', '172.16.1.103/23')).toBe(false)
+    expect(isInNetwork('172.16.3.104', '172.16.2.103/23')).toBe(true)
+    expect(isInNetwork('fd00::2', 'fd00::1/64')).toBeUndefined()
+    expect(wrongHostsEntry(host)).toBeUndefined()
+    expect(wrongHostsEntry({ ...host, hosts: '# 127.0.1.1 pve2\n127.0.1.1 pve22\n' })).toBeUndefined()
+  })
+
+  test('the time between two calls does not count as a difference of the clocks', async () => {
+    const clock = (...times: number[]) => ({ nodeTime: async () => times.shift()! })
+    const member = (before: number, after: number) => ({ name: 'pve1', proxmox: clock(before, after) })
+    await refuseOtherClock({ name: 'pve2', proxmox: clock(130) }, member(100, 160))
+    await refuseOtherClock({ name: 'pve2', proxmox: clock(96) }, member(100, 100))
+    for (const time of [90, 120]) {
+      const error = await refuseOtherClock({ name: 'pve2', proxmox: clock(time) }, member(100, 100)).catch((e) => e)
+      expect(codeOf(error)).toBe('join-clock')
+    }
+  })
+})
+
+test('the reason of a failed join is found in its log, whatever its last line is', () => {
+  const failed = 'Check if node may join a cluster failed!'
+  const codeFor = (...messages: string[]) => explainJoinFailure(messages).code
+  expect(codeFor('TFA-enabled login currently works only with a TTY.')).toBe('root-second-factor')
+  expect(codeFor(failed, "* cluster config '/etc/pve/corosync.conf' already exists")).toBe('join-in-cluster-found')
+  expect(codeFor('cluster not ready - no quorum?')).toBe('no-quorum')
+  expect(codeFor('something new')).toBe('join-failed')
+})

@@ -1,0 +1,89 @@
+import { parse } from 'smol-toml'
+import { describe, expect, test } from 'vitest'
+import {
+  answerFile,
+  answerKeys,
+  answerSchema,
+  type Install,
+  keyFor,
+  type Release,
+} from '../../../src/cluster/nodes/install/answer-file.ts'
+import { filesystems } from '../../../src/config/install-kinds.ts'
+import { Secret } from '../../../src/core/secret.ts'
+
+const hash = '$6$saltsalt$qFmFH.bQmmtXzyBY0s9v7Oicd2z4XSIecDzlB5KiA2'
+const install: Install = {
+  ...{ fqdn: 'pve4.lab.test', keyboard: 'es', country: 'ec', timezone: 'America/Guayaquil', mailto: 'admin@lab.test' },
+  ...{ passwordHash: new Secret(hash), filesystem: 'ext4', disk: { serial: 'S4EVNF0M1' }, mac: 'bc:24:11:0a:0b:0c' },
+}
+const fixed = { cidr: '10.0.0.4/24', gateway: '10.0.0.1', dns: '10.0.0.1' }
+const reportTo = { url: 'https://10.0.0.10:8486/installed/x', fingerprint: Array(32).fill('AB').join(':') }
+const release = (text: string): Release => ({ major: Number(text.split('.')[0]), minor: Number(text.split('.')[1]) })
+type Sections = Record<string, Record<string, unknown>>
+
+describe.each(['8.3', '8.4', '9.0', '9.1', '9.2'])('for an installer of %s', (name) => {
+  test.each(
+    filesystems.flatMap((filesystem) => [
+      { filesystem, network: {} },
+      { filesystem, network: fixed },
+    ]),
+  )('$filesystem, $network: every key is documented, in its spelling', ({ filesystem, network }) => {
+    const text = answerFile({ ...install, filesystem, ...network }, reportTo, release(name))
+    const answer = parse(text) as Sections
+    expect(answerSchema(release(name)).safeParse(answer)).toMatchObject({ success: true })
+    const [hyphen, underscore] = [/[a-z]-[a-z]/, /[a-z]_[a-z]/]
+    const keys = ['global', 'disk-setup', 'post-installation-webhook'].flatMap((section) =>
+      Object.keys(answer[section]!),
+    )
+    const never = release(name).major >= 9 ? underscore : hyphen
+    expect(keys.filter((key) => never.test(key))).toEqual([])
+    // Names of udev properties are not changed.
+    expect(answer['disk-setup']!.filter).toEqual({ ID_SERIAL_SHORT: 'S4EVNF0M1' })
+  })
+})
+
+/** Each answer has one mistake that the installer would refuse. */
+const good = (): Sections => parse(answerFile({ ...install, ...fixed }, reportTo, release('9.2'))) as Sections
+const invalidAnswers: [string, string, (answer: Sections) => void][] = [
+  ['a key that nobody knows', '9.2', ({ global }) => Object.assign(global!, { 'root-pasword': 'x' })],
+  ['underscores beside hyphens', '9.2', ({ global }) => Object.assign(global!, { root_password_hashed: hash })],
+  ['a keyboard that is not there', '9.2', ({ global }) => Object.assign(global!, { keyboard: 'es-la' })],
+  ['a country in capitals', '9.2', ({ global }) => Object.assign(global!, { country: 'EC' })],
+  ['a zone that is not there', '9.2', ({ global }) => Object.assign(global!, { timezone: 'America/Azogues' })],
+  ['two passwords', '9.2', ({ global }) => Object.assign(global!, { 'root-password': 'long enough' })],
+  ['an address without a card', '9.2', ({ network }) => void delete network!.filter],
+  ['an address by DHCP', '9.2', ({ network }) => Object.assign(network!, { source: 'from-dhcp' })],
+  ['two ways to a disk', '9.2', (answer) => Object.assign(answer['disk-setup']!, { 'disk-list': ['sda'] })],
+  ['no disk', '9.2', (answer) => void delete answer['disk-setup']!.filter],
+  ['another filesystem’s options', '9.2', (answer) => Object.assign(answer['disk-setup']!, { zfs: { raid: 'raid0' } })],
+  ['ZFS without its raid', '9.2', (answer) => Object.assign(answer['disk-setup']!, { filesystem: 'zfs' })],
+  [
+    'a short fingerprint',
+    '9.2',
+    (a) => Object.assign(a['post-installation-webhook']!, { 'cert-fingerprint': 'AB:CD' }),
+  ],
+  ['a subscription key too early', '9.1', ({ global }) => Object.assign(global!, { 'subscription-key': 'pve4c-1' })],
+  ['pinned names too early', '9.0', ({ network }) => Object.assign(network!, { 'interface-name-pinning': {} })],
+  ['hyphens too early', '8.4', () => {}],
+]
+
+test.each(invalidAnswers)('%s (%s) is refused', (_, name, damage) => {
+  const answer = good()
+  damage(answer)
+  expect(answerSchema(release(name)).safeParse(answer).success).toBe(false)
+})
+
+test('an old release is refused, and an error names the key without its value', () => {
+  expect(() => answerFile(install, reportTo, release('8.2'))).toThrow(/installer-too-old.*8\.2/)
+  const wrong = { ...install, country: 'Ecuador' }
+  expect(() => answerFile(wrong, reportTo, release('9.2'))).toThrow(/answer-misfit.*global\.country/)
+  expect(() => answerFile(wrong, reportTo, release('9.2'))).not.toThrow(hash)
+})
+
+test('only keys with hyphens are written differently before 9.0', () => {
+  const changed = Object.values(answerKeys).flatMap((keys) =>
+    Object.keys(keys).filter((key) => keyFor(key, release('8.4')) !== keyFor(key, release('9.0'))),
+  )
+  expect(changed.every((key) => key.includes('-'))).toBe(true)
+  expect(changed).toContain('root-password-hashed')
+})

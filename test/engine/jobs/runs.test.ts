@@ -1,0 +1,296 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { Catalogue } from '../../../src/core/catalogue.ts'
+import { LostJob } from '../../../src/core/errors.ts'
+import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
+import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
+import { Ground, gate } from '../../fixtures/test-redis.ts'
+import { fastClock, toyCrew } from '../../fixtures/toy-installation.ts'
+import { type Between, starter } from '../../fixtures/toy-workers.ts'
+import { until } from '../../until.ts'
+
+let ground: Ground
+
+beforeAll(async () => {
+  ground = await Ground.start()
+})
+
+afterAll(() => ground.close())
+
+const crewWith = (between: Between = {}) => toyCrew(ground, { workers: { start: starter(between) } })
+
+describe.concurrent('what a job stores', () => {
+  test('is written by the process that owns the job, and by no other', async () => {
+    const { runs, redis, prefix } = crewWith()
+    const lock = `${prefix}:jobs:j1:lock`
+    await redis.set(lock, 'mine', 'PX', 10_000)
+    await runs.write('j1', 'mine', 'step:a', { result: 1 })
+    await expect(runs.write('j1', 'yours', 'step:a', { result: 2 })).rejects.toThrow(LostJob)
+    await redis.del(lock)
+    await expect(runs.write('j1', 'mine', 'step:a', { result: 3 })).rejects.toThrow(LostJob)
+    expect(await runs.read('j1', 'step:a')).toEqual({ result: 1 })
+    expect(await runs.results('j1')).toEqual({ a: { result: 1 } })
+  })
+
+  test('counts as begun only if it is signed, so that a forged step does not skip the second plan', async () => {
+    const { runs, redis, prefix } = crewWith()
+    await redis.hset(`${prefix}:run:j1`, 'step:a', 'forged')
+    expect((await runs.open('j1')).hasBegun).toBe(false)
+  })
+
+  test('tells for how long this process owns it', async () => {
+    const { runs, redis, prefix } = crewWith()
+    const lock = `${prefix}:jobs:j1:lock`
+    await redis.set(lock, 'mine', 'PX', 10_000)
+    expect(await runs.requireOwner('j1', 'mine')).toBeGreaterThan(9000)
+    await expect(runs.requireOwner('j1', 'yours')).rejects.toThrow(LostJob)
+    await redis.pexpire(lock, 0)
+    await expect(runs.requireOwner('j1', 'mine')).rejects.toThrow(LostJob)
+  })
+
+  test('holds for its own place only: copied to another step or job, or altered, it is not found', async () => {
+    const { runs, redis, prefix } = crewWith()
+    await redis.set(`${prefix}:jobs:j1:lock`, 'mine', 'PX', 10_000)
+    await runs.write('j1', 'mine', 'step:a', { result: 'yes' })
+    const sealed = (await redis.hget(`${prefix}:run:j1`, 'step:a'))!
+    await redis.hset(`${prefix}:run:j1`, 'step:b', sealed, 'step:a', sealed.replace('yes', 'no!'))
+    await redis.hset(`${prefix}:run:j2`, 'step:a', sealed, 'cancel', sealed)
+    expect(await runs.read('j1', 'step:a')).toBeUndefined()
+    expect(await runs.read('j1', 'step:b')).toBeUndefined()
+    expect(await runs.read('j2', 'step:a')).toBeUndefined()
+    expect(await runs.read('j2', 'cancel')).toBeUndefined()
+  })
+
+  test('is claimed by one job only, whoever asks at once', async () => {
+    const { runs } = crewWith()
+    const jobs = Array.from({ length: 20 }, (_, i) => `j${i}`)
+    const claims = await Promise.all(jobs.map((job) => runs.claim('main', 'vmid:100', job)))
+    expect(claims.filter(Boolean)).toHaveLength(1)
+    const owner = jobs[claims.indexOf(true)]!
+    expect(await runs.claim('main', 'vmid:100', owner)).toBe(true)
+    expect(await runs.claim('other', 'vmid:100', 'j99')).toBe(true)
+  })
+
+  test('is forgotten for the oldest ended ones of more than 5,000 jobs, never for one that waits', async () => {
+    const { runs, redis, prefix } = crewWith()
+    const create = (id: string, createdAt: number) => runs.create({ id, createdAt, card: `c-${id}` } as JobRecord)
+    await create('ended', 1)
+    await create('waits', 2)
+    await runs.setView('ended', { state: 'ok', endedAt: 3 })
+    await Promise.all(Array.from({ length: 5000 }, (_, i) => create(`j${i}`, 10 + i)))
+    expect((await runs.ids(6000)).slice(5000)).toEqual(['waits'])
+    expect(await redis.ttl(`${prefix}:run:ended`)).toBeCloseTo(600, -2)
+    expect(await redis.ttl(`${prefix}:run:waits`)).toBeGreaterThan(86_400)
+  })
+
+  test('of an ended job stays as it is, whatever a late process writes', async () => {
+    const { runs } = crewWith()
+    await runs.setView('j1', { state: 'running', progress: { step: 1, of: 3 } })
+    await runs.setView('j1', { state: 'ok', endedAt: 7 })
+    await runs.setView('j1', { state: 'running' })
+    expect(await runs.view('j1')).toEqual({ state: 'ok', endedAt: 7 })
+  })
+
+  test('is not ended by a process that has lost it', async () => {
+    const { runs, redis, prefix } = crewWith()
+    await redis.set(`${prefix}:jobs:j1:lock`, 'another', 'PX', 10_000)
+    await expect(runs.setView('j1', { state: 'ok', endedAt: 7 }, 'mine')).rejects.toThrow(LostJob)
+    expect(await runs.view('j1')).toEqual({ state: 'queued' })
+    await runs.setView('j1', { state: 'ok', endedAt: 8 }, 'another')
+    expect(await runs.view('j1')).toMatchObject({ endedAt: 8 })
+  })
+})
+
+describe.concurrent('a job', () => {
+  test('whose process died goes on behind its last stored step', async () => {
+    const looked: string[] = []
+    const dying = gate()
+    const { worker, order, ended, locksRunOut, cluster } = crewWith({
+      look: () => void looked.push('look'),
+      check: () => {
+        looked.push('check')
+        return looked.length > 2 ? undefined : dying.pass()
+      },
+    })
+    const first = worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await dying.arrived
+    await first.die()
+    await locksRunOut(id)
+    worker()
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(looked).toEqual(['look', 'check', 'check'])
+    expect(cluster.sent('guestPower')).toBe(1)
+  })
+
+  test('that lost its lock before the effect sends nothing, and the new owner sends it once', async () => {
+    const before = gate()
+    let looks = 0
+    const { worker, order, ended, steal, locksRunOut, cluster, letGo } = crewWith({
+      look: () => (looks++ === 0 ? before.pass() : undefined),
+    })
+    worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await before.arrived
+    await steal(id)
+    before.open()
+    await until(() => letGo.includes(id), 'the first to be fenced off')
+    expect(cluster.writes).toEqual([])
+    await locksRunOut(id)
+    worker()
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+  })
+
+  test('that lost its lock while it looked for the effect does not send it', async () => {
+    const reading = gate()
+    const { worker, order, ended, steal, locksRunOut, cluster, runs, letGo } = crewWith({
+      look: () => {
+        cluster.reading = () => reading.pass()
+      },
+    })
+    worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await reading.arrived
+    await steal(id)
+    cluster.reading = () => {}
+    reading.open()
+    await until(() => letGo.includes(id), 'the first to be fenced off')
+    expect(cluster.writes).toEqual([])
+    await locksRunOut(id)
+    worker()
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+    expect(await runs.upids(id)).toHaveLength(1)
+  })
+
+  test.each([
+    ['before its request was answered', []],
+    ['and Redis lost the intent', ['intent:act']],
+    ['and Redis lost all that it had stored', ['intent:act', 'step:look', 'upid:act']],
+  ])('that died right after its effect %s adopts it', async (_, lost) => {
+    const dying = gate()
+    const { worker, order, ended, locksRunOut, cluster, redis, prefix, card } = crewWith()
+    cluster.after = () => dying.pass()
+    const first = worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await dying.arrived
+    await first.die()
+    for (const field of lost) await redis.hdel(`${prefix}:run:${id}`, field)
+    cluster.after = () => {}
+    await locksRunOut(id)
+    worker()
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+    expect((await card(id))?.state).toBe('ok')
+  })
+
+  test('that died while Proxmox still held its request waits for the task, and sends nothing', async () => {
+    const held = gate()
+    const { worker, order, ended, locksRunOut, cluster } = crewWith()
+    cluster.before = () => held.pass()
+    const first = worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await held.arrived
+    await first.die()
+    await locksRunOut(id)
+    let looks = 0
+    cluster.reading = () => void looks++
+    worker()
+    await until(() => looks > 6, 'the next process to look for the task several times')
+    held.open()
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+  })
+
+  test('that Redis gives to the same process again ends its earlier run', async () => {
+    const { worker, order, ended, cluster, redis, prefix, runs, letGo } = crewWith()
+    cluster.endsAtOnce = false
+    worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await until(async () => (await runs.upids(id)).length > 0, 'the task to be followed')
+    const queue = `${prefix}:jobs`
+    await redis.multi().rpoplpush(`${queue}:active`, `${queue}:wait`).zadd(`${queue}:marker`, 0, '0').exec()
+    await until(() => letGo.includes(id), 'the earlier run to end', 20_000)
+    cluster.endsAtOnce = true
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+  })
+
+  test('of a kind that an older process does not know stays in the queue until a newer one comes', async () => {
+    const { worker, order, ended, card, cluster, trail } = crewWith()
+    const older = worker({ catalogue: new Catalogue({ commands: new Map(), groups: new Map(), workers: new Map() }) })
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await until(async () => (await card(id))?.text?.includes('newer version'), 'the card to say why it waits')
+    expect(await trail.list(({ kind }) => kind === 'forged', 1)).toEqual([])
+    worker()
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+    await older.stop()
+  })
+
+  test('finds its effect on another node too, by that node’s own clock, when Redis lost the intent', async () => {
+    const dying = gate()
+    const { worker, order, ended, locksRunOut, cluster, redis, prefix } = crewWith()
+    cluster.clocks.pve1 = 1_800_000_000
+    cluster.clocks.pve2 = 1_700_000_000
+    cluster.after = () => dying.pass()
+    const first = worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100, node: 'pve2' }, since: cluster.clocks.pve1 })
+    await dying.arrived
+    await first.die()
+    await redis.hdel(`${prefix}:run:${id}`, 'intent:act')
+    cluster.after = () => {}
+    await locksRunOut(id)
+    worker()
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+  })
+
+  test('takes no task for its own that is older, of another token, or another job’s', async () => {
+    const { worker, order, ended, cluster, runs } = crewWith()
+    cluster.now -= 60
+    const older = cluster.begin('qmstart', '100', 'pve1')
+    cluster.now += 60
+    const somebodys = cluster.begin('qmstart', '100', 'pve1', 'ansible')
+    worker()
+    const first = await order({ worker: 'start', payload: { vmid: 100 } })
+    await ended(first)
+    const second = await order({ worker: 'start', payload: { vmid: 100 } })
+    await ended(second)
+    expect(cluster.sent('guestPower')).toBe(2)
+    const upids = [...(await runs.upids(first)), ...(await runs.upids(second))]
+    expect(new Set(upids).size).toBe(2)
+    expect(upids).not.toContain(older.upid)
+    expect(upids).not.toContain(somebodys.upid)
+  })
+
+  const lostAnswer = () =>
+    new OutcomeUnknown({ method: 'POST', path: '/x' }, 'https://pve1', new Error('socket hang up'))
+
+  test('whose answer was lost finds the task that it caused', async () => {
+    const { worker, order, ended, cluster, runs } = crewWith()
+    cluster.after = () => {
+      throw lostAnswer()
+    }
+    worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    expect(await ended(id)).toMatchObject({ state: 'ok' })
+    expect(cluster.sent('guestPower')).toBe(1)
+    expect(await runs.upids(id)).toEqual([cluster.taskList[0]!.upid])
+  })
+
+  test('whose answer was lost and whose task is nowhere is never sent again, and says so', async () => {
+    let tries = 0
+    const { worker, order, ended, cluster, card, showing } = crewWith()
+    cluster.before = () => {
+      tries += 1
+      throw lostAnswer()
+    }
+    worker({ now: fastClock() })
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await showing(id, 'retry 2 of 5')
+    expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'outcome-unknown' } })
+    expect(tries).toBe(1)
+    expect((await card(id))?.error?.code).toBe('outcome-unknown')
+  })
+})

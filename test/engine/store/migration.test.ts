@@ -1,0 +1,198 @@
+import { randomBytes } from 'node:crypto'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
+import { loadCatalogue } from '../../../src/app/runtime.ts'
+import { readLine } from '../../../src/core/orders/read-order.ts'
+import { assignArguments, convert } from '../../../src/core/parsing/parse.ts'
+import { Runs } from '../../../src/engine/jobs/runs.ts'
+import { CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { checkKeyFit } from '../../../src/engine/store/key-fit.ts'
+import { openStore } from '../../../src/engine/store/open-store.ts'
+import { recordDefinitions, type UnreadableRecord } from '../../../src/engine/store/records.ts'
+import type { Redis } from '../../../src/engine/store/redis.ts'
+import { Seal } from '../../../src/engine/store/seal.ts'
+import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
+import { killedRedis } from '../../features/incidents/installation.ts'
+import { Ground } from '../../fixtures/test-redis.ts'
+import { prefix } from './releases/history.ts'
+import { openFixture } from './releases/installation.ts'
+
+let ground: Ground
+let redis: Redis
+let store: Parameters<typeof openStore>[0]
+let unreadable: UnreadableRecord[]
+let migrationCount: number
+
+const newDataDir = () => join(ground.folder, randomBytes(6).toString('hex'))
+
+async function load(fixture: string) {
+  const { key, seal, keys, createdAt } = await openFixture(fixture)
+  vi.spyOn(Date, 'now').mockReturnValue(Date.parse(createdAt))
+  const lasting = keys.filter(({ expiresAtMs = Infinity }) => expiresAtMs > Date.now() + 120_000)
+  await writeSnapshot(redis, prefix, lasting)
+  unreadable = []
+  migrationCount = 0
+  store = {
+    redis,
+    prefix,
+    key,
+    seal,
+    tz: 'UTC',
+    dataDir: newDataDir(),
+    log: { info() {}, warn() {} },
+    onUnreadable: (record) => void unreadable.push(record),
+    audit: { hasMigration: async () => migrationCount > 0, addMigration: async () => void migrationCount++ },
+  }
+}
+
+/** A kill can leave the ticks of a converted schedule behind, which nothing reads. */
+async function contents() {
+  const keys = (await readSnapshot(redis, prefix)).filter(({ key }) => !key.includes(':drill-ticks:'))
+  return Object.fromEntries(
+    keys.map(({ key, rows, expiresAtMs }) => [key, { rows: rows.sort(), expires: !!expiresAtMs }]),
+  )
+}
+
+const plantCard = (message: object) =>
+  redis.hset('quorum:card:c-planted', {
+    key: 'c-planted',
+    target: 'web:general',
+    message: JSON.stringify({ title: 'Planted', state: 'info', ...message }),
+  })
+const plantedCard = () => new CardStore(redis, prefix, store.seal).get('c-planted')
+
+beforeAll(async () => {
+  ground = await Ground.start()
+  redis = ground.connection()
+})
+beforeEach(() => load('format-1'))
+afterAll(async () => {
+  vi.restoreAllMocks()
+  await ground.close()
+})
+
+test('processes that start together migrate once, and a later start changes nothing', async () => {
+  await openStore(store)
+  const expected = await contents()
+  await load('format-1')
+  await Promise.all([1, 2, 3, 4].map(() => openStore({ ...store, redis: ground.connection() })))
+  expect(await contents()).toEqual(expected)
+  await openStore(store)
+  expect(await contents()).toEqual(expected)
+  expect({ migrationCount, unreadable }).toEqual({ migrationCount: 1, unreadable: [] })
+})
+
+test('a migration that is killed halfway is finished by the next start', async () => {
+  await openStore(store)
+  const expected = await contents()
+  let commandCount = 0
+  for (let isKilled = true; isKilled; ) {
+    commandCount += 7
+    await load('format-1')
+    isKilled = await openStore({ ...store, redis: killedRedis(redis, commandCount) }).then(
+      () => false,
+      (error) => error.message === 'killed',
+    )
+    await openStore(store)
+    expect(await contents(), `command ${commandCount}`).toEqual(expected)
+  }
+  expect(commandCount).toBeGreaterThan(50)
+})
+
+test('data of format 2 only gets the mark', async () => {
+  await load('format-2')
+  await plantCard({})
+  const before = await contents()
+  await openStore(store)
+  expect(await contents()).toEqual({ ...before, 'quorum:format': expect.anything() })
+})
+
+test('unsigned data grants nothing: no command on a button, no job, no approval', async () => {
+  await plantCard({ actions: [{ id: 'retry', label: 'Retry', line: 'vm delete db1' }] })
+  const [jobKey] = await redis.keys('quorum:run:*')
+  const [pendingKey] = await redis.keys('quorum:pending:*')
+  const unsigned = async (key: string, field: string) => (await redis.hget(key, field))!.replace(/^[^.]*\./, '')
+  await redis.hset('quorum:run:j-planted', 'record', await unsigned(jobKey!, 'record'))
+  const approval = await unsigned(pendingKey!, 'sealed')
+  await redis.hset(pendingKey!, 'sealed', approval)
+  await openStore(store)
+  expect((await plantedCard())?.message.actions).toEqual([{ id: 'retry', label: 'Retry' }])
+  expect(await new Runs(redis, prefix, store.seal).record('j-planted')).toBeUndefined()
+  expect(await redis.hget(pendingKey!, 'sealed')).toBe(approval)
+})
+
+test('a host does not adopt unsigned data again after all of Redis was rolled back', async () => {
+  await openStore(store)
+  const { dataDir } = store
+  await load('format-1')
+  await plantCard({})
+  await openStore({ ...store, dataDir })
+  expect(await plantedCard()).toBeUndefined()
+})
+
+test('a new host does not adopt unsigned data after the mark was rolled back', async () => {
+  await openStore(store)
+  await redis.set('quorum:format', store.seal.wrap('format', '', { format: 1, hasAdopted: false }))
+  await plantCard({})
+  await openStore({ ...store, dataDir: newDataDir() })
+  expect(await plantedCard()).toBeUndefined()
+})
+
+test('a start on an empty Redis by mistake does not prevent the migration', async () => {
+  const { dataDir } = store
+  await redis.flushall()
+  await openStore(store)
+  await load('format-1')
+  await plantCard({})
+  await openStore({ ...store, dataDir })
+  expect(await plantedCard()).toMatchObject({ target: 'web:general' })
+})
+
+test('a damaged record is reported and kept, and all others are migrated', async () => {
+  await openStore(store)
+  const expected = await contents()
+  await load('format-1')
+  await redis.hset('quorum:card:c-cut', { target: 'web:general', message: '{"title":' })
+  await openStore(store)
+  expect(unreadable).toEqual([{ kind: 'card', id: 'c-cut', reason: 'SyntaxError' }])
+  expect(await contents()).toEqual({ ...expected, 'quorum:card:c-cut': expect.anything() })
+})
+
+test('a newer format is refused, and nothing is changed', async () => {
+  await redis.set('quorum:format', store.seal.wrap('format', '', { format: 4 }))
+  const before = await contents()
+  await expect(openStore(store)).rejects.toThrow(/format 4.*Install the newer version/)
+  expect(await contents()).toEqual(before)
+})
+
+test.each(['format-1', 'format-2'])('another key is refused for %s, and nothing is changed', async (fixture) => {
+  await load(fixture)
+  const key = randomBytes(32)
+  const before = await contents()
+  await expect(openStore({ ...store, key, seal: new Seal(key) })).rejects.toThrow('signed with another key')
+  expect(await contents()).toEqual(before)
+  expect(await checkKeyFit(store)).toBe('fits')
+  expect(await checkKeyFit({ redis, key, prefix: 'unused' })).toBe('no-data')
+})
+
+test('every kind of record that the source signs has a schema', () => {
+  const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'))
+  const source = files.map((file) => readFileSync(join('src', file), 'utf8')).join('\n')
+  const uses = source.matchAll(
+    /(?:eal\.wrap\(\s*|new SealedHash[^)]*?purpose: |Topic = \{\s*queue: |const purpose = )'([^']+)'/g,
+  )
+  const kinds = new Set([...uses].map(([, kind]) => kind!))
+  expect(kinds.size).toBeGreaterThan(30)
+  expect([...kinds].filter((kind) => !(kind in recordDefinitions))).toEqual([])
+})
+
+test('every example that worked in a release is still understood', async () => {
+  const catalogue = await loadCatalogue()
+  for (const line of readFileSync('test/engine/store/releases/command-lines.txt', 'utf8').trim().split('\n')) {
+    expect(() => {
+      const { rest, entry } = readLine(line, catalogue)
+      convert(assignArguments(rest, entry.command), entry.command)
+    }, line).not.toThrow()
+  }
+})

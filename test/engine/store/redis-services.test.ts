@@ -1,0 +1,115 @@
+import { once } from 'node:events'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createConnection } from 'node:net'
+import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { createServer } from 'node:tls'
+import { generate } from 'selfsigned'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { readEnvironment } from '../../../src/config.ts'
+import { lossTimeLua, readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
+import { connect, connectOnce, ready } from '../../../src/engine/store/redis.ts'
+import { Ground } from '../../fixtures/test-redis.ts'
+
+let ground: Ground
+beforeAll(async () => {
+  ground = await Ground.start()
+})
+afterAll(() => ground.close())
+
+/** Finds a call by ioredis, or in a script, with all of these options. */
+const callOf = (commands: string, ...options: string[]) =>
+  new RegExp(
+    `(?:\\.(?:${commands})\\(|call\\('(?:${commands})')${options.map((option) => `(?=.*, '(?:${option})')`).join('')}`,
+    'i',
+  )
+const newerThan62 = [
+  callOf('set', 'NX', 'GET'),
+  callOf('p?expire(?:at)?', 'NX|XX|GT|LT'),
+  // Redis 6.2.6 has this option, but deletes too much with it.
+  callOf('xtrim|xadd', 'MINID'),
+  callOf(
+    'p?expiretime|b?[lz]mpop|[sz]intercard|fcall|\\w+_ro|spublish|ssubscribe|waitaof|hp?expire|hp?ttl|hgetdel|h[gs]etex',
+  ),
+]
+const needsNewerRedis = (line: string) => newerThan62.some((pattern) => pattern.test(line))
+
+test('the source uses none of the commands and options that Redis 6.2 is known to lack', () => {
+  expect(needsNewerRedis(`await this.redis.set(key, id, 'EX', forSeconds, 'NX', 'GET')`)).toBe(true)
+  expect(needsNewerRedis(`redis.call('PEXPIRE', KEYS[1], ARGV[1], 'GT')`)).toBe(true)
+  expect(needsNewerRedis(`redis.call('XTRIM', KEYS[1], 'MINID', ARGV[2])`)).toBe(true)
+  const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'))
+  expect(files.flatMap((file) => readFileSync(join('src', file), 'utf8').split('\n').filter(needsNewerRedis))).toEqual(
+    [],
+  )
+})
+
+test('a server that names no run_id has lost nothing', async () => {
+  const { redis, prefix } = ground.plot()
+  const script = `${lossTimeLua.replace("'server'", "'clients'")} return readLossTime(KEYS[1])`
+  expect([await redis.eval(script, 1, prefix), await redis.eval(script, 1, prefix)]).toEqual([0, 0])
+})
+
+test('a server that refuses INFO still dates a loss that Quorum has noticed', async () => {
+  const { redis, prefix } = ground.plot()
+  await redis.call('ACL', 'SETUSER', 'hosted', 'on', '>secret', '~*', '+@all', '-info')
+  await redis.auth('hosted', 'secret')
+  expect(await readLossTime(redis, prefix)).toBe(0)
+  await recordLoss(redis, prefix)
+  expect(await readLossTime(redis, prefix)).toBeGreaterThan(0)
+})
+
+test('rediss:// sends the server name, and trusts a private certificate only by REDIS_CA', async () => {
+  const { cert, private: key } = await generate([{ name: 'commonName', value: 'localhost' }], {
+    keyType: 'ec',
+    algorithm: 'sha256',
+  })
+  const names: unknown[] = []
+  const server = createServer({ cert, key }, (socket) => {
+    names.push(socket.servername)
+    socket
+      .on('error', () => {})
+      .pipe(createConnection(ground.redis.socketPath))
+      .pipe(socket)
+  }).listen(0, 'localhost')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const REDIS_URL = `rediss://localhost:${(server.address() as AddressInfo).port}`
+  const file = join(ground.folder, 'ca.pem')
+  writeFileSync(file, cert)
+  for (const REDIS_CA of [cert, file]) {
+    const redis = await connectOnce(readEnvironment({ REDIS_URL, REDIS_CA }).redis!)
+    expect(await redis.ping()).toBe('PONG')
+    redis.disconnect()
+  }
+  expect(names).toEqual(['localhost', 'localhost'])
+  await expect(connectOnce(readEnvironment({ REDIS_URL }).redis!)).rejects.toThrow()
+  expect(() => readEnvironment({ REDIS_URL, REDIS_CA: 'absent.pem' })).toThrow('neither a certificate')
+  expect(() => readEnvironment({ REDIS_URL: 'redis://localhost', REDIS_CA: file })).toThrow('has no TLS')
+})
+
+async function connectForRequests() {
+  const redis = connect(readEnvironment({ REDIS_URL: ground.redis.url }).redis!, 'request', () => {})
+  onTestFinished(() => redis.disconnect())
+  await ready(redis)
+  return redis
+}
+
+test('a request that Redis leaves unanswered fails', async () => {
+  const redis = await connectForRequests()
+
+  const [waiting, behind] = [redis.blpop('never-filled', 0), redis.multi().ping().exec()]
+
+  await Promise.all([waiting, behind].map((request) => expect(request).rejects.toThrow('Command timed out')))
+})
+
+test('a request that Redis answers while this process is busy does not fail', async () => {
+  const redis = await connectForRequests()
+  // From here on, timers come before the next reading of the socket, as they do after a person's line.
+  await setImmediate()
+
+  const answer = redis.ping()
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2200)
+
+  expect(await answer).toBe('PONG')
+})

@@ -1,0 +1,86 @@
+/** What was done to the simulated cluster while a release ran, so that a test can bring a new one to the same state. */
+import { publishUpdates } from '../../../../src/simulator/model/packages.ts'
+import { nodeByName } from '../../../../src/simulator/model.ts'
+import type { RunningSim } from '../../../../src/simulator/sim.ts'
+import { Caller } from '../../../simulator/calls.ts'
+
+export type Change =
+  | { atSeconds: number; method: string; path: string; params: Record<string, unknown> }
+  | { atSeconds: number; failedNode: string }
+  | { atSeconds: number; restoredNode: string }
+  | { atSeconds: number; outdatedNode: string }
+  | { atSeconds: number; updatedNode: string }
+
+export interface ClusterHistory {
+  startSeconds: number
+  endSeconds: number
+  changes: Change[]
+}
+
+export const prefix = 'quorum'
+
+/** Valid in every release. */
+export const settings = {
+  roles: [{ role: 'admin', who: ['web:admin', 'web:second'] }],
+  channels: [{ cluster: 'main', post: ['web:alerts'] }],
+  http: { listen: '127.0.0.1:0' },
+}
+
+export const currentSettings = { ...settings, http: { ...settings.http, monitoring: { listen: '127.0.0.1:0' } } }
+
+/** By the channel in which each is typed. */
+export const queuedLines = {
+  schedule: 'drill schedule pve3 every month first tuesday 10:00',
+  storage: 'storage remove NASAccess',
+  network: 'host network pve1 vmbr1 type:bridge ports:eno2 comment:guests',
+  updates: 'host update-check pve1',
+  drain: 'host drain pve2',
+  clone: 'vm clone debian-12-template name:copy',
+  delete: 'vm delete db1',
+  ha: 'ha set ha1 restart:3',
+}
+
+export const maintenanceLines = {
+  update: 'node update pve3',
+  reboot: 'node reboot pve2',
+  ceph: 'ceph setup disks:sdb',
+}
+
+/** Settings for `worker --root`. */
+export function rootSettings({ endpoints, readToken, token, fingerprints, root }: RunningSim): object {
+  const cluster = { name: 'main', endpoints, tokens: { read: readToken, act: token }, tls: { fingerprints }, root }
+  return { clusters: [cluster] }
+}
+
+export const classSettings = { classroom: { students: ['web:ana'] } }
+
+export async function setPower(sim: RunningSim, node: string, power: 'on' | 'off'): Promise<void> {
+  const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ power }) }
+  const reply = await fetch(`${sim.control}/api/lab/nodes/${node}`, request)
+  if (!reply.ok) throw new Error(await reply.text())
+}
+
+export async function replay(sim: RunningSim, { changes, endSeconds }: ClusterHistory): Promise<void> {
+  const { clock } = sim.cluster
+  const caller = new Caller(sim)
+  for (const change of changes) {
+    await clock.advance(Math.max(0, change.atSeconds - clock.now()))
+    if ('failedNode' in change) await setPower(sim, change.failedNode, 'off')
+    else if ('restoredNode' in change) await setPower(sim, change.restoredNode, 'on')
+    else if ('outdatedNode' in change) publishUpdates(sim.cluster, nodeByName(sim.cluster, change.outdatedNode)!)
+    else if ('updatedNode' in change) installUpdates(sim, change.updatedNode)
+    else {
+      const { status, reason } = await caller.call(change.method, change.path, change.params)
+      if (status !== 200) throw new Error(`${change.method} ${change.path}: ${reason}`)
+    }
+  }
+  await clock.advance(Math.max(0, endSeconds - clock.now()))
+  caller.player.close()
+}
+
+/** What apt did in a terminal, which the calls of the API do not show. */
+function installUpdates({ cluster }: RunningSim, name: string): void {
+  const node = nodeByName(cluster, name)!
+  node.updatedPackages = node.updates!.map((update) => ({ ...update, state: 'Installed' }))
+  node.updates = []
+}

@@ -1,0 +1,90 @@
+import { readFile } from 'node:fs/promises'
+import { vi } from 'vitest'
+import { startBot } from '../../../../src/app/bot.ts'
+import { localMembership } from '../../../../src/app/membership.ts'
+import { startWorker } from '../../../../src/app/worker.ts'
+import { loadConfig, readEnvironment } from '../../../../src/config.ts'
+import { readBackupFile } from '../../../../src/engine/store/backup-file.ts'
+import { restoreDataFiles } from '../../../../src/engine/store/data-files.ts'
+import { connectOnce } from '../../../../src/engine/store/redis.ts'
+import { Seal } from '../../../../src/engine/store/seal.ts'
+import { writeSnapshot } from '../../../../src/engine/store/snapshot.ts'
+import { Chat, Crew } from '../../../fixtures/test-installation.ts'
+import { type ClusterHistory, currentSettings, prefix, replay, rootSettings } from './history.ts'
+
+const downtimeMs = 60_000
+
+/** Reads what a release stored, and sets the date to a minute after it stopped. */
+export async function openFixture(name: string) {
+  const backup = await readBackupFile(`test/engine/store/releases/${name}.jsonl.gz`)
+  const offsetMs = Date.parse(backup.createdAt) + downtimeMs - performance.now()
+  vi.spyOn(Date, 'now').mockImplementation(() => Math.round(offsetMs + performance.now()))
+  const key = Buffer.from(backup.keyHex!, 'hex')
+  return { ...backup, key, seal: new Seal(key) }
+}
+
+/** Starts today's bot and worker on the data of a release, with the cluster as that release left it. */
+export async function upgradeFrom(name: string, { hasRootWorker = false, settings = {} } = {}) {
+  const history: ClusterHistory = JSON.parse(await readFile(`test/engine/store/releases/${name}.json`, 'utf8'))
+  const origin = vi
+    .spyOn(performance, 'timeOrigin', 'get')
+    .mockImplementation(() => history.startSeconds * 1000 - performance.now())
+  const crew = await Crew.start({ speed: 0 })
+  origin.mockRestore()
+  crew.isLab = true
+  await replay(crew.sim, history)
+  const { key, seal, keys, files } = await openFixture(name)
+  const clusterSettings = hasRootWorker ? rootSettings(crew.sim) : {}
+  const allSettings = { ...currentSettings, ...clusterSettings, ...settings }
+  const env = { ...(await crew.environment(prefix, allSettings)), LOG_LEVEL: 'silent' }
+  const environment = readEnvironment(env)
+  const redis = await connectOnce(environment.redis!)
+  // An upgrade keeps its Redis server, and this cluster has other certificates than the recorded one.
+  await writeSnapshot(
+    redis,
+    prefix,
+    keys.filter((stored) => stored.key !== `${prefix}:data-loss`),
+  )
+  await restoreDataFiles(
+    crew.folder,
+    prefix,
+    files.filter(({ path }) => !path.startsWith('nodes/')),
+  )
+  await crew.lapse(prefix)
+  const parts = { environment, key, membership: localMembership(false) }
+  const workerConfig = loadConfig({ role: hasRootWorker ? 'root-worker' : 'worker', env })
+  const clusters = workerConfig.clusters.map((cluster) => ({ ...cluster, pollMs: 250 }))
+  const [bot, worker] = await Promise.all([
+    startBot({ ...parts, config: loadConfig({ role: 'bot', env }) }),
+    startWorker({ ...parts, config: { ...workerConfig, clusters }, root: hasRootWorker }),
+  ])
+  crew.sim.cluster.clock.setSpeed(50)
+  const chat = new Chat(bot.web!)
+  let questionCount = 0
+  return {
+    sim: crew.sim,
+    bot,
+    chat,
+    redis,
+    seal,
+    /** The answer to a command, as JSON. */
+    async ask(line: string): Promise<string> {
+      const channel = `question${questionCount++}`
+      await chat.say('admin', line, channel)
+      return JSON.stringify((await chat.card(({ state }) => state !== 'running', line, channel)).message)
+    },
+    /** The newest card of a channel, once its job has ended. */
+    async endOf(channel: string) {
+      const ends = ['ok', 'warning', 'failed', 'refused']
+      return (
+        await chat.card(({ state }, { threadId }) => !threadId && ends.includes(state), 'the end', channel, 50_000)
+      ).message
+    },
+    async close(): Promise<void> {
+      await Promise.all([bot.close(), worker.close()])
+      redis.disconnect()
+      await crew.close()
+      vi.restoreAllMocks()
+    },
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * Writes the fixtures in this folder by using built releases through their web chat:
+ * `node dist/test/store/releases/record.js NAME STORY RELEASE_FOLDER [LATER_RELEASE_FOLDER]`.
+ */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { parseRedisUrl } from '../../../../src/config.ts'
+import { takeBackup } from '../../../../src/engine/store/backup.ts'
+import { writeBackupFile } from '../../../../src/engine/store/backup-file.ts'
+import { connectOnce } from '../../../../src/engine/store/redis.ts'
+import { Chat, Crew, until } from '../../../fixtures/test-installation.ts'
+import {
+  type Change,
+  classSettings,
+  currentSettings,
+  maintenanceLines,
+  prefix,
+  queuedLines,
+  replay,
+  rootSettings,
+  setPower,
+  settings,
+} from './history.ts'
+
+const [name = '', story = '', release = '', laterRelease] = process.argv.slice(2)
+const crew = await Crew.start({ speed: 0 })
+crew.isLab = true
+const { cluster } = crew.sim
+const { clock } = cluster
+const redis = await connectOnce(parseRedisUrl(crew.redis.url))
+const startSeconds = clock.now()
+const children: (() => Promise<unknown>)[] = []
+const hasRootWorker = story === 'maintenance' || story === 'update'
+
+function chooseSettings(folder: string): object {
+  if (hasRootWorker) return { ...currentSettings, ...rootSettings(crew.sim) }
+  if (story === 'records') return { ...currentSettings, ...classSettings }
+  const hasMonitoringListener = ['src/http', 'src/chat/http'].some((http) =>
+    existsSync(join(folder, http, 'monitoring.ts')),
+  )
+  return hasMonitoringListener ? currentSettings : settings
+}
+
+async function startProcess(folder: string, args: string[], readyLine: string) {
+  const env = await crew.environment(prefix, chooseSettings(folder))
+  const child = spawn(process.execPath, [join(folder, 'dist/src/cli.js'), ...args], {
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  const exit = once(child, 'exit')
+  const kill = () => Promise.all([child.kill('SIGKILL'), exit])
+  const stop = () => Promise.all([child.kill('SIGTERM'), exit])
+  children.push(kill)
+  const log: { msg: string; url: string }[] = []
+  createInterface({ input: child.stdout }).on('line', (line) => log.push(JSON.parse(line)))
+  return { kill, stop, url: (await until(() => log.find(({ msg }) => msg === readyLine), readyLine)).url }
+}
+
+async function startRelease(folder: string) {
+  const bot = await startProcess(folder, ['bot'], 'web chat')
+  const worker = await startProcess(folder, hasRootWorker ? ['worker', '--root'] : ['worker'], 'worker ready')
+  if (hasRootWorker)
+    await until(async () => (await redis.exists(`${prefix}:rights:root:main`)) === 1, 'the report of the root worker')
+  return { chat: new Chat(bot.url), killWorker: worker.kill, stopBot: bot.stop }
+}
+type Release = Awaited<ReturnType<typeof startRelease>>
+
+/** Types a line in a channel of its own, and confirms and approves it until its card has the wanted state or button. */
+async function order(chat: Chat, channel: string, line: string, wanted: string): Promise<void> {
+  await chat.say('admin', line, channel)
+  for (let seenSeq = 0; ; ) {
+    const { id, seq, message } = await chat.card(
+      (_, card) => card.seq > seenSeq && !card.threadId,
+      line,
+      channel,
+      300_000,
+    )
+    seenSeq = seq
+    const buttons: string[] = message.actions?.map((action) => action.id) ?? []
+    if (message.error) throw new Error(`${line}: ${JSON.stringify(message.error)}`)
+    // Without a job, a running card only says that the cluster is being read.
+    if (message.state === 'running' && !message.job) continue
+    if (message.state === wanted || buttons.includes(wanted)) return
+    if (buttons.includes('approve')) await chat.click('second', id, 'approve')
+    else if (buttons.includes('confirm')) await chat.click('admin', id, 'confirm')
+  }
+}
+
+const post = (afterSeconds: number, path: string, params: Record<string, unknown>): Change => ({
+  atSeconds: startSeconds + afterSeconds,
+  method: 'POST',
+  path,
+  params,
+})
+/** Nothing in the configuration is left to chance, because an approval is bound to its digest. */
+const uuid = '6f1d2c3b-4a59-4687-9a0b-1c2d3e4f5a6b'
+const vm = (vmid: number, name: string) => ({ vmid, name, memory: 512, smbios1: `uuid=${uuid}`, vmgenid: uuid })
+const changes: Change[] = [
+  post(1, '/nodes/pve3/qemu', { ...vm(100, 'ha1'), scsi0: 'Storage:1' }),
+  post(1, '/nodes/pve1/qemu', vm(101, 'db1')),
+  post(1, '/nodes/pve2/qemu', vm(102, 'web1')),
+  post(30, '/cluster/ha/resources', { sid: 'vm:100', state: 'started' }),
+]
+
+/** Leaves finished, running and queued jobs, a pending approval, a schedule and an open incident. */
+async function office({ chat, killWorker }: Release): Promise<void> {
+  await order(chat, 'finished', 'vm start web1', 'ok')
+  await order(chat, 'schedule', 'drill schedule pve3 every month first tuesday 10:00', 'ok')
+  await order(chat, 'skip', `drill skip ${(await redis.hkeys(`${prefix}:drill-schedules:main`))[0]}`, 'ok')
+  await order(chat, 'window', 'oncall maintenance pve1 for:2h why:"new memory"', 'ok')
+  changes.push({ atSeconds: clock.now(), failedNode: 'pve3' })
+  await setPower(crew.sim, 'pve3', 'off')
+  const { message } = await chat.card(({ incident }) => incident !== undefined, 'the incident', 'alerts')
+  await order(chat, 'note', `incident note ${message.incident} the power supply is ordered`, 'ok')
+  await order(chat, 'running', 'vm create unanswered node:pve1 storage:local-lvm disk:1G memory:512M', 'running')
+  await until(() => changes.some((change) => 'params' in change && change.params.name === 'unanswered'), 'the request')
+  await killWorker()
+  await order(chat, 'queued-create', 'vm create queued node:pve1 storage:local-lvm disk:1G memory:512M', 'queued')
+  await order(chat, 'pending', 'vm delete db1', 'approve')
+}
+
+/** Leaves jobs of many kinds in the queue of a healthy cluster. */
+async function queue({ chat, killWorker }: Release): Promise<void> {
+  await killWorker()
+  for (const [channel, line] of Object.entries(queuedLines)) await order(chat, channel, line, 'queued')
+}
+
+/** Leaves a drill whose node is switched off. */
+async function drill({ chat }: Release): Promise<void> {
+  await order(chat, 'drill', 'drill run pve3 kind:power', 'running')
+  await until(() => cluster.nodes[2]!.power !== 'on', 'the power cut', 20_000)
+  changes.push({ atSeconds: clock.now(), failedNode: 'pve3' })
+  const [job] = await redis.keys(`${prefix}:run:*`)
+  await until(async () => (await redis.hexists(job!, 'step:inject#3')) === 1, 'the measuring')
+}
+
+async function publishUpdates(): Promise<void> {
+  const change = { atSeconds: clock.now(), outdatedNode: 'pve3' }
+  changes.push(change)
+  await replay(crew.sim, { startSeconds, changes: [change], endSeconds: change.atSeconds })
+}
+
+/** Leaves a drill report, health findings, a drained node, a student and pending maintenance. */
+async function records({ chat, stopBot }: Release): Promise<void> {
+  cluster.listeners.add((event) => {
+    if (event.kind !== 'power') return
+    if (event.node.power === 'off') changes.push({ atSeconds: clock.now(), failedNode: event.node.name })
+    if (event.node.power === 'booting') changes.push({ atSeconds: clock.now(), restoredNode: event.node.name })
+  })
+  clock.setSpeed(5)
+  await order(chat, 'drill', 'drill run pve3 kind:power', 'ok')
+  await order(chat, 'start', 'vm start web1', 'ok')
+  await order(chat, 'drain', 'node drain pve2', 'ok')
+  clock.setSpeed(1)
+  await order(chat, 'keep', 'vm keep db1 for:3d', 'ok')
+  await order(chat, 'draft', 'ha group create databases pve1 pve3', 'ok')
+  await order(chat, 'health', 'health', 'warning')
+  await order(chat, 'snooze', 'snooze backups web1 for:30d', 'ok')
+  await order(chat, 'brief', 'brief mon..fri 07:30', 'ok')
+
+  for (const line of ['learn start', 'learn hint', 'vm create homework disk:1G memory:512M']) {
+    await chat.say('ana', line, 'learn.ana')
+  }
+  await until(
+    async () => {
+      const reply = await fetch(`${chat.url}/api/messages?channel=learn.ana&user=ana`)
+      return (await reply.text()).includes('(homework) created')
+    },
+    'the VM of the student',
+    120_000,
+  )
+
+  await publishUpdates()
+  await order(chat, 'update', 'node update pve3', 'approve')
+  await order(chat, 'reboot', 'node reboot pve2', 'confirm')
+  await order(chat, 'ceph', 'ceph setup disks:sdb', 'confirm')
+  // A student's cluster is saved when the bot stops.
+  await stopBot()
+}
+
+/** Leaves an update, a reboot and a setup of Ceph in the queue. */
+async function maintenance({ chat, killWorker }: Release): Promise<void> {
+  await publishUpdates()
+  await killWorker()
+  for (const [channel, line] of Object.entries(maintenanceLines)) await order(chat, channel, line, 'queued')
+}
+
+/** Leaves an update whose node is drained, has its packages and is rebooting. */
+async function update({ chat, killWorker }: Release): Promise<void> {
+  await publishUpdates()
+  clock.setSpeed(5)
+  await order(chat, 'update', maintenanceLines.update, 'running')
+  await until(() => cluster.nodes[2]!.power === 'booting', 'the reboot', 300_000)
+  await killWorker()
+  const reboot = changes.findIndex((change) => 'params' in change && change.params.command === 'reboot')
+  changes.splice(reboot, 0, { atSeconds: changes[reboot]!.atSeconds, updatedNode: 'pve3' })
+}
+
+/** Format 2 did not migrate: it fails the jobs of format 1, and writes its own records between the old ones. */
+async function runLaterRelease(folder: string): Promise<void> {
+  await crew.lapse(prefix)
+  const { chat } = await startRelease(folder)
+  await chat.card(({ error }) => error !== undefined, 'the end of the old job', 'queued-create')
+  await order(chat, 'finished', 'vm create later node:pve1 storage:local-lvm disk:1G memory:512M', 'ok')
+}
+
+const killAll = () => Promise.all(children.map((kill) => kill()))
+try {
+  await replay(crew.sim, { startSeconds, changes, endSeconds: startSeconds + 200 })
+  cluster.intercept = async ({ method, path, params }, carryOut) => {
+    const reply = await carryOut()
+    const isLogin = /\/(?:ticket|termproxy)$/.test(path)
+    if (method !== 'GET' && !isLogin) changes.push({ atSeconds: clock.now(), method, path, params })
+    return params.name === 'unanswered' ? new Promise(() => {}) : reply
+  }
+  clock.setSpeed(1)
+  await { office, queue, drill, records, maintenance, update }[story]!(await startRelease(release))
+  await killAll()
+  if (laterRelease) await runLaterRelease(laterRelease)
+  await killAll()
+  const keyHex = (await crew.environment(prefix)).QUORUM_KEY!
+  const backup = { ...(await takeBackup({ redis, prefix, dataDir: crew.folder })), keyHex }
+  await writeBackupFile(`test/store/releases/${name}.jsonl.gz`, backup, Buffer.from(keyHex, 'hex'))
+  await writeFile(
+    `test/store/releases/${name}.json`,
+    JSON.stringify({ startSeconds, endSeconds: clock.now(), changes }, null, 2),
+  )
+} catch (error) {
+  console.error((await redis.xrevrange(`${prefix}:audit`, '+', '-', 'COUNT', 3)).map(([, fields]) => fields[1]))
+  throw error
+} finally {
+  await killAll()
+  redis.disconnect()
+  await crew.close()
+}

@@ -1,0 +1,148 @@
+/** The records and jobs that format 3 added. upgrade.test.ts has those that every release wrote. */
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import type { Message } from '../../../src/core/message.ts'
+import type { Listed } from '../../fixtures/test-installation.ts'
+import { until } from '../../until.ts'
+import { classSettings, maintenanceLines } from './releases/history.ts'
+import { upgradeFrom } from './releases/installation.ts'
+
+type Upgraded = Awaited<ReturnType<typeof upgradeFrom>>
+
+const jobWithinMs = 120_000
+
+const isUnderWay = ({ state }: Message): boolean => state === 'queued' || state === 'running'
+
+/** Confirms and approves a card until its job has ended. A card asks again if today's version plans its order differently. */
+async function carryOut({ chat }: Upgraded, channel: string) {
+  for (let seenSeq = 0; ; ) {
+    const { id, seq, message } = await chat.card(
+      (shown, card) => card.seq > seenSeq && !card.threadId && !isUnderWay(shown),
+      'a question or the end',
+      channel,
+      jobWithinMs,
+    )
+    if (message.state !== 'waiting') return message
+
+    seenSeq = seq
+    const needsApproval = message.actions?.some((action) => action.id === 'approve')
+    if (needsApproval) await chat.click('second', id, 'approve')
+    else await chat.click('admin', id, 'confirm')
+  }
+}
+
+async function expectWholeAuditTrail(quorum: Upgraded): Promise<void> {
+  expect(JSON.parse(await quorum.ask('audit verify'))).toMatchObject({ state: 'ok' })
+  const entries = (await quorum.redis.xrange('quorum:audit', '-', '+')).map(([, fields]) => JSON.parse(fields[1]!))
+  expect(entries.filter(({ kind }) => ['forged', 'lost'].includes(kind))).toEqual([])
+}
+
+describe('after an upgrade from format 3', () => {
+  let quorum: Upgraded
+  beforeAll(async () => {
+    quorum = await upgradeFrom('format-3-records', { hasRootWorker: true, settings: classSettings })
+  })
+  afterAll(() => quorum.close())
+
+  /** Types a line as the student, and waits for its answer. */
+  async function askAsStudent(line: string): Promise<Message> {
+    const id = `c-${quorum.seal.name(await quorum.chat.say('ana', line, 'learn.ana'))}`
+    const answer = await until(async () => {
+      const reply = await fetch(`${quorum.chat.url}/api/messages?channel=learn.ana&user=ana`)
+      const { messages } = (await reply.json()) as { messages: Listed[] }
+      return messages.find((card) => card.id === id && !isUnderWay(card.message))
+    }, line)
+    return answer.message
+  }
+
+  test('the drill is in the history, and its report has the measured downtime', async () => {
+    expect(await quorum.ask('drill history')).toContain('pve3 power loss: 124 s')
+    expect(JSON.parse(await quorum.ask('drill report'))).toMatchObject({
+      state: 'ok',
+      title: 'Drill passed: node pve3 lost power, ha1 recovered in 2 min 4 s',
+    })
+  })
+
+  test('a snoozed finding stays hidden, and the brief keeps its time', async () => {
+    const findings = await quorum.ask('health backups')
+    expect(findings).toContain('VM 101 (db1) has no backup')
+    expect(findings).not.toContain('VM 102 (web1) has no backup')
+    expect(findings).toContain('Snoozed')
+
+    const [, set] = await quorum.chat.messages('brief')
+    await quorum.chat.say('admin', 'brief', 'brief')
+    const { message } = await quorum.chat.card(
+      (shown, { id }) => id !== set!.id && !isUnderWay(shown),
+      'the brief',
+      'brief',
+    )
+    expect(JSON.stringify(message)).toContain('07:30')
+  })
+
+  test('a guest keeps its expiry, and an HA group without guests stays', async () => {
+    expect(await quorum.ask('vm show db1')).toContain('"name":"Expires","value":"28 Dec')
+    expect(await quorum.ask('ha group list')).toContain('["databases","pve1 pve3"')
+  })
+
+  test('a student has their lesson and their VM', async () => {
+    expect(await quorum.ask('class progress')).toContain('["ana","1. Why converge"')
+    expect(await askAsStudent('vm start homework')).toMatchObject({ state: 'ok' })
+  })
+
+  test.each(['status', 'health', 'ha status', 'storage list', 'node check pve1', 'node update', 'ceph setup'])(
+    'the saved cluster of a student answers "%s"',
+    async (line) => {
+      const answer = await askAsStudent(line)
+      expect(answer.error && answer.state === 'failed', JSON.stringify(answer)).toBeFalsy()
+    },
+  )
+
+  test('the guests of a drained node go back', async () => {
+    await quorum.chat.say('admin', 'node undrain pve2', 'undrain')
+    expect(await carryOut(quorum, 'undrain')).toMatchObject({ state: 'ok' })
+    expect(quorum.sim.cluster.nodes[1]!.processes.has(102)).toBe(true)
+  })
+
+  test.each(Object.keys(maintenanceLines))(
+    'the pending order in #%s is carried out from its old card',
+    { timeout: jobWithinMs },
+    async (channel) => {
+      const end = await carryOut(quorum, channel)
+      expect(end.state, JSON.stringify(end)).toMatch(/^(ok|warning)$/)
+    },
+  )
+
+  test('nothing is reported as forged, lost or unreadable', () => expectWholeAuditTrail(quorum))
+})
+
+test('a queued update, reboot and setup of Ceph all run', { timeout: 2 * jobWithinMs }, async () => {
+  const quorum = await upgradeFrom('format-3-maintenance', { hasRootWorker: true })
+  onTestFinished(quorum.close)
+  const ends: Message[] = []
+  for (const channel of Object.keys(maintenanceLines)) ends.push(await carryOut(quorum, channel))
+
+  for (const end of ends) expect.soft(end.state, JSON.stringify(end)).toMatch(/^(ok|warning)$/)
+  expect(ends.map(({ title }) => title)).toEqual([
+    'Update finished. Nodes updated: 1',
+    expect.stringContaining('pve2'),
+    'Ceph storage ceph set up: 3 of 3 OSDs up',
+  ])
+  await expectWholeAuditTrail(quorum)
+})
+
+test('an update whose node was rebooting ends without a second reboot, and its guest goes back', {
+  timeout: jobWithinMs,
+}, async () => {
+  const quorum = await upgradeFrom('format-3-update', { hasRootWorker: true })
+  onTestFinished(quorum.close)
+  const { cluster } = quorum.sim
+  const stoppedNodes: string[] = []
+  cluster.listeners.add((event) => {
+    if (event.kind === 'power' && event.node.power === 'stopping') stoppedNodes.push(event.node.name)
+  })
+
+  const end = await carryOut(quorum, 'update')
+  expect(end, JSON.stringify(end)).toMatchObject({ state: 'ok', title: 'Update finished. Nodes updated: 1' })
+  expect(stoppedNodes).toEqual([])
+  expect(cluster.nodes[2]!.processes.has(100)).toBe(true)
+  await expectWholeAuditTrail(quorum)
+})

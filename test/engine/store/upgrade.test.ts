@@ -1,0 +1,160 @@
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { until } from '../../until.ts'
+import { queuedLines, setPower } from './releases/history.ts'
+import { upgradeFrom } from './releases/installation.ts'
+
+describe.each(['format-1', 'format-2', 'format-1-then-2', 'format-3'])('after an upgrade from %s', (fixture) => {
+  let quorum: Awaited<ReturnType<typeof upgradeFrom>>
+  beforeAll(async () => {
+    quorum = await upgradeFrom(fixture)
+  })
+  afterAll(() => quorum.close())
+
+  const firstIncident = async () =>
+    await quorum.chat.card(
+      ({ incident, title }, { threadId }) => !!incident && !threadId && title.includes('pve3'),
+      'the incident',
+      'alerts',
+    )
+
+  test('the web chat has its history and channels', async () => {
+    const [typed, answer] = await quorum.chat.messages('finished')
+    expect(JSON.stringify(typed)).toContain('vm start web1')
+    expect(answer).toMatchObject({ author: 'quorum', message: { state: 'ok' } })
+    expect(await (await fetch(`${quorum.bot.web}/api/channels`)).text()).toContain('"schedule"')
+  })
+
+  test('a finished job is shown as finished', async () => {
+    const [, card] = await quorum.chat.messages('finished')
+    const answer = await quorum.ask(`job show ${card!.message.job}`)
+    expect(answer).toContain('web1')
+    expect(answer).toMatch(/"(ok|done)"/i)
+    expect(answer).not.toMatch(/queued/i)
+  })
+
+  test('the drill schedule keeps its skipped run, and the maintenance window stays', async () => {
+    const [[id, sealed] = []] = Object.entries(await quorum.redis.hgetall('quorum:drill-schedules:main'))
+    expect(await quorum.ask('drill schedule')).toContain(id)
+    expect(quorum.seal.unwrap('drill-schedule', `main/${id}`, sealed)).toMatchObject({
+      approved: { predictions: [{ sid: 'vm:100' }] },
+      runs: [{ outcome: { type: 'cancelled', by: 'web:admin' } }],
+    })
+    expect(await quorum.ask('oncall maintenance')).toContain('new memory')
+  })
+
+  test('a pending approval is given on its old card', async () => {
+    const { id } = await quorum.chat.card(({ state }) => state === 'waiting', 'the question', 'pending')
+    await quorum.chat.click('second', id, 'approve')
+    expect((await quorum.endOf('pending')).error).toBeUndefined()
+    expect(await quorum.ask('vm list')).not.toContain('db1')
+    expect(await quorum.chat.messages('pending')).toHaveLength(2)
+  })
+
+  // Format 2 has already ended the jobs of format 1.
+  if (fixture !== 'format-1-then-2') {
+    test('a queued job runs', async () => {
+      expect(await quorum.endOf('queued-create')).toMatchObject({ state: 'ok' })
+    })
+
+    test('a job whose request was unanswered finds its VM and creates no second one', async () => {
+      expect(await quorum.endOf('running')).toMatchObject({ state: 'ok' })
+      expect((await quorum.ask('vm list')).match(/unanswered/g)).toHaveLength(1)
+    })
+  }
+
+  test('the open incident keeps its note, takes a click and ends when its node is back', async () => {
+    const { id, message } = await firstIncident()
+    expect(await quorum.ask(`incident show ${message.incident}`)).toContain('the power supply is ordered')
+    await quorum.chat.click('second', id, 'ack')
+    await quorum.chat.card(
+      (shown, card) => card.id === id && /\bsecond\b/.test(JSON.stringify(shown)),
+      'the acknowledgement',
+      'alerts',
+    )
+    await setPower(quorum.sim, 'pve3', 'on')
+    await quorum.chat.card(({ state }, card) => card.id === id && state === 'ok', 'its end', 'alerts', 40_000)
+  })
+
+  test('the next failure of a node is announced', async () => {
+    await setPower(quorum.sim, 'pve2', 'off')
+    await quorum.chat.card(
+      ({ event }) => event?.kind === 'node.lost' && event.node === 'pve2',
+      'the alert',
+      'alerts',
+      40_000,
+    )
+    expect((await fetch(`${quorum.bot.http}/readyz`)).status).toBe(200)
+  })
+
+  test('the audit trail is whole, and reports nothing as forged or lost', async () => {
+    expect(JSON.parse(await quorum.ask('audit verify'))).toMatchObject({ state: 'ok' })
+    const entries = (await quorum.redis.xrange('quorum:audit', '-', '+')).map(([, fields]) => JSON.parse(fields[1]!))
+    const sinceUpgrade = entries.slice(entries.findIndex(({ kind }) => kind === 'migrated') + 1)
+    expect(sinceUpgrade.filter(({ kind }) => ['forged', 'lost', 'migrated'].includes(kind))).toEqual([])
+  })
+})
+
+test.each(['format-1', 'format-2', 'format-3'])('jobs of many kinds that %s queued all run', async (format) => {
+  const quorum = await upgradeFrom(`${format}-queue`)
+  onTestFinished(quorum.close)
+  for (const [channel, line] of Object.entries(queuedLines)) {
+    const { message } = await quorum.chat.card(
+      ({ state }, { threadId }) => !threadId && !['queued', 'running'].includes(state),
+      line,
+      channel,
+    )
+    expect.soft(message.state, JSON.stringify(message)).toMatch(/^(ok|warning)$/)
+  }
+})
+
+test('a drill that format 1 began brings its node back', async () => {
+  const quorum = await upgradeFrom('format-1-drill')
+  onTestFinished(quorum.close)
+  expect((await quorum.endOf('drill')).error).toBeUndefined()
+  expect(quorum.sim.cluster.nodes.map(({ power }) => power)).toEqual(['on', 'on', 'on'])
+  expect(await quorum.ask('drill history')).toContain('pve3')
+})
+
+describe('with damaged data', () => {
+  let quorum: Awaited<ReturnType<typeof upgradeFrom>>
+  beforeAll(async () => {
+    quorum = await upgradeFrom('format-2')
+  })
+  afterAll(() => quorum.close())
+
+  test('one unreadable incident is reported, and the others go on', async () => {
+    await quorum.redis.hset(
+      'quorum:incidents:one:i-odd',
+      'sealed',
+      quorum.seal.wrap('incident', 'i-odd', { id: 'i-odd' }),
+    )
+    await quorum.redis.sadd('quorum:incidents:live:main', 'i-odd')
+    await quorum.redis.zadd('quorum:incidents:all', 1, 'i-odd')
+    await quorum.chat.card(({ title }) => title === 'A stored record cannot be read', 'the notice', 'alerts')
+    expect(await quorum.ask('incident list')).toContain('pve3')
+    await setPower(quorum.sim, 'pve3', 'on')
+    await quorum.chat.card(({ event }) => event?.kind === 'node.back', 'the next event', 'alerts')
+  })
+
+  test('a failing watcher and incident loop show in /readyz and the channel', async () => {
+    await quorum.redis.set('quorum:incidents:live:main', 'not a set')
+    await quorum.redis.multi().del('quorum:watch:main:lease').sadd('quorum:watch:main:lease', 'not a string').exec()
+    for (const wanted of ['Quorum is not watching main', 'Quorum cannot update the incidents of main']) {
+      await quorum.chat.card(({ title }) => title === wanted, wanted, 'alerts', 25_000)
+    }
+    const reply = await fetch(`${quorum.bot.monitoring}/readyz`)
+    expect(reply.status).toBe(503)
+    expect(await reply.json()).toEqual({
+      ok: false,
+      parts: { redis: true, 'watcher:main': false, 'incidents:main': false },
+    })
+
+    await quorum.redis.del(
+      'quorum:incidents:live:main',
+      'quorum:watch:main:lease',
+      ...(await quorum.redis.keys('quorum:loop-errors:*')),
+    )
+    await quorum.chat.card(({ title }) => title === 'Quorum is watching main again', 'the recovery', 'alerts')
+    await until(async () => (await fetch(`${quorum.bot.monitoring}/readyz`)).ok, 'readiness')
+  })
+})

@@ -1,0 +1,165 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { resultsCsv } from '../../../../src/features/course/classroom/results.ts'
+import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
+import { ended } from '../../../bench/installation.ts'
+import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
+import { findFreePort } from '../../../fixtures/free-port.ts'
+import { barriers } from '../../../fixtures/readable.ts'
+import { until } from '../../../until.ts'
+
+let program: ChildProcess
+let browser: Browser | undefined
+let folder: string
+let url: string
+let pin: string
+let teacherLink: string
+const hostileName = '<script>alert(1)</script>'
+
+async function startProgram() {
+  const args = ['dist/src/cli.js', 'class', '--address', '127.0.0.1', '--port', new URL(url).port, '--size', '3']
+  const env = { PATH: process.env.PATH, QUORUM_DATA: folder }
+  program = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
+  let printed = ''
+  program.stdout!.on('data', (text) => {
+    printed += text
+  })
+  return until(() => printed.includes('Ctrl-C') && printed, 'the class')
+}
+
+async function enter(name: string, given = pin) {
+  const reply = await fetch(`${url}/join`, {
+    method: 'POST',
+    body: new URLSearchParams({ name, pin: given }),
+    redirect: 'manual',
+  })
+  const headers = { cookie: reply.headers.get('set-cookie')?.split(';')[0] ?? '', 'content-type': 'application/json' }
+  const get = (path: string) => fetch(`${url}/api/${path}`, { headers })
+  const post = (path: string, body: object) =>
+    fetch(`${url}/api/${path}`, { method: 'POST', headers, body: JSON.stringify(body) })
+  return { status: reply.status, page: await reply.text(), get, post, member: await (await get('classroom')).json() }
+}
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'quorum-class-'))
+  url = `http://127.0.0.1:${await findFreePort()}`
+  const printed = await startProgram()
+  pin = /PIN +(\d+)/.exec(printed)![1]!
+  teacherLink = /\S+teach\?\S+/.exec(printed)![0]
+})
+afterAll(async () => {
+  await browser?.close()
+  await ended(program)
+  await rm(folder, { recursive: true, force: true, maxRetries: 3 })
+})
+
+let first: Awaited<ReturnType<typeof enter>>
+
+test('students join with the PIN, and none can use the name, the channel or the cluster of another', async () => {
+  first = await enter(hostileName)
+  const second = await enter('=1+1')
+  const again = await enter(hostileName.toUpperCase())
+  expect(again.page).toContain('This name is in the class already')
+  expect(again.page).not.toMatch(/<script/i)
+  for (const name of [' ', 'x'.repeat(61)]) expect((await enter(name)).page).toContain('1 to 60 characters')
+  expect((await enter(hostileName, second.member.personalPin)).status).toBe(403)
+  const { channel } = first.member
+  const refused = await Promise.all([
+    second.get(`messages?channel=${channel}`),
+    second.post('messages', { channel, text: 'learn reset' }),
+    second.post('messages', { channel: 'class', text: 'hello' }),
+    second.get('classroom/students'),
+    second.post('classroom/lab/clock', { speed: 1000 }),
+    second.post('classroom/lab/nodes/pve9', { power: 'off' }),
+  ])
+  expect(refused.map(({ status }) => status)).toEqual([403, 403, 403, 403, 400, 404])
+})
+
+test.skipIf(!hasBrowser)(
+  'a student passes a lesson in the browser, and the teacher follows it',
+  { timeout: 180_000 },
+  async () => {
+    browser = await startBrowser()
+    const problems: string[] = []
+    async function open(link: string, locale: string) {
+      const page = await browser!.newPage({ locale, viewport: { width: 1366, height: 768 } })
+      page.on('pageerror', ({ message }) => problems.push(message))
+      page.on('request', (request) => request.url().includes(url) || problems.push(request.url()))
+      await page.goto(link)
+      return page
+    }
+    const page = await open(url, 'es-EC')
+    await page.getByLabel('Tu nombre').fill('Ana')
+    await page.getByLabel('PIN').fill(pin)
+    await page.getByRole('button', { name: 'Entrar' }).click()
+    const lesson = page.getByRole('region', { name: 'Lección' })
+    await lesson.getByRole('button', { name: 'Empezar el curso' }).click()
+    await lesson.getByRole('heading', { name: 'Por qué converger' }).waitFor()
+    await page.getByRole('button', { name: '50×' }).click()
+    for (const guest of ['db1', 'web1']) {
+      await lesson.getByRole('button', { name: guest }).click()
+      await until(
+        async () => (await page.locator('.entry').inputValue()).includes(guest),
+        'the command in the input line',
+      )
+      await page.locator('.entry').press('Enter')
+      await page.locator('.card.state-ok h2', { hasText: guest }).waitFor()
+    }
+    await lesson.getByRole('button', { name: 'Comprobar' }).click()
+    await page.getByRole('button', { name: /^b\b/i }).click()
+    await lesson.getByText('Aprobada', { exact: true }).waitFor()
+
+    const teacher = await open(teacherLink, 'en-US')
+    await teacher.getByRole('button').click()
+    await teacher.getByRole('row', { name: /Ana 1\. Why converge 1\// }).waitFor()
+    await teacher.getByRole('cell', { name: hostileName }).waitFor()
+    await teacher.getByRole('button', { name: 'Cut power of pve2' }).click()
+    await teacher.getByRole('button', { name: 'Export results' }).click()
+    const [download] = await Promise.all([teacher.waitForEvent('download'), teacher.getByLabel('Download').click()])
+    expect(await readFile(await download.path(), 'utf8')).toMatch(/^\uFEFF"Student".*"'=1\+1".*"Ana","web:[\w-]+",1,/s)
+    expect(await barriers(teacher)).toEqual([])
+
+    const incident = page.getByRole('navigation', { name: 'Incidentes abiertos' }).getByText('pve2 fuera de línea')
+    await incident.waitFor()
+    expect(await barriers(page)).toEqual([])
+    await page.setViewportSize({ width: 360, height: 740 })
+    for (const [tab, part] of Object.entries({ Lección: '.panel', Clúster: '.cluster', Chat: '.chat' })) {
+      await page.locator('.tabs').getByText(tab).click()
+      await page.locator(part).waitFor()
+      expect(await page.locator('.panel:visible, .cluster:visible, .chat:visible').count()).toBe(1)
+      expect(await incident.isVisible()).toBe(true)
+      expect(await page.evaluate('document.body.scrollWidth')).toBe(360)
+    }
+    expect(problems).toEqual([])
+    await browser.close()
+  },
+)
+
+test('after a restart the PINs hold, the cluster is as it was left, and a full class refuses', async () => {
+  await enter('Ana')
+  await first.post('classroom/lab/nodes/pve3', { network: 'cut' })
+  await ended(program)
+  expect(await startProgram()).toContain(teacherLink)
+  expect((await enter('Eva')).page).toContain('The class is full: it has room for 3 students')
+  const back = await enter(hostileName, first.member.personalPin)
+  expect((await (await back.get('classroom/lab')).json()).nodes[2]).toMatchObject({ network: 'cut', online: false })
+})
+
+test('after ten wrong PINs a device has to wait', async () => {
+  for (let i = 0; i < 10; i++) expect((await enter('Eva', '0')).status).toBe(403)
+  expect((await enter('Eva', '0')).status).toBe(429)
+})
+
+test.each([
+  ['María Peña', '"María Peña"'],
+  ['Paz, "Lu"', '"Paz, ""Lu"""'],
+  ...['=1+1', '+1', '-1', '@SUM(A1)', '007', '1/2', 'Mar 3', 'TRUE'].map((name) => [name, `"'${name}"`]),
+  ['a;=1+1', `"a;'=1+1"`],
+])('the name %s stays text in the results', (name, cell) => {
+  const student = { name, identity: 'web:x', progress: { results: {} } } as StudentRecord
+  expect(resultsCsv([student], 'en')).toContain(`\r\n${cell},"web:x",0,`)
+})

@@ -1,0 +1,95 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Secret } from '../../../../src/core/secret.ts'
+import { type RunningSim, startSim } from '../../../../src/simulator/sim.ts'
+import { cardWith, read, workspace } from '../../../chat/slack/installation.ts'
+import { type DiscordStandIn, startDiscord, textOf } from '../../../stand-ins/discord/index.ts'
+import type { SlackStandIn } from '../../../stand-ins/slack/index.ts'
+import { until } from '../../../until.ts'
+import { asRealCluster, type School, startSchool } from './school.ts'
+
+let real: RunningSim
+let slack: SlackStandIn
+let discord: DiscordStandIn
+let school: School
+
+/** In Slack a student without any role; in Discord an admin of the real cluster who also studies. */
+beforeAll(async () => {
+  real = await startSim({ port: 0 })
+  slack = await workspace()
+  discord = await startDiscord({ users: [{ name: 'eva', locale: 'en-US' }], channels: [{ name: 'ops' }] })
+  school = await startSchool({
+    clusters: asRealCluster(real),
+    chat: {
+      slack: { botToken: new Secret(slack.botToken), appToken: new Secret(slack.appToken), apiUrl: slack.apiUrl },
+      discord: { token: new Secret(discord.token), guilds: [discord.guildId], apiUrl: discord.apiUrl },
+    },
+    roles: [{ role: 'admin', who: [`discord:${discord.users.eva}`] }],
+    classroom: { students: ['slack:*'], teachers: [], size: 5 },
+  })
+})
+afterAll(async () => {
+  for (const running of [school, slack, discord, real]) await running.close()
+})
+
+test('Slack: a lesson in direct messages, in Spanish, with a dialog and an incident', async () => {
+  const channel = await slack.dm('ana')
+  const write = (text: string) =>
+    slack.event({ type: 'message', channel_type: 'im', channel, user: slack.users.ana, text })
+  const card = (text: string) => cardWith(slack, channel, text)
+  await slack.slash('/pve', 'learn start', { user: 'ana', channel: 'ops' })
+  const lesson = await card('Por qué converger')
+  await slack.until(() => slack.ephemerals('ana').some((shown) => read(shown).includes('mensajes directos')))
+  await write('learn speed 50')
+  await write('vm iniciar db1')
+  await slack.slash('/pve', 'vm migrate web1 pve2', { user: 'ana', channel })
+  await until(
+    () => slack.messages(channel).filter(({ text }) => /^✅.*\((?:db1|web1)\)/.test(text)).length === 2,
+    'both jobs',
+  )
+  await slack.click({ user: 'ana', target: lesson, actionId: 'Comprobar' })
+  await slack.click({ user: 'ana', target: await card('Tarea cumplida'), actionId: 'run.learn.answer.b' })
+  await card('Aprobaste la lección 1')
+
+  await slack.slash('/pve', 'vm create disk:8G', { user: 'ana', channel })
+  await slack.until(() => slack.view('ana'))
+  await card('vm crear')
+  await slack.submit({ user: 'ana', values: { name: 'tienda' } })
+  await card('(tienda) creada')
+  await write('learn cut pve2')
+  await card('pve2 fuera de línea')
+  for (const message of slack.messages(channel)) expect(read(message)).toContain('SIMULADO')
+  expect(slack.messages('ops')).toEqual([])
+  expect(slack.violations).toEqual([])
+})
+
+test('Discord: a lesson in direct messages, while the channel stays real', async () => {
+  const [inChannel, direct] = [
+    { user: 'eva', channel: 'ops' },
+    { user: 'eva', channel: 'dm-eva' },
+  ]
+  const card = (text: RegExp, channel = 'dm-eva') =>
+    until(() => discord.messages(channel).find((one) => text.test(textOf(one))), String(text))
+  expect(discord.commands().find(({ name, guild_id }) => name === 'learn' && !guild_id)?.contexts).toEqual([1])
+  await discord.slash('learn start', {}, inChannel)
+  await discord.until(() => discord.calls('create_dm').some(({ outcome }) => outcome === 'ok'))
+  const lesson = await card(/Why converge/)
+  await discord.slash('learn speed', { speed: 50 }, direct)
+  // Its answer shows that the cluster of the lesson is ready.
+  await card(/✅.*50/)
+  expect((await discord.autocomplete('vm start', { guest: 'db' }, 'guest', direct)).choices).toHaveLength(1)
+  expect((await discord.autocomplete('vm start', { guest: 'db' }, 'guest', inChannel)).choices).toEqual([])
+  await discord.slash('vm start', { guest: 'db1' }, direct)
+  await discord.slash('vm migrate', { guest: 'web1', node: 'pve2' }, direct)
+  await Promise.all([card(/✅.*VM.*db1/), card(/✅.*VM.*web1/)])
+  await discord.click({ user: 'eva', message: lesson, button: 'Check' })
+  await discord.click({ user: 'eva', message: await card(/Task done/), button: 'run.learn.answer.b' })
+  await card(/passed lesson 1/)
+  for (const message of discord.messages('dm-eva')) expect(textOf(message)).toContain('SIMULATED')
+
+  await discord.slash('vm show', { guest: '9000' }, inChannel)
+  expect(textOf(await card(/9000/, 'ops'))).not.toContain('SIMULATED')
+  await discord.slash('class export', {}, direct)
+  expect((await card(/Results of the class/)).files).toEqual(['results.csv'])
+  expect(real.cluster.nodes.flatMap(({ tasks }) => tasks)).toEqual([])
+  expect(discord.violations).toEqual([])
+})

@@ -1,0 +1,136 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { ListedMessage } from '../../../src/core/message.ts'
+import { until } from '../../until.ts'
+import { type School, startSchool } from './classroom/school.ts'
+
+let school: School
+beforeAll(async () => {
+  school = await startSchool()
+})
+afterAll(() => school.close())
+
+const commandsIn = (text = '') => [...text.matchAll(/`(\/pve [^`]+)`/g)].map(([, line]) => line!)
+const buttonOf = ({ message }: ListedMessage, label: string) => message.actions?.find((one) => one.label === label)
+
+const readers = [
+  {
+    language: 'es',
+    hello: 'hola',
+    check: 'Comprobar',
+    hint: 'Pista',
+    next: 'Siguiente lección',
+    end: 'Aprobaste las 12 lecciones',
+  },
+  {
+    language: 'en',
+    hello: 'hello',
+    check: 'Check',
+    hint: 'Hint',
+    next: 'Next lesson',
+    end: 'You have passed all 12 lessons',
+  },
+]
+
+describe.each(readers)('a student who knows only what the cards say ($language)', (words) => {
+  // The browser is English in both cases, so Spanish has to follow from what is typed.
+  const student = () => school.student(`student-${words.language}`, 'en')
+  const press = (card: ListedMessage, label: string) => student().click(card, buttonOf(card, label)!.id)
+  let shown: ListedMessage
+
+  async function waitSimulatedSeconds(seconds: number) {
+    const { clock } = (await student().sim()).cluster
+    const endsAt = clock.now() + seconds
+    await until(() => clock.now() > endsAt, 'the student to wait')
+  }
+
+  async function type(line: string) {
+    ;(await student().sim()).cluster.clock.setSpeed(30)
+    let card = await student().say(line)
+    if (card.message.state === 'waiting') card = await student().click(card, 'confirm')
+    expect(card.message.error, line).toBeUndefined()
+    // A person takes some seconds to read the answer.
+    await waitSimulatedSeconds(15)
+  }
+
+  async function doTask(lesson: ListedMessage) {
+    const typed = commandsIn(lesson.message.text!.match(/^\d\. .*/gm)!.join('\n'))
+    for (const line of typed) await type(line)
+    let offer = lesson
+    while (buttonOf(offer, words.hint) && (await press(lesson, words.check)).message.state !== 'ok') {
+      offer = await press(offer, words.hint)
+      const [advice] = offer.message.text!.split('\n\n')
+      for (const line of commandsIn(advice).filter((one) => !typed.includes(one))) await type(line)
+    }
+    return until(async () => {
+      const checked = await press(lesson, words.check)
+      return checked.message.state === 'ok' ? checked : undefined
+    }, 'the check to pass')
+  }
+
+  async function pass(lesson: ListedMessage) {
+    const { message: untouched } = await press(lesson, words.check)
+    expect(untouched.state, untouched.title).toBe('warning')
+    let card = await doTask(lesson)
+    for (const letter of ['A', 'B', 'C']) if (buttonOf(card, letter)) card = await press(card, letter)
+    return press(card, words.next)
+  }
+
+  test('finds the course by saying hello', async () => {
+    const greeting = await school.student(`student-${words.language}`, 'en', 'general').say(words.hello)
+    shown = await student().say(commandsIn(greeting.message.text)[0]!)
+    expect(shown.message.title).toMatch(/ 1 (?:of|de) 12/)
+  })
+
+  test.each(Array.from({ length: 12 }, (_, index) => index + 1))(
+    'passes lesson %i',
+    { timeout: 180_000 },
+    async (number) => {
+      expect(shown.message.title).toContain(` ${number} `)
+      shown = await pass(shown)
+    },
+  )
+
+  test('is told that the course is complete', () => expect(shown.message.title).toBe(words.end))
+
+  test('passes the optional lesson that the last card offers', { timeout: 180_000 }, async () => {
+    const end = await pass(await student().say(commandsIn(shown.message.text)[0]!))
+    expect(commandsIn(end.message.text)).toEqual([])
+  })
+})
+
+describe('other right ways, through the chat', () => {
+  const luis = () => school.student('luis', 'es')
+  const passes = () => until(async () => (await luis().say('learn check')).message.state === 'ok', 'the check to pass')
+
+  async function type(...lines: string[]) {
+    for (const line of lines) {
+      let card = await luis().say(line)
+      if (card.message.state === 'waiting') card = await luis().click(card, 'confirm')
+      expect(card.message.error, line).toBeUndefined()
+    }
+  }
+
+  test.each([
+    [1, ['vm start 101', 'node drain pve1']],
+    [5, ['cluster create oficina', 'cluster join pve3', 'cluster join pve2']],
+    [6, ['node shutdown pve2', 'vm start db1']],
+    [9, ['vm create web7 template:debian-12-template', 'ct create wiki ubuntu-24.04']],
+    [10, ['vm cdrom web1 eject', 'ha add web1', 'ha prefer grupoHA pve1:9 pve3:5 pve2:1 guests:web1']],
+    [13, ['ceph setup disks:sdb', 'vm disk move web1 scsi0 ceph', 'learn cut pve3 disk', 'ceph osd replace 2']],
+    [12, ['node wake pve3', 'node wake pve2', 'vm start db1']],
+  ])('lesson %i: %j', async (number, lines) => {
+    await type(`learn start ${number}`, 'learn reset', 'learn speed 20', ...lines)
+    await passes()
+  })
+
+  test('lesson 6: the check asks the majority when the first node has lost its network', async () => {
+    await type('learn start 6', 'learn speed 20', 'vm migrate db1 pve3', 'vm start db1', 'learn cut pve1 network')
+    await luis().card(({ message }) => message.incident && message.title.includes('pve1'))
+    await passes()
+  })
+
+  test('lesson 11: the power is cut by hand instead of by a drill', { timeout: 120_000 }, async () => {
+    await type('learn start 11', 'learn speed 20', 'drill run pve1', 'learn cut pve1')
+    await passes()
+  })
+})

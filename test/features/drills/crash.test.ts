@@ -1,0 +1,62 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { ownAddresses, until } from '../../fixtures/test-installation.ts'
+import { DrillWorld, errorBeyondUncertainty, secondsOf } from './world.ts'
+
+let killed: DrillWorld
+let silent: DrillWorld
+beforeAll(async () => {
+  ;[killed, silent] = await Promise.all([DrillWorld.start({}, ownAddresses()), DrillWorld.start()])
+})
+afterAll(() => Promise.all([killed?.close(), silent?.close()]))
+
+describe.concurrent('a crash in the middle of a drill', { timeout: 120_000 }, () => {
+  test('worker and bot are killed after the power loss of the only configured endpoint: the next ones measure, restore and report', async () => {
+    const { crew, more } = killed
+    const [bot, worker] = await Promise.all([crew.botProcess('drills', more), crew.worker('drills', more)])
+    killed.chat = bot
+    crew.sim.cluster.clock.setSpeed(1)
+    const moments = killed.trackGuest()
+    const card = await killed.orderDrill('drill run pve1 kind:power')
+    const pve1 = killed.node('pve1')
+    await until(() => pve1.power === 'off', 'the power loss')
+    crew.sim.cluster.clock.setSpeed(50)
+    await Promise.all([worker.kill9(), bot.kill9()])
+    await crew.lapse('drills')
+    const [next] = await Promise.all([crew.bot('drills', more), crew.worker('drills', more)])
+    killed.chat = next
+    const end = await killed.endOf(card)
+    expect(end.message, JSON.stringify(end.message)).toMatchObject({ state: 'ok' })
+    expect(pve1.power).toBe('on')
+    expect(killed.device.told).toEqual(['pve1 {"power":"off"}', 'pve1 {"power":"on"}'])
+    const report = await killed.answerTo(
+      'drill report',
+      ({ title }) => /^Drill passed: node pve1 lost power/.test(title),
+      'viewer',
+    )
+    const down = report.table!.rows[0]![3]!
+    // The next worker knows less exactly when the node went down, and the report says so.
+    expect(errorBeyondUncertainty(down, moments), down).toBe(0)
+    expect(secondsOf(down)).toBeGreaterThan(100)
+    expect(report.text).toContain('only when the lock of its node has expired, after 120 s')
+  })
+
+  test('Redis is killed: the worker powers the node on without it, and ends the drill when Redis is back', async () => {
+    const { crew, more } = silent
+    const [bot] = await Promise.all([crew.bot('drills', more), crew.worker('drills', more)])
+    silent.chat = bot
+    crew.sim.cluster.clock.setSpeed(50)
+    const card = await silent.orderDrill('drill run pve1 kind:power')
+    const pve1 = silent.node('pve1')
+    await until(() => pve1.power === 'off', 'the power loss')
+    await crew.redis.kill9()
+    await until(() => pve1.power === 'on', 'the dead-man switch', 30_000)
+    await crew.redis.restart()
+    const end = await silent.endOf(card)
+    expect(end.message, JSON.stringify(end.message)).toMatchObject({
+      state: 'warning',
+      title: expect.stringContaining('stopped'),
+    })
+    expect(JSON.stringify(end.message.fields)).toMatch(/for a while Quorum could not see the cluster|was back before/)
+    expect(silent.device.told.filter((one) => one.includes('off'))).toHaveLength(1)
+  })
+})

@@ -1,0 +1,110 @@
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterEach, expect, test, vi } from 'vitest'
+import { silenceOf } from '../../../src/features/drills/downtime-probes.ts'
+import type { WatcherSnapshot } from '../../../src/features/drills/drills.ts'
+import { ClusterObserver } from '../../../src/features/drills/observe.ts'
+import { probe } from '../../../src/features/drills/probes.ts'
+import { ProxmoxClock } from '../../../src/features/drills/proxmox-clock.ts'
+
+afterEach(() => vi.useRealTimers())
+
+const realCluster = { everyMs: 1050, hasRealClock: true }
+
+/** An observer of a cluster that notes each request. The guests 1 to 30 run on pve2. */
+function observe(seen: WatcherSnapshot | undefined, polling = realCluster, nodeTime = () => 1000) {
+  const asked: string[] = []
+  const answer = (name: string, value: unknown) => async () => {
+    asked.push(name)
+    return typeof value === 'function' ? value() : value
+  }
+  const proxmox = {
+    nodeTime: answer('time', nodeTime),
+    clusterTasks: answer('tasks', []),
+    guestState: answer('state', { status: 'running', uptime: 5 }),
+    clusterStatus: answer('look', { members: [{ name: 'pve2', online: true }] }),
+    haStatus: answer('look', []),
+    managerStatus: answer('look', { lrms: {}, services: {} }),
+  }
+  const drills = { polling, watcherSnapshot: async () => seen }
+  const guests = Array.from({ length: 30 }, (_, i) => ({ sid: `vm:${i + 1}`, vmid: i + 1, kind: 'qemu' as const }))
+  const context = { payload: { node: 'pve1' }, job: { cluster: 'main' }, proxmox, drills }
+  return { asked, observer: new ClusterObserver(context as never, guests) }
+}
+
+const services = Object.fromEntries(
+  Array.from({ length: 30 }, (_, i) => [`vm:${i + 1}`, { node: 'pve2', state: 'started' }]),
+)
+
+test('with a watcher a drill sends less than one request a second, and still sees every guest', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  const { asked, observer } = observe({ quorate: true, online: ['pve2'], leaving: [], services })
+  for (let i = 0; i < 400; i++) {
+    await observer.takeSnapshot()
+    vi.advanceTimersByTime(250)
+  }
+  expect(asked.length).toBeLessThan(100)
+  expect(new Set(asked)).toEqual(new Set(['time', 'state', 'tasks']))
+  const snapshot = await observer.takeSnapshot()
+  expect(Object.keys(snapshot.running)).toHaveLength(30)
+  expect(snapshot.now).toBeCloseTo(1000, -1)
+})
+
+test('without a watcher it reads the cluster itself', async () => {
+  const { asked, observer } = observe(undefined)
+  expect(await observer.takeSnapshot()).toMatchObject({ online: ['pve2'], quorate: true })
+  expect(asked.filter((one) => one === 'look')).toHaveLength(3)
+})
+
+test('the speed of a simulated clock is known after two readings; a real clock is as fast as ours', () => {
+  for (const [isReal, now] of [
+    [false, 1200],
+    [true, 1102],
+  ] as const) {
+    const clock = new ProxmoxClock(isReal)
+    clock.read(1000, 0)
+    clock.read(1100, 2000)
+    expect(clock.now(4000)).toBe(now)
+  }
+})
+
+test('the uptime of a guest is right although the simulated clock has changed its speed', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  const times = [1000, 1600]
+  const one = { 'vm:1': { node: 'pve2', state: 'started' } }
+  const seen = { quorate: true, online: ['pve2'], leaving: [], services: one }
+  const { observer } = observe(seen, { everyMs: 150, hasRealClock: false }, () => times.shift()!)
+  await observer.takeSnapshot()
+  vi.advanceTimersByTime(300)
+  expect(await observer.takeSnapshot()).toMatchObject({ now: 1600, running: { 'vm:1': { uptime: 5 } } })
+})
+
+test('a probe is silent from the first failed question to the next answer', () => {
+  const at = (ms: number, isAnswered: boolean) => ({ at: ms, answers: { 'vm:1': isAnswered } })
+  expect(silenceOf('vm:1', [at(0, true), at(500, false), at(250, false), at(750, true), at(1000, false)])).toBe(500)
+  expect(silenceOf('vm:1', [at(0, true), at(250, true)])).toBe(0)
+})
+
+test('a probe follows no redirect, and connects to no forbidden address, not even by a name', async () => {
+  let asked = 0
+  const server = createServer((_, response) => {
+    asked += 1
+    response.writeHead(302, { location: 'http://127.0.0.1:1/' }).end()
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const { port } = server.address() as AddressInfo
+  const [yes, no] = [() => true, (address: string) => !/^(?:127\.|::1$)/.test(address)]
+  expect(await probe({ http: `http://localhost:${port}/` }, yes)).toBe(true)
+  expect(await probe({ tcp: { host: '127.0.0.1', port } }, yes)).toBe(true)
+  const before = asked
+  for (const at of [
+    { http: `http://localhost:${port}/` },
+    { http: `http://127.0.0.1:${port}/` },
+    { tcp: { host: 'localhost', port } },
+    { tcp: { host: '127.0.0.1', port } },
+  ]) {
+    expect(await probe(at, no), JSON.stringify(at)).toBe(false)
+  }
+  expect(asked).toBe(before)
+  server.close()
+})

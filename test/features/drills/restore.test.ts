@@ -1,0 +1,86 @@
+import { afterEach, expect, test, vi } from 'vitest'
+import type { DrillMeans } from '../../../src/cluster/nodes/power-device.ts'
+import { restoreWhileRedisFails } from '../../../src/features/drills/dead-man-switch.ts'
+import type { Measurements } from '../../../src/features/drills/measure.ts'
+import type { Snapshot } from '../../../src/features/drills/observe.ts'
+import type { Drill } from '../../../src/features/drills/prepare.ts'
+import { restore } from '../../../src/features/drills/restore.ts'
+
+afterEach(() => vi.useRealTimers())
+
+const fault = { from: 1000, to: 1000, isCertain: true, isResumed: false }
+const aborted: Measurements = { guests: {}, timeline: [], stop: { code: 'aborted', about: 'web:ana' } }
+
+/** Restores pve1 after a drill, of which each look at the cluster is given. Returns how it ended and what people were asked. */
+async function restoreAfter(kind: string, means: DrillMeans['restore'], looks: Partial<Snapshot>[]) {
+  const asked: string[] = []
+  const context = {
+    payload: { node: 'pve1', kind },
+    job: { id: 'j-1' },
+    step: (_: string, work: () => Promise<unknown>) => work(),
+    change: (_: string, { send }: { send: () => Promise<unknown> }) => send(),
+    until: async (look: () => Promise<unknown>) => {
+      for (;;) {
+        const found = await look()
+        if (found !== undefined) return found
+      }
+    },
+    say: (key: string) => key,
+    says: async (_: string, { title }: { title: string }) => void asked.push(title),
+    endExpectation: async () => {},
+    drills: {
+      means: () => ({ restore: means }),
+      power: async () => {},
+      handledBy: async () => undefined,
+      noteHelpAsked: async () => {},
+    },
+  }
+  const observer = { takeSnapshot: async () => looks.shift(), clock: { now: () => 0 } }
+  const drill = { context, observer, baseline: { managed: [] }, guests: [] } as unknown as Drill
+  return { restored: await restore(drill, fault, aborted), asked }
+}
+
+const online = { online: ['pve1', 'pve2'], bootedAt: 10 }
+const offline = { online: ['pve2'] }
+
+test('an aborted reboot ends when the node has rebooted, not while it is still shutting down', async () => {
+  const looks = [
+    { ...online, now: 1001 },
+    { ...online, now: 1020 },
+    { ...offline, now: 1040 },
+    { ...online, now: 1090 },
+  ]
+  const { restored } = await restoreAfter('reboot', 'lab', looks)
+  expect(restored).toEqual({ at: 1090, node: 'back' })
+})
+
+test('a person is asked at once to power on a node that nothing else can, but not one that reboots', async () => {
+  const looks = () => [
+    { ...offline, now: 1040 },
+    { ...offline, now: 1041 },
+    { ...offline, now: 1050 },
+    { ...online, now: 1090 },
+  ]
+  expect((await restoreAfter('shutdown', 'person', looks())).asked).toEqual(['person'])
+  expect((await restoreAfter('reboot', 'person', looks())).asked).toEqual([])
+})
+
+test('while Redis fails the node is restored without it, also if the drill waits for another attempt, until it has ended', async () => {
+  vi.useFakeTimers()
+  let answer = async () => false
+  let restored = 0
+  const log = { warn: () => {} }
+  const restoreNode = async () => {
+    restored += 1
+  }
+  const redis = { status: 'ready' } as const
+  const done = restoreWhileRedisFails({ redis, hasEnded: () => answer(), about: {}, restore: restoreNode, log })
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(restored).toBe(0)
+  answer = () => Promise.reject(new Error('Connection is closed.'))
+  await vi.advanceTimersByTimeAsync(30_000)
+  expect(restored).toBe(2)
+  answer = async () => true
+  await vi.advanceTimersByTimeAsync(2000)
+  await done
+})

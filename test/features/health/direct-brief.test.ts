@@ -1,0 +1,22 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { Dispatch } from '../../../src/core/dispatch.ts'
+import { postBrief } from '../../../src/features/health/brief.ts'
+import { Stage } from '../../commands/fixtures/harness.ts'
+
+test('a brief in direct messages ends with the role of its reader', async () => {
+  const stage = await Stage.open()
+  onTestFinished(() => stage.close())
+  const { services, grants, outbox } = stage
+  const countBriefs = () => [...outbox.cards.keys()].filter((key) => key.startsWith('h-')).length
+  grants.push({ role: 'operator', who: ['slack:UEVA'] })
+
+  const said = { event: 'e1', identity: 'slack:UEVA', target: 'slack:D1', text: 'brief 07:00', locales: [] }
+  await new Dispatch(services).say(said)
+  const [brief] = await services.health.briefs()
+  await postBrief(services, brief!, 'monday')
+  expect(countBriefs()).toBe(1)
+
+  grants.pop()
+  await postBrief(services, brief!, 'tuesday')
+  expect(countBriefs()).toBe(1)
+})

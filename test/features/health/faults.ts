@@ -1,0 +1,285 @@
+import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
+import { publishUpdates } from '../../../src/simulator/model/packages.ts'
+import type { DiskPool } from '../../../src/simulator/model/storages.ts'
+import type { SimCluster } from '../../../src/simulator/model.ts'
+import { addBackup, addBareVm, addSoundVm, answerWith, configOf, day, nasOf, nowOf } from './healthy-cluster.ts'
+
+interface Fault {
+  kind: string
+  says: RegExp
+  /** The command of its button. */
+  fix?: string
+  plant(sim: SimCluster, proxmox: ProxmoxWriter): unknown
+}
+
+function replicate(sim: SimCluster, guest: number, state: object) {
+  addSoundVm(sim, guest)
+  configOf(sim).replication = new Map([[`${guest}-0`, { guest, target: 'pve2', ...state }]])
+}
+
+/** The NAS is half full and has grown steadily for a week. */
+function fillIn(sim: SimCluster, days: number) {
+  const { total } = nasOf(sim)
+  nasOf(sim).baseUsed = total / 2
+  const history = [7, 6, 5, 4, 3, 2, 1, 0].map((ago) => ({
+    time: nowOf(sim) - (ago * day * days) / 7,
+    total,
+    used: (total / 2) * (1 - ago / 7),
+  }))
+  answerWith(sim, /NASAccess\/rrddata/, history)
+}
+
+/** A ZFS mirror on pve3 whose disks are all online. */
+export function addOnlinePool(sim: SimCluster, details: Partial<DiskPool>) {
+  const vdevs = [{ name: 'mirror-0', state: 'ONLINE', disks: ['/dev/sdc', '/dev/sdd'] }]
+  sim.nodes[2]!.pools = [{ kind: 'zfspool', name: 'tank', total: 1e12, vdevs, ...details }]
+}
+
+function fillThinMetadata(sim: SimCluster, metadataUsedShare: number) {
+  sim.nodes[0]!.pools = [{ kind: 'lvmthin', name: 'pve/data', total: 3e11, metadataUsedShare }]
+}
+
+const acme = (sim: SimCluster, days: number) => ({
+  proxyCertificate: { notAfter: nowOf(sim) + days * day, acmeDomain: 'pve2.lab.test' },
+})
+
+/** One fault of each kind but those of Ceph, for a cluster that is otherwise healthy. */
+export const faults: Fault[] = [
+  {
+    kind: 'backup-missing',
+    says: /VM 100 \(app100\) has no backup/,
+    fix: 'backup run 100',
+    plant: (sim) => addBareVm(sim, 100),
+  },
+  {
+    kind: 'backup-old',
+    says: /app101\) is 3 days old/,
+    fix: 'backup run 101',
+    plant: (sim) => addBackup(sim, addBareVm(sim, 101).vmid, 3 * day),
+  },
+  {
+    kind: 'backup-damaged',
+    says: /app102\) failed its verification/,
+    fix: 'backup run 102',
+    plant: (sim) => Object.assign(addBackup(sim, addSoundVm(sim, 102).vmid, 60), { verification: 'failed' }),
+  },
+  {
+    kind: 'backup-failed',
+    says: /app103\) failed on .*locked/,
+    fix: 'backup run 103',
+    async plant(sim, proxmox) {
+      const guest = addSoundVm(sim, 103)
+      guest.lock = 'snapshot'
+      await proxmox.backUp({ node: 'pve1', kind: 'qemu', vmid: 103 }, { storage: 'NASAccess' })
+      await sim.clock.advance(20)
+      delete guest.lock
+    },
+  },
+  {
+    kind: 'backup-job-failed',
+    says: /job on pve1 failed on .*could not activate storage/,
+    async plant(sim, proxmox) {
+      for (const vmid of [104, 105]) addSoundVm(sim, vmid)
+      nasOf(sim).unreachable = true
+      await proxmox.backUp({ node: 'pve1', kind: 'qemu', vmid: 104 }, { vmid: '104,105', storage: 'NASAccess' })
+      await sim.clock.advance(20)
+      nasOf(sim).unreachable = false
+    },
+  },
+  {
+    kind: 'storage-filling',
+    says: /NASAccess is at 50 % and will be full around \d+ \w+ \d{4}/,
+    plant: (sim) => fillIn(sim, 14),
+  },
+  { kind: 'storage-full-soon', says: /will be full around/, plant: (sim) => fillIn(sim, 2.5) },
+  {
+    kind: 'storage-nearly-full',
+    says: /NASAccess is 90 % full/,
+    plant: (sim) => Object.assign(nasOf(sim), { baseUsed: nasOf(sim).total * 0.9 }),
+  },
+  {
+    kind: 'storage-full',
+    says: /local \(pve2\) is 99 % full/,
+    plant: (sim) => Object.assign(sim.nodes[1]!.local.get('local')!, { total: 1e12, baseUsed: 0.99e12 }),
+  },
+  {
+    kind: 'disk-failing',
+    says: /FAILED! for \/dev\/sda on pve2/,
+    plant: (sim) => Object.assign(sim.nodes[1]!.hardware.disks[0]!, { health: 'FAILED!' }),
+  },
+  {
+    kind: 'disk-worn',
+    says: /0 % of its life/,
+    plant: (sim) => Object.assign(sim.nodes[1]!.hardware.disks[0]!, { wearout: 0 }),
+  },
+  {
+    kind: 'zfs-unhealthy',
+    says: /tank on pve3 is DEGRADED/,
+    plant(sim) {
+      const vdevs = [{ name: 'mirror-0', state: 'DEGRADED', disks: ['/dev/sdc', '/dev/sdd'] }]
+      sim.nodes[2]!.pools = [{ kind: 'zfspool', name: 'tank', total: 1e12, vdevs }]
+    },
+  },
+  {
+    kind: 'zfs-data-errors',
+    says: /tank on pve3 has damaged data/,
+    plant: (sim) => addOnlinePool(sim, { dataErrorCount: 2 }),
+  },
+  {
+    kind: 'zfs-disk-faults',
+    says: /tank on pve3 .*: sdd \(CKSUM\), sdf \(FAULTED\), sde \(INUSE\)\./,
+    plant: (sim) =>
+      addOnlinePool(sim, {
+        checksumErrorsByDisk: { '/dev/sdd': 33 },
+        cache: [{ name: '/dev/sdf', state: 'FAULTED' }],
+        spares: [{ name: '/dev/sde', state: 'INUSE' }],
+      }),
+  },
+  {
+    kind: 'zfs-status',
+    says: /tank on pve3 reports: "One or more devices has experienced an unrecoverable error"\./,
+    plant: (sim) =>
+      addOnlinePool(sim, {
+        status:
+          'One or more devices has experienced an unrecoverable error.  An attempt was made to correct the error.',
+      }),
+  },
+  {
+    kind: 'thin-metadata-nearly-full',
+    says: /metadata of thin pool pve\/data on pve1 is 88 % full/,
+    plant: (sim) => fillThinMetadata(sim, 0.88),
+  },
+  { kind: 'thin-metadata-full', says: /is 99 % full/, plant: (sim) => fillThinMetadata(sim, 0.99) },
+  {
+    kind: 'disk-warning',
+    says: /TEMPERATURE EXCEEDED .* for \/dev\/sda on pve2/,
+    plant(sim) {
+      sim.nodes[1]!.hardware.disks[0]!.health = 'WARNING - SPECIFIED TEMPERATURE EXCEEDED [asc=b, ascq=1]'
+    },
+  },
+  {
+    kind: 'replication-failed',
+    says: /to pve2 fails: got timeout/,
+    fix: 'vm replicate 106 pve2',
+    plant: (sim) => replicate(sim, 106, { error: 'got timeout' }),
+  },
+  {
+    kind: 'replication-late',
+    says: /app107\) to pve2 is late/,
+    fix: 'vm replicate 107 pve2',
+    plant: (sim) => replicate(sim, 107, { stalledAt: nowOf(sim) - day }),
+  },
+  {
+    kind: 'replication-disabled',
+    says: /to pve2 is disabled/,
+    fix: 'vm replicate 108 pve2 enable:true',
+    plant: (sim) => replicate(sim, 108, { isDisabled: true }),
+  },
+  {
+    kind: 'snapshot-old',
+    says: /Snapshot before of .* is 40 days old/,
+    fix: 'vm delsnapshot 109 before',
+    plant(sim) {
+      const { snapshots, keys } = addSoundVm(sim, 109, { keys: { scsi0: 'local-lvm:vm-109-disk-0,size=1G' } })
+      snapshots.push({ name: 'before', snaptime: nowOf(sim) - 40 * day, vmstate: false, keys: { ...keys } })
+    },
+  },
+  {
+    kind: 'disk-unused',
+    says: /unused disk Storage:vm-110-disk-1/,
+    fix: 'vm disk delete 110 unused0',
+    plant: (sim) => addSoundVm(sim, 110, { keys: { unused0: 'Storage:vm-110-disk-1' } }),
+  },
+  {
+    kind: 'lock-stale',
+    says: /app111\) is locked \(backup\)/,
+    fix: 'vm unlock 111',
+    plant: (sim) => Object.assign(addSoundVm(sim, 111), { lock: 'backup' }),
+  },
+  {
+    kind: 'certificate-expiring',
+    says: /of pve2 expires on/,
+    fix: 'node renew-certificate pve2',
+    plant: (sim) => Object.assign(sim.nodes[1]!, acme(sim, 5)),
+  },
+  {
+    kind: 'certificate-expired',
+    says: /of pve2 expired on/,
+    fix: 'node renew-certificate pve2',
+    plant: (sim) => Object.assign(sim.nodes[1]!, acme(sim, -1)),
+  },
+  {
+    kind: 'authority-expiring',
+    says: /authority is valid only until/,
+    plant: (sim) =>
+      Object.assign(configOf(sim), { authority: { ...configOf(sim).authority, notAfter: nowOf(sim) + day } }),
+  },
+  {
+    kind: 'repository-unsubscribed',
+    says: /pve2 uses an enterprise repository/,
+    fix: 'node set pve2 repository:no-subscription',
+    plant: (sim) => Object.assign(sim.nodes[1]!, { repositories: { enterprise: true } }),
+  },
+  {
+    kind: 'repository-missing',
+    says: /pve3 has no Proxmox VE repository/,
+    fix: 'node set pve3 repository:no-subscription',
+    plant: (sim) => Object.assign(sim.nodes[2]!, { repositories: { enterprise: false } }),
+  },
+  {
+    kind: 'repository-malformed',
+    says: /sources.list: malformed entry/,
+    plant: (sim) =>
+      answerWith(sim, /pve1\/apt\/repositories/, {
+        files: [],
+        errors: [{ path: '/etc/apt/sources.list', error: 'malformed entry' }],
+      }),
+  },
+  {
+    kind: 'reboot-pending',
+    says: /pve2 needs a reboot/,
+    fix: 'node update pve2',
+    plant(sim) {
+      sim.nodes[1]!.updatedPackages = [
+        {
+          name: 'proxmox-kernel-6.17.9-1-pve-signed',
+          old: '',
+          version: '6.17.9-1',
+          origin: 'Proxmox',
+          state: 'Installed',
+        },
+      ]
+    },
+  },
+  {
+    kind: 'version-behind',
+    says: /pve3 runs Proxmox VE 9.2.11, another node/,
+    fix: 'node update pve3',
+    plant(sim) {
+      publishUpdates(sim, sim.nodes[2]!)
+      const manager = sim.nodes[2]!.updates!.find(({ name }) => name === 'pve-manager')!
+      for (const node of sim.nodes.slice(0, 2)) node.updatedPackages = [{ ...manager, state: 'Installed' }]
+    },
+  },
+  {
+    kind: 'ha-local-disk',
+    says: /scsi0 is on the local storage local-lvm/,
+    fix: 'vm disk move 112 scsi0 storage:Storage',
+    plant: (sim) => addSoundVm(sim, 112, { state: 'ha', keys: { scsi0: 'local-lvm:vm-112-disk-0,size=1G' } }),
+  },
+  {
+    kind: 'ha-blocked',
+    says: /on pve2, pve3: ide2 \(local\)/,
+    fix: 'vm cdrom 113 eject drive:ide2',
+    plant: (sim) => addSoundVm(sim, 113, { state: 'ha', keys: { ide2: 'local:iso/alpine-virt-3.22.iso,media=cdrom' } }),
+  },
+  {
+    kind: 'ha-pinned',
+    says: /only on pve1/,
+    plant(sim) {
+      addSoundVm(sim, 114, { state: 'ha' })
+      const keys = { resources: 'vm:114', nodes: 'pve1', strict: 1 }
+      configOf(sim).ha.rules.set('only', { rule: 'only', type: 'node-affinity', order: 1, keys })
+    },
+  },
+]

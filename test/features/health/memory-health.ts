@@ -1,0 +1,32 @@
+import type { Announced, Brief, HealthStore } from '../../../src/features/health/health-store.ts'
+import type { Report, Snoozes } from '../../../src/features/health/report.ts'
+
+/** The health records of one cluster, for tests that run without Redis. */
+export class MemoryHealth implements HealthStore {
+  readonly now: () => number
+  #report: Report | undefined
+  #announced: Announced = { roundCount: 0, lastSeenAtMsById: {} }
+  #snoozes: Snoozes = {}
+  readonly #briefs = new Map<string, Brief>()
+
+  constructor(now: () => number) {
+    this.now = now
+  }
+
+  report = async () => this.#report
+  announced = async () => this.#announced
+  snoozes = async () => this.#snoozes
+  briefs = async () => [...this.#briefs.values()]
+  saveBrief = async (brief: Brief) => void this.#briefs.set(brief.target, brief)
+  deleteBrief = async (brief: Brief) => void this.#briefs.delete(brief.target)
+
+  async saveReport(_: string, report: Report) {
+    this.#report = report
+  }
+  async saveAnnounced(_: string, announced: Announced) {
+    this.#announced = announced
+  }
+  async changeSnoozes(_: string, change: (current: Snoozes) => Snoozes) {
+    this.#snoozes = change(this.#snoozes)
+  }
+}

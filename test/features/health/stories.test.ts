@@ -1,0 +1,140 @@
+import { Redis } from 'ioredis'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { localMembership } from '../../../src/app/membership.ts'
+import { startWorker } from '../../../src/app/worker.ts'
+import { loadConfig, readEnvironment } from '../../../src/config.ts'
+import { openQueue } from '../../../src/engine/store/queues.ts'
+import { checkInBackground } from '../../../src/features/health/background.ts'
+import { briefQueue } from '../../../src/features/health/health-store.ts'
+import { readingsOf } from '../../../src/features/health/report.ts'
+import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
+import { Channel } from '../../cluster/guests/installation.ts'
+import { Stage } from '../../commands/fixtures/harness.ts'
+import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { faults } from './faults.ts'
+import { addBareVm, addSoundVm, configOf, day, linesOf, makeHealthy } from './healthy-cluster.ts'
+
+test('seven healthy days with nightly backups, a snapshot and replication have no finding', {
+  timeout: 300_000,
+}, async () => {
+  const stage = await Stage.open({ speed: 0 })
+  onTestFinished(() => stage.close())
+  const { services, proxmox } = stage
+  const sim = stage.sim.cluster
+  makeHealthy(sim)
+  addSoundVm(sim, 100, { state: 'ha' })
+  addSoundVm(sim, 101, { state: 'running', keys: { scsi0: 'local-lvm:vm-101-disk-0,size=64G' } })
+  configOf(sim).replication = new Map([['101-0', { guest: 101, target: 'pve2' }]])
+  const vm = { node: 'pve1', kind: 'qemu', vmid: 101 } as const
+  await proxmox.createSnapshot(vm, { snapname: 'monday' })
+  const channels = [{ target: 'web:general', language: 'en', tz: 'UTC' } as const]
+  const checkAfter = async (seconds: number) => {
+    await sim.clock.advance(seconds)
+    await checkInBackground(services, {
+      cluster: 'main',
+      channels,
+      signal: new AbortController().signal,
+      wait: async () => {},
+    })
+    const readings = readingsOf((await services.health.report('main'))!)
+    expect(readings.flatMap(({ findings, unknowns }) => [...findings, ...unknowns])).toEqual([])
+  }
+  for (let days = 0; days < 7; days++) {
+    for (let quarter = 0; quarter < 4; quarter++) await checkAfter(day / 4)
+    await proxmox.backUp(vm, { vmid: '100,101', storage: 'NASAccess' })
+    await checkAfter(1)
+    expect([...configOf(sim).guests.values()].some(({ lock }) => lock === 'backup')).toBe(true)
+    await checkAfter(15)
+  }
+  expect(stage.outbox.cards.size).toBe(0)
+})
+
+test('two workers post a finding once', { timeout: 300_000 }, async () => {
+  const crew = await Crew.start({ speed: 1 })
+  onTestFinished(() => crew.close())
+  const settings = { health: { every: '10s' }, channels: [{ post: ['web:ops'], language: 'es' }] }
+  const env = await crew.environment('posts', settings)
+  let readCount = 0
+  crew.sim.cluster.intercept = (call, carryOut) => {
+    if (call.path === '/nodes/pve1/disks/zfs') readCount++
+    return carryOut()
+  }
+  const [chat] = [await crew.both(env), await crew.both(env)]
+  await chat.card(({ title }) => title === 'Nuevo: Repositorios en main: 3 hallazgos', 'the post', 'ops', 200_000)
+  expect(readCount).toBe(1)
+  expect((await chat.messages('ops')).filter(({ id }) => id.startsWith('h-'))).toHaveLength(1)
+})
+
+describe('through the chat, with a root worker', { timeout: 200_000 }, () => {
+  let crew: Crew
+  let chat: Chat
+  let worker: { close(): Promise<void> }
+  let proxmox: ReturnType<typeof createProxmoxWriter>
+
+  beforeAll(async () => {
+    crew = await Crew.start({ speed: 30 })
+    const { endpoints, token, readToken, ca, root, cluster } = crew.sim
+    makeHealthy(cluster)
+    proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
+    const tls = { ca: `${crew.folder}/ca.pem` }
+    const settings = {
+      clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, root }],
+      roles: [{ role: 'admin', who: ['web:admin', 'web:operator'] }],
+    }
+    const env = await crew.environment('health', settings)
+    worker = await startWorker({
+      config: loadConfig({ role: 'root-worker', env }),
+      environment: readEnvironment({ ...env, LOG_LEVEL: 'error' }),
+      key: Buffer.from(env.QUORUM_KEY!, 'hex'),
+      membership: localMembership(true),
+      root: true,
+    })
+    chat = await crew.bot('health', settings)
+  })
+
+  afterAll(async () => {
+    await worker.close()
+    await proxmox.close()
+    await crew.close()
+  })
+
+  const several = {
+    kind: 'several missing backups',
+    says: /4 guests have no backup/,
+    plant: () => [200, 201, 202, 203].map((vmid) => addBareVm(crew.sim.cluster, vmid)),
+  }
+
+  test.each([several, ...faults.filter(({ fix }) => fix)])('the button fixes $kind', async ({ says, plant }) => {
+    const channel = new Channel(chat)
+    await plant(crew.sim.cluster, proxmox)
+    await crew.sim.cluster.clock.advance(40)
+    const card = await channel.type('health')
+    expect(linesOf(card)).toEqual([expect.stringMatching(says)])
+    const ended = await channel.press(card, card.actions![0]!.label)
+    expect(ended.state, JSON.stringify(ended)).toBe('ok')
+    expect(linesOf(await channel.type('health'))).toEqual([])
+  })
+
+  test('a snooze that the bot has stored hides the finding', async () => {
+    const channel = new Channel(chat)
+    crew.sim.cluster.nodes[0]!.hardware.disks[0]!.wearout = 3
+    await channel.press(await channel.type('health disks'), 'Snooze 7 days')
+    expect(await channel.done('health disks')).toMatchObject({ fields: [{ name: 'Snoozed' }] })
+  })
+
+  test('a brief comes when its scheduler fires, until it is switched off', async () => {
+    const channel = new Channel(chat)
+    const redis = new Redis(crew.redis.url)
+    const queue = openQueue(briefQueue, { redis, prefix: 'health' }, {})
+    onTestFinished(() => redis.disconnect())
+    await channel.done('brief 07:00')
+    await channel.done('brief 08:00')
+    expect(await queue.getJobSchedulers()).toMatchObject([{ pattern: '0 8 * * *', tz: 'UTC' }])
+    await queue.promoteJobs()
+    const { message } = await channel.card(({ title }) => title.startsWith('Brief for main: '))
+    expect(message.text).toContain('Nodes online: 3 of 3')
+    await until(async () => (await queue.getDelayedCount()) === 1, 'the next brief to be scheduled')
+    await channel.done('brief off')
+    expect([await queue.getJobSchedulersCount(), await queue.getDelayedCount()]).toEqual([0, 0])
+  })
+})

@@ -1,0 +1,59 @@
+import { proxmoxApi } from 'proxmox-api'
+import type { Api, Client } from '../../../src/proxmox/api.ts'
+import { cephReads } from '../../../src/proxmox/calls/ceph.ts'
+import { clusterReads } from '../../../src/proxmox/calls/cluster.ts'
+import { guestReads } from '../../../src/proxmox/calls/guest.ts'
+import { haReads } from '../../../src/proxmox/calls/ha.ts'
+import { hostReads } from '../../../src/proxmox/calls/host.ts'
+import { storageReads } from '../../../src/proxmox/calls/storage.ts'
+import { taskReads } from '../../../src/proxmox/calls/task.ts'
+import { nodeReads } from '../../../src/proxmox/find-nodes.ts'
+import { Endpoints, type Preference } from '../../../src/proxmox/http/endpoints.ts'
+import type { Proxmox } from '../../../src/proxmox/port.ts'
+import { parseReply } from '../../../src/proxmox/replies/parse.ts'
+import { allRoutes } from '../../../src/simulator/api.ts'
+import { dispatch } from '../../../src/simulator/dispatch.ts'
+import { nodeByName, reaches, type SimCluster, type SimNode } from '../../../src/simulator/model.ts'
+import type { Method } from '../../../src/simulator/router.ts'
+import { loadSchema } from '../../../src/simulator/schema/load.ts'
+
+const schema = loadSchema('9.2')
+const routes = allRoutes()
+
+/** Calls the simulator's API as root, without HTTPS. */
+export async function callNode(sim: SimCluster, entry: SimNode, method: Method, path: string, params: object = {}) {
+  const target = nodeByName(sim, /^\/nodes\/([^/]+)/.exec(path)?.[1] ?? entry.name)!
+  // The simulator would wait three seconds for this answer, on a clock that stands still.
+  if (!reaches(entry, target)) throw new Error('595 No route to host')
+  const texts = Object.entries(params).map(([name, value]) => [name, String(value)])
+  const sent = { params: Object.fromEntries(texts), encoding: 'form' } as const
+  return dispatch({ sim, schema, routes }, entry, { method, path, credentials: {} }, { userid: 'root@pam' }, sent)
+}
+
+/** The real calls, parsers and choice of endpoints, without HTTPS, which would take most of the time of a sequence. */
+export function directClient(sim: SimCluster, answers: (node: SimNode) => boolean): Proxmox {
+  const names = sim.nodes.map(({ name }) => name)
+  const endpoints = new Endpoints(names, () => sim.clock.now() * 1000)
+  const nodeAt = new Map(endpoints.origins.map((origin, i) => [origin, sim.nodes[i]!]))
+  async function request(url: string, params: object | undefined, preference: Preference | undefined) {
+    const path = decodeURIComponent(url.replace('/api2/json', ''))
+    for (const endpoint of endpoints.order(preference)) {
+      if (!answers(nodeAt.get(endpoint)!)) {
+        endpoints.failed(endpoint)
+        continue
+      }
+      endpoints.answered(endpoint)
+      const { data, extra } = await callNode(sim, nodeAt.get(endpoint)!, 'GET', path, params)
+      return { method: 'GET', path, endpoint, data, ...extra }
+    }
+    throw new Error('no endpoint answered')
+  }
+  const client: Client = {
+    api: (o) => proxmoxApi({ doRequest: (_, url, __, params) => request(url, params, o) }) as unknown as Api,
+    openSocket: () => Promise.reject(new Error('this client has no sockets')),
+    read: (parser, call, select) => call.then((reply) => parseReply(parser, reply, select?.(reply))),
+  }
+  const cluster = clusterReads(client)
+  const reads = [cephReads, storageReads, guestReads, haReads, hostReads, taskReads].map((make) => make(client))
+  return Object.assign(cluster, nodeReads(client, endpoints, cluster.joinInfo), ...reads)
+}

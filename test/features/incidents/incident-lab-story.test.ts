@@ -1,0 +1,187 @@
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { parseRedisUrl } from '../../../src/config.ts'
+import type { Message } from '../../../src/core/message.ts'
+import { connect, type Redis } from '../../../src/engine/store/redis.ts'
+import { cutNetwork, healNetwork } from '../../../src/simulator/power.ts'
+import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { Caller } from '../../simulator/calls.ts'
+
+/** Two installations watch the same simulated cluster. Bot and worker of the second are killed four times. */
+let crew: Crew
+let redis: Redis
+let undisturbed: Chat
+let killed: KilledInstallation
+
+/** The clock of the cluster moves only when the test lets it, so that a busy machine makes no node late. */
+beforeAll(async () => {
+  crew = await Crew.start({ seed: 5, speed: 0 })
+  redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  killed = new KilledInstallation(await crew.environment('killed', settings()))
+  const lab = new Caller(crew.sim)
+  const { clock, nodes } = crew.sim.cluster
+  const created = await lab.begin('POST', '/nodes/pve1/qemu', { vmid: 100, name: 'Win11', scsi0: 'Storage:8' })
+  await clock.advance(22)
+  expect(created.exitstatus).toBe('OK')
+  const { ha } = nodes[0]!.config
+  ha.resources.set('vm:100', { sid: 'vm:100', type: 'vm', keys: { state: 'started' } })
+  const keys = { resources: 'vm:100', nodes: 'pve1:3,pve2:2,pve3:1' }
+  ha.rules.set('grupoHA', { rule: 'grupoHA', type: 'node-affinity', order: 1, keys })
+  await clock.advance(40)
+  expect(ha.manager.service_status?.['vm:100']).toMatchObject({ state: 'started', node: 'pve1', running: 1 })
+  ;[undisturbed] = await Promise.all([crew.both(await crew.environment('calm', settings())), killed.start()])
+  await until(
+    async () => (await redis.exists('calm:watch:main:kept', 'killed:watch:main:kept')) === 2,
+    'both watchers to see the healthy cluster',
+  )
+})
+
+afterAll(async () => {
+  redis.disconnect()
+  await crew.close()
+})
+
+/** Polls often, since the clock of the cluster runs faster than ours. */
+const settings = () => {
+  const { sim, folder } = crew
+  const tokens = { read: sim.readToken, act: sim.token }
+  const tls = { ca: `${folder}/ca.pem` }
+  return {
+    clusters: [{ name: 'main', endpoints: sim.endpoints, tokens, tls, poll: '250ms' }],
+    channels: [
+      { cluster: 'main', post: ['web:ops'] },
+      { cluster: 'main', post: ['web:guardia'], language: 'es' },
+    ],
+  }
+}
+
+class KilledInstallation {
+  chat!: Chat
+  readonly #env: Record<string, string>
+  #running!: ReturnType<Crew['pair']>
+  /** Loaded in advance, so that a restart is quick. */
+  #next: ReturnType<Crew['pair']>
+
+  constructor(env: Record<string, string>) {
+    this.#env = env
+    this.#next = crew.pair(env)
+  }
+
+  async start(): Promise<void> {
+    this.#running = this.#next
+    this.#next = crew.pair(this.#env)
+    this.chat = await this.#running.begin()
+  }
+
+  async kill(): Promise<void> {
+    await this.#running.kill9()
+    await crew.lapse('killed')
+  }
+
+  async restart(): Promise<void> {
+    await this.kill()
+    await this.start()
+  }
+}
+
+/** Everything that people can read of the incident in a channel, without times and durations. */
+async function readIncident(chat: Chat, channel: string): Promise<string[]> {
+  const all = (await chat.messages(channel)).filter(({ message }) => message.incident !== undefined)
+  const describe = ({ thread, state, title, event, actions = [], fields = [] }: Message) =>
+    [
+      thread === undefined ? 'card' : 'line',
+      state,
+      title.replace(/\d+ min( \d+ s)?.*|\d\d:\d\d(:\d\d)?/, 'a while'),
+      event?.kind,
+      ...actions.map(({ id }) => id),
+      ...fields.map(({ name }) => name),
+    ].join(' | ')
+  return all.map(({ message }) => describe(message)).sort()
+}
+
+/** Seconds, from `VM 100 (Win11) recovered on pve2; downtime 2 min 56 s (± 2 s)`. */
+function readDowntime(title: string): { seconds: number; uncertainty: number } {
+  const pattern = /^VM 100 \(Win11\) recovered on pve2; downtime (?:(\d+) min ?)?(?:(\d+) s)? \(± (\d+) s\)$/
+  const [, minutes = 0, seconds = 0, uncertainty] = pattern.exec(title) ?? []
+  expect(uncertainty, title).toBeDefined()
+  return { seconds: Number(minutes) * 60 + Number(seconds), uncertainty: Number(uncertainty) }
+}
+
+test('a node loses its network: the cards are the same, whether or not bot and worker are killed in each phase', async () => {
+  const { cluster } = crew.sim
+  const { clock } = cluster
+  const pve1 = cluster.nodes.find(({ name }) => name === 'pve1')!
+  const chats = () => [undisturbed, killed.chat]
+  const forBoth = (work: (chat: Chat, i: number) => Promise<unknown>) => Promise.all(chats().map(work))
+
+  /** Lets time pass until both incidents have such a line in their thread. */
+  const line = (what: string, fits: (message: Message) => boolean) =>
+    until(
+      async () => {
+        await clock.advance(4)
+        const found = await Promise.all(
+          chats().map(async (chat) => {
+            const messages = await chat.messages('ops').catch(() => [])
+            return messages.find(({ message }) => message.thread !== undefined && fits(message))
+          }),
+        )
+        return found.every((one) => one !== undefined) && (found as NonNullable<(typeof found)[number]>[])
+      },
+      what,
+      40_000,
+    )
+  const lineAbout = (kind: string) => line(kind, ({ event }) => event?.kind === kind)
+
+  cutNetwork(cluster, pve1)
+  const lost = await lineAbout('node.lost')
+  const ids = lost.map(({ message }) => message.incident!)
+  // The click is accepted, and the bot killed before it may have handled it.
+  const clicks = lost.map(({ threadId }, i) => chats()[i]!.click('operator', threadId!, 'ack'))
+  expect(await Promise.all(clicks)).toEqual([202, 202])
+  await killed.restart()
+  await forBoth((chat, i) =>
+    chat.card(
+      ({ incident, actions, thread }) => incident === ids[i] && actions?.at(-1)?.id === 'run.incident.take' && !thread,
+      'the acknowledgement in the other channel',
+      'guardia',
+    ),
+  )
+
+  await lineAbout('node.fencing')
+  // The VM is recovered while the second installation does not run.
+  await killed.kill()
+  await clock.advance(40)
+  await killed.start()
+  await lineAbout('guest.recovered')
+  const recovered = await line('the recovery', ({ title }) => / recovered on /.test(title))
+  const [one, other] = recovered.map(({ message }) => readDowntime(message.title))
+  const difference = Math.abs(one!.seconds - other!.seconds)
+  expect(difference).toBeLessThanOrEqual(one!.uncertainty + other!.uncertainty)
+
+  healNetwork(cluster, pve1)
+  await lineAbout('node.back')
+  await killed.restart()
+  for (const { message } of await lineAbout('guest.moved')) {
+    expect(message.title).toBe('VM 100 (Win11) failed back to pve1')
+  }
+
+  await forBoth((chat, i) => chat.say('viewer', `incident export ${ids[i]}`, 'ops'))
+  await killed.restart()
+  await forBoth(async (chat, i) => {
+    const exported = await chat.card(({ title }) => title === `Export of incident ${ids[i]}`, 'the export', 'ops')
+    expect(exported.message.log!.join('\n')).toContain('Time to acknowledge')
+    await chat.card(({ incident, state, thread }) => incident === ids[i] && state === 'ok' && !thread, 'the end', 'ops')
+  })
+
+  const kinds = ['node.lost', 'node.fencing', 'node.fenced', 'guest.recovered', 'node.back', 'guest.moved']
+  for (const channel of ['ops', 'guardia']) {
+    // The last lines of a channel may still be on their way; a line that was posted twice stays.
+    await vi.waitFor(async () => {
+      const [expected, actual] = await Promise.all(chats().map((chat) => readIncident(chat, channel)))
+      expect(actual).toEqual(expected)
+      for (const kind of kinds) {
+        expect(actual!.filter((text) => text.startsWith('line') && text.includes(` ${kind}`))).toHaveLength(1)
+      }
+      expect(actual!.filter((text) => text.startsWith('card | ok'))).toHaveLength(1)
+    }, 20_000)
+  }
+}, 180_000)

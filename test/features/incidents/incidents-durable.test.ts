@@ -1,0 +1,361 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { words } from '../../../src/app/runtime.ts'
+import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
+import { Access } from '../../../src/core/roles.ts'
+import type { Redis } from '../../../src/engine/store/redis.ts'
+import type { ObservedGuest } from '../../../src/features/incidents/affected.ts'
+import { readerOf } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
+import { IncidentService } from '../../../src/features/incidents/incident-service.ts'
+import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
+import { severityOf } from '../../../src/features/incidents/severity.ts'
+import { EventLog } from '../../../src/features/watch/event-log.ts'
+import { Ground } from '../../fixtures/test-redis.ts'
+import { Installation, killedRedis } from './installation.ts'
+
+let ground: Ground
+
+beforeAll(async () => {
+  ground = await Ground.start()
+})
+afterAll(() => ground.close())
+
+const access = new Access([], [{ name: 'ana', ids: ['web:ana', 'slack:UANA'] }], { groupsOf: async () => [] })
+const places = [
+  ['web:general', 'en'],
+  ['slack:C1', 'es'],
+] as const
+const posts = places.map(([target, language]) => ({
+  target,
+  reader: readerOf(words, access, { language, tz: 'America/Guayaquil' }),
+}))
+const keysOf = (id: string) => places.map(([target]) => cardKey(id, target))
+
+class WatchedInstallation extends Installation {
+  readonly log = new EventLog({ ...this.plot, subscriber: ground.connection(), cluster: 'main' })
+  guests: ObservedGuest[] = []
+  #count = 0
+
+  constructor() {
+    super(ground, access, posts, Date.parse('2026-01-01T00:00:00Z'))
+  }
+
+  /** Adds events to the watcher's log. */
+  async report(...events: [EventKind, Partial<ClusterEvent>][]): Promise<void> {
+    const lease = await this.log.acquireLease('watcher', 60_000)
+    const at = new Date(this.now).toISOString()
+    const all = events.map(([kind, more]): ClusterEvent => {
+      const severity = severityOf({ kind, ...more })
+      return { kind, cluster: 'main', key: `k${++this.#count}`, severity, at, ...more }
+    })
+    expect(await this.log.append(lease!, await this.log.loadState(), {}, all)).toBeDefined()
+  }
+
+  process(redis?: Redis) {
+    const services = this.openProcess(redis)
+    const updater = new IncidentUpdater({
+      ...services,
+      cluster: 'main',
+      events: this.log,
+      severities: {},
+      makeId: (value) => services.seal.name(value),
+      posts,
+      expectations: async () => [],
+      showExpected: async () => {},
+      windows: async () => [],
+      readCluster: async () => ({ isQuorate: true, isSplit: false, nodes: [], guests: this.guests }),
+      pollMs: 2000,
+      incidentNow: services.now,
+    })
+    return { ...services, updater }
+  }
+
+  /** Everything that people would see, by the key of its card. */
+  async shownCards(): Promise<Record<string, string>> {
+    const keys = await this.cardKeys()
+    const cards = await Promise.all(keys.map((key) => this.cards.get(key)))
+    return Object.fromEntries(cards.map((card) => [card!.key, `${card!.message.state} ${card!.message.title}`]))
+  }
+}
+
+const failover: [EventKind, Partial<ClusterEvent>][] = [
+  ['node.lost', { node: 'pve1' }],
+  ['node.fencing', { node: 'pve1' }],
+  ['guest.recovered', { guest: 'vm:100', from: 'pve1', to: 'pve2' }],
+]
+
+/** An installation whose node pve1 has just failed. */
+async function startWithFailedNode() {
+  const installation = new WatchedInstallation()
+  const { updater, incidents, store } = installation.process()
+  await installation.report(failover[0]!)
+  await updater.processEvents()
+  const [incident] = await incidents.list({ most: 1 })
+  return { installation, updater, incidents, store, id: incident!.id }
+}
+
+const win11: ObservedGuest = { guest: 'vm:100', name: 'Win11', node: 'pve1', running: true, haState: 'started' }
+
+test('an incident has a card in every channel of its cluster, in its language, with a line for each event', async () => {
+  const installation = new WatchedInstallation()
+  installation.guests = [win11]
+  const { updater, incidents } = installation.process()
+  await installation.report(...failover)
+  await updater.processEvents()
+  const [incident] = await incidents.list({ most: 5 })
+  const [english, spanish] = keysOf(incident!.id)
+  expect(await installation.shownCards()).toEqual({
+    [english!]: 'failed Node pve1 offline: 1 VM affected',
+    [`${english}.1`]: 'failed Node pve1 offline',
+    [`${english}.2`]: 'failed HA is fencing node pve1',
+    [`${english}.3`]: 'warning HA restarts VM 100 (Win11) on pve2',
+    [spanish!]: 'failed Nodo pve1 fuera de línea: afecta a 1 VM',
+    [`${spanish}.1`]: 'failed Nodo pve1 fuera de línea',
+    [`${spanish}.2`]: 'failed HA está aislando el nodo pve1 (fencing)',
+    [`${spanish}.3`]: 'warning HA reinicia VM 100 (Win11) en pve2',
+  })
+  const card = (await installation.cards.get(english!))!.message
+  expect(card).toMatchObject({
+    incident: incident!.id,
+    event: { kind: 'node.lost', cluster: 'main', severity: 'critical', node: 'pve1', at: '2026-01-01T00:00:00.000Z' },
+    actions: [{ id: 'ack' }, { id: 'run.node.wake.pve1' }, { id: 'note' }, { id: 'resolve' }],
+  })
+  expect((await installation.cards.get(`${english}.3`))!.message).toMatchObject({
+    thread: english,
+    incident: incident!.id,
+    event: { kind: 'guest.recovered', guest: 'vm:100', from: 'pve1', to: 'pve2', at: '2026-01-01T00:00:00.000Z' },
+  })
+})
+
+test('the line for a recovered guest has no `event`, since the contract has no such kind', async () => {
+  const installation = new WatchedInstallation()
+  const win12: ObservedGuest = { ...win11, guest: 'vm:101', name: 'Win12' }
+  installation.guests = [win11, win12]
+  const { updater, incidents } = installation.process()
+  const lines = async () => {
+    const [incident] = await incidents.list({ most: 1 })
+    const [english] = keysOf(incident!.id)
+    const found = incident!.timeline.filter(({ event }) => event?.kind === 'guest.running')
+    return Promise.all(found.map(async ({ line }) => (await installation.cards.get(`${english}.${line}`))!.message))
+  }
+  const running = (one: ObservedGuest): [EventKind, Partial<ClusterEvent>] => [
+    'guest.running',
+    { guest: one.guest, node: 'pve2', downSeconds: 124, uncertaintySeconds: 2 },
+  ]
+  await installation.report(...failover, running(win11))
+  await updater.processEvents()
+  const [alone] = await lines()
+  expect(alone).toMatchObject({ title: 'VM 100 (Win11) recovered on pve2; downtime 2 min 4 s (± 2 s)', state: 'ok' })
+  expect(alone).not.toHaveProperty('event')
+  await installation.report(running(win12))
+  await updater.processEvents()
+  const both = await lines()
+  expect(both).toHaveLength(2)
+  for (const line of both) expect(line).not.toHaveProperty('event')
+})
+
+test('several workers read the same events: each event has one entry', async () => {
+  const installation = new WatchedInstallation()
+  const processes = Array.from({ length: 4 }, () => installation.process())
+  await installation.report(...failover)
+  await Promise.all(processes.map(({ updater }) => updater.processEvents()))
+  await installation.report(['node.back', { node: 'pve1' }])
+  await Promise.all(processes.map(({ updater }) => updater.processEvents()))
+  const incidents = await processes[0]!.incidents.list({ most: 5 })
+  expect(incidents).toHaveLength(1)
+  const kinds = incidents[0]!.timeline.flatMap(({ event }) => event?.kind ?? [])
+  expect(kinds).toEqual(['node.lost', 'node.fencing', 'guest.recovered', 'node.back'])
+})
+
+test('a worker that is killed at any Redis command leaves nothing out and posts nothing twice', async () => {
+  const whole = await runFailover()
+  const count = Object.keys(whole).length
+  expect(count).toBeGreaterThan(8)
+  const tries = Array.from({ length: 40 }, (_, i) => i + 1)
+  const ends = await Promise.all(
+    tries.flatMap((at) => (['before', 'after'] as const).map((when) => runFailover({ at, when }))),
+  )
+  for (const end of ends) expect(Object.values(end)).toEqual(Object.values(whole))
+})
+
+/** A failover that is processed by two processes, the first of which is killed. Returns all cards. */
+async function runFailover(killed?: { at: number; when: 'before' | 'after' }) {
+  const installation = new WatchedInstallation()
+  installation.guests = [win11]
+  const first = installation.process(killed ? killedRedis(installation.plot.redis, killed.at, killed.when) : undefined)
+  await installation.report(...failover)
+  await first.updater.processEvents().catch(() => {})
+  await installation.report([
+    'guest.running',
+    { guest: 'vm:100', node: 'pve2', downSeconds: 124, uncertaintySeconds: 2 },
+  ])
+  await first.updater.processEvents().catch(() => {})
+  await first.updater.refresh().catch(() => {})
+  const second = installation.process()
+  await second.updater.processEvents()
+  installation.now += 10_000
+  await second.updater.refresh()
+  await second.updater.refresh()
+  return installation.shownCards()
+}
+
+describe('people', () => {
+  test('of several people who acknowledge at once one is first, and every card shows who', async () => {
+    const { installation, incidents, id } = await startWithFailedNode()
+    const people = ['web:ana', 'slack:UANA', 'web:luis', 'web:eva', 'discord:7']
+    const where = { target: 'web:general' }
+    const done = await Promise.all(
+      people.map((by) => installation.process().incidents.act(id, { kind: 'ack', by }, where)),
+    )
+    const holder = (await incidents.get(id))!.ack!.by
+    for (const [i, acted] of done.entries()) {
+      expect(acted.done, people[i]).toBe(access.samePerson(people[i]!, holder))
+      if (acted.done) continue
+      expect(acted.why).toBe('acknowledged')
+      expect('incident' in acted && access.samePerson(acted.incident.ack!.by, holder)).toBe(true)
+    }
+    for (const key of keysOf(id)) {
+      const { message } = (await installation.cards.get(key))!
+      expect(message.state).toBe('failed')
+      expect(message.fields?.find(({ name }) => /Status|Estado/.test(name))?.value).toContain(
+        access.person(holder)?.name ?? holder,
+      )
+      expect(message.actions?.map((action) => action.id)).toEqual([
+        'run.node.wake.pve1',
+        'note',
+        'resolve',
+        'run.incident.take',
+      ])
+    }
+    expect(installation.audited.map(({ kind }) => kind)).toEqual(people.map(() => 'acknowledged'))
+  })
+
+  test('a click that is handled again after a crash counts once, another click of the same person counts too', async () => {
+    const { installation, incidents, id } = await startWithFailedNode()
+    const acts = async (once: string) => {
+      for (const kind of ['ack', 'note'] as const) {
+        const what = { kind, by: 'web:ana', text: 'on my way', once: `${once}-${kind}` }
+        expect((await incidents.act(id, what, {})).done).toBe(true)
+        installation.now += 60_000
+      }
+      const { timeline, version } = (await incidents.get(id))!
+      return { acts: timeline.flatMap(({ act: done }) => done?.kind ?? []), version }
+    }
+    const once = await acts('first')
+    expect(once.acts).toEqual(['ack', 'note'])
+    expect(await acts('first')).toEqual(once)
+    expect((await acts('second')).acts).toEqual(['ack', 'note', 'ack', 'note'])
+  })
+
+  test('nothing changes if the audit trail cannot be written', async () => {
+    const { installation, store, id } = await startWithFailedNode()
+    const outbox = { put: async () => true }
+    const incidents = new IncidentService({
+      store,
+      outbox,
+      posts: () => [],
+      audit: async () => Promise.reject(new Error('audit-gone')),
+      samePerson: () => false,
+      now: () => installation.now,
+    })
+    await expect(incidents.act(id, { kind: 'resolve', by: 'web:ana' }, {})).rejects.toThrow('audit-gone')
+    expect((await incidents.get(id))!.state).toBe('open')
+  })
+
+  test('a worker shows the change that a killed bot did not show, also in the lab, whose clock can run ahead', async () => {
+    const { installation, updater, store, id } = await startWithFailedNode()
+    const killed = new IncidentService({
+      store,
+      outbox: { put: () => Promise.reject(new Error('killed')) },
+      posts: () => posts,
+      audit: async () => {},
+      samePerson: () => false,
+      now: () => installation.now + 86_400_000,
+    })
+    await expect(killed.act(id, { kind: 'ack', by: 'web:ana' }, {})).rejects.toThrow('killed')
+    installation.now += 10_000
+    await updater.refresh()
+    expect((await installation.cards.get(keysOf(id)[0]!))!.message.state).toBe('failed')
+  })
+
+  test('changes are listed in order, each incident once; a notification is recorded once', async () => {
+    const installation = new WatchedInstallation()
+    const { updater, incidents } = installation.process()
+    await installation.report(
+      failover[0]!,
+      ['storage.lost', { storage: 'nas', node: 'pve2' }],
+      ['maintenance.on', { node: 'pve9' }],
+    )
+    await updater.processEvents()
+    const first = await incidents.changed(0, 10)
+    expect(first.incidents.map(({ subject }) => subject)).toEqual(['node pve1', 'storage nas'])
+    const id = first.incidents[0]!.id
+    const notification = { how: 'pager', to: 'the pager', result: 'delivered', once: 'a1' } as const
+    expect(await incidents.recordNotification(id, notification)).toBe(true)
+    expect(await incidents.recordNotification(id, notification)).toBe(true)
+    expect(await incidents.recordNotification('i-none', notification)).toBe(false)
+    const second = await incidents.changed(first.seq, 10)
+    expect(second.incidents).toMatchObject([{ id, version: 2 }])
+    expect(await incidents.changed(second.seq, 10)).toEqual({ seq: second.seq, incidents: [] })
+    expect((await installation.shownCards())[`${keysOf(id)[0]}.2`]).toBe('info Notified: the pager (pager)')
+  })
+})
+
+describe('somebody who can write to Redis', () => {
+  test('cannot begin or end an incident, or choose which events are read', async () => {
+    const { installation, updater, incidents, store, id } = await startWithFailedNode()
+    const { redis, prefix } = installation.plot
+    const base = `${prefix}:incidents`
+    const sealed = (await redis.hget(`${base}:one:${id}`, 'sealed'))!
+    await redis.hset(`${base}:one:${id}`, 'sealed', sealed.replace('"open"', '"resolved"'))
+    expect(await incidents.get(id)).toBeUndefined()
+    await redis.hset(`${base}:one:i-other`, 'sealed', sealed, 'version', 1)
+    await redis.sadd(`${base}:live:main`, 'i-other')
+    expect(await store.recent('main', installation.now)).toEqual([])
+    await redis.hset(`${base}:one:${id}`, 'sealed', sealed)
+    await redis.set(`${base}:cursor:main`, 'x.{"cursor":0}')
+    await updater.processEvents()
+    expect(installation.audited).toMatchObject([{ kind: 'forged', result: 'forged-incident-cursor' }])
+    expect(await store.readPosition('main')).toMatchObject({ cursor: 1 })
+    await redis.del(`${base}:cursor:main`)
+    await updater.processEvents()
+    expect((await incidents.list({ most: 5 })).map(({ version }) => version)).toEqual([1])
+  })
+})
+
+test('while the cluster cannot be read its cards say so, and no incident is resolved', async () => {
+  const installation = new WatchedInstallation()
+  installation.guests = []
+  const { updater, incidents } = installation.process()
+  await installation.report(['node.lost', { node: 'pve1' }], ['guest.frozen', { guest: 'vm:5', node: 'pve2' }])
+  await updater.processEvents()
+  const lease = (await installation.log.acquireLease('watcher', 60_000))!
+  const since = new Date(installation.now).toISOString()
+  await installation.log.recordPoll(lease, { at: installation.now, watchedMs: 0, view: { state: 'unseen', since } })
+  installation.now += 3_600_000
+  await updater.refresh()
+  const [one, two] = await incidents.list({ most: 5 })
+  for (const incident of [one!, two!]) {
+    expect(incident).toMatchObject({ state: 'open', staleSince: since })
+    expect((await installation.cards.get(keysOf(incident.id)[0]!))!.message.state).toBe('stale')
+  }
+  await installation.log.recordPoll(lease, {
+    at: installation.now,
+    watchedMs: 0,
+    view: { state: 'fresh', since, clock: new Date(installation.now).toISOString() },
+  })
+  await updater.refresh()
+  expect((await incidents.list({ most: 5 })).map(({ staleSince }) => staleSince)).toEqual([undefined, undefined])
+})
+
+test.each(['problems', 'affected', 'timeline'])(
+  'an incident with damaged %s does not stop the others',
+  async (list) => {
+    const { installation, updater, store, id } = await startWithFailedNode()
+    const before = (await store.get(id))!
+    await store.commit('main', [{ before, after: { ...before, version: before.version + 1, [list]: [null] } }])
+    await installation.report(['node.lost', { node: 'pve2' }])
+    await updater.processEvents()
+    expect(Object.values(await installation.shownCards())).toContain('failed Node pve2 offline')
+  },
+)

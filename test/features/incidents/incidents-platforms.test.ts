@@ -1,0 +1,173 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { openWriters } from '../../../src/app/clusters.ts'
+import { openIncidents } from '../../../src/app/incidents.ts'
+import { localMembership } from '../../../src/app/membership.ts'
+import { startOncall } from '../../../src/app/oncall.ts'
+import { openRuntime } from '../../../src/app/runtime.ts'
+import { openEventLog } from '../../../src/app/watch.ts'
+import { startIncidentUpdaters } from '../../../src/app/worker/incidents.ts'
+import { WakeAddresses } from '../../../src/cluster/nodes/wake-addresses.ts'
+import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
+import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
+import { severityOf } from '../../../src/features/incidents/severity.ts'
+import { newState } from '../../../src/features/watch/state.ts'
+import { cardWith, read, workspace } from '../../chat/slack/installation.ts'
+import { Crew, until } from '../../fixtures/test-installation.ts'
+import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
+import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
+
+let crew: Crew
+let slack: SlackStandIn
+let discord: DiscordStandIn
+
+beforeAll(async () => {
+  crew = await Crew.start()
+  slack = await workspace()
+  discord = await startDiscord({
+    users: [
+      { name: 'luis', locale: 'en-US' },
+      { name: 'eva', locale: 'en-US' },
+    ],
+    channels: [{ name: 'ops' }],
+  })
+})
+
+afterAll(async () => {
+  await Promise.all([discord.close(), slack.close()])
+  await crew.close()
+})
+
+const settings = () => ({
+  chat: {
+    slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl },
+    discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl },
+    web: { listen: '127.0.0.1:0', signIn: 'none' },
+  },
+  channels: [
+    { cluster: 'main', post: [`slack:${slack.channels.ops}`], language: 'es' },
+    { cluster: 'main', post: [`discord:${discord.channels.ops}`, 'web:ops'] },
+  ],
+  people: [
+    { name: 'ana', ids: [`slack:${slack.users.ana}`], language: 'es' },
+    { name: 'luis', ids: [`discord:${discord.users.luis}`, 'web:luis'] },
+  ],
+  roles: [
+    // In the channel of the card, and so also in the direct message that notifies her.
+    { role: 'operator', who: ['ana'], channels: [`slack:${slack.channels.ops}`] },
+    { role: 'operator', who: ['luis'] },
+    { role: 'viewer', who: [`discord:${discord.users.eva}`, 'web:eva'] },
+  ],
+  oncall: {
+    rotation: { everyone: ['ana', 'luis'], handoff: 'mon 09:00' },
+    policy: { critical: [{ after: '0s', notify: ['channel', 'person', 'next'] }] },
+  },
+})
+
+/** The part of a worker that handles incidents and notifies people, and a way to add events to the watcher's log. */
+async function startIncidentWorker(prefix: string) {
+  const env = await crew.environment(prefix, settings())
+  const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(crew.redis.url) }
+  const config = loadConfig({ role: 'worker', env })
+  const key = Buffer.from(env.QUORUM_KEY!, 'hex')
+  const runtime = await openRuntime({ config, environment, key, name: 'worker', membership: localMembership(true) })
+  const updaters = startIncidentUpdaters(runtime, openWriters(runtime), false)
+  const oncall = startOncall(runtime, openIncidents(runtime, false))
+  const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
+  await until(async () => (await wakeAddresses.listMissing('main')).includes('pve1'), 'the address of pve1 to be read')
+  const log = openEventLog(runtime, 'main')
+  const report = async (kind: EventKind, more: Partial<ClusterEvent>) => {
+    const at = new Date(Date.UTC(2026, 0, 1)).toISOString()
+    const event = { kind, cluster: 'main', key: kind, severity: severityOf({ kind, ...more }), at, ...more }
+    const lease = await log.acquireLease('test', 60_000)
+    expect(await log.append(lease!, await log.loadState(), newState(0, 0, 0), [event])).toBeDefined()
+  }
+  const close = async () => {
+    await Promise.all([oncall.close(), ...updaters.map((one) => one.stop())])
+    await runtime.close()
+  }
+  return { report, close }
+}
+
+const onDiscord = (part: string) =>
+  discord.until(() => discord.messages('ops').find((message) => textOf(message).includes(part)), 20_000)
+
+test('an incident on Slack, Discord and the web: what people do on one platform is shown on all', async () => {
+  const bot = await crew.bot('platforms', settings())
+  const { report, close } = await startIncidentWorker('platforms')
+  await report('node.lost', { node: 'pve1' })
+  const onSlack = await cardWith(slack, 'ops', 'Nodo pve1 fuera de línea')
+  const inDiscord = await onDiscord('Node pve1 offline')
+  const web = await bot.card(({ incident, thread }) => incident !== undefined && !thread, 'the card', 'ops')
+  const id = web.message.incident!
+
+  // The people on call get a direct message, and can act there.
+  const dm = await slack.dm('ana')
+  const anaMessage = await cardWith(slack, dm, 'Nodo pve1 fuera de línea')
+  await discord.until(() => discord.calls('create_dm').length > 0, 20_000)
+  const luisMessage = await discord.until(() => discord.messages('dm-luis')[0], 20_000)
+  expect(textOf(luisMessage)).toContain('Node pve1 offline')
+  for (const proof of ['ana (slack)', 'luis (discord)']) await cardWith(slack, 'ops', proof)
+  await slack.click({ user: 'ana', target: anaMessage, actionId: 'ack' })
+  await discord.until(() => textOf(inDiscord).includes('acknowledged by ana'))
+  await discord.until(() => textOf(luisMessage).includes('acknowledged by ana'))
+  await slack.until(() => read(slack.messages(dm)[0]).includes('reconocido por ana'))
+  await slack.until(() => read(cardOf(onSlack.ts)).includes('reconocido por ana'))
+  const acked = await bot.card(
+    ({ incident, actions, thread }) => incident === id && actions?.at(-1)?.id === 'run.incident.take' && !thread,
+    'the acknowledgement',
+    'ops',
+  )
+  expect(acked.message.actions?.map((action) => action.id)).toEqual(['note', 'resolve', 'run.incident.take'])
+  expect(JSON.stringify(acked.message.fields)).toContain('Use the power button or the BMC of pve1')
+
+  expect(await bot.click('luis', web.id, 'ack')).toBe(202)
+  const late = await bot.card(({ error }) => error?.code === 'already-acknowledged', 'who was first', 'ops')
+  expect(late.message.error?.says).toContain('Already acknowledged by ana')
+  expect(await bot.click('eva', web.id, 'ack')).toBe(202)
+  const refused = await bot.card(({ error }) => error?.code === 'not-allowed', 'who may', 'ops')
+  expect(refused.message.error?.hint).toContain('luis')
+
+  await discord.click({ user: 'luis', message: inDiscord, button: 'note:' })
+  expect(discord.modal('luis')).toMatchObject({ title: 'Note' })
+  await discord.submitModal({ user: 'luis', values: { text: 'the switch was off' } })
+  await slack.click({ user: 'ana', target: anaMessage, actionId: 'note' })
+  const view = await slack.until(() => slack.view('ana'))
+  expect(view.title).toBe('Nota')
+  await slack.submit({ user: 'ana', values: { text: 'ya tiene luz' } })
+  const note = (text: string) => bot.card(({ title }) => title.includes(text), text, 'ops')
+  expect((await note('Note by luis: the switch was off')).threadId).toBe(web.id)
+  expect((await note('Note by ana: ya tiene luz')).threadId).toBe(web.id)
+  expect(await bot.click('luis', web.id, 'note', { text: 'from the page' })).toBe(202)
+  await note('Note by luis: from the page')
+  expect(await bot.click('luis', web.id, 'note')).toBe(202)
+  const form = await bot.card(({ form: asks }) => asks !== undefined, 'the form', 'ops')
+  expect(form.message.form?.fields.filter(({ required }) => required).map(({ name }) => name)).toContain('text')
+  expect(await bot.click('luis', form.id, 'form.submit', { text: 'by the form' })).toBe(202)
+  await note('Note by luis: by the form')
+
+  // pve1 is still offline, so that resolving asks first.
+  await discord.click({ user: 'luis', message: luisMessage, button: 'resolve:' })
+  const asks = await discord.until(() =>
+    discord.messages('dm-luis').find(({ components }) => JSON.stringify(components).includes('confirm:')),
+  )
+  await discord.click({ user: 'luis', message: asks, button: 'confirm:' })
+  await slack.until(() => read(slack.messages(dm)[0]).includes('resuelto por luis'))
+  await discord.until(() => buttonsIn(luisMessage.components).length === 0)
+  await slack.until(() => read(cardOf(onSlack.ts)).includes('resuelto por luis'))
+  await discord.until(() => buttonsIn(inDiscord.components).length === 0)
+  await bot.say('luis', `incident export ${id} json`, 'ops')
+  const exported = await bot.card(({ title }) => title === `Export of incident ${id}`, 'the export', 'ops')
+  const whole = JSON.parse(exported.message.log!.join('\n')) as { mtta: number; mttr: number; timeline: object[] }
+  expect(whole).toMatchObject({ id, state: 'resolved', mtta: expect.any(Number), mttr: expect.any(Number) })
+  expect(whole.timeline).toHaveLength(9)
+  expect([slack.messages(dm).length, discord.messages('dm-luis').length]).toEqual([1, 2])
+  const roots = slack.messages('ops').filter(({ threadTs }) => !threadTs)
+  expect(roots).toHaveLength(1)
+  expect([discord.violations, slack.violations]).toEqual([[], []])
+  await close()
+  await bot.close()
+
+  function cardOf(ts: string) {
+    return slack.messages('ops').find((message) => message.ts === ts)
+  }
+})

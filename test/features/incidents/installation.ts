@@ -1,0 +1,65 @@
+import type { AuditEntry } from '../../../src/core/audit.ts'
+import type { Outbox } from '../../../src/core/cards/outbox.ts'
+import type { Access } from '../../../src/core/roles.ts'
+import { CardStore } from '../../../src/engine/messaging/outbox.ts'
+import type { Redis } from '../../../src/engine/store/redis.ts'
+import type { Post } from '../../../src/features/incidents/cards/post-incident.ts'
+import { IncidentService } from '../../../src/features/incidents/incident-service.ts'
+import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
+import type { Ground } from '../../fixtures/test-redis.ts'
+
+/** One installation, with as many processes as a test wants. Its clock moves only when the test lets it. */
+export class Installation {
+  readonly plot: ReturnType<Ground['plot']>
+  readonly cards: CardStore
+  readonly audited: AuditEntry[] = []
+  now: number
+  readonly #access: Access
+  readonly #posts: readonly Post[]
+
+  constructor(ground: Ground, access: Access, posts: readonly Post[], now: number) {
+    this.plot = ground.plot()
+    this.cards = new CardStore(this.plot.redis, this.plot.prefix, this.plot.seal)
+    this.now = now
+    this.#access = access
+    this.#posts = posts
+  }
+
+  /** What one process has, with its own connection to Redis. */
+  openProcess(redis = this.plot.redis) {
+    const { prefix, seal } = this.plot
+    const now = () => this.now
+    const store = new IncidentStore(redis, prefix, seal, now)
+    const cards = new CardStore(redis, prefix, seal)
+    const outbox: Outbox = { put: async (card) => (await cards.put(card)).stored }
+    const audit = async (entry: AuditEntry) => void this.audited.push(entry)
+    const posts = () => this.#posts
+    const samePerson = (a: string, b: string) => this.#access.samePerson(a, b)
+    const incidents = new IncidentService({ store, outbox, posts, audit, samePerson, now })
+    const log = { error: () => {} }
+    return { redis, prefix, seal, store, cards, outbox, audit, posts, incidents, now, log }
+  }
+
+  async cardKeys(): Promise<string[]> {
+    const start = `${this.plot.prefix}:card:`
+    return (await this.plot.redis.keys(`${start}*`)).map((key) => key.slice(start.length)).sort()
+  }
+}
+
+/** The connection of a process that is killed at its command number `at`, before or after Redis has executed it. */
+export function killedRedis(redis: Redis, at: number, when: 'before' | 'after' = 'after'): Redis {
+  let count = 0
+  return new Proxy(redis, {
+    get(target, name) {
+      const value = Reflect.get(target, name, target) as unknown
+      if (typeof value !== 'function' || !/^[a-z]+$/.test(String(name)) || name === 'on') return value
+      return (...given: unknown[]) => {
+        const number = ++count
+        if (number > at || (number === at && when === 'before')) throw new Error('killed')
+        const result: unknown = (value as (...all: unknown[]) => unknown).apply(target, given)
+        if (number < at || !(result instanceof Promise)) return result
+        return result.then(() => Promise.reject(new Error('killed')))
+      }
+    },
+  })
+}

@@ -1,0 +1,164 @@
+import { createHmac } from 'node:crypto'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { cutNetwork, healNetwork } from '../../../src/simulator/power.ts'
+import { en } from '../../../src/text/en.ts'
+import { es } from '../../../src/text/es.ts'
+import { Crew, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+
+type Bot = Awaited<ReturnType<Crew['botProcess']>>
+
+const hookSecret = 'signs-what-the-pager-says'
+/** Requests to the pager in their order, and when the last heartbeat was received. */
+const pagerRequests: { event_action: string; dedup_key: string; payload?: { summary: string } }[] = []
+let lastHeartbeatAt = 0
+
+const outside = createServer(async (request, response) => {
+  let body = ''
+  for await (const chunk of request) body += chunk
+  if (request.url === '/beat') lastHeartbeatAt = performance.now()
+  else pagerRequests.push(JSON.parse(body))
+  response.writeHead(202).end()
+})
+
+let crew: Crew
+let bot: Bot
+let worker: WorkerProcess
+let settings: object
+
+const startBot = async () => {
+  bot = await crew.botProcess('oncall', settings)
+}
+const startWorker = async () => {
+  worker = await crew.worker('oncall', settings)
+}
+
+beforeAll(async () => {
+  await new Promise<void>((resolve) => outside.listen(0, '127.0.0.1', resolve))
+  const url = `http://127.0.0.1:${(outside.address() as AddressInfo).port}`
+  crew = await Crew.start({ seed: 5, speed: 0 })
+  const { sim, folder } = crew
+  const tokens = { read: sim.readToken, act: sim.token }
+  settings = {
+    clusters: [{ name: 'main', endpoints: sim.endpoints, tokens, tls: { ca: `${folder}/ca.pem` }, poll: '250ms' }],
+    channels: [{ cluster: 'main', post: ['web:ops'] }],
+    people: [
+      { name: 'ana', ids: ['web:ana'] },
+      { name: 'luis', ids: ['web:luis'] },
+    ],
+    roles: [{ role: 'operator', who: ['ana', 'luis'] }],
+    oncall: {
+      rotation: { everyone: ['ana', 'luis'], handoff: 'mon 09:00' },
+      policy: {
+        critical: [
+          { after: '0s', notify: ['channel', 'person', 'pager'] },
+          { after: '3s', notify: ['next'] },
+        ],
+      },
+      pager: { url: `${url}/v2/enqueue`, key: 'routing', hookSecret },
+    },
+    heartbeat: { url: `${url}/beat`, every: '1s' },
+  }
+  await Promise.all([startBot(), startWorker()])
+})
+
+afterAll(async () => {
+  await crew.close()
+  outside.closeAllConnections()
+  outside.close()
+})
+
+const nodeNamed = (name: string) => crew.sim.cluster.nodes.find((node) => node.name === name)!
+
+/** Advances the clock of the cluster until `look` returns a value. */
+const advanceUntil = <T>(look: () => T | Promise<T>, what: string) =>
+  until(async () => {
+    await crew.sim.cluster.clock.advance(3)
+    return look()
+  }, what)
+
+const actions = (id: string) =>
+  pagerRequests.filter(({ dedup_key }) => dedup_key === `quorum-${id}`).map(({ event_action }) => event_action)
+
+/** Waits until the card of the node's incident contains this. */
+const card = (node: string, says: RegExp) =>
+  advanceUntil(async () => {
+    const cards = (await bot.messages('ops')).filter(({ message }) => message.incident !== undefined && !message.thread)
+    return cards.findLast(({ message }) => message.title.includes(node) && says.test(JSON.stringify(message)))
+  }, `${node}: ${says}`)
+
+const directMessages = async (person: string, incident: string) =>
+  (await bot.messages(person)).filter(({ message }) => message.incident === incident)
+
+/** Much longer than the interval of the heartbeat, much shorter than the two minutes of docs/guide/oncall.md. */
+const silentMs = 2500
+const heartbeatStops = (what: string) =>
+  until(() => performance.now() - lastHeartbeatAt > silentMs, `the heartbeat to stop after ${what}`, 30_000)
+const heartbeatGoesOn = (what: string) => {
+  const from = performance.now()
+  return until(() => lastHeartbeatAt > from, `heartbeats with ${what}`, 30_000)
+}
+
+test('an unacknowledged incident reaches the pager and two people, each once, although the worker is killed', async () => {
+  await advanceUntil(() => lastHeartbeatAt > 0, 'the first heartbeat: the watcher has looked')
+  await bot.say('luis', 'language es', 'ops')
+  cutNetwork(crew.sim.cluster, nodeNamed('pve3'))
+  const first = await card('pve3', /Notified: pager/)
+  const id = first.message.incident!
+  await worker.kill9()
+  // Until the next one starts, there is no heartbeat either.
+  await heartbeatStops('the worker died')
+  await crew.lapse('oncall')
+  await startWorker()
+  for (const person of ['ana', 'luis']) await card('pve3', new RegExp(`Notified: ${person} \\(web\\)`))
+  const ackOf = async (person: string) => (await directMessages(person, id))[0]?.message.actions?.[0]?.label
+  expect([await ackOf('ana'), await ackOf('luis')]).toEqual([en.actions.ack, es.actions.ack])
+  expect(actions(id)).toEqual(['trigger'])
+  expect(pagerRequests[0]!.payload!.summary).toBe(`main: Node pve3 offline [quorum-${id}]`)
+
+  const [called] = await directMessages('luis', id)
+  expect(await bot.click('luis', called!.id, 'ack')).toBe(202)
+  await card('pve3', /acknowledged by luis/)
+  await advanceUntil(() => actions(id).length === 2, 'the pager to hear of it')
+  healNetwork(crew.sim.cluster, nodeNamed('pve3'))
+  await card('pve3', /resolved automatically/)
+  await advanceUntil(() => actions(id).length === 3, 'the end')
+  expect(actions(id)).toEqual(['trigger', 'acknowledge', 'resolve'])
+  for (const person of ['ana', 'luis']) {
+    const isUpdated = async () => (await directMessages(person, id))[0]!.message.state === 'ok'
+    await advanceUntil(isUpdated, `the direct message to ${person} to show the end`)
+    expect(await directMessages(person, id)).toHaveLength(1)
+  }
+})
+
+test('an acknowledgement in the pager is shown on the card if it is signed', async () => {
+  cutNetwork(crew.sim.cluster, nodeNamed('pve2'))
+  const { message } = await card('pve2', /Notified: pager/)
+  const say = (agent: string, secret: string) => {
+    const data = { incident_key: `quorum-${message.incident}` }
+    const by = { id: agent, type: 'user_reference' }
+    const event = { event_type: 'incident.acknowledged', occurred_at: new Date().toISOString(), agent: by, data }
+    const body = JSON.stringify({ event })
+    const signature = `v1=${createHmac('sha256', secret).update(body).digest('hex')}`
+    return fetch(`${bot.http}/hooks/pager`, { method: 'POST', headers: { 'x-pagerduty-signature': signature }, body })
+  }
+  expect((await say('PEVE', 'a guess')).status).toBe(401)
+  expect((await say('PANA', hookSecret)).status).toBe(202)
+  const acked = await card('pve2', /acknowledged by/)
+  expect(JSON.stringify(acked.message.fields)).toContain('acknowledged by pager:PANA')
+  healNetwork(crew.sim.cluster, nodeNamed('pve2'))
+  await card('pve2', /resolved automatically/)
+})
+
+test('the heartbeat stops when the worker, the bot or Redis is killed, and goes on when they are back', async () => {
+  await heartbeatGoesOn('everything')
+  await bot.kill9()
+  await heartbeatStops('the bot died')
+  await startBot()
+  await heartbeatGoesOn('a bot')
+  await crew.redis.kill9()
+  await heartbeatStops('Redis died')
+  await crew.redis.restart()
+  await heartbeatGoesOn('Redis')
+})

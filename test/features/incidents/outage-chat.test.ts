@@ -1,0 +1,55 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { parseRedisUrl } from '../../../src/config.ts'
+import type { Message } from '../../../src/core/message.ts'
+import { connect } from '../../../src/engine/store/redis.ts'
+import { cutPower, powerOn } from '../../../src/simulator/power.ts'
+import { Crew, until } from '../../fixtures/test-installation.ts'
+import { Caller } from '../../simulator/calls.ts'
+
+test('after a loss of quorum the card in the chat offers the way out, and its Start button ends the incident', async () => {
+  const crew = await Crew.start({ seed: 5, speed: 0 })
+  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  onTestFinished(() => {
+    redis.disconnect()
+    return crew.close()
+  })
+  const { cluster, endpoints, readToken, token } = crew.sim
+  const lab = new Caller(crew.sim)
+  await lab.begin('POST', '/nodes/pve1/qemu', { vmid: 100, name: 'web', scsi0: 'Storage:8' })
+  await lab.begin('POST', '/nodes/pve1/qemu', { vmid: 101, name: 'db', scsi0: 'Storage:8', start: 1 })
+  await cluster.clock.advance(30)
+  await lab.call('POST', '/cluster/ha/resources', { sid: 'vm:100' })
+  await cluster.clock.advance(60)
+  cluster.nodes[2]!.wakeonlan = 'bc:24:11:00:00:03'
+  const tls = { ca: `${crew.folder}/ca.pem` }
+  const settings = {
+    clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, poll: '250ms' }],
+    channels: [{ cluster: 'main', post: ['web:ops'], language: 'es' }],
+  }
+  const chat = await crew.both(await crew.environment('outage', settings))
+  await until(async () => (await redis.exists('outage:watch:main:kept')) === 1, 'the watcher to see the cluster')
+  const cardWith = (what: string, fits: (message: Message) => unknown) =>
+    chat.card(
+      (message) => message.event?.kind === 'quorum.lost' && !message.thread && Boolean(fits(message)),
+      what,
+      'ops',
+    )
+
+  for (const node of cluster.nodes.slice(1)) cutPower(cluster, node)
+  await cluster.clock.advance(10)
+  const { id, message } = await cardWith('the nodes', ({ text }) => text?.includes('web y db funcionan en pve1'))
+  expect(message.actions).toContainEqual({ id: 'run.node.wake.pve3', label: 'Encender pve3' })
+  await cluster.clock.advance(140)
+  await cardWith('the stopped guests', ({ text }) => text?.includes('web y db no funcionan.'))
+  await chat.click('operator', id, 'run.node.recover.pve2')
+  await chat.card(({ title }) => title === 'Si el nodo pve2 no vuelve', 'the way out', 'ops')
+  await chat.say('viewer', 'qué está caído', 'ops')
+  await chat.card(({ title }) => title.startsWith('Sin quórum, 2 de 3 nodos sin respuesta'), 'what is down', 'ops')
+
+  for (const node of cluster.nodes) powerOn(cluster, node)
+  cluster.clock.setSpeed(20)
+  await cardWith('the button', ({ actions }) => actions?.some(({ label }) => label === 'Iniciar db'))
+  await chat.click('operator', id, 'run.vm.start.101')
+  await cardWith('the end', ({ state }) => state === 'ok')
+  expect([...cluster.nodes[0]!.processes.keys()].sort()).toEqual([100, 101])
+}, 120_000)

@@ -1,0 +1,211 @@
+import { createHash } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { withPlainTimes } from '../../../src/chat/web/plain-times.ts'
+import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-blocker-cache.ts'
+import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
+import type { Language } from '../../../src/core/language.ts'
+import type { Message } from '../../../src/core/message.ts'
+import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
+import type { CommittedEvents, IncidentStore } from '../../../src/features/incidents/incident-store.ts'
+import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
+import type { Incident } from '../../../src/features/incidents/incidents.ts'
+import { readCluster } from '../../../src/features/incidents/read-cluster.ts'
+import { ClusterPoller } from '../../../src/features/watch/cluster-poller.ts'
+import { type Comparison, compareSnapshot } from '../../../src/features/watch/compare.ts'
+import type { Proxmox } from '../../../src/proxmox/port.ts'
+import { createClock } from '../../../src/simulator/clock.ts'
+import { runHa } from '../../../src/simulator/ha/daemons.ts'
+import { formCluster, introduceHosts, makeHost } from '../../../src/simulator/hosts.ts'
+import { isRunning, nodeByName, RELEASES, type SimCluster } from '../../../src/simulator/model.ts'
+import { makeAuthority } from '../../../src/simulator/pki.ts'
+import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/power.ts'
+import { createRandom } from '../../../src/simulator/random.ts'
+import type { Method } from '../../../src/simulator/router.ts'
+import { en } from '../../../src/text/en.ts'
+import { es } from '../../../src/text/es.ts'
+import { callNode, directClient } from './direct-client.ts'
+
+export interface LabGuest {
+  vmid: number
+  name: string
+  node: string
+  start: 'ha' | 'by hand' | 'never'
+}
+
+interface Options {
+  nodeCount: number
+  guests: readonly LabGuest[]
+  pollSeconds?: number
+  /** Only the cluster network fails, so Quorum still reaches a node that is cut off. */
+  reachesCutNodes?: boolean
+  /** How far Quorum's clock is behind that of the cluster. */
+  clockLagSeconds?: number
+}
+
+const faults = { cutPower, powerOn, cutNetwork, healNetwork }
+export type Fault = keyof typeof faults
+
+const beganMs = Date.parse('2026-01-01T00:00:00Z')
+const authority = await makeAuthority('outage-lab', beganMs)
+
+/**
+ * A simulated cluster of any size with the real poller, comparison, incident updater and cards. It has neither sockets nor Redis,
+ * so that it is fast and the same steps always give the same cards. `WatchedCluster` has both.
+ */
+export class OutageLab {
+  readonly sim: SimCluster
+  readonly events: ClusterEvent[] = []
+  readonly #incidents = new Map<string, Incident>()
+  readonly #proxmox: Proxmox
+  readonly #startBlockers: StartBlockerCache
+  readonly #pollMs: number
+  readonly #clockLagMs: number
+  #cursor = 0
+  #watched: Comparison | undefined
+  #worker: { poller: ClusterPoller; updater: IncidentUpdater }
+  afterPoll = () => {}
+  manualPowerNodes: string[] = []
+
+  static async start(options: Options): Promise<OutageLab> {
+    const lab = new OutageLab(options)
+    const { guests } = options
+    for (const { vmid, name, node } of guests) await lab.call('POST', `/nodes/${node}/qemu`, { vmid, name })
+    await lab.sim.clock.advance(5)
+    for (const { vmid, start } of guests) {
+      if (start === 'ha') await lab.call('POST', '/cluster/ha/resources', { sid: `vm:${vmid}` })
+      if (start === 'by hand') await lab.startGuest(vmid)
+    }
+    await lab.sim.clock.advance(60)
+    await lab.pass(20)
+    return lab
+  }
+
+  private constructor({ nodeCount, pollSeconds = 2, reachesCutNodes = false, clockLagSeconds = 0 }: Options) {
+    this.#clockLagMs = clockLagSeconds * 1000
+    this.sim = createCluster(nodeCount)
+    this.#pollMs = pollSeconds * 1000
+    this.#proxmox = directClient(this.sim, (node) => isRunning(node) && (reachesCutNodes || node.network === 'up'))
+    this.#startBlockers = new StartBlockerCache(this.#proxmox)
+    this.#worker = this.#createWorker()
+  }
+
+  readStartBlockers = () => this.#startBlockers.refresh(this.now(), new AbortController().signal)
+
+  now = () => Math.round(this.sim.clock.now() * 1000) - this.#clockLagMs
+
+  /** Forgets everything that a worker does not store. */
+  restartWorker() {
+    this.#worker = this.#createWorker()
+  }
+
+  async pass(seconds: number) {
+    for (let leftMs = seconds * 1000; leftMs > 0; leftMs -= this.#pollMs) {
+      await this.sim.clock.advance(this.#pollMs / 1000)
+      const state = this.#watched?.state
+      const time = { at: this.now(), watchedMs: this.now() + this.#clockLagMs - beganMs, gapMs: this.#pollMs }
+      this.#watched = compareSnapshot('main', state, await this.#worker.poller.poll(state, time))
+      this.events.push(...this.#watched.events)
+      await this.#worker.updater.processEvents()
+      await this.#worker.updater.refresh()
+      // The poller does not wait for its slow requests.
+      await nextTurn()
+      this.afterPoll()
+    }
+  }
+
+  apply(fault: Fault, ...nodes: string[]) {
+    for (const node of nodes) faults[fault](this.sim, nodeByName(this.sim, node)!)
+  }
+
+  call = (method: Method, path: string, params?: object) =>
+    callNode(this.sim, this.sim.nodes.find(isRunning)!, method, path, params)
+
+  configOf = (vmid: number) => this.sim.nodes[0]!.config.guests.get(vmid)!
+  startGuest = (vmid: number) => this.call('POST', `/nodes/${this.configOf(vmid).node}/qemu/${vmid}/status/start`)
+
+  /** The simulator's truth: the node on which the guest has a process. */
+  runningOn = (vmid: number) => this.sim.nodes.find(({ processes }) => processes.has(vmid))
+
+  /** Oldest first. */
+  get incidents(): Incident[] {
+    return [...this.#incidents.values()].filter(({ isNotice }) => !isNotice)
+  }
+
+  /** Everything that has a top-level message: incidents and notices. */
+  get allCards(): Incident[] {
+    return [...this.#incidents.values()]
+  }
+
+  card(incident = this.incidents[0]!, language: Language = 'en'): Message {
+    const message = incidentCard(incident, { words: { en, es }[language], language, tz: 'UTC', nameOf: String })
+    return withPlainTimes({ message }).message
+  }
+
+  #createWorker() {
+    const store = {
+      readPosition: async () => ({ cursor: this.#cursor, raw: '', pending: [] }),
+      recent: async () => [...this.#incidents.values()],
+      getAll: async (ids: readonly string[]) => ids.flatMap((id) => this.#incidents.get(id) ?? []),
+      commit: async (_: string, changes: readonly { after: Incident }[], read?: CommittedEvents) => {
+        for (const { after } of changes) this.#incidents.set(after.id, JSON.parse(JSON.stringify(after)))
+        this.#cursor = read?.to ?? this.#cursor
+        return true
+      },
+      notShown: async () => [],
+      shownUpTo: async () => 0,
+      markShown: async () => {},
+    } satisfies Partial<IncidentStore>
+    const updater = new IncidentUpdater({
+      cluster: 'main',
+      store: store as unknown as IncidentStore,
+      events: {
+        read: async (after) => this.events.slice(after).map((event, i) => ({ cursor: after + i + 1, event })),
+        wait: async () => {},
+        loadState: async () => ({ state: this.#watched!.state, revision: 1, lastCursor: this.events.length }),
+        lastPolledAt: async () => this.now(),
+        view: async () => this.#watched?.view,
+      },
+      pollMs: this.#pollMs,
+      severities: {},
+      outbox: { put: async () => true },
+      posts: [],
+      expectations: async () => [],
+      showExpected: async () => {},
+      windows: async () => [],
+      readCluster: (options) => readCluster(this.#proxmox, options),
+      startBlockers: this.#startBlockers,
+      power: { refresh: async () => {}, listManualNodes: async () => this.manualPowerNodes },
+      audit: async () => {},
+      makeId: (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex'),
+      now: this.now,
+      incidentNow: this.now,
+      log: {
+        error: (cause, text) => {
+          throw new Error(text, { cause })
+        },
+      },
+    })
+    return { updater, poller: new ClusterPoller({ proxmox: this.#proxmox, onError: () => {} }) }
+  }
+}
+
+function createCluster(nodeCount: number): SimCluster {
+  const sim: SimCluster = {
+    pve: RELEASES['9.2'],
+    scenario: 'outages',
+    clock: createClock({ speed: 0, wall: { now: () => beganMs, setTimeout: () => {}, clearTimeout: () => {} } }),
+    random: createRandom(1),
+    nodes: [],
+    shared: new Map(),
+    directories: new Map(),
+    listeners: new Set(),
+  }
+  const common = { domain: 'lab.test', authority, certificate: authority, uptime: 86_400, rootPassword: 'unused' }
+  sim.nodes = Array.from({ length: nodeCount }, (_, i) =>
+    makeHost(sim, { ...common, name: `pve${i + 1}`, ip: `192.0.2.${i + 1}` }),
+  )
+  introduceHosts(sim.nodes)
+  formCluster(sim.nodes, 'pvecluster')
+  sim.ha = runHa(sim)
+  return sim
+}

@@ -1,0 +1,91 @@
+import { createProxmoxRoot, createProxmoxWriter } from '../../../src/proxmox/client.ts'
+import { publishUpdates } from '../../../src/simulator/model/packages.ts'
+import type { RunningSim, SimOptions } from '../../../src/simulator/sim.ts'
+import { addVm, waitForTask } from '../../commands/fixtures/example-cluster.ts'
+import { World } from '../../proof/world.ts'
+import { until } from '../../until.ts'
+
+/** Three nodes with updates. Each runs the first `guestsPerNode` of: a VM, an HA VM that prefers it, a container, an HA container. */
+export async function openOutdatedCluster(guestsPerNode: number, options: SimOptions = {}) {
+  const world = await World.open(options, async ({ sim }) => {
+    const proxmox = writerOf(sim)
+    const addGuests = sim.cluster.nodes.map(async (node, i) => {
+      publishUpdates(sim.cluster, node)
+      node.hardware.memory *= 4 - i
+      for (let k = 0; k < guestsPerNode; k++) {
+        const vmid = 200 + 10 * i + k
+        if (k < 2)
+          await addVm(proxmox, vmid, `vm${vmid}`, { node: node.name, running: true, config: { scsi0: 'Storage:1' } })
+        else {
+          const ostemplate = 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst'
+          await waitForTask(
+            proxmox,
+            await proxmox.createGuest(node.name, 'lxc', {
+              vmid,
+              hostname: `ct${vmid}`,
+              storage: 'Storage',
+              ostemplate,
+            }),
+          )
+          await waitForTask(proxmox, await proxmox.guestPower({ node: node.name, kind: 'lxc', vmid }, 'start'))
+        }
+        const type = k < 2 ? 'vm' : 'ct'
+        const sid = `${type}:${vmid}`
+        const { resources, rules } = node.config.ha
+        if (k % 2 === 1) resources.set(sid, { sid, type, keys: { state: 'started' } })
+        if (k === 1)
+          rules.set(node.name, {
+            rule: node.name,
+            type: 'node-affinity',
+            order: i + 1,
+            keys: { resources: sid, nodes: node.name },
+          })
+      }
+    })
+    await Promise.all(addGuests)
+    await proxmox.close()
+  })
+  await world.settle()
+  return world
+}
+
+export const writerOf = ({ endpoints, token, ca }: RunningSim) =>
+  createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
+
+export const rootOf = ({ endpoints, root, fingerprints }: RunningSim) =>
+  createProxmoxRoot({ cluster: 'main', endpoints, auth: { root }, tls: { fingerprints } })
+
+export const placesOf = (world: World) =>
+  world.crew.sim.cluster.nodes.map(({ processes }) => [...processes.keys()].sort())
+
+export const rebootsOf = (world: World) =>
+  world.effects.filter(({ params }) => params.command === 'reboot').map(({ call }) => call.split('/')[2])
+
+/** A person runs a line in the shell of a node, and answers its questions with yes. */
+export async function paste(world: World, node: string, line: string) {
+  const root = rootOf(world.crew.sim)
+  const terminal = await root.openTerminal(node, { command: 'login' })
+  await until(async () => terminal.output.endsWith('# '), 'a prompt')
+  terminal.clear()
+  terminal.typeLine(line)
+  while ((await terminal.waitForOutput(30_000)) === 'output' && !terminal.output.endsWith('# ')) {
+    if (/[?\]] $/.test(terminal.output)) terminal.typeLine('y')
+  }
+  terminal.close()
+  await root.close()
+}
+
+/** Presses "Retry", confirms and approves, and waits for the end on the same card. */
+export async function resume(world: World, id: string) {
+  await world.bot.click('admin', id, 'retry')
+  await until(async () => (await world.card(id)).message.state === 'waiting', 'the new plan')
+  return (await world.endOf(id)).message
+}
+
+/** Cancels a job. The cluster's time stands still until it has ended, since a reboot could be over before the click arrives. */
+export function cancelAtOnce(world: World, id: string): Promise<void> {
+  return world.whilePaused(async () => {
+    await world.bot.click('admin', id, 'cancel')
+    await world.endOf(id)
+  })
+}

@@ -1,0 +1,106 @@
+import { beforeEach, expect, test } from 'vitest'
+import type { Impact } from '../../../src/cluster/ha/prediction/impact.ts'
+import { changesOf, separateExpected } from '../../../src/features/incidents/separate-expected.ts'
+import { fillPool, pullDisk, reinsertDisk } from '../../../src/simulator/ceph/controls.ts'
+import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
+import { OutageLab } from '../incidents/outage-lab.ts'
+
+let lab: OutageLab
+beforeEach(async () => {
+  lab = await OutageLab.start({ nodeCount: 3, guests: [], pollSeconds: 10 })
+  lab.sim.clock.pause = async () => {}
+  addCeph(lab.sim)
+  fillPool(lab.sim, 'vms', 0.02)
+  await lab.pass(60)
+})
+
+const node = (number: number) => lab.sim.nodes[number - 1]!
+const kinds = () => lab.events.map(({ kind }) => kind).filter((kind) => kind.startsWith('ceph.'))
+const card = (language?: 'es') =>
+  lab.card(
+    lab.incidents.find(({ kind }) => kind.startsWith('ceph.')),
+    language,
+  )
+
+test('an OSD that is back within minutes alerts nobody', async () => {
+  pullDisk(lab.sim, node(2), '/dev/sdb')
+  await lab.pass(180)
+  reinsertDisk(lab.sim, node(2), '/dev/sdb')
+  await lab.pass(300)
+  expect(lab.events).toEqual([])
+})
+
+test('a failed disk is one incident, which says when redundancy is whole and stays open for the disk', async () => {
+  pullDisk(lab.sim, node(2), '/dev/sdb')
+  await lab.pass(360)
+  expect(card()).toMatchObject({
+    title: 'Data on Ceph is degraded: copies are missing',
+    text: 'Ceph osd.2 on pve2 is down.',
+  })
+  lab.restartWorker()
+  await lab.pass(480)
+  expect(card()).toMatchObject({
+    title: 'Ceph osd.2 on pve2 is down',
+    text: expect.stringContaining('redundancy is whole again'),
+  })
+  reinsertDisk(lab.sim, node(2), '/dev/sdb')
+  await lab.pass(60)
+  expect(card('es')).toMatchObject({ state: 'ok', title: 'Resuelto: La redundancia de Ceph vuelve a estar completa' })
+  expect(kinds().sort()).toEqual(['ceph.degraded', 'ceph.osd-down', 'ceph.osd-up', 'ceph.recovered'])
+  expect(lab.incidents).toHaveLength(1)
+})
+
+test('a node that is off degrades data until it is back, which a shutdown has announced', async () => {
+  lab.apply('cutPower', 'pve3')
+  await lab.pass(420)
+  lab.apply('powerOn', 'pve3')
+  await lab.pass(240)
+  expect(kinds()).toEqual(['ceph.degraded', 'ceph.recovered'])
+  expect(lab.incidents).toHaveLength(1)
+  expect(lab.card()).toMatchObject({ state: 'ok', text: expect.stringMatching(/^Data was degraded for \d+ min/) })
+
+  const changes = changesOf({ node: 'pve3', kind: 'shutdown', predictions: [] } as unknown as Impact, {
+    staysOff: true,
+  })
+  const events = lab.events.map((event) => ({ ...event, seenAt: Date.parse(event.at) }))
+  const until = events[0]!.seenAt + 60_000
+  const shown = { card: 'c', target: 'web:ops', thread: 'c', language: 'en' } as const
+  const job = { job: 'j', cluster: 'main', changes, shown, from: 0, until, overBy: until, succeeded: true } as const
+  const { unexpected } = separateExpected(events, [job], { pending: [], problems: [], now: lab.now() })
+  expect(unexpected.filter(({ kind }) => kind.startsWith('ceph.'))).toEqual([])
+})
+
+test('OSDs that are lost in two nodes are critical within two minutes', async () => {
+  for (const number of [1, 2]) pullDisk(lab.sim, node(number), '/dev/sdb')
+  await lab.pass(120)
+  expect(card()).toMatchObject({ state: 'failed', event: { kind: 'ceph.unavailable' } })
+})
+
+test.each(['POOL_FULL', 'POOL_NEARFULL', 'MDS_ALL_DOWN', 'SLOW_OPS'])('a muted %s opens no incident', async (code) => {
+  const ceph = node(1).config.ceph!
+  ceph.extraChecks.push({ code, severity: 'HEALTH_WARN', message: code, details: [] })
+  ceph.mutedChecks = [code]
+  await lab.pass(360)
+  expect(kinds()).toEqual([])
+})
+
+test('muting a check resolves its incident', async () => {
+  const ceph = node(1).config.ceph!
+  ceph.extraChecks.push({ code: 'POOL_FULL', severity: 'HEALTH_WARN', message: '1 pool(s) full', details: [] })
+  await lab.pass(30)
+  ceph.mutedChecks = ['POOL_FULL']
+  await lab.pass(30)
+  expect(card()).toMatchObject({ state: 'ok', title: 'Resolved: Ceph no longer reports that it is full' })
+})
+
+test('a pool that fills up is announced with its day, and is critical when it is full', async () => {
+  const { backing } = node(1).config.ceph!.pools.find(({ name }) => name === 'vms')!
+  fillPool(lab.sim, 'vms', 0.7)
+  backing.growthBytesPerDay = backing.total * 0.04
+  lab.restartWorker()
+  await lab.pass(360)
+  expect(card()).toMatchObject({ state: 'warning', text: 'At its present growth it is full around 8 Jan 2026.' })
+  fillPool(lab.sim, 'vms', 1)
+  await lab.pass(30)
+  expect(card()).toMatchObject({ state: 'failed', title: 'Ceph is full: guests that write to it hang' })
+})

@@ -1,0 +1,68 @@
+import { z } from 'zod'
+import { describeRoles } from '../../src/cluster/access/describe.ts'
+import { accessClient, isApplied, isOurs, privilegesOf, rolesOn } from '../../src/cluster/access/granting.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Adds or removes entries of the access control list, and shows the roles that apply afterwards. */
+export default defineWorker({
+  payload: z.object({
+    type: z.enum(['user', 'group', 'token']),
+    who: z.string(),
+    path: z.string(),
+    roles: z.array(z.string()).min(1),
+    propagate: z.boolean(),
+    remove: z.boolean(),
+    /** The requester confirmed a change of Quorum's own permissions. */
+    ours: z.boolean(),
+  }),
+  needs: [{ path: '/', privileges: ['Permissions.Modify', 'Sys.Audit'], token: 'access' }],
+  locks: () => ['access'],
+  text: {
+    en: {
+      steps: { look: 'Check whose permissions they are', change: 'Change them', check: 'Verify the result' },
+      done: 'Roles of {who} on {path}: {roles}',
+      words: { privileges: 'Privileges' },
+    },
+    es: {
+      steps: { look: 'Revisar de quién son', change: 'Cambiarlos', check: 'Verificar el resultado' },
+      done: 'Roles de {who} en {path}: {roles}',
+      words: { privileges: 'Privilegios' },
+    },
+  },
+  async run({ payload, job, access, step, change, say }) {
+    const { type, who, path, roles, propagate, remove } = payload
+    const client = accessClient(access, job.cluster)
+    await step('look', async () => {
+      const own = access.own(job.cluster)
+      const ours = isOurs(payload, own, await client.accessGroups())
+      // The command only knew the tokens that workers had reported; here all are known.
+      const line = `access ${remove ? 'revoke' : 'grant'} ${who} path:${path} role:${roles[0]}`
+      if (ours && !payload.ours) throw new Refused('access-ours', { who, own: own.join(', '), line })
+    })
+    await change('change', {
+      call: 'PUT /access/acl',
+      id: `${path} ${who}`,
+      isDone: async () => isApplied(await client.accessList(), payload),
+      send: () =>
+        client.updateAccess({
+          path,
+          [`${type}s`]: who,
+          roles: roles.join(','),
+          ...(remove ? { delete: true } : { propagate }),
+        }),
+    })
+    return step('check', async () => {
+      const [acl, groups, all] = await Promise.all([client.accessList(), client.accessGroups(), client.accessRoles()])
+      if (!isApplied(acl, payload)) {
+        throw new Refused('not-there-after', { what: `${who} ${path}: ${roles.join(', ')}` })
+      }
+      const held = rolesOn({ acl, groups }, payload, path)
+      const privileges = [...privilegesOf(held, all)].sort().join(', ')
+      return {
+        values: { who, path, roles: describeRoles(held, job.language, path) },
+        fields: privileges === '' ? [] : [{ name: say('privileges'), value: privileges }],
+      }
+    })
+  },
+})

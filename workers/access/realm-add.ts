@@ -1,0 +1,93 @@
+import { z } from 'zod'
+import { accessClient } from '../../src/cluster/access/granting.ts'
+import { directoryErrorCode } from '../../src/cluster/access/realms.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Adds a realm. The password for the directory is entered outside of the chat and sent only to Proxmox. */
+export default defineWorker({
+  payload: z.object({
+    realm: z.string(),
+    type: z.enum(['ad', 'ldap']),
+    params: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])),
+    node: z.string(),
+    /** Whether Proxmox tests the connection first. Available since 8.0. */
+    tries: z.boolean(),
+  }),
+  needs: [{ path: '/access/realm', privileges: ['Realm.Allocate', 'Sys.Audit'], token: 'access' }],
+  locks: () => ['access'],
+  text: {
+    en: {
+      steps: { secret: 'Wait for the password', add: 'Add it', check: 'Verify the result' },
+      done: 'Realm {realm} added. To see which users a sync would add: access realm test {realm}',
+      words: {
+        password: 'the password of {bind} on the directory server {server}',
+        left: 'Realm {realm} exists in domains.cfg',
+        untried: 'The connection was not tested: this version of Proxmox VE cannot do it.',
+      },
+      refusals: {
+        'realm-other': {
+          says: 'Somebody has added another realm called {realm} ({type}) in the meantime. Nothing was changed.',
+          hint: 'access realm list',
+        },
+      },
+    },
+    es: {
+      steps: { secret: 'Esperar la contraseña', add: 'Agregarlo', check: 'Verificar el resultado' },
+      done: 'Dominio {realm} agregado. Para ver qué usuarios agregaría una sincronización: access realm test {realm}',
+      words: {
+        password: 'la contraseña de {bind} en el servidor de directorio {server}',
+        left: 'El dominio {realm} existe en domains.cfg',
+        untried: 'No se probó la conexión: esta versión de Proxmox VE no puede hacerlo.',
+      },
+      refusals: {
+        'realm-other': {
+          says: 'Mientras tanto alguien agregó otro dominio llamado {realm} ({type}). No se cambió nada.',
+          hint: 'access realm list',
+        },
+      },
+    },
+  },
+  async run({ payload, job, access, step, secret, change, say }) {
+    const { realm, type, params, node, tries } = payload
+    const client = accessClient(access, job.cluster)
+    const server = String(params.server1 ?? '')
+    const bind = params.bind_dn
+    const isThere = async () => {
+      const found = (await client.accessRealms()).find((one) => one.realm === realm)
+      if (!found) return false
+      const options = await client.realmOptions(realm)
+      if (found.type === type && options.server1 === server) return true
+      throw new Refused('realm-other', { realm, type: found.type })
+    }
+    // Not a step: it is checked again after a crash, so that nobody has to enter a password that is no longer needed.
+    const password =
+      bind === undefined || (await isThere())
+        ? undefined
+        : await secret('secret', { purpose: 'realm-password', label: say('password', { bind: String(bind), server }) })
+    await change('add', {
+      call: 'POST /access/domains',
+      id: realm,
+      isDone: isThere,
+      send: async () => {
+        const all = { realm, type, ...params, ...(password ? { password: password.reveal() } : {}) }
+        try {
+          await client.createRealm({ ...all, ...(tries ? { 'check-connection': true } : {}) }, { prefer: node })
+        } catch (error) {
+          const line = error instanceof Error ? error.message : String(error)
+          const code = tries ? directoryErrorCode(line) : undefined
+          if (code === undefined) throw error
+          throw new Refused(code, { realm, server, bind: String(bind ?? '-') }, { raw: line, cause: error })
+        }
+      },
+    })
+    return step('check', async () => {
+      if (!(await isThere())) throw new Refused('not-there-after', { what: realm })
+      return { values: { realm }, ...(tries ? {} : { warnings: [say('untried')] }) }
+    })
+  },
+  async leftovers({ payload, proxmox, say }) {
+    const isThere = (await proxmox.accessRealms()).some(({ realm }) => realm === payload.realm)
+    return isThere ? [say('left', { realm: payload.realm })] : []
+  },
+})

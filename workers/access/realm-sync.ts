@@ -1,0 +1,186 @@
+import { z } from 'zod'
+import { type AccessClient, accessClient, isOurs } from '../../src/cluster/access/granting.ts'
+import {
+  changesId,
+  changesIn,
+  directoryErrorCode,
+  type RealmChanges,
+  syncArgs,
+  syncParams,
+} from '../../src/cluster/access/realms.ts'
+import { Refused } from '../../src/core/errors.ts'
+import type { Field } from '../../src/core/message.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Longer lists are shortened. */
+const mostNames = 20
+
+/**
+ * Tests a realm sync and lists the changes. With `seen` it then synchronizes, but only if the changes are still the
+ * same.
+ */
+export default defineWorker({
+  payload: z.object({
+    realm: z.string(),
+    node: z.string(),
+    /** Remove users that are no longer in the directory, with their permissions. */
+    remove: z.boolean(),
+    /** New users can log in at once. */
+    enable: z.boolean(),
+    /** Id of the changes that were seen. Absent: only test. */
+    seen: z.string().optional(),
+  }),
+  needs: [
+    { path: '/access/realm/{realm}', privileges: ['Realm.AllocateUser', 'Sys.Audit'], token: 'access' },
+    { path: '/access/groups', privileges: ['Sys.Audit', 'User.Modify'], token: 'access' },
+  ],
+  locks: () => ['access'],
+  text: {
+    en: {
+      steps: {
+        test: 'Test the sync',
+        judge: 'Check the changes',
+        sync: 'Synchronize',
+        check: 'Verify the result',
+      },
+      done: 'Realm {realm}: {what}',
+      words: {
+        would: '{adds} would be added, {removes} removed, {keeps} kept. Nothing was changed',
+        did: '{adds} added, {removes} removed, {keeps} kept',
+        comes: 'Added',
+        goes: 'Removed',
+        rights: 'Lose their permissions',
+        overwritten: 'Overwritten',
+        more: '{names} and {count} more',
+        next: 'To synchronize',
+        disabled: 'New users cannot log in until somebody enables them.',
+      },
+      refusals: {
+        'realm-changed': {
+          says: 'The directory of {realm} has changed since the test ({adds} would be added, {removes} removed), so nothing was synchronized.',
+          hint: 'access realm test {realm}{more}',
+        },
+        'realm-ours': {
+          says: 'The sync would remove {who}, an account of Quorum itself, so nothing was changed.',
+          hint: 'access realm test {realm}',
+        },
+        'realm-not-there': {
+          says: 'The sync ended without an error, but {who} is not among the users.',
+          hint: 'access list',
+        },
+      },
+    },
+    es: {
+      steps: {
+        test: 'Probar la sincronización',
+        judge: 'Revisar los cambios',
+        sync: 'Sincronizar',
+        check: 'Verificar el resultado',
+      },
+      done: 'Dominio {realm}: {what}',
+      words: {
+        would: 'se agregarían {adds}, se eliminarían {removes}, se conservan {keeps}. No se cambió nada',
+        did: '{adds} agregados, {removes} eliminados, {keeps} conservados',
+        comes: 'Agregados',
+        goes: 'Eliminados',
+        rights: 'Pierden sus permisos',
+        overwritten: 'Sobrescritos',
+        more: '{names} y {count} más',
+        next: 'Para sincronizar',
+        disabled: 'Los usuarios nuevos no pueden iniciar sesión hasta que alguien los habilite.',
+      },
+      refusals: {
+        'realm-changed': {
+          says: 'El directorio de {realm} cambió después de la prueba (se agregarían {adds}, se eliminarían {removes}), así que no se sincronizó nada.',
+          hint: 'access realm test {realm}{more}',
+        },
+        'realm-ours': {
+          says: 'La sincronización eliminaría {who}, una cuenta del propio Quorum, así que no se cambió nada.',
+          hint: 'access realm test {realm}',
+        },
+        'realm-not-there': {
+          says: 'La sincronización terminó sin error, pero {who} no está entre los usuarios.',
+          hint: 'access list',
+        },
+      },
+    },
+  },
+  async run({ payload, job, proxmox, access, step, effect, follow, words, say }) {
+    const { realm, node, remove, enable, seen } = payload
+    const client = accessClient(access, job.cluster)
+    const more = syncArgs(payload)
+    const version = await client.version()
+    const test = await runTask('test')
+    const changes = await step('judge', async () => {
+      const found = changesIn((await proxmox.taskLog(test, { start: 0, limit: 0 })).lines)
+      await refuseOwnAccount(found)
+      if (seen !== undefined && seen !== changesId(found)) {
+        throw new Refused('realm-changed', { realm, more, ...countsOf(found) })
+      }
+      return found
+    })
+    const warnings = enable || changes.adds.length === 0 ? [] : [say('disabled')]
+    if (seen === undefined) {
+      const line = `access realm sync ${realm}${more} seen:${changesId(changes)}`
+      const values = { realm, what: say('would', countsOf(changes)) }
+      return { values, fields: [...fieldsOf(changes), { name: say('next'), value: line }], warnings }
+    }
+    await runTask('sync')
+    return step('check', async () => {
+      const [users, groups] = await Promise.all([client.users(), client.accessGroups()])
+      const existing = [...users.map(({ id }) => `user ${id}`), ...groups.map(({ group }) => `group ${group}`)]
+      const missing = changes.adds.find((one) => !existing.includes(one))
+      if (missing !== undefined) throw new Refused('realm-not-there', { who: missing })
+      return { values: { realm, what: say('did', countsOf(changes)) }, fields: fieldsOf(changes), warnings }
+    })
+
+    /** Starts the Proxmox task for a dry run or the sync itself, and waits for it. */
+    async function runTask(name: 'test' | 'sync'): Promise<string> {
+      const dry = name === 'test'
+      const upid = await effect(name, {
+        node,
+        types: [dry ? 'auth-realm-sync-test' : 'auth-realm-sync'],
+        by: client,
+        isOurs: async ({ id }) => id === realm,
+        send: () => client.syncRealm(realm, syncParams({ remove, enable, dry }, version), { prefer: node }),
+      })
+      await follow(name, upid).catch(async (error: unknown) => {
+        throw await explainFailure(error, client, realm)
+      })
+      return upid
+    }
+
+    /** @throws Refused `realm-ours` for changes that remove an account of Quorum, or its permissions */
+    async function refuseOwnAccount({ removes, purges }: RealmChanges): Promise<void> {
+      const groups = await client.accessGroups()
+      const own = access.own(job.cluster)
+      const lost = [...removes, ...purges].map((one) => one.split(' ')[1]!)
+      const who = lost.find((name) => isOurs({ type: name.includes('@') ? 'user' : 'group', who: name }, own, groups))
+      if (who !== undefined) throw new Refused('realm-ours', { realm, who })
+    }
+
+    function fieldsOf({ adds, removes, purges, overwrites }: RealmChanges): Field[] {
+      const listed = (names: readonly string[]) => {
+        const first = names.slice(0, mostNames).join(', ')
+        if (names.length > mostNames) return say('more', { names: first, count: names.length - mostNames })
+        return first || words.say.none
+      }
+      return [
+        { name: say('comes'), value: listed(adds) },
+        { name: say('goes'), value: listed(removes) },
+        ...(purges.length > 0 ? [{ name: say('rights'), value: listed(purges) }] : []),
+        ...(overwrites.length > 0 ? [{ name: say('overwritten'), value: listed(overwrites) }] : []),
+      ]
+    }
+  },
+})
+
+const countsOf = ({ adds, removes, keeps }: RealmChanges) => ({ adds: adds.length, removes: removes.length, keeps })
+
+/** The error of the directory server, if it was the cause. */
+async function explainFailure(error: unknown, client: AccessClient, realm: string): Promise<unknown> {
+  const code = error instanceof Refused && error.raw !== undefined ? directoryErrorCode(error.raw) : undefined
+  if (code === undefined) return error
+  const { server1 = '', bind_dn = '-' } = await client.realmOptions(realm)
+  return new Refused(code, { realm, server: server1, bind: bind_dn }, { raw: (error as Refused).raw })
+}

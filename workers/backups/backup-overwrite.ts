@@ -1,0 +1,83 @@
+import { z } from 'zod'
+import {
+  needsRoot,
+  RestoreOrder,
+  restoreNeeds,
+  restoreParams,
+  warnOfMissingSettings,
+  withRestoreRights,
+} from '../../src/cluster/backups/restore.ts'
+import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
+import { expiryChange, expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
+import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
+import { describeGuestNow, guestButton, lockGuest, runTask, taskType } from '../../src/cluster/guests/guest-job.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Restores a backup over its stopped guest. Proxmox deletes the old disks first, so a cancelled job lets the restore end. */
+export default defineWorker({
+  payload: RestoreOrder.extend({ vmid: z.int().min(100) }),
+  needs: restoreNeeds,
+  unstoppable: true,
+  needsRoot,
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: {
+        read: 'Read its expiry date',
+        restore: 'Restore the disks',
+        expiry: 'Keep its expiry date',
+        check: 'Check the guest',
+      },
+      done: '{guest} restored from its backup',
+      words: {
+        incomplete:
+          'If the restore has begun, its disks may be incomplete. To choose another backup: `backup list {vmid}`',
+      },
+    },
+    es: {
+      steps: {
+        read: 'Leer su vencimiento',
+        restore: 'Restaurar los discos',
+        expiry: 'Conservar su vencimiento',
+        check: 'Comprobar el guest',
+      },
+      done: 'Se restauró {guest} desde su respaldo',
+      words: {
+        incomplete:
+          'Si la restauración empezó, sus discos pueden estar incompletos. Para elegir otro respaldo: `backup list {vmid}`',
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, change, words } = context
+    const { node, kind, vmid } = payload
+    const guest = { node, kind, vmid }
+    const before = await step('read', async () => ({
+      expiresAt: expiryIn((await proxmox.guestConfig(guest)).description),
+    }))
+    await withRestoreRights(context, 'restore', async (allowed) => {
+      const send = async (): Promise<string> => {
+        await findSameGuest(proxmox, payload, context.job.cluster)
+        return allowed.proxmox.createGuest(node, kind, { vmid, force: true, ...restoreParams(payload) })
+      }
+      await runTask(allowed, 'restore', { guest, type: taskType(guest, 'restore'), send })
+      return guest
+    })
+    // The backup brings its own description, with a date that people may have changed or removed since.
+    await change('expiry', expiryChange(proxmox, guest, before.expiresAt))
+    return step('check', async () => {
+      const { name, status } = await proxmox.guestState(guest)
+      return {
+        values: { guest: guestTitle({ ...guest, name }) },
+        fields: [{ name: words.labels.status, value: words.guestStates[status] }],
+        warnings: await warnOfMissingSettings(context, guest),
+        actions: [guestButton('vm start', vmid, words)],
+      }
+    })
+  },
+  leftovers: async (context) => [
+    ...(await describeGuestNow(context)),
+    ...(await describeLeftCopies(context)),
+    context.say('incomplete', { vmid: context.payload.vmid }),
+  ],
+})

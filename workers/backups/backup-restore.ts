@@ -1,0 +1,50 @@
+import { z } from 'zod'
+import {
+  needsRoot,
+  RestoreOrder,
+  restoreCopy,
+  restoreNeeds,
+  warnOfMissingSettings,
+} from '../../src/cluster/backups/restore.ts'
+import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Restores a backup as a new guest, which stays stopped. */
+export default defineWorker({
+  payload: RestoreOrder.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
+  needs: restoreNeeds,
+  needsRoot,
+  locks: lockGuest,
+  hasActed: hasCreatedGuest,
+  text: {
+    en: {
+      steps: { choose: 'Choose a VMID', create: 'Restore the disks' },
+      done: 'Backup restored as {guest} on {node}',
+      words: {
+        before: 'Before you start it',
+        sameAddress: 'If the original has a fixed IP address, the copy has the same one.',
+      },
+    },
+    es: {
+      steps: { choose: 'Elegir un VMID', create: 'Restaurar los discos' },
+      done: 'Respaldo restaurado como {guest} en {node}',
+      words: {
+        before: 'Antes de iniciar',
+        sameAddress: 'Si el original tiene una dirección IP fija, la copia tiene la misma.',
+      },
+    },
+  },
+  async run(context) {
+    const { payload, say, words } = context
+    const guest = await restoreCopy(context)
+    return {
+      values: { guest: guestTitle({ ...guest, name: payload.name }), node: guest.node },
+      fields: [{ name: say('before'), value: say('sameAddress') }],
+      warnings: await warnOfMissingSettings(context, guest),
+      actions: [guestButton('vm start', guest.vmid, words), guestButton('vm show', guest.vmid, words)],
+    }
+  },
+  leftovers: describeLeftGuests,
+})

@@ -1,0 +1,57 @@
+import { z } from 'zod'
+import { backupId, backupNeeds } from '../../src/cluster/backups/backups.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import {
+  describeGuestNow,
+  GuestId,
+  guestButton,
+  locateGuest,
+  lockGuest,
+  runTask,
+} from '../../src/cluster/guests/guest-job.ts'
+import { formatSize } from '../../src/core/args.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Backs up one guest with vzdump, to a file or to a Proxmox Backup Server. */
+export default defineWorker({
+  payload: GuestId.extend({ storage: z.string(), mode: z.enum(['snapshot', 'suspend', 'stop']) }),
+  needs: backupNeeds,
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', backup: 'Write the backup', check: 'Find it on the storage' },
+      done: '{guest} backed up to {storage}',
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', backup: 'Escribir el respaldo', check: 'Buscarlo en el almacenamiento' },
+      done: 'Se respaldó {guest} en {storage}',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, words } = context
+    const { storage, mode, vmid } = payload
+    const guest = await locateGuest(context)
+    // By default Proxmox would delete older backups according to the retention of the storage.
+    const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
+    const { starttime } = await runTask(context, 'backup', {
+      guest,
+      type: 'vzdump',
+      send: () => proxmox.backUp(guest, params),
+    })
+    return step('check', async () => {
+      const volumes = await proxmox.storageContents(guest.node, storage, 'backup')
+      const backup = volumes.findLast((volume) => volume.vmid === vmid && (volume.ctime ?? 0) >= starttime)
+      if (!backup) throw new Refused('not-there-after', { what: `${words.guests.backup} (${storage})` })
+      return {
+        values: { guest: guestTitle(payload), storage },
+        fields: [
+          { name: words.guests.backup, value: backupId(backup) },
+          { name: words.labels.size, value: formatSize(backup.size) },
+        ],
+        actions: [guestButton('backup verify', vmid, words)],
+      }
+    })
+  },
+  leftovers: describeGuestNow,
+})

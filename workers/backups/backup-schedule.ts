@@ -1,0 +1,51 @@
+import { z } from 'zod'
+import { backupNeeds } from '../../src/cluster/backups/backups.ts'
+import { markOf } from '../../src/cluster/guests/create/create-guest.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { moment } from '../../src/core/time.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Creates a backup job of Proxmox, which runs it by its schedule, with or without Quorum. */
+export default defineWorker({
+  payload: z.record(z.string(), z.union([z.string(), z.boolean()]).optional()),
+  needs: [
+    ...backupNeeds,
+    { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
+    { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] },
+  ],
+  locks: () => ['backup-jobs'],
+  text: {
+    en: {
+      steps: { name: 'Choose an id', create: 'Create the backup job', check: 'Check it' },
+      done: 'Backup job {id} scheduled',
+    },
+    es: {
+      steps: { name: 'Elegir un id', create: 'Crear el trabajo de respaldo', check: 'Comprobarlo' },
+      done: 'Trabajo de respaldo {id} programado',
+    },
+  },
+  async run({ payload, proxmox, job, step, change, words }) {
+    const comment = markOf(job.id)
+    const find = async () => (await proxmox.backupJobs()).find((one) => one.comment === comment)
+    const id = await step('name', async () => {
+      const numbers = (await proxmox.backupJobs()).map((one) => Number(/^quorum-(\d+)$/.exec(one.id)?.[1] ?? 0))
+      return `quorum-${Math.max(0, ...numbers) + 1}`
+    })
+    await change('create', {
+      call: 'POST /cluster/backup',
+      id,
+      isDone: async () => (await find()) !== undefined,
+      send: () => proxmox.createBackupJob({ ...payload, id, comment, 'notes-template': '{{guestname}}' }),
+    })
+    return step('check', async () => {
+      const created = await find()
+      if (!created) throw new Refused('not-there-after', { what: id })
+      const next = created['next-run']
+      return {
+        values: { id: created.id },
+        fields: optionalField(words.guests.nextRun, next && moment(next * 1000, job)),
+      }
+    })
+  },
+})

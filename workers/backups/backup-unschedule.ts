@@ -1,0 +1,30 @@
+import { z } from 'zod'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Removes a backup job of Proxmox. Its backups stay. */
+export default defineWorker({
+  payload: z.object({ id: z.string() }),
+  needs: [{ path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] }],
+  locks: () => ['backup-jobs'],
+  text: {
+    en: {
+      steps: { remove: 'Remove the backup job', check: 'Check the backup jobs' },
+      done: 'Backup job {id} removed',
+      refusals: { 'still-scheduled': { says: 'Proxmox still lists the backup job {id}.', hint: 'backup schedule' } },
+    },
+    es: {
+      steps: { remove: 'Quitar el trabajo de respaldo', check: 'Comprobar los trabajos de respaldo' },
+      done: 'Trabajo de respaldo {id} eliminado',
+      refusals: {
+        'still-scheduled': { says: 'Proxmox todavía muestra el trabajo de respaldo {id}.', hint: 'backup schedule' },
+      },
+    },
+  },
+  async run({ payload: { id }, proxmox, step, change }) {
+    const isDone = async () => (await proxmox.backupJobs()).every((job) => job.id !== id)
+    await change('remove', { call: 'DELETE /cluster/backup/{id}', id, isDone, send: () => proxmox.deleteBackupJob(id) })
+    if (!(await step('check', isDone))) throw new Refused('still-scheduled', { id })
+    return { values: { id } }
+  },
+})

@@ -1,0 +1,166 @@
+import { z } from 'zod'
+import { findSharedDevices, isolationParams } from '../../src/cluster/backups/isolation.ts'
+import { needsRoot, RestoreOrder, restoreCopy, restoreNeeds } from '../../src/cluster/backups/restore.ts'
+import { describeLeftGuests, isCreatedBy } from '../../src/cluster/guests/create/create-guest.ts'
+import { hasAgent } from '../../src/cluster/guests/guest.ts'
+import { runTask, taskType, type WithSteps } from '../../src/cluster/guests/guest-job.ts'
+import { asksAgent } from '../../src/cluster/guests/network.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import { PveError } from '../../src/proxmox/errors.ts'
+import type { GuestRef } from '../../src/proxmox/port.ts'
+import { parseUpid } from '../../src/proxmox/tasks/upid.ts'
+
+/** Restores a backup as a copy without network, boots the copy, and deletes it again, also if the job fails or is cancelled. */
+export default defineWorker({
+  payload: RestoreOrder.extend({
+    /** The title of the guest that the backup is of. */
+    original: z.string(),
+    /** How long the guest agent may take to answer. */
+    timeoutSeconds: z.int(),
+  }),
+  needs: [...restoreNeeds, asksAgent, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  needsRoot,
+  locks: () => [],
+  text: {
+    en: {
+      steps: {
+        choose: 'Choose a VMID',
+        create: 'Restore a copy',
+        isolate: 'Disconnect it from the network',
+        start: 'Start it',
+        boot: 'Wait for its guest agent',
+        stop: 'Stop it',
+        delete: 'Delete the copy',
+      },
+      done: 'Backup of {original}: {result}',
+      words: {
+        booted: 'restored and booted',
+        started: 'started, boot not verified',
+        restored: 'restored, not started',
+        noAgent: 'It has no guest agent that could confirm the boot.',
+        noAnswer: 'Its guest agent did not answer within {seconds} s: {reason}',
+        shared: 'It would use the same devices or disks as the original: {keys}.',
+        deleted: '{vmid} (the copy was deleted)',
+      },
+    },
+    es: {
+      steps: {
+        choose: 'Elegir un VMID',
+        create: 'Restaurar una copia',
+        isolate: 'Desconectarla de la red',
+        start: 'Iniciarla',
+        boot: 'Esperar a su guest agent',
+        stop: 'Detenerla',
+        delete: 'Eliminar la copia',
+      },
+      done: 'Respaldo de {original}: {result}',
+      words: {
+        booted: 'se restauró y arrancó',
+        started: 'se inició, arranque sin verificar',
+        restored: 'se restauró, no se inició',
+        noAgent: 'No tiene un guest agent que confirme el arranque.',
+        noAnswer: 'Su guest agent no respondió en {seconds} s: {reason}',
+        shared: 'Usaría los mismos dispositivos o discos que el original: {keys}.',
+        deleted: '{vmid} (la copia se eliminó)',
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, job, step, change, until, say } = context
+    const guest = await restoreCopy(context)
+    const { vmid } = guest
+    const readIsolation = async () => isolationParams(guest, await proxmox.guestConfig(guest))
+    const isIsolated = async () => Object.keys(await readIsolation()).length === 0
+
+    const { result, warnings } = await boot()
+    await deleteCopy(context, guest, () => isCreatedBy(proxmox, guest, job.id), 1)
+    if (await isCreatedBy(proxmox, guest, job.id)) throw new Refused('still-set', { what: payload.name, vmid })
+    return {
+      values: { original: payload.original, result },
+      fields: [{ name: 'VMID', value: say('deleted', { vmid }) }],
+      warnings,
+    }
+
+    async function boot() {
+      const notStarted = (keys: string[]) => ({
+        result: say('restored'),
+        warnings: [say('shared', { keys: keys.join(', ') })],
+      })
+      if (payload.rootOnlyKeys) return notStarted(payload.rootOnlyKeys)
+      await change('isolate', {
+        call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
+        id: String(vmid),
+        isDone: isIsolated,
+        send: async () => proxmox.updateGuest(guest, await readIsolation()),
+      })
+      const { shared, canAnswer } = await step('start', async () => {
+        if (!(await isIsolated())) throw new Refused('not-there-after', { what: 'link_down=1' })
+        const config = await proxmox.guestConfig(guest)
+        return {
+          shared: await findSharedDevices(proxmox, guest, config),
+          canAnswer: guest.kind === 'qemu' && hasAgent({ guest, config }),
+        }
+      })
+      if (shared.length > 0) return notStarted(shared)
+      await runTask(context, 'start', {
+        guest,
+        type: taskType(guest, 'start'),
+        send: () => proxmox.guestPower(guest, 'start'),
+      })
+      return canAnswer ? step('boot', waitForAgent) : { result: say('started'), warnings: [say('noAgent')] }
+    }
+
+    async function waitForAgent() {
+      const seconds = payload.timeoutSeconds
+      let reason = ''
+      const ask = () =>
+        proxmox.guestAddresses(guest).catch((error: Error) => {
+          reason = error instanceof PveError ? error.text : error.message
+          return undefined
+        })
+      if (await until(ask, { everyMs: 2000, withinMs: seconds * 1000 })) return { result: say('booted'), warnings: [] }
+      return { result: say('started'), warnings: [say('noAnswer', { seconds, reason })] }
+    }
+  },
+  async cleanUp(context, upids) {
+    const { payload, proxmox, job } = context
+    const restores = upids.map(parseUpid).filter(({ type }) => type === taskType(payload, 'restore'))
+    const last = restores.sort((a, b) => a.starttime - b.starttime).at(-1)
+    if (!last || (await proxmox.nextId(Number(last.id))).free) return
+    const guest = { node: last.node, kind: payload.kind, vmid: Number(last.id) }
+    // A restore that fails or is interrupted leaves a VM without any settings.
+    const isEmpty = async (): Promise<boolean> =>
+      Object.keys(await proxmox.guestConfig(guest)).every((key) => key === 'digest')
+    await deleteCopy(context, guest, async () => (await isCreatedBy(proxmox, guest, job.id)) || isEmpty(), 2)
+  },
+  leftovers: describeLeftGuests,
+})
+
+/** Nobody approves this deletion, so `isOurs` must prove that this job has created the guest. */
+async function deleteCopy(
+  context: WithSteps<'stop' | 'delete'>,
+  guest: GuestRef,
+  isOurs: () => Promise<boolean>,
+  round: number,
+): Promise<void> {
+  const { proxmox, step } = context
+  const isRunning = async (): Promise<boolean> => {
+    if (!(await isOurs())) throw new Refused('vmid-taken', { vmid: guest.vmid })
+    return (await proxmox.guestState(guest)).status !== 'stopped'
+  }
+  if (await step('stop', isRunning, round)) {
+    await runTask(context, 'stop', {
+      guest,
+      round,
+      type: taskType(guest, 'stop'),
+      send: () => proxmox.guestPower(guest, 'stop'),
+    })
+  }
+  await runTask(context, 'delete', {
+    guest,
+    round,
+    type: taskType(guest, 'destroy'),
+    send: () => proxmox.deleteGuest(guest),
+  })
+}

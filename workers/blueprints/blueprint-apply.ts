@@ -1,0 +1,86 @@
+import { z } from 'zod'
+import { findVolume } from '../../src/cluster/storage/volumes.ts'
+import { fill } from '../../src/core/language.ts'
+import { leftOfParts } from '../../src/core/parts.ts'
+import { defineWorker, type JobRequest, type Worker } from '../../src/core/worker.ts'
+import { numbered } from '../../src/features/blueprints/describe.ts'
+import type { Job } from '../../src/features/blueprints/step.ts'
+import type { Proxmox } from '../../src/proxmox/port.ts'
+import cephSetup from '../ceph/ceph-setup.ts'
+import clusterCreate from '../cluster/cluster-create.ts'
+import clusterJoin from '../cluster/cluster-join.ts'
+import vmCreate from '../guests/vm-create.ts'
+import haConfig from '../ha/ha-config.ts'
+import storageAdd from '../storage/storage-add.ts'
+import storageDownload from '../storage/storage-download.ts'
+
+/** The workers that do the steps of a blueprint. */
+const workers = {
+  'ceph-setup': cephSetup,
+  'cluster-create': clusterCreate,
+  'cluster-join': clusterJoin,
+  'ha-config': haConfig,
+  'storage-add': storageAdd,
+  'storage-download': storageDownload,
+  'vm-create': vmCreate,
+} as unknown as Record<Job['worker'], Worker>
+const names = Object.keys(workers) as Job['worker'][]
+
+const part = z.object({ worker: z.enum(names), title: z.string(), payload: z.unknown() })
+type Part = z.output<typeof part>
+
+const requestOf = ({ worker, payload }: Part): JobRequest => workers[worker].job(payload)
+
+/**
+ * Applies the steps of a blueprint in order, each with its own worker, and stops at the first that fails. What exists
+ * in the meantime is not changed.
+ */
+export default defineWorker({
+  payload: z.object({ name: z.string(), parts: z.array(part).min(1) }),
+  needs: Object.values(workers).flatMap(({ needs }) => needs ?? []),
+  parts: (payload) => payload.parts.map(requestOf),
+  locks: (payload) => [...new Set(payload.parts.map(requestOf).flatMap((one) => one.worker.locks(one.payload)))],
+  text: {
+    en: {
+      steps: { parts: 'Apply the steps' },
+      done: 'Blueprint {name} applied: {count} steps',
+      words: { running: 'running', done: 'done', existed: 'already done' },
+    },
+    es: {
+      steps: { parts: 'Aplicar los pasos' },
+      done: 'Plano {name} aplicado: {count} pasos',
+      words: { running: 'en curso', done: 'hecho', existed: 'ya estaba hecho' },
+    },
+  },
+  async run({ payload, proxmox, job, step, part, shows, say }) {
+    const warnings: string[] = []
+    for (const [i, one] of payload.parts.entries()) {
+      const name = numbered(one.title, i)
+      await shows([{ name, value: say('running') }])
+      // Checked before the step starts and stored: after a crash, the step's own worker finds what it has created.
+      if (await step('parts', () => isThere(proxmox, one), i + 1)) {
+        await shows([{ name, value: say('existed') }])
+        continue
+      }
+      const request = requestOf(one)
+      const outcome = await part({ n: i + 1, of: payload.parts.length }, request)
+      const done = fill(request.worker.text[job.language].done, outcome.values)
+      await shows([{ name, value: `${say('done')}: ${done}` }])
+      warnings.push(...(outcome.warnings ?? []))
+    }
+    return { values: { name: payload.name, count: payload.parts.length }, warnings }
+  },
+  leftovers: ({ payload, ...rest }) => leftOfParts(payload.parts.map(requestOf), rest),
+})
+
+/** Whether somebody has created the same in the meantime. Other workers check this on their own. */
+async function isThere(proxmox: Proxmox, { worker, payload }: Part): Promise<boolean> {
+  const { vmid, name, storage, content, node } = payload as Record<string, string | number>
+  if (worker === 'vm-create') {
+    const { guests } = await proxmox.resources()
+    return guests.some((guest) => guest.vmid === vmid && guest.name === name)
+  }
+  if (worker === 'cluster-create') return (await proxmox.clusterStatus()).cluster?.name === name
+  if (worker !== 'storage-download') return false
+  return (await findVolume(proxmox, String(node), `${storage}:${content}/${name}`)) !== undefined
+}

@@ -1,0 +1,105 @@
+import { z } from 'zod'
+import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
+import type { Field } from '../../src/core/message.ts'
+import { leftOfParts } from '../../src/core/parts.ts'
+import { defineWorker, partOf } from '../../src/core/worker.ts'
+import { numbered } from '../../src/features/blueprints/describe.ts'
+import type { DrillReport } from '../../src/features/drills/report/report.ts'
+import drill from '../drills/drill.ts'
+
+const expectedDrill = z.object({
+  title: z.string(),
+  drill: drill.payload,
+  /** Maximum downtime of the expected guests, in seconds. */
+  within: z.int(),
+  expect: z.array(z.object({ sid: z.string(), name: z.string(), to: z.string() })),
+})
+type ExpectedDrill = z.output<typeof expectedDrill>
+
+/**
+ * Runs the drills of a blueprint one after another and compares the results with the expected ones. It stops after a
+ * failed drill, so that a faulty cluster is not disturbed further.
+ */
+export default defineWorker({
+  payload: z.object({ name: z.string(), drills: z.array(expectedDrill).min(1) }),
+  needs: drill.needs ?? [],
+  parts: ({ drills }) => drills.map((expected) => drill.job(expected.drill)),
+  locks: ({ drills }) => [...new Set(drills.flatMap((expected) => drill.locks(expected.drill)))],
+  text: {
+    en: {
+      steps: { drills: 'Drills' },
+      done: 'Validation of blueprint {name}: {result}',
+      words: {
+        running: 'running',
+        waits: 'not started',
+        passed: 'passed',
+        failed: 'FAILED',
+        met: '{name} recovered on {to} in {seconds} s (expected: {to}, within {within} s)',
+        missed: '{name}: {seen} (expected: {to}, within {within} s)',
+        ran: 'recovered on {node} in {seconds} s',
+        nowhere: 'not recovered',
+        stopped: 'stopped: {why}',
+        other: 'not everything happened as predicted. See: drill report {id}',
+      },
+    },
+    es: {
+      steps: { drills: 'Simulacros' },
+      done: 'Validación del plano {name}: {result}',
+      words: {
+        running: 'en curso',
+        waits: 'sin empezar',
+        passed: 'superada',
+        failed: 'FALLIDA',
+        met: '{name} recuperada en {to} en {seconds} s (esperado: {to}, en {within} s)',
+        missed: '{name}: {seen} (esperado: {to}, en {within} s)',
+        ran: 'recuperada en {node} en {seconds} s',
+        nowhere: 'no se recuperó',
+        stopped: 'detenido: {why}',
+        other: 'no todo ocurrió como estaba previsto. Mira: drill report {id}',
+      },
+    },
+  },
+  async run({ payload, job, drills, part, step, shows, say }) {
+    const { name } = payload
+    const fields: Field[] = payload.drills.map(({ title }, i) => ({ name: numbered(title, i), value: say('waits') }))
+    const warnings: string[] = []
+    for (const [i, expected] of payload.drills.entries()) {
+      const field = fields[i]!
+      await shows([{ ...field, value: say('running') }])
+      await part({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill))
+      const id = partOf(job.id, i + 1)
+      const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === id)
+      const { passed, lines } = await step('drills', async () => compare(expected, await findReport(), id), i + 1)
+      field.value = [say(passed ? 'passed' : 'failed'), ...lines].join('\n')
+      await shows([field])
+      if (passed) continue
+      warnings.push(`${expected.title}: ${lines.join('; ')}`)
+      break
+    }
+    const result = say(warnings.length === 0 ? 'passed' : 'failed')
+    return { values: { name, result }, fields, warnings }
+
+    /** Compares the report of a drill with what the blueprint expects. */
+    function compare({ expect, within }: ExpectedDrill, report: DrillReport | undefined, id: string) {
+      const guests = expect.map(({ sid, name, to }) => {
+        const { to: node, downSeconds: seconds } = report?.guests.find((guest) => guest.sid === sid) ?? {}
+        const about = { name, to, within, seconds }
+        if (node === to && seconds !== undefined && seconds <= within) return { isMet: true, line: say('met', about) }
+        const seen = node === undefined ? say('nowhere') : say('ran', { node, seconds: seconds ?? '?' })
+        return { isMet: false, line: say('missed', { ...about, seen }) }
+      })
+      const lines = guests.map(({ line }) => line)
+      const areMet = guests.every(({ isMet }) => isMet)
+      const isAsPredicted = report?.verdict === 'passed'
+      if (report?.stop !== undefined) lines.push(say('stopped', { why: report.stop }))
+      else if (areMet && !isAsPredicted) lines.push(say('other', { id }))
+      return { passed: areMet && isAsPredicted, lines }
+    }
+  },
+  cleanUp: cleanUpNoout,
+  leftovers: ({ payload, ...rest }) =>
+    leftOfParts(
+      payload.drills.map((expected) => drill.job(expected.drill)),
+      rest,
+    ),
+})

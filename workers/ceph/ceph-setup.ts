@@ -1,0 +1,151 @@
+import { z } from 'zod'
+import { listCountedChecks } from '../../src/cluster/ceph/problems.ts'
+import { setupCommand } from '../../src/cluster/ceph/setup/arguments.ts'
+import { ChosenDisk, describeDisk, isSameDisk } from '../../src/cluster/ceph/setup/disks.ts'
+import { planLayout, SetupRequest } from '../../src/cluster/ceph/setup/layout.ts'
+import { createOsd, createOsdNeed, wipeDisk } from '../../src/cluster/ceph/setup/osds.ts'
+import { chooseInstallOptions, installCeph } from '../../src/cluster/ceph/setup/packages.ts'
+import { chooseRelease } from '../../src/cluster/ceph/setup/release.ts'
+import {
+  addStorage,
+  createManager,
+  createMonitor,
+  createPool,
+  initCeph,
+} from '../../src/cluster/ceph/setup/services.ts'
+import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
+import { readStatus, startsWithinMs, waitFor } from '../../src/cluster/ceph/setup/wait.ts'
+import { terminalNeed } from '../../src/cluster/nodes/install-packages.ts'
+import { installRefusals } from '../../src/cluster/nodes/install-texts.ts'
+import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { requestEach } from '../../src/core/parallel.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+const setupEvents = ['ceph.unhealthy', 'ceph.unavailable', 'ceph.degraded', 'ceph.mon-down', 'ceph.osd-down']
+const setupTakesMs = 3600_000
+
+/** Creates what is missing of Ceph, from the packages to the storage. It removes nothing, so a failed setup can be repeated. */
+export default defineWorker({
+  payload: z.object({
+    request: SetupRequest,
+    /** A blueprint cannot see the disks of hosts that have not joined yet, so it confirms any that are empty. */
+    confirmedDisks: z.union([z.array(ChosenDisk), z.literal('any-empty')]),
+    /** Without it the job chooses the release, as it must for hosts that have not joined yet. */
+    confirmedRelease: z.string().optional(),
+    hasRoot: z.boolean(),
+  }),
+  needs: [
+    terminalNeed,
+    createOsdNeed,
+    { rootOnly: 'PUT /nodes/{node}/disks/wipedisk' },
+    { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
+    { path: '/storage', privileges: ['Datastore.Allocate', 'Datastore.Audit'] },
+  ],
+  needsRoot: ({ hasRoot }) => hasRoot,
+  locks: () => ['ceph', 'cluster'],
+  unstoppable: true,
+  text: {
+    en: {
+      steps: {
+        check: 'Check nodes, disks and network',
+        install: 'Install the packages',
+        init: 'Create the configuration',
+        monitor: 'Create the monitors',
+        manager: 'Create the managers',
+        wipe: 'Wipe the approved disks',
+        osd: 'Create the OSDs',
+        pool: 'Create the pool and its storage',
+        verify: 'Check the storage on every node',
+      },
+      done: 'Ceph storage {storage} set up: {upCount} of {osdCount} OSDs up',
+      words: {
+        reports: 'Ceph reports: {checks}. See `ceph status`.',
+        installed: 'Ceph is installed on {nodes}. Repeating the command continues with what is missing.',
+        unknown: 'It is unknown whether Ceph is installed on {nodes}: no answer.',
+        created: 'Monitors: {monitorCount}. OSDs: {osdCount}.',
+      },
+      refusals: installRefusals.en,
+    },
+    es: {
+      steps: {
+        check: 'Revisar nodos, discos y red',
+        install: 'Instalar los paquetes',
+        init: 'Crear la configuración',
+        monitor: 'Crear los monitores',
+        manager: 'Crear los managers',
+        wipe: 'Borrar los discos aprobados',
+        osd: 'Crear los OSD',
+        pool: 'Crear el pool y su almacenamiento',
+        verify: 'Revisar el almacenamiento en cada nodo',
+      },
+      done: 'Almacenamiento Ceph {storage} instalado: {upCount} de {osdCount} OSD activos',
+      words: {
+        reports: 'Ceph informa: {checks}. Mira `ceph status`.',
+        installed: 'Ceph está instalado en {nodes}. Si repites el comando, continúa con lo que falta.',
+        unknown: 'No se sabe si Ceph está instalado en {nodes}: no hay respuesta.',
+        created: 'Monitores: {monitorCount}. OSD: {osdCount}.',
+      },
+      refusals: installRefusals.es,
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, job, step, say, signal } = context
+    const { request, confirmedDisks, confirmedRelease } = payload
+    const { layout, installOptions } = await step('check', async () => {
+      const survey = await readSurvey(proxmox, job.cluster, request.nodes, signal)
+      const layout = planLayout(survey, request)
+      const other = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
+      if (other) throw new Refused('ceph-disk-changed', { node: other.node, disk: describeDisk(other) })
+
+      const release = await chooseRelease(proxmox, survey, confirmedRelease ?? request.release)
+      return { layout, installOptions: await chooseInstallOptions(proxmox, layout.installNodes, release) }
+    })
+    const { storage, disks } = layout
+
+    await installCeph(context, layout.installNodes, installOptions, setupCommand(request))
+    // A new Ceph is unhealthy until it has its OSDs.
+    if (layout.monitorNodes.length > 0) await context.expectChanges([{ kinds: setupEvents }], { forMs: setupTakesMs })
+    if (layout.needsInit) await initCeph(context, layout)
+    for (const [i, node] of layout.monitorNodes.entries()) await createMonitor(context, node, i + 1)
+    for (const [i, node] of layout.managerNodes.entries()) await createManager(context, node, i + 1)
+    for (const [i, disk] of disks.filter(({ hasData }) => hasData).entries()) await wipeDisk(context, disk, i + 1)
+    for (const [i, disk] of disks.entries()) await createOsd(context, 'osd', disk, i + 1)
+    if (layout.storageStep === 'create-pool') await createPool(context, layout)
+    if (layout.storageStep === 'add-storage') await addStorage(context, layout)
+
+    return step('verify', async () => {
+      const { fields, warnings } = await checkEveryNode(storage, context)
+      const status = await waitFor(context, startsWithinMs, () => readStatus(proxmox, layout.firstNode))
+      if (!status) throw new Refused('ceph-not-answering')
+      const checks = listCountedChecks(status).map(({ message }) => message)
+      if (checks.length > 0) warnings.push(say('reports', { checks: checks.join('; ') }))
+      return { values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount }, fields, warnings }
+    })
+  },
+  async leftovers({ proxmox, results, say }) {
+    if (!('check' in results)) return []
+
+    // The cluster lists the versions of Ceph only once it is initialized, so each node is asked.
+    const { members } = await proxmox.clusterStatus()
+    const names = members.map(({ name }) => name).sort()
+    const nodes = await requestEach(names, async (name) => ({
+      name,
+      ceph: await proxmox.cephState(name).catch(() => ({ state: 'unknown' as const })),
+    }))
+
+    const lines: string[] = []
+    const installed = nodes.filter(({ ceph }) => ceph.state !== 'unknown' && ceph.state !== 'not-installed')
+    if (installed.length > 0) lines.push(say('installed', { nodes: installed.map(({ name }) => name).join(', ') }))
+    const unread = nodes.filter(({ ceph }) => ceph.state === 'unknown')
+    if (unread.length > 0) lines.push(say('unknown', { nodes: unread.map(({ name }) => name).join(', ') }))
+    const status = nodes.map(({ ceph }) => ceph).find((ceph) => ceph.state === 'running')?.status
+    if (status) lines.push(say('created', { monitorCount: status.monitors.length, osdCount: status.osdCount }))
+    return lines
+  },
+})
+
+function isConfirmed(disk: ChosenDisk, confirmed: ChosenDisk[] | 'any-empty'): boolean {
+  if (confirmed === 'any-empty') return !disk.hasData
+  return confirmed.some((one) => isSameDisk(one, disk) && (one.hasData || !disk.hasData))
+}

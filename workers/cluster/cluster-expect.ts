@@ -1,0 +1,75 @@
+import { z } from 'zod'
+import { pasteTimes, refuseIfPowered } from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import { askToPaste } from '../../src/cluster/nodes/paste.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { commandButton } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import type { ClusterStatus } from '../../src/proxmox/port.ts'
+
+const maxButtonCount = 4
+
+/** Gives a person the line that lowers the expected votes, for which Proxmox has no API, and waits for quorum. */
+export default defineWorker({
+  payload: z.object({ node: z.string(), voteCount: z.int(), offline: z.array(z.string()) }),
+  needs: [reads.cluster],
+  // It must not wait for `cluster`: a drill that has lost its node holds that lock for hours.
+  locks: () => ['expected-votes'],
+  text: {
+    en: {
+      steps: { check: 'Check the dead nodes', wait: 'Wait for you to run the line in the thread' },
+      done: 'The cluster has quorum again: {online} online',
+      words: {
+        temporary:
+          'This lasts until corosync restarts or reloads its configuration. Until most nodes are back, do not add or remove a node or edit corosync.conf: quorum would be lost again, and a node with HA guests would reset itself.',
+        returning:
+          'A node that returns takes over the lowered number. Power on repaired nodes one at a time, with their network connected.',
+        next: 'Next steps for {node}',
+      },
+      refusals: {
+        'still-no-quorum': { says: 'The cluster still has no quorum after 15 minutes.', hint: 'cluster expect' },
+        'votes-changed': { says: '{node} is back, so the line is outdated. Do not run it.', hint: 'quorum' },
+      },
+    },
+    es: {
+      steps: { check: 'Revisar los nodos caídos', wait: 'Esperar a que ejecutes la línea del hilo' },
+      done: 'El clúster tiene quórum otra vez: {online} en línea',
+      words: {
+        temporary:
+          'Esto dura hasta que corosync se reinicie o recargue su configuración. Hasta que vuelva la mayoría de los nodos, no agregues ni quites nodos ni edites corosync.conf: se perdería otra vez el quórum, y un nodo con guests en HA se reiniciaría solo.',
+        returning:
+          'Un nodo que vuelve adopta el número reducido. Enciende los nodos reparados de uno en uno, con su red conectada.',
+        next: 'Siguientes pasos para {node}',
+      },
+      refusals: {
+        'still-no-quorum': { says: 'El clúster sigue sin quórum después de 15 minutos.', hint: 'cluster expect' },
+        'votes-changed': { says: '{node} volvió, así que la línea ya no sirve. No la ejecutes.', hint: 'quorum' },
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, drills, step, until, say } = context
+    const { node, voteCount, offline } = payload
+    await step('check', () => refuseIfPowered(drills, offline))
+    const findQuorum = async (): Promise<ClusterStatus | undefined> => {
+      const status = await proxmox.clusterStatus({ avoid: offline }).catch(() => undefined)
+      const returned = status?.members.find(({ name, online }) => online && offline.includes(name))
+      if (returned) throw new Refused('votes-changed', { node: returned.name })
+      return status?.cluster?.quorate ? status : undefined
+    }
+    return step('wait', async () => {
+      const status = await askToPaste(context, node, [`pvecm expected ${voteCount}`], () =>
+        until(findQuorum, pasteTimes),
+      )
+      if (!status) throw new Refused('still-no-quorum')
+      const online = status.members.filter((member) => member.online).map(({ name }) => name)
+      return {
+        values: { online: online.sort().join(', ') },
+        warnings: [say('temporary'), say('returning')],
+        actions: offline
+          .slice(0, maxButtonCount)
+          .map((name) => commandButton(`node recover ${name}`, say('next', { node: name }))),
+      }
+    })
+  },
+})

@@ -1,0 +1,117 @@
+import { z } from 'zod'
+import { clusterErrorsEn } from '../../src/cluster/nodes/membership/cluster-en.ts'
+import { clusterErrorsEs } from '../../src/cluster/nodes/membership/cluster-es.ts'
+import { formatAddress, ipOf, isNodeName, NewHost } from '../../src/cluster/nodes/membership/join-address.ts'
+import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
+import { openNewHostAccess } from '../../src/cluster/nodes/membership/new-host-access.ts'
+import { logInAsRoot, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
+import { Refused } from '../../src/core/errors.ts'
+import type { ProxmoxPort } from '../../src/core/ports.ts'
+import type { Sentence } from '../../src/core/refusal.ts'
+import type { Secret } from '../../src/core/secret.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import { CertificateMismatch } from '../../src/proxmox/errors.ts'
+import { isProxmoxVe } from '../../src/proxmox/http/login.ts'
+import clusterJoin from './cluster-join.ts'
+
+const { en, es } = clusterJoin.text
+
+/**
+ * Joins a host that is in no file: asks it for its name, then goes on as `cluster-join`. The requester enters both passwords.
+ * It declares no need for root, so any worker runs it, and the stored passwords are out of its reach.
+ */
+export default defineWorker({
+  payload: NewHost.extend({
+    ...forEachLink(() => z.string().optional()),
+    /** The requester agreed that data which only this host has is lost. */
+    lose: z.boolean(),
+  }),
+  needs: [{ path: '/', privileges: ['Sys.Audit'] }],
+  locks: () => ['cluster'],
+  unstoppable: true,
+  text: {
+    en: {
+      ...en,
+      steps: { identify: 'Log in on the new host', ...en.steps },
+      refusals: {
+        'root-password': { says: clusterErrorsEn['root-password'].says, hint: 'cluster join {address}' },
+      },
+    },
+    es: {
+      ...es,
+      steps: { identify: 'Iniciar sesión en el equipo nuevo', ...es.steps },
+      refusals: {
+        'root-password': { says: clusterErrorsEs['root-password'].says, hint: 'cluster join {address}' },
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step } = context
+    const { endpoint, fingerprint } = payload
+    const address = formatAddress(endpoint)
+    let password: Secret | undefined
+
+    try {
+      const name = await step('identify', identify)
+      const root = openNewHostAccess(payload, proxmox, { name, password })
+      return await clusterJoin.run({ ...context, root, payload: { ...payload, host: name } })
+    } catch (error) {
+      throw rewordError(error, endpoint)
+    }
+
+    async function identify(): Promise<string> {
+      const isProxmox = await isProxmoxVe({ endpoint, tls: { fingerprints: [fingerprint] } })
+      if (!isProxmox) throw new Refused('join-not-proxmox', { address })
+
+      const root = openNewHostAccess(payload, proxmox)
+      const place = { host: address }
+      password = await readRootPassword({ ...context, root }, 'identify', place)
+      const member = ipOf(proxmox.webUrl)
+      const client = await logInAsRoot(root, place, password, { member })
+      return readNewName(client, proxmox, payload).finally(() => client.close())
+    }
+  },
+  async leftovers(context) {
+    const host = context.results.identify
+    if (typeof host !== 'string') return []
+    return clusterJoin.leftovers!({ ...context, payload: { ...context.payload, host } })
+  },
+})
+
+/**
+ * The node name that the host reports. With the name of a member, it would be taken for that member.
+ * @throws Refused `join-bad-name`, `join-name-in-use`, `join-name-reserved`
+ */
+async function readNewName(host: ProxmoxPort, cluster: ProxmoxPort, newHost: NewHost): Promise<string> {
+  const address = formatAddress(newHost.endpoint)
+  const { members } = await host.clusterStatus()
+  const name = (members.find(({ local }) => local) ?? members[0])?.name
+  if (name === undefined || !isNodeName(name)) throw new Refused('join-bad-name', { address })
+
+  const isSame = (other: string): boolean => other.toLowerCase() === name.toLowerCase()
+  const status = await cluster.clusterStatus()
+  const member = status.members.map((one) => one.name).find(isSame)
+  if (member) throw new Refused('join-name-in-use', { address, node: member, cluster: status.cluster?.name })
+
+  const reserved = newHost.reservedNames.find(isSame)
+  if (reserved) throw new Refused('join-name-reserved', { address, node: reserved })
+  return name
+}
+
+/** The errors of `cluster-join` point to quorum.yaml, and suggest another try by a name that only that file could resolve. */
+function rewordError(error: unknown, endpoint: string): unknown {
+  const address = formatAddress(endpoint)
+  const cause = error instanceof Refused ? error.cause : error
+  const hasOtherCertificate =
+    cause instanceof CertificateMismatch && new URL(cause.endpoint).origin === new URL(endpoint).origin
+  if (hasOtherCertificate) return new Refused('join-certificate-changed', { address })
+  if (!(error instanceof Refused)) return error
+
+  const { code, values, raw } = error
+  if (code === 'root-password') return new Refused('root-password', { ...values, address }, { raw })
+
+  const hint = (clusterErrorsEn as Record<string, Sentence>)[code]?.hint ?? ''
+  const namesNode = hint.includes('cluster remove {host}')
+  if (namesNode || !hint.includes('cluster join {host}')) return error
+  return new Refused(code, { ...values, host: address }, { raw })
+}

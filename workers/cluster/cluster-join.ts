@@ -1,0 +1,127 @@
+import { z } from 'zod'
+import { readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
+import {
+  completeWithinMs,
+  createCertificate,
+  isMember,
+  waitForVote,
+  waitUntilComplete,
+} from '../../src/cluster/nodes/membership/joined-node.ts'
+import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
+import { startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/**
+ * Joins one host to the cluster. It has succeeded when a member sees its vote, the Proxmox task has ended, and the
+ * other nodes can use its API. That needs a certificate; if it is missing, a restart of pveproxy creates it.
+ */
+export default defineWorker({
+  payload: z.object({
+    host: z.string(),
+    ...forEachLink(() => z.string().optional()),
+    /** The requester agreed that data which only this host has is lost. */
+    lose: z.boolean(),
+    /** Another host joins right after this one, so the warning about two nodes is omitted. */
+    more: z.boolean().optional(),
+  }),
+  needs: [{ rootOnly: 'POST /cluster/config/join' }, { path: '/', privileges: ['Sys.Audit'] }],
+  locks: () => ['cluster'],
+  unstoppable: true,
+  text: {
+    en: {
+      steps: {
+        cluster: 'Check the cluster',
+        host: 'Check the host',
+        password: "Check root's password",
+        join: 'Join the cluster',
+        vote: 'Wait for its vote',
+        complete: 'Wait for its certificate and its API',
+        repair: 'Restart pveproxy',
+        repaired: 'Wait for its certificate',
+      },
+      done: '{host} joined cluster {cluster}; {by} confirms its vote',
+      words: {
+        fingerprint: 'Fingerprint of {node}',
+        links: 'Links',
+        wasThere: 'It was already a member. Nothing was changed.',
+        wasRepaired:
+          '{host} had a vote but no valid certificate, so the other nodes could not use its API. Restarting pveproxy on {host} created it.',
+        taskFailed:
+          'The Proxmox task ended with an error, although {host} has a vote and its API answers: {failure}. To complete its files: `pvecm updatecerts` on {host}',
+        two: 'The cluster has two nodes: if one fails, quorum is lost. To add a third: cluster join HOST',
+        pin: 'Add the new fingerprint of {host}, reported by {by}, under `tls: fingerprints:` of the cluster in quorum.yaml.',
+        unproven: '{host} does not show the certificate yet that the cluster has for it. To compare: pvenode cert info',
+        listed: '{host} is in the configuration of {cluster}, {state}',
+        on: 'online',
+        off: 'offline',
+      },
+    },
+    es: {
+      steps: {
+        cluster: 'Revisar el clúster',
+        host: 'Revisar el equipo',
+        password: 'Revisar la contraseña de root',
+        join: 'Unirse al clúster',
+        vote: 'Esperar su voto',
+        complete: 'Esperar su certificado y su API',
+        repair: 'Reiniciar pveproxy',
+        repaired: 'Esperar su certificado',
+      },
+      done: '{host} se unió al clúster {cluster}; {by} confirma su voto',
+      words: {
+        fingerprint: 'Huella digital de {node}',
+        links: 'Enlaces',
+        wasThere: 'Ya era miembro. No se cambió nada.',
+        wasRepaired:
+          '{host} tenía voto pero no un certificado válido, así que los otros nodos no podían usar su API. Al reiniciar pveproxy en {host} se creó.',
+        taskFailed:
+          'La tarea de Proxmox terminó con un error, aunque {host} tiene voto y su API responde: {failure}. Para completar sus archivos: `pvecm updatecerts` en {host}',
+        two: 'El clúster tiene dos nodos: si falla uno, se pierde el quórum. Para agregar un tercero: cluster join HOST',
+        pin: 'Agrega la huella digital nueva de {host}, informada por {by}, bajo `tls: fingerprints:` del clúster en quorum.yaml.',
+        unproven:
+          '{host} todavía no muestra el certificado que el clúster tiene para él. Para comparar: pvenode cert info',
+        listed: '{host} está en la configuración de {cluster}, {state}',
+        on: 'en línea',
+        off: 'fuera de línea',
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, shows, say } = context
+    const { host } = payload
+    const first = await step('cluster', async () => {
+      const membership = await readMembership(proxmox, host)
+      if (isMember(membership)) return { name: membership.cluster, member: membership.by }
+      const look = await readTargetCluster(proxmox, { avoid: [host] })
+      return { name: look.name, member: look.member, look }
+    })
+    const names = { host, cluster: first.name, member: first.member, job: context.job.id }
+    const task = first.look && (await startJoin(context, first.look, names))
+    try {
+      const membership = await step('vote', () => waitForVote(context, names, task))
+      const found = await step('complete', () => waitUntilComplete(context, first.look ? completeWithinMs : 0))
+      const node = found.answers ? found : await createCertificate(context, names, { task, failure: found.failure })
+      // Without this, the new node could not stand in for the others until the next minute.
+      await proxmox.learnNodes().catch(() => {})
+      await shows([{ name: say('fingerprint', { node: host }), value: node.fingerprint ?? '' }])
+      const warnings = [
+        ...(membership.nodes === 2 && !payload.more ? [say('two')] : []),
+        ...(found.answers ? [] : [say('wasRepaired', { host })]),
+        ...(found.answers && found.failure ? [say('taskFailed', { host, failure: found.failure })] : []),
+        ...(first.look || !found.answers ? [] : [say('wasThere')]),
+        ...(node.shown ? [] : [say('unproven', { host })]),
+        ...(context.root.isPinned({ host, cluster: context.job.cluster })
+          ? [say('pin', { host, by: membership.by })]
+          : []),
+      ]
+      return { values: { host, cluster: membership.cluster, by: membership.by }, warnings }
+    } finally {
+      await task?.client.close()
+    }
+  },
+  async leftovers({ payload: { host }, proxmox, say }) {
+    const membership = await readMembership(proxmox, host)
+    if (!membership?.listed) return []
+    return [say('listed', { host, cluster: membership.cluster, state: say(membership.online ? 'on' : 'off') })]
+  },
+})

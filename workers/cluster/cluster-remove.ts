@@ -1,0 +1,98 @@
+import { z } from 'zod'
+import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
+import { logInAsRoot, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { membershipChanges, membershipWithinMs } from '../../src/core/expected.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+const goneWithinMs = 30_000
+
+/** Removes a node from the cluster. It has succeeded when another member no longer lists it. */
+export default defineWorker({
+  payload: z.object({ node: z.string(), replication: z.literal('delete').optional() }),
+  needs: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
+  locks: () => ['cluster'],
+  text: {
+    en: {
+      steps: {
+        look: 'Check the node again',
+        password: "Ask for root's password",
+        replication: 'Delete the replication jobs',
+        remove: 'Remove it',
+        check: 'Verify the result',
+      },
+      done: '{node} removed from {cluster}. Reinstall it before you start it on this network again',
+      words: {
+        alive:
+          '{node} still has the keys of the cluster. Wipe its disks or reinstall it before you plug in its network cable.',
+        folder: 'Its old files remain. To delete them: rm -r /etc/pve/nodes/{node}',
+        left: '{node} is still a member',
+      },
+      refusals: {
+        'still-listed': {
+          says: 'Proxmox accepted the request, but {by} still lists {node} after {seconds} s.',
+          hint: 'cluster info',
+        },
+      },
+    },
+    es: {
+      steps: {
+        look: 'Revisar el nodo otra vez',
+        password: 'Pedir la contraseña de root',
+        replication: 'Borrar los trabajos de replicación',
+        remove: 'Quitarlo',
+        check: 'Verificar el resultado',
+      },
+      done: '{node} quitado de {cluster}. Reinstálalo antes de encenderlo otra vez en esta red',
+      words: {
+        alive:
+          '{node} todavía tiene las claves del clúster. Borra sus discos o reinstálalo antes de conectar su cable de red.',
+        folder: 'Sus archivos viejos quedan. Para borrarlos: rm -r /etc/pve/nodes/{node}',
+        left: '{node} todavía es miembro',
+      },
+      refusals: {
+        'still-listed': {
+          says: 'Proxmox aceptó la solicitud, pero {by} todavía muestra a {node} después de {seconds} s.',
+          hint: 'cluster info',
+        },
+      },
+    },
+  },
+  async run({ payload, proxmox, root, words, job, step, change, secret, until, say, expectChanges }) {
+    const { node, replication } = payload
+    const { cluster, witnesses, replicationJobs } = await step('look', () =>
+      checkRemoval(proxmox, node, { replication }),
+    )
+    const [by, other] = witnesses
+    const place = { host: by, cluster: job.cluster }
+    const password = await readRootPassword({ root, words, secret }, 'password', place)
+    const member = await logInAsRoot(root, place, password, { host: node })
+    const isGone = async (avoid: string[]) => !(await proxmox.votes({ avoid })).some(({ name }) => name === node)
+    try {
+      for (const [i, id] of replicationJobs.entries()) {
+        const isDone = async () => !(await proxmox.replicationPlans()).some((plan) => plan.id === id)
+        const send = () => member.deleteReplication(id)
+        await change('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
+      }
+      await expectChanges(membershipChanges(node), { forMs: membershipWithinMs })
+      await change('remove', {
+        call: 'DELETE /cluster/config/nodes/{node}',
+        id: node,
+        isDone: () => isGone([node]),
+        send: () => member.removeNode(node),
+      })
+    } finally {
+      await member.close()
+    }
+    return step('check', async () => {
+      const look = async () => (await isGone([node, by])) || undefined
+      const gone = await until(look, { everyMs: 1000, withinMs: goneWithinMs })
+      if (!gone) throw new Refused('still-listed', { node, by: other, seconds: goneWithinMs / 1000 })
+      return { values: { node, cluster }, warnings: [say('alive', { node }), say('folder', { node })] }
+    })
+  },
+  async leftovers({ payload: { node }, proxmox, say }) {
+    const listed = (await proxmox.votes({ avoid: [node] })).some(({ name }) => name === node)
+    return listed ? [say('left', { node })] : []
+  },
+})

@@ -1,0 +1,75 @@
+import { cleanUpNoout, listNooutLeftovers, nooutNeed, releaseNoout } from '../../src/cluster/ceph/noout.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import { armDeadManSwitch } from '../../src/features/drills/dead-man-switch.ts'
+import { findEarlyStop, injectFault, undoUnrecordedFault } from '../../src/features/drills/inject-fault.ts'
+import { drillJobTexts } from '../../src/features/drills/job-texts.ts'
+import { measure } from '../../src/features/drills/measure.ts'
+import { drillOrder } from '../../src/features/drills/order.ts'
+import { type Drill, type Prepared, prepareDrill } from '../../src/features/drills/prepare.ts'
+import { listLeftovers } from '../../src/features/drills/remains.ts'
+import { type DrillResult, reportDrill } from '../../src/features/drills/report/report.ts'
+import { reportOutcome } from '../../src/features/drills/report/report-card.ts'
+import { restore } from '../../src/features/drills/restore.ts'
+import { verify } from '../../src/features/drills/verify.ts'
+
+/**
+ * Runs a drill that people have approved: breaks a node on purpose, at most once, measures how its guests recover, and puts
+ * everything back. Each phase stores its result, so after a crash the next worker continues with the phase that was
+ * interrupted. docs/guide/drills.md explains the phases.
+ */
+export default defineWorker({
+  payload: drillOrder,
+  needs: [
+    reads.cluster,
+    reads.storages,
+    nooutNeed,
+    { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
+    { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
+  ],
+  restores: true,
+  locks: () => ['ha', 'cluster'],
+  text: drillJobTexts,
+
+  async run(context) {
+    const drill = await prepareDrill(context).catch(async (error) => {
+      if (error instanceof Refused) await undoUnrecordedFault(context)
+      throw error
+    })
+    try {
+      const result = await breakAndRestore(drill)
+      const report = await reportDrill(drill, result)
+      if (result.restored?.node !== 'still-down') {
+        const { fields = [], warnings = [], ...outcome } = reportOutcome(report, context.words)
+        const ceph = await releaseNoout(context, drill.nooutOwner)
+        return { ...outcome, fields: [...fields, ...ceph.fields], warnings: [...warnings, ...ceph.warnings] }
+      }
+      const { node, storage } = context.payload
+      throw storage === undefined ? new Refused('never-back', { node }) : new Refused('still-cut', { node, storage })
+    } finally {
+      drill.probes.stop()
+    }
+  },
+
+  cleanUp: cleanUpNoout,
+
+  async leftovers({ results, ...context }) {
+    const prepared = results.check as { result: Prepared } | undefined
+    const noout = await listNooutLeftovers(context.proxmox, results, context.job.language)
+    return [...(await listLeftovers(context, prepared?.result)), ...noout]
+  },
+})
+
+async function breakAndRestore(drill: Drill): Promise<DrillResult> {
+  const stop = await findEarlyStop(drill)
+  if (stop) {
+    const { at } = drill.baseline
+    return { measurements: { guests: {}, timeline: [], stop }, verification: { at, missing: [], ends: {} } }
+  }
+  await armDeadManSwitch(drill)
+  const fault = await injectFault(drill)
+  const measurements = await measure(drill, fault)
+  const restored = await restore(drill, fault, measurements)
+  return { restored, ...(await verify(drill, measurements, restored)) }
+}

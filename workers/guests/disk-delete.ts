@@ -1,0 +1,41 @@
+import { z } from 'zod'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { describeGuestNow, diskNeeds, GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { findVolume } from '../../src/cluster/storage/volumes.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Deletes an unused disk. Proxmox reuses keys such as `unused0`; the digest makes sure that it still names the same volume. */
+export default defineWorker({
+  payload: GuestId.extend({ disk: z.string(), volid: z.string(), digest: z.string().optional() }),
+  needs: [...diskNeeds, reads.storages],
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', delete: 'Delete the disk', check: 'Check the storage' },
+      done: '{guest}: disk {volid} deleted',
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', delete: 'Eliminar el disco', check: 'Comprobar el almacenamiento' },
+      done: '{guest}: disco {volid} eliminado',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, change } = context
+    const { disk, volid, digest, vmid } = payload
+    const guest = await locateGuest(context)
+    await change('delete', {
+      call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
+      id: String(vmid),
+      isDone: async () => parseConfig(await proxmox.guestConfig(guest)).unusedDisks.every((one) => one.volid !== volid),
+      send: () => proxmox.updateGuest(guest, { delete: disk, digest }),
+    })
+    return step('check', async () => {
+      if (await findVolume(proxmox, guest.node, volid)) throw new Refused('still-set', { what: volid, vmid })
+      return { values: { guest: guestTitle(payload), volid } }
+    })
+  },
+  leftovers: describeGuestNow,
+})

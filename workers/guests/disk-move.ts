@@ -1,0 +1,54 @@
+import { z } from 'zod'
+import { formatOf } from '../../src/cluster/guests/config/drives.ts'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import {
+  describeGuestNow,
+  diskNeeds,
+  GuestId,
+  locateGuest,
+  lockGuest,
+  runTask,
+} from '../../src/cluster/guests/guest-job.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Copies a disk to another storage. Proxmox deletes the old volume only when the guest uses the new one. */
+export default defineWorker({
+  payload: GuestId.extend({
+    disk: z.string(),
+    storage: z.string(),
+    format: z.string().optional(),
+    digest: z.string().optional(),
+  }),
+  needs: [...diskNeeds, reads.storages],
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', move: 'Copy the disk', check: 'Check the configuration' },
+      done: '{guest}: disk {disk} moved to {storage}',
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', move: 'Copiar el disco', check: 'Comprobar la configuración' },
+      done: '{guest}: disco {disk} movido a {storage}',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step } = context
+    const { disk, storage, format, digest } = payload
+    const guest = await locateGuest(context)
+    const send = () => proxmox.moveDisk(guest, disk, { storage, format, digest, delete: true })
+    await runTask(context, 'move', { guest, type: guest.kind === 'qemu' ? 'qmmove' : 'move_volume', send })
+    return step('check', async () => {
+      const { drives } = parseConfig(await proxmox.guestConfig(guest))
+      const moved = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
+      if (moved?.storage !== storage) throw new Refused('not-there-after', { what: `${disk}: ${storage}` })
+      if (format !== undefined && formatOf(moved) !== format)
+        throw new Refused('not-there-after', { what: `${disk}: ${format}` })
+      return { values: { guest: guestTitle(payload), disk, storage } }
+    })
+  },
+  leftovers: async (context) => [...(await describeGuestNow(context)), ...(await describeLeftCopies(context))],
+})

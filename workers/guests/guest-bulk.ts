@@ -1,0 +1,119 @@
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { BulkOrder, listNames } from '../../src/cluster/guests/selection.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { type MessageError, optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
+import { defineWorker, inRound, type JobRequest, type PartResult } from '../../src/core/worker.ts'
+import backupRun from '../backups/backup-run.ts'
+import guestKeep from './guest-keep.ts'
+import guestPower from './guest-power.ts'
+import snapshotCreate from './snapshot-create.ts'
+import snapshotDelete from './snapshot-delete.ts'
+
+const workers = {
+  'guest-power': guestPower,
+  'guest-keep': guestKeep,
+  'snapshot-create': snapshotCreate,
+  'snapshot-delete': snapshotDelete,
+  'backup-run': backupRun,
+}
+
+const partsOf = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
+  guests.map((guest) => workers[worker].job({ ...options, ...guest } as never))
+
+const mostListedReasons = 10
+
+/** Each reason is listed once, with its guests. @param errors one for each guest */
+function allFailed(guests: BulkOrder['guests'], errors: readonly MessageError[], words: Words): Refused {
+  const reasons = errors.map(({ says, raw = '' }) => `${says} ${raw}`.trim())
+  const lines = [...new Set(reasons)].map((reason) => {
+    const affected = guests.filter((_, i) => reasons[i] === reason)
+    return `${listNames(affected, words)}: ${reason}`
+  })
+  if (lines.length > mostListedReasons) lines.splice(mostListedReasons, lines.length, '…')
+  return new Refused('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]?.hint })
+}
+
+/** Runs the same job on many guests, a few at a time. One that fails does not stop the others: the card lists it with the reason. */
+export default defineWorker({
+  payload: BulkOrder,
+  // Each command also names the worker for a single guest, with its privileges.
+  needs: [reads.guests],
+  parts: partsOf,
+  locks: ({ guests }) => guests.flatMap(lockGuest),
+  text: {
+    en: {
+      steps: { each: 'Guests' },
+      done: '{title}: {result}',
+      words: {
+        count: '{done} of {count} done',
+        nothing: 'nothing to do',
+        skipped: 'Nothing to do for',
+        problems: 'Guests with a problem: {count}',
+        problem: 'Problem',
+        leftDone: 'Done: {names}',
+        leftFailed: 'Failed: {names}',
+        leftBegun: 'Begun, result unknown: {names}',
+        leftWaiting: 'Not begun: {names}',
+      },
+      refusals: {
+        'all-failed': { says: 'It failed for every guest (0 of {count} done).\n{reasons}', hint: '{nextStep}' },
+      },
+    },
+    es: {
+      steps: { each: 'Guests' },
+      done: '{title}: {result}',
+      words: {
+        count: '{done} de {count} listos',
+        nothing: 'nada que hacer',
+        skipped: 'Nada que hacer en',
+        problems: 'Guests con un problema: {count}',
+        problem: 'Problema',
+        leftDone: 'Listos: {names}',
+        leftFailed: 'Fallaron: {names}',
+        leftBegun: 'Empezados, con resultado desconocido: {names}',
+        leftWaiting: 'Sin empezar: {names}',
+      },
+      refusals: {
+        'all-failed': { says: 'Falló en todos los guests (0 de {count} listos).\n{reasons}', hint: '{nextStep}' },
+      },
+    },
+  },
+  async run({ payload, parallelParts, say, words }) {
+    const { guests, title, limit } = payload
+    const results = await parallelParts('each', partsOf(payload), limit)
+    const errors = results.flatMap(({ error }) => error ?? [])
+    if (errors.length === guests.length) throw allFailed(guests, errors, words)
+    const rows = results.flatMap(({ error, warnings = [] }, i) => {
+      const problem = (error ? [error.says, error.raw ?? ''] : warnings).join(' ').trim()
+      return problem === '' ? [] : [[guestTitle(guests[i]!), problem, error?.hint ?? '']]
+    })
+    const skipped = guests.filter((_, i) => results[i]?.isSkipped)
+    const outcome = {
+      values: {
+        title,
+        result: say(skipped.length === guests.length ? 'nothing' : 'count', {
+          done: guests.length - rows.length,
+          count: guests.length,
+        }),
+      },
+      fields: optionalField(say('skipped'), listNames(skipped, words)),
+    }
+    if (rows.length === 0) return outcome
+    const table = { columns: ['Guest', say('problem'), words.guests.nextStep], rows }
+    return { ...outcome, table, warnings: [say('problems', { count: rows.length })] }
+  },
+  async leftovers({ payload, results, say, words }) {
+    const stateOf = (n: number) => {
+      const stored = results[inRound('each', n)] as { result: PartResult } | undefined
+      if (stored) return stored.result.error ? 'leftFailed' : 'leftDone'
+      return `${n}/find` in results ? 'leftBegun' : 'leftWaiting'
+    }
+    return (['leftDone', 'leftFailed', 'leftBegun', 'leftWaiting'] as const).flatMap((state) => {
+      const guests = payload.guests.filter((_, i) => stateOf(i + 1) === state)
+      return guests.length === 0 ? [] : say(state, { names: listNames(guests, words) })
+    })
+  },
+})

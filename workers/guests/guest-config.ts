@@ -1,0 +1,79 @@
+import { z } from 'zod'
+import { ConfigChange, hasChange, paramsOfChanges } from '../../src/cluster/guests/config-change.ts'
+import { isCloudInitKey } from '../../src/cluster/guests/create/cloud-init.ts'
+import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { configNeeds, GuestId, guestButton, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { findGuest } from '../../src/core/guests/find.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
+
+/**
+ * Changes the configuration of a guest, and says for each change whether it is in effect. The request carries the digest of the
+ * configuration that the plan was made from, so Proxmox refuses it if somebody has changed anything since.
+ */
+export default defineWorker({
+  payload: GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) }),
+  needs: [...configNeeds, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', change: 'Change the configuration', check: 'Check what is in effect' },
+      done: '{guest} changed',
+      words: { live: '{change} (in effect now)', pending: '{change} (after a reboot)' },
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', change: 'Cambiar la configuración', check: 'Comprobar qué ya se aplicó' },
+      done: 'Se cambió {guest}',
+      words: { live: '{change} (ya se aplicó)', pending: '{change} (después de reiniciar)' },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, change, say, words } = context
+    const { changes, digest } = payload
+    const guest = await locateGuest(context)
+    const findMissing = async () => {
+      const config = await proxmox.guestConfig(guest)
+      return changes.find((one) => !hasChange(config, one))
+    }
+    await change('change', {
+      call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
+      id: String(guest.vmid),
+      isDone: async () => !(await findMissing()),
+      send: () => proxmox.updateGuest(guest, { ...paramsOfChanges(changes), digest }),
+    })
+    return step('check', async () => {
+      const [missing, pending, { status }] = await Promise.all([
+        findMissing(),
+        proxmox.pendingChanges(guest),
+        proxmox.guestState(guest),
+      ])
+      if (missing) throw new Refused('not-there-after', { what: `${missing.label}: ${missing.after}` })
+      const values = { guest: guestTitle(payload) }
+      if (status === 'stopped') return { values }
+      const isPending = ({ key }: ConfigChange) => isCloudInitKey(key) || pending.some((one) => one.key === key)
+      return {
+        values,
+        fields: changes.map((one) => ({
+          name: one.label,
+          value: say(isPending(one) ? 'pending' : 'live', { change: `${one.before} → ${one.after}` }),
+        })),
+        actions: changes.some(isPending) ? [guestButton('vm reboot', guest.vmid, words)] : [],
+      }
+    })
+  },
+  /** Proxmox keeps a change that it could not apply to the running guest. */
+  async leftovers({ payload, proxmox, job, say }) {
+    const guest = findGuest((await proxmox.resources()).guests, String(payload.vmid), job.cluster)
+    const [config, pending] = await Promise.all([proxmox.guestConfig(guest), proxmox.pendingChanges(guest)])
+    const made = payload.changes
+      .filter((one) => hasChange(config, one))
+      .map(({ key, label, after }) =>
+        say(pending.some((one) => one.key === key) ? 'pending' : 'live', { change: `${label}: ${after}` }),
+      )
+    const mayHaveAllocated = payload.changes.some((one) => diskKey.test(one.key) && !hasChange(config, one))
+    return mayHaveAllocated ? [...made, ...(await describeLeftCopies({ payload, proxmox, job }))] : made
+  },
+})

@@ -1,0 +1,61 @@
+import { z } from 'zod'
+import { expiryChange, expiryIn, expiryOf, scheduleExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { type ChangeEffect, defineWorker } from '../../src/core/worker.ts'
+import type { GuestRef, ProxmoxWriter } from '../../src/proxmox/port.ts'
+
+/** Sets or removes the expiry date in the description of a guest or of one of its snapshots. */
+export default defineWorker({
+  payload: GuestId.extend({
+    snapshot: z.string().optional(),
+    /** Seconds from now. Absent: it never expires. */
+    lifetime: z.int().optional(),
+  }),
+  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Config.Options', 'VM.Snapshot'] }],
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', change: 'Change the expiry date', check: 'Check the date' },
+      done: '{what} is kept',
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', change: 'Cambiar el vencimiento', check: 'Comprobar la fecha' },
+      done: 'Se conserva {what}',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, job, expiries, step, change, words } = context
+    const { snapshot, vmid } = payload
+    const at = expiryOf(context)
+    const guest = await locateGuest(context)
+    const effect =
+      snapshot === undefined ? expiryChange(proxmox, guest, at) : snapshotExpiryChange(proxmox, guest, snapshot, at)
+    await change('change', effect)
+    return step('check', async () => {
+      if (!(await effect.isDone())) throw new Refused('not-there-after', { what: words.guests.expires })
+      // A restore could bring the old date back into the description, and with it the old question.
+      await expiries.forget(job.cluster, { vmid, snapshot })
+      const what = snapshot === undefined ? guestTitle(payload) : `${guestTitle(payload)}: snapshot ${snapshot}`
+      return { values: { what }, fields: await scheduleExpiry(context, payload, snapshot) }
+    })
+  },
+})
+
+function snapshotExpiryChange(
+  proxmox: ProxmoxWriter,
+  guest: GuestRef,
+  snapshot: string,
+  at: number | undefined,
+): ChangeEffect {
+  const readDescription = async (): Promise<string | undefined> =>
+    findSnapshot(await proxmox.snapshots(guest), snapshot, guest.vmid).description
+  return {
+    call: `PUT /nodes/{node}/${guest.kind}/{vmid}/snapshot/{snapname}/config`,
+    id: String(guest.vmid),
+    isDone: async () => expiryIn(await readDescription()) === at,
+    send: async () => proxmox.describeSnapshot(guest, snapshot, withExpiry(await readDescription(), at)),
+  }
+}

@@ -1,0 +1,155 @@
+import { z } from 'zod'
+import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
+import { describeGuestNow, GuestId, lockGuest, taskType } from '../../src/cluster/guests/guest-job.ts'
+import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-command.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import type { GuestState, Proxmox } from '../../src/proxmox/port.ts'
+
+const actions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
+
+/** Proxmox's task types. HA takes over a start or stop of a guest that it manages. */
+function taskTypes(kind: 'qemu' | 'lxc', action: PowerAction): string[] {
+  if (action === 'suspend') return ['qmpause']
+  const own = taskType({ kind }, action)
+  if (action === 'start') return [own, 'hastart']
+  return action === 'stop' || action === 'shutdown' ? [own, 'hastop'] : [own]
+}
+
+/** The HA manager works in rounds of 10 s, and so does the HA service of the node. */
+const haTimeoutMs = 180_000
+/** When a reboot task has ended, the node still has to start the guest again. */
+const rebootTimeoutMs = 60_000
+
+/**
+ * Changes the power state of a guest and reads it back. For a guest that HA manages, the Proxmox task only passes on the
+ * request, so the job waits until HA has done it. If that takes too long the job ends with a warning: HA may still do it.
+ */
+export default defineWorker({
+  payload: GuestId.extend({
+    action: z.enum(actions),
+    /** For `shutdown` and `reboot`: how long the guest may take to shut down. */
+    timeoutSeconds: z.int().min(1).optional(),
+    /** For `shutdown`: stop it hard when the timeout ends. */
+    force: z.boolean().optional(),
+    /** For one of many guests: a running one is not started, and nothing else is done to a stopped one. */
+    maySkip: z.boolean().optional(),
+  }),
+  needs: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', act: 'Send the request to Proxmox', check: 'Check its state' },
+      done: '{guest} {now}',
+      words: {
+        'did-start': 'started on {node}',
+        'did-stop': 'stopped',
+        'did-shutdown': 'shut down',
+        'did-reboot': 'rebooted',
+        'did-reset': 'reset',
+        'did-suspend': 'paused',
+        'did-resume': 'resumed',
+        waiting: 'is waiting for HA',
+        late: 'HA has accepted the request but not carried it out yet. See: why {vmid}',
+      },
+      refusals: {
+        'not-back': { says: '{name} ({vmid}) shut down but did not start again.', hint: 'vm start {vmid}' },
+      },
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', act: 'Enviar la solicitud a Proxmox', check: 'Comprobar su estado' },
+      done: '{guest} {now}',
+      words: {
+        'did-start': 'se inició en {node}',
+        'did-stop': 'se detuvo',
+        'did-shutdown': 'se apagó',
+        'did-reboot': 'se reinició',
+        'did-reset': 'se reseteó',
+        'did-suspend': 'quedó en pausa',
+        'did-resume': 'se reanudó',
+        waiting: 'espera a HA',
+        late: 'HA aceptó la solicitud, pero todavía no la cumplió. Mira: why {vmid}',
+      },
+      refusals: {
+        'not-back': { says: '{name} ({vmid}) se apagó, pero no volvió a iniciarse.', hint: 'vm start {vmid}' },
+      },
+    },
+  },
+  async run({ payload, proxmox, job, step, effect, follow, until, say, words }) {
+    const { vmid, kind, name, action, timeoutSeconds, force } = payload
+    const { node, isSkipped } = await step('find', async () => {
+      const guest = await findSameGuest(proxmox, payload, job.cluster)
+      const status = payload.maySkip && (await proxmox.guestState(guest)).status
+      return { node: guest.node, isSkipped: status === (action === 'start' ? 'running' : 'stopped') }
+    })
+    if (isSkipped) return { isSkipped }
+    const upid = await effect('act', {
+      node,
+      types: taskTypes(kind, action),
+      id: String(vmid),
+      send: () => proxmox.guestPower({ node, kind, vmid }, action, { timeout: timeoutSeconds, forceStop: force }),
+    })
+    const end = await follow('act', upid)
+    const guest = guestTitle(payload)
+    const wanted = stateAfter[action]
+    // The task type tells whether HA took it over. The HA configuration may have changed since.
+    const isDoneByHa = (upid.split(':')[5] ?? '').startsWith('ha')
+    return step('check', async () => {
+      if (isDoneByHa) {
+        const withinMs = haTimeoutMs + (timeoutSeconds ?? 0) * 1000
+        const found = await until(() => nodeWhere(proxmox, payload, wanted), { everyMs: 2000, withinMs })
+        if (found === undefined) {
+          return { values: { guest, now: say('waiting') }, warnings: [say('late', { vmid })] }
+        }
+        const fields = found === node ? [] : [{ name: words.labels.node, value: found }]
+        return { values: { guest, now: say(`did-${action}`, { node: found }) }, fields }
+      }
+      if (action === 'reboot') {
+        const isBack = () => hasRebooted(proxmox, { node, kind, vmid }, end.starttime)
+        if (!(await until(isBack, { everyMs: 1000, withinMs: rebootTimeoutMs }))) {
+          throw new Refused('not-back', { name, vmid })
+        }
+      } else {
+        const state = await proxmox.guestState({ node, kind, vmid })
+        if (action === 'resume' ? state.status !== 'running' : !isIn(wanted, state)) {
+          throw new Refused('not-there-after', { what: `${guest}: ${words.guestStates[wanted]}` })
+        }
+      }
+      return { values: { guest, now: say(`did-${action}`, { node }) } }
+    })
+  },
+  leftovers: describeGuestNow,
+})
+
+type PowerState = (typeof stateAfter)[PowerAction]
+
+/** A VM that is starting or paused counts as running: it has a process on its node. */
+const isIn = (wanted: PowerState, { status }: GuestState) =>
+  wanted === 'running' ? status !== 'stopped' && status !== 'unknown' : status === wanted
+
+/** The node on which the guest is in the wanted state: HA may have started it elsewhere. Undefined: not yet, or unreadable. */
+async function nodeWhere(
+  proxmox: Proxmox,
+  { vmid, kind }: { vmid: number; kind: 'qemu' | 'lxc' },
+  wanted: PowerState,
+): Promise<string | undefined> {
+  try {
+    const { guests } = await proxmox.resources()
+    const guest = guests.find((candidate) => candidate.vmid === vmid)
+    if (!guest) return undefined
+    return isIn(wanted, await proxmox.guestState({ node: guest.node, kind, vmid })) ? guest.node : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** True if the guest runs and was started after `since`, in seconds on the clock of its node. */
+async function hasRebooted(
+  proxmox: Proxmox,
+  guest: { node: string; kind: 'qemu' | 'lxc'; vmid: number },
+  since: number,
+): Promise<true | undefined> {
+  const state = await proxmox.guestState(guest)
+  const now = await proxmox.nodeTime(guest.node)
+  return state.status === 'running' && state.uptime <= now - since ? true : undefined
+}

@@ -1,0 +1,106 @@
+import { z } from 'zod'
+import {
+  createGuest,
+  describeLeftGuests,
+  hasCreatedGuest,
+  hasGuestOfEarlierRun,
+  resumeOrCreate,
+} from '../../src/cluster/guests/create/create-guest.ts'
+import {
+  describeMissingStart,
+  describeStartedGuest,
+  startNewGuest,
+  waitForAddress,
+} from '../../src/cluster/guests/create/first-start.ts'
+import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
+import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { createNeeds, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { asksAgent } from '../../src/cluster/guests/network.ts'
+import { fill } from '../../src/core/language.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import storageDownload, { downloadEffect } from '../storage/storage-download.ts'
+
+/** Creates a guest that needs no installation: a VM from a cloud image, or a container from a template. */
+export default defineWorker({
+  payload: z.object({
+    kind: z.enum(['qemu', 'lxc']),
+    name: z.string(),
+    node: z.string(),
+    vmid: z.int().min(100).optional(),
+    /** The image or template, if the node does not have it yet. */
+    download: storageDownload.payload.optional(),
+    /** Of the call that creates it. */
+    params: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).optional()),
+    /** The disk of a VM is as large as its image at first. */
+    diskBytes: z.number().optional(),
+    start: z.boolean(),
+    /** Absent: it gets one by DHCP. */
+    address: z.string().optional(),
+    /** Who can log in with an SSH key. */
+    user: z.string().optional(),
+    /** Seconds, for a temporary guest. */
+    lifetime: z.int().optional(),
+  }),
+  needs: [
+    ...createNeeds,
+    ...storageDownload.needs!,
+    asksAgent,
+    { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
+  ],
+  locks: (payload) => [...lockGuest(payload), ...(payload.download ? storageDownload.locks(payload.download) : [])],
+  hasActed: hasCreatedGuest,
+  canResume: hasGuestOfEarlierRun,
+  text: {
+    en: {
+      steps: {
+        download: 'Download the system',
+        choose: 'Choose a VMID',
+        create: 'Create it',
+        resize: 'Grow the disk',
+        start: 'Start it',
+        address: 'Wait for its IP address',
+      },
+      done: '{guest} created on {node}',
+    },
+    es: {
+      steps: {
+        download: 'Descargar el sistema',
+        choose: 'Elegir un VMID',
+        create: 'Crear',
+        resize: 'Ampliar el disco',
+        start: 'Iniciar',
+        address: 'Esperar su dirección IP',
+      },
+      done: 'Se creó {guest} en {node}',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, effect, follow, words } = context
+    const { kind, name, params, download, diskBytes, user } = payload
+    const guest = await resumeOrCreate(context, async () => {
+      if (download) await follow('download', await effect('download', downloadEffect(proxmox, download)))
+      return createGuest(context, { kind, action: 'create', params })
+    })
+    const { vmid, node } = guest
+    const values = { guest: guestTitle({ ...guest, name }), node }
+    const fields = await scheduleExpiry(context, { ...guest, name })
+    if (diskBytes !== undefined) await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
+    if (!payload.start) return { values, fields, actions: [guestButton('vm start', vmid, words)] }
+    await startNewGuest(context, guest)
+    return step('address', async () => {
+      const address = payload.address ?? (await waitForAddress(context, guest))
+      return {
+        values,
+        fields: [...fields, ...(await describeStartedGuest(context, guest, { address, user }))],
+        warnings: address === undefined ? [fill(words.newGuest.noAddress, { name, vmid })] : [],
+        actions: [guestButton('vm show', vmid, words)],
+      }
+    })
+  },
+  async leftovers(context) {
+    const { download } = context.payload
+    const files = download ? await storageDownload.leftovers!({ ...context, payload: download, say: String }) : []
+    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.words), ...files]
+  },
+})

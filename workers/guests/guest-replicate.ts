@@ -1,0 +1,95 @@
+import { z } from 'zod'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { GuestId, locateGuest } from '../../src/cluster/guests/guest-job.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import type { ReplicationRun } from '../../src/proxmox/replies/health.ts'
+
+const waitMinutes = 30
+
+/** Makes a replication job due and waits for its run. Proxmox starts no task for it, so only the state of the job tells. */
+export default defineWorker({
+  payload: GuestId.extend({ replication: z.string(), mayEnable: z.boolean() }),
+  needs: [
+    { path: '/vms/{vmid}', privileges: ['VM.Replicate'], since: 9 },
+    { path: '/storage', privileges: ['Datastore.Allocate'] },
+  ],
+  locks: ({ replication }) => [`replication:${replication}`],
+  text: {
+    en: {
+      steps: {
+        find: 'Find its node',
+        enable: 'Enable the job',
+        schedule: 'Schedule the replication',
+        wait: 'Wait for the replication',
+      },
+      done: '{guest} replicated to {target}',
+      refusals: {
+        'replication-slow': {
+          says: 'The replication has not ended after {minutes} minutes. It may still be running.',
+          hint: 'health replication',
+        },
+        'replication-failed': {
+          says: 'Replication job {id} failed.',
+          hint: 'cat /var/log/pve/replicate/{id}   # on {node}',
+        },
+      },
+    },
+    es: {
+      steps: {
+        find: 'Buscar su nodo',
+        enable: 'Activar el trabajo',
+        schedule: 'Programar la replicación',
+        wait: 'Esperar la replicación',
+      },
+      done: 'Réplica de {guest} actualizada en {target}',
+      refusals: {
+        'replication-slow': {
+          says: 'La replicación no terminó en {minutes} minutos. Puede que siga en curso.',
+          hint: 'health replication',
+        },
+        'replication-failed': {
+          says: 'El trabajo de replicación {id} falló.',
+          hint: 'cat /var/log/pve/replicate/{id}   # en {node}',
+        },
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, job, step, change, until } = context
+    const { replication: id } = payload
+    const { node } = await locateGuest(context)
+    const readRun = async (): Promise<ReplicationRun> => {
+      const run = (await proxmox.replicationRuns(node)).find((one) => one.id === id)
+      if (!run) throw new Refused('not-there-after', { what: id })
+      return run
+    }
+    if (payload.mayEnable) {
+      await change('enable', {
+        call: `PUT /cluster/replication/${id}`,
+        isDone: async () => !(await readRun()).isDisabled,
+        send: () => proxmox.enableReplication(id),
+      })
+    }
+    const hasBegun = ({ lastTrySeconds }: ReplicationRun): boolean => lastTrySeconds >= job.ordered.at
+    await change('schedule', {
+      call: `POST /nodes/${node}/replication/${id}/schedule_now`,
+      async isDone() {
+        const run = await readRun()
+        // Proxmox makes a job due by forgetting its last attempt.
+        return run.lastTrySeconds === 0 || hasBegun(run)
+      },
+      send: () => proxmox.scheduleReplication(node, id),
+    })
+    return step('wait', async () => {
+      const findEnded = async (): Promise<ReplicationRun | undefined> => {
+        const run = await readRun()
+        return hasBegun(run) && !run.isRunning ? run : undefined
+      }
+      const ended = await until(findEnded, { everyMs: 2000, withinMs: waitMinutes * 60_000 })
+      if (!ended) throw new Refused('replication-slow', { minutes: waitMinutes })
+      if (ended.hasFailed) throw new Refused('replication-failed', { node, id }, { raw: ended.error })
+      return { values: { guest: guestTitle(payload), target: ended.target } }
+    })
+  },
+})

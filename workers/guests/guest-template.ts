@@ -1,0 +1,51 @@
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import {
+  describeGuestNow,
+  GuestId,
+  guestButton,
+  locateGuest,
+  lockGuest,
+  runTask,
+} from '../../src/cluster/guests/guest-job.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+const convertsWithinMs = 120_000
+
+/** Converts a stopped guest to a template. Proxmox names no task for containers, so the configuration is watched instead. */
+export default defineWorker({
+  payload: GuestId,
+  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
+  unstoppable: true,
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', convert: 'Convert it', check: 'Check the template' },
+      done: '{guest} is a template now',
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', convert: 'Convertir', check: 'Comprobar la plantilla' },
+      done: '{guest} ahora es una plantilla',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, change, until, words } = context
+    const guest = await locateGuest(context)
+    const isDone = async () => (await proxmox.guestConfig(guest)).template === '1'
+    const send = () => proxmox.convertToTemplate(guest)
+    if (guest.kind === 'qemu')
+      await runTask(context, 'convert', { guest, type: 'qmtemplate', send: async () => (await send())! })
+    else
+      await change('convert', { call: 'POST /nodes/{node}/lxc/{vmid}/template', id: String(guest.vmid), isDone, send })
+    return step('check', async () => {
+      const isConverted = await until(async () => (await isDone()) || undefined, {
+        everyMs: 1000,
+        withinMs: convertsWithinMs,
+      })
+      if (!isConverted)
+        throw new Refused('not-there-after', { what: `${guestTitle(payload)}: ${words.guestStates.template}` })
+      return { values: { guest: guestTitle(payload) }, actions: [guestButton('vm clone', guest.vmid, words)] }
+    })
+  },
+  leftovers: describeGuestNow,
+})

@@ -1,0 +1,60 @@
+import { z } from 'zod'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { logInAsRoot, readRootPassword } from '../../src/cluster/nodes/root-login.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Removes a key from the configuration of a guest that Proxmox lets only root@pam remove: a lock, or a device of the node. */
+export default defineWorker({
+  payload: GuestId.extend({ key: z.string(), digest: z.string().optional() }),
+  needs: [{ rootOnly: 'PUT /nodes/{node}/qemu/{vmid}/config skiplock=1' }],
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: {
+        find: 'Find its node',
+        password: 'Log in as root',
+        remove: 'Remove it',
+        check: 'Check the configuration',
+      },
+      done: '{guest}: {key} removed',
+      words: { pending: 'The running guest keeps {key} until it is rebooted.' },
+    },
+    es: {
+      steps: {
+        find: 'Buscar su nodo',
+        password: 'Iniciar sesión como root',
+        remove: 'Quitar',
+        check: 'Comprobar la configuración',
+      },
+      done: '{guest}: se quitó {key}',
+      words: { pending: 'El guest en ejecución conserva {key} hasta que se reinicie.' },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, root, job, step, change, say, words } = context
+    const { key, digest } = payload
+    const guest = await locateGuest(context)
+    const isDone = async () => (await proxmox.guestConfig(guest))[key] === undefined
+    const place = { host: guest.node, cluster: job.cluster }
+    const asRoot = await logInAsRoot(root, place, await readRootPassword(context, 'password', place))
+    try {
+      await change('remove', {
+        call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
+        id: String(guest.vmid),
+        isDone,
+        send: () => asRoot.updateGuest(guest, { delete: key, digest, skiplock: key === 'lock' || undefined }),
+      })
+    } finally {
+      await asRoot.close()
+    }
+    return step('check', async () => {
+      if (!(await isDone())) throw new Refused('still-set', { what: key, vmid: guest.vmid })
+      const values = { guest: guestTitle(payload), key }
+      if (!(await proxmox.pendingChanges(guest)).some((one) => one.key === key)) return { values }
+      return { values, warnings: [say('pending', values)], actions: [guestButton('vm reboot', guest.vmid, words)] }
+    })
+  },
+  leftovers: describeGuestNow,
+})

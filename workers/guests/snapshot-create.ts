@@ -1,0 +1,71 @@
+import { z } from 'zod'
+import { expiryOf, scheduleExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
+import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
+import {
+  describeGuestNow,
+  GuestId,
+  locateGuest,
+  lockGuest,
+  runTask,
+  taskType,
+} from '../../src/cluster/guests/guest-job.ts'
+import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { commandButton } from '../../src/core/message.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Takes a snapshot. An interrupted one would leave the guest locked, so a cancelled job lets it end. */
+export default defineWorker({
+  payload: GuestId.extend({
+    snapshot: z.string(),
+    withMemory: z.boolean(),
+    description: z.string().optional(),
+    /** Seconds until the channel is asked whether to delete it. */
+    lifetime: z.int().optional(),
+  }),
+  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
+  unstoppable: true,
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', take: 'Take the snapshot', check: 'Check the snapshot' },
+      done: '{guest}: snapshot {snapshot} taken',
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', take: 'Tomar el snapshot', check: 'Comprobar el snapshot' },
+      done: '{guest}: snapshot {snapshot} creado',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, words } = context
+    const { snapshot } = payload
+    const guest = await locateGuest(context)
+    const params = {
+      snapname: snapshot,
+      description: withExpiry(payload.description, expiryOf(context)) || undefined,
+      vmstate: (payload.withMemory && guest.kind === 'qemu') || undefined,
+    }
+    await runTask(context, 'take', {
+      guest,
+      type: taskType(guest, 'snapshot'),
+      send: () => proxmox.createSnapshot(guest, params),
+    })
+    return step('check', async () => {
+      if (!(await readGuestSnapshot(proxmox, guest, snapshot))) throw new Refused('not-there-after', { what: snapshot })
+      return {
+        values: { guest: guestTitle(payload), snapshot },
+        fields: await scheduleExpiry(context, payload, snapshot),
+        actions: [commandButton(`vm rollback ${guest.vmid} ${snapshot}`, words.guests.buttons['vm rollback'])],
+      }
+    })
+  },
+  async leftovers(context) {
+    const { payload, proxmox, job } = context
+    const exists = await readGuestSnapshot(
+      proxmox,
+      await findSameGuest(proxmox, payload, job.cluster),
+      payload.snapshot,
+    )
+    return [...(await describeGuestNow(context)), ...(exists ? [`Snapshot ${payload.snapshot}`] : [])]
+  },
+})

@@ -1,0 +1,47 @@
+import { z } from 'zod'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import {
+  describeGuestNow,
+  GuestId,
+  locateGuest,
+  lockGuest,
+  runTask,
+  taskType,
+} from '../../src/cluster/guests/guest-job.ts'
+import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Deletes a snapshot. The present state of the guest does not change. */
+export default defineWorker({
+  payload: GuestId.extend({ snapshot: z.string() }),
+  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
+  unstoppable: true,
+  locks: lockGuest,
+  text: {
+    en: {
+      steps: { find: 'Find its node', delete: 'Delete the snapshot', check: 'Check the snapshots' },
+      done: '{guest}: snapshot {snapshot} deleted',
+    },
+    es: {
+      steps: { find: 'Buscar su nodo', delete: 'Eliminar el snapshot', check: 'Comprobar los snapshots' },
+      done: '{guest}: snapshot {snapshot} eliminado',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step } = context
+    const { snapshot, vmid } = payload
+    const values = { guest: guestTitle(payload), snapshot }
+    const guest = await locateGuest(context)
+    const exists = async () => (await readGuestSnapshot(proxmox, guest, snapshot)) !== undefined
+    if (!(await step('delete', exists))) return { values, isSkipped: true }
+    await runTask(context, 'delete', {
+      guest,
+      type: taskType(guest, 'delsnapshot'),
+      send: () => proxmox.deleteSnapshot(guest, snapshot),
+    })
+    if (await step('check', exists)) throw new Refused('still-set', { what: snapshot, vmid })
+    return { values }
+  },
+  leftovers: describeGuestNow,
+})

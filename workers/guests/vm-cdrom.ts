@@ -1,0 +1,130 @@
+import { z } from 'zod'
+import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
+import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../../src/cluster/storage/cdrom.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import type { GuestConfig } from '../../src/proxmox/port.ts'
+
+/**
+ * Changes the disc in a CD-ROM drive of a VM. Refuses if the drive no longer holds what the plan showed. The VM may have
+ * migrated meanwhile.
+ */
+export default defineWorker({
+  payload: z.object({
+    vmid: z.int().min(100),
+    name: z.string(),
+    /** `ide2`. */
+    drive: z.string(),
+    /** The volume that the plan showed, or `none`. Absent: the drive does not exist yet. */
+    was: z.string().optional(),
+    /** The volume to insert, or `none`. */
+    to: z.string(),
+    addsToBootOrder: z.boolean().optional(),
+  }),
+  needs: [
+    reads.storages,
+    { path: '/vms/{vmid}', privileges: ['VM.Config.CDROM', 'VM.Config.Disk', 'VM.Config.Options'] },
+  ],
+  locks: ({ vmid }) => [`guest:${vmid}`],
+  text: {
+    en: {
+      steps: { change: 'Change the drive', check: 'Check the drive' },
+      done: '{guest}: CD-ROM {drive} {now}',
+      words: {
+        drive: 'CD-ROM {drive}',
+        isEmpty: 'is empty',
+        has: 'has {disc}',
+        empty: 'empty',
+        bootOrder: 'Boot order',
+        afterStart: 'changes with the next start',
+        noDrive: 'no drive',
+        waits: 'The running VM gets this drive with its next start: vm reboot {vmid}',
+        left: '{guest}, drive {drive}: {now}',
+      },
+      refusals: {
+        'disc-changed': {
+          says: 'Drive {drive} of {name} was changed meanwhile (now: {now}). Nothing was done.',
+          hint: 'vm show {vmid}',
+        },
+      },
+    },
+    es: {
+      steps: { change: 'Cambiar la unidad', check: 'Comprobar la unidad' },
+      done: '{guest}: CD-ROM {drive} {now}',
+      words: {
+        drive: 'CD-ROM {drive}',
+        isEmpty: 'sin disco',
+        has: 'con {disc}',
+        empty: 'vacía',
+        bootOrder: 'Orden de arranque',
+        afterStart: 'cambia en el próximo inicio',
+        noDrive: 'sin unidad',
+        waits: 'La VM en ejecución verá esta unidad en su próximo inicio: vm reboot {vmid}',
+        left: '{guest}, unidad {drive}: {now}',
+      },
+      refusals: {
+        'disc-changed': {
+          says: 'La unidad {drive} de {name} cambió entretanto (ahora: {now}). No se hizo nada.',
+          hint: 'vm show {vmid}',
+        },
+      },
+    },
+  },
+  async run({ payload, proxmox, job, step, change, say }) {
+    const { vmid, name, drive, was, to, addsToBootOrder } = payload
+    const shown = (disc: string | undefined) =>
+      disc === undefined ? say('noDrive') : disc === noDisc ? say('empty') : disc
+    const find = async () => {
+      const guest = await findSameGuest(proxmox, { vmid, name, kind: 'qemu' }, job.cluster)
+      return { guest, config: await proxmox.guestConfig(guest) }
+    }
+    const isAsWanted = (config: GuestConfig): boolean =>
+      discIn(config, drive) === to && !(addsToBootOrder && isMissingFromBootOrder(config, drive, to))
+    await change('change', {
+      call: 'PUT /nodes/{node}/qemu/{vmid}/config',
+      id: String(vmid),
+      isDone: async () => isAsWanted((await find()).config),
+      send: async () => {
+        const { guest, config } = await find()
+        const now = discIn(config, drive)
+        const isTaken = now === undefined && config[drive] !== undefined
+        if (now !== was || isTaken) {
+          throw new Refused('disc-changed', { vmid, name, drive, now: isTaken ? config[drive]! : shown(now) })
+        }
+        const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
+        await proxmox.updateGuest(guest, { [drive]: `${to},media=cdrom`, boot, digest: config.digest })
+      },
+    })
+    return step('check', async () => {
+      const { guest, config } = await find()
+      const now = discIn(config, drive)
+      if (!isAsWanted(config))
+        throw new Refused('not-there-after', { what: `${name} (${vmid}) ${drive}: ${shown(to)}` })
+      const pendingKeys = (await proxmox.pendingChanges(guest)).map(({ key }) => key)
+      const waits = pendingKeys.includes(drive)
+      const bootWaits = addsToBootOrder && pendingKeys.includes('boot')
+      return {
+        values: {
+          guest: guestTitle({ vmid, name, kind: 'qemu' }),
+          drive,
+          now: now === noDisc ? say('isEmpty') : say('has', { disc: to }),
+        },
+        fields: [
+          { name: say('drive', { drive }), value: `${shown(was)} → ${shown(now)}` },
+          ...optionalField(say('bootOrder'), bootWaits && say('afterStart')),
+        ],
+        warnings: waits ? [say('waits', { vmid })] : [],
+      }
+    })
+  },
+  async leftovers({ payload: { vmid, name, drive }, proxmox, say }) {
+    const guest = (await proxmox.resources()).guests.find((one) => one.vmid === vmid)
+    if (!guest) return []
+    const now = discIn(await proxmox.guestConfig(guest), drive) ?? say('noDrive')
+    return [
+      say('left', { guest: guestTitle({ vmid, name, kind: 'qemu' }), drive, now: now === noDisc ? say('empty') : now }),
+    ]
+  },
+})

@@ -1,0 +1,113 @@
+import { parseList, parseOptions, printOptions } from '../../src/cluster/guests/config/grammar.ts'
+import { cloneGuest, cloneNeeds } from '../../src/cluster/guests/create/clone-guest.ts'
+import {
+  describeLeftGuests,
+  hasCreatedGuest,
+  hasGuestOfEarlierRun,
+  resumeOrCreate,
+} from '../../src/cluster/guests/create/create-guest.ts'
+import {
+  describeMissingStart,
+  describeStartedGuest,
+  startNewGuest,
+  waitForAddress,
+} from '../../src/cluster/guests/create/first-start.ts'
+import { TemplateOrder } from '../../src/cluster/guests/create/from-template.ts'
+import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
+import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { configNeeds, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { asksAgent } from '../../src/cluster/guests/network.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import type { GuestConfig } from '../../src/proxmox/port.ts'
+
+/** Clones a VM template, gives the clone its own settings and starts it. */
+export default defineWorker({
+  payload: TemplateOrder,
+  needs: [
+    ...cloneNeeds,
+    ...configNeeds,
+    asksAgent,
+    { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
+  ],
+  locks: lockGuest,
+  hasActed: hasCreatedGuest,
+  canResume: hasGuestOfEarlierRun,
+  text: {
+    en: {
+      steps: {
+        find: 'Find the template',
+        choose: 'Choose a VMID',
+        clone: 'Clone the disks',
+        check: 'Check the new VM',
+        configure: 'Apply the settings',
+        resize: 'Grow the disk',
+        start: 'Start it',
+        address: 'Wait for its IP address',
+      },
+      done: '{guest} created on {node}',
+    },
+    es: {
+      steps: {
+        find: 'Buscar la plantilla',
+        choose: 'Elegir un VMID',
+        clone: 'Clonar los discos',
+        check: 'Comprobar la VM nueva',
+        configure: 'Aplicar los ajustes',
+        resize: 'Ampliar el disco',
+        start: 'Iniciar',
+        address: 'Esperar su dirección IP',
+      },
+      done: '{guest} creada en {node}',
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, step, change, words } = context
+    const { name, user } = payload
+    const guest = await resumeOrCreate(context, () => cloneGuest(context))
+    const { vmid, node } = guest
+    const values = { guest: guestTitle({ ...guest, name }), node }
+    const fields = await scheduleExpiry(context, { ...guest, name })
+    await configure()
+    if (payload.resize) await growDisk(context, guest, payload.resize)
+    if (!payload.start) return { values, fields, actions: [guestButton('vm start', vmid, words)] }
+    await startNewGuest(context, guest)
+    return step('address', async () => {
+      let { address } = payload
+      if (payload.hasAgent) address ??= await waitForAddress(context, guest)
+      const started = await describeStartedGuest(context, guest, { address, user })
+      return { values, fields: [...fields, ...started], actions: [guestButton('vm show', vmid, words)] }
+    })
+
+    async function configure(): Promise<void> {
+      const readMissing = async (): Promise<Record<string, string>> =>
+        missingSettings(payload, await proxmox.guestConfig(guest))
+      await change('configure', {
+        call: 'PUT /nodes/{node}/qemu/{vmid}/config',
+        id: String(vmid),
+        isDone: async () => Object.keys(await readMissing()).length === 0,
+        send: async () => proxmox.updateGuest(guest, await readMissing()),
+      })
+      const missingKeys = await step('configure', async () => Object.keys(await readMissing()), 2)
+      if (missingKeys.length > 0) throw new Refused('not-there-after', { what: missingKeys.join(', ') })
+    }
+  },
+  leftovers: async (context) => [
+    ...(await describeLeftGuests(context)),
+    ...describeMissingStart(context.results, context.words),
+  ],
+})
+
+/** The settings of the order that the clone does not have yet. Its network card keeps the MAC address that the clone got. */
+function missingSettings({ settings, nic }: TemplateOrder, config: GuestConfig): Record<string, string> {
+  const wanted = { ...settings }
+  if (nic)
+    wanted[nic.key] = printOptions({ ...parseOptions(config[nic.key] ?? 'virtio'), bridge: nic.bridge, tag: nic.vlan })
+  return Object.fromEntries(
+    Object.entries(wanted).filter(([key, value]) => normalize(config[key]) !== normalize(value)),
+  )
+}
+
+/** Proxmox sorts options and tags, and may write tags in lower case. */
+const normalize = (value = ''): string => [...new Set(parseList(value.toLowerCase()))].sort().join()

@@ -1,0 +1,73 @@
+import { z } from 'zod'
+import { reads } from '../../src/core/needs.ts'
+import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */
+const doneWithinMs = 180_000
+/** The HA state changes only in the manager's next round. */
+const showsWithinMs = 25_000
+
+/**
+ * Arms or disarms HA in the whole cluster. Proxmox answers OK before anything has happened, so the job waits until the HA
+ * status shows the new state.
+ */
+export default defineWorker({
+  payload: z.discriminatedUnion('to', [
+    z.object({ to: z.literal('armed') }),
+    z.object({ to: z.literal('disarmed'), mode: z.enum(['freeze', 'ignore']) }),
+  ]),
+  needs: [reads.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  locks: () => ['ha'],
+  text: {
+    en: {
+      steps: { ask: 'Send the request to HA', done: 'Wait until HA has done it' },
+      done: 'HA {now}',
+      words: {
+        armed: 'armed',
+        disarmed: 'DISARMED: failed nodes are not fenced and their guests not recovered until ha arm',
+        late: 'HA has accepted the request but is still {state}. It waits while a guest is being fenced, recovered or moved. See: ha status',
+        asked: 'is changing',
+        left: 'HA is {state}',
+      },
+    },
+    es: {
+      steps: { ask: 'Enviar la solicitud a HA', done: 'Esperar a que HA termine' },
+      done: 'HA {now}',
+      words: {
+        armed: 'armada',
+        disarmed: 'DESARMADA: hasta ha arm no se aíslan los nodos que fallan ni se recuperan sus guests',
+        late: 'HA aceptó la solicitud, pero todavía está en {state}. Espera mientras un guest se aísla, se recupera o se mueve. Mira: ha status',
+        asked: 'está cambiando',
+        left: 'HA está en {state}',
+      },
+    },
+  },
+  async run({ payload, proxmox, change, step, until, say, expectChanges }) {
+    const isIn = async (...states: string[]) => {
+      const { state, mode } = await fencing(proxmox)
+      return states.includes(state) && (payload.to === 'armed' || mode === payload.mode)
+    }
+    const wanted = payload.to === 'armed' ? ['armed', 'standby'] : ['disarmed']
+    // HA stays disarmed on purpose after this job, until somebody arms it.
+    await expectChanges([{ kinds: ['ha.disarmed', 'ha.armed'], remains: true }], { forMs: doneWithinMs })
+    await change('ask', {
+      call: `POST /cluster/ha/status/${payload.to === 'armed' ? 'arm-ha' : 'disarm-ha'}`,
+      isDone: () => isIn(...wanted, ...(payload.to === 'armed' ? [] : ['disarming'])),
+      send: () => (payload.to === 'armed' ? proxmox.armHa() : proxmox.disarmHa(payload.mode)),
+      showsWithinMs,
+    })
+    return step('done', async () => {
+      const isDone = async () => ((await isIn(...wanted).catch(() => false)) ? true : undefined)
+      if (await until(isDone, { everyMs: 1000, withinMs: doneWithinMs })) return { values: { now: say(payload.to) } }
+      const { state } = await fencing(proxmox)
+      return { values: { now: say('asked') }, warnings: [say('late', { state })] }
+    })
+  },
+  leftovers: async ({ proxmox, say }) => [say('left', { state: (await fencing(proxmox)).state })],
+})
+
+async function fencing(proxmox: ProxmoxWriterPort): Promise<{ state: string; mode: string | undefined }> {
+  const entry = (await proxmox.haStatus()).find(({ type }) => type === 'fencing')
+  return { state: entry?.armedState ?? 'unknown', mode: entry?.resourceMode }
+}

@@ -1,0 +1,157 @@
+import { z } from 'zod'
+import { numberOf, titleOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { placeOf } from '../../src/cluster/ha/place.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import { movesOf } from '../../src/features/incidents/separate-expected.ts'
+
+/** HA reads requests in its rounds, every ten seconds; one that it drops leaves no trace. */
+const beginsWithinMs = 60_000
+/** A VM with much memory under load migrates for long. */
+const endsWithinMs = 6 * 3600_000
+
+/**
+ * Migrates a guest under HA to another node. The call is only a request, which HA may drop silently; the job ends when HA
+ * has the guest in its requested state again, and says on which node that is.
+ */
+export default defineWorker({
+  payload: z.object({
+    sid: z.string(),
+    name: z.string(),
+    how: z.enum(['migrate', 'relocate']),
+    from: z.string(),
+    target: z.string(),
+    /** Guests that HA moves with it. */
+    along: z.array(z.string()).default([]),
+    /** Its affinity rule prefers another node, so that HA migrates it away from the target at once. */
+    failsBack: z.boolean().optional(),
+  }),
+  needs: [reads.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  locks: ({ sid }) => ['ha', `guest:${numberOf(sid)}`],
+  text: {
+    en: {
+      steps: { ask: 'Send the request to HA', taken: 'Wait until HA begins', moved: 'Wait until it has ended' },
+      done: '{title} is on {node}',
+      words: {
+        wasOn: 'Before',
+        along: 'Migrated with it',
+        failedBack:
+          '{name} was migrated to {target}, and HA failed it back to {node}, which its affinity rule prefers. To keep it on {target}: ha set {guest} failback:false',
+        left: '{name} is on {node} ({state})',
+      },
+      refusals: {
+        'was-blocked': {
+          says: 'HA does not migrate {name} to {target}: {blocking} is there, and a rule keeps them apart.',
+          hint: 'ha rules',
+        },
+        'not-taken': {
+          says: 'HA did not begin to migrate {name} to {target}. It drops requests that it cannot fulfil and says so only in its log.',
+          hint: 'why {guest}',
+        },
+        'move-failed': {
+          says: 'The migration of {name} to {target} failed. {name} is on {node}.',
+          hint: 'why {guest}',
+        },
+        'in-error': { says: 'HA has {name} in state error.', hint: 'why {guest}' },
+        'still-moving': { says: '{name} is still migrating to {target}.', hint: 'why {guest}' },
+      },
+    },
+    es: {
+      steps: { ask: 'Enviar la solicitud a HA', taken: 'Esperar a que HA empiece', moved: 'Esperar a que termine' },
+      done: '{title} está en {node}',
+      words: {
+        wasOn: 'Antes',
+        along: 'Migraron también',
+        failedBack:
+          '{name} se migró a {target} y HA la devolvió a {node} (failback), el nodo que prefiere su regla de afinidad. Para dejarla en {target}: ha set {guest} failback:false',
+        left: '{name} está en {node} ({state})',
+      },
+      refusals: {
+        'was-blocked': {
+          says: 'HA no migra {name} a {target}: ahí está {blocking}, y una regla las mantiene separadas.',
+          hint: 'ha rules',
+        },
+        'not-taken': {
+          says: 'HA no empezó a migrar {name} a {target}. Descarta las solicitudes que no puede cumplir y solo lo dice en su registro.',
+          hint: 'why {guest}',
+        },
+        'move-failed': {
+          says: 'La migración de {name} a {target} falló. {name} está en {node}.',
+          hint: 'why {guest}',
+        },
+        'in-error': { says: 'HA tiene {name} en estado de error.', hint: 'why {guest}' },
+        'still-moving': { says: '{name} todavía está migrando a {target}.', hint: 'why {guest}' },
+      },
+    },
+  },
+  async run({ payload, proxmox, job, change, step, until, shows, say, expectChanges }) {
+    const { sid, name, how, from, target, along, failsBack } = payload
+    const guest = numberOf(sid)
+    const values = { name, target, guest }
+    await expectChanges(movesOf([sid, ...along]), { forMs: endsWithinMs })
+    await change('ask', {
+      call: `POST /cluster/ha/resources/${sid}/${how}`,
+      id: sid,
+      isDone: async () => (await placeOf(proxmox, sid))?.heading === target,
+      send: async () => {
+        const { comigrated, blocking } = await proxmox.moveHaResource(sid, how, target)
+        const named = blocking.map((one) => one.sid).join(', ')
+        if (blocking.length > 0) throw new Refused('was-blocked', { ...values, blocking: named })
+        if (comigrated.length > 0) await shows([{ name: say('along'), value: comigrated.join(', ') }])
+      },
+      showsWithinMs: beginsWithinMs,
+    })
+    await step('taken', async () => {
+      const begun = async () => ((await quietly(placeOf(proxmox, sid)))?.heading === target ? true : undefined)
+      if (await until(begun, { everyMs: 1000, withinMs: beginsWithinMs })) return true
+      const raw = failureOf((await migrationsOf(proxmox, guest, job.ordered.at)).at(-1))
+      throw new Refused('not-taken', values, { raw })
+    })
+    return step('moved', async () => {
+      const findEnd = async () => {
+        const place = await quietly(placeOf(proxmox, sid))
+        return place?.settled || place?.state === 'error' ? place : undefined
+      }
+      const waitForEnd = () => until(findEnd, { everyMs: 1000, withinMs: endsWithinMs })
+      let end = await waitForEnd()
+      if (end?.node === target && failsBack) {
+        const isLeaving = async () => ((await quietly(placeOf(proxmox, sid)))?.heading === target ? undefined : true)
+        if (await until(isLeaving, { everyMs: 1000, withinMs: beginsWithinMs })) end = await waitForEnd()
+      }
+      if (!end) throw new Refused('still-moving', values)
+      const { node } = end
+      const migrations = await migrationsOf(proxmox, guest, job.ordered.at)
+      const raw = failureOf(migrations.at(-1))
+      if (end.state === 'error') throw new Refused('in-error', values, { raw })
+      const reachedTarget =
+        node === target || migrations.some((task) => task.node === from && task.exit !== undefined && !failureOf(task))
+      if (!reachedTarget) throw new Refused('move-failed', { ...values, node }, { raw })
+      return {
+        values: { ...values, title: titleOfSid(sid, name), node },
+        fields: [{ name: say('wasOn'), value: from }],
+        warnings: node === target ? [] : [say('failedBack', { ...values, node })],
+      }
+    })
+  },
+  async leftovers({ payload, proxmox, say }) {
+    const place = await placeOf(proxmox, payload.sid)
+    return place ? [say('left', { name: payload.name, node: place.node, state: place.state })] : []
+  },
+})
+
+const quietly = <T>(request: Promise<T>): Promise<T | undefined> => request.catch(() => undefined)
+
+type Task = Awaited<ReturnType<ProxmoxWriterPort['clusterTasks']>>[number]
+
+/** The guest's migration tasks since the order, oldest first. Each ran on the node that the guest left. */
+async function migrationsOf(proxmox: ProxmoxWriterPort, guest: number, since: number): Promise<Task[]> {
+  const tasks = (await quietly(proxmox.clusterTasks())) ?? []
+  return tasks
+    .filter(({ id, type, starttime }) => id === String(guest) && /^(?:q|vz)migrate$/.test(type) && starttime >= since)
+    .sort((a, b) => a.starttime - b.starttime)
+}
+
+const failureOf = (task: Task | undefined): string | undefined =>
+  task?.exit === 'OK' || task?.exit?.startsWith('WARNINGS') ? undefined : task?.exit

@@ -1,0 +1,42 @@
+import { z } from 'zod'
+import { Refused } from '../../src/core/errors.ts'
+import { formatDay } from '../../src/core/time.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import type { Proxmox } from '../../src/proxmox/port.ts'
+
+const proxyCertificate = 'pveproxy-ssl.pem'
+
+/** When the uploaded or ACME certificate of a node expires, in seconds, if it has one. */
+export const readProxyCertificateEnd = async (proxmox: Proxmox, node: string): Promise<number | undefined> =>
+  (await proxmox.certificateDates(node)).find(({ filename }) => filename === proxyCertificate)?.expiresAtSeconds
+
+/** Renews the ACME certificate of a node and reads its new date. */
+export default defineWorker({
+  payload: z.object({ node: z.string(), oldEndSeconds: z.number() }),
+  needs: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
+  locks: ({ node }) => [`node:${node}`],
+  text: {
+    en: {
+      steps: { renew: 'Renew the certificate', check: 'Check its date' },
+      done: 'Certificate of {node} renewed',
+      words: { validUntil: 'Valid until' },
+    },
+    es: {
+      steps: { renew: 'Renovar el certificado', check: 'Comprobar su fecha' },
+      done: 'Certificado de {node} renovado',
+      words: { validUntil: 'Válido hasta' },
+    },
+  },
+  async run({ payload: { node, oldEndSeconds }, proxmox, job, step, effect, follow, say }) {
+    await follow(
+      'renew',
+      await effect('renew', { node, types: ['acmerenew'], send: () => proxmox.renewCertificate(node) }),
+    )
+    return step('check', async () => {
+      const endSeconds = await readProxyCertificateEnd(proxmox, node)
+      if (endSeconds === undefined || endSeconds === oldEndSeconds)
+        throw new Refused('not-there-after', { what: proxyCertificate })
+      return { values: { node }, fields: [{ name: say('validUntil'), value: formatDay(endSeconds * 1000, job) }] }
+    })
+  },
+})

@@ -1,0 +1,106 @@
+import { z } from 'zod'
+import { numberOf, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { marked } from '../../src/cluster/ha/drain.ts'
+import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
+import { movedWithinMs, moveGuests, moveSchema } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { fill } from '../../src/core/language.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import { movesOf } from '../../src/features/incidents/separate-expected.ts'
+
+/**
+ * Migrates all guests off a node, one by one. Where HA would migrate a guest back at once, failback is disabled first;
+ * a note in its comment lets `node undrain` find it. If a guest cannot be migrated, the others still are.
+ */
+export default defineWorker({
+  payload: z.object({
+    node: z.string(),
+    moves: z.array(moveSchema),
+    /** For guests that HA would migrate back at once. */
+    failbacks: z.array(failbackPlace),
+  }),
+  needs: [
+    reads.cluster,
+    { path: '/', privileges: ['Sys.Console'] },
+    { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
+  ],
+  locks: ({ node, moves }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${numberOf(sid)}`)],
+  text: {
+    en: {
+      steps: {
+        mark: 'Mark the node as drained',
+        failbacks: 'Disable failback',
+        look: 'Find the guest',
+        move: 'Migrate it',
+        moved: 'Wait until it has arrived',
+        check: 'Check what is left',
+      },
+      done: 'Node {node}: {moved} guests migrated, {left} left',
+      words: {
+        left: '{name} ({sid}) was not migrated: {why}',
+        still: 'it is still on the node',
+        failbackLeft: 'Failback is disabled for {id}. To enable it again: node undrain {node}',
+      },
+    },
+    es: {
+      steps: {
+        mark: 'Marcar el nodo como vaciado',
+        failbacks: 'Desactivar el failback',
+        look: 'Buscar el guest',
+        move: 'Migrarlo',
+        moved: 'Esperar a que llegue',
+        check: 'Revisar qué queda',
+      },
+      done: 'Nodo {node}: {moved} guests migrados, quedan {left}',
+      words: {
+        left: '{name} ({sid}) no se migró: {why}',
+        still: 'sigue en el nodo',
+        failbackLeft: 'El failback está desactivado para {id}. Para activarlo otra vez: node undrain {node}',
+      },
+    },
+  },
+  async run(context) {
+    const { proxmox, job, drains, step, change, say, expectChanges } = context
+    const { node, moves, failbacks } = context.payload
+    // This comes first, so that no new guest arrives meanwhile and a drain that ends halfway can be reversed.
+    await step('mark', async () => {
+      const before = (await drains.list(job.cluster)).find((drain) => drain.node === node)
+      const seenAtSeconds = await proxmox.nodeTime(node)
+      const earlier = (before?.guests ?? []).filter(({ sid }) => !moves.some((move) => move.sid === sid))
+      const guests = [...earlier, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
+      await drains.save(job.cluster, { node, drainedAtMs: before?.drainedAtMs ?? Date.now(), guests })
+    })
+    await expectChanges(movesOf(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+    for (const [i, place] of failbacks.entries()) {
+      const disable = {
+        call: `PUT /cluster/ha/${place.what}s/${place.id}`,
+        id: place.id,
+        isDone: () => isDrained(proxmox, place, node),
+        async send() {
+          const { comment } = await readFailback(proxmox, place)
+          await setFailback(proxmox, place, { isOn: false, comment: marked(comment, node) })
+        },
+      }
+      await change('failbacks', disable, i + 1)
+    }
+    const failures = await moveGuests(
+      context,
+      moves.map((move) => ({ ...move, source: node })),
+    )
+    return step('check', async () => {
+      const left = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
+      const sids = left.map(sidOf)
+      const moved = moves.filter(({ sid }) => !sids.includes(sid)).length
+      const warnings = left.map((guest) => {
+        const sid = sidOf(guest)
+        return say('left', { name: guest.name, sid, why: failures.get(sid) ?? say('still') })
+      })
+      return { values: { node, moved, left: left.length }, warnings }
+    })
+  },
+  async leftovers({ payload: { node, failbacks }, proxmox, say, words, results }) {
+    const areDrained = await Promise.all(failbacks.map((place) => isDrained(proxmox, place, node)))
+    const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => say('failbackLeft', { id, node }))
+    return 'mark' in results ? [fill(words.hosts.drained, { node }), ...lines] : lines
+  },
+})

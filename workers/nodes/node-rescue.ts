@@ -1,0 +1,143 @@
+import { z } from 'zod'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { findStartBlockers } from '../../src/cluster/ha/prediction/start-blockers.ts'
+import { readStartFacts } from '../../src/cluster/ha/prediction/start-facts.ts'
+import { moveConfigLine, pasteTimes, refuseIfPowered } from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import { askToPaste } from '../../src/cluster/nodes/paste.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { commandButton } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { requestEach } from '../../src/core/parallel.ts'
+import { defineWorker, type Outcome } from '../../src/core/worker.ts'
+
+const maxButtonCount = 4
+/** The HA manager has a round every 10 s, unless HA is disarmed. */
+const haRoundsWithinMs = 30_000
+
+/**
+ * Gives a person the lines that move guests off a dead node, for which Proxmox has no API, and checks which of them can start
+ * on the target. It starts none: Proxmox no longer knows which were running.
+ */
+export default defineWorker({
+  payload: z.object({
+    node: z.string(),
+    target: z.string(),
+    guests: z.array(z.object({ vmid: z.int(), kind: z.enum(['qemu', 'lxc']) })),
+  }),
+  needs: [reads.cluster, reads.storages],
+  locks: ({ guests }) => guests.map(({ vmid }) => `guest:${vmid}`),
+  text: {
+    en: {
+      steps: {
+        check: 'Check the dead node',
+        wait: 'Wait for you to run the lines in the thread',
+        verify: 'Check the guests',
+      },
+      done: 'Guests moved from {node} to {target}: {movedCount} of {count}',
+      words: {
+        ready: 'To start it: {line}',
+        readyForHa: 'To start it and have HA manage it again: {line}',
+        template: 'template',
+        start: 'Start {name}',
+        blocked:
+          '{guest} may not start on {target}, which lacks {keys}. Remove that, restore a backup, or move it back: `{line}`',
+        left: 'Not moved: {vmids}. To try again: node rescue {node}',
+      },
+      refusals: {
+        'not-rescued': { says: 'No guest has arrived on {target} within 15 minutes.', hint: 'node rescue {node}' },
+        'node-returned': { says: 'Node {node} is online again. Do not run the lines.', hint: 'node status {node}' },
+      },
+    },
+    es: {
+      steps: {
+        check: 'Revisar el nodo caído',
+        wait: 'Esperar a que ejecutes las líneas del hilo',
+        verify: 'Revisar los guests',
+      },
+      done: 'Guests que pasaron de {node} a {target}: {movedCount} de {count}',
+      words: {
+        ready: 'Para iniciar: {line}',
+        readyForHa: 'Para iniciar y que HA vuelva a encargarse: {line}',
+        template: 'plantilla',
+        start: 'Iniciar {name}',
+        blocked:
+          '{guest} quizá no inicie en {target}, que no tiene {keys}. Quita eso, restaura un respaldo, o deshaz el cambio: `{line}`',
+        left: 'Sin mover: {vmids}. Para reintentar: node rescue {node}',
+      },
+      refusals: {
+        'not-rescued': { says: 'Ningún guest llegó a {target} en 15 minutos.', hint: 'node rescue {node}' },
+        'node-returned': {
+          says: 'El nodo {node} está otra vez en línea. No ejecutes las líneas.',
+          hint: 'node status {node}',
+        },
+      },
+    },
+  },
+  async run(context) {
+    const { payload, proxmox, drills, step, until, say, signal } = context
+    const { node, target, guests } = payload
+    // A guest that HA is told to ignore stays in its manager's state until the next round, and would stay frozen there.
+    const hasHaLetGo = async (): Promise<true | undefined> => {
+      const { services } = await proxmox.managerStatus({ avoid: [node] })
+      return guests.every((guest) => !(sidOf(guest) in services)) || undefined
+    }
+    await step('check', async () => {
+      await until(hasHaLetGo, { everyMs: 1000, withinMs: haRoundsWithinMs })
+      await refuseIfPowered(drills, [node])
+    })
+
+    let moved: typeof guests = []
+    const haveAllMoved = async (): Promise<true | undefined> => {
+      const now = await proxmox.resources({ avoid: [node] }).catch(() => undefined)
+      if (!now) return undefined
+      moved = guests.filter(({ vmid }) => now.guests.some((one) => one.vmid === vmid && one.node === target))
+      if (moved.length === guests.length) return true
+      if (now.nodes.some(({ name, status }) => name === node && status !== 'offline'))
+        throw new Refused('node-returned', { node })
+      return undefined
+    }
+    const arrived = await step('wait', async () => {
+      const lines = guests.map((guest) => moveConfigLine(guest, node, target))
+      await askToPaste(context, target, lines, () => until(haveAllMoved, pasteTimes))
+      return moved
+    })
+    if (arrived.length === 0) throw new Refused('not-rescued', { node, target })
+    return step('verify', async () => {
+      const read = await requestEach(arrived, async (guest) => ({
+        guest,
+        config: await proxmox.guestConfig({ ...guest, node: target }),
+      }))
+      const facts = await readStartFacts(
+        proxmox,
+        read.map(({ config }) => config),
+        signal,
+      )
+      const ignored = (await proxmox.haResources()).filter(({ state }) => state === 'ignored').map(({ sid }) => sid)
+      const card: Required<Pick<Outcome, 'fields' | 'warnings' | 'actions'>> = { fields: [], warnings: [], actions: [] }
+      for (const { guest, config } of read) {
+        const name = config.name ?? config.hostname ?? String(guest.vmid)
+        const title = guestTitle({ ...guest, name })
+        const blockers = findStartBlockers({ ...guest, node }, config, facts, [target])
+        const keys = blockers
+          .filter(({ code }) => code !== 'ha-template')
+          .map(({ values }) => values.key)
+          .join(', ')
+        if (keys !== '') {
+          card.warnings.push(say('blocked', { guest: title, target, keys, line: moveConfigLine(guest, target, node) }))
+        } else if (blockers.length > 0) {
+          card.fields.push({ name: title, value: say('template') })
+        } else {
+          const isIgnoredByHa = ignored.includes(sidOf(guest))
+          const startLine = `${guest.kind === 'qemu' ? 'vm' : 'ct'} start ${guest.vmid}`
+          const line = isIgnoredByHa ? `ha set ${guest.vmid} state:started` : startLine
+          card.fields.push({ name: title, value: say(isIgnoredByHa ? 'readyForHa' : 'ready', { line }) })
+          if (card.actions.length < maxButtonCount) card.actions.push(commandButton(line, say('start', { name })))
+        }
+      }
+      const leftVmids = guests.map(({ vmid }) => vmid).filter((vmid) => !arrived.some((one) => one.vmid === vmid))
+      if (leftVmids.length > 0) card.warnings.push(say('left', { node, vmids: leftVmids.join(', ') }))
+      return { ...card, values: { node, target, movedCount: arrived.length, count: guests.length } }
+    })
+  },
+})

@@ -1,0 +1,109 @@
+import { z } from 'zod'
+import { numberOf, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { unmarked } from '../../src/cluster/ha/drain.ts'
+import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
+import { movedWithinMs, moveGuests, moveSchema } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { optionalField } from '../../src/core/message.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+import { movesOf } from '../../src/features/incidents/separate-expected.ts'
+
+/** Reverses `node drain`: enables failback again, and migrates back the guests that HA does not bring back by itself. */
+export default defineWorker({
+  payload: z.object({
+    node: z.string(),
+    failbacks: z.array(failbackPlace),
+    moves: z.array(moveSchema.extend({ source: z.string() })).optional(),
+  }),
+  needs: [
+    reads.cluster,
+    { path: '/', privileges: ['Sys.Console'] },
+    { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
+  ],
+  locks: ({ node, moves = [] }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${numberOf(sid)}`)],
+  text: {
+    en: {
+      steps: {
+        restore: 'Enable failback',
+        look: 'Find the guest',
+        move: 'Migrate it back',
+        moved: 'Wait until it has arrived',
+        check: 'Check what has returned',
+      },
+      done: 'Node {node} is no longer drained',
+      words: {
+        returned: 'Migrated back',
+        away: '{name} ({sid}) was not migrated back: {why}. To try again: vm migrate {guest} {node}',
+        elsewhere: 'it is not on the node',
+        left: 'Failback is still disabled for {id}',
+      },
+      refusals: {
+        'comment-gone': {
+          says: 'Somebody has changed the comment of {id} since the node was drained, so its failback was not changed.',
+          hint: 'ha status',
+        },
+      },
+    },
+    es: {
+      steps: {
+        restore: 'Activar el failback',
+        look: 'Buscar el guest',
+        move: 'Migrarlo de vuelta',
+        moved: 'Esperar a que llegue',
+        check: 'Revisar qué volvió',
+      },
+      done: 'El nodo {node} ya no está vaciado',
+      words: {
+        returned: 'De vuelta',
+        away: '{name} ({sid}) no volvió: {why}. Para reintentar: vm migrate {guest} {node}',
+        elsewhere: 'no está en el nodo',
+        left: 'El failback sigue desactivado para {id}',
+      },
+      refusals: {
+        'comment-gone': {
+          says: 'Alguien cambió el comentario de {id} después de vaciar el nodo, así que no se cambió su failback.',
+          hint: 'ha status',
+        },
+      },
+    },
+  },
+  async run(context) {
+    const { proxmox, job, drains, change, step, say, expectChanges } = context
+    const { node, failbacks, moves = [] } = context.payload
+    await expectChanges(movesOf(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+    for (const [i, place] of failbacks.entries()) {
+      const { what, id } = place
+      const enable = {
+        call: `PUT /cluster/ha/${what}s/${id}`,
+        id,
+        async isDone() {
+          const { comment, isOn } = await readFailback(proxmox, place)
+          return isOn && unmarked(comment, node) === undefined
+        },
+        async send() {
+          const comment = unmarked((await readFailback(proxmox, place)).comment, node)
+          if (comment === undefined) throw new Refused('comment-gone', { id })
+          await setFailback(proxmox, place, { isOn: true, comment })
+        },
+      }
+      await change('restore', enable, i + 1)
+    }
+    const failures = await moveGuests(context, moves)
+    return step('check', async () => {
+      const present = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
+      await drains.delete(job.cluster, node)
+      const returned = moves.filter(({ sid }) => present.includes(sid)).map(({ name }) => name)
+      const warnings = moves
+        .filter(({ sid }) => !present.includes(sid))
+        .map(({ name, sid }) =>
+          say('away', { name, sid, node, guest: numberOf(sid), why: failures.get(sid) ?? say('elsewhere') }),
+        )
+      return { values: { node }, fields: optionalField(say('returned'), returned.join(', ')), warnings }
+    })
+  },
+  async leftovers({ payload: { node, failbacks }, proxmox, say }) {
+    const areDrained = await Promise.all(failbacks.map((place) => isDrained(proxmox, place, node)))
+    return failbacks.filter((_, i) => areDrained[i]).map(({ id }) => say('left', { id }))
+  },
+})

@@ -1,0 +1,124 @@
+import { cleanUpNoout, listNooutLeftovers } from '../../src/cluster/ceph/noout.ts'
+import { sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { terminalNeed } from '../../src/cluster/nodes/install-packages.ts'
+import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../../src/cluster/nodes/node-presence.ts'
+import { asDetail } from '../../src/core/cards/marks.ts'
+import { withCurrentGuests } from '../../src/core/guests/current-guests.ts'
+import { defineWorker, type Outcome, type Worker } from '../../src/core/worker.ts'
+import { type Downtime, formatDowntime } from '../../src/features/updates/downtime.ts'
+import { findWork, type NodeWork } from '../../src/features/updates/node-packages.ts'
+import { type UpdateContext, updateOrder } from '../../src/features/updates/update-job.ts'
+import { type NodeResult, NodeUpdate, partNumber } from '../../src/features/updates/update-node.ts'
+import { updateTexts } from '../../src/features/updates/update-texts.ts'
+import drain from './node-drain.ts'
+import power from './node-power.ts'
+import undrain from './node-undrain.ts'
+
+const maxTableRows = 20
+
+/**
+ * Updates nodes one after the other, and fails at the first surprise. The next job finds in the cluster what is left to do.
+ * It locks no guests, since that would block all of them for hours: each drain is planned right before it runs.
+ */
+const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
+  payload: updateOrder,
+  needs: [
+    ...[drain, power, undrain].flatMap(({ needs = [] }) => needs),
+    { path: '/nodes/{node}', privileges: ['Sys.Modify'] },
+    { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
+    terminalNeed,
+  ],
+  needsRoot: ({ usesRoot }) => usesRoot,
+  unstoppable: true,
+  locks: ({ nodes }) => ['ceph', 'cluster', 'ha', ...nodes.flatMap((node) => [`node:${node}`, `apt:${node}`])],
+  sharesLocksWith: listWorkersForAbsentNode,
+  text: updateTexts,
+  async run(context) {
+    const { payload, shows, say } = context
+    // All nodes are read first, so that a broken repository does not leave the cluster with mixed versions.
+    const pending: NodeWork[] = []
+    for (const [i, node] of payload.nodes.entries()) {
+      const work = await findWork(context, node, i + 1)
+      const hasWork = work.packages.length > 0 || work.needsReboot || work.wasDrained
+      if (hasWork) pending.push(work)
+      const value = say(hasWork ? 'notStarted' : 'upToDate', { count: work.packages.length })
+      await shows([{ name: node, value, tone: hasWork ? 'off' : 'good' }])
+    }
+    const results: NodeResult[] = []
+    // This takes the place of the plan's list of steps: each node's own line now says where it stands.
+    const showCount = (): Promise<void> => {
+      const value =
+        pending.length === 0 ? say('upToDate') : say('nodesDone', { done: results.length, count: pending.length })
+      return shows([asDetail({ name: say('nodeByNode'), value })])
+    }
+    await showCount()
+    for (const work of pending) {
+      results.push(await updateNode(context, work))
+      await showCount()
+    }
+    return summarize(context, results)
+  },
+  cleanUp: cleanUpNoout,
+  async leftovers({ payload, job, proxmox, results, say }) {
+    const rebooting = findOpenCommand(results)?.node
+    const { nodes, guests } = await withCurrentGuests(proxmox)
+      .resources()
+      .catch((error: unknown) => {
+        // A single node answers nothing while it reboots, and the card must still say so.
+        if (rebooting === undefined) throw error
+        return { nodes: [], guests: [] }
+      })
+    const offline = nodes.filter(({ name, status }) => status === 'offline' && name !== rebooting)
+    const nodeLines = offline.map(({ name }) => say('leftOffline', { node: name }))
+    if (rebooting !== undefined) nodeLines.unshift(await describePresence(proxmox, rebooting, results, job.language))
+
+    // These are the first step of a drain, and the step that ends an undrain.
+    const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
+      `${partNumber(payload.nodes, node, phase)}/${step}` in results
+    const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
+    const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && guest.status !== 'running')
+    return [
+      ...nodeLines,
+      ...drained.map((node) => say('leftDrained', { node })),
+      ...stopped.map(({ name, vmid }) => say('leftStopped', { name, vmid })),
+      ...(await listNooutLeftovers(proxmox, results, job.language)),
+      say('leftToDo', { retryLine: payload.retryLine }),
+    ]
+  },
+})
+
+export default update
+
+async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeResult> {
+  try {
+    const nodeUpdate = new NodeUpdate(context, { update, drain, power, undrain }, work)
+    const result = await context.step('verify', () => nodeUpdate.run(), context.payload.nodes.indexOf(work.node) + 1)
+    await context.shows([
+      { name: work.node, value: result.summary, tone: result.warnings.length > 0 ? 'warning' : 'good' },
+    ])
+    return result
+  } catch (error) {
+    await context.shows([{ name: work.node, value: context.say('stopped'), tone: 'bad' }])
+    throw error
+  }
+}
+
+function summarize({ say }: UpdateContext, results: readonly NodeResult[]): Outcome {
+  if (results.length === 0) return { values: { result: say('nothingToDo') } }
+  const outcome = {
+    values: { result: say('updated', { count: results.length }) },
+    warnings: results.flatMap(({ warnings }) => warnings),
+  }
+  const rank = ({ downtimeMs }: Downtime): number => (downtimeMs === 'unknown' ? Number.MAX_SAFE_INTEGER : downtimeMs)
+  const downtimes = results.flatMap((result) => result.downtimes).sort((a, b) => rank(b) - rank(a))
+  if (downtimes.length === 0) return outcome
+  const rows = downtimes
+    .slice(0, maxTableRows)
+    .map(({ name, sid, downtimeMs }) => [
+      `${name} (${sid})`,
+      downtimeMs === 'unknown' ? say('unknown') : formatDowntime(downtimeMs),
+    ])
+  if (downtimes.length > rows.length)
+    rows.push([say('moreGuests', { count: downtimes.length - rows.length }), say('notLonger')])
+  return { ...outcome, table: { columns: [say('guest'), say('downtime')], rows } }
+}

@@ -1,0 +1,93 @@
+import { z } from 'zod'
+import { defineWorker } from '../../src/core/worker.ts'
+import { refreshPackageLists } from '../../src/features/updates/refresh-lists.ts'
+
+const shownAtMost = 6
+
+/** Refreshes the package lists of the nodes and lists the available updates. Nothing is installed. */
+export default defineWorker({
+  payload: z.object({
+    nodes: z.array(z.string()).min(1),
+    /** Nodes that were offline. */
+    skipped: z.array(z.string()).optional(),
+  }),
+  needs: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
+  locks: ({ nodes }) => nodes.map((node) => `apt:${node}`),
+  text: {
+    en: {
+      steps: { refresh: 'Refresh the package lists', list: 'List the updates' },
+      done: 'Updates available: {count}',
+      words: {
+        unknown: 'unknown',
+        atLeast: 'at least {updates}',
+        skipped: '{node} is not online and was not checked.',
+        none: 'up to date',
+        some: '{count}: {names}',
+        more: 'and {count} more',
+        kernel: '{node} has a new kernel and needs a reboot after the update. This does both: node update {node}',
+        failed: '{node} could not refresh its package lists ({reason}). Check its repositories: node check {node}',
+        unequal: 'After these updates the nodes would have different versions. Update all of them.',
+      },
+    },
+    es: {
+      steps: { refresh: 'Actualizar las listas de paquetes', list: 'Listar las actualizaciones' },
+      done: 'Actualizaciones disponibles: {count}',
+      words: {
+        unknown: 'no se sabe',
+        atLeast: 'al menos {updates}',
+        skipped: '{node} no está en línea y no se revisó.',
+        none: 'al día',
+        some: '{count}: {names}',
+        more: 'y {count} más',
+        kernel:
+          '{node} recibe un kernel nuevo y hay que reiniciarlo después de actualizar. Para hacer ambas cosas: node update {node}',
+        failed:
+          '{node} no pudo actualizar sus listas de paquetes ({reason}). Revisa sus repositorios: node check {node}',
+        unequal: 'Después de estas actualizaciones los nodos tendrían versiones distintas. Actualízalos todos.',
+      },
+    },
+  },
+  async run({ payload: { nodes, skipped = [] }, proxmox, step, effect, follow, say }) {
+    const failures = new Map<string, string>()
+    for (const [i, node] of nodes.entries()) {
+      const aptError = await refreshPackageLists({ proxmox, effect, follow }, node, i + 1)
+      if (aptError !== undefined) failures.set(node, aptError)
+    }
+    return step('list', async () => {
+      const lists = await Promise.all(nodes.map((node) => proxmox.updates(node)))
+      const fields = nodes.map((name, i) => {
+        const list = lists[i] ?? []
+        if (!failures.has(name)) return { name, value: listText(list, say) }
+        return { name, value: list.length === 0 ? say('unknown') : say('atLeast', { updates: listText(list, say) }) }
+      })
+      const warnings = [
+        ...[...failures].map(([node, reason]) => say('failed', { node, reason })),
+        ...skipped.map((node) => say('skipped', { node })),
+      ]
+      for (const [i, node] of nodes.entries()) {
+        const kernel = lists[i]?.some(({ name }) => /^(?:proxmox|pve)-kernel-\d/.test(name))
+        if (kernel) warnings.push(say('kernel', { node }))
+      }
+      const managers = new Set(lists.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''))
+      if (managers.size > 1 && failures.size === 0) warnings.push(say('unequal'))
+      const count = lists.reduce((sum, { length }) => sum + length, 0)
+      if (failures.size + skipped.length === 0) return { values: { count }, fields, warnings }
+      return { values: { count: count === 0 ? say('unknown') : say('atLeast', { updates: count }) }, fields, warnings }
+    })
+  },
+})
+
+/** Proxmox packages first, then the others. */
+function listText(
+  list: readonly { name: string; from?: string; to: string; origin?: string }[],
+  say: (key: 'none' | 'some' | 'more', values?: Record<string, string | number>) => string,
+): string {
+  if (list.length === 0) return say('none')
+  const sorted = [...list].sort((a, b) => Number(b.origin === 'Proxmox') - Number(a.origin === 'Proxmox'))
+  const names = sorted.slice(0, shownAtMost).map(({ name, from, to }) => `${name} ${from ?? ''} → ${to}`)
+  const rest = list.length - names.length
+  return say('some', {
+    count: list.length,
+    names: [...names, ...(rest > 0 ? [say('more', { count: rest })] : [])].join(', '),
+  })
+}

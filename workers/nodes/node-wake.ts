@@ -1,0 +1,113 @@
+import { z } from 'zod'
+import { readNodeState } from '../../src/cluster/nodes/node-state.ts'
+import { describeDeviceError, hasPowerDevice } from '../../src/cluster/nodes/power-device.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Servers need minutes to boot. */
+const backWithinMs = 900_000
+
+/**
+ * Powers on a node by its power device or by Wake-on-LAN, and waits until it is back in the cluster. Sending the
+ * command twice does no harm.
+ */
+export default defineWorker({
+  payload: z.object({ node: z.string() }),
+  needs: [reads.cluster, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }],
+  locks: ({ node }) => [`node:${node}`],
+  text: {
+    en: {
+      steps: { send: 'Power it on', back: 'Wait until it is back in the cluster' },
+      done: '{node} is online: {votes} of {expected} votes',
+      words: {
+        byLab: '{node} has no address for it, so the simulator switched it on.',
+        wasOn: '{node} already had power. Unless it is booting, check its network and its console.',
+        noQuorum: 'The cluster has no quorum yet. See: quorum',
+        left: '{node} is still offline',
+      },
+      refusals: {
+        'no-wake-address': {
+          says: 'Proxmox has no Wake-on-LAN address for {node}. Power it on with its power button or its BMC.',
+          hint: 'When it is back, add the address for next time: node set {node} wakeonlan:MAC',
+        },
+        'power-device': {
+          says: 'The power device of {node} failed: {why}',
+          hint: 'Check `power:` in quorum.yaml, then: node wake {node}',
+        },
+        'not-woken': {
+          says: 'Node {node} has not come online within 15 minutes. Wake-on-LAN may be disabled in its BIOS, or a cable may be unplugged.',
+          hint: 'Try again with `node wake {node}`. If it stays down: `node recover {node}`',
+        },
+      },
+    },
+    es: {
+      steps: { send: 'Encenderlo', back: 'Esperar a que vuelva al clúster' },
+      done: '{node} está en línea: {votes} de {expected} votos',
+      words: {
+        byLab: '{node} no tiene una dirección configurada, así que lo encendió el simulador.',
+        wasOn: '{node} ya tenía energía. Si no está arrancando, revisa su red y su consola.',
+        noQuorum: 'El clúster todavía no tiene quórum. Mira: quorum',
+        left: '{node} sigue fuera de línea',
+      },
+      refusals: {
+        'no-wake-address': {
+          says: 'Proxmox no tiene la dirección de Wake-on-LAN de {node}. Enciéndelo con su botón o su BMC.',
+          hint: 'Cuando vuelva, agrega la dirección para la próxima vez: node set {node} wakeonlan:MAC',
+        },
+        'power-device': {
+          says: 'El dispositivo de encendido de {node} falló: {why}',
+          hint: 'Revisa `power:` en quorum.yaml, después: node wake {node}',
+        },
+        'not-woken': {
+          says: 'El nodo {node} no apareció en línea en 15 minutos. Quizá Wake-on-LAN está desactivado en su BIOS, o hay un cable desconectado.',
+          hint: 'Reintenta con `node wake {node}`. Si no vuelve: `node recover {node}`',
+        },
+      },
+    },
+  },
+  async run({ payload: { node }, proxmox, drills, change, step, until, shows, say, words }) {
+    const means = drills.means(node)
+    const device = hasPowerDevice(means)
+    if (means.restore === 'redfish' && (await step('send', () => drills.readPower(node), 2)) === 'on') {
+      await shows([{ name: 'BMC', value: say('wasOn', { node }) }])
+    }
+    await change('send', {
+      call: device ? `power ${node} on` : `POST /nodes/${node}/wakeonlan`,
+      id: node,
+      isDone: async () => (await readNodeState(proxmox, node)).online,
+      async send() {
+        if (device) {
+          return drills.power(node, 'on').catch((error: unknown) => {
+            throw new Refused('power-device', { node, why: describeDeviceError(error, words) })
+          })
+        }
+        await proxmox.wakeHost(node, { avoid: [node] }).catch(async (error: unknown) => {
+          if (!/no wake on lan mac/i.test(String(error))) throw error
+          if (means.restore !== 'lab') throw new Refused('no-wake-address', { node })
+          // A simulated node has no shell in which a student could add the address.
+          await drills.power(node, 'on')
+          await shows([{ name: 'Wake-on-LAN', value: say('byLab', { node }) }])
+        })
+      },
+      showsWithinMs: 1000,
+    })
+    return step('back', async () => {
+      const look = async () => {
+        const state = await readNodeState(proxmox, node)
+        // One node may be too few for quorum. Then it is back once another member sees it.
+        return state.online && (state.quorate || state.seenBy !== node) ? state : undefined
+      }
+      const back = await until(look, { everyMs: 2000, withinMs: backWithinMs })
+      if (!back && (await readNodeState(proxmox, node)).lacksApi) throw new Refused('node-without-api', { node })
+      if (!back) throw new Refused('not-woken', { node })
+      return {
+        values: { node, votes: back.votes, expected: back.expected },
+        warnings: back.quorate ? [] : [say('noQuorum')],
+      }
+    })
+  },
+  async leftovers({ payload: { node }, proxmox, say }) {
+    return (await readNodeState(proxmox, node)).online ? [] : [say('left', { node })]
+  },
+})

@@ -1,0 +1,129 @@
+import { z } from 'zod'
+import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
+import { lookAtLun } from '../../src/cluster/storage/lun.ts'
+import { storageTypes } from '../../src/cluster/storage/storage-params.ts'
+import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
+import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
+import { formatSize } from '../../src/core/args.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
+import type { Secret } from '../../src/core/secret.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Adds a storage, then checks on every node whether it is available: Proxmox itself checks only one node. */
+export default defineWorker({
+  payload: z.object({
+    id: z.string(),
+    type: z.enum(storageTypes),
+    params: z.record(z.string(), z.union([z.string(), z.boolean()])),
+    secret: z.enum(['password', 'keyring']).optional(),
+    /**
+     * The LUN when the job was planned. Without a size it was not visible yet, and `holds` is what the requester agreed
+     * to.
+     */
+    lun: z.object({ volid: z.string(), size: z.number().optional(), holds: z.enum(['ours', 'unproved']) }).optional(),
+    node: z.string(),
+  }),
+  needs: [reads.storages, reads.cluster, { path: '/storage', privileges: ['Datastore.Allocate'] }],
+  locks: () => ['storage'],
+  text: {
+    en: {
+      steps: {
+        look: 'Check the storage server',
+        secret: 'Wait for the password',
+        add: 'Add the storage',
+        reach: 'Check every node',
+      },
+      done: 'Storage {id} added: {nodes}',
+      words: {
+        password: 'the password of {who} for storage {id}',
+        keyring: 'the Ceph key of {who} for storage {id} (only the key)',
+        left: 'Storage {id} exists in storage.cfg',
+      },
+      refusals: {
+        'lun-changed': {
+          says: 'The LUN {base} ({size}) has changed since this job was planned. Nothing was changed.',
+          hint: 'storage contents',
+        },
+      },
+    },
+    es: {
+      steps: {
+        look: 'Revisar el servidor de almacenamiento',
+        secret: 'Esperar la contraseña',
+        add: 'Agregar el almacenamiento',
+        reach: 'Revisar todos los nodos',
+      },
+      done: 'Almacenamiento {id} agregado: {nodes}',
+      words: {
+        password: 'la contraseña de {who} para el almacenamiento {id}',
+        keyring: 'la clave de Ceph de {who} para el almacenamiento {id} (solo la clave)',
+        left: 'El almacenamiento {id} existe en storage.cfg',
+      },
+      refusals: {
+        'lun-changed': {
+          says: 'La LUN {base} ({size}) cambió después de planificar este trabajo. No se cambió nada.',
+          hint: 'storage contents',
+        },
+      },
+    },
+  },
+  async run({ payload, proxmox, step, secret, change, until, words, say }) {
+    const { id, params, lun, node, secret: purpose } = payload
+    const isThere = () => isStorageThere(proxmox, payload)
+    const wasThere = await isThere()
+    if (!wasThere) await step('look', () => refuseMissing(proxmox, payload))
+    const who = String(params.username ?? params['fs-name'] ?? 'admin')
+    const secretValue =
+      purpose === undefined || wasThere
+        ? undefined
+        : await secret('secret', { purpose: `storage-${purpose}`, label: say(purpose, { who, id }) })
+    await change('add', {
+      call: 'POST /storage',
+      id,
+      isDone: isThere,
+      send: async () => {
+        if (lun) await refuseChanged(proxmox, { id, lun, vg: String(params.vgname), node })
+        const all = { storage: id, type: payload.type, ...params, ...secretParams(payload, who, secretValue) }
+        await proxmox.createStorage(all, { prefer: node }).catch(async (error) => {
+          throw (await findMissingShare(proxmox, payload)) ?? error
+        })
+      },
+    })
+    return step('reach', async () => {
+      const { summary, fields, warnings } = await checkEveryNode(id, { proxmox, words, until })
+      return { values: { id, nodes: summary }, fields, warnings }
+    })
+  },
+  async leftovers({ payload: { id }, proxmox, say }) {
+    const isThere = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
+    return isThere ? [say('left', { id })] : []
+  },
+})
+
+/** Refuses a LUN that has changed since the job was planned, or that was not visible then and may contain data. */
+async function refuseChanged(
+  proxmox: ProxmoxWriterPort,
+  o: { id: string; lun: { volid: string; size?: number | undefined; holds: string }; vg: string; node: string },
+): Promise<void> {
+  const { id, lun, vg, node } = o
+  const { holds, size } = await lookAtLun(proxmox, { base: lun.volid, vg, node })
+  const about = { base: lun.volid, size: formatSize(size) }
+  if (lun.size === undefined) {
+    if (holds === 'ours' || lun.holds === 'unproved') return
+    throw new Refused('lun-not-proved', { ...about, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
+  }
+  if (holds !== lun.holds || size !== lun.size) throw new Refused('lun-changed', about)
+}
+
+/** For RBD Proxmox expects a keyring file, for CephFS only the key. */
+function secretParams(
+  { secret, type }: { secret?: 'password' | 'keyring' | undefined; type: string },
+  who: string,
+  secretValue: Secret | undefined,
+): Record<string, string> {
+  if (secret === undefined || secretValue === undefined) return {}
+  if (secret === 'keyring' && type === 'rbd') return { keyring: `[client.${who}]\n\tkey = ${secretValue.reveal()}\n` }
+  return { [secret]: secretValue.reveal() }
+}

@@ -1,0 +1,81 @@
+import { z } from 'zod'
+import { refuseUsedVolume } from '../../src/cluster/storage/storage-users.ts'
+import { findVolume } from '../../src/cluster/storage/volumes.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Deletes one volume, after checking again that no guest uses it. */
+export default defineWorker({
+  payload: z.object({
+    node: z.string(),
+    storage: z.string(),
+    volid: z.string(),
+    /** The guest that owns the disk or backup. */
+    vmid: z.number().optional(),
+    isDisk: z.boolean(),
+    unprotect: z.boolean().optional(),
+  }),
+  needs: [reads.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
+  // One at a time: the Proxmox task names only the storage and the guest, not the volume.
+  locks: ({ storage, vmid }) => [`volumes:${storage}`, ...(vmid === undefined ? [] : [`guest:${vmid}`])],
+  text: {
+    en: {
+      steps: {
+        users: 'Check that no guest uses it',
+        unprotect: 'Remove its protection',
+        delete: 'Delete',
+        check: 'Verify the result',
+      },
+      done: '{volid} deleted',
+      words: { left: '{volid} still exists' },
+      refusals: {
+        'volume-still-there': {
+          says: 'Proxmox reported no error, but {volid} still exists.',
+          hint: 'storage contents {storage}',
+        },
+      },
+    },
+    es: {
+      steps: {
+        users: 'Revisar que ningún guest lo use',
+        unprotect: 'Quitar su protección',
+        delete: 'Borrar',
+        check: 'Verificar el resultado',
+      },
+      done: '{volid} borrado',
+      words: { left: '{volid} todavía existe' },
+      refusals: {
+        'volume-still-there': {
+          says: 'Proxmox no informó ningún error, pero {volid} todavía existe.',
+          hint: 'storage contents {storage}',
+        },
+      },
+    },
+  },
+  async run({ payload, proxmox, step, change, effect, follow }) {
+    const { node, storage, volid, vmid, isDisk } = payload
+    await step('users', () => refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }))
+    if (payload.unprotect) {
+      await change('unprotect', {
+        call: `PUT /nodes/${node}/storage/${storage}/content`,
+        id: volid,
+        isDone: async () => !(await findVolume(proxmox, node, volid))?.protected,
+        send: () => proxmox.unprotectVolume(node, storage, volid),
+      })
+    }
+    const upid = await effect('delete', {
+      node,
+      types: ['imgdel'],
+      id: vmid === undefined ? storage : `${vmid}@${storage}`,
+      send: () => proxmox.deleteVolume(node, volid),
+    })
+    await follow('delete', upid)
+    return step('check', async () => {
+      if (await findVolume(proxmox, node, volid)) throw new Refused('volume-still-there', { volid, storage })
+      return { values: { volid } }
+    })
+  },
+  leftovers: async ({ payload: { node, volid }, proxmox, say }) =>
+    (await findVolume(proxmox, node, volid)) ? [say('left', { volid })] : [],
+})

@@ -1,0 +1,119 @@
+import { z } from 'zod'
+import { findVolume } from '../../src/cluster/storage/volumes.ts'
+import { formatSize } from '../../src/core/args.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker, type TaskEffect } from '../../src/core/worker.ts'
+import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
+
+const Download = z.object({
+  node: z.string(),
+  storage: z.string(),
+  content: z.enum(['iso', 'vztmpl', 'import']),
+  name: z.string(),
+  checksum: z.object({ algorithm: z.string(), sum: z.string() }).optional(),
+  from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
+})
+
+/** The task that downloads the file. */
+export const downloadEffect = (
+  proxmox: ProxmoxWriter,
+  { node, storage, content, name, checksum, from }: z.output<typeof Download>,
+): TaskEffect => ({
+  node,
+  types: ['download'],
+  id: name,
+  send: () =>
+    'url' in from
+      ? proxmox.downloadUrl(node, storage, {
+          content,
+          filename: name,
+          url: from.url,
+          checksum: checksum?.sum,
+          'checksum-algorithm': checksum?.algorithm,
+        })
+      : proxmox.downloadAppliance(node, storage, from.template),
+})
+
+/** Lets a node download a file. The URL is checked first, since Proxmox would save a web page as an ISO image. */
+export default defineWorker({
+  payload: Download,
+  needs: [
+    reads.storages,
+    { path: '/storage/{storage}', privileges: ['Datastore.AllocateTemplate'] },
+    { path: '/nodes/{node}', privileges: ['Sys.AccessNetwork'], since: 8 },
+  ],
+  locks: ({ storage, content, name }) => [`file:${storage}:${content}/${name}`],
+  text: {
+    en: {
+      steps: { look: 'Check the URL', fetch: 'Download', check: 'Verify the file' },
+      done: '{volid} downloaded ({size})',
+      words: {
+        verified: 'Checksum verified',
+        unverified: 'The file was not verified: no checksum was given.',
+      },
+      refusals: {
+        'is-html': {
+          says: 'The URL is a web page ({mime}), not a file.',
+          hint: 'Copy the URL of the download link on that page, then: storage download URL',
+        },
+        'too-big': {
+          says: 'The file has {size}, but {storage} has only {free} free.',
+          hint: 'storage list   # choose one with more space: storage:NAME',
+        },
+      },
+    },
+    es: {
+      steps: { look: 'Revisar la URL', fetch: 'Descargar', check: 'Verificar el archivo' },
+      done: '{volid} descargado ({size})',
+      words: {
+        verified: 'Suma de verificación correcta',
+        unverified: 'El archivo no se verificó: no se dio una suma de verificación.',
+      },
+      refusals: {
+        'is-html': {
+          says: 'La URL es una página web ({mime}), no un archivo.',
+          hint: 'Copia la URL del enlace de descarga de esa página, y luego: storage download URL',
+        },
+        'too-big': {
+          says: 'El archivo ocupa {size}, pero {storage} solo tiene {free} libres.',
+          hint: 'storage list   # elige uno con más espacio: storage:NOMBRE',
+        },
+      },
+    },
+  },
+  async run({ payload, proxmox, step, effect, follow, shows, words, say }) {
+    const { node, storage, content, name, checksum, from } = payload
+    const volid = `${storage}:${content}/${name}`
+    await step('look', async () => {
+      if (!('url' in from)) return
+      const { mime, size } = await proxmox.urlFacts(node, from.url)
+      if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw new Refused('is-html', { mime })
+      if (size === undefined) return
+      await shows([{ name: words.labels.size, value: formatSize(size) }])
+      const { storages } = await proxmox.resources()
+      const room = storages.find((one) => one.storage === storage && one.node === node)
+      const free = room?.total === undefined ? undefined : room.total - (room.used ?? 0)
+      if (free !== undefined && free < size) {
+        throw new Refused('too-big', { size: formatSize(size), free: formatSize(free), storage })
+      }
+    })
+    const upid = await effect('fetch', downloadEffect(proxmox, payload))
+    await follow('fetch', upid)
+    return step('check', async () => {
+      const found = await findVolume(proxmox, node, volid)
+      if (!found) throw new Refused('not-there-after', { what: volid })
+      const isProved = checksum !== undefined || 'template' in from
+      return {
+        values: { volid, size: formatSize(found.size) },
+        ...(checksum ? { fields: [{ name: say('verified'), value: checksum.algorithm }] } : {}),
+        warnings: isProved ? [] : [say('unverified')],
+      }
+    })
+  },
+  async leftovers({ payload: { node, storage, content, name }, proxmox }) {
+    const volid = `${storage}:${content}/${name}`
+    const found = await findVolume(proxmox, node, volid)
+    return found ? [`${volid} (${formatSize(found.size)})`] : []
+  },
+})

@@ -1,0 +1,52 @@
+import { z } from 'zod'
+import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
+import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
+import { Refused } from '../../src/core/errors.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/** Removes a storage, if it is still as it was when the job was planned and no guest uses it. */
+export default defineWorker({
+  payload: z.object({
+    id: z.string(),
+    type: z.string(),
+    /** Its settings when the job was planned. A job of format 1 knows only the type. */
+    params: z.record(z.string(), z.union([z.string(), z.boolean()])).optional(),
+  }),
+  needs: [reads.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
+  locks: () => ['storage'],
+  text: {
+    en: {
+      steps: { remove: 'Remove it' },
+      done: 'Storage {id} removed from the cluster',
+      words: { left: 'Storage {id} still exists in storage.cfg' },
+    },
+    es: {
+      steps: { remove: 'Quitarlo' },
+      done: 'Almacenamiento {id} quitado del clúster',
+      words: { left: 'El almacenamiento {id} todavía existe en storage.cfg' },
+    },
+  },
+  async run({ payload, proxmox, change }) {
+    const { id, type, params } = payload
+    const isRemoved = async (): Promise<boolean> => {
+      if (params) return !(await isStorageThere(proxmox, { id, type, params }))
+      const found = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
+      if (found && found.type !== type) throw new Refused('storage-other', { id, type: found.type })
+      return found === undefined
+    }
+    // Not a step: it is checked again after a crash.
+    if (!(await isRemoved())) await refuseUsedStorage(proxmox, id)
+    await change('remove', {
+      call: 'DELETE /storage/{storage}',
+      id,
+      isDone: isRemoved,
+      send: () => proxmox.deleteStorage(id),
+    })
+    return { values: { id } }
+  },
+  async leftovers({ payload: { id }, proxmox, say }) {
+    const isThere = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
+    return isThere ? [say('left', { id })] : []
+  },
+})

@@ -1,0 +1,62 @@
+import { z } from 'zod'
+import { readStorage } from '../../src/cluster/storage/find-storage.ts'
+import { changedSettings } from '../../src/cluster/storage/storage-compare.ts'
+import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
+import { refuseUsedStorage } from '../../src/cluster/storage/storage-users.ts'
+import { reads } from '../../src/core/needs.ts'
+import { defineWorker } from '../../src/core/worker.ts'
+
+/**
+ * Changes the settings of a storage, unless storage.cfg has changed since the job was planned, or a guest needs what the
+ * storage would lose.
+ */
+export default defineWorker({
+  payload: z.object({
+    storage: z.string(),
+    set: z.object({
+      content: z.array(z.string()).optional(),
+      /** Null: all nodes. */
+      nodes: z.array(z.string()).nullable().optional(),
+      shared: z.boolean().optional(),
+      disabled: z.boolean().optional(),
+    }),
+    digest: z.string().optional(),
+    node: z.string(),
+  }),
+  needs: [reads.storages, reads.cluster, { path: '/storage', privileges: ['Datastore.Allocate'] }],
+  locks: () => ['storage'],
+  text: {
+    en: {
+      steps: { update: 'Change the settings', reach: 'Check every node' },
+      done: 'Storage {storage} changed: {nodes}',
+    },
+    es: {
+      steps: { update: 'Cambiar los ajustes', reach: 'Revisar todos los nodos' },
+      done: 'Almacenamiento {storage} cambiado: {nodes}',
+    },
+  },
+  async run({ payload, proxmox, step, change, until, words }) {
+    const { storage, set, digest, node } = payload
+    const params = {
+      content: set.content?.join(','),
+      nodes: set.nodes?.join(','),
+      delete: set.nodes === null ? 'nodes' : undefined,
+      shared: set.shared,
+      disable: set.disabled,
+      digest,
+    }
+    const isChanged = async () => Object.keys(changedSettings(await readStorage(proxmox, storage), set)).length === 0
+    // Not a step: it is checked again after a crash.
+    if (!(await isChanged())) await refuseUsedStorage(proxmox, storage, { changes: set })
+    await change('update', {
+      call: 'PUT /storage/{storage}',
+      id: storage,
+      isDone: isChanged,
+      send: () => proxmox.updateStorage(storage, params, { prefer: node }),
+    })
+    return step('reach', async () => {
+      const { summary, fields, warnings } = await checkEveryNode(storage, { proxmox, words, until })
+      return { values: { storage, nodes: summary }, fields, warnings }
+    })
+  },
+})
