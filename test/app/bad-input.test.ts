@@ -2,20 +2,20 @@ import { spawnSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Crew } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 10 })
+  installation = await TestInstallation.start({ speed: 10 })
 })
 
-afterAll(() => crew.close())
+afterAll(() => installation.close())
 
 /** What the bot answers to a line, with a cluster configured like this. */
 async function answer(prefix: string, line: string, cluster: object, language?: string) {
-  const bot = await crew.bot(prefix, {
-    clusters: [{ name: 'main', tls: { ca: join(crew.folder, 'ca.pem') }, ...cluster }],
+  const bot = await installation.bot(prefix, {
+    clusters: [{ name: 'main', tls: { ca: join(installation.folder, 'ca.pem') }, ...cluster }],
   })
   await bot.say('operator', line, 'general', language)
   const card = await bot.card(({ state }) => state === 'refused' || state === 'failed', 'an answer')
@@ -25,8 +25,11 @@ async function answer(prefix: string, line: string, cluster: object, language?: 
 
 describe('a cluster that cannot be used gives one clear message with the next step', () => {
   test('a token that is wrong, expired or switched off', async () => {
-    const token = { id: crew.sim.readToken.id, secret: '00000000-0000-0000-0000-000000000000' }
-    const { error } = await answer('token', 'vm list', { endpoints: crew.sim.endpoints, tokens: { read: token } })
+    const token = { id: installation.sim.readToken.id, secret: '00000000-0000-0000-0000-000000000000' }
+    const { error } = await answer('token', 'vm list', {
+      endpoints: installation.sim.endpoints,
+      tokens: { read: token },
+    })
     expect(error).toMatchObject({ code: 'unauthorized', raw: expect.stringContaining('401') })
     expect(error?.hint).toBe('pveum user token list quorum@pve')
   })
@@ -34,16 +37,18 @@ describe('a cluster that cannot be used gives one clear message with the next st
   test('another certificate than the pinned one: nothing is sent', async () => {
     const tls = { fingerprints: [Array.from({ length: 32 }, () => 'AB').join(':')] }
     const { error } = await answer('pin', 'vm list', {
-      endpoints: crew.sim.endpoints,
-      tokens: { read: crew.sim.readToken },
+      endpoints: installation.sim.endpoints,
+      tokens: { read: installation.sim.readToken },
       tls,
     })
     expect(error).toMatchObject({ code: 'certificate' })
-    expect(error?.raw).toContain(crew.sim.fingerprints.find((pin) => error?.raw?.includes(pin)) ?? 'the shown one')
+    expect(error?.raw).toContain(
+      installation.sim.fingerprints.find((pin) => error?.raw?.includes(pin)) ?? 'the shown one',
+    )
   })
 
   test('a certificate of an authority that is not trusted: nothing is sent', async () => {
-    const { endpoints, readToken } = crew.sim
+    const { endpoints, readToken } = installation.sim
     const { error } = await answer('ca', 'vm list', { endpoints, tokens: { read: readToken }, tls: {} }, 'es-EC')
     expect(error).toMatchObject({ code: 'certificate-untrusted', raw: expect.stringContaining('SELF_SIGNED') })
     expect(error?.hint).toContain('scp root@127.0.0.1:/etc/pve/pve-root-ca.pem .')
@@ -51,16 +56,26 @@ describe('a cluster that cannot be used gives one clear message with the next st
 
   test('endpoints that do not answer, in Spanish', async () => {
     const endpoints = ['https://127.0.0.1:9', 'https://127.0.0.1:10']
-    const message = await answer('dead', 'vm list', { endpoints, tokens: { read: crew.sim.readToken } }, 'es-EC')
+    const message = await answer(
+      'dead',
+      'vm list',
+      { endpoints, tokens: { read: installation.sim.readToken } },
+      'es-EC',
+    )
     expect(message).toMatchObject({ state: 'failed', error: { code: 'proxmox-unreachable' } })
     expect(message.error?.says).toContain('Ningún endpoint')
   })
 
   test('a dead endpoint beside a living one is no matter', async () => {
-    const endpoints = ['https://127.0.0.1:9', crew.sim.endpoints[1]]
-    const bot = await crew.bot('half', {
+    const endpoints = ['https://127.0.0.1:9', installation.sim.endpoints[1]]
+    const bot = await installation.bot('half', {
       clusters: [
-        { name: 'main', endpoints, tokens: { read: crew.sim.readToken }, tls: { ca: join(crew.folder, 'ca.pem') } },
+        {
+          name: 'main',
+          endpoints,
+          tokens: { read: installation.sim.readToken },
+          tls: { ca: join(installation.folder, 'ca.pem') },
+        },
       ],
     })
     await bot.say('viewer', 'vm list')
@@ -70,10 +85,12 @@ describe('a cluster that cannot be used gives one clear message with the next st
 })
 
 test('an acting token without the right: the job fails with Proxmox’s line and leaves nothing behind', async () => {
-  const act = { tokens: { read: crew.sim.readToken, act: crew.sim.readToken } }
-  const clusters = [{ name: 'main', endpoints: crew.sim.endpoints, tls: { ca: join(crew.folder, 'ca.pem') }, ...act }]
-  const bot = await crew.bot('rights', { clusters })
-  const worker = await crew.worker('rights', { clusters })
+  const act = { tokens: { read: installation.sim.readToken, act: installation.sim.readToken } }
+  const clusters = [
+    { name: 'main', endpoints: installation.sim.endpoints, tls: { ca: join(installation.folder, 'ca.pem') }, ...act },
+  ]
+  const bot = await installation.bot('rights', { clusters })
+  const worker = await installation.worker('rights', { clusters })
   await bot.say('operator', 'vm create name:nope disk:1G')
   const card = await bot.card(({ state }) => state === 'failed', 'the job to fail')
   // Proxmox names the privilege for most calls, but not for this one.
@@ -85,7 +102,7 @@ test('an acting token without the right: the job fails with Proxmox’s line and
 }, 60_000)
 
 test('a configuration with three faults: all three at once with their lines, and no stack', async () => {
-  const file = join(crew.folder, 'faulty.yaml')
+  const file = join(installation.folder, 'faulty.yaml')
   const lines = [
     'clusters:',
     '  - name: main',
@@ -94,7 +111,12 @@ test('a configuration with three faults: all three at once with their lines, and
     'colour: red',
   ]
   await writeFile(file, `${lines.join('\n')}\n`)
-  const env = { PATH: process.env.PATH ?? '', QUORUM_CONFIG: file, REDIS_URL: crew.redis.url, QUORUM_DATA: crew.folder }
+  const env = {
+    PATH: process.env.PATH ?? '',
+    QUORUM_CONFIG: file,
+    REDIS_URL: installation.redis.url,
+    QUORUM_DATA: installation.folder,
+  }
   const { status, stderr } = spawnSync(process.execPath, ['dist/src/cli.js', 'bot'], { env, encoding: 'utf8' })
   expect(status).toBe(1)
   for (const line of [3, 4, 5]) expect(stderr).toMatch(new RegExp(`:${line}:`))

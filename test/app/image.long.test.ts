@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { Chat, Crew, until } from '../fixtures/test-installation.ts'
+import { Chat, TestInstallation, until } from '../fixtures/test-installation.ts'
 import { Buildah } from './image/buildah.ts'
 import { buildWithoutContainer, type ContainerSetup, type Launcher } from './image/dockerfile.ts'
 
@@ -37,14 +37,16 @@ afterAll(async () => {
 }, buildWithinMs)
 
 /** A simulated cluster and a Redis, both over TCP, because the image's user may not open the socket of a private Redis. */
-async function startSurroundings(): Promise<{ crew: Crew; setup: ContainerSetup }> {
-  const crew = await Crew.start({ speed: 100 })
-  onTestFinished(() => crew.close())
-  const redisProxy = createServer((socket) => pipeline(socket, connect(crew.redis.socketPath), socket, () => {}))
+async function startSurroundings(): Promise<{ installation: TestInstallation; setup: ContainerSetup }> {
+  const installation = await TestInstallation.start({ speed: 100 })
+  onTestFinished(() => installation.close())
+  const redisProxy = createServer((socket) =>
+    pipeline(socket, connect(installation.redis.socketPath), socket, () => {}),
+  )
   await once(redisProxy.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void redisProxy.close())
 
-  const { endpoints, readToken, token, fingerprints } = crew.sim
+  const { endpoints, readToken, token, fingerprints } = installation.sim
   const config = {
     clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls: { fingerprints } }],
     roles: [{ role: 'admin', who: ['web:admin'] }],
@@ -58,7 +60,10 @@ async function startSurroundings(): Promise<{ crew: Crew; setup: ContainerSetup 
   await chmod(join(configFolder, 'quorum.yaml'), 0o644)
 
   const redisUrl = `redis://127.0.0.1:${(redisProxy.address() as AddressInfo).port}`
-  return { crew, setup: { configFolder, env: { REDIS_URL: redisUrl, QUORUM_KEY: randomBytes(32).toString('hex') } } }
+  return {
+    installation,
+    setup: { configFolder, env: { REDIS_URL: redisUrl, QUORUM_KEY: randomBytes(32).toString('hex') } },
+  }
 }
 
 /** Returns the first line of the log that matches. */
@@ -83,7 +88,7 @@ async function startProcess(commandLine: string[], env: NodeJS.ProcessEnv, ready
   }, String(readyLine))
 }
 
-async function expectToCreateVm({ commandLine, env }: Launcher, crew: Crew): Promise<void> {
+async function expectToCreateVm({ commandLine, env }: Launcher, installation: TestInstallation): Promise<void> {
   const { url } = JSON.parse(await startProcess(commandLine(), env, /^.*"msg":"web chat".*\n/m))
   await startProcess(commandLine(['worker']), env, /worker ready/)
   expect(await (await fetch(url)).text()).toContain('<html')
@@ -91,19 +96,19 @@ async function expectToCreateVm({ commandLine, env }: Launcher, crew: Crew): Pro
   const chat = new Chat(url)
   await chat.say('admin', 'vm create first node:pve2')
   await chat.card(({ state, title }) => state === 'ok' && title.includes('(first) created on pve2'), 'the new VM')
-  expect(await (await fetch(`${crew.sim.control}/api/lab`)).text()).toContain('"first"')
+  expect(await (await fetch(`${installation.sim.control}/api/lab`)).text()).toContain('"first"')
 }
 
 test('buildah builds the image, whose bot and worker create a VM', { timeout: buildWithinMs }, async ({ skip }) => {
   skip(!buildahState.canRun, 'buildah cannot run here')
-  const { crew, setup } = await startSurroundings()
-  await expectToCreateVm(await buildah.build(checkout, setup), crew)
+  const { installation, setup } = await startSurroundings()
+  await expectToCreateVm(await buildah.build(checkout, setup), installation)
 })
 
 test('without buildah, the lines of the build stage make a bot and a worker that create a VM', {
   timeout: buildWithinMs,
 }, async ({ skip }) => {
   skip(buildahState.canRun, 'buildah has run these lines')
-  const { crew, setup } = await startSurroundings()
-  await expectToCreateVm(await buildWithoutContainer(checkout, folder, setup), crew)
+  const { installation, setup } = await startSurroundings()
+  await expectToCreateVm(await buildWithoutContainer(checkout, folder, setup), installation)
 })

@@ -1,14 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../src/config.ts'
 import { connect } from '../../src/engine/store/redis.ts'
-import { Crew } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
 
 test('a maintenance window that is deleted from Redis is reported to each channel in its language, and audited', async () => {
-  const crew = await Crew.start({ speed: 0 })
-  onTestFinished(() => crew.close())
-  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  const installation = await TestInstallation.start({ speed: 0 })
+  onTestFinished(() => installation.close())
+  const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   onTestFinished(() => redis.disconnect())
-  const chat = await crew.bot('lost', {
+  const chat = await installation.bot('lost', {
     channels: [
       { cluster: 'main', post: ['web:alerts'] },
       { cluster: 'main', post: ['web:alertas'], language: 'es' },

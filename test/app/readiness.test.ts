@@ -4,18 +4,18 @@ import { words } from '../../src/app/runtime.ts'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Card } from '../../src/core/cards/outbox.ts'
 import { connectOnce } from '../../src/engine/store/redis.ts'
-import { Crew } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 beforeAll(async () => {
-  crew = await Crew.start()
+  installation = await TestInstallation.start()
 })
-afterAll(() => crew.close())
+afterAll(() => installation.close())
 
 test('/readyz and /metrics answer on the main listener only where no proxy leads to it', async () => {
   const http = { listen: '127.0.0.1:0', monitoring: { listen: '127.0.0.1:0' } }
-  const local = await crew.bot('local')
-  const proxied = await crew.bot('proxied', { http: { ...http, publicUrl: 'https://quorum.example.com' } })
+  const local = await installation.bot('local')
+  const proxied = await installation.bot('proxied', { http: { ...http, publicUrl: 'https://quorum.example.com' } })
   for (const path of ['/readyz', '/metrics']) {
     expect((await fetch(local.http + path)).status).toBe(200)
     expect((await fetch(local.http + path, { headers: { 'x-forwarded-for': '192.0.2.1' } })).status).toBe(404)
@@ -24,7 +24,7 @@ test('/readyz and /metrics answer on the main listener only where no proxy leads
 })
 
 test('dead workers are announced on one card, which only a new poll takes back', async () => {
-  const redis = await connectOnce(parseRedisUrl(crew.redis.url))
+  const redis = await connectOnce(parseRedisUrl(installation.redis.url))
   onTestFinished(() => redis.disconnect())
   const cards = new Map<string, Card>()
   const titles = () => [...cards.values()].map(({ message }) => message.title)

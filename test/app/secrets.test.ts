@@ -24,30 +24,30 @@ import { hasBrowser, startBrowser } from '../chat/web/browser.ts'
 import { ask, form } from '../fixtures/http.ts'
 import { oneWorker } from '../fixtures/one-worker.ts'
 import { barriers } from '../fixtures/readable.ts'
-import { Crew, type Listed, program, until } from '../fixtures/test-installation.ts'
+import { type Listed, program, TestInstallation, until } from '../fixtures/test-installation.ts'
 
 const publicUrl = 'https://bot.example.org'
 const host = { host: 'bot.example.org' }
 
-let crew: Crew
+let installation: TestInstallation
 let ca: string
 let tls: { cert: string; key: string }
 const opened: Redis[] = []
 const closers: (() => Promise<unknown>)[] = []
 
 const connection = () => {
-  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   redis.setMaxListeners(0)
   opened.push(redis)
   return redis
 }
 
 beforeAll(async () => {
-  crew = await Crew.start()
+  installation = await TestInstallation.start()
   const authority = await makeAuthority('test', Date.now())
   const own = await makeNodeCertificate(authority, { name: 'bot', domain: 'test', ip: '127.0.0.1' }, Date.now())
   ca = authority.pem
-  tls = { cert: join(crew.folder, 'bot.pem'), key: join(crew.folder, 'bot.key') }
+  tls = { cert: join(installation.folder, 'bot.pem'), key: join(installation.folder, 'bot.key') }
   await writeFile(tls.cert, own.pem)
   await writeFile(tls.key, own.key)
 })
@@ -55,7 +55,7 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const close of closers.reverse()) await close().catch(() => {})
   for (const redis of opened) redis.disconnect()
-  await crew.close()
+  await installation.close()
 })
 
 /** A job that asks for a password, and tells only this test what it got. */
@@ -79,7 +79,7 @@ function asker() {
 async function bot(prefix: string, more: object) {
   const chat = { web: { listen: '127.0.0.1:0', signIn: 'link' } }
   const roles = [{ role: 'viewer', who: ['web:*'] }]
-  const env = await crew.environment(prefix, { chat, roles, ...more })
+  const env = await installation.environment(prefix, { chat, roles, ...more })
   const child: ChildProcess = spawn(process.execPath, [`${program}/src/cli.js`, 'bot'], {
     env: { ...env, LOG_LEVEL: 'trace' },
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -119,7 +119,7 @@ async function reader(chat: string, redis: Redis, prefix: string, seal: Seal, id
 async function allOfRedis(redis: Redis): Promise<string> {
   const keys = await redis.keys('*')
   const dumps = await Promise.all(keys.map((key) => redis.dumpBuffer(key)))
-  const folder = join(crew.folder, 'redis')
+  const folder = join(installation.folder, 'redis')
   const files = (await readdir(folder, { recursive: true, withFileTypes: true })).filter((file) => file.isFile())
   const written = await Promise.all(files.map((file) => readFile(join(file.parentPath, file.name))))
   return [...keys, ...[...dumps, ...written].map((bytes) => bytes?.toString('latin1') ?? '')].join('\n')

@@ -1,7 +1,7 @@
 import { labBlueprints } from '../../src/features/blueprints/blueprint-files.ts'
-import { type Chat, Crew } from '../fixtures/test-installation.ts'
+import { type Chat, TestInstallation } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 import { onRequests } from './requests.ts'
 
 const target = 5000
@@ -9,10 +9,10 @@ const withinMs = 60_000
 const line = 'blueprint apply azuay'
 
 /** The blueprint of the thesis on the site that it has made: what a line costs that has nothing to do. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const crew = await Crew.start({ scenario: 'azuay', speed: 100 })
-  stage.defer(() => crew.close())
-  const { sim, folder } = crew
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const installation = await TestInstallation.start({ scenario: 'azuay', speed: 100 })
+  bench.defer(() => installation.close())
+  const { sim, folder } = installation
   const root = { password: sim.root.password }
   const hosts = sim.cluster.nodes.map(({ name, certificate }, i) => {
     return { name, endpoint: sim.endpoints[i], tls: { fingerprints: [certificate.fingerprint] }, ...root }
@@ -20,7 +20,10 @@ export async function measure(stage: Stage): Promise<Figure[]> {
   const tokens = { read: sim.readToken, act: sim.token }
   const clusters = [{ name: 'main', endpoints: sim.endpoints, tokens, tls: { ca: `${folder}/ca.pem` }, root }]
   const site = { hosts, clusters, blueprints: labBlueprints }
-  const [chat, worker] = await Promise.all([crew.bot('again', site), crew.worker('again', site, ['--root'])])
+  const [chat, worker] = await Promise.all([
+    installation.bot('again', site),
+    installation.worker('again', site, ['--root']),
+  ])
   const start = performance.now()
   await carriedOut(chat)
   const first = round(performance.now() - start)

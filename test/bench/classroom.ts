@@ -6,7 +6,7 @@ import type { ListedMessage } from '../../src/core/message.ts'
 import { findFreePort } from '../fixtures/free-port.ts'
 import { until } from '../until.ts'
 import { type Figure, percentiles, round } from './figures.ts'
-import { cli, lineWith, type Stage } from './installation.ts'
+import { type BenchInstallation, cli, lineWith } from './installation.ts'
 import { cpuMs } from './lab-idle.ts'
 
 const studentCount = 30
@@ -19,14 +19,14 @@ const lines = [
 ]
 
 /** A real `quorum class`. Each student does what an open page does: follows the stream and reads the cluster every second. */
-export async function measure(stage: Stage): Promise<Figure[]> {
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const port = await findFreePort()
-  const env = { QUORUM_DATA: await stage.folder() }
-  const program = stage.spawn([cli, 'class', '--address', '127.0.0.1', '--port', String(port)], env)
+  const env = { QUORUM_DATA: await bench.folder() }
+  const program = bench.spawn([cli, 'class', '--address', '127.0.0.1', '--port', String(port)], env)
   const pin = (await lineWith(program, 'PIN')).replace(/\D/g, '')
   const pids = await withDescendants(program.pid!)
   const closing = new AbortController()
-  stage.defer(async () => closing.abort())
+  bench.defer(async () => closing.abort())
   const cpuBeforeMs = await sum(pids, cpuMs)
   const beganAt = performance.now()
   const byStudent = await Promise.all(

@@ -2,10 +2,10 @@ import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { draw } from '../../src/features/charts/draw.ts'
 import { en } from '../../src/text/en.ts'
 import { chatOf, workspace } from '../chat/slack/installation.ts'
-import { type Chat, Crew, until } from '../fixtures/test-installation.ts'
+import { type Chat, TestInstallation, until } from '../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 import { isShared } from './many-creates.ts'
 import { onRequests, type Seen } from './requests.ts'
 import { byKind } from './tracked-tasks.ts'
@@ -13,22 +13,25 @@ import { byKind } from './tracked-tasks.ts'
 const prefix = 'daily'
 
 /** Many clones, a bulk stop, a long list and pictures. Bot and worker are processes of their own. */
-export async function measure(stage: Stage): Promise<Figure[]> {
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const figures = [await measurePictures()]
-  const [crew, slack] = await Promise.all([Crew.start({ speed: 5 }), workspace()])
-  stage.defer(() => crew.close())
-  stage.defer(() => slack.close())
+  const [installation, slack] = await Promise.all([TestInstallation.start({ speed: 5 }), workspace()])
+  bench.defer(() => installation.close())
+  bench.defer(() => slack.close())
   const settings = chatOf(slack, { roles: [{ role: 'operator', who: ['web:operator', 'slack:*'] }] })
-  const [bot, worker] = await Promise.all([crew.botProcess(prefix, settings), crew.worker(prefix, settings)])
-  figures.push(await measureClones(crew, bot), await measureBulkStop(crew, bot))
+  const [bot, worker] = await Promise.all([
+    installation.botProcess(prefix, settings),
+    installation.worker(prefix, settings),
+  ])
+  figures.push(await measureClones(installation, bot), await measureBulkStop(installation, bot))
   await worker.stop()
-  return [...figures, await measureList(crew, slack)]
+  return [...figures, await measureList(installation, slack)]
 }
 
-async function measureClones(crew: Crew, bot: Chat): Promise<Figure> {
+async function measureClones(installation: TestInstallation, bot: Chat): Promise<Figure> {
   const count = 50
   const requests: Seen[] = []
-  const stop = onRequests(crew.sim.endpoints, (request) => requests.push(request))
+  const stop = onRequests(installation.sim.endpoints, (request) => requests.push(request))
   const start = performance.now()
   await Promise.all(
     Array.from({ length: count }, (_, i) => bot.say('operator', `vm clone 9000 clone${i} full:true storage:Storage`)),
@@ -49,7 +52,7 @@ async function measureClones(crew: Crew, bot: Chat): Promise<Figure> {
   stop()
   const seconds = (performance.now() - start) / 1000
   const average = round(requests.filter(isShared).length / seconds)
-  const most = crew.sim.endpoints.length + 5
+  const most = installation.sim.endpoints.length + 5
   return {
     name: 'many-clones',
     what: `reads for following and watching while one worker makes ${count} full clones at once`,
@@ -63,7 +66,7 @@ async function measureClones(crew: Crew, bot: Chat): Promise<Figure> {
 }
 
 /** Running VMs without disks, from this VMID on. */
-function addGuests({ sim: { cluster } }: Crew, first: number, count: number, tags: string): void {
+function addGuests({ sim: { cluster } }: TestInstallation, first: number, count: number, tags: string): void {
   for (let vmid = first; vmid < first + count; vmid++) {
     const node = cluster.nodes[vmid % cluster.nodes.length]!
     const guest = { vmid, type: 'qemu', keys: { name: `vm${vmid}`, memory: '16', tags } } as const
@@ -72,8 +75,8 @@ function addGuests({ sim: { cluster } }: Crew, first: number, count: number, tag
   }
 }
 
-async function measureBulkStop(crew: Crew, bot: Chat): Promise<Figure> {
-  addGuests(crew, 1000, 500, 'bulk')
+async function measureBulkStop(installation: TestInstallation, bot: Chat): Promise<Figure> {
+  addGuests(installation, 1000, 500, 'bulk')
   const start = performance.now()
   await bot.say('operator', 'vm stop tag:bulk limit:50', 'bulk')
   const { id } = await bot.card(({ state }) => state === 'waiting', 'the plan', 'bulk')
@@ -93,8 +96,8 @@ async function measureBulkStop(crew: Crew, bot: Chat): Promise<Figure> {
   }
 }
 
-async function measureList(crew: Crew, slack: SlackStandIn): Promise<Figure> {
-  addGuests(crew, 10_000, 10_000 - crew.sim.cluster.nodes[0]!.config.guests.size, 'listed')
+async function measureList(installation: TestInstallation, slack: SlackStandIn): Promise<Figure> {
+  addGuests(installation, 10_000, 10_000 - installation.sim.cluster.nodes[0]!.config.guests.size, 'listed')
   const times: number[] = []
   for (const channel of ['ops', 'other', 'still']) {
     const start = performance.now()

@@ -3,10 +3,10 @@ import { draw } from '../../src/features/charts/draw.ts'
 import type { DrillReport } from '../../src/features/drills/report/report.ts'
 import { drillPicture } from '../../src/features/drills/report/report-picture.ts'
 import { en } from '../../src/text/en.ts'
-import { Crew, until } from '../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { Caller } from '../simulator/calls.ts'
 import { type Figure, percentiles, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 import { onRequests } from './requests.ts'
 
 const pictures = 8
@@ -16,9 +16,9 @@ const target = { pictureMs: 2000, drillMs: 30_000, errorSeconds: 2.25, requests:
  * A whole graceful drill and the picture of its report: in a lab whose clock runs fifty times too fast; and once more, for
  * minutes, as on a real cluster, where a drill must not ask much.
  */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const fast = await played(stage, { speed: 50, isLab: true })
-  const real = await played(stage, { speed: 1, isLab: false })
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const fast = await played(bench, { speed: 50, isLab: true })
+  const real = await played(bench, { speed: 1, isLab: false })
   const details = ({ seconds, real }: Played) => ({ downSeconds: seconds, simulatorSeconds: round(real) })
   const beyond = round(real.during - real.idle)
   return [
@@ -72,21 +72,21 @@ interface Played {
 
 const errorOf = ({ seconds, real }: Played) => round(Math.abs(seconds - real))
 
-async function played(stage: Stage, { speed, isLab }: { speed: number; isLab: boolean }): Promise<Played> {
-  const crew = await Crew.start({ seed: 7, speed: 0 })
-  stage.defer(() => crew.close())
-  crew.isLab = isLab
-  await settle(crew)
-  const { nodes, clock } = crew.sim.cluster
+async function played(bench: BenchInstallation, { speed, isLab }: { speed: number; isLab: boolean }): Promise<Played> {
+  const installation = await TestInstallation.start({ seed: 7, speed: 0 })
+  bench.defer(() => installation.close())
+  installation.isLab = isLab
+  await settle(installation)
+  const { nodes, clock } = installation.sim.cluster
   const power = Object.fromEntries(
-    nodes.map(({ name }) => [name, { webhook: `${crew.sim.control}/api/lab/nodes/${name}` }]),
+    nodes.map(({ name }) => [name, { webhook: `${installation.sim.control}/api/lab/nodes/${name}` }]),
   )
   const more = { power, channels: [{ cluster: 'main', post: ['web:ops'] }] }
-  const [bot, worker] = await Promise.all([crew.bot('bench', more), crew.worker('bench', more)])
+  const [bot, worker] = await Promise.all([installation.bot('bench', more), installation.worker('bench', more)])
   clock.setSpeed(speed)
-  const moments = truth(crew)
+  const moments = truth(installation)
   let requests = 0
-  const stop = onRequests(crew.sim.endpoints, () => {
+  const stop = onRequests(installation.sim.endpoints, () => {
     requests += 1
   })
   const rate = async (work: () => Promise<void>) => {
@@ -114,9 +114,9 @@ async function played(stage: Stage, { speed, isLab }: { speed: number; isLab: bo
 }
 
 /** The seed's guest under HA on pve1, its disk shared. */
-async function settle(crew: Crew): Promise<void> {
-  const { clock, nodes } = crew.sim.cluster
-  await new Caller(crew.sim).begin('POST', '/nodes/pve1/qemu', { vmid: 100, name: 'Win11', scsi0: 'Storage:8' })
+async function settle(installation: TestInstallation): Promise<void> {
+  const { clock, nodes } = installation.sim.cluster
+  await new Caller(installation.sim).begin('POST', '/nodes/pve1/qemu', { vmid: 100, name: 'Win11', scsi0: 'Storage:8' })
   await clock.advance(22)
   const { ha } = nodes[0]!.config
   ha.resources.set('vm:100', { sid: 'vm:100', type: 'vm', keys: { state: 'started' } })
@@ -126,8 +126,8 @@ async function settle(crew: Crew): Promise<void> {
 }
 
 /** When vm 100 ran, and where, twice a second of the cluster. */
-function truth(crew: Crew) {
-  const { clock, nodes } = crew.sim.cluster
+function truth(installation: TestInstallation) {
+  const { clock, nodes } = installation.sim.cluster
   const moments: { at: number; node: string | undefined }[] = []
   const look = () => {
     const node = nodes.find(({ processes }) => processes.has(100))?.name
@@ -138,7 +138,7 @@ function truth(crew: Crew) {
   return moments
 }
 
-async function ordered(bot: Awaited<ReturnType<Crew['bot']>>): Promise<string> {
+async function ordered(bot: Awaited<ReturnType<TestInstallation['bot']>>): Promise<string> {
   await bot.say('operator', 'drill run pve1 kind:shutdown', 'ops')
   const asked = await bot.card(({ state }) => state === 'waiting', 'the plan', 'ops')
   await bot.click('operator', asked.id, 'confirm')
@@ -149,7 +149,7 @@ async function ordered(bot: Awaited<ReturnType<Crew['bot']>>): Promise<string> {
 }
 
 /** The report as the thread has it, in pieces of JSON. */
-async function reportIn(bot: Awaited<ReturnType<Crew['bot']>>, card: string): Promise<DrillReport> {
+async function reportIn(bot: Awaited<ReturnType<TestInstallation['bot']>>, card: string): Promise<DrillReport> {
   return until(async () => {
     const lines = (await bot.messages('ops')).filter(({ threadId }) => threadId === card)
     const parts = lines.filter(({ message }) => /\.json \(\d+\)$/.test(message.title))

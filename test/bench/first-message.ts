@@ -1,7 +1,7 @@
 import { Chat } from '../fixtures/test-installation.ts'
 import { ChatStream } from './chat-stream.ts'
 import { type Figure, named, percentiles } from './figures.ts'
-import { cli, lineWith, type Stage } from './installation.ts'
+import { type BenchInstallation, cli, lineWith } from './installation.ts'
 
 const messages = 240
 /** Not counted: the first of each kind loads code and connects. */
@@ -27,11 +27,11 @@ interface Sample {
  * Text in, first message out, on a whole `quorum lab`: simulator, bot and worker in processes of their own, this one
  * being the browser. The next line is sent when the last one has its first message; machines are made meanwhile.
  */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const lab = stage.spawn([cli, 'lab', '--port', '0'], { QUORUM_DATA: await stage.folder() })
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const lab = bench.spawn([cli, 'lab', '--port', '0'], { QUORUM_DATA: await bench.folder() })
   const url = /http:\S+/.exec(await lineWith(lab, 'Open '))?.[0] ?? ''
   const stream = await ChatStream.open(url, 'bench')
-  stage.defer(async () => stream.close())
+  bench.defer(async () => stream.close())
   const chat = new Chat(url)
   const known = new Set<string>()
   const samples: Sample[] = []

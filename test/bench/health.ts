@@ -4,9 +4,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { formCluster, makeHost } from '../../src/simulator/hosts.ts'
 import { type ScenarioSetup, setupOf } from '../../src/simulator/scenarios.ts'
 import { addBackup, configOf, day, makeHealthy } from '../features/health/healthy-cluster.ts'
-import { Chat, Crew } from '../fixtures/test-installation.ts'
+import { Chat, TestInstallation } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import { cli, ended, lineWith, type Stage } from './installation.ts'
+import { type BenchInstallation, cli, ended, lineWith } from './installation.ts'
 
 const [nodeCount, guestCount, backupsPerGuest, runCount] = [64, 10_000, 3, 3]
 const backgroundSeconds = 30
@@ -45,10 +45,10 @@ function largeCluster(): ScenarioSetup {
 }
 
 /** `health` through the web chat of a bot and a worker in processes of their own, and the requests of the background checks. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const crew = await Crew.start({ speed: 0, scenario: largeCluster() })
-  stage.defer(() => crew.close())
-  const { cluster, endpoints, readToken, token } = crew.sim
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const installation = await TestInstallation.start({ speed: 0, scenario: largeCluster() })
+  bench.defer(() => installation.close())
+  const { cluster, endpoints, readToken, token } = installation.sim
   await cluster.clock.advance(30)
   let requestCount = 0
   cluster.intercept = (_, carryOut) => {
@@ -61,15 +61,15 @@ export async function measure(stage: Stage): Promise<Figure[]> {
       name: 'main',
       endpoints: endpoints.slice(0, 3),
       tokens: { read: readToken, act: token },
-      tls: { ca: `${crew.folder}/ca.pem` },
+      tls: { ca: `${installation.folder}/ca.pem` },
       poll: '5m',
     },
   ]
-  const worker = await crew.worker('health', { clusters })
-  const bot = stage.spawn([cli, 'bot'], await crew.environment('health', { clusters }))
+  const worker = await installation.worker('health', { clusters })
+  const bot = bench.spawn([cli, 'bot'], await installation.environment('health', { clusters }))
   const chat = new Chat(JSON.parse(await lineWith(bot, '"web chat"')).url)
 
-  const [botMemory, workerMemory] = [watchMemory(stage, bot.pid!), watchMemory(stage, worker.pid)]
+  const [botMemory, workerMemory] = [watchMemory(bench, bot.pid!), watchMemory(bench, worker.pid)]
   const runs = []
   for (let run = 0; run < runCount; run++) {
     const [beganMs, before] = [performance.now(), requestCount]
@@ -86,7 +86,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
   const peakMb = { bot: botMemory.peakMb, worker: workerMemory.peakMb }
   await Promise.all([worker.stop(), ended(bot)])
 
-  await crew.worker('background', { clusters, health: { every: '10s' } })
+  await installation.worker('background', { clusters, health: { every: '10s' } })
   await delay(15_000)
   const before = requestCount
   await delay(backgroundSeconds * 1000)
@@ -125,10 +125,10 @@ export async function measure(stage: Stage): Promise<Figure[]> {
 }
 
 /** A shell takes the samples, because each process that this one starts holds up the simulated cluster. */
-function watchMemory(stage: Stage, pid: number): { peakMb: number } {
+function watchMemory(bench: BenchInstallation, pid: number): { peakMb: number } {
   const memory = { peakMb: 0 }
   const sampler = spawn('sh', ['-c', `while ps -o rss= -p ${pid}; do sleep 0.25; done`])
-  stage.defer(() => ended(sampler))
+  bench.defer(() => ended(sampler))
   createInterface({ input: sampler.stdout }).on('line', (kib) => {
     memory.peakMb = Math.max(memory.peakMb, round((Number(kib) * 1024) / 1e6))
   })

@@ -2,9 +2,9 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { introduceHosts, makeHost } from '../../src/simulator/hosts.ts'
 import type { ScenarioSetup } from '../../src/simulator/scenarios.ts'
-import { Crew } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 
 const count = 16
 const target = 3000
@@ -31,20 +31,25 @@ const site: ScenarioSetup = {
 }
 
 /** From typing `node check` to its table, fifteen hosts being measured by a worker with root's password and one by the bot. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const crew = await Crew.start({ scenario: site })
-  stage.defer(() => crew.close())
-  const { sim } = crew
-  await writeFile(join(crew.folder, 'ca.pem'), sim.ca)
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const installation = await TestInstallation.start({ scenario: site })
+  bench.defer(() => installation.close())
+  const { sim } = installation
+  await writeFile(join(installation.folder, 'ca.pem'), sim.ca)
   const { password } = sim.root
   const hosts = sim.cluster.nodes.map(({ name, certificate }, i) => ({
     ...{ name, endpoint: sim.endpoints[i], password },
     tls: { fingerprints: [certificate.fingerprint] },
   }))
   const tokens = { read: sim.readToken, act: sim.token }
-  const cluster = { name: 'main', endpoints: [sim.endpoints[0]], tokens, tls: { ca: join(crew.folder, 'ca.pem') } }
+  const cluster = {
+    name: 'main',
+    endpoints: [sim.endpoints[0]],
+    tokens,
+    tls: { ca: join(installation.folder, 'ca.pem') },
+  }
   const more = { hosts, clusters: [cluster] }
-  const [chat] = await Promise.all([crew.bot('check', more), crew.worker('check', more, ['--root'])])
+  const [chat] = await Promise.all([installation.bot('check', more), installation.worker('check', more, ['--root'])])
   const start = performance.now()
   await chat.say('viewer', 'node check')
   const { message } = await chat.card(({ table }) => table !== undefined, 'the table', 'general', 20_000)

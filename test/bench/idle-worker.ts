@@ -2,20 +2,20 @@ import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { Crew } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import { type Stage, told } from './installation.ts'
+import { type BenchInstallation, told } from './installation.ts'
 
 const idleMs = 10_000
 const target = 150
 
 /** What a worker process that has nothing to do keeps in memory, beside bare processes that were idle as long. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const crew = await Crew.start()
-  stage.defer(() => crew.close())
-  const worker = await crew.worker('idle')
-  const node = stage.spawn(['-e', 'setInterval(() => {}, 1e9)'], {})
-  const bullmq = stage.fork('bare-bullmq', { redisUrl: crew.redis.url, prefix: 'bare' })
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const installation = await TestInstallation.start()
+  bench.defer(() => installation.close())
+  const worker = await installation.worker('idle')
+  const node = bench.spawn(['-e', 'setInterval(() => {}, 1e9)'], {})
+  const bullmq = bench.fork('bare-bullmq', { redisUrl: installation.redis.url, prefix: 'bare' })
   await told(bullmq)
   await delay(idleMs)
   const measured = { worker: await residentMb(worker.pid) }

@@ -14,7 +14,7 @@ export const root = join(here, '../../..')
 const endWithinMs = 8000
 
 /** What a part of the bench has started. All of it ends with the part, the newest first, also when the part fails. */
-export class Stage {
+export class BenchInstallation {
   /** Tells the person who waits. */
   readonly say: (line: string) => void
   readonly #closers: (() => Promise<unknown>)[] = []

@@ -1,11 +1,11 @@
 import { Queue } from 'bullmq'
 import { parseRedisUrl } from '../../src/config.ts'
 import { connect } from '../../src/engine/store/redis.ts'
-import { Crew, until } from '../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { bareQueue, type Started } from './bare-bullmq.ts'
 import type { HttpsTimes } from './bare-https.ts'
 import { type Figure, median, named, percentiles, round } from './figures.ts'
-import { type Stage, told } from './installation.ts'
+import { type BenchInstallation, told } from './installation.ts'
 import { type Order, openOrdering, orderOf } from './ordering.ts'
 import { watchRedis } from './redis-commands.ts'
 import { answering, onRequests, type Seen } from './requests.ts'
@@ -34,13 +34,13 @@ interface Sample {
  * What we put between the queue and Proxmox. A real worker process does one job at a time; this process orders it and
  * holds the simulator, so both ends are on one clock. Between the jobs BullMQ alone is measured, in a process of its own.
  */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const crew = await Crew.start({ speed })
-  stage.defer(() => crew.close())
-  await crew.worker(prefix)
-  const https = await bareHttps(crew, stage)
-  const bullmq = await openBareBullmq(crew, stage)
-  const run = await openRun(crew, stage)
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const installation = await TestInstallation.start({ speed })
+  bench.defer(() => installation.close())
+  await installation.worker(prefix)
+  const https = await bareHttps(installation, bench)
+  const bullmq = await openBareBullmq(installation, bench)
+  const run = await openRun(installation, bench)
   const bare: number[] = []
   const samples = { 'vm-create': [] as Sample[], 'guest-power': [] as Sample[] }
   for (let i = 0; i < warmUps + rounds; i++) {
@@ -51,9 +51,9 @@ export async function measure(stage: Stage): Promise<Figure[]> {
       bare.push(bareMs)
       samples[kind].push(sample)
     }
-    if (i % 10 === 9) stage.say(`${i + 1} of ${warmUps + rounds} rounds`)
+    if (i % 10 === 9) bench.say(`${i + 1} of ${warmUps + rounds} rounds`)
   }
-  const commands = await countCommands(crew, run, stage)
+  const commands = await countCommands(installation, run, bench)
   const floor = { ...named('BullMQ add → start', percentiles(bare)), ...https }
   return (['vm-create', 'guest-power'] as const).map((kind) =>
     figureOf(kind, samples[kind], median(bare), floor, commands[kind]),
@@ -98,15 +98,15 @@ const timeline = ({ before, addedAt, toPost }: Sample) => [
 ]
 
 /** Runs one job from its order to its end. */
-async function openRun(crew: Crew, stage: Stage) {
-  const ordering = await openOrdering(crew, prefix, stage)
+async function openRun(installation: TestInstallation, bench: BenchInstallation) {
+  const ordering = await openOrdering(installation, prefix, bench)
   let before: Seen[] = []
   let posted = (_: Seen) => {}
-  const stop = onRequests(crew.sim.endpoints, (request) => {
+  const stop = onRequests(installation.sim.endpoints, (request) => {
     if (request.method === 'POST') posted(request)
     else before.push(request)
   })
-  stage.defer(async () => stop())
+  bench.defer(async () => stop())
   const job = async (order: Order): Promise<Sample> => {
     before = []
     const post = new Promise<Seen>((resolve) => {
@@ -119,14 +119,14 @@ async function openRun(crew: Crew, stage: Stage) {
     await until(() => ordering.ended(order.id), `the end of ${order.id}`)
     return { toPost: postAt - addedAt, before: arrived, addedAt, postAt }
   }
-  const since = () => Math.floor(crew.sim.cluster.clock.now())
+  const since = () => Math.floor(installation.sim.cluster.clock.now())
   return {
     'vm-create': (i: number) => {
       const payload = { name: nameOf(i), node: 'pve2', storage: 'Storage', diskGiB: 1, cores: 1, memoryMiB: 512 }
       return job(orderOf({ id: `j-create-${i}`, worker: 'vm-create', path: 'vm create', payload, since: since() }))
     },
     'guest-power': (i: number) => {
-      const guests = [...crew.sim.cluster.nodes[0]!.config.guests.values()]
+      const guests = [...installation.sim.cluster.nodes[0]!.config.guests.values()]
       const guest = guests.find(({ keys }) => keys.name === nameOf(i))
       const payload = { vmid: guest?.vmid, kind: 'qemu', name: nameOf(i), action: 'start' }
       return job(orderOf({ id: `j-power-${i}`, worker: 'guest-power', path: 'vm start', payload, since: since() }))
@@ -136,8 +136,12 @@ async function openRun(crew: Crew, stage: Stage) {
 
 const nameOf = (i: number) => `bench-${i}`
 
-async function countCommands(crew: Crew, run: Awaited<ReturnType<typeof openRun>>, stage: Stage) {
-  const redis = await watchRedis(crew.redis.url, stage)
+async function countCommands(
+  installation: TestInstallation,
+  run: Awaited<ReturnType<typeof openRun>>,
+  bench: BenchInstallation,
+) {
+  const redis = await watchRedis(installation.redis.url, bench)
   const counts: Record<Kind, number[]> = { 'vm-create': [], 'guest-power': [] }
   for (let i = warmUps + rounds; i < warmUps + rounds + watched; i++) {
     for (const kind of ['vm-create', 'guest-power'] as const) {
@@ -149,12 +153,15 @@ async function countCommands(crew: Crew, run: Awaited<ReturnType<typeof openRun>
 }
 
 /** Times one job that does nothing: from the call of `add` until a waiting worker in another process has started it. */
-async function openBareBullmq(crew: Crew, stage: Stage): Promise<() => Promise<number>> {
-  const child = stage.fork('bare-bullmq', { redisUrl: crew.redis.url, prefix: 'bare' })
+async function openBareBullmq(
+  installation: TestInstallation,
+  bench: BenchInstallation,
+): Promise<() => Promise<number>> {
+  const child = bench.fork('bare-bullmq', { redisUrl: installation.redis.url, prefix: 'bare' })
   await told(child)
-  const connection = connect(parseRedisUrl(crew.redis.url), 'queue', () => {})
+  const connection = connect(parseRedisUrl(installation.redis.url), 'queue', () => {})
   const queue = new Queue(bareQueue, { connection: connection as never, prefix: 'bare' })
-  stage.defer(async () => {
+  bench.defer(async () => {
     await queue.close()
     connection.disconnect()
   })
@@ -166,9 +173,9 @@ async function openBareBullmq(crew: Crew, stage: Stage): Promise<() => Promise<n
   }
 }
 
-async function bareHttps({ sim }: Crew, stage: Stage): Promise<Record<string, number>> {
+async function bareHttps({ sim }: TestInstallation, bench: BenchInstallation): Promise<Record<string, number>> {
   const orders = { endpoint: sim.endpoints[0]!, ca: sim.ca, token: sim.token, times: httpsTimes }
-  const times = await told<HttpsTimes>(stage.fork('bare-https', orders))
+  const times = await told<HttpsTimes>(bench.fork('bare-https', orders))
   return {
     'HTTPS GET, kept connection.p50': median(times.kept),
     'HTTPS GET, new connection.p50': median(times.fresh),

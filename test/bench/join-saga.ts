@@ -1,15 +1,15 @@
 import { Chat } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import { cli, lineWith, type Stage } from './installation.ts'
+import { type BenchInstallation, cli, lineWith } from './installation.ts'
 
 const target = 10_000
 const withinMs = 60_000
 const lines = ['cluster create pvecluster first:pve1', 'cluster join pve2', 'cluster join pve3']
 
 /** Three lone hosts of a lab become one cluster by three typed and confirmed commands; bot, worker and site are the lab's own. */
-export async function measure(stage: Stage): Promise<Figure[]> {
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const args = [cli, 'lab', '--port', '0', '--scenario', 'empty', '--speed', '100']
-  const lab = stage.spawn(args, { QUORUM_DATA: await stage.folder(), LOG_LEVEL: 'warn' })
+  const lab = bench.spawn(args, { QUORUM_DATA: await bench.folder(), LOG_LEVEL: 'warn' })
   const url = /http:\S+/.exec(await lineWith(lab, '  Open  '))?.[0]
   if (url === undefined) throw new Error('the lab has no chat')
   const chat = new Chat(url)

@@ -1,22 +1,22 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Figure, round } from './figures.ts'
-import { cli, ended, lineWith, type Stage } from './installation.ts'
+import { type BenchInstallation, cli, ended, lineWith } from './installation.ts'
 
 const seconds = 10
 const target = 10
 
 /** What the simulated cluster costs when nobody asks it anything: its HA daemons have their turns all the same. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const node = stage.spawn(['-e', 'setInterval(() => {}, 1e9)'], {})
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const node = bench.spawn(['-e', 'setInterval(() => {}, 1e9)'], {})
   const measured: Record<string, number> = {}
   for (const speed of [1, 10, 100]) {
-    const env = { QUORUM_DATA: await stage.folder() }
-    const sim = stage.spawn([cli, 'sim', '--port', '0', '--speed', String(speed)], env)
+    const env = { QUORUM_DATA: await bench.folder() }
+    const sim = bench.spawn([cli, 'sim', '--port', '0', '--speed', String(speed)], env)
     await lineWith(sim, 'endpoints')
     await delay(1000)
     measured[`at speed ${speed}`] = await cpuMsASecond(sim.pid!)
-    stage.say(`sim at speed ${speed}: ${measured[`at speed ${speed}`]} ms a second`)
+    bench.say(`sim at speed ${speed}: ${measured[`at speed ${speed}`]} ms a second`)
     await ended(sim)
   }
   return [

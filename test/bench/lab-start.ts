@@ -1,23 +1,23 @@
 import { once } from 'node:events'
 import { type Figure, median, round } from './figures.ts'
-import { cli, ended, lineWith, type Stage } from './installation.ts'
+import { type BenchInstallation, cli, ended, lineWith } from './installation.ts'
 
 const runs = 3
 const target = 8000
 
 /** How long a lab takes from its start until it says that it is ready, each time with a data folder of its own. */
-export async function measure(stage: Stage): Promise<Figure[]> {
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const bare: number[] = []
   const ready: number[] = []
   for (let run = 1; run <= runs; run++) {
-    bare.push(await timed(async () => void (await once(stage.spawn(['-e', '0'], {}), 'exit'))))
-    const env = { QUORUM_DATA: await stage.folder() }
-    let lab = undefined as ReturnType<Stage['spawn']> | undefined
+    bare.push(await timed(async () => void (await once(bench.spawn(['-e', '0'], {}), 'exit'))))
+    const env = { QUORUM_DATA: await bench.folder() }
+    let lab = undefined as ReturnType<BenchInstallation['spawn']> | undefined
     const tookMs = await timed(async () => {
-      lab = stage.spawn([cli, 'lab', '--port', '0'], env)
+      lab = bench.spawn([cli, 'lab', '--port', '0'], env)
       await lineWith(lab, 'is ready')
     })
-    stage.say(`lab ready after ${Math.round(tookMs)} ms`)
+    bench.say(`lab ready after ${Math.round(tookMs)} ms`)
     ready.push(tookMs)
     if (lab) await ended(lab)
   }

@@ -1,6 +1,6 @@
-import { Crew, until } from '../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 import { onRequests, type Seen } from './requests.ts'
 import { busiest, byKind } from './tracked-tasks.ts'
 
@@ -15,14 +15,14 @@ export const isShared = ({ method, path }: Seen): boolean =>
   method === 'GET' && /^\/(?:cluster\/(?:tasks|status|ha\/.*)|nodes\/[^/]+\/tasks.*)$/.test(path)
 
 /** What 300 orders `vm create` at once cost the cluster, typed in the chat and run by a worker process. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const crew = await Crew.start({ speed: 10 })
-  stage.defer(() => crew.close())
-  const bot = await crew.bot(prefix)
-  await crew.worker(prefix)
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const installation = await TestInstallation.start({ speed: 10 })
+  bench.defer(() => installation.close())
+  const bot = await installation.bot(prefix)
+  await installation.worker(prefix)
   const requests: Seen[] = []
-  const stop = onRequests(crew.sim.endpoints, (request) => requests.push(request))
-  stage.defer(async () => stop())
+  const stop = onRequests(installation.sim.endpoints, (request) => requests.push(request))
+  bench.defer(async () => stop())
 
   async function create(count: number) {
     requests.splice(0)
@@ -34,8 +34,8 @@ export async function measure(stage: Stage): Promise<Figure[]> {
       ),
     )
     // The nodes share one configuration.
-    const guests = () => [...crew.sim.cluster.nodes[0]!.config.guests.values()]
-    stage.say(`${count} × vm create`)
+    const guests = () => [...installation.sim.cluster.nodes[0]!.config.guests.values()]
+    bench.say(`${count} × vm create`)
     await until(
       () =>
         Array.from({ length: count }, (_, i) => name(i)).every((one) => guests().some(({ keys }) => keys.name === one)),
@@ -56,7 +56,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
 
   const small = await create(few)
   const large = await create(many)
-  const nodes = crew.sim.endpoints.length
+  const nodes = installation.sim.endpoints.length
   const most = nodes + 5
   return [
     {

@@ -3,8 +3,8 @@ import { localMembership } from '../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { Enqueue } from '../../src/core/orders/order.ts'
-import type { Crew } from '../fixtures/test-installation.ts'
-import type { Stage } from './installation.ts'
+import type { TestInstallation } from '../fixtures/test-installation.ts'
+import type { BenchInstallation } from './installation.ts'
 
 export type Order = Parameters<Enqueue>[0]
 
@@ -14,20 +14,24 @@ export interface Ordering {
   ended(id: string): Promise<boolean>
 }
 
-/** The bot's side of a job in this process: the same house and desk, signed with the same key. */
-export async function openOrdering(crew: Crew, prefix: string, stage: Stage): Promise<Ordering> {
-  const env = await crew.environment(prefix)
+/** The bot's side of a job in this process: the same installation and desk, signed with the same key. */
+export async function openOrdering(
+  installation: TestInstallation,
+  prefix: string,
+  bench: BenchInstallation,
+): Promise<Ordering> {
+  const env = await installation.environment(prefix)
   const config = loadConfig({ role: 'bot', env })
-  const house = await openRuntime({
+  const toy = await openRuntime({
     config,
-    environment: { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(crew.redis.url) },
+    environment: { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(installation.redis.url) },
     key: Buffer.from(env.QUORUM_KEY ?? '', 'hex'),
     membership: localMembership(true),
     name: 'bench',
   })
-  stage.defer(() => house.close())
-  const desk = openJobService(house, openReaders(house))
-  stage.defer(() => desk.close())
+  bench.defer(() => toy.close())
+  const desk = openJobService(toy, openReaders(toy))
+  bench.defer(() => desk.close())
   let addedAt = 0
   const add = desk.queue.add.bind(desk.queue)
   desk.queue.add = (...job) => {
@@ -40,7 +44,7 @@ export async function openOrdering(crew: Crew, prefix: string, stage: Stage): Pr
       return addedAt
     },
     async ended(id) {
-      const { endedAt, state, error } = await house.runs.view(id)
+      const { endedAt, state, error } = await toy.runs.view(id)
       if (state === 'failed') throw new Error(`job ${id} failed: ${JSON.stringify(error)}`)
       return endedAt !== undefined
     },

@@ -15,7 +15,7 @@ import { OncallNotifier } from '../../src/features/incidents/oncall/oncall-notif
 import { OncallStore } from '../../src/features/incidents/oncall/oncall-store.ts'
 import { PagerSync } from '../../src/features/incidents/oncall/pager-sync.ts'
 import { pagerClient } from '../../src/features/incidents/oncall/pagerduty.ts'
-import { Ground } from '../fixtures/test-redis.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
 import { type Figure, percentiles } from './figures.ts'
 
 const incidentsMeasured = 40
@@ -28,7 +28,7 @@ const plan: OncallPlan = {
 
 /** From a critical incident stored to the pager's 202, in real time, on a real Redis; the watcher's look comes before. */
 export async function measure(): Promise<Figure[]> {
-  const ground = await Ground.start()
+  const testRedis = await TestRedis.start()
   const accepted = new Map<string, number>()
   const server = createServer(async (request, response) => {
     let body = ''
@@ -38,20 +38,20 @@ export async function measure(): Promise<Figure[]> {
     if (!accepted.has(dedup_key)) accepted.set(dedup_key, performance.now())
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  ground.onClose(async () => server.close())
+  testRedis.onClose(async () => server.close())
   try {
-    const began = await story(ground, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, accepted)
+    const began = await story(testRedis, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, accepted)
     const measured = percentiles(began.map(([id, at]) => accepted.get(`quorum-${id}`)! - at))
     const what = 'a critical incident stored → the pager has answered 202; the watcher adds its poll interval'
     const figure = { name: 'critical to pager', what, unit: 'ms', samples: began.length, measured, floor: {} } as const
     return [{ ...figure, target: `p95 < ${target} ms`, holds: measured.p95 < target }]
   } finally {
-    await ground.close()
+    await testRedis.close()
   }
 }
 
-async function story(ground: Ground, url: string, accepted: ReadonlyMap<string, number>) {
-  const { redis, prefix, seal } = ground.plot()
+async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<string, number>) {
+  const { redis, prefix, seal } = testRedis.newKeyspace()
   const now = Date.now
   const audit = async () => {}
   const cards = new CardStore(redis, prefix, seal)

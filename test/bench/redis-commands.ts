@@ -1,7 +1,7 @@
 import { parseRedisUrl } from '../../src/config.ts'
 import { connect } from '../../src/engine/store/redis.ts'
 import { until } from '../fixtures/test-installation.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 
 /** A worker's waiting for jobs and the making of connections: not part of the way of a job. */
 const background = /^(bzpopmin|ping|info|client|subscribe)$/i
@@ -13,14 +13,14 @@ interface Command {
 }
 
 /** Lists what Redis is told, from now on. Redis gives each command its time; those inside of scripts are left out. */
-export async function watchRedis(url: string, stage: Stage) {
+export async function watchRedis(url: string, bench: BenchInstallation) {
   const redis = connect(parseRedisUrl(url), 'queue', () => {})
   const monitor = await redis.monitor()
   const commands: Command[] = []
   monitor.on('monitor', (time: string, words: string[], source: string) => {
     if (source !== 'lua') commands.push({ at: Number(time) * 1000 - performance.timeOrigin, words })
   })
-  stage.defer(async () => {
+  bench.defer(async () => {
     monitor.disconnect()
     redis.disconnect()
   })

@@ -6,9 +6,9 @@
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import type { Figure } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 
-type Part = { measure(stage: Stage): Promise<Figure[]> }
+type Part = { measure(bench: BenchInstallation): Promise<Figure[]> }
 
 const parts: Record<string, () => Promise<Part>> = {
   'first-message': () => import('./first-message.ts'),
@@ -52,25 +52,25 @@ async function main(): Promise<void> {
   const names = values.only?.split(',') ?? Object.keys(parts)
   const picked = names.map((name) => [name, chosen(parts, name)] as const)
   const say = (line: string) => console.error(`bench: ${line}`)
-  const { Stage, root } = await import('./installation.ts')
+  const { BenchInstallation, root } = await import('./installation.ts')
   process.chdir(root)
-  const stage = new Stage(say)
-  stopWith(stage)
+  const bench = new BenchInstallation(say)
+  stopWith(bench)
   const before = { startedAt: new Date().toISOString(), loadAverage: loadavg() }
   const figures: Figure[] = []
   const failed: { name: string; error: string }[] = []
   for (const [name, load] of picked) {
-    if (stage.isStopped) return
+    if (bench.isStopped) return
     say(`${name} …`)
     try {
       const { measure } = await load()
-      figures.push(...(await measure(stage)))
+      figures.push(...(await measure(bench)))
     } catch (error) {
-      if (stage.isStopped) return
+      if (bench.isStopped) return
       failed.push({ name, error: error instanceof Error ? (error.stack ?? error.message) : String(error) })
       say(`${name} could not be measured: ${error}`)
     } finally {
-      await stage.end()
+      await bench.end()
     }
   }
   console.log(
@@ -94,11 +94,11 @@ const machine = () => ({
 })
 
 /** A bench that is stopped leaves no process and no folder behind. */
-function stopWith(stage: Stage): void {
+function stopWith(bench: BenchInstallation): void {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => {
       setTimeout(() => process.exit(130), 10_000).unref()
-      void stage.stop().then(() => process.exit(130))
+      void bench.stop().then(() => process.exit(130))
     })
   }
 }

@@ -16,7 +16,7 @@ import { createProxmox } from '../../src/proxmox/client.ts'
 import { startSim } from '../../src/simulator/sim.ts'
 import { Caller } from '../simulator/calls.ts'
 import type { Figure } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 
 const days = 7
 const hour = 3600
@@ -41,11 +41,11 @@ const plan: OncallPlan = {
 }
 
 /** A week of ordinary work on the simulated cluster, every look over HTTPS, time moved by hand: whom would it have woken? */
-export async function measure(stage: Stage): Promise<Figure[]> {
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const sim = await startSim({ port: 0, seed: 7, speed: 0 })
-  stage.defer(() => sim.close())
-  const week = new Week(sim, stage.say)
-  stage.defer(async () => week.close())
+  bench.defer(() => sim.close())
+  const week = new Week(sim, bench.say)
+  bench.defer(async () => week.close())
   await week.furnish()
   for (let day = 0; day < days; day++) await week.day(day)
   return [week.figure()]

@@ -5,7 +5,7 @@ import { chatOf, workspace } from '../chat/slack/installation.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
 import type { BoltOrders } from './bare-bolt.ts'
 import { type Figure, named, percentile, percentiles, round } from './figures.ts'
-import { cli, lineWith, type Stage, told } from './installation.ts'
+import { type BenchInstallation, cli, lineWith, told } from './installation.ts'
 
 const commands = 200
 const withinMs = 1000
@@ -17,17 +17,17 @@ const target = { p99: 500, longest: 3000, timesBare: 1.5 }
  * 200 commands in one second, to a whole `quorum lab` on the Slack stand-in and to Bolt with an empty handler, by turns:
  * each acknowledgement as Slack sees it. The lab stores every command in Redis before it acknowledges, and answers all.
  */
-export async function measure(stage: Stage): Promise<Figure[]> {
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const [slack, bare] = await Promise.all([workspace(), workspace()])
-  stage.defer(async () => void (await Promise.all([slack.close(), bare.close()])))
-  const folder = await stage.folder()
+  bench.defer(async () => void (await Promise.all([slack.close(), bare.close()])))
+  const folder = await bench.folder()
   const config = join(folder, 'quorum.json')
   const { chat, roles } = chatOf(slack)
   await writeFile(config, JSON.stringify({ chat, roles }))
-  const lab = stage.spawn([cli, 'lab', '--port', '0'], { QUORUM_DATA: folder, QUORUM_CONFIG: config })
+  const lab = bench.spawn([cli, 'lab', '--port', '0'], { QUORUM_DATA: folder, QUORUM_CONFIG: config })
   await lineWith(lab, 'Open ')
   const { appToken, botToken, apiUrl } = bare
-  const bolt = stage.fork('bare-bolt', { appToken, botToken, apiUrl } satisfies BoltOrders)
+  const bolt = bench.fork('bare-bolt', { appToken, botToken, apiUrl } satisfies BoltOrders)
   await told(bolt)
   await slack.until(() => slack.sockets() === 2, 20_000)
   for (const one of [slack, bare]) await burst(one, warmUps)

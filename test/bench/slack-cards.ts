@@ -7,14 +7,14 @@ import type { State } from '../../src/core/message.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { deliveryErrors, startDelivery } from '../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../src/engine/messaging/outbox.ts'
-import { Ground } from '../fixtures/test-redis.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
 import { type SlackStandIn, startSlack } from '../stand-ins/slack/index.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 
 const cards = 300
 const channels = 10
-/** Waits pass so much faster, as in no real house; what the machine needs counts as much more. */
+/** Waits pass so much faster, as in no real installation; what the machine needs counts as much more. */
 const tempo = 6
 /** What Slack takes: chat.update 50 a minute (Tier 3), one message a second and channel. */
 const editEveryMs = 60_000 / 50
@@ -23,24 +23,24 @@ const alone = 8
 const target = { backlog: 1.2, aloneMs: 2000 }
 
 /** The real outbox, delivery, pace and web client against the Slack stand-in. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const ground = await Ground.start()
-  stage.defer(() => ground.close())
-  const one = await office(ground, stage, 1)
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const testRedis = await TestRedis.start()
+  bench.defer(() => testRedis.close())
+  const one = await office(testRedis, bench, 1)
   const aloneMs = await oneAlone(one)
-  const all = await office(ground, stage, tempo)
-  return [aloneMs, ...(await backlog(all, stage))]
+  const all = await office(testRedis, bench, tempo)
+  return [aloneMs, ...(await backlog(all, bench))]
 }
 
 type Office = Awaited<ReturnType<typeof office>>
 
-async function office(ground: Ground, stage: Stage, tempo: number) {
+async function office(testRedis: TestRedis, bench: BenchInstallation, tempo: number) {
   const names = Array.from({ length: channels }, (_, i) => `c${i}`)
   const slack = await startSlack({ users: [], channels: names.map((name) => ({ name })) })
-  stage.defer(() => slack.close())
-  const { redis, prefix, seal } = ground.plot()
+  bench.defer(() => slack.close())
+  const { redis, prefix, seal } = testRedis.newKeyspace()
   const outbox = new BullOutbox(redis, prefix, seal)
-  stage.defer(() => outbox.close())
+  bench.defer(() => outbox.close())
   const quiet = { info: () => {}, warn: () => {}, error: () => {} }
   const access = { botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log: quiet }
   const clients = openClients({ ...access, names: { members: false, groups: false } })
@@ -48,7 +48,7 @@ async function office(ground: Ground, stage: Stage, tempo: number) {
   const carrier = new SlackCarrier({ clients, pace, errors: deliveryErrors, lookOf: () => ({ language: 'en' }) })
   const store = new CardStore(redis, prefix, seal)
   const worker = startDelivery({ redis, prefix, cards: store, outbox, carrier, tempo, log: quiet })
-  stage.defer(() => worker.close(true))
+  bench.defer(() => worker.close(true))
   const put = (i: number, state: State, order: number, text = '') =>
     outbox.put({
       key: `card-${i}`,
@@ -84,10 +84,10 @@ async function oneAlone({ slack, put }: Office): Promise<Figure> {
   }
 }
 
-async function backlog({ slack, put }: Office, stage: Stage): Promise<Figure[]> {
+async function backlog({ slack, put }: Office, bench: BenchInstallation): Promise<Figure[]> {
   for (let i = 0; i < cards; i++) await put(i, 'queued', CardStage.queued)
   await slack.until(() => count(slack, '🕓') === cards, 120_000)
-  stage.say(`slack-cards: ${cards} posted`)
+  bench.say(`slack-cards: ${cards} posted`)
   for (let i = 0; i < cards; i++) await put(i, 'running', CardStage.running, '1 %')
   const start = Date.now()
   for (let i = 0; i < cards; i++) await put(i, 'ok', CardStage.final)

@@ -7,7 +7,7 @@ import { startSim } from '../../src/simulator/sim.ts'
 import { startDiscord } from '../stand-ins/discord/index.ts'
 import { startSlack } from '../stand-ins/slack/index.ts'
 import { type Figure, median, round } from './figures.ts'
-import { cli, ended, lineWith, type Stage } from './installation.ts'
+import { type BenchInstallation, cli, ended, lineWith } from './installation.ts'
 
 const runCount = 3
 const idleMs = 20_000
@@ -15,11 +15,11 @@ const targetMs = 2000
 const targetMb = 220
 
 /** How long `quorum start` takes with each chat, and the memory of all its processes when nothing happens. */
-export async function measure(stage: Stage): Promise<Figure[]> {
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const sim = await startSim({ port: 0 })
   const slack = await startSlack({ users: [], channels: [] })
   const discord = await startDiscord({ users: [], channels: [] })
-  for (const server of [sim, slack, discord]) stage.defer(() => server.close())
+  for (const server of [sim, slack, discord]) bench.defer(() => server.close())
   const anyPort = { listen: '127.0.0.1:0' }
   const chats = {
     web: anyPort,
@@ -29,7 +29,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
   const startMs: Record<string, number> = {}
   const idleMb: Record<string, number> = {}
   for (const [name, chat] of Object.entries(chats)) {
-    const folder = await stage.folder()
+    const folder = await bench.folder()
     const env = { QUORUM_DATA: folder, QUORUM_CONFIG: join(folder, 'quorum.yaml') }
     const clusters = [{ name: 'main', endpoints: sim.endpoints, token: sim.token, tls: { ca: 'ca.pem' } }]
     await writeFile(join(folder, 'ca.pem'), sim.ca)
@@ -40,7 +40,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
     const timesMs: number[] = []
     for (let run = 1; run <= runCount; run++) {
       const startedAt = performance.now()
-      const quorum = stage.spawn([cli, 'start'], env)
+      const quorum = bench.spawn([cli, 'start'], env)
       await lineWith(quorum, 'Quorum is ready')
       timesMs.push(performance.now() - startedAt)
       if (run === runCount) {
@@ -50,7 +50,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
       await ended(quorum)
     }
     startMs[name] = median(timesMs)
-    stage.say(`${name}: ready after ${startMs[name]} ms, ${idleMb[name]} MB`)
+    bench.say(`${name}: ready after ${startMs[name]} ms, ${idleMb[name]} MB`)
   }
   return [
     {

@@ -5,9 +5,9 @@ import { parseRedisUrl } from '../../src/config.ts'
 import { RedisTaskBoard } from '../../src/engine/jobs/task-board.ts'
 import { connect } from '../../src/engine/store/redis.ts'
 import { isTaskRunning } from '../../src/simulator/tasks.ts'
-import { Crew } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 import { onRequests, type Seen } from './requests.ts'
 
 const tasks = 300
@@ -18,23 +18,23 @@ const windowMs = 2000
 const prefix = 'tracked'
 
 /** What following 300 running tasks costs the cluster: a worker process polls, this process has put them on the board. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const crew = await Crew.start({ speed })
-  stage.defer(() => crew.close())
-  await crew.worker(prefix)
-  const upids = await startDownloads(crew, stage)
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const installation = await TestInstallation.start({ speed })
+  bench.defer(() => installation.close())
+  await installation.worker(prefix)
+  const upids = await startDownloads(installation, bench)
   const requests: Seen[] = []
-  const stop = onRequests(crew.sim.endpoints, (request) => requests.push(request))
-  stage.defer(async () => stop())
-  const seen = follow(crew, upids, stage)
-  stage.say(`following ${upids.length} tasks for ${measuredMs / 1000} s`)
+  const stop = onRequests(installation.sim.endpoints, (request) => requests.push(request))
+  bench.defer(async () => stop())
+  const seen = follow(installation, upids, bench)
+  bench.say(`following ${upids.length} tasks for ${measuredMs / 1000} s`)
   const start = performance.now()
   await delay(measuredMs)
   const tookMs = performance.now() - start
   stop()
-  const nodes = crew.sim.endpoints.length
+  const nodes = installation.sim.endpoints.length
   const most = nodes + 5
-  const running = crew.sim.cluster.nodes.flatMap((node) => node.tasks.filter(isTaskRunning)).length
+  const running = installation.sim.cluster.nodes.flatMap((node) => node.tasks.filter(isTaskRunning)).length
   const measured = {
     average: round(requests.length / (tookMs / 1000)),
     [`worst ${windowMs / 1000} s`]: round(busiest(requests) / (windowMs / 1000)),
@@ -55,9 +55,9 @@ export async function measure(stage: Stage): Promise<Figure[]> {
 }
 
 /** Ordered from the simulator directly, with the acting token, spread over the nodes. */
-async function startDownloads({ sim }: Crew, stage: Stage): Promise<string[]> {
+async function startDownloads({ sim }: TestInstallation, bench: BenchInstallation): Promise<string[]> {
   const dispatcher = new Agent({ connect: { ca: sim.ca }, connections: 4 })
-  stage.defer(() => dispatcher.close())
+  bench.defer(() => dispatcher.close())
   const { id, secret } = sim.token
   const headers = { authorization: `PVEAPIToken=${id}=${secret}`, 'content-type': 'application/x-www-form-urlencoded' }
   return Promise.all(
@@ -74,14 +74,14 @@ async function startDownloads({ sim }: Crew, stage: Stage): Promise<string[]> {
 }
 
 /** Puts the tasks on the board that the worker process reads; gathers those of which a state has come back. */
-function follow({ redis: { url }, seal }: Crew, upids: string[], stage: Stage): Set<string> {
+function follow({ redis: { url }, seal }: TestInstallation, upids: string[], bench: BenchInstallation): Set<string> {
   const [redis, subscriber] = [0, 1].map(() => connect(parseRedisUrl(url), 'queue', () => {})) as [Redis, Redis]
   const board = new RedisTaskBoard({ redis, subscriber, prefix, seal, cluster: 'main', holder: 'bench' })
   const stop = new AbortController()
   setMaxListeners(0, stop.signal)
   const seen = new Set<string>()
   const followed = upids.map((upid) => board.follow(upid, stop.signal, () => void seen.add(upid)).catch(() => {}))
-  stage.defer(async () => {
+  bench.defer(async () => {
     stop.abort(new Error('measured'))
     await Promise.all(followed)
     redis.disconnect()

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Agent, request } from 'undici'
 import { addGuest } from '../cluster/ha/recorded-site.ts'
-import { Crew, until } from '../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { type Figure, named, percentiles, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 import { onRequests } from './requests.ts'
 
 const guests = 1000
@@ -18,18 +18,25 @@ const vmids = Array.from({ length: guests }, (_, i) => 1000 + i)
  * default beat; beside somebody who asks for each guest of the same cluster at the same beat, and tells nobody. The
  * cluster's clock stands still, so that nothing but the change happens.
  */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const crew = await Crew.start({ speed: 0 })
-  stage.defer(() => crew.close())
-  const { config } = crew.sim.cluster.nodes[0]!
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const installation = await TestInstallation.start({ speed: 0 })
+  bench.defer(() => installation.close())
+  const { config } = installation.sim.cluster.nodes[0]!
   for (const vmid of vmids) {
-    addGuest(crew.sim.cluster, config, { vmid, node: 'pve1', name: `vm${vmid}`, cores: 1, gigabytes: 1, running: true })
+    addGuest(installation.sim.cluster, config, {
+      vmid,
+      node: 'pve1',
+      name: `vm${vmid}`,
+      cores: 1,
+      gigabytes: 1,
+      running: true,
+    })
   }
   config.ha.manager.service_status = Object.fromEntries(vmids.map((vmid) => [`vm:${vmid}`, service('started')]))
-  const counted = counter(crew)
-  const ours = await watched(crew, counted)
-  stage.say('now a poller that asks for each guest')
-  const theirs = await polled(crew, counted)
+  const counted = counter(installation)
+  const ours = await watched(installation, counted)
+  bench.say('now a poller that asks for each guest')
+  const theirs = await polled(installation, counted)
   const measured = percentiles(ours.spent)
   const target = pollMs + overMs
   return [
@@ -63,7 +70,7 @@ interface Run {
 const service = (state: string) => ({ node: 'pve1', state, uid: 'u' })
 
 /** How many requests a second the cluster got since it was asked last. */
-function counter({ sim }: Crew): () => number {
+function counter({ sim }: TestInstallation): () => number {
   let count = 0
   let since = performance.now()
   onRequests(sim.endpoints, () => count++)
@@ -75,11 +82,11 @@ function counter({ sim }: Crew): () => number {
   }
 }
 
-async function watched(crew: Crew, counted: () => number): Promise<Run> {
+async function watched(installation: TestInstallation, counted: () => number): Promise<Run> {
   const more = { channels: [{ cluster: 'main', post: ['web:ops'] }] }
-  const bot = await crew.bot('latency', more)
-  const worker = await crew.worker('latency', more)
-  const { ha } = crew.sim.cluster.nodes[0]!.config
+  const bot = await installation.bot('latency', more)
+  const worker = await installation.worker('latency', more)
+  const { ha } = installation.sim.cluster.nodes[0]!.config
   let after = 0
   /** News of this guest since the last ones. */
   const isTold = async (guest: string) => {
@@ -100,8 +107,8 @@ async function watched(crew: Crew, counted: () => number): Promise<Run> {
 }
 
 /** Somebody who asks for the state of each guest, ten at a time, and begins again every two seconds where that is enough. */
-async function polled(crew: Crew, counted: () => number): Promise<Run> {
-  const { sim } = crew
+async function polled(installation: TestInstallation, counted: () => number): Promise<Run> {
+  const { sim } = installation
   const dispatcher = new Agent({ connect: { ca: sim.ca }, connections: 10 })
   const headers = { authorization: `PVEAPIToken=${token}=${sim.readToken.secret}` }
   const seen = new Set<number>()

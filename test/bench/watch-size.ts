@@ -5,11 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Agent, request } from 'undici'
 import type { Frame } from '../cluster/ha/scenarios.ts'
-import { Crew } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
 import { json } from '../proxmox/server.ts'
 import { ReplayCluster } from '../simulator/replay-cluster.ts'
 import { type Figure, round } from './figures.ts'
-import type { Stage } from './installation.ts'
+import type { BenchInstallation } from './installation.ts'
 
 const sizes = [
   { nodes: 3, guests: 10 },
@@ -71,11 +71,11 @@ function frameOf({ nodes, guests }: (typeof sizes)[number]): Frame {
 }
 
 /** What a whole worker process asks and keeps while it watches clusters of three sizes, beside who asks each guest. */
-export async function measure(stage: Stage): Promise<Figure[]> {
-  const [crew, cluster] = await Promise.all([Crew.start({ speed: 0 }), ReplayCluster.start(3)])
-  stage.defer(() => crew.close())
-  stage.defer(() => cluster.close())
-  const ca = join(crew.folder, 'replay.pem')
+export async function measure(bench: BenchInstallation): Promise<Figure[]> {
+  const [installation, cluster] = await Promise.all([TestInstallation.start({ speed: 0 }), ReplayCluster.start(3)])
+  bench.defer(() => installation.close())
+  bench.defer(() => cluster.close())
+  const ca = join(installation.folder, 'replay.pem')
   await writeFile(ca, cluster.authority.ca)
   cluster.spoil = (_, path, response) => {
     if (!path.endsWith('/status/current') || !path.startsWith('/nodes/')) return false
@@ -89,7 +89,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
     cluster.begin([name(0), name(1), name(2)])
     cluster.show(frameOf(size))
     const clusters = [{ name: 'main', endpoints: cluster.urls, token, tls: { ca }, poll: '2s' }]
-    const worker = await crew.worker(`size${size.guests}`, { clusters })
+    const worker = await installation.worker(`size${size.guests}`, { clusters })
     await delay(watchedMs / 4)
     await waitBetweenPolls(cluster)
     cluster.asked.length = 0
@@ -103,7 +103,7 @@ export async function measure(stage: Stage): Promise<Figure[]> {
     await worker.stop()
     floor[`per-guest poller, requests a look, ${size.guests} guests`] = size.guests
     floor[`per-guest poller, ms a look, ${size.guests} guests`] = await perGuest(cluster, size.guests)
-    stage.say(`${size.guests} guests: ${rss} MB`)
+    bench.say(`${size.guests} guests: ${rss} MB`)
   }
   const isConstant = sizes.every(({ guests }) => measured[`fast requests a look, ${guests} guests`]! <= target.fast)
   const samples = sizes.length

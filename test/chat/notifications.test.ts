@@ -1,20 +1,20 @@
 /** Who is notified and who is named, through the real bot and worker and both platforms. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { forbidden } from '../../src/simulator/fault.ts'
-import { Chat, Crew } from '../fixtures/test-installation.ts'
+import { Chat, TestInstallation } from '../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
 import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let discord: DiscordStandIn
 let web: Chat
 let running: { close(): Promise<void> }[] = []
 
 beforeAll(async () => {
-  ;[crew, slack, discord] = await Promise.all([
-    Crew.start({ speed: 50 }),
+  ;[installation, slack, discord] = await Promise.all([
+    TestInstallation.start({ speed: 50 }),
     workspace({ usergroups: [{ id: 'SOPS', handle: 'ops', users: [] }] }),
     startDiscord({
       roles: ['ops'],
@@ -40,15 +40,15 @@ beforeAll(async () => {
       { role: 'viewer', who: [`slack:${slack.users.ana}`] },
     ],
   }
-  const bot = await inProcessBot(crew, 'notified', settings, { tempo: 20 })
-  running = [await inProcessWorker(crew, 'notified', settings), bot]
+  const bot = await inProcessBot(installation, 'notified', settings, { tempo: 20 })
+  running = [await inProcessWorker(installation, 'notified', settings), bot]
   web = new Chat(bot.web!)
 })
 
 afterAll(async () => {
   await Promise.all(running.map((one) => one.close()))
   await Promise.all([slack?.close(), discord?.close()])
-  await crew?.close()
+  await installation?.close()
   expect([slack.violations, discord.violations]).toEqual([[], []])
 })
 
@@ -108,14 +108,14 @@ test('each approver is mentioned once on one platform, also if the confirmation 
 })
 
 test('a failed job mentions its requester in Discord', async () => {
-  crew.sim.cluster.intercept = async ({ method, path }, carryOut) => {
+  installation.sim.cluster.intercept = async ({ method, path }, carryOut) => {
     if (method !== 'POST' || !path.endsWith('/qemu')) return carryOut()
     throw forbidden('/vms, VM.Allocate')
   }
   await discord.slash('vm create', { name: 'doomed', disk: '1G' }, { user: 'mia', channel: 'ops' })
   const card = await discord.until(() => discord.messages('ops').find((one) => /❌.*doomed/s.test(textOf(one))), waitMs)
   const note = await discord.until(() => threadOf(card)[0], waitMs)
-  delete crew.sim.cluster.intercept
+  delete installation.sim.cluster.intercept
 
   expect([card.pings, note.pings]).toEqual([[], [`<@${discord.users.mia}>`]])
 })

@@ -5,7 +5,7 @@ import { moment } from '../../src/core/time.ts'
 const at = Date.UTC(2026, 11, 17, 8, 12, 4)
 const guayaquil = { language: 'en', tz: 'America/Guayaquil' } as const
 
-/** Neutral messages as the house makes them, one for each thing that a card can show. */
+/** Neutral messages as the installation makes them, one for each thing that a card can show. */
 export const cards: Readonly<Record<string, Message>> = {
   info: { title: 'Quorum', state: 'info', text: 'Type `/pve help` to see what you may do.' },
   queued: {

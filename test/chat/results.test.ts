@@ -8,30 +8,30 @@ import { CardStage } from '../../src/core/cards/outbox.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { type Carrier, deliveryErrors, startDelivery } from '../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../src/engine/messaging/outbox.ts'
-import { Ground } from '../fixtures/test-redis.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
 import { textOf } from '../stand-ins/discord/index.ts'
 import { until } from '../until.ts'
 import { adapter } from './discord/fixture.ts'
 import { read, workspace } from './slack/installation.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 const log = { info: () => {}, warn: () => {}, error: () => {} }
 const tempo = 20
 
 /** Shows the card of a running job. The returned function ends the job and waits until its result counts as sent. */
 async function startJob(carrier: Carrier, place: { target: string; thread?: string }): Promise<() => Promise<void>> {
-  const { redis, prefix, seal } = ground.plot()
+  const { redis, prefix, seal } = testRedis.newKeyspace()
   const outbox = new BullOutbox(redis, prefix, seal)
   const cards = new CardStore(redis, prefix, seal)
-  const worker = startDelivery({ redis: ground.connection(), prefix, cards, outbox, carrier, log, tempo })
-  ground.onClose(() => worker.close(true))
-  ground.onClose(() => outbox.close())
+  const worker = startDelivery({ redis: testRedis.connection(), prefix, cards, outbox, carrier, log, tempo })
+  testRedis.onClose(() => worker.close(true))
+  testRedis.onClose(() => outbox.close())
 
   const show = async (title: string, state: 'running' | 'ok', order: number): Promise<void> => {
     await outbox.put({ key: 'c-1', ...place, order, message: { title, state, job: 'j-1' } })

@@ -4,13 +4,13 @@ import { parseRedisUrl } from '../../src/config.ts'
 import { Chain, type StoredEntry } from '../../src/engine/audit/chain.ts'
 import { verify } from '../../src/engine/audit/verify.ts'
 import { connect, type Redis } from '../../src/engine/store/redis.ts'
-import { Chat, Crew, until } from '../fixtures/test-installation.ts'
+import { Chat, TestInstallation, until } from '../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
 import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
 
 const prefix = 'deleted'
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let discord: DiscordStandIn
 let redis: Redis
@@ -18,8 +18,8 @@ let running: { close(): Promise<void> }[] = []
 let chat: Chat
 
 beforeAll(async () => {
-  ;[crew, slack, discord] = await Promise.all([
-    Crew.start({ speed: 50 }),
+  ;[installation, slack, discord] = await Promise.all([
+    TestInstallation.start({ speed: 50 }),
     workspace(),
     startDiscord({
       users: [
@@ -46,17 +46,17 @@ beforeAll(async () => {
       { role: 'admin', who: ['web:auditor'] },
     ],
   }
-  const bot = await inProcessBot(crew, prefix, settings)
-  running = [await inProcessWorker(crew, prefix, settings), bot]
+  const bot = await inProcessBot(installation, prefix, settings)
+  running = [await inProcessWorker(installation, prefix, settings), bot]
   chat = new Chat(bot.web!)
-  redis = connect(parseRedisUrl(crew.redis.url), 'queue', () => {})
+  redis = connect(parseRedisUrl(installation.redis.url), 'queue', () => {})
 })
 
 afterAll(async () => {
   redis?.disconnect()
   await Promise.all(running.map((one) => one.close()))
   await Promise.all([slack?.close(), discord?.close()])
-  await crew?.close()
+  await installation?.close()
 })
 
 test('vm delete: asked in Slack, not by oneself under either account, approved in Discord, done; and in the trail whole', async () => {
@@ -82,11 +82,11 @@ test('vm delete: asked in Slack, not by oneself under either account, approved i
   await discord.until(() =>
     discord.ephemerals('ana').some((shown) => textOf(shown).includes('requested this yourself')),
   )
-  expect(crew.sim.cluster.nodes[0]!.config.guests.size).toBe(2)
+  expect(installation.sim.cluster.nodes[0]!.config.guests.size).toBe(2)
   await discord.click({ user: 'luis', message: wish, button: 'approve:' })
   await slack.until(() => card.text.startsWith('✅'), 20_000)
   await discord.until(() => buttonsIn(wish.components).length === 0 && textOf(wish).includes('luis'))
-  expect(crew.sim.cluster.nodes[0]!.config.guests.size).toBe(1)
+  expect(installation.sim.cluster.nodes[0]!.config.guests.size).toBe(1)
 
   await chat.say('auditor', 'audit verify', 'audits')
   await chat.card(({ title }) => title.includes('intact'), 'the check in the web chat', 'audits')
@@ -95,9 +95,9 @@ test('vm delete: asked in Slack, not by oneself under either account, approved i
 })
 
 test('the trail of it tells who, where and what, and any changed byte is found', async () => {
-  const env = await crew.environment('keys')
+  const env = await installation.environment('keys')
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
-  const { log } = openAudit({ redis, prefix, key, dataDir: crew.folder })
+  const { log } = openAudit({ redis, prefix, key, dataDir: installation.folder })
   const chain = new Chain(key, prefix)
   const ended = async () => (await kept()).filter((one) => chain.open(one)?.kind === 'ended').length === 2
   const kept = async () => {

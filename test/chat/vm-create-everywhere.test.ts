@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Chat, Crew } from '../fixtures/test-installation.ts'
+import { Chat, TestInstallation } from '../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
 import { chatOf, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
 
-/** One house with all three chats; what is told here is told the same way in each. */
-let crew: Crew
+/** One installation with all three chats; what is told here is told the same way in each. */
+let installation: TestInstallation
 let slack: SlackStandIn
 let discord: DiscordStandIn
 let web: Chat
@@ -15,8 +15,8 @@ const onUnhandled = (error: unknown) => unhandled.push(error)
 
 beforeAll(async () => {
   process.on('unhandledRejection', onUnhandled)
-  crew = await Crew.start()
-  closers.unshift(() => crew.close())
+  installation = await TestInstallation.start()
+  closers.unshift(() => installation.close())
   slack = await workspace()
   closers.unshift(() => slack.close())
   discord = await startDiscord({ users: [{ name: 'eva', locale: 'en-US' }], channels: [{ name: 'ops' }] })
@@ -27,9 +27,9 @@ beforeAll(async () => {
     chat: { ...base.chat, discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl } },
     roles: [...base.roles, { role: 'operator', who: [`discord:${discord.users.eva}`, 'web:operator'] }],
   }
-  const bot = await inProcessBot(crew, 'everywhere', config)
+  const bot = await inProcessBot(installation, 'everywhere', config)
   closers.unshift(() => bot.close())
-  const worker = await inProcessWorker(crew, 'everywhere', config)
+  const worker = await inProcessWorker(installation, 'everywhere', config)
   closers.unshift(() => worker.close())
   web = new Chat(bot.web!)
 })
@@ -121,7 +121,7 @@ test('web: a line and a form', async () => {
 
 async function setSpeed(speed: number): Promise<void> {
   const headers = { 'content-type': 'application/json' }
-  const reply = await fetch(`${crew.sim.control}/api/lab/clock`, {
+  const reply = await fetch(`${installation.sim.control}/api/lab/clock`, {
     method: 'POST',
     headers,
     body: JSON.stringify({ speed }),

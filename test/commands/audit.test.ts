@@ -2,33 +2,33 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { type AuditRecord, readTrail } from '../../src/core/audit.ts'
 import { Unavailable } from '../../src/core/errors.ts'
 import { Access } from '../../src/core/roles.ts'
-import { catalogue, Stage, words } from './fixtures/harness.ts'
+import { CommandHarness, catalogue, words } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open()
-  await stage.machine(100, 'web1', { running: true })
-  await stage.machine(101, 'db1')
+  harness = await CommandHarness.open()
+  await harness.machine(100, 'web1', { running: true })
+  await harness.machine(101, 'db1')
 })
 
 beforeEach(() => {
-  stage.audit.kept.length = 0
+  harness.audit.kept.length = 0
 })
 
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
-const written = (): AuditRecord[] => stage.audit.kept.map((one) => stage.chain.open(one)!)
+const written = (): AuditRecord[] => harness.audit.kept.map((one) => harness.chain.open(one)!)
 const kinds = () =>
   written().map(({ kind, who, action, result }) => [kind, who?.person ?? who?.identity, action ?? result])
 
 test('a plan that somebody drops or rejects leaves who asked, and who decided', async () => {
-  const first = await stage.say('vm delete db1')
-  await stage.click(first.key, 'cancel')
-  const second = await stage.say('vm delete db1')
-  await stage.click(second.key, 'confirm')
-  await stage.click(second.key, 'reject', 'ana')
-  await stage.click(second.key, 'approve', 'admin')
+  const first = await harness.say('vm delete db1')
+  await harness.click(first.key, 'cancel')
+  const second = await harness.say('vm delete db1')
+  await harness.click(second.key, 'confirm')
+  await harness.click(second.key, 'reject', 'ana')
+  await harness.click(second.key, 'approve', 'admin')
   expect(kinds()).toEqual([
     ['asked', 'web:operator', undefined],
     ['dropped', 'web:operator', 'cancel'],
@@ -39,14 +39,14 @@ test('a plan that somebody drops or rejects leaves who asked, and who decided', 
   ])
   expect(written()[5]).toMatchObject({ result: 'already-decided', card: second.key })
   expect(written()[4]).toMatchObject({ card: second.key, line: 'vm delete db1', path: 'vm delete' })
-  expect(stage.enqueued).toEqual([])
+  expect(harness.enqueued).toEqual([])
 })
 
 test('a job is ordered after it was written down with its plan, its hash and who approved', async () => {
-  const card = await stage.say('vm delete db1')
-  await stage.click(card.key, 'confirm')
-  await stage.click(card.key, 'approve', 'ana')
-  const job = stage.enqueued.at(-1)!
+  const card = await harness.say('vm delete db1')
+  await harness.click(card.key, 'confirm')
+  await harness.click(card.key, 'approve', 'ana')
+  const job = harness.enqueued.at(-1)!
   expect(written().at(-1)).toMatchObject({
     kind: 'ordered',
     job: job.id,
@@ -57,22 +57,22 @@ test('a job is ordered after it was written down with its plan, its hash and who
 })
 
 test('nothing is ordered while it cannot be written down, and the inbox keeps the message for later', async () => {
-  const before = stage.enqueued.length
-  stage.audit.refuses = new Unavailable('audit-gone', { service: 'Redis' })
-  await expect(stage.say('vm start db1')).rejects.toMatchObject({ code: 'audit-gone' })
-  stage.audit.refuses = undefined
-  expect(stage.enqueued.length).toBe(before)
+  const before = harness.enqueued.length
+  harness.audit.refuses = new Unavailable('audit-gone', { service: 'Redis' })
+  await expect(harness.say('vm start db1')).rejects.toMatchObject({ code: 'audit-gone' })
+  harness.audit.refuses = undefined
+  expect(harness.enqueued.length).toBe(before)
   expect(written()).toEqual([])
 })
 
 test('what only reads leaves nothing; what is refused leaves the line and the code', async () => {
-  await stage.say('vm list', 'viewer')
-  await stage.say('vm stop web1 --explain')
+  await harness.say('vm list', 'viewer')
+  await harness.say('vm stop web1 --explain')
   expect(written()).toEqual([])
-  await stage.say('vm stop web1', 'viewer')
-  await stage.say('vm rebot web1', 'ana')
+  await harness.say('vm stop web1', 'viewer')
+  await harness.say('vm rebot web1', 'ana')
   // No command at all: perhaps a password that the bot has asked for elsewhere.
-  await stage.say('hunter2', 'ana')
+  await harness.say('hunter2', 'ana')
   expect(written().map(({ kind, line, result }) => [kind, line, result])).toEqual([
     ['refused', 'vm stop web1', 'not-allowed'],
     ['refused', 'vm rebot web1', 'unknown-command-near'],
@@ -81,9 +81,9 @@ test('what only reads leaves nothing; what is refused leaves the line and the co
 })
 
 test('a form leaves what was asked when it is sent', async () => {
-  const card = await stage.say('vm create')
+  const card = await harness.say('vm create')
   expect(written()).toEqual([])
-  await stage.click(card.key, 'form.submit', 'operator', { name: 'web7' })
+  await harness.click(card.key, 'form.submit', 'operator', { name: 'web7' })
   expect(kinds()).toEqual([
     ['asked', 'web:operator', 'form.submit'],
     ['ordered', 'web:operator', undefined],
@@ -92,24 +92,24 @@ test('a form leaves what was asked when it is sent', async () => {
 })
 
 test('the list shows what somebody has changed, in the place where it stands', async () => {
-  await stage.say('vm start db1')
-  await stage.say('vm start db1')
-  const second = stage.audit.kept[1]!
+  await harness.say('vm start db1')
+  await harness.say('vm start db1')
+  const second = harness.audit.kept[1]!
   second.entry = Buffer.from(Buffer.from(second.entry).toString().replace('db1', 'db2'))
-  const card = await stage.say('audit list', 'admin')
+  const card = await harness.say('audit list', 'admin')
   expect(card.state).toBe('failed')
   expect(card.table?.rows.map(([seq, , , kind]) => [seq, kind])[1]).toEqual([expect.any(String), 'MODIFIED'])
-  const json = await stage.say('audit export json', 'admin')
+  const json = await harness.say('audit export json', 'admin')
   expect(JSON.parse(json.log![1]!)).toMatchObject({ changed: true })
-  const markdown = await stage.say('audit export', 'admin')
+  const markdown = await harness.say('audit export', 'admin')
   expect(markdown.log?.every((line) => line.split(/(?<!\\)\|/).length === 13)).toBe(true)
-  const verified = await stage.say('audit verify', 'admin')
+  const verified = await harness.say('audit verify', 'admin')
   expect(verified).toMatchObject({ state: 'failed', title: 'Entries of the audit trail were lost or changed.' })
 })
 
 test('an admin of one cluster reads the trail of that cluster alone', async () => {
   for (const cluster of ['main', 'other', 'gone', undefined]) {
-    await stage.audit.append({ kind: 'asked', who: 'web:x', cluster, line: String(cluster), job: 'j-1' })
+    await harness.audit.append({ kind: 'asked', who: 'web:x', cluster, line: String(cluster), job: 'j-1' })
   }
   const grants = [
     { role: 'admin' as const, who: ['web:all'] },
@@ -119,7 +119,7 @@ test('an admin of one cluster reads the trail of that cluster alone', async () =
   const access = new Access(grants, [], { groupsOf: async () => [] })
   const read = async (who: string, filter: Partial<Parameters<typeof readTrail>[1]> = {}) => {
     const asker = { identity: `web:${who}`, role: 'admin' as const, language: 'en' as const, tz: 'UTC' }
-    const services = { catalogue, access, words, trail: stage.trail, clusterNames: ['main', 'other'] } as never
+    const services = { catalogue, access, words, trail: harness.trail, clusterNames: ['main', 'other'] } as never
     const found = await readTrail({ services, asker, channel: 'web:general' }, { cluster: '', most: 10, ...filter })
     return found.map(({ record }) => record?.line)
   }

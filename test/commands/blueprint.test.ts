@@ -6,30 +6,30 @@ import { fill } from '../../src/core/language.ts'
 import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
 import { runJob, warningsOf } from './fixtures/ha-harness.ts'
-import { type Enqueued, Stage } from './fixtures/harness.ts'
+import { CommandHarness, type Enqueued } from './fixtures/harness.ts'
 
 const iqn = 'iqn.2001-05.com.example:array.lun0'
 const array = `  - { id: array, type: iscsi, portal: 172.16.1.30, target: "${iqn}", content: [none] }\n`
 const [used, free] = [0, 1].map((n) => `array:0.0.${n}.scsi-36001405c0ffee00000000000000000${n}`) as [string, string]
 
-let stage: Stage
-let lone: Stage
+let harness: CommandHarness
+let lone: CommandHarness
 let folder: string
 
 beforeAll(async () => {
-  ;[stage, lone] = await Promise.all([Stage.open(), Stage.open({ scenario: 'azuay' })])
-  await stage.machine(100, 'web', { config: { scsi0: 'Storage:8', ide2: 'NASAccess:iso/debian-12.iso,media=cdrom' } })
+  ;[harness, lone] = await Promise.all([CommandHarness.open(), CommandHarness.open({ scenario: 'azuay' })])
+  await harness.machine(100, 'web', { config: { scsi0: 'Storage:8', ide2: 'NASAccess:iso/debian-12.iso,media=cdrom' } })
   folder = await mkdtemp(join(tmpdir(), 'quorum-blueprints-'))
-  stage.blueprints = folder
+  harness.blueprints = folder
   lone.blueprints = folder
 })
 afterAll(async () => {
-  await Promise.all([stage.close(), lone.close()])
+  await Promise.all([harness.close(), lone.close()])
   await rm(folder, { recursive: true })
 })
 
 /** Writes a blueprint down and asks for its plan. */
-async function planOf(text: string, on = stage, locale = 'en') {
+async function planOf(text: string, on = harness, locale = 'en') {
   await writeFile(join(folder, 'site.yaml'), text)
   on.forgetLanguages()
   const { table, title } = await on.say('blueprint plan site', 'viewer', locale)
@@ -37,17 +37,17 @@ async function planOf(text: string, on = stage, locale = 'en') {
 }
 
 const lun = (volid: string) =>
-  [...stage.sim.cluster.shared]
+  [...harness.sim.cluster.shared]
     .find(([key]) => key.startsWith('iscsi:'))![1]
     .volumes.find(({ name }) => volid.endsWith(name))!
 
 describe('a cluster written down', () => {
   test('and read again lacks nothing: no step is to do', async () => {
-    const { ha } = stage.sim.cluster.nodes[0]!.config
+    const { ha } = harness.sim.cluster.nodes[0]!.config
     ha.resources.set('vm:100', { sid: 'vm:100', type: 'vm', keys: { state: 'stopped', max_restart: 2 } })
     const keys = { resources: 'vm:100', nodes: 'pve1:3,pve2' }
     ha.rules.set('home', { rule: 'home', type: 'node-affinity', order: 1, keys })
-    const { log = [], fields } = await stage.say('blueprint export', 'viewer')
+    const { log = [], fields } = await harness.say('blueprint export', 'viewer')
     const text = log.join('\n')
     expect(text).toContain('link0: 172.16.1.0/24')
     expect(text).toMatch(/export: \/volume1\/NASAccess/)
@@ -58,10 +58,10 @@ describe('a cluster written down', () => {
     expect(rows.map(([step]) => step)).toEqual(
       expect.arrayContaining([expect.stringContaining('local-lvm'), expect.stringContaining('web (100)')]),
     )
-    expect((await stage.say('blueprint check site', 'viewer')).state).toBe('ok')
+    expect((await harness.say('blueprint check site', 'viewer')).state).toBe('ok')
     // Somebody changes what the file says: told, and nothing of the rest is begun.
-    stage.sim.cluster.nodes[0]!.config.guests.get(100)!.keys.cores = 4
-    expect((await stage.say('blueprint apply site', 'operator')).error).toMatchObject({
+    harness.sim.cluster.nodes[0]!.config.guests.get(100)!.keys.cores = 4
+    expect((await harness.say('blueprint apply site', 'operator')).error).toMatchObject({
       code: 'blueprint-cannot',
       says: 'VM web (100) on pve1: it exists with other settings: cores 4, not 1. Nothing was changed.',
     })
@@ -70,7 +70,7 @@ describe('a cluster written down', () => {
 
 describe('a LUN', () => {
   beforeAll(async () => {
-    const { config } = stage.sim.cluster.nodes[0]!
+    const { config } = harness.sim.cluster.nodes[0]!
     const options = { portal: '172.16.1.30', target: iqn }
     config.storages.set('array', {
       storage: 'array',
@@ -88,10 +88,10 @@ describe('a LUN', () => {
     ['en', 'may contain data'],
     ['es', 'puede contener datos'],
   ])('that may hold something is refused untouched, with id and size (%s)', async (locale, says) => {
-    const { rows } = await planOf(on(free, 'vg_data'), stage, locale)
+    const { rows } = await planOf(on(free, 'vg_data'), harness, locale)
     expect(rows[1]![2]).toContain(says)
     expect(rows[1]![2]).toContain(`${free} (4 TiB)`)
-    expect((await stage.say('blueprint apply site', 'admin', 'en')).error?.code).toBe('blueprint-cannot')
+    expect((await harness.say('blueprint apply site', 'admin', 'en')).error?.code).toBe('blueprint-cannot')
     expect(lun(free).holds).toEqual({ filesystem: 'ext4' })
   })
 
@@ -102,19 +102,19 @@ describe('a LUN', () => {
 
   test('that is to be wiped is shown as that, and wants the approval of another person', async () => {
     await planOf(on(free, 'vg_data', ', wipe: true'))
-    expect((await stage.say('blueprint apply site', 'operator')).error?.code).toBe('not-allowed')
-    const card = await stage.say('blueprint apply site', 'admin')
+    expect((await harness.say('blueprint apply site', 'operator')).error?.code).toBe('not-allowed')
+    const card = await harness.say('blueprint apply site', 'admin')
     expect(warningsOf(card)).toEqual([expect.stringContaining(`${free} (4 TiB)`)])
-    const { message } = await stage.click(card.key, 'confirm', 'admin')
+    const { message } = await harness.click(card.key, 'confirm', 'admin')
     expect(message.actions?.map(({ id }) => id)).toContain('approve')
-    expect(stage.enqueued).toEqual([])
+    expect(harness.enqueued).toEqual([])
   })
 
   test('that was not to be seen when it was planned is looked at by the job, and left alone', async () => {
     const params = { vgname: 'vg_data', base: free, content: 'images', shared: true }
     const payload = { id: 'data', type: 'lvm', params, node: 'pve1', only: null, lun: { volid: free, holds: 'ours' } }
     const job = { id: 'j-1', worker: 'storage-add', payload, node: 'pve1', since: 0 } as unknown as Enqueued
-    await expect(runJob(stage, job)).rejects.toMatchObject({ code: 'lun-not-proved' })
+    await expect(runJob(harness, job)).rejects.toMatchObject({ code: 'lun-not-proved' })
     expect(lun(free).holds).toEqual({ filesystem: 'ext4' })
   })
 })
@@ -127,7 +127,7 @@ describe('a part', () => {
     const outcome = await blueprintApply.run({
       payload: { name: 'site', parts: [{ worker: 'vm-create', title: name, payload }] },
       job: { id: 'j-2', language: 'en' },
-      proxmox: stage.proxmox,
+      proxmox: harness.proxmox,
       step: (_: string, work: () => Promise<unknown>) => work(),
       part: async ({ n }: { n: number }) => {
         parts.push(n)

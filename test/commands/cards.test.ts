@@ -6,22 +6,22 @@ import { arrangeTable } from '../../src/core/table.ts'
 import { plainMoments } from '../../src/core/time.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 import { cutNetwork } from '../../src/simulator/power.ts'
-import { Stage } from './fixtures/harness.ts'
+import { CommandHarness } from './fixtures/harness.ts'
 
-let stage: Stage
-const say = (line: string, language = 'en') => stage.say(line, 'viewer', language)
+let harness: CommandHarness
+const say = (line: string, language = 'en') => harness.say(line, 'viewer', language)
 const fieldNamed = ({ fields }: Message, wanted: string) => fields?.find(({ name }) => name === wanted)
 
 beforeAll(async () => {
-  stage = await Stage.open()
-  await stage.machine(100, 'web1', { running: true, config: { ostype: 'l26' } })
-  await stage.machine(101, 'db1', { node: 'pve2', running: true })
-  await stage.machine(102, 'spare')
-  stage.sim.cluster.clock.setSpeed(0)
-  await stage.sim.cluster.clock.advance(20)
+  harness = await CommandHarness.open()
+  await harness.machine(100, 'web1', { running: true, config: { ostype: 'l26' } })
+  await harness.machine(101, 'db1', { node: 'pve2', running: true })
+  await harness.machine(102, 'spare')
+  harness.sim.cluster.clock.setSpeed(0)
+  await harness.sim.cluster.clock.advance(20)
 })
 
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 describe('while all is well', () => {
   test.each([
@@ -53,7 +53,7 @@ describe('while all is well', () => {
 
   test('a running VM shows its present load, and its hardware as details in plain words', async () => {
     const card = await say('vm show web1')
-    const { memory, maxMemory } = (await stage.proxmox.resources()).guests[0]!
+    const { memory, maxMemory } = (await harness.proxmox.resources()).guests[0]!
     expect(fieldNamed(card, 'Memory usage')?.percent).toBe(Math.round((memory! / maxMemory) * 100))
     expect(fieldNamed(card, 'CPU usage')?.value).toMatch(/^\d+ % of 1 core$/)
     expect(fieldNamed(card, 'CPU')).toMatchObject({ value: '1 core', weight: 'detail' })
@@ -75,8 +75,8 @@ describe('while all is well', () => {
 
 describe('six minutes after a node has failed', () => {
   beforeAll(async () => {
-    cutNetwork(stage.sim.cluster, stage.sim.cluster.nodes[1]!)
-    await stage.sim.cluster.clock.advance(360)
+    cutNetwork(harness.sim.cluster, harness.sim.cluster.nodes[1]!)
+    await harness.sim.cluster.clock.advance(360)
   })
 
   test.each([
@@ -95,14 +95,14 @@ describe('six minutes after a node has failed', () => {
   test('"Power on" is offered only where Quorum can do it', async () => {
     const lines = async () => (await say('node status pve2')).actions!.map(({ line }) => line)
     expect(await lines()).toEqual(['node wake pve2', 'node recover pve2'])
-    stage.drills.manualPowerNodes = ['pve2']
+    harness.drills.manualPowerNodes = ['pve2']
     expect(await lines()).toEqual(['node recover pve2'])
   })
 
   test('its guests keep the names that the incident has recorded', async () => {
     expect((await say('vm list node:pve2')).table!.rows[0]![1]).toBe('VM 101')
     const affected: Incident['affected'] = [{ guest: 'vm:101', name: 'db1', state: 'down' }]
-    stage.incidents.list = async () => [{ affected } as Incident]
+    harness.incidents.list = async () => [{ affected } as Incident]
     for (const line of ['vm list node:pve2', 'node status pve2'])
       expect((await say(line)).table!.rows[0]![1]).toBe('db1')
   })

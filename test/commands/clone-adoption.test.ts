@@ -2,21 +2,21 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { markOf } from '../../src/cluster/guests/create/create-guest.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
-import { Stage } from './fixtures/harness.ts'
+import { CommandHarness } from './fixtures/harness.ts'
 
 /** Slow enough for a full clone of 16 GiB to be under way while it is looked at. */
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open({ speed: 2 })
+  harness = await CommandHarness.open({ speed: 2 })
 })
 
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 const source = { node: 'pve1', kind: 'qemu' as const, vmid: 9000 }
 
 const clone = (newid: number, job: string) =>
-  stage.proxmox.cloneGuest(source, { newid, name: job, full: true, description: markOf(job) })
+  harness.proxmox.cloneGuest(source, { newid, name: job, full: true, description: markOf(job) })
 
 class Stopped extends Error {}
 
@@ -30,7 +30,7 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
   const context = {
     payload: vmClone.payload.parse({ source: 9000, name: job, node: 'pve1', full: true }),
     job: { id: job, cluster: 'main', ordered: { node: 'pve1', at }, mayHaveActed: true },
-    proxmox: stage.proxmox,
+    proxmox: harness.proxmox,
     async step(name: string, work: () => Promise<unknown>) {
       const result = await work()
       if (name === 'choose') chosen = (result as { vmid: number }).vmid
@@ -56,7 +56,7 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
 }
 
 test('of several clones of one template, a job knows its own by the number, running or ended', async () => {
-  const at = await stage.proxmox.nodeTime('pve1')
+  const at = await harness.proxmox.nodeTime('pve1')
   const [ours, theirs] = [await clone(201, 'j-ours'), await clone(202, 'j-theirs')]
   const running = (upid: string) => ({ upid, id: '9000', running: true })
 
@@ -66,8 +66,8 @@ test('of several clones of one template, a job knows its own by the number, runn
   expect(await look.isOurs!(running(ours))).toBe(true)
   expect(await look.isOurs!(running(theirs))).toBe(false)
 
-  stage.sim.cluster.clock.setSpeed(200)
-  await Promise.all([stage.ended(ours), stage.ended(theirs)])
+  harness.sim.cluster.clock.setSpeed(200)
+  await Promise.all([harness.ended(ours), harness.ended(theirs)])
   const ended = await upToEffect('j-ours', at, ['vmid:201', 'vmid:202'])
   expect(ended.chosen, 'by the mark in its description').toBe(201)
   expect(await ended.look.isOurs!({ upid: ours, id: '9000', running: false })).toBe(true)

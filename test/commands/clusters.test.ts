@@ -1,21 +1,21 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Stage } from './fixtures/harness.ts'
+import { CommandHarness } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open()
+  harness = await CommandHarness.open()
 })
 
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 const field = (message: { fields?: { name: string; value: string }[] }, name: string) =>
   message.fields?.find((one) => one.name === name)?.value
 
 /** Types the line again until the answer fits; corosync takes a moment to notice. */
-async function until(line: string, fits: (message: Awaited<ReturnType<Stage['say']>>) => boolean) {
+async function until(line: string, fits: (message: Awaited<ReturnType<CommandHarness['say']>>) => boolean) {
   for (const end = Date.now() + 20_000; ; ) {
-    const message = await stage.say(line, 'viewer')
+    const message = await harness.say(line, 'viewer')
     if (fits(message)) return message
     if (Date.now() > end) throw new Error(`${line} kept saying ${JSON.stringify(message)}`)
     await new Promise((resolve) => setTimeout(resolve, 100))
@@ -23,7 +23,7 @@ async function until(line: string, fits: (message: Awaited<ReturnType<Stage['say
 }
 
 const power = async (node: string, to: 'on' | 'off') => {
-  const reply = await fetch(`${stage.sim.control}/api/lab/nodes/${node}`, {
+  const reply = await fetch(`${harness.sim.control}/api/lab/nodes/${node}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ power: to }),
@@ -32,22 +32,22 @@ const power = async (node: string, to: 'on' | 'off') => {
 }
 
 test('three nodes: one may go, then none, then the cluster is read-only; every card says so', async () => {
-  expect((await stage.say('quorum', 'viewer')).state).toBe('ok')
-  expect(field(await stage.say('status', 'viewer'), 'Quorum')).toBe('Quorate: 3 of 3 votes, can lose 1 more node')
+  expect((await harness.say('quorum', 'viewer')).state).toBe('ok')
+  expect(field(await harness.say('status', 'viewer'), 'Quorum')).toBe('Quorate: 3 of 3 votes, can lose 1 more node')
   await power('pve3', 'off')
   const lastMargin = 'Quorate: 2 of 3 votes, cannot lose another node'
   const edge = await until('status', (m) => field(m, 'Quorum') === lastMargin)
   expect(edge.state).toBe('warning')
   expect(edge.table?.rows.find(([node]) => node === 'pve3')?.slice(1)).toEqual(['offline', 'unknown', 'unknown', ''])
-  const quorum = await stage.say('quorum', 'viewer')
+  const quorum = await harness.say('quorum', 'viewer')
   expect(quorum).toMatchObject({ state: 'warning', title: lastMargin })
   expect(field(quorum, 'Offline')).toBe('pve3')
-  expect((await stage.say('node list', 'viewer')).title).toBe('Nodes of main: 2 of 3 online')
-  const storages = await stage.say('storage list', 'viewer')
+  expect((await harness.say('node list', 'viewer')).title).toBe('Nodes of main: 2 of 3 online')
+  const storages = await harness.say('storage list', 'viewer')
   expect(storages.table?.rows).toContainEqual(['local', 'dir', expect.anything(), 'no', 'unknown', 'pve3 (unknown)'])
-  expect((await stage.say('vm create web1 node:pve3')).error?.code).toBe('node-offline')
+  expect((await harness.say('vm create web1 node:pve3')).error?.code).toBe('node-offline')
   await power('pve2', 'off')
   const lost = await until('quorum', (m) => m.state === 'failed')
   expect(lost.title).toBe('No quorum: 1 of 3 votes, 2 needed')
-  expect((await stage.say('status', 'viewer')).state).toBe('failed')
+  expect((await harness.say('status', 'viewer')).state).toBe('failed')
 })

@@ -3,15 +3,15 @@ import { addOddStates } from '../../src/simulator/odd/odd-states.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import { SuggestionWalk } from './dead-ends.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
-import { catalogue, Stage } from './fixtures/harness.ts'
+import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 let oddGuests: { vmid: number; node: string }[]
 
 beforeAll(async () => {
-  stage = await Stage.open()
-  const { cluster } = stage.sim
-  await prepareExamples(cluster, stage.proxmox)
+  harness = await CommandHarness.open()
+  const { cluster } = harness.sim
+  await prepareExamples(cluster, harness.proxmox)
   // The odd states come last: while the clock runs fast, a node with HA guests would reset itself on a busy machine.
   cluster.clock.setSpeed(0)
   addOddStates(cluster)
@@ -20,7 +20,7 @@ beforeAll(async () => {
     .filter(({ vmid }) => vmid >= 300)
     .map(({ vmid, node }) => ({ vmid, node }))
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 const commands = catalogue.entries.filter(({ path, file }) => path === file).map(({ command }) => command)
 const examples = commands.flatMap((command) => command.examples.map(({ say }) => say))
@@ -37,10 +37,10 @@ const examplesAbout = ({ vmid }: { vmid: number }) => [
 
 async function expectNoDeadEnd(lines: string[]) {
   for (const language of ['en', 'es']) {
-    const walk = new SuggestionWalk(stage, language)
+    const walk = new SuggestionWalk(harness, language)
     for (const line of lines) await walk.follow(line)
     expect([...walk.faults], language).toEqual([])
-    expect(stage.reported).toEqual([])
+    expect(harness.reported).toEqual([])
     expect(walk.cards.size).toBeGreaterThan(new Set(lines).size)
   }
 }
@@ -54,12 +54,12 @@ test('nor does any command about an odd guest', { timeout }, () => expectNoDeadE
 const onThirdNode = () => oddGuests.filter(({ node }) => node === 'pve3').flatMap(examplesAbout)
 
 test('nor while a node sends no statistics', { timeout }, async () => {
-  stage.sim.cluster.nodes[2]!.reporting = false
+  harness.sim.cluster.nodes[2]!.reporting = false
   await expectNoDeadEnd([...examples.filter((line) => /pve3|list|status/.test(line)), ...onThirdNode()])
 })
 
 test('nor while a node is off', { timeout }, async () => {
-  const { cluster } = stage.sim
+  const { cluster } = harness.sim
   cutPower(cluster, cluster.nodes[2]!)
   await cluster.clock.advance(600)
   await expectNoDeadEnd([...examples, ...onThirdNode()])

@@ -1,6 +1,6 @@
 import type { Message } from '../../src/core/message.ts'
 import { linesIn } from '../core/suggested-lines.ts'
-import { catalogue, type Stage } from './fixtures/harness.ts'
+import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
 /** What a person would put in place of a word in capitals. A line with another such word is not typed. */
 const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+1G', NODES: 'pve1,pve2,pve3' }
@@ -18,12 +18,12 @@ export class SuggestionWalk {
   readonly cards = new Map<string, Message>()
   readonly faults = new Set<string>()
   readonly #visited = new Set<string>()
-  readonly #stage: Stage
+  readonly #stage: CommandHarness
   readonly #language: string
 
-  constructor(stage: Stage, language: string) {
+  constructor(harness: CommandHarness, language: string) {
     this.#language = language
-    this.#stage = stage
+    this.#stage = harness
   }
 
   async follow(line: string): Promise<void> {

@@ -1,21 +1,21 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { cutNetwork } from '../../src/simulator/power.ts'
-import { Stage } from './fixtures/harness.ts'
+import { CommandHarness } from './fixtures/harness.ts'
 
 test('"what is down" names the nodes and guests, and calls unknown what cannot be reached', async () => {
-  const stage = await Stage.open()
-  onTestFinished(() => stage.close())
-  const { cluster } = stage.sim
-  await stage.ended(await stage.proxmox.createGuest('pve1', 'qemu', { vmid: 100, name: 'spare' }))
-  await stage.ended(await stage.proxmox.createGuest('pve2', 'qemu', { vmid: 101, name: 'mail', start: true }))
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+  const { cluster } = harness.sim
+  await harness.ended(await harness.proxmox.createGuest('pve1', 'qemu', { vmid: 100, name: 'spare' }))
+  await harness.ended(await harness.proxmox.createGuest('pve2', 'qemu', { vmid: 101, name: 'mail', start: true }))
   cluster.clock.setSpeed(0)
   await cluster.clock.advance(20)
   const spare = { name: 'Stopped, with no sign of a failure', value: 'VM 100 (spare) on pve1' }
-  expect(await stage.say('down', 'viewer')).toMatchObject({ state: 'ok', fields: [spare] })
+  expect(await harness.say('down', 'viewer')).toMatchObject({ state: 'ok', fields: [spare] })
 
   cutNetwork(cluster, cluster.nodes[1]!)
   await cluster.clock.advance(20)
-  expect(await stage.say('what is down?', 'viewer')).toMatchObject({
+  expect(await harness.say('what is down?', 'viewer')).toMatchObject({
     title: '1 of 3 nodes down, 1 guest in an unknown state',
     state: 'failed',
     fields: [
@@ -25,9 +25,9 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
     ],
     actions: [{ line: 'why pve2' }],
   })
-  expect((await stage.say('caídos', 'viewer', 'es')).title).toMatch(/^1 de 3 nodos sin respuesta/)
-  const why = await stage.say('why pve2', 'viewer')
+  expect((await harness.say('caídos', 'viewer', 'es')).title).toMatch(/^1 de 3 nodos sin respuesta/)
+  const why = await harness.say('why pve2', 'viewer')
   expect(why.text).toBe('mail is down or unreachable: its state is unknown.')
   expect(JSON.stringify(why.fields)).toContain('check its network cable')
-  expect((await stage.say('why mail', 'viewer')).title).toBe('VM 101 (mail): state unknown')
+  expect((await harness.say('why mail', 'viewer')).title).toBe('VM 101 (mail): state unknown')
 })

@@ -1,36 +1,36 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { Example } from '../../src/core/command.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
-import { catalogue, Stage } from './fixtures/harness.ts'
+import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open()
-  await prepareExamples(stage.sim.cluster, stage.proxmox)
-  stage.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })
-  stage.incidents.begin('i-77b1e0', { kind: 'storage.lost', storage: 'nas', node: 'pve1' })
-  stage.incidents.begin('i-0ver00', { kind: 'guest.restarted', guest: 'vm:101', node: 'pve1' })
+  harness = await CommandHarness.open()
+  await prepareExamples(harness.sim.cluster, harness.proxmox)
+  harness.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })
+  harness.incidents.begin('i-77b1e0', { kind: 'storage.lost', storage: 'nas', node: 'pve1' })
+  harness.incidents.begin('i-0ver00', { kind: 'guest.restarted', guest: 'vm:101', node: 'pve1' })
 })
 
-beforeEach(() => stage.forgetLanguages())
-afterAll(() => stage.close())
+beforeEach(() => harness.forgetLanguages())
+afterAll(() => harness.close())
 
 const own = catalogue.entries.filter(({ path, file }) => path === file)
 
 /** What came of an example, in the terms that examples are written in. */
 async function outcome({ say }: Example, locale: string): Promise<Omit<Example, 'say'>> {
-  const before = stage.enqueued.length
-  const card = await stage.say(say, 'admin', locale)
+  const before = harness.enqueued.length
+  const card = await harness.say(say, 'admin', locale)
   if (card.error) return { refuses: card.error.code }
   if (card.form) return { asks: true }
   if (card.state === 'waiting') {
-    const confirmed = await stage.click(card.key, 'confirm', 'admin')
+    const confirmed = await harness.click(card.key, 'confirm', 'admin')
     if (confirmed.message.actions?.some(({ id }) => id === 'approve')) {
-      await stage.click(card.key, 'approve', 'operator')
+      await harness.click(card.key, 'approve', 'operator')
     }
   }
-  const job = stage.enqueued[before]
+  const job = harness.enqueued[before]
   return job ? { plans: job.worker } : { answers: true }
 }
 
@@ -40,23 +40,23 @@ describe.each(own)('$path', ({ command }) => {
   test.each(command.examples.map((example) => ({ example, line: example.say })))('$line', async ({ example }) => {
     const { say, ...promised } = example
     expect(await outcome(example, 'en')).toEqual(promised)
-    expect(stage.reported).toEqual([])
+    expect(harness.reported).toEqual([])
     if (promised.asks) return
-    stage.forgetLanguages()
-    const card = await stage.say(say, 'admin', 'es')
+    harness.forgetLanguages()
+    const card = await harness.say(say, 'admin', 'es')
     expect(JSON.stringify(card), 'a place that was not filled').not.toMatch(/(?<!\/)\{[a-z]\w*\}/i)
   })
 
   const planned = command.examples.filter(({ plans }) => plans)
   if (planned.length > 0) {
     test.each(planned.map(({ say }) => say))('%s --explain: by hand in both ways, and nothing is done', async (say) => {
-      const before = stage.enqueued.length
-      const card = await stage.say(`${say} --explain`, 'admin')
+      const before = harness.enqueued.length
+      const card = await harness.say(`${say} --explain`, 'admin')
       expect(card.state).toBe('info')
       const names = card.fields?.map(({ name }) => name)
       expect(names).toEqual(expect.arrayContaining(['By hand, in a shell', 'By hand, in the web interface']))
       expect(JSON.stringify(card), 'a place that was not filled').not.toMatch(/(?<!\/)\{[a-z]\w*\}/i)
-      expect(stage.enqueued.length).toBe(before)
+      expect(harness.enqueued.length).toBe(before)
     })
   }
 })

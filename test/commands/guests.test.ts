@@ -3,25 +3,25 @@ import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import type { GuestConfig } from '../../src/simulator/model/guests.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import { done, runJob } from './fixtures/ha-harness.ts'
-import { Stage } from './fixtures/harness.ts'
+import { CommandHarness } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open()
-  await stage.machine(100, 'web1', { running: true })
-  await stage.machine(101, 'db1')
-  await stage.machine(102, 'twin')
-  await stage.machine(103, 'twin')
+  harness = await CommandHarness.open()
+  await harness.machine(100, 'web1', { running: true })
+  await harness.machine(101, 'db1')
+  await harness.machine(102, 'twin')
+  await harness.machine(103, 'twin')
 })
 
-beforeEach(() => stage.forgetLanguages())
-afterAll(() => stage.close())
+beforeEach(() => harness.forgetLanguages())
+afterAll(() => harness.close())
 
 const field = (message: { fields?: { name: string; value: string }[] }, name: string) =>
   message.fields?.find((one) => one.name === name)?.value
 
-const site = () => stage.sim.cluster.nodes[0]!.config
+const site = () => harness.sim.cluster.nodes[0]!.config
 
 /** Changes a guest of the simulated cluster for as long as `work` takes. */
 async function having(vmid: number, change: (guest: GuestConfig) => void, work: () => Promise<void>) {
@@ -38,7 +38,7 @@ async function having(vmid: number, change: (guest: GuestConfig) => void, work: 
 
 /** While the clock stands still, so that the HA manager does not take it. */
 async function underHa(sid: string, work: () => Promise<void>) {
-  const { clock } = stage.sim.cluster
+  const { clock } = harness.sim.cluster
   const { speed } = clock
   clock.setSpeed(0)
   site().ha.resources.set(sid, { sid, type: 'vm', keys: {} })
@@ -51,7 +51,7 @@ async function underHa(sid: string, work: () => Promise<void>) {
 }
 
 describe('what is in the way is refused with the next step', () => {
-  const refused = async (line: string) => (await stage.say(line)).error
+  const refused = async (line: string) => (await harness.say(line)).error
 
   test('a protected machine is not deleted', () =>
     having(
@@ -69,14 +69,14 @@ describe('what is in the way is refused with the next step', () => {
   test('one under HA is not deleted, and HA is named as the one that acts on it', () =>
     underHa('vm:101', async () => {
       expect(await refused('vm delete db1')).toMatchObject({ code: 'under-ha', hint: 'ha remove 101' })
-      const start = await stage.say('vm start db1 --explain')
+      const start = await harness.say('vm start db1 --explain')
       expect(field(start, 'Warning')).toContain('HA starts db1')
       expect(field(start, 'By hand, in a shell')).toBe('ha-manager set vm:101 --state started')
     }))
 
   test('a shutdown through HA is hard in the end, and says so', () =>
     underHa('vm:100', async () => {
-      const plan = await stage.say('vm shutdown web1 timeout:90 --explain')
+      const plan = await harness.say('vm shutdown web1 timeout:90 --explain')
       expect(field(plan, 'Timeout')).toBe('90 s, then it is stopped hard')
       expect(field(plan, 'By hand, in a shell')).toBe('ha-manager crm-command stop vm:100 90')
     }))
@@ -100,7 +100,7 @@ describe('what is in the way is refused with the next step', () => {
   test('a running machine is not deleted; the next step can be typed as it stands', async () => {
     const { hint } = (await refused('vm delete 100'))!
     expect(hint).toBe('vm stop web1')
-    expect((await stage.say(hint)).state).toBe('waiting')
+    expect((await harness.say(hint)).state).toBe('waiting')
   })
 
   test('the next step has the VMID of a guest whose name is the VMID of another one', () =>
@@ -113,15 +113,15 @@ describe('what is in the way is refused with the next step', () => {
     ))
 
   test('a VM that sleeps is resumed, not started', async () => {
-    const vm = stage.sim.cluster.nodes[0]!.processes.get(100)!
+    const vm = harness.sim.cluster.nodes[0]!.processes.get(100)!
     vm.qmpstatus = 'suspended'
     expect(await refused('vm start web1')).toMatchObject({ code: 'is-paused', hint: 'vm resume 100' })
-    expect((await stage.say('vm resume web1 --explain')).title).toContain('Resume VM 100 (web1)')
+    expect((await harness.say('vm resume web1 --explain')).title).toContain('Resume VM 100 (web1)')
     vm.qmpstatus = 'running'
   })
 
   test('a template that linked clones stand on is not deleted', async () => {
-    const { volumes } = stage.sim.cluster.nodes[0]!.local.get('local')!
+    const { volumes } = harness.sim.cluster.nodes[0]!.local.get('local')!
     const image = { content: 'images' as const, format: 'qcow2', size: 1, ctime: 1 }
     const base = '9000/base-9000-disk-0.qcow2'
     volumes.push({ ...image, name: base, vmid: 9000 }, { ...image, name: `${base}/120/vm-120-disk-0.qcow2`, vmid: 120 })
@@ -147,18 +147,20 @@ test('a VM is found by its name while Proxmox still lists it without one', () =>
   having(
     101,
     (guest) => {
-      guest.createdAt = stage.sim.cluster.clock.now() + 3600
+      guest.createdAt = harness.sim.cluster.clock.now() + 3600
     },
     async () => {
-      const { guests } = await stage.proxmox.resources()
+      const { guests } = await harness.proxmox.resources()
       expect(guests.find(({ vmid }) => vmid === 101)).toMatchObject({ name: 'VM 101', status: 'unknown' })
-      expect((await stage.say('vm start db1 --explain')).title).toContain('VM 101 (db1)')
-      expect((await stage.say('vm list')).table?.rows).toContainEqual(expect.arrayContaining(['101', 'db1', 'stopped']))
-      expect((await done(stage, 'vm start db1')).outcome?.values).toMatchObject({
+      expect((await harness.say('vm start db1 --explain')).title).toContain('VM 101 (db1)')
+      expect((await harness.say('vm list')).table?.rows).toContainEqual(
+        expect.arrayContaining(['101', 'db1', 'stopped']),
+      )
+      expect((await done(harness, 'vm start db1')).outcome?.values).toMatchObject({
         guest: 'VM 101 (db1)',
         now: expect.stringContaining('did-start'),
       })
-      await stage.ended(await stage.proxmox.guestPower({ node: 'pve1', kind: 'qemu', vmid: 101 }, 'stop'))
+      await harness.ended(await harness.proxmox.guestPower({ node: 'pve1', kind: 'qemu', vmid: 101 }, 'stop'))
     },
   ))
 
@@ -170,58 +172,58 @@ describe('vm clone', () => {
         keys.scsi0 = 'Storage:base-9000-disk-0,size=16G'
       },
       async () => {
-        expect((await stage.say('vm clone 9000 name:web2 --explain')).title).toContain('full clone')
-        const { error } = await stage.say('vm clone 9000 name:web2 full:false')
+        expect((await harness.say('vm clone 9000 name:web2 --explain')).title).toContain('full clone')
+        const { error } = await harness.say('vm clone 9000 name:web2 full:false')
         expect(error).toMatchObject({
           code: 'no-links',
           says: expect.stringContaining('Storage (lvm)'),
           hint: 'vm clone debian-12-template name:web2 full:true',
         })
-        expect((await stage.say(error!.hint)).state).toBe('queued')
-        expect((await stage.say('vm clone 9000 name:web2 node:pve2 full:true')).state).toBe('queued')
+        expect((await harness.say(error!.hint)).state).toBe('queued')
+        expect((await harness.say('vm clone 9000 name:web2 node:pve2 full:true')).state).toBe('queued')
       },
     ))
 
   test('a linked clone stays where its template is', async () => {
-    const { error } = await stage.say('vm clone 9000 name:web2 full:false storage:Storage')
+    const { error } = await harness.say('vm clone 9000 name:web2 full:false storage:Storage')
     expect(error).toMatchObject({ code: 'linked-stays' })
-    expect((await stage.say(error!.hint)).state).toBe('queued')
+    expect((await harness.say(error!.hint)).state).toBe('queued')
   })
 
   test('a taken number and a storage for other things are told before anything begins', async () => {
-    expect((await stage.say('vm clone 9000 name:web2 vmid:100')).error?.code).toBe('vmid-taken')
-    const { error } = await stage.say('vm clone 9000 name:web2 full:true storage:local')
+    expect((await harness.say('vm clone 9000 name:web2 vmid:100')).error?.code).toBe('vmid-taken')
+    const { error } = await harness.say('vm clone 9000 name:web2 full:true storage:local')
     expect(error?.code).toBe('not-for-images')
   })
 })
 
 describe('vm create', () => {
   test('what no node can hold is refused with the size of the largest', async () => {
-    const { error } = await stage.say('vm create big memory:1T')
+    const { error } = await harness.say('vm create big memory:1T')
     expect(error).toMatchObject({
       code: 'no-node-large-enough',
       says: expect.stringMatching(/1 TiB.* pve1, has: memory 64 GiB, cores 24\.$/),
     })
-    expect((await stage.say('vm create big cores:48', 'operator', 'es')).error?.says).toContain(
+    expect((await harness.say('vm create big cores:48', 'operator', 'es')).error?.says).toContain(
       'tiene: memoria 64 GiB, núcleos 24.',
     )
   })
 
   test('a node that is too small is refused with one that is not', async () => {
-    const { hardware } = stage.sim.cluster.nodes[1]!
+    const { hardware } = harness.sim.cluster.nodes[1]!
     const { memory } = hardware
     hardware.memory = 8 * 1024 ** 3
-    const { error } = await stage.say('vm create big node:pve2 memory:16G')
+    const { error } = await harness.say('vm create big node:pve2 memory:16G')
     hardware.memory = memory
     expect(error).toMatchObject({ code: 'node-too-small', hint: 'Choose a larger node: node:pve1' })
   })
 
   test('a node whose size is unknown, since it has just started, is not called too small', async () => {
-    const { nodes, ...others } = await stage.proxmox.resources()
+    const { nodes, ...others } = await harness.proxmox.resources()
     const resources = { ...others, nodes: nodes.map((node) => ({ ...node, cpus: 0, memory: 0, maxMemory: 0 })) }
     const required = { cores: 1, memoryBytes: 1024 }
     for (const given of [undefined, 'pve2']) {
-      const { node } = await chooseNode(stage.proxmox, resources, required, {
+      const { node } = await chooseNode(harness.proxmox, resources, required, {
         given,
         cluster: 'main',
         closed: new Map(),
@@ -231,60 +233,60 @@ describe('vm create', () => {
   })
 
   test('a job creates its VM although another new one was deleted a second ago and is still listed', async () => {
-    await stage.say('vm create next node:pve1 storage:local-lvm disk:1G')
-    const job = stage.enqueued.at(-1)!
-    await stage.machine(150, 'short')
-    const listed = await stage.proxmox.resources()
-    await stage.ended(await stage.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 150 }))
-    const proxmox = { ...stage.proxmox, resources: async () => listed }
-    const { values } = await runJob(stage, job, 'none', { proxmox, claim: async () => true })
+    await harness.say('vm create next node:pve1 storage:local-lvm disk:1G')
+    const job = harness.enqueued.at(-1)!
+    await harness.machine(150, 'short')
+    const listed = await harness.proxmox.resources()
+    await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 150 }))
+    const proxmox = { ...harness.proxmox, resources: async () => listed }
+    const { values } = await runJob(harness, job, 'none', { proxmox, claim: async () => true })
     expect(values).toMatchObject({ name: 'next', vmid: 104 })
-    await stage.ended(await stage.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 104 }))
+    await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 104 }))
   })
 
   test('a new VM whose notes somebody replaces at once is not created a second time', async () => {
-    await stage.say('vm create noted node:pve1 storage:local-lvm disk:1G')
+    await harness.say('vm create noted node:pve1 storage:local-lvm disk:1G')
     const follow = async (_: string, upid: string) => {
-      await stage.ended(upid)
+      await harness.ended(upid)
       site().guests.get(Number(upid.split(':')[6]))!.keys.description = 'The new web server'
       return { upid, exit: 'OK', log: [], starttime: 0 }
     }
-    const { values } = await runJob(stage, stage.enqueued.at(-1)!, 'none', { follow, claim: async () => true })
+    const { values } = await runJob(harness, harness.enqueued.at(-1)!, 'none', { follow, claim: async () => true })
     const vmids = [...site().guests].filter(([, { keys }]) => keys.name === 'noted').map(([vmid]) => vmid)
     expect(vmids).toEqual([values?.vmid])
-    await stage.ended(await stage.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: vmids[0]! }))
+    await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: vmids[0]! }))
   })
 
   test('the suggested node reaches the ISO image and the storage', async () => {
-    const { nodes } = stage.sim.cluster
+    const { nodes } = harness.sim.cluster
     const { volumes } = nodes[2]!.local.get('local')!
     volumes.push({ name: 'iso/rare.iso', content: 'iso', format: 'iso', size: 1, ctime: 1 })
-    const { title } = await stage.say('vm create fromrare iso:rare.iso --explain')
+    const { title } = await harness.say('vm create fromrare iso:rare.iso --explain')
     expect(title).toContain('fromrare on pve3')
-    const { error } = await stage.say('vm create fromrare iso:rare.iso node:pve1')
+    const { error } = await harness.say('vm create fromrare iso:rare.iso node:pve1')
     expect(error).toMatchObject({ code: 'iso-elsewhere', hint: 'Choose that node: node:pve3' })
     volumes.pop()
     const local = site().storages.get('local-lvm')!
     local.nodes = ['pve2']
-    expect((await stage.say('vm create there storage:local-lvm --explain')).title).toContain('there on pve2')
+    expect((await harness.say('vm create there storage:local-lvm --explain')).title).toContain('there on pve2')
     delete local.nodes
   })
 
   test('a name that is in use needs a confirmation, also for a clone', async () => {
     for (const line of ['vm create web1', 'vm clone 9000 name:web1']) {
-      const asks = await stage.say(line)
+      const asks = await harness.say(line)
       expect(asks.state).toBe('waiting')
       expect(field(asks, 'Warning')).toContain('The name web1 is already in use by VMID 100.')
     }
   })
 
   test('an argument that is too long is refused in our words', async () => {
-    const { error } = await stage.say(`vm create name:${'a'.repeat(80)}`)
+    const { error } = await harness.say(`vm create name:${'a'.repeat(80)}`)
     expect(error).toMatchObject({ code: 'long-argument', says: expect.stringMatching(/^name has 80 characters.* 63/) })
   })
 
   test('a form offers machines of one name by their VMID, and has the one that was typed chosen', async () => {
-    const { form } = await stage.say('vm clone web1')
+    const { form } = await harness.say('vm clone web1')
     const source = form?.fields.find(({ name }) => name === 'source')
     expect(source?.value).toBe('100')
     expect(source?.options?.filter(({ label }) => label.startsWith('twin')).map(({ value }) => value)).toEqual([
@@ -295,7 +297,7 @@ describe('vm create', () => {
 })
 
 describe('vm create preset', () => {
-  const shell = async (line: string) => field(await stage.say(`${line} --explain`), 'By hand, in a shell')
+  const shell = async (line: string) => field(await harness.say(`${line} --explain`), 'By hand, in a shell')
 
   test("the thesis's machine needs no drivers; a Linux one has the wizard's hardware", async () => {
     expect(await shell('vm create old preset:thesis storage:Storage vmid:105')).toBe(
@@ -309,14 +311,14 @@ describe('vm create preset', () => {
   test('where no drivers are within reach it says so, with the line that fetches them', async () => {
     const nas = site().storages.get('NASAccess')!
     nas.nodes = ['pve3']
-    const plan = await stage.say('vm create win preset:windows-10 node:pve1 --explain')
+    const plan = await harness.say('vm create win preset:windows-10 node:pve1 --explain')
     expect(field(plan, 'By hand, in a shell')).toContain('--agent 1')
     expect(field(plan, 'By hand, in a shell')).toContain('--ide0 none,media=cdrom')
     const warnings = plan.fields!.filter(({ name }) => name === 'Warning').map(({ value }) => value)
     const line = /`(storage download [^`]+)`/.exec(warnings.join('\n'))![1]!
     expect(line).toMatch(/virtio-win\.iso storage:local$/)
     delete nas.nodes
-    const small = await stage.say('vm create win preset:windows-11 memory:2G --explain')
+    const small = await harness.say('vm create win preset:windows-11 memory:2G --explain')
     expect(JSON.stringify(small.fields)).toContain('Windows 11 cannot be installed with less than 2 cores, 4 GiB')
   })
 })
@@ -326,11 +328,11 @@ describe('vm cdrom', () => {
   const other = 'NASAccess:iso/virtio-win.iso'
 
   test('the drive is found by itself, before and after are shown, and a disc elsewhere is warned of', async () => {
-    const plan = await stage.say('vm cdrom db1 win11.iso --explain')
+    const plan = await harness.say('vm cdrom db1 win11.iso --explain')
     expect(field(plan, 'CD-ROM ide2')).toBe(`empty → ${iso}`)
     expect(field(plan, 'By hand, in a shell')).toBe(`qm set 101 --ide2 ${iso},media=cdrom   # pve1`)
     expect(field(plan, 'Warning')).toBeUndefined()
-    const local = await stage.say('vm cdrom db1 alpine-virt-3.22.iso --explain')
+    const local = await harness.say('vm cdrom db1 alpine-virt-3.22.iso --explain')
     expect(field(local, 'Warning')).toContain('Only pve1 has storage local')
   })
 
@@ -339,14 +341,14 @@ describe('vm cdrom', () => {
       101,
       ({ keys }) => Object.assign(keys, { ide2: `${iso},media=cdrom`, ide0: `${other},media=cdrom` }),
       async () => {
-        const { error } = await stage.say('vm cdrom db1 eject')
+        const { error } = await harness.say('vm cdrom db1 eject')
         expect(error).toMatchObject({ code: 'which-drive', hint: 'vm cdrom 101 eject drive:ide0' })
-        expect(field(await stage.say(`${error!.hint} --explain`), 'CD-ROM ide0')).toBe(`${other} → empty`)
-        expect((await stage.say('vm cdrom db1 debian-12.iso')).error?.code).toBe('which-drive')
+        expect(field(await harness.say(`${error!.hint} --explain`), 'CD-ROM ide0')).toBe(`${other} → empty`)
+        expect((await harness.say('vm cdrom db1 debian-12.iso')).error?.code).toBe('which-drive')
         site().guests.get(101)!.keys.ide0 = 'none,media=cdrom'
-        expect(field(await stage.say('vm cdrom db1 debian-12.iso --explain'), 'CD-ROM ide0')).toContain('empty → ')
-        expect(field(await stage.say('vm cdrom db1 eject --explain'), 'CD-ROM ide2')).toBe(`${iso} → empty`)
-        expect(field(await stage.say('vm show db1'), 'CD-ROM ide2')).toContain('vm cdrom 101 eject drive:ide2')
+        expect(field(await harness.say('vm cdrom db1 debian-12.iso --explain'), 'CD-ROM ide0')).toContain('empty → ')
+        expect(field(await harness.say('vm cdrom db1 eject --explain'), 'CD-ROM ide2')).toBe(`${iso} → empty`)
+        expect(field(await harness.say('vm show db1'), 'CD-ROM ide2')).toContain('vm cdrom 101 eject drive:ide2')
       },
     ))
 
@@ -354,49 +356,49 @@ describe('vm cdrom', () => {
     const change = (guest: GuestConfig) =>
       Object.assign(guest.keys, { ide2: 'local-lvm:vm-101-cloudinit,media=cdrom,size=4M' })
     await having(101, change, async () => {
-      expect((await stage.say('vm cdrom db1 eject')).error?.code).toBe('no-drive')
-      expect(field(await stage.say('vm cdrom db1 win11.iso --explain'), 'CD-ROM ide0')).toBe(`no drive → ${iso}`)
+      expect((await harness.say('vm cdrom db1 eject')).error?.code).toBe('no-drive')
+      expect(field(await harness.say('vm cdrom db1 win11.iso --explain'), 'CD-ROM ide0')).toBe(`no drive → ${iso}`)
       site().guests.get(101)!.lock = 'backup'
-      expect((await stage.say('vm cdrom db1 win11.iso')).error?.code).toBe('guest-locked')
+      expect((await harness.say('vm cdrom db1 win11.iso')).error?.code).toBe('guest-locked')
     })
   })
 })
 
 describe('a decision holds only for what it was made on', () => {
   test('a configuration that changed while it waited needs a new decision', async () => {
-    const card = await stage.say('vm delete db1')
-    const before = stage.enqueued.length
+    const card = await harness.say('vm delete db1')
+    const before = harness.enqueued.length
     await having(
       101,
       ({ keys }) => {
         keys.cores = 4
       },
       async () => {
-        const { message } = await stage.click(card.key, 'confirm')
+        const { message } = await harness.click(card.key, 'confirm')
         expect(message.text).toContain('The cluster has changed')
         expect(message.actions?.map(({ id }) => id)).toEqual(['confirm', 'cancel'])
-        expect(stage.enqueued.length).toBe(before)
+        expect(harness.enqueued.length).toBe(before)
       },
     )
   })
 
   test('what turned up meanwhile is told in the words of the command', async () => {
-    const card = await stage.say('vm delete db1')
+    const card = await harness.say('vm delete db1')
     await underHa('vm:101', async () => {
-      const { reply } = await stage.click(card.key, 'confirm')
+      const { reply } = await harness.click(card.key, 'confirm')
       expect(reply?.error).toMatchObject({ code: 'under-ha', says: expect.stringContaining('db1') })
       expect(reply?.title).toBe('vm delete db1')
     })
   })
 
   test('deleting needs another person; the asker alone is not enough', async () => {
-    const card = await stage.say('vm delete db1')
-    const { message } = await stage.click(card.key, 'confirm')
+    const card = await harness.say('vm delete db1')
+    const { message } = await harness.click(card.key, 'confirm')
     expect(message.actions?.map(({ id }) => id)).toEqual(['approve', 'reject', 'cancel'])
-    expect((await stage.click(card.key, 'approve')).reply?.error?.code).toBe('own-approval')
-    const before = stage.enqueued.length
-    await stage.click(card.key, 'approve', 'ana')
-    expect(stage.enqueued.slice(before)).toMatchObject([
+    expect((await harness.click(card.key, 'approve')).reply?.error?.code).toBe('own-approval')
+    const before = harness.enqueued.length
+    await harness.click(card.key, 'approve', 'ana')
+    expect(harness.enqueued.slice(before)).toMatchObject([
       { worker: 'guest-delete', payload: { vmid: 101, name: 'db1' }, approvedBy: ['web:ana'] },
     ])
   })
@@ -404,14 +406,14 @@ describe('a decision holds only for what it was made on', () => {
 
 describe('what is shown', () => {
   test('vm list by node and by state', async () => {
-    const names = async (line: string) => (await stage.say(line, 'viewer')).table?.rows.map(([, name]) => name)
+    const names = async (line: string) => (await harness.say(line, 'viewer')).table?.rows.map(([, name]) => name)
     expect(await names('vm list running:true')).toEqual(['web1'])
     expect(await names('vm list running:no node:pve1')).toContain('db1')
-    expect((await stage.say('vm list node:pve2', 'viewer')).text).toContain('vm list')
+    expect((await harness.say('vm list node:pve2', 'viewer')).text).toContain('vm list')
   })
 
   test('vm show tells disks, network and the CD-ROM drive', async () => {
-    const card = await stage.say('vm show web1', 'viewer')
+    const card = await harness.say('vm show web1', 'viewer')
     expect(field(card, 'State')).toMatch(/^running, /)
     expect(field(card, 'Disk scsi0')).toBe('local-lvm:vm-100-disk-0, 1 GiB')
     expect(field(card, 'CD-ROM ide2')).toBe('empty')
@@ -424,13 +426,13 @@ describe('what is shown', () => {
       ({ keys }) => {
         keys.agent = 'fstrim_cloned_disks=1,enabled=1'
       },
-      async () => expect(field(await stage.say('vm show db1', 'viewer'), 'Guest agent')).toBe('enabled'),
+      async () => expect(field(await harness.say('vm show db1', 'viewer'), 'Guest agent')).toBe('enabled'),
     ))
 
   test('what needs a role is not told to people without one; help and whoami are', async () => {
-    expect((await stage.say('vm show web1', 'nobody')).error?.code).toBe('not-allowed')
-    expect((await stage.say('whoami', 'nobody')).title).toBe('You are web:nobody')
-    const help = await stage.say('help all', 'nobody')
+    expect((await harness.say('vm show web1', 'nobody')).error?.code).toBe('not-allowed')
+    expect((await harness.say('whoami', 'nobody')).title).toBe('You are web:nobody')
+    const help = await harness.say('help all', 'nobody')
     expect(help.table?.rows.map(([command]) => command)).toEqual([
       'class',
       'glossary',
@@ -446,19 +448,19 @@ describe('what is shown', () => {
 
 describe('language', () => {
   test('is remembered, and --explain remembers nothing', async () => {
-    await stage.say('language es --explain')
-    expect((await stage.say('language')).title).toBe('I answer you in English')
-    expect((await stage.say('language es')).title).toBe('Te respondo en español')
-    expect((await stage.say('vm start web9')).error?.says).toContain('No hay ninguna VM')
+    await harness.say('language es --explain')
+    expect((await harness.say('language')).title).toBe('I answer you in English')
+    expect((await harness.say('language es')).title).toBe('Te respondo en español')
+    expect((await harness.say('vm start web9')).error?.says).toContain('No hay ninguna VM')
   })
 })
 
 test('the VMs of a node that has failed are in the list, but not among those that are running', async () => {
-  await stage.machine(170, 'far', { node: 'pve3', running: true })
-  const rows = async (line: string) => (await stage.say(line, 'viewer')).table?.rows.map(([, name]) => name)
+  await harness.machine(170, 'far', { node: 'pve3', running: true })
+  const rows = async (line: string) => (await harness.say(line, 'viewer')).table?.rows.map(([, name]) => name)
   expect(await rows('vm list running:true')).toContain('far')
-  cutPower(stage.sim.cluster, stage.sim.cluster.nodes[2]!)
-  await stage.sim.cluster.clock.advance(30)
+  cutPower(harness.sim.cluster, harness.sim.cluster.nodes[2]!)
+  await harness.sim.cluster.clock.advance(30)
   expect(await rows('vm list node:pve3')).toEqual(['far'])
   expect(await rows('vm list running:true')).toEqual(['web1'])
 })

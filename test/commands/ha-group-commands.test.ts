@@ -1,42 +1,42 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { done, openHaStage, warningsOf } from './fixtures/ha-harness.ts'
-import { Stage } from './fixtures/harness.ts'
+import { done, openHaHarness, warningsOf } from './fixtures/ha-harness.ts'
+import { CommandHarness } from './fixtures/harness.ts'
 
 describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve) => {
-  let stage: Stage
+  let harness: CommandHarness
   beforeAll(async () => {
-    stage = await openHaStage({ pve })
+    harness = await openHaHarness({ pve })
   })
-  afterAll(() => stage.close())
+  afterAll(() => harness.close())
 
-  const listed = async () => (await stage.say('ha groups', 'viewer')).table?.rows ?? []
+  const listed = async () => (await harness.say('ha groups', 'viewer')).table?.rows ?? []
   async function nodeAfterHaActed(vmid: number) {
-    await stage.sim.cluster.clock.advance(90)
-    return stage.sim.cluster.nodes.find(({ processes }) => processes.has(vmid))?.name
+    await harness.sim.cluster.clock.advance(90)
+    return harness.sim.cluster.nodes.find(({ processes }) => processes.has(vmid))?.name
   }
 
   test('a group is created and changed before it has guests', async () => {
-    await done(stage, 'ha group create shop nodes:PVE2:2,pve1:1 nofailback:true')
-    await done(stage, 'ha group set shop restricted:true')
+    await done(harness, 'ha group create shop nodes:PVE2:2,pve1:1 nofailback:true')
+    await done(harness, 'ha group set shop restricted:true')
     expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'none']])
   })
 
   test('guests that join later get its settings', async () => {
-    await done(stage, 'ha add web group:shop')
-    await done(stage, 'ha add db')
-    await done(stage, 'ha set db group:shop')
+    await done(harness, 'ha add web group:shop')
+    await done(harness, 'ha add db')
+    await done(harness, 'ha set db group:shop')
     expect(await listed()).toEqual([['shop', 'pve2:2 pve1:1', 'yes', 'yes', 'web (vm:100), db (vm:101)']])
     expect([await nodeAfterHaActed(100), await nodeAfterHaActed(101)]).toEqual(['pve1', 'pve1'])
-    expect((await stage.say('ha migrate web pve3')).error?.code).toBe('ha-not-allowed')
+    expect((await harness.say('ha migrate web pve3')).error?.code).toBe('ha-not-allowed')
   })
 
   test('a guest that changes its group follows the new one', async () => {
-    await done(stage, 'ha group create data pve3 guests:db')
+    await done(harness, 'ha group create data pve3 guests:db')
     expect(await nodeAfterHaActed(101)).toBe('pve3')
   })
 
   test('with failback enabled HA migrates to the preferred node', async () => {
-    await done(stage, 'ha group set shop nofailback:false')
+    await done(harness, 'ha group set shop nofailback:false')
     expect(await nodeAfterHaActed(100)).toBe('pve2')
   })
 
@@ -50,34 +50,34 @@ describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve
     ['ha group set SHOP', 'ha-nothing-to-change'],
     ['ha add mail group:other', 'ha-no-group'],
   ])('%s is refused', async (line, code) => {
-    expect((await stage.say(line)).error?.code).toBe(code)
+    expect((await harness.say(line)).error?.code).toBe(code)
   })
 
   test('a group outlives its last guest, and is then deleted without a question', async () => {
-    await done(stage, 'ha remove db')
+    await done(harness, 'ha remove db')
     expect((await listed())[0]).toEqual(['data', 'pve3', 'no', 'no', 'none'])
-    await done(stage, 'ha add db group:data')
-    await done(stage, 'ha set db group:none')
-    expect(JSON.stringify(await done(stage, 'ha group delete data'))).not.toMatch(/confirmed/i)
+    await done(harness, 'ha add db group:data')
+    await done(harness, 'ha set db group:none')
+    expect(JSON.stringify(await done(harness, 'ha group delete data'))).not.toMatch(/confirmed/i)
     expect((await listed()).map(([name]) => name)).toEqual(['shop'])
   })
 
   test('deleting a group in use asks, and leaves its guests in HA', async () => {
     for (const line of ['ha group delete shop', 'ha unrule shop']) {
-      const card = await stage.say(line)
+      const card = await harness.say(line)
       expect(card.state).toBe('waiting')
       expect(warningsOf(card).join()).toContain('in use by web (vm:100)')
     }
-    expect(JSON.stringify(await done(stage, 'ha group delete shop'))).toMatch(/confirmed/i)
+    expect(JSON.stringify(await done(harness, 'ha group delete shop'))).toMatch(/confirmed/i)
     expect(await listed()).toEqual([])
-    expect(await stage.proxmox.haResources()).toHaveLength(2)
+    expect(await harness.proxmox.haResources()).toHaveLength(2)
   })
 })
 
 test('a group that the upgrade to 9 has renamed keeps its name and its nofailback', async () => {
-  const stage = await Stage.open({ scenario: 'odd' })
-  onTestFinished(() => stage.close())
-  const card = JSON.stringify(await stage.say('ha add replicated-no-ha group:licensed --explain'))
+  const harness = await CommandHarness.open({ scenario: 'odd' })
+  onTestFinished(() => harness.close())
+  const card = JSON.stringify(await harness.say('ha add replicated-no-ha group:licensed --explain'))
   expect(card).toContain('--failback 0')
   expect(card).toContain('ha-group-licensed --resources vm:301,vm:360')
 })

@@ -1,35 +1,35 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
-import { Stage, words } from './fixtures/harness.ts'
+import { CommandHarness, words } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open()
-  await stage.machine(100, 'web1')
+  harness = await CommandHarness.open()
+  await harness.machine(100, 'web1')
   // The rounds of the HA manager then take longer than these tests.
-  stage.sim.cluster.clock.setSpeed(1)
+  harness.sim.cluster.clock.setSpeed(1)
 })
 
 beforeEach(() => {
   site().ha.resources.set('vm:100', { sid: 'vm:100', type: 'vm', keys: { state: 'stopped' } })
 })
 
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
-const site = () => stage.sim.cluster.nodes[0]!.config
+const site = () => harness.sim.cluster.nodes[0]!.config
 
 /** Starts the machine under HA; `patience` is what the worker waits with until it runs. */
 async function start(patience: RunContext<unknown, never>['until']) {
   const context = {
     payload: guestPower.payload.parse({ vmid: 100, kind: 'qemu', name: 'web1', action: 'start' }),
     job: { id: 'j-1', cluster: 'main' },
-    proxmox: stage.proxmox,
+    proxmox: harness.proxmox,
     step: (_: string, work: () => Promise<unknown>) => work(),
     effect: (_: string, { send }: TaskEffect) => send(),
     async follow(_: string, upid: string) {
-      await stage.ended(upid)
+      await harness.ended(upid)
       return { upid, exit: 'OK', log: [], starttime: 0 }
     },
     until: patience,
@@ -56,10 +56,10 @@ test('the card names the node on which HA has started the VM', async () => {
     expect(await look()).toBeUndefined()
     const guest = site().guests.get(100)!
     guest.node = 'pve2'
-    const volumes = stage.sim.cluster.nodes.map((node) => node.local.get('local-lvm')!.volumes)
+    const volumes = harness.sim.cluster.nodes.map((node) => node.local.get('local-lvm')!.volumes)
     volumes[1]!.push(...volumes[0]!.filter(({ vmid }) => vmid === 100))
     site().ha.resources.delete('vm:100')
-    await stage.ended(await stage.proxmox.guestPower({ node: 'pve2', kind: 'qemu', vmid: 100 }, 'start'))
+    await harness.ended(await harness.proxmox.guestPower({ node: 'pve2', kind: 'qemu', vmid: 100 }, 'start'))
     return look()
   })
   expect(outcome).toEqual({

@@ -1,21 +1,21 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutPower } from '../../src/simulator/power.ts'
-import { fieldOf, openHaStage } from './fixtures/ha-harness.ts'
-import type { Stage } from './fixtures/harness.ts'
+import { fieldOf, openHaHarness } from './fixtures/ha-harness.ts'
+import type { CommandHarness } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await openHaStage()
-  await stage.machine(103, 'local1')
-  await stage.machine(104, 'cd1', { config: { scsi0: 'Storage:1', ide2: 'NASAccess:iso/debian-12.iso,media=cdrom' } })
-  await stage.machine(105, 'gpu1', { config: { scsi0: 'Storage:1' } })
+  harness = await openHaHarness()
+  await harness.machine(103, 'local1')
+  await harness.machine(104, 'cd1', { config: { scsi0: 'Storage:1', ide2: 'NASAccess:iso/debian-12.iso,media=cdrom' } })
+  await harness.machine(105, 'gpu1', { config: { scsi0: 'Storage:1' } })
   config().guests.get(105)!.keys.hostpci0 = '0000:01:00.0'
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
-const config = () => stage.sim.cluster.nodes[0]!.config
-const refused = async (line: string, who = 'operator') => (await stage.say(line, who)).error
+const config = () => harness.sim.cluster.nodes[0]!.config
+const refused = async (line: string, who = 'operator') => (await harness.say(line, who)).error
 
 test.each([
   ['ha add local1', 'ha-local-disk', 'local-lvm', 'anyway:true'],
@@ -40,22 +40,22 @@ test.each([
 
 test('an ISO on a storage that one node lacks is named, with what empties the drive', async () => {
   const nas = config().storages.get('NASAccess')!
-  expect((await stage.say('ha add cd1 --explain')).state).toBe('info')
+  expect((await harness.say('ha add cd1 --explain')).state).toBe('info')
   nas.nodes = ['pve1', 'pve3']
   expect(await refused('ha add cd1')).toMatchObject({
     code: 'ha-cdrom',
     says: expect.stringContaining('NASAccess'),
     hint: 'vm cdrom 104 eject drive:ide2',
   })
-  expect(fieldOf(await stage.say('why cd1'), 'What happens next')).toContain('not managed by HA')
+  expect(fieldOf(await harness.say('why cd1'), 'What happens next')).toContain('not managed by HA')
   delete nas.nodes
 })
 
 test('a preference that is strict asks only of its own nodes what the machine needs', async () => {
   const nas = config().storages.get('NASAccess')!
   nas.nodes = ['pve1', 'pve3']
-  await stage.say('ha prefer without2 pve1:2 pve3:1 strict:true')
-  expect((await stage.say('ha add cd1 prefer:without2 --explain')).state).toBe('info')
+  await harness.say('ha prefer without2 pve1:2 pve3:1 strict:true')
+  expect((await harness.say('ha add cd1 prefer:without2 --explain')).state).toBe('info')
   expect((await refused('ha add cd1'))?.code).toBe('ha-cdrom')
   delete nas.nodes
 })
@@ -63,13 +63,13 @@ test('a preference that is strict asks only of its own nodes what the machine ne
 test('who may what: a viewer looks, an operator changes, an administrator disarms', async () => {
   expect((await refused('ha add web', 'viewer'))?.code).toBe('not-allowed')
   expect((await refused('ha disarm', 'operator'))?.code).toBe('not-allowed')
-  expect((await stage.say('ha status', 'viewer')).state).toBe('info')
+  expect((await harness.say('ha status', 'viewer')).state).toBe('info')
 })
 
 test('an error state is left by being disabled once; everything else is refused with that', async () => {
   const { ha } = config()
   ha.resources.set('vm:100', { sid: 'vm:100', type: 'vm', keys: { state: 'started' } })
-  const { clock } = stage.sim.cluster
+  const { clock } = harness.sim.cluster
   for (let i = 0; i < 10; i++) await clock.advance(10)
   const service = ha.manager.service_status!['vm:100']!
   Object.assign(service, { state: 'error', failed_nodes: ['pve1', 'pve2'] })
@@ -79,17 +79,17 @@ test('an error state is left by being disabled once; everything else is refused 
       hint: expect.stringContaining('ha set 100 state:disabled'),
     })
   }
-  const why = await stage.say('why web')
+  const why = await harness.say('why web')
   expect(why).toMatchObject({ state: 'failed', text: expect.stringContaining('pve1, pve2') })
-  expect((await stage.say('ha status')).state).toBe('failed')
-  expect((await stage.say('ha set web state:disabled --explain')).state).toBe('info')
+  expect((await harness.say('ha status')).state).toBe('failed')
+  expect((await harness.say('ha set web state:disabled --explain')).state).toBe('info')
   ha.resources.delete('vm:100')
 })
 
 test('no quorum: nothing is changed, and what is shown is called frozen', async () => {
-  for (const node of stage.sim.cluster.nodes.slice(1)) cutPower(stage.sim.cluster, node)
-  await stage.sim.cluster.clock.advance(30)
+  for (const node of harness.sim.cluster.nodes.slice(1)) cutPower(harness.sim.cluster, node)
+  await harness.sim.cluster.clock.advance(30)
   expect((await refused('ha prefer grupo pve1:1'))?.code).toBe('no-quorum')
-  expect(await stage.say('ha status')).toMatchObject({ state: 'failed' })
-  expect((await stage.say('why web')).text).toContain('no quorum')
+  expect(await harness.say('ha status')).toMatchObject({ state: 'failed' })
+  expect((await harness.say('why web')).text).toContain('no quorum')
 })

@@ -1,47 +1,47 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
-import { done, fieldOf, openHaStage, runJob, warningsOf } from './fixtures/ha-harness.ts'
-import type { Stage } from './fixtures/harness.ts'
+import { done, fieldOf, openHaHarness, runJob, warningsOf } from './fixtures/ha-harness.ts'
+import type { CommandHarness } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await openHaStage()
+  harness = await openHaHarness()
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
-const ha = () => stage.sim.cluster.nodes[0]!.config.ha
+const ha = () => harness.sim.cluster.nodes[0]!.config.ha
 const rule = (name: string) => ha().rules.get(name)?.keys
-const refused = async (line: string, who = 'operator') => (await stage.say(line, who)).error
-const nodeOf = (vmid: number) => stage.sim.cluster.nodes[0]!.config.guests.get(vmid)?.node
+const refused = async (line: string, who = 'operator') => (await harness.say(line, who)).error
+const nodeOf = (vmid: number) => harness.sim.cluster.nodes[0]!.config.guests.get(vmid)?.node
 
 /** Each test goes on where the one before it ended, as a session does. */
 describe('a session', () => {
   test('without HA guests the status card says how to begin', async () => {
-    const card = await stage.say('ha status', 'viewer')
+    const card = await harness.say('ha status', 'viewer')
     expect(card).toMatchObject({ state: 'info', text: expect.stringContaining('ha group create') })
     expect(fieldOf(card, 'Fencing')).toContain('standby: HA manages no guests')
     expect(fieldOf(card, 'HA manager')).toContain('none yet')
   })
 
   test('a rule without guests stays a draft until the first guest is added to HA', async () => {
-    const kept = await stage.say('ha prefer grupoHA pve1:3 pve2:2 pve3:1')
+    const kept = await harness.say('ha prefer grupoHA pve1:3 pve2:2 pve3:1')
     expect(kept).toMatchObject({
       state: 'ok',
       title: 'Node affinity rule grupoHA saved as a draft: pve1:3 pve2:2 pve3:1',
     })
     expect(kept.text).toContain('ha add GUEST prefer:grupoHA')
     expect(ha().rules.size).toBe(0)
-    expect((await stage.say('ha rules')).table?.rows).toEqual([
+    expect((await harness.say('ha rules')).table?.rows).toEqual([
       ['grupoHA', 'prefers pve1:3 pve2:2 pve3:1', expect.stringContaining('draft without guests')],
     ])
 
-    const added = await done(stage, 'ha add 100 prefer:grupoHA restart:1 relocate:1')
+    const added = await done(harness, 'ha add 100 prefer:grupoHA restart:1 relocate:1')
     expect(added.outcome).toMatchObject({ values: { now: 'started' }, fields: [{ name: 'node', value: 'pve1' }] })
     expect(ha().resources.get('vm:100')?.keys).toMatchObject({ state: 'started', max_restart: 1, max_relocate: 1 })
     expect(rule('grupoHA')).toMatchObject({ resources: 'vm:100', nodes: 'pve1:3,pve2:2,pve3:1' })
 
-    const card = await stage.say('ha status')
+    const card = await harness.say('ha status')
     expect(card.state).toBe('ok')
     expect(card.table?.rows).toEqual([['web (vm:100)', 'pve1', 'running', 'started', 'grupoHA']])
     expect(fieldOf(card, 'Fencing')).toContain('armed')
@@ -56,13 +56,13 @@ describe('a session', () => {
   })
 
   test('why names the rule that prefers the node', async () => {
-    const card = await stage.say('why web', 'viewer')
+    const card = await harness.say('why web', 'viewer')
     expect(card).toMatchObject({ state: 'info', text: 'It is on pve1 because rule grupoHA prefers that node.' })
-    expect((await stage.say('why db')).text).toContain('not managed by HA')
+    expect((await harness.say('why db')).text).toContain('not managed by HA')
   })
 
   test('--explain shows the shell commands and changes nothing', async () => {
-    const card = await stage.say('ha add 101 prefer:grupoHA restart:2 --explain')
+    const card = await harness.say('ha add 101 prefer:grupoHA restart:2 --explain')
     expect(fieldOf(card, 'By hand, in a shell')).toBe(
       'ha-manager add vm:101 --state started --max_restart 2 --max_relocate 1\n' +
         'ha-manager rules set node-affinity grupoHA --resources vm:100,vm:101 --nodes pve1:3,pve2:2,pve3:1',
@@ -71,7 +71,7 @@ describe('a session', () => {
   })
 
   test('a change shows only the settings that change, before and after', async () => {
-    const set = await done(stage, 'ha set web restart:3')
+    const set = await done(harness, 'ha set web restart:3')
     expect(fieldOf(set, 'Max. restarts')).toBe('1 → 3')
     expect(fieldOf(set, 'Requested state')).toBeUndefined()
     expect(ha().resources.get('vm:100')?.keys.max_restart).toBe(3)
@@ -79,47 +79,47 @@ describe('a session', () => {
   })
 
   test('a guest that migrates against its rule fails back at once, unless failback is off', async () => {
-    expect(warningsOf(await stage.say('ha migrate web pve2 --explain')).join()).toContain('fails it back')
-    const { outcome } = await done(stage, 'ha migrate web pve2')
+    expect(warningsOf(await harness.say('ha migrate web pve2 --explain')).join()).toContain('fails it back')
+    const { outcome } = await done(harness, 'ha migrate web pve2')
     expect(outcome?.values).toMatchObject({ node: 'pve1' })
     expect(outcome?.warnings).toEqual([expect.stringMatching(/^failedBack .*"target":"pve2".*"node":"pve1"/)])
-    await done(stage, 'ha set web failback:false')
-    const moved = await done(stage, 'ha migrate web pve2')
+    await done(harness, 'ha set web failback:false')
+    const moved = await done(harness, 'ha migrate web pve2')
     expect(fieldOf(moved, 'Node')).toBe('pve1 → pve2')
     expect(moved.outcome?.values).toMatchObject({ name: 'web', target: 'pve2' })
     expect(moved.expected).toEqual([{ kinds: ['guest.moved'], guests: ['vm:100'] }])
     expect(nodeOf(100)).toBe('pve2')
-    const [newest] = (await stage.proxmox.tasks('pve2', { vmid: 100 }))
-      .concat(await stage.proxmox.tasks('pve1', { vmid: 100 }))
+    const [newest] = (await harness.proxmox.tasks('pve2', { vmid: 100 }))
+      .concat(await harness.proxmox.tasks('pve1', { vmid: 100 }))
       .sort((a, b) => b.starttime - a.starttime)
     expect(newest).toMatchObject({ type: 'qmigrate', exit: 'OK' })
-    expect((await stage.say('why web')).text).toContain('failback')
+    expect((await harness.say('why web')).text).toContain('failback')
   })
 
   test('guests that are kept together migrate together', async () => {
-    await done(stage, 'ha add db')
-    await done(stage, 'ha add mail')
+    await done(harness, 'ha add db')
+    await done(harness, 'ha add mail')
     expect(await refused('ha together web db')).toMatchObject({
       code: 'ha-several-priorities',
       says: expect.stringContaining('grupoHA'),
     })
-    const together = await done(stage, 'ha together db mail name:pair')
+    const together = await done(harness, 'ha together db mail name:pair')
     expect(together.outcome?.values).toMatchObject({ now: 'written' })
     expect(rule('pair')).toMatchObject({ resources: 'vm:101,vm:102', affinity: 'positive' })
     expect(await refused('ha apart db mail')).toMatchObject({ code: 'ha-together-and-apart', hint: 'ha unrule pair' })
-    const plan = await stage.say('ha migrate db pve3 --explain')
+    const plan = await harness.say('ha migrate db pve3 --explain')
     expect(fieldOf(plan, 'Moves with it')).toBe('vm:102')
-    const { expected } = await done(stage, 'ha migrate db pve3')
+    const { expected } = await done(harness, 'ha migrate db pve3')
     expect(expected).toEqual([{ kinds: ['guest.moved'], guests: ['vm:101', 'vm:102'] }])
-    await stage.sim.cluster.clock.advance(60)
+    await harness.sim.cluster.clock.advance(60)
     expect([nodeOf(101), nodeOf(102)]).toEqual(['pve3', 'pve3'])
   })
 
   test('a migration that a rule forbids is refused with the guest in the way', async () => {
-    await done(stage, 'ha unrule pair')
+    await done(harness, 'ha unrule pair')
     expect(rule('pair')).toBeUndefined()
-    await done(stage, 'ha apart db mail')
-    await stage.sim.cluster.clock.advance(60)
+    await done(harness, 'ha apart db mail')
+    await harness.sim.cluster.clock.advance(60)
     const [db, mail] = [nodeOf(101)!, nodeOf(102)!]
     expect(db).not.toBe(mail)
     expect(await refused(`ha migrate db ${mail}`)).toMatchObject({ code: 'ha-is-blocked' })
@@ -127,70 +127,70 @@ describe('a session', () => {
   })
 
   test('HA is disarmed after a confirmation, every card shows it, and it can be armed again', async () => {
-    const card = await stage.say('ha disarm', 'admin')
+    const card = await harness.say('ha disarm', 'admin')
     expect(card.state).toBe('waiting')
     expect(warningsOf(card).join()).toContain('its guests stay down')
-    const disarmed = await done(stage, 'ha disarm', 'admin')
+    const disarmed = await done(harness, 'ha disarm', 'admin')
     expect(disarmed.outcome?.values).toEqual({ now: 'disarmed' })
     expect(disarmed.expected).toEqual([{ kinds: ['ha.disarmed', 'ha.armed'], remains: true }])
-    expect(fieldOf(await stage.say('ha status'), 'Fencing')).toContain('DISARMED')
-    expect((await stage.say('why web')).text).toContain('disarmed')
+    expect(fieldOf(await harness.say('ha status'), 'Fencing')).toContain('DISARMED')
+    expect((await harness.say('why web')).text).toContain('disarmed')
     expect((await refused('ha migrate web pve3'))?.code).toBe('ha-is-disarmed')
     expect((await refused('ha disarm', 'admin'))?.code).toBe('is-disarmed')
-    const armed = await done(stage, 'ha arm', 'admin')
+    const armed = await done(harness, 'ha arm', 'admin')
     expect(armed.outcome?.values).toEqual({ now: 'armed' })
   })
 
   test('the shutdown policy is explained and can be changed', async () => {
-    const rows = (await stage.say('ha policy')).table?.rows ?? []
+    const rows = (await harness.say('ha policy')).table?.rows ?? []
     expect(rows.map(([name]) => name)).toEqual(['conditional (current)', 'freeze', 'failover', 'migrate'])
-    const set = await done(stage, 'ha policy migrate')
+    const set = await done(harness, 'ha policy migrate')
     expect(fieldOf(set, 'Shutdown policy')).toBe('conditional → migrate')
-    expect((await stage.proxmox.clusterOptions()).shutdownPolicy).toBe('migrate')
-    expect(fieldOf(await stage.say('ha status'), 'Shutdown policy')).toBe('migrate')
+    expect((await harness.proxmox.clusterOptions()).shutdownPolicy).toBe('migrate')
+    expect(fieldOf(await harness.say('ha status'), 'Shutdown policy')).toBe('migrate')
   })
 
   test('a guest is stopped and started by its requested state; what stops a running one must be confirmed', async () => {
-    await stage.sim.cluster.clock.advance(30)
-    expect(await stage.say('ha relocate web pve3')).toMatchObject({ state: 'waiting' })
-    expect(await stage.say('ha set mail state:stopped')).toMatchObject({ state: 'waiting' })
-    expect((await done(stage, 'ha set mail state:stopped')).outcome?.values).toMatchObject({ now: 'stopped' })
-    expect((await stage.say('why mail')).text).toContain('ha set 102 state:started')
+    await harness.sim.cluster.clock.advance(30)
+    expect(await harness.say('ha relocate web pve3')).toMatchObject({ state: 'waiting' })
+    expect(await harness.say('ha set mail state:stopped')).toMatchObject({ state: 'waiting' })
+    expect((await done(harness, 'ha set mail state:stopped')).outcome?.values).toMatchObject({ now: 'stopped' })
+    expect((await harness.say('why mail')).text).toContain('ha set 102 state:started')
     // It is stopped already, so there is nothing to confirm.
-    expect((await stage.say('ha set mail state:disabled')).state).not.toBe('waiting')
-    await runJob(stage, stage.enqueued.at(-1)!)
-    expect((await done(stage, 'ha set mail state:started')).outcome?.values).toMatchObject({ now: 'started' })
+    expect((await harness.say('ha set mail state:disabled')).state).not.toBe('waiting')
+    await runJob(harness, harness.enqueued.at(-1)!)
+    expect((await done(harness, 'ha set mail state:started')).outcome?.values).toMatchObject({ now: 'started' })
   })
 
   test('a guest that is removed from HA also leaves its rules, and empty rules are deleted', async () => {
-    const removed = await done(stage, 'ha remove mail')
+    const removed = await done(harness, 'ha remove mail')
     expect(warningsOf(removed).join()).toContain('apart-101-102')
     expect(removed.outcome?.values).toMatchObject({ now: 'gone' })
     expect(ha().resources.has('vm:102')).toBe(false)
-    expect(await stage.say('ha add mail state:stopped')).toMatchObject({ state: 'waiting' })
+    expect(await harness.say('ha add mail state:stopped')).toMatchObject({ state: 'waiting' })
     expect(rule('apart-101-102')).toBeUndefined()
-    await done(stage, 'ha remove web')
+    await done(harness, 'ha remove web')
     expect(rule('grupoHA')).toBeUndefined()
   })
 
   test('a node loses power: nothing on it is called running, and why, impact and status tell the same', async () => {
-    const { nodes, clock } = stage.sim.cluster
+    const { nodes, clock } = harness.sim.cluster
     const node = nodes.find(({ name }) => name === nodeOf(101))!
-    await stage.machine(103, 'cache', { node: node.name, running: true })
-    cutPower(stage.sim.cluster, node)
-    expect(await stage.say('why db')).toMatchObject({
+    await harness.machine(103, 'cache', { node: node.name, running: true })
+    cutPower(harness.sim.cluster, node)
+    expect(await harness.say('why db')).toMatchObject({
       title: 'VM 101 (db): state unknown',
       text: `Its node ${node.name} does not answer.`,
     })
 
     await clock.advance(15)
-    const db = await stage.say('why db')
+    const db = await harness.say('why db')
     expect(db).toMatchObject({ state: 'failed', title: 'VM 101 (db): state unknown' })
     expect(fieldOf(db, 'What happens next')).toMatch(/^HA restarts db on another node in [23] to 4 minutes\.$/)
     expect(fieldOf(db, 'What to do')).toMatch(/^Check pve\d: if it is off, power it on; if it is on, check its network/)
-    const cache = await stage.say('why cache')
+    const cache = await harness.say('why cache')
     expect(fieldOf(cache, 'What to do')).toBe(`${fieldOf(db, 'What to do')}\n\`/pve node recover ${node.name}\``)
-    const both = await stage.say(`why ${node.name}`)
+    const both = await harness.say(`why ${node.name}`)
     expect(both).toMatchObject({
       state: 'failed',
       text: 'db and cache are down or unreachable: their state is unknown.',
@@ -200,10 +200,10 @@ describe('a session', () => {
     expect(await refused(`impact ${node.name}`)).toMatchObject({ code: 'already-offline', hint: `why ${node.name}` })
 
     await clock.advance(240)
-    expect((await stage.say('why db')).title).toBe(`VM 101 (db) is running on ${nodeOf(101)}`)
-    powerOn(stage.sim.cluster, node)
+    expect((await harness.say('why db')).title).toBe(`VM 101 (db) is running on ${nodeOf(101)}`)
+    powerOn(harness.sim.cluster, node)
     await clock.advance(200)
-    const stopped = await stage.say('why cache')
+    const stopped = await harness.say('why cache')
     expect(stopped).toMatchObject({ state: 'failed', text: expect.stringContaining('its node failed or restarted') })
     expect(fieldOf(stopped, 'What to do')).toBe('Start cache.\n`/pve vm start 103`')
   })

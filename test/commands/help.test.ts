@@ -2,20 +2,20 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { withHintButtons } from '../../src/core/cards/hint-buttons.ts'
 import { forPeople, type Message } from '../../src/core/message.ts'
 import { spellMessage } from '../../src/core/spanish/spell-message.ts'
-import { catalogue, Stage, words } from './fixtures/harness.ts'
+import { CommandHarness, catalogue, words } from './fixtures/harness.ts'
 
-const stage = await Stage.open()
-await stage.machine(100, 'web1')
-afterAll(() => stage.close())
+const harness = await CommandHarness.open()
+await harness.machine(100, 'web1')
+afterAll(() => harness.close())
 
 const firstColumn = ({ table }: Message): string[] => table?.rows.map(([first]) => first!) ?? []
 const linesOf = ({ actions = [] }: Message): (string | undefined)[] => actions.map(({ line }) => line)
 const sayInSpanish = async (line: string): Promise<Message> =>
-  forPeople(spellMessage(await stage.say(line), 'es', catalogue))
+  forPeople(spellMessage(await harness.say(line), 'es', catalogue))
 
 describe('help', () => {
   test('begins with plain words and the everyday commands', async () => {
-    const help = forPeople(await stage.say('help'))
+    const help = forPeople(await harness.say('help'))
 
     expect(help.text).toContain('plain words')
     expect(help.table?.columns).toEqual(['Command', 'Description'])
@@ -25,13 +25,13 @@ describe('help', () => {
 
   test('a program still reads every row', async () => {
     for (const line of ['help', 'help vm', 'help vm create']) {
-      const { table, fields } = await stage.say(`${line} all`)
-      expect(await stage.say(line)).toMatchObject({ table, fields })
+      const { table, fields } = await harness.say(`${line} all`)
+      expect(await harness.say(line)).toMatchObject({ table, fields })
     }
   })
 
   test('tells a person without a role whom to ask', async () => {
-    const help = forPeople(await stage.say('help', 'nobody'))
+    const help = forPeople(await harness.say('help', 'nobody'))
 
     expect(firstColumn(help)).toEqual(['whoami', 'glossary', 'language'])
     expect(help.fields?.[0]?.value).toContain('ask: ')
@@ -39,44 +39,44 @@ describe('help', () => {
 
   test('help all has every group and every command outside one', async () => {
     const names = new Set(catalogue.entries.map(({ group, path }) => group ?? path))
-    expect(new Set(firstColumn(await stage.say('help all', 'admin')))).toEqual(names)
+    expect(new Set(firstColumn(await harness.say('help all', 'admin')))).toEqual(names)
   })
 
   test('a large group shows five commands, names the others, and has a button for all', async () => {
-    const help = forPeople(await stage.say('help vm'))
+    const help = forPeople(await harness.say('help vm'))
 
     expect(firstColumn(help)).toEqual(['vm list', 'vm create', 'vm start', 'vm shutdown', 'vm show'])
     expect(help.fields?.[0]?.value).toContain('disk resize')
-    const all = await stage.say(linesOf(help)[0]!)
+    const all = await harness.say(linesOf(help)[0]!)
     expect(firstColumn(all)).toHaveLength(catalogue.entries.filter(({ group }) => group === 'vm').length)
   })
 
   test('a command with many arguments names them, and has a button for their descriptions', async () => {
-    const help = forPeople(await stage.say('help vm create'))
+    const help = forPeople(await harness.say('help vm create'))
 
     expect(help.fields?.[0]?.value).toBe('/pve vm create NAME')
     expect(help.fields?.at(-1)?.value).toContain('memory')
-    const all = await stage.say(linesOf(help)[0]!)
+    const all = await harness.say(linesOf(help)[0]!)
     expect(firstColumn(all)).toEqual(Object.keys(catalogue.commandAt('vm create').args.shape))
   })
 
   test('the plain words that it suggests work, in both languages', async () => {
     for (const language of ['en', 'es']) {
-      const { text = '' } = forPeople(await stage.say('help', 'operator', language))
+      const { text = '' } = forPeople(await harness.say('help', 'operator', language))
       const [question, order] = [...text.matchAll(/[“«](.+?)[”»]/g)].map(([, words]) => words!)
 
-      expect((await stage.say(question!)).error, question).toBeUndefined()
-      expect(linesOf(await stage.say(order!))[0], order).toMatch(/^vm (?:start|iniciar) web1/)
+      expect((await harness.say(question!)).error, question).toBeUndefined()
+      expect(linesOf(await harness.say(order!))[0], order).toMatch(/^vm (?:start|iniciar) web1/)
     }
   })
 
   test('is in Spanish for a Spanish reader who types the English word', async () => {
-    expect((await stage.say('help', 'operator', 'es')).title).toBe('Comandos')
+    expect((await harness.say('help', 'operator', 'es')).title).toBe('Comandos')
   })
 
   test('an English reader sees no Spanish names', async () => {
-    expect(JSON.stringify(await stage.say('help node all'))).not.toContain('nodo')
-    expect(JSON.stringify(await stage.say('help vm show all'))).not.toContain('mostrar')
+    expect(JSON.stringify(await harness.say('help node all'))).not.toContain('nodo')
+    expect(JSON.stringify(await harness.say('help vm show all'))).not.toContain('mostrar')
   })
 
   test('a Spanish reader sees Spanish commands and keys', async () => {
@@ -97,14 +97,14 @@ describe('help', () => {
 
 describe('an unknown term', () => {
   test('offers the closest ones', async () => {
-    const card = await stage.say('glossary fensing')
+    const card = await harness.say('glossary fensing')
 
     expect(card.error?.says).toBe('Unknown term: "fensing".')
     expect(linesOf(card)).toEqual(['glossary fencing'])
   })
 
   test('offers the glossary if none is close', async () => {
-    expect(linesOf(await stage.say('glossary xyzzy'))).toEqual(['glossary'])
+    expect(linesOf(await harness.say('glossary xyzzy'))).toEqual(['glossary'])
   })
 })
 
@@ -114,7 +114,7 @@ describe('the hint of a refusal', () => {
     ['vm set web1 memory:much', ['help vm set']],
     ['vm set web1 memry:2G', ['help vm set']],
     ['vm list cluster:elsewhere', []],
-  ])('%s has the buttons %j', async (line, lines) => expect(linesOf(await stage.say(line))).toEqual(lines))
+  ])('%s has the buttons %j', async (line, lines) => expect(linesOf(await harness.say(line))).toEqual(lines))
 
   test('is in Spanish for a Spanish reader, with the same code and action id', async () => {
     const card = await sayInSpanish('vm cambiar web1 memoria:mucha')
@@ -137,7 +137,7 @@ describe('the hint of a refusal', () => {
         words: words.en,
         own: undefined,
       }
-      return withHintButtons(refusal, about, stage.services)
+      return withHintButtons(refusal, about, harness.services)
     }
 
     expect(linesOf((await offer('web:operator')).message)).toEqual(['vm start 100', 'vm list'])

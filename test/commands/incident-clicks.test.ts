@@ -1,36 +1,36 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { arrangeTable } from '../../src/core/table.ts'
-import { Stage } from './fixtures/harness.ts'
+import { CommandHarness } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 beforeAll(async () => {
-  stage = await Stage.open()
+  harness = await CommandHarness.open()
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 /** Presses a button on the card of an incident, and returns what the person is told. */
-async function press(id: string, action: Parameters<Stage['click']>[1]) {
+async function press(id: string, action: Parameters<CommandHarness['click']>[1]) {
   const key = `${id}.web.general`
-  await stage.outbox.put({ key, target: 'web:general', message: { title: id, state: 'failed' }, order: 1 })
-  return (await stage.click(key, action)).reply
+  await harness.outbox.put({ key, target: 'web:general', message: { title: id, state: 'failed' }, order: 1 })
+  return (await harness.click(key, action)).reply
 }
 
-const stateOf = async (id: string) => (await stage.incidents.get(id))!.state
+const stateOf = async (id: string) => (await harness.incidents.get(id))!.state
 
 test('Resolve on a failure that goes on asks first, and says what it means', async () => {
-  stage.incidents.begin('i-broken1', { kind: 'node.lost', node: 'pve1' })
+  harness.incidents.begin('i-broken1', { kind: 'node.lost', node: 'pve1' })
   const reply = await press('i-broken1', 'resolve')
   expect(reply).toMatchObject({ state: 'waiting', actions: [{ id: 'confirm' }, { id: 'cancel' }] })
   expect(JSON.stringify(reply)).toContain('nobody is alerted about it any more')
   expect(await stateOf('i-broken1')).toBe('open')
-  const question = [...stage.outbox.cards.values()].find(({ message }) => message === reply)!
-  await stage.click(question.key, 'confirm')
+  const question = [...harness.outbox.cards.values()].find(({ message }) => message === reply)!
+  await harness.click(question.key, 'confirm')
   expect(await stateOf('i-broken1')).toBe('resolved')
 })
 
 test('the second click of a double click lands on another button: it does nothing but say so', async () => {
-  stage.incidents.begin('i-double1', { kind: 'guest.restarted', guest: 'vm:100', node: 'pve1' })
-  stage.incidents.begin('i-double2', { kind: 'node.lost', node: 'pve2' })
+  harness.incidents.begin('i-double1', { kind: 'guest.restarted', guest: 'vm:100', node: 'pve1' })
+  harness.incidents.begin('i-double2', { kind: 'node.lost', node: 'pve2' })
   await press('i-double2', 'ack')
   const reply = await press('i-double2', 'resolve')
   expect(reply).toMatchObject({ state: 'refused', error: { code: 'card-changed' } })
@@ -38,74 +38,74 @@ test('the second click of a double click lands on another button: it does nothin
 })
 
 test('seconds later another button counts, also in the lab, whose clock may run ahead', async () => {
-  stage.incidents.begin('i-later1', { kind: 'guest.restarted', guest: 'vm:100', node: 'pve1' })
-  stage.incidents.begin('i-later2', { kind: 'guest.error', guest: 'vm:100', node: 'pve2' })
+  harness.incidents.begin('i-later1', { kind: 'guest.restarted', guest: 'vm:100', node: 'pve1' })
+  harness.incidents.begin('i-later2', { kind: 'guest.error', guest: 'vm:100', node: 'pve2' })
   let now = Date.now() + 3_600_000
-  stage.incidents.now = () => now
-  stage.oncall.now = () => now
+  harness.incidents.now = () => now
+  harness.oncall.now = () => now
   await press('i-later2', 'ack')
   now += 3000
   expect(await press('i-later2', 'resolve')).toMatchObject({ state: 'waiting' })
-  stage.incidents.now = Date.now
-  stage.oncall.now = Date.now
+  harness.incidents.now = Date.now
+  harness.oncall.now = Date.now
 })
 
 test('a suggested command runs only while the card suggests it', async () => {
-  stage.incidents.begin('i-suggest', { kind: 'node.lost', node: 'pve1' })
+  harness.incidents.begin('i-suggest', { kind: 'node.lost', node: 'pve1' })
   const reply = await press('i-suggest', 'run.vm.delete.100')
   expect(reply).toMatchObject({ state: 'refused', error: { code: 'card-changed' } })
 })
 
 test('a note needs no id while one incident alone is open', async () => {
-  for (const { id } of await stage.incidents.list({ live: true, most: 50 })) {
-    await stage.incidents.act(id, { kind: 'resolve', by: 'web:operator' })
+  for (const { id } of await harness.incidents.list({ live: true, most: 50 })) {
+    await harness.incidents.act(id, { kind: 'resolve', by: 'web:operator' })
   }
-  stage.incidents.begin('i-only1', { kind: 'node.lost', node: 'pve1' })
-  expect(await stage.say('incident note the switch in rack 2 was off')).toMatchObject({ state: 'ok' })
-  expect((await stage.incidents.get('i-only1'))!.timeline.at(-1)!.act!.text).toBe('the switch in rack 2 was off')
+  harness.incidents.begin('i-only1', { kind: 'node.lost', node: 'pve1' })
+  expect(await harness.say('incident note the switch in rack 2 was off')).toMatchObject({ state: 'ok' })
+  expect((await harness.incidents.get('i-only1'))!.timeline.at(-1)!.act!.text).toBe('the switch in rack 2 was off')
 })
 
 test('after a typed ack neither the answer nor the incident looks as if all were well', async () => {
-  stage.incidents.begin('i-ack001', { kind: 'node.lost', node: 'pve3' })
+  harness.incidents.begin('i-ack001', { kind: 'node.lost', node: 'pve3' })
 
-  expect(await stage.say('incident ack i-ack001', 'admin')).toMatchObject({
+  expect(await harness.say('incident ack i-ack001', 'admin')).toMatchObject({
     state: 'info',
     title: 'Acknowledged, not resolved: Node pve3 offline',
     request: { by: 'admin', line: 'incident ack i-ack001' },
   })
-  expect((await stage.say('incident show i-ack001')).state).toBe('failed')
+  expect((await harness.say('incident show i-ack001')).state).toBe('failed')
 })
 
 test('the list offers the resolved incidents, and its short ids are accepted', async () => {
-  stage.incidents.begin('i-zq7a11', { kind: 'node.lost', node: 'pve1' })
-  const { table, actions } = await stage.say('incident list')
+  harness.incidents.begin('i-zq7a11', { kind: 'node.lost', node: 'pve1' })
+  const { table, actions } = await harness.say('incident list')
   const { columns, rows } = arrangeTable(table!)
   const row = rows.find((cells) => cells.some(({ text }) => text === 'i-zq7a11'))!
 
   expect([columns[0], row[0]?.tone]).toEqual(['Incident', 'bad'])
   expect(actions?.map(({ line }) => line)).toEqual(['incident list all:true'])
-  expect((await stage.say(`incident show ${row[columns.indexOf('Id')]?.short}`)).incident).toBe('i-zq7a11')
+  expect((await harness.say(`incident show ${row[columns.indexOf('Id')]?.short}`)).incident).toBe('i-zq7a11')
 })
 
 test('a colleague takes over an acknowledged incident, by command or by button', async () => {
-  stage.incidents.begin('i-take1', { kind: 'node.lost', node: 'pve2' })
-  await stage.say('incident ack i-take1', 'ana')
-  expect((await stage.say('incident ack i-take1', 'admin')).error?.hint).toContain('incident take i-take1')
-  expect((await stage.say('incident take i-take1', 'viewer')).state).toBe('refused')
-  expect((await stage.say('incident take i-take1', 'admin')).text).toMatch(/^acknowledged by admin/)
+  harness.incidents.begin('i-take1', { kind: 'node.lost', node: 'pve2' })
+  await harness.say('incident ack i-take1', 'ana')
+  expect((await harness.say('incident ack i-take1', 'admin')).error?.hint).toContain('incident take i-take1')
+  expect((await harness.say('incident take i-take1', 'viewer')).state).toBe('refused')
+  expect((await harness.say('incident take i-take1', 'admin')).text).toMatch(/^acknowledged by admin/)
   await press('i-take1', 'run.incident.take')
-  const { table } = await stage.say('incident show i-take1')
+  const { table } = await harness.say('incident show i-take1')
   expect(table!.rows.at(-1)![1]).toMatch(/^Taken over from admin by operator/)
-  await stage.incidents.act('i-take1', { kind: 'resolve', by: 'web:operator' })
-  expect((await stage.say('incident show i-take1')).text).toMatch(/Acknowledged after .* by ana\./)
+  await harness.incidents.act('i-take1', { kind: 'resolve', by: 'web:operator' })
+  expect((await harness.say('incident show i-take1')).text).toMatch(/Acknowledged after .* by ana\./)
 })
 
 test.each([
   ['token-refused', 'API Tokens'],
   ['certificate-refused', 'fingerprint'],
 ])('the advice for %s is not about the network', async (cause, advice) => {
-  stage.incidents.begin('i-refused', { kind: 'cluster.unseen', cause })
-  const card = JSON.stringify(await stage.say('incident show i-refused'))
+  harness.incidents.begin('i-refused', { kind: 'cluster.unseen', cause })
+  const card = JSON.stringify(await harness.say('incident show i-refused'))
   expect(card).toContain(advice)
   expect(card).not.toContain('network')
 })

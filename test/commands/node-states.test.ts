@@ -3,19 +3,19 @@ import { cutPower } from '../../src/simulator/power.ts'
 import { Reply } from '../../src/simulator/router.ts'
 import { fieldOf } from '../cluster/guests/installation.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
-import { catalogue, Stage } from './fixtures/harness.ts'
+import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 beforeAll(async () => {
-  stage = await Stage.open()
-  await stage.machine(103, 'spare', { node: 'pve3' })
-  await prepareExamples(stage.sim.cluster, stage.proxmox)
-  stage.sim.cluster.clock.setSpeed(0)
-  await stage.sim.cluster.clock.advance(11)
+  harness = await CommandHarness.open()
+  await harness.machine(103, 'spare', { node: 'pve3' })
+  await prepareExamples(harness.sim.cluster, harness.proxmox)
+  harness.sim.cluster.clock.setSpeed(0)
+  await harness.sim.cluster.clock.advance(11)
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
-const say = (line: string) => stage.say(line, 'admin')
+const say = (line: string) => harness.say(line, 'admin')
 
 /** The examples of all commands that read a cluster, in a form that changes nothing. */
 const lines = [
@@ -50,7 +50,7 @@ test('every command finds a node in any case of letters', async () => {
 })
 
 test('every command answers the same while a node sends no statistics', { timeout: 180_000 }, async () => {
-  const { nodes } = stage.sim.cluster
+  const { nodes } = harness.sim.cluster
   const expected = await outcomesOf(lines)
   nodes[0]!.reporting = false
   onTestFinished(() => {
@@ -60,7 +60,7 @@ test('every command answers the same while a node sends no statistics', { timeou
 })
 
 test('a storage that hangs on a node without statistics is asked once, and hides no other one', async () => {
-  const { cluster } = stage.sim
+  const { cluster } = harness.sim
   let hangingCount = 0
   cluster.nodes[1]!.reporting = false
   cluster.intercept = ({ params }, carryOut) =>
@@ -69,18 +69,18 @@ test('a storage that hangs on a node without statistics is asked once, and hides
     delete cluster.intercept
     cluster.nodes[1]!.reporting = true
   })
-  await stage.proxmox.resources()
-  const { storages } = await stage.proxmox.resources()
+  await harness.proxmox.resources()
+  const { storages } = await harness.proxmox.resources()
   expect(storages.filter(({ status }) => status === 'unknown')).toMatchObject([{ node: 'pve2', storage: 'NASAccess' }])
   expect(hangingCount).toBe(1)
 })
 
 test('a renamed guest is found by its new name at once, and its old name means the guest that has it now', async () => {
   const rename = (node: string, vmid: number, name: string) =>
-    stage.proxmox.updateGuest({ node, kind: 'qemu', vmid }, { name })
+    harness.proxmox.updateGuest({ node, kind: 'qemu', vmid }, { name })
   await rename('pve1', 101, 'retired')
   await rename('pve3', 103, 'db1')
-  expect((await stage.proxmox.resources()).guests.find(({ vmid }) => vmid === 101)?.name).toBe('db1')
+  expect((await harness.proxmox.resources()).guests.find(({ vmid }) => vmid === 101)?.name).toBe('db1')
   expect((await say('vm show retired')).title).toContain('101')
   expect((await say('why retired')).title).toContain('101')
   expect((await say('vm start db1 --explain')).title).toContain('103')
@@ -89,7 +89,7 @@ test('a renamed guest is found by its new name at once, and its old name means t
 })
 
 test('new guests use a bridge that their node has', async () => {
-  const { cluster } = stage.sim
+  const { cluster } = harness.sim
   cluster.intercept = async ({ path }, carryOut) =>
     path.endsWith('/network')
       ? new Reply([
@@ -105,8 +105,8 @@ test('new guests use a bridge that their node has', async () => {
 })
 
 test('new guests avoid a drained node, unless it is named', async () => {
-  await stage.drains.save('main', { node: 'pve1', drainedAtMs: 0, guests: [] })
-  await stage.drains.save('main', { node: 'pve3', drainedAtMs: 0, guests: [] })
+  await harness.drains.save('main', { node: 'pve1', drainedAtMs: 0, guests: [] })
+  await harness.drains.save('main', { node: 'pve3', drainedAtMs: 0, guests: [] })
   for (const line of ['vm create new1', 'ct create new1', 'vm clone ha1 new1']) {
     expect(fieldOf(await say(`${line} --explain`), 'Node'), line).toBe('pve2')
     expect(JSON.stringify(await say(`${line} node:pve3 --explain`)), line).toContain('node undrain pve3')
@@ -116,7 +116,7 @@ test('new guests avoid a drained node, unless it is named', async () => {
 test('the log of a listed task is found by its ID, its UPID and its guest', async () => {
   const { table } = await say('task list app1 type:vzdump')
   expect(table?.rows).toMatchObject([[expect.any(String), expect.any(String), 'vzdump 120', 'quorum@pve!bot', 'OK']])
-  const task = stage.sim.cluster.nodes[1]!.tasks.find(({ type }) => type === 'vzdump')!
+  const task = harness.sim.cluster.nodes[1]!.tasks.find(({ type }) => type === 'vzdump')!
   for (const id of [table!.rows[0]![0], table!.marks![0]![0]!.short, `task:${task.upid}`, task.upid]) {
     const { log, error } = await say(`task log ${id} lines:3`)
     expect(log, JSON.stringify(error)).toEqual(task.lines.slice(-3))
@@ -127,7 +127,7 @@ test('the log of a listed task is found by its ID, its UPID and its guest', asyn
 
 describe('five minutes after a node went off', () => {
   beforeAll(async () => {
-    const { cluster } = stage.sim
+    const { cluster } = harness.sim
     cutPower(cluster, cluster.nodes[2]!)
     await cluster.clock.advance(310)
     cluster.clock.setSpeed(20)

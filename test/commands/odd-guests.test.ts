@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import { cutPower } from '../../src/simulator/power.ts'
-import type { Stage } from './fixtures/harness.ts'
-import { openOddStage } from './fixtures/odd-harness.ts'
+import type { CommandHarness } from './fixtures/harness.ts'
+import { openOddHarness } from './fixtures/odd-harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 beforeAll(async () => {
-  stage = await openOddStage()
+  harness = await openOddHarness()
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 const impactOn = async (name: string, kind = 'power') =>
-  (await stage.say(`impact pve1 kind:${kind}`))
+  (await harness.say(`impact pve1 kind:${kind}`))
     .table!.rows.find(([guest]) => guest!.startsWith(`${name} (`))!
     .join(' | ')
 
@@ -26,7 +26,7 @@ test.each([
 ])('the impact of a power loss on %s', async (name, expected) => expect(await impactOn(name)).toMatch(expected))
 
 test('a failing replication job is named, and one that never ran gives no replica', async () => {
-  const jobs = stage.sim.cluster.nodes[0]!.config.replication!
+  const jobs = harness.sim.cluster.nodes[0]!.config.replication!
   const job = jobs.get('303-0')!
   onTestFinished(() => void jobs.set('303-0', job))
   jobs.set('303-0', { ...job, error: 'out of space' })
@@ -36,7 +36,7 @@ test('a failing replication job is named, and one that never ran gives no replic
 })
 
 test('nothing is promised for a mapping that cannot be read', async () => {
-  const { config } = stage.sim.cluster.nodes[0]!
+  const { config } = harness.sim.cluster.nodes[0]!
   const hidden = config.mappings!.splice(0)
   onTestFinished(() => void config.mappings!.push(...hidden))
   expect(await impactOn('mapped-usb')).toMatch(/\| unknown \|/)
@@ -60,7 +60,7 @@ test.each([
   ['storage show tank', /No replica of one-replica \(303\) is known on pve2/],
   ['why mapped-usb', /no entry for pve2, pve3/],
 ])('%s', async (line, expected) => {
-  const card = await stage.say(`${line} --explain`)
+  const card = await harness.say(`${line} --explain`)
   expect(card.error).toBeUndefined()
   expect(JSON.stringify(card)).toMatch(expected)
 })
@@ -81,26 +81,26 @@ test.each([
   ['vm disk move raw-windows tpmstate0 vmfiles format:qcow2', 'must-be-stopped'],
   ['vm disk delete no-size unused0', 'disk-used-elsewhere'],
   ['ct disk attach local-folder path:/media', 'path-in-use'],
-])('%s is refused with %s', async (line, code) => expect((await stage.say(line)).error?.code).toBe(code))
+])('%s is refused with %s', async (line, code) => expect((await harness.say(line)).error?.code).toBe(code))
 
 test.each([
   ['vm', { scsi0: 'local-lvm:vm-390-disk-0,size=8G', scsi1: '/dev/mapper/lun1,size=8G' }],
   ['ct', { rootfs: 'local-lvm:vm-390-disk-0,size=8G', mp0: '/srv/media,mp=/media' }],
 ])('a %s with a disk or folder of its node has no snapshots', async (kind, keys) => {
-  addGuest(stage.sim.cluster, { vmid: 390, name: 'tied', node: 'pve1', state: 'stopped', keys })
-  onTestFinished(() => void stage.sim.cluster.nodes[0]!.config.guests.delete(390))
-  expect((await stage.say(`${kind} snapshot 390 before`)).error?.code).toBe('snapshots-unsupported')
+  addGuest(harness.sim.cluster, { vmid: 390, name: 'tied', node: 'pve1', state: 'stopped', keys })
+  onTestFinished(() => void harness.sim.cluster.nodes[0]!.config.guests.delete(390))
+  expect((await harness.say(`${kind} snapshot 390 before`)).error?.code).toBe('snapshots-unsupported')
 })
 
 test('a network card without a link is shown as disconnected', async () => {
-  const { keys } = stage.sim.cluster.nodes[0]!.config.guests.get(311)!
+  const { keys } = harness.sim.cluster.nodes[0]!.config.guests.get(311)!
   keys.net0 = 'virtio=BC:24:11:00:00:09,bridge=vmbr0,link_down=yes'
   onTestFinished(() => void delete keys.net0)
-  expect(JSON.stringify(await stage.say('vm show 311'))).toContain('BC:24:11:00:00:09, disconnected')
+  expect(JSON.stringify(await harness.say('vm show 311'))).toContain('BC:24:11:00:00:09, disconnected')
 })
 
 test('deleting a VM lists its own volumes apart from the data that stays', async () => {
-  const { fields = [] } = await stage.say('vm delete physical-disk')
+  const { fields = [] } = await harness.say('vm delete physical-disk')
   const sourcesIn = (name: string) =>
     fields
       .find((field) => field.name === name)!
@@ -118,7 +118,7 @@ test('deleting a VM lists its own volumes apart from the data that stays', async
 })
 
 test.each(['7.2', '8.4', '9.2'] as const)('on %s, HA recovers exactly the guests that impact promises', async (pve) => {
-  const own = await openOddStage({ pve })
+  const own = await openOddHarness({ pve })
   onTestFinished(() => own.close())
   const { cluster } = own.sim
   const rows = (await own.say('impact pve1')).table!.rows

@@ -1,20 +1,20 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createRandom } from '../../src/simulator/random.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
-import { catalogue, Stage } from './fixtures/harness.ts'
+import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
 const seeds = [1, 2, 3, 4, 5, 6]
 
-let stage: Stage
+let harness: CommandHarness
 
 /** Lists with one row have only one order, so the cluster gets storages on several nodes and hosts with several addresses. */
-async function addUnsortedLists({ proxmox, sim }: Stage): Promise<void> {
+async function addUnsortedLists({ proxmox, sim }: CommandHarness): Promise<void> {
   await proxmox.updateStorage('local-lvm', { nodes: 'pve1,pve2,pve3' })
   await proxmox.createStorage({ storage: 'spare', type: 'dir', path: '/mnt/spare', nodes: 'pve1,pve2,pve3' })
   addAddresses(sim.cluster.nodes)
 }
 
-function addAddresses(nodes: Stage['sim']['cluster']['nodes']): void {
+function addAddresses(nodes: CommandHarness['sim']['cluster']['nodes']): void {
   for (const [index, { interfaces }] of nodes.entries()) {
     for (const network of [7, 8]) {
       const address = `10.${network}.0.${index + 1}`
@@ -24,18 +24,18 @@ function addAddresses(nodes: Stage['sim']['cluster']['nodes']): void {
 }
 
 beforeAll(async () => {
-  stage = await Stage.open()
-  await prepareExamples(stage.sim.cluster, stage.proxmox)
-  await addUnsortedLists(stage)
-  stage.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })
-  stage.incidents.begin('i-77b1e0', { kind: 'storage.lost', storage: 'nas', node: 'pve1' })
-  stage.incidents.begin('i-0ver00', { kind: 'guest.restarted', guest: 'vm:101', node: 'pve1' })
-  await stopTime(stage)
+  harness = await CommandHarness.open()
+  await prepareExamples(harness.sim.cluster, harness.proxmox)
+  await addUnsortedLists(harness)
+  harness.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })
+  harness.incidents.begin('i-77b1e0', { kind: 'storage.lost', storage: 'nas', node: 'pve1' })
+  harness.incidents.begin('i-0ver00', { kind: 'guest.restarted', guest: 'vm:101', node: 'pve1' })
+  await stopTime(harness)
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 /** From here on only the order of Proxmox's answers differs between two plans. */
-async function stopTime({ sim, services }: Stage): Promise<void> {
+async function stopTime({ sim, services }: CommandHarness): Promise<void> {
   sim.cluster.clock.setSpeed(0)
   await sim.cluster.clock.advance(11)
   const nowMs = Date.now()
@@ -43,7 +43,7 @@ async function stopTime({ sim, services }: Stage): Promise<void> {
 }
 
 /** The hash of the plan and what its card shows. */
-async function planOf(on: Stage, line: string) {
+async function planOf(on: CommandHarness, line: string) {
   const { services, enqueued } = on
   const jobCount = enqueued.length
   const { key, title, text, fields, error } = await on.say(line, 'admin')
@@ -51,7 +51,7 @@ async function planOf(on: Stage, line: string) {
   return { hash, title, text, fields, error }
 }
 
-async function expectOnePlan(on: Stage, line: string): Promise<void> {
+async function expectOnePlan(on: CommandHarness, line: string): Promise<void> {
   const first = await planOf(on, line)
   expect(first.hash, JSON.stringify(first)).toBeDefined()
   expect(await planOf(on, line), 'repeated').toEqual(first)
@@ -68,13 +68,13 @@ const exampleLines = catalogue.entries
 
 test.each([...exampleLines, 'storage update spare content:iso', 'storage remove spare'])(
   '%s has the same plan in whatever order Proxmox answers',
-  (line) => expectOnePlan(stage, line),
+  (line) => expectOnePlan(harness, line),
 )
 
 test('cluster create on a host with several addresses has the same plan in whatever order Proxmox answers', async ({
   onTestFinished,
 }) => {
-  const lone = await Stage.open({ scenario: 'empty' })
+  const lone = await CommandHarness.open({ scenario: 'empty' })
   onTestFinished(() => lone.close())
   lone.hasRootWorker = true
   addAddresses(lone.sim.cluster.nodes)
@@ -83,7 +83,7 @@ test('cluster create on a host with several addresses has the same plan in whate
 })
 
 test('a plan gets another hash when a storage gets other nodes', async () => {
-  const before = await planOf(stage, 'storage remove spare')
-  await stage.proxmox.updateStorage('spare', { nodes: 'pve1,pve2' })
-  expect((await planOf(stage, 'storage remove spare')).hash).not.toBe(before.hash)
+  const before = await planOf(harness, 'storage remove spare')
+  await harness.proxmox.updateStorage('spare', { nodes: 'pve1,pve2' })
+  expect((await planOf(harness, 'storage remove spare')).hash).not.toBe(before.hash)
 })

@@ -7,14 +7,14 @@ import { readLine } from '../../src/core/orders/read-order.ts'
 import { assignArguments } from '../../src/core/parsing/parse.ts'
 import { fillHint, quoteForShell, shellLine } from '../../src/core/shell.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
-import { catalogue, Stage } from './fixtures/harness.ts'
+import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 beforeAll(async () => {
-  stage = await Stage.open()
-  await prepareExamples(stage.sim.cluster, stage.proxmox)
+  harness = await CommandHarness.open()
+  await prepareExamples(harness.sim.cluster, harness.proxmox)
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 /** The words that bash makes of a pasted line. It is restricted and finds no program, so nothing of the line can run. */
 function split(line: string) {
@@ -25,7 +25,7 @@ function split(line: string) {
 }
 
 async function shellLinesOf(line: string) {
-  const { fields = [] } = await stage.say(`${line} --explain`, 'admin')
+  const { fields = [] } = await harness.say(`${line} --explain`, 'admin')
   return fields.filter(isShellField).flatMap(({ value }) => value.split('\n'))
 }
 

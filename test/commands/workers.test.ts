@@ -3,23 +3,26 @@ import { localMembership } from '../../src/app/membership.ts'
 import { startWorker } from '../../src/app/worker.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
-import { type Chat, Crew, until } from '../fixtures/test-installation.ts'
+import { type Chat, TestInstallation, until } from '../fixtures/test-installation.ts'
 
-/** The whole house, with its worker in this process: what people type is done on the simulated cluster. */
-let crew: Crew
+/** The whole installation, with its worker in this process: what people type is done on the simulated cluster. */
+let installation: TestInstallation
 let chat: Chat
 const closers: (() => Promise<unknown>)[] = []
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 20 })
-  closers.push(() => crew.close())
-  const env = await crew.environment('workers')
-  const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(crew.redis.url) }
+  installation = await TestInstallation.start({ speed: 20 })
+  closers.push(() => installation.close())
+  const env = await installation.environment('workers')
+  const environment = {
+    ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }),
+    redis: parseRedisUrl(installation.redis.url),
+  }
   const config = loadConfig({ role: 'worker', env })
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
   const worker = await startWorker({ config, environment, key, membership: localMembership(true) })
   closers.unshift(() => worker.close())
-  chat = await crew.bot('workers')
+  chat = await installation.bot('workers')
 })
 
 afterAll(async () => {
@@ -34,7 +37,7 @@ interface Guest {
 }
 
 const guestNamed = async (name: string) => {
-  const state = (await (await fetch(`${crew.sim.control}/api/lab`)).json()) as { guests: Guest[] }
+  const state = (await (await fetch(`${installation.sim.control}/api/lab`)).json()) as { guests: Guest[] }
   return state.guests.find((guest) => guest.name === name)
 }
 
@@ -71,9 +74,9 @@ test('a VM is cloned, started, rebooted, shut down, paused, reset, stopped and d
   expect(await guestNamed('web1')).toMatchObject({ status: 'running' })
   expect((await done('vm start web1')).error?.code).toBe('already-running')
 
-  const pid = crew.sim.cluster.nodes[0]!.processes.get(vmid)!.pid
+  const pid = installation.sim.cluster.nodes[0]!.processes.get(vmid)!.pid
   expect(await done('vm reboot web1')).toMatchObject({ state: 'ok', title: `VM ${vmid} (web1) rebooted` })
-  expect(crew.sim.cluster.nodes[0]!.processes.get(vmid)!.pid).not.toBe(pid)
+  expect(installation.sim.cluster.nodes[0]!.processes.get(vmid)!.pid).not.toBe(pid)
 
   expect(await done('vm shutdown web1')).toMatchObject({ state: 'ok', title: `VM ${vmid} (web1) shut down` })
   expect(await guestNamed('web1')).toMatchObject({ status: 'stopped' })
@@ -88,7 +91,7 @@ test('a VM is cloned, started, rebooted, shut down, paused, reset, stopped and d
   const deleted = await done('vm delete web1')
   expect(deleted).toMatchObject({ state: 'ok', title: `VM ${vmid} (web1) deleted` })
   expect(await guestNamed('web1')).toBeUndefined()
-  const { volumes } = crew.sim.cluster.nodes[0]!.local.get('local-lvm')!
+  const { volumes } = installation.sim.cluster.nodes[0]!.local.get('local-lvm')!
   expect(volumes.filter((volume) => volume.vmid === vmid)).toEqual([])
 })
 
@@ -109,14 +112,14 @@ test('the example of the thesis: a node affinity rule, a VM added to HA with it,
   const added = await done(`ha add ${vmid} prefer:grupoHA restart:1 relocate:1`)
   expect(added).toMatchObject({ state: 'ok', title: `VM ${vmid} (thesis): running, managed by HA` })
   expect(await guestNamed('thesis')).toMatchObject({ status: 'running', node: 'pve1' })
-  expect(crew.sim.cluster.nodes[0]!.config.ha.rules.get('grupoHA')?.keys.resources).toBe(`vm:${vmid}`)
+  expect(installation.sim.cluster.nodes[0]!.config.ha.rules.get('grupoHA')?.keys.resources).toBe(`vm:${vmid}`)
   expect(await done(`ha remove ${vmid}`)).toMatchObject({ state: 'ok' })
 })
 
 test('a VM for Windows 11 gets UEFI, TPM and drivers, and its discs can be ejected one by one', async () => {
   const made = await done('vm create win11 preset:windows-11 node:pve1 storage:Storage iso:Win11.iso')
   const { vmid } = (await guestNamed('win11'))!
-  const { keys } = crew.sim.cluster.nodes[0]!.config.guests.get(vmid)!
+  const { keys } = installation.sim.cluster.nodes[0]!.config.guests.get(vmid)!
   const sized = { cores: 2, memory: '4096', scsi0: expect.stringMatching(/^Storage:.*size=64G/) }
   expect(keys).toMatchObject({
     ...sized,
@@ -136,8 +139,8 @@ test('the disc of a running VM is ejected and another inserted, also under HA', 
   const { vmid } = (await guestNamed('disc'))!
   expect(made.fields).toContainEqual({ name: 'After the installation', value: `\`/pve vm cdrom ${vmid} eject\`` })
   await done('vm start disc')
-  const drive = () => crew.sim.cluster.nodes[0]!.config.guests.get(vmid)!.keys.ide2
-  const sent = () => crew.sim.cluster.nodes[0]!.processes.get(vmid)!.keys.ide2
+  const drive = () => installation.sim.cluster.nodes[0]!.config.guests.get(vmid)!.keys.ide2
+  const sent = () => installation.sim.cluster.nodes[0]!.processes.get(vmid)!.keys.ide2
   const ejected = await done(`vm cdrom ${vmid} eject`)
   expect(ejected).toMatchObject({ state: 'ok', title: `VM ${vmid} (disc): CD-ROM ide2 is empty` })
   expect(ejected.fields).toContainEqual({ name: 'CD-ROM ide2', value: 'NASAccess:iso/debian-12.iso → empty' })
@@ -145,7 +148,7 @@ test('the disc of a running VM is ejected and another inserted, also under HA', 
   await done(`ha add ${vmid}`)
   expect(await done('vm cdrom disc virtio-win.iso')).toMatchObject({ state: 'ok' })
   expect(drive()).toMatch(/^NASAccess:iso.virtio-win.iso,media=cdrom/)
-  delete crew.sim.cluster.nodes[0]!.config.guests.get(vmid)!.keys.ide2
+  delete installation.sim.cluster.nodes[0]!.config.guests.get(vmid)!.keys.ide2
   const added = await done('vm cdrom disc debian-12.iso')
   expect(added).toMatchObject({
     state: 'warning',
@@ -157,7 +160,7 @@ test('the disc of a running VM is ejected and another inserted, also under HA', 
 test('a VM that ignores the shutdown request keeps running, and the card suggests to stop it', async () => {
   await done('vm create mute node:pve2 storage:local-lvm disk:1G')
   const { vmid } = (await guestNamed('mute'))!
-  crew.sim.cluster.nodes[0]!.config.guests.get(vmid)!.keys.acpi = 0
+  installation.sim.cluster.nodes[0]!.config.guests.get(vmid)!.keys.acpi = 0
   await done('vm start mute')
   const card = await done('vm shutdown mute timeout:5')
   expect(card).toMatchObject({ state: 'failed', error: { code: 'shutdown-timeout' } })
@@ -185,7 +188,7 @@ test('clones of one template that are ordered at the same time become one VM eac
 test('a machine that was changed after the decision is not deleted', async () => {
   await done('vm create late node:pve3 storage:local-lvm disk:1G')
   const { vmid } = (await guestNamed('late'))!
-  const config = crew.sim.cluster.nodes[0]!.config
+  const config = installation.sim.cluster.nodes[0]!.config
   const from = Math.max(0, ...(await chat.messages()).map(({ seq }) => seq))
   await chat.say('operator', 'vm delete late')
   const waiting = (action: string) =>

@@ -3,25 +3,28 @@ import type { Language } from '../../src/core/language.ts'
 import { complete } from '../../src/core/parsing/complete.ts'
 import { completeValue, type OwnLists } from '../../src/core/parsing/completion-values.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
-import { catalogue, Stage } from '../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue } from '../commands/fixtures/harness.ts'
 import { until } from '../until.ts'
 
-const stage = await Stage.open()
-await stage.machine(100, 'web1')
-await stage.machine(101, 'db1')
-await until(async () => (await stage.proxmox.resources()).guests.some(({ name }) => name === 'db1'), 'the name of db1')
-afterAll(() => stage.close())
+const harness = await CommandHarness.open()
+await harness.machine(100, 'web1')
+await harness.machine(101, 'db1')
+await until(
+  async () => (await harness.proxmox.resources()).guests.some(({ name }) => name === 'db1'),
+  'the name of db1',
+)
+afterAll(() => harness.close())
 
 const incidents = [
   { id: 'i-open', subject: 'node pve2', state: 'open' },
   { id: 'i-over', subject: 'quorum', state: 'resolved' },
 ] as Incident[]
 const lists: OwnLists = {
-  hosts: [...stage.hosts, { name: 'pve9', endpoint: 'https://pve9.example:8006' }],
-  jobs: stage.jobs,
+  hosts: [...harness.hosts, { name: 'pve9', endpoint: 'https://pve9.example:8006' }],
+  jobs: harness.jobs,
   incidents: { list: async ({ live }) => incidents.filter(({ state }) => !live || state !== 'resolved') },
 }
-const sources = { proxmox: stage.proxmox, cluster: 'main', lists }
+const sources = { proxmox: harness.proxmox, cluster: 'main', lists }
 
 async function linesFor(line: string, language: Language = 'en'): Promise<string[]> {
   const offered = await complete(line, catalogue, { ...sources, language, may: () => true, most: 20 })

@@ -1,18 +1,18 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Ground } from '../fixtures/test-redis.ts'
-import { toyHouse } from '../fixtures/toy-dispatch.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
+import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 describe.concurrent('a command that endangers something', () => {
   test('waits until its requester confirms, with any of their accounts', async () => {
-    const { say, click, message, jobOf, worker, ended } = toyHouse(ground)
+    const { say, click, message, jobOf, worker, ended } = toyDispatch(testRedis)
     worker()
     const card = await say('web:ana', 'toy risk 100')
     expect(await message(card)).toMatchObject({
@@ -29,7 +29,7 @@ describe.concurrent('a command that endangers something', () => {
   })
 
   test('confirmed by two clicks at once is one job', async () => {
-    const { say, click, jobOf, worker, ended, cluster, desk } = toyHouse(ground)
+    const { say, click, jobOf, worker, ended, cluster, desk } = toyDispatch(testRedis)
     worker()
     const card = await say('web:ana', 'toy risk 100')
     await Promise.all([1, 2, 3].map(() => click('web:ana', card, 'confirm')))
@@ -40,7 +40,7 @@ describe.concurrent('a command that endangers something', () => {
   })
 
   test('can be cancelled by its requester and by an admin only', async () => {
-    const { say, click, message, jobOf } = toyHouse(ground)
+    const { say, click, message, jobOf } = toyDispatch(testRedis)
     const first = await say('web:ana', 'toy risk 100')
     expect((await click('web:luis', first, 'cancel'))?.error?.code).toBe('not-yours')
     await click('web:ana', first, 'cancel')
@@ -55,7 +55,7 @@ describe.concurrent('a command that endangers something', () => {
   })
 
   test('expires, and says so on its card', async () => {
-    const { say, click, message, jobOf, clock } = toyHouse(ground)
+    const { say, click, message, jobOf, clock } = toyDispatch(testRedis)
     const card = await say('web:ana', 'toy risk 100')
     clock.aheadMs = 16 * 60_000
     expect((await click('web:ana', card, 'confirm'))?.error).toMatchObject({ code: 'expired', hint: 'toy risk 100' })
@@ -66,7 +66,7 @@ describe.concurrent('a command that endangers something', () => {
   })
 
   test('asks again if the cluster has changed, and refuses if it has become impossible', async () => {
-    const { say, click, message, jobOf, toys } = toyHouse(ground)
+    const { say, click, message, jobOf, toys } = toyDispatch(testRedis)
     const card = await say('web:ana', 'toy risk 100')
     toys.digest = 'd2'
     await click('web:ana', card, 'confirm')
@@ -87,7 +87,7 @@ describe.concurrent('a command that endangers something', () => {
   })
 
   test('checks the role again at the click', async () => {
-    const { say, click, jobOf, grants } = toyHouse(ground)
+    const { say, click, jobOf, grants } = toyDispatch(testRedis)
     const card = await say('web:ana', 'toy risk 100')
     grants[0] = { role: 'viewer', who: ['ana'] }
     expect((await click('web:ana', card, 'confirm'))?.error?.code).toBe('not-allowed')
@@ -95,7 +95,7 @@ describe.concurrent('a command that endangers something', () => {
   })
 
   test('needs an approval if the configuration says so', async () => {
-    const { say, click, message, jobOf } = toyHouse(ground, { approvals: { endangers: 1 } })
+    const { say, click, message, jobOf } = toyDispatch(testRedis, { approvals: { endangers: 1 } })
     const card = await say('web:ana', 'toy risk 100')
     await click('web:ana', card, 'confirm')
     expect(await message(card)).toMatchObject({ actions: [{ id: 'approve' }, { id: 'reject' }, { id: 'cancel' }] })
@@ -105,16 +105,16 @@ describe.concurrent('a command that endangers something', () => {
 })
 
 describe.concurrent('a command that destroys something', () => {
-  const confirmed = async (house: ReturnType<typeof toyHouse>) => {
-    const card = await house.say('web:ana', 'toy destroy 100')
-    await house.click('web:ana', card, 'confirm')
+  const confirmed = async (toy: ReturnType<typeof toyDispatch>) => {
+    const card = await toy.say('web:ana', 'toy destroy 100')
+    await toy.click('web:ana', card, 'confirm')
     return card
   }
 
   test('needs the approval of another person with the role; a second account of the requester does not count', async () => {
-    const house = toyHouse(ground)
-    const { click, message, jobOf, desk } = house
-    const card = await confirmed(house)
+    const toy = toyDispatch(testRedis)
+    const { click, message, jobOf, desk } = toy
+    const card = await confirmed(toy)
     expect(await message(card)).toMatchObject({
       state: 'waiting',
       actions: [{ id: 'approve', style: 'danger' }, { id: 'reject' }, { id: 'cancel' }],
@@ -133,17 +133,17 @@ describe.concurrent('a command that destroys something', () => {
   })
 
   test('approved by two people at once is one job', async () => {
-    const house = toyHouse(ground)
-    const card = await confirmed(house)
-    await Promise.all(['web:luis', 'web:rosa'].map((who) => house.click(who, card, 'approve')))
-    expect(await house.jobOf(card)).toBeDefined()
-    expect(await house.desk.list({ most: 10 })).toHaveLength(1)
+    const toy = toyDispatch(testRedis)
+    const card = await confirmed(toy)
+    await Promise.all(['web:luis', 'web:rosa'].map((who) => toy.click(who, card, 'approve')))
+    expect(await toy.jobOf(card)).toBeDefined()
+    expect(await toy.desk.list({ most: 10 })).toHaveLength(1)
   })
 
   test('two accounts of one person are one approval', async () => {
-    const house = toyHouse(ground, { approvals: { destroys: 2 } })
-    const { click, jobOf } = house
-    const card = await confirmed(house)
+    const toy = toyDispatch(testRedis, { approvals: { destroys: 2 } })
+    const { click, jobOf } = toy
+    const card = await confirmed(toy)
     await click('web:luis', card, 'approve')
     await click('web:luis', card, 'approve')
     expect(await jobOf(card)).toBeUndefined()
@@ -152,9 +152,9 @@ describe.concurrent('a command that destroys something', () => {
   })
 
   test('can be rejected, and then nobody can approve it', async () => {
-    const house = toyHouse(ground)
-    const { click, message, jobOf } = house
-    const card = await confirmed(house)
+    const toy = toyDispatch(testRedis)
+    const { click, message, jobOf } = toy
+    const card = await confirmed(toy)
     await click('web:luis', card, 'reject')
     expect(await message(card)).toMatchObject({ state: 'warning', text: expect.stringContaining('luis') })
     expect((await click('web:rosa', card, 'approve'))?.error).toMatchObject({
@@ -165,9 +165,9 @@ describe.concurrent('a command that destroys something', () => {
   })
 
   test('asks again if the plan has changed; earlier approvals no longer count', async () => {
-    const house = toyHouse(ground, { approvals: { destroys: 2 } })
-    const { click, message, jobOf, toys } = house
-    const card = await confirmed(house)
+    const toy = toyDispatch(testRedis, { approvals: { destroys: 2 } })
+    const { click, message, jobOf, toys } = toy
+    const card = await confirmed(toy)
     await click('web:luis', card, 'approve')
     toys.digest = 'd2'
     await click('web:rosa', card, 'approve')
@@ -180,9 +180,9 @@ describe.concurrent('a command that destroys something', () => {
   })
 
   test('is refused if the requester has lost the role, whoever approves', async () => {
-    const house = toyHouse(ground)
-    const { click, jobOf, grants } = house
-    const card = await confirmed(house)
+    const toy = toyDispatch(testRedis)
+    const { click, jobOf, grants } = toy
+    const card = await confirmed(toy)
     grants[0] = { role: 'operator', who: ['luis'] }
     expect((await click('web:luis', card, 'approve'))?.error?.code).toBe('not-allowed')
     expect(await jobOf(card)).toBeUndefined()
@@ -191,7 +191,7 @@ describe.concurrent('a command that destroys something', () => {
 
 describe.concurrent('a command with its own class of approvals', () => {
   test('needs one approval by default, whatever its risk, or as many as are configured', async () => {
-    const { say, click, message, jobOf } = toyHouse(ground)
+    const { say, click, message, jobOf } = toyDispatch(testRedis)
     for (const line of ['toy drill 100', 'toy access 100']) {
       const card = await say('web:ana', line)
       expect(await message(card)).toMatchObject({ actions: [{ id: 'confirm', style: 'danger' }, { id: 'cancel' }] })
@@ -201,7 +201,7 @@ describe.concurrent('a command with its own class of approvals', () => {
       await click('web:luis', card, 'approve')
       expect(await jobOf(card)).toBeDefined()
     }
-    const two = toyHouse(ground, { approvals: { access: 2, drill: 0 } })
+    const two = toyDispatch(testRedis, { approvals: { access: 2, drill: 0 } })
     const access = await two.say('web:ana', 'toy access 100')
     await two.click('web:ana', access, 'confirm')
     await two.click('web:luis', access, 'approve')
@@ -212,7 +212,7 @@ describe.concurrent('a command with its own class of approvals', () => {
   })
 
   test('cannot be repeated with Retry: an approval is for one run', async () => {
-    const { say, click, jobOf, cluster, worker, ended } = toyHouse(ground, { approvals: { access: 0 } })
+    const { say, click, jobOf, cluster, worker, ended } = toyDispatch(testRedis, { approvals: { access: 0 } })
     cluster.after = () => cluster.end(cluster.taskList.at(-1)!, 'got timeout')
     worker()
     const card = await say('web:ana', 'toy access 100')
@@ -224,18 +224,18 @@ describe.concurrent('a command with its own class of approvals', () => {
 
 describe.concurrent('a question for an approval', () => {
   const posts = () => ['web:room', 'discord:77']
-  const other = async (house: ReturnType<typeof toyHouse>, card: string) => {
-    const [, key] = (await house.redis.keys(`${house.prefix}:card:${card}~*`))[0]?.split(`${house.prefix}:card:`) ?? []
+  const other = async (toy: ReturnType<typeof toyDispatch>, card: string) => {
+    const [, key] = (await toy.redis.keys(`${toy.prefix}:card:${card}~*`))[0]?.split(`${toy.prefix}:card:`) ?? []
     return key!
   }
 
   test('is shown in all channels of the cluster and can be answered in each', async () => {
-    const house = toyHouse(ground, { channels: { posts } })
-    const { say, click, message, jobOf, runs } = house
+    const toy = toyDispatch(testRedis, { channels: { posts } })
+    const { say, click, message, jobOf, runs } = toy
     const card = await say('web:ana', 'toy destroy 100')
     await click('web:ana', card, 'confirm')
-    const there = await other(house, card)
-    expect(await house.cards.get(there)).toMatchObject({ target: 'discord:77' })
+    const there = await other(toy, card)
+    expect(await toy.cards.get(there)).toMatchObject({ target: 'discord:77' })
     expect(await message(there)).toMatchObject({ state: 'waiting', actions: [{ id: 'approve' }, { id: 'reject' }] })
     const at = { target: 'discord:77' }
     expect((await click('slack:U1', there, 'approve', at))?.error?.code).toBe('own-approval')
@@ -252,8 +252,8 @@ describe.concurrent('a question for an approval', () => {
 
   test('is written in the language of each channel; answers are in the language of the person', async () => {
     const languageOf = (target: string) => (target === 'web:room' ? 'es' : 'en')
-    const house = toyHouse(ground, { channels: { posts, languageOf } })
-    const { say, click, message, jobOf, runs } = house
+    const toy = toyDispatch(testRedis, { channels: { posts, languageOf } })
+    const { say, click, message, jobOf, runs } = toy
     const english = { locales: ['en-US'] }
     expect((await message(await say('web:ana', 'toy read', english)))?.text).toContain(' en ')
     expect((await message(await say('web:ana', 'toy destroy 100 --explain', english)))?.title).toContain('destroys 100')
@@ -262,7 +262,7 @@ describe.concurrent('a question for an approval', () => {
     expect(await message(card)).toMatchObject(inSpanish)
     await click('web:ana', card, 'confirm', english)
     expect(await message(card)).toMatchObject({ ...inSpanish, actions: [{ label: 'Aprobar' }, {}, {}] })
-    const there = await other(house, card)
+    const there = await other(toy, card)
     expect(await message(there)).toMatchObject({ title: 'destroys 100', actions: [{ label: 'Approve' }, {}] })
     await click('web:luis', there, 'approve', { target: 'discord:77' })
     expect(await message(there)).toMatchObject({ title: 'toy destroy 100', text: 'Approved by luis' })
@@ -270,16 +270,16 @@ describe.concurrent('a question for an approval', () => {
   })
 
   test('loses its buttons in all channels when it is cancelled; a changed plan gets a new card', async () => {
-    const house = toyHouse(ground, { channels: { posts } })
-    const { say, click, message, toys } = house
+    const toy = toyDispatch(testRedis, { channels: { posts } })
+    const { say, click, message, toys } = toy
     const card = await say('web:ana', 'toy destroy 100')
     await click('web:ana', card, 'confirm')
-    const first = await other(house, card)
+    const first = await other(toy, card)
     toys.digest = 'd2'
     await click('web:luis', first, 'approve', { target: 'discord:77' })
     expect(await message(first)).toMatchObject({ state: 'warning', text: expect.stringContaining('changed') })
     await click('web:ana', card, 'confirm')
-    const keys = await house.redis.keys(`${house.prefix}:card:${card}~*`)
+    const keys = await toy.redis.keys(`${toy.prefix}:card:${card}~*`)
     expect(keys).toHaveLength(2)
     await click('web:ana', card, 'cancel')
     for (const key of keys) expect((await message(key.split(':card:')[1]!))?.actions).toBeUndefined()
@@ -288,26 +288,21 @@ describe.concurrent('a question for an approval', () => {
 
 describe.concurrent('a requester whom nobody else can approve', () => {
   const minute = 60_000
-  const alone = (options: Parameters<typeof toyHouse>[1] = {}) => {
-    const house = toyHouse(ground, { soloMs: 5 * minute, ...options })
-    house.grants.splice(
-      0,
-      house.grants.length,
-      { role: 'operator', who: ['ana'] },
-      { role: 'viewer', who: ['web:eva'] },
-    )
-    return house
+  const alone = (options: Parameters<typeof toyDispatch>[1] = {}) => {
+    const toy = toyDispatch(testRedis, { soloMs: 5 * minute, ...options })
+    toy.grants.splice(0, toy.grants.length, { role: 'operator', who: ['ana'] }, { role: 'viewer', who: ['web:eva'] })
+    return toy
   }
-  const announced = async ({ redis, prefix, message }: ReturnType<typeof toyHouse>) =>
+  const announced = async ({ redis, prefix, message }: ReturnType<typeof toyDispatch>) =>
     Promise.all((await redis.keys(`${prefix}:card:solo-*`)).map((key) => message(key.split(':card:')[1]!)))
 
   test('confirms twice, with a delay and an announcement in between', async () => {
-    const house = alone({ channels: { posts: () => ['web:room', 'discord:77'] } })
-    const { say, click, message, jobOf, clock, trail } = house
+    const toy = alone({ channels: { posts: () => ['web:room', 'discord:77'] } })
+    const { say, click, message, jobOf, clock, trail } = toy
     const card = await say('web:ana', 'toy destroy 100')
     await click('web:ana', card, 'confirm', { event: 'first' })
-    expect(await announced(house)).toHaveLength(2)
-    expect((await announced(house))[0]).toMatchObject({ title: 'destroys 100', text: expect.stringContaining('ana') })
+    expect(await announced(toy)).toHaveLength(2)
+    expect((await announced(toy))[0]).toMatchObject({ title: 'destroys 100', text: expect.stringContaining('ana') })
     expect(await message(card)).toMatchObject({ actions: [{ id: 'confirm', style: 'danger' }, { id: 'cancel' }] })
     expect((await click('slack:U1', card, 'confirm'))?.error?.code).toBe('solo-too-early')
     expect((await click('web:ana', card, 'approve'))?.error?.code).toBe('own-approval')
@@ -324,7 +319,7 @@ describe.concurrent('a requester whom nobody else can approve', () => {
     })
     const kinds = (await trail.list(() => true, 50)).map(({ record }) => [record?.kind, record?.result])
     expect(kinds).toContainEqual(['confirmed', 'alone'])
-    expect(await announced(house)).toHaveLength(2)
+    expect(await announced(toy)).toHaveLength(2)
   })
 
   test('starts over if the plan changes, and the question expires', async () => {
@@ -343,19 +338,19 @@ describe.concurrent('a requester whom nobody else can approve', () => {
   })
 
   test('needs an approval if somebody or a group has the role by then, or if the option is off', async () => {
-    const house = alone()
-    const card = await house.say('web:ana', 'toy destroy 100')
-    await house.click('web:ana', card, 'confirm')
-    house.clock.aheadMs = 6 * minute
-    house.grants.push({ role: 'admin', who: ['web:root'] })
-    expect((await house.click('web:ana', card, 'confirm'))?.error?.code).toBe('solo-no-more')
-    await house.click('web:root', card, 'approve')
-    expect(await house.jobOf(card)).toBeDefined()
+    const toy = alone()
+    const card = await toy.say('web:ana', 'toy destroy 100')
+    await toy.click('web:ana', card, 'confirm')
+    toy.clock.aheadMs = 6 * minute
+    toy.grants.push({ role: 'admin', who: ['web:root'] })
+    expect((await toy.click('web:ana', card, 'confirm'))?.error?.code).toBe('solo-no-more')
+    await toy.click('web:root', card, 'approve')
+    expect(await toy.jobOf(card)).toBeDefined()
     for (const [options, who] of [
       [{ soloMs: undefined }, 'web:nobody'],
       [{ soloMs: minute }, 'slack:group:S1'],
     ] as const) {
-      const other = toyHouse(ground, options as never)
+      const other = toyDispatch(testRedis, options as never)
       other.grants.splice(0, other.grants.length, { role: 'operator', who: ['ana', ...(options.soloMs ? [who] : [])] })
       const asks = await other.say('web:ana', 'toy destroy 100')
       await other.click('web:ana', asks, 'confirm')

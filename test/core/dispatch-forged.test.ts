@@ -3,30 +3,37 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { TypedLine } from '../../src/core/events.ts'
 import { Inbox, startInbox } from '../../src/engine/messaging/inbox.ts'
 import { Seal } from '../../src/engine/store/seal.ts'
-import { Ground, gate } from '../fixtures/test-redis.ts'
-import { toyHouse } from '../fixtures/toy-dispatch.ts'
+import { gate, TestRedis } from '../fixtures/test-redis.ts'
+import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 import { until } from '../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
-/** A house whose events come through the inbox. */
+/** An installation whose events come through the inbox. */
 function withInbox() {
-  const house = toyHouse(ground)
-  const { redis, prefix, seal, audit, dispatch } = house
+  const toy = toyDispatch(testRedis)
+  const { redis, prefix, seal, audit, dispatch } = toy
   const inbox = new Inbox(redis, prefix, seal)
   const open = () => {
-    const worker = startInbox({ redis: ground.connection(), prefix, seal, audit, dispatch, log: { error: () => {} } })
-    ground.onClose(() => worker.close(true))
+    const worker = startInbox({
+      redis: testRedis.connection(),
+      prefix,
+      seal,
+      audit,
+      dispatch,
+      log: { error: () => {} },
+    })
+    testRedis.onClose(() => worker.close(true))
   }
   const queue = new Queue('inbox', { connection: redis as never, prefix })
-  ground.onClose(() => inbox.close())
-  ground.onClose(() => queue.close())
+  testRedis.onClose(() => inbox.close())
+  testRedis.onClose(() => queue.close())
   const said = (event: string, text: string): TypedLine => ({
     event,
     identity: 'web:ana',
@@ -34,7 +41,7 @@ function withInbox() {
     text,
     locales: [],
   })
-  return { ...house, inbox, open, queue, line: said, cardOf: (event: string) => `c-${seal.name(event)}` }
+  return { ...toy, inbox, open, queue, line: said, cardOf: (event: string) => `c-${seal.name(event)}` }
 }
 
 describe.concurrent('an event delivered twice', () => {
@@ -63,8 +70,8 @@ describe.concurrent('an event delivered twice', () => {
   })
 
   test('starts no second job, while the first runs and after its end', async () => {
-    const house = toyHouse(ground)
-    const { say, jobOf, worker, ended, cluster, message, desk } = house
+    const toy = toyDispatch(testRedis)
+    const { say, jobOf, worker, ended, cluster, message, desk } = toy
     const again = () => say('web:ana', 'toy change 100', { event: 'e1' })
     await Promise.all([again(), again()])
     const card = await again()
@@ -77,7 +84,7 @@ describe.concurrent('an event delivered twice', () => {
   })
 
   test('does not bring back a question that was decided', async () => {
-    const { say, click, message, jobOf } = toyHouse(ground)
+    const { say, click, message, jobOf } = toyDispatch(testRedis)
     for (const [line, drop] of [
       ['toy risk 100', 'cancel'],
       ['toy change', 'form.cancel'],
@@ -96,7 +103,7 @@ describe.concurrent('an event delivered twice', () => {
   })
 
   test('shows the question if the bot had crashed before showing it', async () => {
-    const { say, click, message, jobOf, cards, redis, prefix } = toyHouse(ground)
+    const { say, click, message, jobOf, cards, redis, prefix } = toyDispatch(testRedis)
     const card = await say('web:ana', 'toy destroy 100', { event: 'e1' })
     const asked = await redis.hgetall(`${prefix}:card:${card}`)
     await click('web:ana', card, 'confirm', { event: 'c1' })
@@ -109,7 +116,7 @@ describe.concurrent('an event delivered twice', () => {
   })
 
   test('does not replace the question for an approval', async () => {
-    const { say, click, message, jobOf } = toyHouse(ground)
+    const { say, click, message, jobOf } = toyDispatch(testRedis)
     const again = () => say('web:ana', 'toy destroy 100', { event: 'e1' })
     const card = await again()
     await click('web:ana', card, 'confirm', { event: 'c1' })
@@ -122,7 +129,7 @@ describe.concurrent('an event delivered twice', () => {
   })
 
   test('starts one retry, also if that one has failed already', async () => {
-    const { say, click, jobOf, worker, ended, cluster } = toyHouse(ground)
+    const { say, click, jobOf, worker, ended, cluster } = toyDispatch(testRedis)
     cluster.after = () => cluster.end(cluster.taskList.at(-1)!, 'got timeout')
     worker()
     const card = await say('web:ana', 'toy change 100')
@@ -140,7 +147,7 @@ describe.concurrent('an event delivered twice', () => {
 
 describe.concurrent('an attacker who can write to Redis', () => {
   test('cannot start a job that is unsigned, altered or copied', async () => {
-    const { say, jobOf, redis, prefix, desk, runs, worker, ended, cluster } = toyHouse(ground)
+    const { say, jobOf, redis, prefix, desk, runs, worker, ended, cluster } = toyDispatch(testRedis)
     const [altered, model, last] = await Promise.all(
       [100, 101, 102].map(async (vmid) => (await jobOf(await say('web:ana', `toy change ${vmid}`)))!.id),
     )
@@ -182,7 +189,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
   })
 
   test('cannot confirm or approve: altered or copied questions are ignored', async () => {
-    const { say, click, redis, prefix, jobOf } = toyHouse(ground)
+    const { say, click, redis, prefix, jobOf } = toyDispatch(testRedis)
     const card = await say('web:ana', 'toy destroy 100')
     const other = await say('web:luis', 'toy risk 200')
     const entry = (key: string) => `${prefix}:pending:${key}`
@@ -198,8 +205,8 @@ describe.concurrent('an attacker who can write to Redis', () => {
   })
 
   test('cannot use approvals, jobs or events that another installation has signed', async () => {
-    const house = withInbox()
-    const { say, click, redis, prefix, jobOf, desk, worker, runs, queue, open, line, toys, audit, trail } = house
+    const toy = withInbox()
+    const { say, click, redis, prefix, jobOf, desk, worker, runs, queue, open, line, toys, audit, trail } = toy
     await audit({ kind: 'asked' })
     const stranger = new Seal(Buffer.alloc(32, 1))
     const card = await say('web:ana', 'toy destroy 100')
@@ -226,12 +233,12 @@ describe.concurrent('an attacker who can write to Redis', () => {
     }, 'both to be noticed')
     expect((await click('web:ana', 'c-strange', 'log'))?.error?.code).toBe('nothing-waits')
     expect(toys.acts).toBe(0)
-    expect((await house.ended(model.id)).state).toBe('ok')
-    expect(house.cluster.sent('guestPower')).toBe(1)
+    expect((await toy.ended(model.id)).state).toBe('ok')
+    expect(toy.cluster.sent('guestPower')).toBe(1)
   })
 
   test('cannot connect a card to another job', async () => {
-    const { say, click, redis, prefix, jobOf } = toyHouse(ground)
+    const { say, click, redis, prefix, jobOf } = toyDispatch(testRedis)
     const [card, other] = [await say('web:ana', 'toy change 100'), await say('web:ana', 'toy change 200')]
     const job = (await jobOf(other))!.id
     await redis.set(`${prefix}:card-job:${card}`, job)
@@ -242,13 +249,13 @@ describe.concurrent('an attacker who can write to Redis', () => {
   test('cannot change the stored steps of a job: an altered step runs again, an altered task is searched for', async () => {
     const looks: number[] = []
     const dying = gate()
-    const house = toyHouse(ground, {
+    const toy = toyDispatch(testRedis, {
       between: {
         look: (vmid) => void looks.push(vmid),
         check: () => (looks.length > 1 ? undefined : dying.pass()),
       },
     })
-    const { say, jobOf, worker, ended, cluster, redis, prefix, locksRunOut, runs } = house
+    const { say, jobOf, worker, ended, cluster, redis, prefix, locksRunOut, runs } = toy
     const first = worker()
     const job = (await jobOf(await say('web:ana', 'toy change 100')))!.id
     await dying.arrived

@@ -1,19 +1,19 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Ground, gate } from '../fixtures/test-redis.ts'
-import { toyHouse } from '../fixtures/toy-dispatch.ts'
+import { gate, TestRedis } from '../fixtures/test-redis.ts'
+import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 import { until } from '../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 describe.concurrent('a typed line', () => {
   test('gets one card: an answer, a job or a refusal', async () => {
-    const { say, message, worker, ended, jobOf } = toyHouse(ground)
+    const { say, message, worker, ended, jobOf } = toyDispatch(testRedis)
     worker()
     expect(await message(await say('web:eva', 'toy read'))).toMatchObject({ title: 'read main', state: 'info' })
     expect(await message(await say('web:ana', 'toy act'))).toMatchObject({ title: 'acted 1', state: 'ok' })
@@ -34,7 +34,7 @@ describe.concurrent('a typed line', () => {
   })
 
   test('needs the role of its command, and says who has it', async () => {
-    const { say, message, jobOf, grants } = toyHouse(ground)
+    const { say, message, jobOf, grants } = toyDispatch(testRedis)
     const card = await say('web:eva', 'toy change 100')
     expect(await message(card)).toMatchObject({ state: 'refused', error: { code: 'not-allowed' } })
     expect((await message(card))?.error?.hint).toContain('ana')
@@ -44,7 +44,7 @@ describe.concurrent('a typed line', () => {
   })
 
   test('that causes a bug shows the id for the log and no internal details', async () => {
-    const { say, message, reported } = toyHouse(ground)
+    const { say, message, reported } = toyDispatch(testRedis)
     const shown = await message(await say('web:ana', 'toy bug'))
     expect(shown).toMatchObject({ state: 'failed', error: { code: 'internal' } })
     expect(JSON.stringify(shown)).toContain('q-77')
@@ -53,7 +53,7 @@ describe.concurrent('a typed line', () => {
   })
 
   test('shows that the cluster is being read if that takes long, then the answer', async () => {
-    const { say, message, toys, cards, seal } = toyHouse(ground)
+    const { say, message, toys, cards, seal } = toyDispatch(testRedis)
     const slow = gate()
     toys.before = slow.pass
     const said = say('web:ana', 'toy read', { event: 'slow' })
@@ -67,7 +67,7 @@ describe.concurrent('a typed line', () => {
   })
 
   test('with --explain changes nothing', async () => {
-    const { say, message, jobOf, toys, click } = toyHouse(ground)
+    const { say, message, jobOf, toys, click } = toyDispatch(testRedis)
     for (const line of ['toy change 100 --explain', 'toy destroy 100 explain:true']) {
       const card = await say('web:ana', line)
       const shown = await message(card)
@@ -81,7 +81,7 @@ describe.concurrent('a typed line', () => {
   })
 
   test('works in the configured channels, and always in the web chat', async () => {
-    const { say, message } = toyHouse(ground, { channels: { taken: () => ['slack:C1'] } })
+    const { say, message } = toyDispatch(testRedis, { channels: { taken: () => ['slack:C1'] } })
     const refused = await message(await say('slack:U1', 'toy read', { target: 'slack:C2' }))
     expect(refused?.error).toMatchObject({ code: 'wrong-channel', hint: expect.stringContaining('slack:C1') })
     expect((await message(await say('slack:U1', 'toy read', { target: 'slack:C1' })))?.state).toBe('info')
@@ -89,7 +89,7 @@ describe.concurrent('a typed line', () => {
   })
 
   test('uses the cluster that it names, else the one of the channel, else asks which', async () => {
-    const { say, message } = toyHouse(ground, {
+    const { say, message } = toyDispatch(testRedis, {
       clusters: ['north', 'south'],
       channels: { clusterOf: (target) => (target === 'web:south' ? 'south' : undefined) },
     })
@@ -104,7 +104,7 @@ describe.concurrent('a typed line', () => {
 
   test('is answered in the language that the person chose, else that of the configuration, the platform or the channel', async () => {
     const languageOf = (target: string) => (target === 'web:sala' ? ('es' as const) : undefined)
-    const { say, message, redis, prefix } = toyHouse(ground, { channels: { languageOf } })
+    const { say, message, redis, prefix } = toyDispatch(testRedis, { channels: { languageOf } })
     const language = async (who: string, more: object) =>
       (await message(await say(who, 'toy read', more)))?.text?.split(' ')[2]
     expect(await language('web:rosa', {})).toBe('en')
@@ -117,7 +117,7 @@ describe.concurrent('a typed line', () => {
   })
 
   test('is answered in its thread', async () => {
-    const { say, message, cards } = toyHouse(ground)
+    const { say, message, cards } = toyDispatch(testRedis)
     for (const line of ['toy read', 'toy nothing', 'toy change', 'toy destroy 100', 'toy change 100']) {
       const card = await say('web:ana', line, { thread: 'c-root' })
       expect(await cards.get(card)).toMatchObject({ thread: 'c-root', message: { thread: 'c-root' } })
@@ -128,7 +128,7 @@ describe.concurrent('a typed line', () => {
 
 describe.concurrent('a form', () => {
   test('asks for missing arguments, and stays open until all values are right', async () => {
-    const { say, click, message, jobOf } = toyHouse(ground)
+    const { say, click, message, jobOf } = toyDispatch(testRedis)
     const card = await say('web:ana', 'toy change node:pve2')
     expect(await message(card)).toMatchObject({
       state: 'waiting',
@@ -157,7 +157,7 @@ describe.concurrent('a form', () => {
   })
 
   test('leads to the confirmation of a dangerous command; sending it twice does not reopen it', async () => {
-    const { say, click, message, jobOf } = toyHouse(ground)
+    const { say, click, message, jobOf } = toyDispatch(testRedis)
     const card = await say('web:ana', 'toy risk')
     const submit = () => click('web:ana', card, 'form.submit', { values: { vmid: '100' } })
     await Promise.all([submit(), submit()])
@@ -169,7 +169,7 @@ describe.concurrent('a form', () => {
   })
 
   test('can be cancelled', async () => {
-    const { say, click, message } = toyHouse(ground)
+    const { say, click, message } = toyDispatch(testRedis)
     const card = await say('web:ana', 'toy change')
     expect(await click('web:ana', card, 'form.cancel')).toBeUndefined()
     expect(await message(card)).toMatchObject({ state: 'warning', title: expect.stringContaining('Cancelled') })

@@ -2,17 +2,17 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { form } from '../../src/core/cards/form.ts'
 import type { FormField, Message } from '../../src/core/message.ts'
 import { runJob } from '../commands/fixtures/ha-harness.ts'
-import { catalogue, Stage } from '../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue } from '../commands/fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open({ scenario: 'ceph' })
-  const { storages } = stage.sim.cluster.nodes[0]!.config
+  harness = await CommandHarness.open({ scenario: 'ceph' })
+  const { storages } = harness.sim.cluster.nodes[0]!.config
   storages.get('vms')!.content = ['images']
   storages.get('local-lvm')!.content = ['rootdir']
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 const namesOfMain = (fields: FormField[] = []): string[] =>
   fields.filter(({ isAdvanced }) => !isAdvanced).map(({ name }) => name)
@@ -21,20 +21,20 @@ const offered = (card: Message, field: string): string[] | undefined =>
   card.form?.fields.find(({ name }) => name === field)?.options?.map(({ value }) => value)
 
 test('the form of vm create begins with name, template, ISO image, memory and disk', async () => {
-  const card = await stage.say('vm create')
+  const card = await harness.say('vm create')
 
   expect(namesOfMain(card.form?.fields)).toEqual(['name', 'template', 'iso', 'memory', 'disk'])
 })
 
 test('what was typed is never advanced', async () => {
-  const card = await stage.say('vm create vlan:20')
+  const card = await harness.say('vm create vlan:20')
 
   expect(namesOfMain(card.form?.fields)).toContain('vlan')
 })
 
 test('a field that was sent with a fault is no longer advanced', async () => {
-  const { key } = await stage.say('vm create')
-  const { message } = await stage.click(key, 'form.submit', 'operator', { name: 'web9', vlan: 'many' })
+  const { key } = await harness.say('vm create')
+  const { message } = await harness.click(key, 'form.submit', 'operator', { name: 'web9', vlan: 'many' })
 
   expect(message.error?.fields).toHaveProperty('vlan')
   expect(namesOfMain(message.form?.fields)).toContain('vlan')
@@ -52,7 +52,7 @@ test('every form begins with at most five fields, and all required ones are amon
 })
 
 test('only templates are offered as templates', async () => {
-  expect(offered(await stage.say('vm create'), 'template')).toEqual(['9000'])
+  expect(offered(await harness.say('vm create'), 'template')).toEqual(['9000'])
 })
 
 test.each([
@@ -63,29 +63,29 @@ test.each([
   ['backup run', ['NASAccess', 'local']],
   ['storage download', ['NASAccess', 'local']],
 ])('%s offers only storages that can hold it', async (line, storages) => {
-  expect(offered(await stage.say(line, 'admin'), 'storage')).toEqual(storages)
+  expect(offered(await harness.say(line, 'admin'), 'storage')).toEqual(storages)
 })
 
 test('a new VM goes to Ceph rather than to LVM, which takes no snapshots', async () => {
-  await stage.say('vm create web8')
+  await harness.say('vm create web8')
 
-  expect(stage.enqueued.at(-1)?.payload).toMatchObject({ storage: 'vms' })
+  expect(harness.enqueued.at(-1)?.payload).toMatchObject({ storage: 'vms' })
 })
 
 test('a disk that is too large for Ceph goes to the other shared storage', async () => {
-  await stage.say('vm create web8 disk:9T')
+  await harness.say('vm create web8 disk:9T')
 
-  expect(stage.enqueued.at(-1)?.payload).toMatchObject({ storage: 'Storage' })
+  expect(harness.enqueued.at(-1)?.payload).toMatchObject({ storage: 'Storage' })
 })
 
 test.each([
   ['start:true', 'running'],
   ['', 'stopped'],
 ])('a VM with an ISO image and "%s" is %s', async (start, status) => {
-  await stage.say(`vm create ${status} iso:debian-12.iso ${start}`)
-  const outcome = await runJob(stage, stage.enqueued.at(-1)!, undefined, { claim: async () => true })
+  await harness.say(`vm create ${status} iso:debian-12.iso ${start}`)
+  const outcome = await runJob(harness, harness.enqueued.at(-1)!, undefined, { claim: async () => true })
   const { vmid, node } = outcome.values!
 
-  const state = await stage.proxmox.guestState({ kind: 'qemu', vmid: Number(vmid), node: String(node) })
+  const state = await harness.proxmox.guestState({ kind: 'qemu', vmid: Number(vmid), node: String(node) })
   expect(state.status).toBe(status)
 })

@@ -1,18 +1,18 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { replan } from '../../src/core/orders/replan.ts'
-import { Ground } from '../fixtures/test-redis.ts'
-import { toyHouse } from '../fixtures/toy-dispatch.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
+import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 test('a changed plan is asked about even if the bot removes the answered question at that moment', async () => {
-  const { services, say, click, message, jobOf, runs, toys } = toyHouse(ground)
+  const { services, say, click, message, jobOf, runs, toys } = toyDispatch(testRedis)
   const { pendingOrders } = services
   const card = await say('web:ana', 'toy risk 100')
   const answered = await pendingOrders.find(card)

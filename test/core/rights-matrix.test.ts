@@ -50,7 +50,7 @@ function lineOf({ command, path, file }: Entry): string {
 }
 
 /** The real dispatch over all commands, whose cluster tells only that somebody got as far as to it. */
-function house() {
+function toy() {
   const reached = new Refused('reached')
   const touch = () => Promise.reject(reached)
   const proxmox = new Proxy({} as ProxmoxPort, { get: () => touch })
@@ -122,7 +122,7 @@ function house() {
     defaultTz: 'UTC',
     decideWithinMs: 60_000,
   }
-  // Whatever else the house has: to have got there is to have passed.
+  // Whatever else the installation has: to have got there is to have passed.
   const rest = new Proxy(touch, { get: () => touch })
   const ports = new Proxy(known, { get: (own, name) => (name in own ? own[name as keyof DispatchServices] : rest) })
   const dispatch = new Dispatch(ports as DispatchServices)
@@ -146,7 +146,7 @@ const denied = ['not-allowed', 'no-roles']
 
 describe.each(platforms)('on %s', (platform) => {
   test('each command needs its role, and a refused one changes nothing', async () => {
-    const { say, audited, orders, done, pendingOrders } = house()
+    const { say, audited, orders, done, pendingOrders } = toy()
     for (const entry of catalogue.entries) {
       for (const who of ['none', ...roles] as const) {
         const mark = `${entry.path} by ${who}`
@@ -169,7 +169,7 @@ describe.each(platforms)('on %s', (platform) => {
   })
 
   test('a role limited to pools can use only commands that support it', async () => {
-    const { say, done, orders, pendingOrders } = house()
+    const { say, done, orders, pendingOrders } = toy()
     for (const entry of catalogue.entries) {
       const card = await say(as(platform, 'pool'), lineOf(entry))
       const isFor = entry.command.role === 'anyone' || entry.command.pools !== undefined
@@ -185,7 +185,7 @@ describe.each(platforms)('on %s', (platform) => {
 })
 
 test('a role limited to a cluster reaches no command about the whole installation', async () => {
-  const { say, done, pendingOrders } = house()
+  const { say, done, pendingOrders } = toy()
   const entries = catalogue.entries.filter(({ command }) => command.everything)
   expect(entries.map(({ path }) => path)).toContain('oncall set')
   for (const entry of entries) {
@@ -247,7 +247,7 @@ describe('an order that waits for a decision', () => {
   }
 
   test.each(['form', 'confirm', 'approve'] as const)('(%s) is decided only by people who may', async (kind) => {
-    const { click, pendingOrders, audited, orders, done } = house()
+    const { click, pendingOrders, audited, orders, done } = toy()
     const everybody = platforms.flatMap((platform) =>
       (['none', ...roles, 'second', 'pool'] as const).map((who) => as(platform, who)),
     )
@@ -312,7 +312,7 @@ describe('bad input from any platform', () => {
   ]
 
   test.each(platforms)('on %s gets one clear refusal and changes nothing', async (platform) => {
-    const { say, orders, done, pendingOrders } = house()
+    const { say, orders, done, pendingOrders } = toy()
     for (const line of lines) {
       const { message, onlyTo } = await say(as(platform, 'admin'), line)
       const { code } = message.error ?? {}
@@ -325,7 +325,7 @@ describe('bad input from any platform', () => {
   })
 
   test('clicks on unknown cards do nothing', async () => {
-    const { click, orders, done } = house()
+    const { click, orders, done } = toy()
     for (const card of [
       '',
       'c-1',

@@ -68,7 +68,7 @@ export interface Ran {
 export async function runExample({ line, situation }: Typed, disturb: (world: World) => void = () => {}): Promise<Ran> {
   const world = await openSituation(situation)
   try {
-    const before = clusterState(world.crew.sim.cluster)
+    const before = clusterState(world.installation.sim.cluster)
     const card = await world.order(line)
     disturb(world)
     const points: string[] = []

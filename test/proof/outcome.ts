@@ -22,7 +22,7 @@ export async function outcomeOf(world: World, { message }: Listed): Promise<Outc
     end: `${message.state}: ${comparable(message.title)}${message.error ? ` (${message.error.code})` : ''}`,
     effects: world.effects.map(({ call, params }) => withoutRandom(`${call} ${JSON.stringify(params)}`)),
     errors: world.faults.map(String),
-    cluster: clusterState(world.crew.sim.cluster),
+    cluster: clusterState(world.installation.sim.cluster),
     messages: shown.map((one) => `${one.threadId === undefined ? '' : '> '}${comparable(one.message.title)}`),
   }
 }

@@ -6,21 +6,21 @@ import { openPlanning } from '../../src/app/worker/planning.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { partsOf } from '../chat/slack/installation.ts'
 import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
-import { Crew } from '../fixtures/test-installation.ts'
+import { TestInstallation } from '../fixtures/test-installation.ts'
 
 export const prefix = 'proof'
 
 /** The cluster of the examples with its clock stopped, and the services of a bot, to call `Dispatch` without the inbox. */
 export async function openServices(settings: object) {
-  const crew = await Crew.start({ speed: 200 })
-  const { cluster, endpoints, token, ca } = crew.sim
+  const installation = await TestInstallation.start({ speed: 200 })
+  const { cluster, endpoints, token, ca } = installation.sim
   const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
   await prepareExamples(cluster, proxmox)
   cluster.clock.setSpeed(0)
-  const parts = await partsOf(crew, 'bot', prefix, settings)
+  const parts = await partsOf(installation, 'bot', prefix, settings)
   const runtime = await openRuntime({ ...parts, name: 'proof' })
   const jobs = openJobService(runtime, openViews(runtime))
-  const ends = readEnds(runtime, crew.folder)
+  const ends = readEnds(runtime, installation.folder)
   const planning = openPlanning(runtime, {
     ...parts,
     jobs,
@@ -30,7 +30,7 @@ export async function openServices(settings: object) {
     lab: true,
   })
   const close = async () => {
-    for (const one of [proxmox, ends, planning, jobs, runtime, crew]) await one.close()
+    for (const one of [proxmox, ends, planning, jobs, runtime, installation]) await one.close()
   }
-  return { crew, runtime, ends, services: planning.services, close }
+  return { installation, runtime, ends, services: planning.services, close }
 }

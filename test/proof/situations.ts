@@ -5,7 +5,7 @@ import { pasteLine } from '../../src/simulator/paste.ts'
 import { cutPower } from '../../src/simulator/power.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
-import type { Crew } from '../fixtures/test-installation.ts'
+import type { TestInstallation } from '../fixtures/test-installation.ts'
 import { World } from './world.ts'
 
 /** A cluster in which examples are typed. Some commands refuse all of theirs while everything is in order. */
@@ -44,7 +44,7 @@ export type SituationName = keyof typeof situations
 
 export async function openSituation(name: SituationName, settings: object = {}): Promise<World> {
   const { scenario, hasExamples, before, deadNodes = [] }: Situation = situations[name]
-  const prepare = async ({ sim }: Crew) => {
+  const prepare = async ({ sim }: TestInstallation) => {
     for (const [i, node] of sim.cluster.nodes.entries()) {
       node.wakeonlan = `02:00:00:00:00:0${i}`
       // The same order must choose the same node each time.
@@ -82,7 +82,7 @@ async function runLines(world: World, lines: readonly string[]): Promise<void> {
 
 /** Cuts their power. A person then runs the lines that the jobs for dead hardware show. */
 async function loseNodes(world: World, names: readonly string[]): Promise<void> {
-  const { cluster } = world.crew.sim
+  const { cluster } = world.installation.sim
   for (const node of cluster.nodes) if (names.includes(node.name)) cutPower(cluster, node)
   await world.settle()
   const survivor = cluster.nodes.find(({ name }) => !names.includes(name))!

@@ -1,16 +1,16 @@
-import { type Chat, type Crew, until } from '../fixtures/test-installation.ts'
+import { type Chat, type TestInstallation, until } from '../fixtures/test-installation.ts'
 
 /** Jobs for real processes: each creates a VM, and has a channel of the VM's name. */
 export class Workload {
-  readonly #crew: Crew
+  readonly #installation: TestInstallation
   readonly #names: string[] = []
   /** The name of the VM in each change that Proxmox has received. */
   readonly #received: string[] = []
   #answering = Promise.resolve()
 
-  constructor(crew: Crew) {
-    this.#crew = crew
-    crew.sim.cluster.intercept = async ({ method, params }, carryOut) => {
+  constructor(installation: TestInstallation) {
+    this.#installation = installation
+    installation.sim.cluster.intercept = async ({ method, params }, carryOut) => {
       if (method === 'GET') return carryOut()
       this.#received.push(String(params.name))
       const reply = await carryOut()
@@ -44,7 +44,7 @@ export class Workload {
 
   /** Waits for the end of all jobs. Each must have one request, one VM and one card that says so. */
   async findFailures(chat: Chat): Promise<string[]> {
-    const { guests } = this.#crew.sim.cluster.nodes[0]!.config
+    const { guests } = this.#installation.sim.cluster.nodes[0]!.config
     const statesOf = async (name: string) =>
       (await chat.messages(name)).filter(({ author }) => author === 'quorum').map(({ message }) => message.state)
     const check = async (name: string) => {

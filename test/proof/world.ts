@@ -11,7 +11,7 @@ import { RightsBoard } from '../../src/features/doctor/rights-board.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import type { InterceptedCall, Reply } from '../../src/simulator/router.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
-import { type Chat, Crew, type Listed, until } from '../fixtures/test-installation.ts'
+import { type Chat, type Listed, TestInstallation, until } from '../fixtures/test-installation.ts'
 import { withoutRandom } from './cluster-state.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 
@@ -35,7 +35,7 @@ export interface Effect {
 
 /** One installation with its cluster: Redis, a bot in this process, and one worker process after the other. */
 export class World {
-  readonly crew: Crew
+  readonly installation: TestInstallation
   readonly redis: Redis
   readonly effects: Effect[] = []
   /** Errors that the product did not expect. */
@@ -60,16 +60,16 @@ export class World {
   #isOpen = true
   #isPaused = false
 
-  private constructor(crew: Crew, settings: object) {
-    this.crew = crew
-    this.redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  private constructor(installation: TestInstallation, settings: object) {
+    this.installation = installation
+    this.redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
     this.#settings = settings
-    const { endpoints, token, ca } = crew.sim
+    const { endpoints, token, ca } = installation.sim
     const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
-    const installation = { redis: this.redis, prefix, seal: crew.seal, now: Date.now }
-    this.#volumeLists = answerVolumeLists(installation, { get: () => proxmox }, () => {})
+    const redisAccess = { redis: this.redis, prefix, seal: installation.seal, now: Date.now }
+    this.#volumeLists = answerVolumeLists(redisAccess, { get: () => proxmox }, () => {})
     this.#rootChecks = answerRootChecks(
-      installation,
+      redisAccess,
       async () => [],
       () => {},
     )
@@ -77,25 +77,25 @@ export class World {
 
   static async open(
     options: SimOptions = {},
-    prepare: (crew: Crew) => Promise<void> = async () => {},
+    prepare: (installation: TestInstallation) => Promise<void> = async () => {},
     settings: object = {},
   ) {
-    const crew = await Crew.start({ ...options, speed: 0 })
-    crew.isLab = true
-    const world = new World(crew, { ...settingsOf(crew), ...settings })
+    const installation = await TestInstallation.start({ ...options, speed: 0 })
+    installation.isLab = true
+    const world = new World(installation, { ...settingsOf(installation), ...settings })
     void world.#tick()
-    await prepare(crew)
-    crew.sim.cluster.intercept = (call, carryOut) => world.#intercept(call, carryOut)
-    world.bot = await crew.bot(prefix, world.#settings)
+    await prepare(installation)
+    installation.sim.cluster.intercept = (call, carryOut) => world.#intercept(call, carryOut)
+    world.bot = await installation.bot(prefix, world.#settings)
     // Orders are planned before the first worker starts, which has root's password.
-    await new RightsBoard(world.redis, prefix, crew.seal).post('main', 'root', true)
+    await new RightsBoard(world.redis, prefix, installation.seal).post('main', 'root', true)
     return world
   }
 
   /** Time passes only as fast as this machine can follow, however busy it is. */
   async #tick(): Promise<void> {
     while (this.#isOpen) {
-      if (!this.#isPaused) await this.crew.sim.cluster.clock.advance(1)
+      if (!this.#isPaused) await this.installation.sim.cluster.clock.advance(1)
       await new Promise((resolve) => setTimeout(resolve, secondMs))
     }
   }
@@ -112,8 +112,8 @@ export class World {
   }
 
   async startWorker(): Promise<void> {
-    const { clock } = this.crew.sim.cluster
-    const env = { ...(await this.crew.environment(prefix, this.#settings)), ...this.workerEnv }
+    const { clock } = this.installation.sim.cluster
+    const env = { ...(await this.installation.environment(prefix, this.#settings)), ...this.workerEnv }
     const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(env.REDIS_URL!) }
     const aheadMs = Date.now() - clock.now() * 1000
     this.#worker = await startWorkerProcess({
@@ -160,8 +160,8 @@ export class World {
     this.#isPaused = true
     // The bot was not killed: without its lock it would handle a click a second time.
     await until(async () => (await this.redis.llen(`${prefix}:inbox:active`)) === 0, 'the inbox')
-    await this.crew.lapse(prefix)
-    await this.crew.sim.cluster.clock.advance(takeover.lockDuration / 1000)
+    await this.installation.lapse(prefix)
+    await this.installation.sim.cluster.clock.advance(takeover.lockDuration / 1000)
     await this.startWorker()
     this.#isPaused = false
   }
@@ -174,7 +174,7 @@ export class World {
   }
 
   /** Lets HA and the nodes come to rest. */
-  settle = () => this.crew.sim.cluster.clock.sleep(settleSeconds)
+  settle = () => this.installation.sim.cluster.clock.sleep(settleSeconds)
 
   /** Types a line and takes every decision that its card asks for. Resolves with the card once it has a job, a form or an end. */
   async order(line: string): Promise<Listed> {
@@ -208,7 +208,7 @@ export class World {
   /** The name of the worker that runs the job of a card; undefined for a card without a job. */
   async workerOf({ message: { job } }: Listed): Promise<string | undefined> {
     if (job === undefined) return undefined
-    const runs = new Runs(this.redis, prefix, this.crew.seal)
+    const runs = new Runs(this.redis, prefix, this.installation.seal)
     // The card is shown before the job is stored.
     return (await until(() => runs.record(job), `the record of ${job}`)).worker
   }
@@ -236,14 +236,14 @@ export class World {
     await this.#volumeLists.close()
     await this.#rootChecks.close()
     this.redis.disconnect()
-    await this.crew.close()
+    await this.installation.close()
   }
 }
 
 const isFinal = ({ state }: Message): boolean => ['ok', 'warning', 'failed', 'refused', 'info'].includes(state)
 
 /** The configuration of an installation that may do everything, and that manages all hosts of the simulator. */
-function settingsOf({ sim, folder }: Crew): object {
+function settingsOf({ sim, folder }: TestInstallation): object {
   const root = { password: sim.root.password }
   const tokens = { read: sim.readToken, act: sim.token, access: sim.accessToken }
   const tls = { ca: `${folder}/ca.pem` }

@@ -5,23 +5,23 @@ import { createProxmox } from '../../src/proxmox/client.ts'
 import { CertificateMismatch, type Unreachable } from '../../src/proxmox/errors.ts'
 import { KnownNodes } from '../../src/proxmox/known-nodes.ts'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
-import { Crew, ownAddresses, until } from '../fixtures/test-installation.ts'
+import { ownAddresses, TestInstallation, until } from '../fixtures/test-installation.ts'
 import { failureOf } from './server.ts'
 
 const addresses = ownAddresses()
 
 /** As the configuration is after `cluster create`. */
 describe.skipIf(addresses === undefined)('with pve1 as the only endpoint', () => {
-  let crew: Crew
+  let installation: TestInstallation
   beforeAll(async () => {
-    crew = await Crew.start({ speed: 10, ...addresses })
+    installation = await TestInstallation.start({ speed: 10, ...addresses })
   })
-  afterAll(() => crew.close())
+  afterAll(() => installation.close())
 
-  const pve1 = () => crew.sim.cluster.nodes[0]!
+  const pve1 = () => installation.sim.cluster.nodes[0]!
 
   test('the bot sees the cluster while pve1 is off, also after a restart', async () => {
-    const { endpoints, fingerprints, readToken } = crew.sim
+    const { endpoints, fingerprints, readToken } = installation.sim
     const cluster = {
       name: 'main',
       endpoints: [endpoints[0]],
@@ -29,10 +29,10 @@ describe.skipIf(addresses === undefined)('with pve1 as the only endpoint', () =>
       tls: { fingerprints: [fingerprints[0]] },
     }
     const hostList = async () => {
-      const bot = await crew.bot('one-endpoint', { clusters: [cluster] })
-      const file = join(crew.folder, 'nodes', 'main.json')
+      const bot = await installation.bot('one-endpoint', { clusters: [cluster] })
+      const file = join(installation.folder, 'nodes', 'main.json')
       await until(async () => existsSync(file) && readFileSync(file, 'utf8').includes('pve3'), 'the nodes to be known')
-      cutPower(crew.sim.cluster, pve1())
+      cutPower(installation.sim.cluster, pve1())
       const asked = await bot.say('viewer', 'node list')
       const { message } = await bot.card(({ table }) => table !== undefined, `an answer to ${asked}`)
       await bot.close()
@@ -40,11 +40,11 @@ describe.skipIf(addresses === undefined)('with pve1 as the only endpoint', () =>
     }
     expect(await hostList()).toEqual(['pve1', 'pve2', 'pve3'])
     expect(await hostList()).toEqual(['pve1', 'pve2', 'pve3'])
-    powerOn(crew.sim.cluster, pve1())
+    powerOn(installation.sim.cluster, pve1())
   })
 
   test('a node that shows another certificate than a member has named gets no request', async () => {
-    const { endpoints, ca, readToken } = crew.sim
+    const { endpoints, ca, readToken } = installation.sim
     const nodes = new KnownNodes()
     const proxmox = createProxmox({
       cluster: 'main',
@@ -61,7 +61,7 @@ describe.skipIf(addresses === undefined)('with pve1 as the only endpoint', () =>
     await until(learn, 'pve1 to name the nodes')
     expect(nodes.members.map(({ origin }) => origin)).toEqual(endpoints)
     nodes.learn(nodes.members.map((member) => ({ ...member, fingerprint: `${'AB:'.repeat(31)}AB` })))
-    cutPower(crew.sim.cluster, pve1())
+    cutPower(installation.sim.cluster, pve1())
     const { attempts } = (await failureOf(proxmox.version())) as Unreachable
     const others = attempts.filter(({ endpoint }) => endpoint !== endpoints[0])
     expect(others.map(({ cause }) => cause)).toEqual([1, 2].map(() => expect.any(CertificateMismatch)))

@@ -7,7 +7,7 @@ import type { Volume } from '../../src/simulator/model/storages.ts'
 import { startRecordedSim } from '../cluster/ha/recorded-site.ts'
 import { prepareSite, TEMPLATE } from './daily-site.ts'
 import { dataOf, loadDaily, Player } from './replay.ts'
-import { isUpid, type Plot, playNext } from './story.ts'
+import { isUpid, playNext, type ReplayScript } from './story.ts'
 
 export const FAMILIES = [
   'config',
@@ -68,9 +68,9 @@ export async function playDaily(): Promise<Map<string, string[]>> {
   try {
     prepareSite(player)
     sim.cluster.clock.setSpeed(FAST)
-    const plot = plotFor(player)
+    const script = scriptFor(player)
     for (const recording of story) {
-      const differences = await playNext(player, recording, plot)
+      const differences = await playNext(player, recording, script)
       if (differences.length > 0 && !(recording.name in NOT_REPEATED))
         found.set(`${recording.seq} ${recording.name}`, differences)
     }
@@ -81,7 +81,7 @@ export async function playDaily(): Promise<Map<string, string[]>> {
   }
 }
 
-function plotFor(player: Player): Plot {
+function scriptFor(player: Player): ReplayScript {
   const { sim } = player
   const { clock } = sim.cluster
   /** A call that was not recorded, with its task. */

@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createRandom } from '../../src/simulator/random.ts'
-import { Stage } from '../commands/fixtures/harness.ts'
+import { CommandHarness } from '../commands/fixtures/harness.ts'
 import { callNode } from '../features/incidents/direct-client.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open({ speed: 0 })
-  await stage.proxmox.updateStorage('NASAccess', { nodes: 'pve1,pve2,pve3' })
+  harness = await CommandHarness.open({ speed: 0 })
+  await harness.proxmox.updateStorage('NASAccess', { nodes: 'pve1,pve2,pve3' })
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 /** The JSON of eight answers in a row. */
 async function repeat(read: () => Promise<unknown>): Promise<string[]> {
@@ -19,7 +19,7 @@ async function repeat(read: () => Promise<unknown>): Promise<string[]> {
 }
 
 async function get(path: string): Promise<Record<string, unknown>[]> {
-  const { cluster } = stage.sim
+  const { cluster } = harness.sim
   return [(await callNode(cluster, cluster.nodes[0]!, 'GET', path)).data].flat() as Record<string, unknown>[]
 }
 
@@ -47,14 +47,14 @@ test('a list that Proxmox sorts keeps its order', async () => {
 
 test('the same seed gives the same orders', async () => {
   const withSeed = (seed: number) => {
-    stage.sim.cluster.hashOrder = createRandom(seed)
+    harness.sim.cluster.hashOrder = createRandom(seed)
     return repeat(() => get('/storage'))
   }
   expect(await withSeed(5)).toEqual(await withSeed(5))
 })
 
 test('the client returns the same order at each call', async () => {
-  const { proxmox } = stage
+  const { proxmox } = harness
   const readAll = () =>
     Promise.all([
       proxmox.resources(),

@@ -8,25 +8,25 @@ import { EventLog } from '../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../src/features/watch/state.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import { cutNetwork } from '../../src/simulator/power.ts'
-import { Crew, until } from '../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { Caller } from './calls.ts'
 
 const secret = 'a-secret-of-some-length'
 const base = '/cluster/notifications'
 const encoded = (text: string) => Buffer.from(text).toString('base64')
 
-let crew: Crew
+let installation: TestInstallation
 let lab: Caller
-let bot: Awaited<ReturnType<Crew['bot']>>
+let bot: Awaited<ReturnType<TestInstallation['bot']>>
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 0 })
-  lab = new Caller(crew.sim)
-  bot = await crew.bot('hook', { http: { listen: '127.0.0.1:0', hooks: { proxmox: { secret } } } })
+  installation = await TestInstallation.start({ speed: 0 })
+  lab = new Caller(installation.sim)
+  bot = await installation.bot('hook', { http: { listen: '127.0.0.1:0', hooks: { proxmox: { secret } } } })
 })
 afterAll(async () => {
   lab.player.close()
-  await crew.close()
+  await installation.close()
 })
 
 /** As docs/guide/proxmox-webhook.md says it. */
@@ -68,7 +68,7 @@ test('the set-up of the documentation is taken, shown without its secret, and tr
 })
 
 test('a watcher that would look in ten minutes looks when Proxmox says that it fences', async () => {
-  const { sim } = crew
+  const { sim } = installation
   const { clock, nodes } = sim.cluster
   const { ha } = nodes[0]!.config
   const made = await lab.begin('POST', '/nodes/pve3/qemu', { vmid: 100, name: 'web', scsi0: 'Storage:8' })
@@ -77,7 +77,7 @@ test('a watcher that would look in ten minutes looks when Proxmox says that it f
   ha.resources.set('vm:100', { sid: 'vm:100', type: 'vm', keys: { state: 'started' } })
   await clock.advance(40)
 
-  const at = parseRedisUrl(crew.redis.url)!
+  const at = parseRedisUrl(installation.redis.url)!
   const [redis, subscriber] = [connect(at, 'queue', () => {}), connect(at, 'queue', () => {})]
   const log = new EventLog<WatchState>({
     redis,

@@ -9,7 +9,7 @@ import { cutNetwork, cutPower, healNetwork, powerOn } from '../../src/simulator/
 import type { RunningSim } from '../../src/simulator/sim.ts'
 import { addOps, startRecordedSim } from '../cluster/ha/recorded-site.ts'
 import { apiPath, dataOf, loadRecordings, type Override, Player, type Recording } from './replay.ts'
-import { isUpid, type Plot, playNext, taskOf } from './story.ts'
+import { isUpid, playNext, type ReplayScript, taskOf } from './story.ts'
 
 const OURS = /^\/(storage|nodes\/[^/]+\/(qemu|lxc|storage|vzdump|aplinfo|rrddata))(\/|$)/
 
@@ -134,7 +134,7 @@ async function race(calls: { method: string; path: string; params?: Record<strin
 }
 
 /** The clock is slower where calls must arrive while a task runs. */
-const BEFORE: Plot['before'] = {
+const BEFORE: ReplayScript['before'] = {
   '0184': () => addOps(node('pve1').config),
   '0243': () => remove(150),
   '0250': () => remove(150),
@@ -264,7 +264,7 @@ async function digestOf(vmid: number): Promise<string> {
   return (body as { data: { digest: string } }).data.digest
 }
 
-const PLOT: Plot = {
+const SCRIPT: ReplayScript = {
   before: BEFORE,
   overrides: OVERRIDES,
   rules: { volatile: VOLATILE },
@@ -281,7 +281,7 @@ describe('guests and storages answer as recorded', () => {
   for (const recording of recordings) {
     const reason = NOT_REPEATED[recording.name]
     test(`${recording.seq} ${recording.name}${reason === undefined ? '' : ' (played, not compared)'}`, async () => {
-      const differences = await playNext(player, recording, PLOT)
+      const differences = await playNext(player, recording, SCRIPT)
       if (reason === undefined && differences.length > 0) expect.fail(differences.join('\n'))
     })
   }

@@ -44,7 +44,7 @@ const steady = (lines: string[]) =>
 const linesOf = (body: unknown) =>
   steady((dataOf({ body }) as { n: number; t: string }[]).toSorted((a, b) => a.n - b.n).map(({ t }) => t))
 
-export interface Plot {
+export interface ReplayScript {
   /** Ranges of `seq` in which calls were made while a task ran. Before all other calls the tasks end. */
   meanwhile: readonly (readonly [from: string, to: string])[]
   /** What happened before the recording with this `seq` that no recorded call did. Entries are removed when they have run. */
@@ -58,31 +58,31 @@ export interface Plot {
 }
 
 /** Plays the next recording and returns the differences. */
-export async function playNext(player: Player, recording: Recording, plot: Plot): Promise<string[]> {
+export async function playNext(player: Player, recording: Recording, script: ReplayScript): Promise<string[]> {
   const { sim } = player
-  for (const seq of Object.keys(plot.before).sort()) {
+  for (const seq of Object.keys(script.before).sort()) {
     if (seq > recording.seq) break
-    const happen = plot.before[seq]
-    delete plot.before[seq]
+    const happen = script.before[seq]
+    delete script.before[seq]
     await happen?.()
   }
   const task = taskOf(recording)
-  if (task) return compareTask(player, recording, task, plot)
+  if (task) return compareTask(player, recording, task, script)
   const isOpen = () => sim.cluster.nodes.some(({ tasks }) => tasks.some(({ endtime }) => endtime === undefined))
-  if (!plot.meanwhile.some(([from, to]) => recording.seq >= from && recording.seq <= to)) {
+  if (!script.meanwhile.some(([from, to]) => recording.seq >= from && recording.seq <= to)) {
     while (isOpen()) await sim.cluster.clock.sleep(0.5)
   }
   if (/\/rrddata$/.test(recording.path) && recording.status === 200) return compareRrdData(player, recording)
-  const override = await plot.overrides?.[recording.name]?.()
-  const [, more] = plot.rulesFor?.find(([path]) => path.test(recording.path)) ?? []
-  return player.play(recording, { rules: { ...plot.rules, ...more }, ...(override && { override }) })
+  const override = await script.overrides?.[recording.name]?.()
+  const [, more] = script.rulesFor?.find(([path]) => path.test(recording.path)) ?? []
+  return player.play(recording, { rules: { ...script.rules, ...more }, ...(override && { override }) })
 }
 
 async function compareTask(
   player: Player,
   recording: Recording,
   { upid, part }: { upid: string; part: string | undefined },
-  { isRunning }: Plot,
+  { isRunning }: ReplayScript,
 ): Promise<string[]> {
   if (!player.ourNames.has(upid)) return [`its task was never started: ${upid}`]
   if (!isRunning?.test(recording.name)) await player.untilTaskEnds(upid)

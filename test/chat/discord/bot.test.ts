@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import { inProcessBot } from '../slack/installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let discord: DiscordStandIn
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 4 })
+  installation = await TestInstallation.start({ speed: 4 })
   discord = await startDiscord({
     users: [
       { name: 'ana', locale: 'es-ES' },
@@ -20,7 +20,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await discord.close()
-  await crew.close()
+  await installation.close()
 })
 
 const settings = () => ({
@@ -34,8 +34,8 @@ const settings = () => ({
 const said = (part: string) => () => discord.messages('ops').find((message) => textOf(message).includes(part))
 
 test('the whole way: slash, card edited until the end, confirmation, refusal to the asker alone', async () => {
-  const bot = await crew.bot('discord', settings())
-  const worker = await crew.worker('discord', settings())
+  const bot = await installation.bot('discord', settings())
+  const worker = await installation.worker('discord', settings())
   const ana = { user: 'ana', channel: 'ops' }
 
   const { choices } = await discord.autocomplete('vm create', { iso: 'deb' }, 'iso', ana)
@@ -79,7 +79,7 @@ test('a Discord that is away when the bot starts keeps nothing else from working
   const web = { listen: '127.0.0.1:0', signIn: 'none' }
   const { chat, roles } = settings()
   const more = { chat: { ...chat, web }, roles: [...roles, { role: 'viewer', who: ['web:viewer'] }] }
-  const bot = await inProcessBot(crew, 'away', more)
+  const bot = await inProcessBot(installation, 'away', more)
   const ready = async () => (await (await fetch(`${bot.monitoring}/readyz`)).json()) as { parts: { discord: boolean } }
   expect((await ready()).parts.discord).toBe(false)
   const chatting = new Chat(bot.web!)

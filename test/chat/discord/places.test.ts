@@ -3,12 +3,12 @@ import { parse } from 'yaml'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import { inProcessBot, inProcessWorker } from '../slack/installation.ts'
 import { adapter } from './fixture.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let discord: DiscordStandIn
 let outbox: BullOutbox
 let running: { close(): unknown }[]
@@ -23,7 +23,7 @@ const shownTo = (user: string, part: string) =>
 const inOps = { user: 'eva', channel: 'ops' }
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 20 })
+  installation = await TestInstallation.start({ speed: 20 })
   discord = await startDiscord({
     users: [{ name: 'eva' }, { name: 'ana', locale: 'es-ES', takesDms: false }],
     channels: [
@@ -34,7 +34,7 @@ beforeAll(async () => {
       { name: 'textual', lacks: ['files'] },
     ],
   })
-  const { sim, folder } = crew
+  const { sim, folder } = installation
   const cluster = { tokens: { read: sim.readToken, act: sim.token }, tls: { ca: `${folder}/ca.pem` } }
   const config = {
     clusters: ['main', 'second'].map((name, i) => ({ name, endpoints: [sim.endpoints[i]], ...cluster })),
@@ -46,11 +46,11 @@ beforeAll(async () => {
     channels: [{ cluster: 'main', post: ['ops', 'forum', 'hidden', 'textual'].map(target) }],
   }
   discord.error('bulk_set_guild_application_commands', 50001)
-  const bot = await inProcessBot(crew, 'places', config)
-  const worker = await inProcessWorker(crew, 'places', config)
-  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
-  outbox = new BullOutbox(redis, 'places', crew.seal)
-  running = [worker, bot, outbox, { close: () => redis.disconnect() }, discord, crew]
+  const bot = await inProcessBot(installation, 'places', config)
+  const worker = await inProcessWorker(installation, 'places', config)
+  const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
+  outbox = new BullOutbox(redis, 'places', installation.seal)
+  running = [worker, bot, outbox, { close: () => redis.disconnect() }, discord, installation]
   await discord.until(() => discord.commands().some(({ guild_id }) => guild_id === discord.guildId))
 })
 afterEach(() => expect(discord.violations).toEqual([]))

@@ -8,32 +8,32 @@ import { Secret } from '../../../src/core/secret.ts'
 import { type Carrier, deliveryErrors, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { until } from '../../fixtures/test-installation.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { read, workspace } from './installation.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 let slack: SlackStandIn
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
   slack = await workspace()
 })
 afterAll(async () => {
-  await ground.close()
+  await testRedis.close()
   await slack.close()
 })
 
 const log = { info: () => {}, warn: () => {}, error: () => {} }
 
 function office(carrier: Carrier) {
-  const { redis, prefix, seal } = ground.plot()
+  const { redis, prefix, seal } = testRedis.newKeyspace()
   const outbox = new BullOutbox(redis, prefix, seal)
   const cards = new CardStore(redis, prefix, seal)
-  const own = ground.connection()
+  const own = testRedis.connection()
   const worker = startDelivery({ redis: own, prefix, cards, outbox, carrier, log })
-  ground.onClose(() => worker.close(true))
-  ground.onClose(() => outbox.close())
+  testRedis.onClose(() => worker.close(true))
+  testRedis.onClose(() => outbox.close())
   const put = (key: string, message: Message, order: number, more: { thread?: string; onlyTo?: string } = {}) =>
     outbox.put({ key, target: `slack:${slack.channels.ops}`, message, order, ...more })
   return { put, cards }

@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { cardWith, chatOf, inProcessWorker, read, workspace } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let worlds = 0
 let close: (() => Promise<unknown>)[] = []
@@ -12,10 +12,10 @@ const onUnhandled = (error: unknown) => unhandled.push(error)
 
 beforeAll(async () => {
   process.on('unhandledRejection', onUnhandled)
-  crew = await Crew.start({ speed: 10 })
+  installation = await TestInstallation.start({ speed: 10 })
 })
 afterAll(async () => {
-  await crew.close()
+  await installation.close()
   process.off('unhandledRejection', onUnhandled)
 })
 beforeEach(async () => {
@@ -30,10 +30,10 @@ afterEach(async () => {
 async function open(more: object = {}, withWorker = true) {
   const prefix = `dialogs${++worlds}`
   const config = chatOf(slack, more)
-  const bot = await crew.bot(prefix, config)
+  const bot = await installation.bot(prefix, config)
   close.unshift(() => bot.close())
   if (withWorker) {
-    const worker = await inProcessWorker(crew, prefix, config)
+    const worker = await inProcessWorker(installation, prefix, config)
     close.unshift(() => worker.close())
   }
   return { bot, prefix, config }

@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let worlds = 0
 let close: (() => Promise<unknown>)[] = []
@@ -12,10 +12,10 @@ const onUnhandled = (error: unknown) => unhandled.push(error)
 
 beforeAll(async () => {
   process.on('unhandledRejection', onUnhandled)
-  crew = await Crew.start({ speed: 10 })
+  installation = await TestInstallation.start({ speed: 10 })
 })
 afterAll(async () => {
-  await crew.close()
+  await installation.close()
   process.off('unhandledRejection', onUnhandled)
 })
 beforeEach(async () => {
@@ -31,12 +31,12 @@ async function open(more: object = {}) {
   const prefix = `faults${++worlds}`
   const config = chatOf(slack, more)
   const startBot = async () => {
-    const bot = await inProcessBot(crew, prefix, config)
+    const bot = await inProcessBot(installation, prefix, config)
     close.unshift(() => bot.close())
     return bot
   }
   const bot = await startBot()
-  const worker = await inProcessWorker(crew, prefix, config)
+  const worker = await inProcessWorker(installation, prefix, config)
   close.unshift(() => worker.close())
   const ready = async () => (await (await fetch(`${bot.monitoring}/readyz`)).json()) as Ready
   return { bot, startBot, ready }
@@ -183,7 +183,10 @@ describe('connections end', () => {
     await slack.until(() => count('web8') === 1 && count('web9') === 1)
     slack.outage(true)
     await until(async () => (await ready()).parts.slack === false, 'the outage to be told')
-    await until(async () => (await namesOn(crew)).filter((name) => /web[89]/.test(name)).length === 2, 'both machines')
+    await until(
+      async () => (await namesOn(installation)).filter((name) => /web[89]/.test(name)).length === 2,
+      'both machines',
+    )
     slack.outage(false)
     await done('web8')
     await done('web9')
@@ -192,7 +195,7 @@ describe('connections end', () => {
   })
 })
 
-async function namesOn({ sim }: Crew): Promise<string[]> {
+async function namesOn({ sim }: TestInstallation): Promise<string[]> {
   const reply = await fetch(`${sim.control}/api/lab`)
   return ((await reply.json()) as { guests: { name: string }[] }).guests.map(({ name }) => name)
 }

@@ -6,20 +6,20 @@ import { startIncidentUpdaters } from '../../../src/app/worker/incidents.ts'
 import { homeView } from '../../../src/chat/slack/home.ts'
 import { newState } from '../../../src/features/watch/state.ts'
 import { onRequests } from '../../bench/requests.ts'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn, viewProblems } from '../../stand-ins/slack/index.ts'
 import { worst } from '../renderings.ts'
 import { cardWith, inProcessBot, inProcessWorker, partsOf, read, workspace } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let closeBot: (() => Promise<void>) | undefined
 let botCount = 0
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 10 })
+  installation = await TestInstallation.start({ speed: 10 })
 })
-afterAll(() => crew.close())
+afterAll(() => installation.close())
 beforeEach(async () => {
   slack = await workspace()
 })
@@ -45,7 +45,7 @@ async function startBot(more: object = {}) {
     ...more,
   }
   const prefix = `home${++botCount}`
-  closeBot = (await inProcessBot(crew, prefix, config, { tempo: 20 })).close
+  closeBot = (await inProcessBot(installation, prefix, config, { tempo: 20 })).close
   return { prefix, config }
 }
 
@@ -87,7 +87,7 @@ test('a role that is limited to a pool shows neither the cluster nor its inciden
 
 test('a confirmation waits for its requester, then the approval for the other operator', async () => {
   const { prefix, config } = await startBot()
-  const worker = await inProcessWorker(crew, prefix, config)
+  const worker = await inProcessWorker(installation, prefix, config)
   onTestFinished(() => worker.close())
   await slack.slash('/pve', 'vm delete debian-12-template', { user: 'luis', channel: 'ops' })
   const card = await cardWith(slack, 'ops', 'Confirm')
@@ -113,7 +113,7 @@ test('a confirmation waits for its requester, then the approval for the other op
 
 test('an open incident has a link to its card', async () => {
   const { prefix, config } = await startBot()
-  const runtime = await openRuntime({ ...(await partsOf(crew, 'worker', prefix, config)), name: 'worker' })
+  const runtime = await openRuntime({ ...(await partsOf(installation, 'worker', prefix, config)), name: 'worker' })
   const updaters = startIncidentUpdaters(runtime, openWriters(runtime), false)
   onTestFinished(async () => {
     await Promise.all(updaters.map((updater) => updater.stop()))
@@ -135,7 +135,7 @@ test('many people at once cost Proxmox no more requests than one', async () => {
     roles: [{ role: 'viewer', who: ['luis', 'eva', 'guest'].map((name) => `slack:${slack.users[name]}`) }],
   })
   const paths: string[] = []
-  onTestFinished(onRequests(crew.sim.endpoints, ({ path }) => paths.push(path)))
+  onTestFinished(onRequests(installation.sim.endpoints, ({ path }) => paths.push(path)))
 
   await Promise.all(['luis', 'eva', 'guest'].flatMap((user) => Array.from({ length: 5 }, () => slack.openHome(user))))
   await slack.until(() => slack.calls('views.publish').filter(({ outcome }) => outcome === 'ok').length === 15)
@@ -143,9 +143,11 @@ test('many people at once cost Proxmox no more requests than one', async () => {
 })
 
 test('a cluster that cannot be read is said to be so', async () => {
-  const tokens = { read: { ...crew.sim.readToken, secret: '11111111-2222-4333-8444-555555555555' } }
+  const tokens = { read: { ...installation.sim.readToken, secret: '11111111-2222-4333-8444-555555555555' } }
   await startBot({
-    clusters: [{ name: 'main', endpoints: crew.sim.endpoints, tokens, tls: { ca: `${crew.folder}/ca.pem` } }],
+    clusters: [
+      { name: 'main', endpoints: installation.sim.endpoints, tokens, tls: { ca: `${installation.folder}/ca.pem` } },
+    ],
   })
 
   expect(read(await openHome('eva'))).toMatch(

@@ -1,24 +1,24 @@
 import { createHmac } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { manifest } from '../../../src/chat/slack/manifest.ts'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let url: string
 let close: (() => Promise<unknown>)[] = []
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 10 })
+  installation = await TestInstallation.start({ speed: 10 })
   slack = await workspace()
   const config = chatOf(slack, {}, 'http')
-  const bot = await inProcessBot(crew, 'http', config, { lab: true })
-  const worker = await inProcessWorker(crew, 'http', config)
+  const bot = await inProcessBot(installation, 'http', config, { lab: true })
+  const worker = await inProcessWorker(installation, 'http', config)
   url = `${bot.http}/slack/events`
   slack.deliverTo(url)
-  close = [() => bot.close(), () => worker.close(), () => slack.close(), () => crew.close()]
+  close = [() => bot.close(), () => worker.close(), () => slack.close(), () => installation.close()]
   // The first command loads modules and connects, which on a busy machine can outlast the time in which a modal opens.
   await slack.mention({ user: 'luis', channel: 'other', text: 'vm create' })
   await cardWith(slack, 'other', 'still needs')

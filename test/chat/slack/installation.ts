@@ -3,7 +3,7 @@ import { localMembership } from '../../../src/app/membership.ts'
 import { startWorker } from '../../../src/app/worker.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
-import type { Crew } from '../../fixtures/test-installation.ts'
+import type { TestInstallation } from '../../fixtures/test-installation.ts'
 import { type SlackStandIn, type SlackStandInOptions, startSlack, textsIn } from '../../stand-ins/slack/index.ts'
 
 /** A workspace with the people and channels of these tests. */
@@ -42,24 +42,27 @@ export function chatOf(slack: SlackStandIn, more: object = {}, how: 'socket' | '
 
 const webChat = { listen: '127.0.0.1:0', signIn: 'none' }
 
-export async function partsOf(crew: Crew, role: 'bot' | 'worker', prefix: string, more: object) {
-  const env = await crew.environment(prefix, more)
-  const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(crew.redis.url) }
+export async function partsOf(installation: TestInstallation, role: 'bot' | 'worker', prefix: string, more: object) {
+  const env = await installation.environment(prefix, more)
+  const environment = {
+    ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }),
+    redis: parseRedisUrl(installation.redis.url),
+  }
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
   return { config: loadConfig({ role, env }), environment, key, membership: localMembership(true) }
 }
 
 /** A worker in this process. */
-export const inProcessWorker = async (crew: Crew, prefix: string, more: object) =>
-  startWorker(await partsOf(crew, 'worker', prefix, more))
+export const inProcessWorker = async (installation: TestInstallation, prefix: string, more: object) =>
+  startWorker(await partsOf(installation, 'worker', prefix, more))
 
 /** A bot in this process, with the address of its own HTTP. */
 export const inProcessBot = async (
-  crew: Crew,
+  installation: TestInstallation,
   prefix: string,
   more: object,
   how: { lab?: boolean; tempo?: number } = {},
-) => startBot({ ...(await partsOf(crew, 'bot', prefix, more)), ...how })
+) => startBot({ ...(await partsOf(installation, 'bot', prefix, more)), ...how })
 
 /** What people read in a message. */
 export const read = (shown: { blocks: unknown } | undefined): string => textsIn(shown?.blocks ?? []).join(' ')

@@ -1,27 +1,27 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let bot: { close(): unknown }
 let worker: { close(): unknown }
 
-const startBot = () => inProcessBot(crew, 'messages', chatOf(slack), { tempo: 10 })
+const startBot = () => inProcessBot(installation, 'messages', chatOf(slack), { tempo: 10 })
 const toldOfEdit = (channel: string) =>
   slack.until(() => slack.ephemerals('luis').find((one) => one.channel === channel && /edited messages/.test(one.text)))
 const cardsIn = (channel: string) => slack.messages(channel).filter(({ user }) => user === slack.botUserId)
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 50 })
+  installation = await TestInstallation.start({ speed: 50 })
   slack = await workspace()
   bot = await startBot()
-  worker = await inProcessWorker(crew, 'messages', chatOf(slack))
+  worker = await inProcessWorker(installation, 'messages', chatOf(slack))
 })
 afterEach(() => expect(slack.violations).toEqual([]))
 afterAll(async () => {
-  for (const part of [worker, bot, slack, crew]) await part.close()
+  for (const part of [worker, bot, slack, installation]) await part.close()
 })
 
 test('an edited mention does not run again after a restart, and its author is told', async () => {
@@ -62,7 +62,7 @@ test('a restarted bot sends the result to the person who ordered the job if its 
   await bot.close()
   slack.archiveChannel(slack.channels.still!)
   bot = await startBot()
-  worker = await inProcessWorker(crew, 'messages', chatOf(slack))
+  worker = await inProcessWorker(installation, 'messages', chatOf(slack))
 
   expect(read(await cardWith(slack, await slack.dm('ana'), '(moved) creada'))).toContain('(moved) creada en pve')
 })

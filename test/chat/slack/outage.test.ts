@@ -3,7 +3,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
@@ -12,7 +12,7 @@ const tempo = 200
 const jobs = 30
 const incidents = 4
 const closers: (() => Promise<unknown>)[] = []
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let redis: Redis
 let outbox: BullOutbox
@@ -21,18 +21,18 @@ const onUnhandled = (error: unknown) => unhandled.push(error)
 
 beforeAll(async () => {
   process.on('unhandledRejection', onUnhandled)
-  crew = await Crew.start()
-  closers.push(() => crew.close())
+  installation = await TestInstallation.start()
+  closers.push(() => installation.close())
   slack = await workspace()
   closers.unshift(() => slack.close())
   const config = chatOf(slack)
-  const bot = await inProcessBot(crew, 'outage', config, { tempo })
+  const bot = await inProcessBot(installation, 'outage', config, { tempo })
   closers.unshift(() => bot.close())
-  const worker = await inProcessWorker(crew, 'outage', config)
+  const worker = await inProcessWorker(installation, 'outage', config)
   closers.unshift(() => worker.close())
-  redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   closers.unshift(async () => redis.disconnect())
-  outbox = new BullOutbox(redis, 'outage', crew.seal)
+  outbox = new BullOutbox(redis, 'outage', installation.seal)
   closers.unshift(() => outbox.close())
 })
 afterAll(async () => {
@@ -104,7 +104,7 @@ test('ten minutes without Slack: afterwards every card is in its final state, on
 })
 
 async function setSpeed(speed: number): Promise<void> {
-  await fetch(`${crew.sim.control}/api/lab/clock`, {
+  await fetch(`${installation.sim.control}/api/lab/clock`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ speed }),
@@ -113,7 +113,7 @@ async function setSpeed(speed: number): Promise<void> {
 
 /** How many jobs have ended well, as it is stored for when Slack is back. */
 async function ended(): Promise<number> {
-  const cards = new CardStore(redis, 'outage', crew.seal)
+  const cards = new CardStore(redis, 'outage', installation.seal)
   const keys = await redis.keys('outage:card:c-*')
   const stored = await Promise.all(keys.map((key) => cards.get(key.replace('outage:card:', ''))))
   return stored.filter((card) => card?.message.state === 'ok').length

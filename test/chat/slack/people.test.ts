@@ -2,15 +2,15 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openClients } from '../../../src/chat/slack/clients.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { Secret } from '../../../src/core/secret.ts'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 10 })
+  installation = await TestInstallation.start({ speed: 10 })
   slack = await workspace({
     users: [
       { name: 'ana', locale: 'es-EC' },
@@ -30,7 +30,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await slack.close()
-  await crew.close()
+  await installation.close()
 })
 
 const log = { info: () => {}, warn: () => {}, error: () => {} }
@@ -80,8 +80,8 @@ describe('a role by user group', () => {
         { role: 'viewer', who: ['slack:*'] },
       ],
     })
-    const bot = await inProcessBot(crew, 'groups', config)
-    const worker = await inProcessWorker(crew, 'groups', config)
+    const bot = await inProcessBot(installation, 'groups', config)
+    const worker = await inProcessWorker(installation, 'groups', config)
     await slack.slash('/pve', 'vm create name:by-group disk:8G', { user: 'luis', ...ops })
     await cardWith(slack, 'ops', '(by-group) created')
     await slack.slash('/pve', 'vm create name:never', { user: 'ana', ...ops })

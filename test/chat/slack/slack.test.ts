@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { type SlackStandIn, startSlack, textsIn } from '../../stand-ins/slack/index.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 4 })
+  installation = await TestInstallation.start({ speed: 4 })
   slack = await startSlack({
     users: [
       { name: 'ana', locale: 'es-EC' },
@@ -18,7 +18,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await slack.close()
-  await crew.close()
+  await installation.close()
 })
 
 const chat = () => ({
@@ -30,8 +30,8 @@ const chat = () => ({
 })
 
 test('a slash command makes a machine: acknowledged at once, one message edited until done, in the speaker’s language', async () => {
-  const bot = await crew.bot('slack', chat())
-  const worker = await crew.worker('slack', chat())
+  const bot = await installation.bot('slack', chat())
+  const worker = await installation.worker('slack', chat())
   const { ack, elapsedMs } = await slack.slash(
     '/pve',
     'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:8G',

@@ -2,11 +2,11 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let running: { close(): unknown }[]
 let directMessages: string
@@ -16,15 +16,15 @@ const shownAlone = (part: string) =>
   slack.until(() => slack.ephemerals('luis').findLast((one) => read(one).includes(part)))
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 20 })
+  installation = await TestInstallation.start({ speed: 20 })
   slack = await workspace({
     channels: [{ name: 'ops' }, { name: 'public', hasBot: false }, { name: 'private', isPrivate: true, hasBot: false }],
   })
   const config = chatOf(slack, {
     roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`, `slack:${slack.users.ana}`] }],
   })
-  const bot = await inProcessBot(crew, 'uninvited', config, { tempo: 10 })
-  running = [await inProcessWorker(crew, 'uninvited', config), bot, slack, crew]
+  const bot = await inProcessBot(installation, 'uninvited', config, { tempo: 10 })
+  running = [await inProcessWorker(installation, 'uninvited', config), bot, slack, installation]
   directMessages = await slack.dm('luis')
   for (const name of ['web1', 'db1']) {
     await type(`vm create name:${name} disk:1G`, 'ops')
@@ -89,8 +89,8 @@ test('in a public channel without the bot, the text in place of a file says how 
 })
 
 test('an alert for a channel without the bot reaches the admins', async () => {
-  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
-  const outbox = new BullOutbox(redis, 'uninvited', crew.seal)
+  const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
+  const outbox = new BullOutbox(redis, 'uninvited', installation.seal)
   running.unshift(outbox, { close: () => redis.disconnect() })
   const message = { title: 'Node pve1 offline', state: 'failed' } as const
   await outbox.put({ key: 'alert', target: `slack:${slack.channels.private}`, message, order: 1 })

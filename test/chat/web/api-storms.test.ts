@@ -1,17 +1,17 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { listenTo } from '../../fixtures/event-stream.ts'
-import { type Chat, Crew } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation } from '../../fixtures/test-installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let bot: Chat
 
 beforeAll(async () => {
-  crew = await Crew.start()
-  bot = await crew.bot('storm')
+  installation = await TestInstallation.start()
+  bot = await installation.bot('storm')
 })
 
-afterAll(() => crew.close())
+afterAll(() => installation.close())
 
 /** Whatever was sent: an answer that says what, and never that we broke. */
 async function isTold(reply: Response): Promise<void> {
@@ -102,7 +102,7 @@ test('while Redis is away everything is told so within seconds, and the stream g
   await bot.say('viewer', 'before', 'storms-end')
   await stream.hears('before')
   const card = await bot.card(() => true, 'an answer', 'storms-end')
-  await crew.redis.kill9()
+  await installation.redis.kill9()
   const asked = [
     () => bot.post('/api/messages', { user: 'viewer', channel: 'storms-end', text: 'lost' }),
     () => bot.post('/api/actions', { user: 'viewer', messageId: card.id, actionId: 'log' }),
@@ -114,7 +114,7 @@ test('while Redis is away everything is told so within seconds, and the stream g
     expect(reply.status).toBe(503)
     expect(await reply.json()).toMatchObject({ error: { code: 'redis-gone', hint: expect.stringMatching(/\S/) } })
   }
-  await crew.redis.restart()
+  await installation.redis.restart()
   const said = async () =>
     (await bot.post('/api/messages', { user: 'viewer', channel: 'storms-end', text: 'after' })).status
   await expect.poll(said, { timeout: 10_000 }).toBe(202)

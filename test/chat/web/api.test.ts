@@ -4,19 +4,19 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
-import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let bot: Chat
 
 beforeAll(async () => {
-  crew = await Crew.start()
-  bot = await crew.bot('api')
+  installation = await TestInstallation.start()
+  bot = await installation.bot('api')
 })
 
-afterAll(() => crew.close())
+afterAll(() => installation.close())
 
-const connection = () => connect(parseRedisUrl(crew.redis.url), 'queue', () => {})
+const connection = () => connect(parseRedisUrl(installation.redis.url), 'queue', () => {})
 const get = (path: string) => fetch(bot.url + path)
 const errorOf = async (reply: Response) => ((await reply.json()) as { error: { code: string } }).error
 const complete = { code: expect.any(String), says: expect.stringMatching(/\S/), hint: expect.stringMatching(/\S/) }
@@ -108,7 +108,7 @@ describe.concurrent('messages', () => {
 
   test('are all listed, however many there are', async () => {
     const [redis, subscriber] = [connection(), connection()]
-    const log = new ChannelLog(redis, subscriber, 'api', crew.seal, Date.now)
+    const log = new ChannelLog(redis, subscriber, 'api', installation.seal, Date.now)
     const entry = (i: number) => ({
       id: `n${i}`,
       author: 'web:viewer',

@@ -6,7 +6,7 @@ import { createProxmox } from '../../../src/proxmox/client.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { barriers } from '../../fixtures/readable.ts'
-import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 
 const roles = [
@@ -15,24 +15,24 @@ const roles = [
   { role: 'viewer' as const, who: ['web:luis'], channels: ['web:ops'] },
 ]
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat
 let proxmox: ReturnType<typeof createProxmox>
 let pooledVmid: number
 
 beforeAll(async () => {
-  crew = await Crew.start({ scenario: 'ceph' })
-  const { cluster, endpoints, ca, readToken } = crew.sim
+  installation = await TestInstallation.start({ scenario: 'ceph' })
+  const { cluster, endpoints, ca, readToken } = installation.sim
   const { guests, access } = cluster.nodes[0]!.config
   pooledVmid = [...guests.keys()][0]!
   access.pools.set('web', { poolid: 'web', vmids: new Set([pooledVmid]), storages: new Set() })
   proxmox = createProxmox({ cluster: 'main', endpoints, tls: { ca }, auth: { token: readToken } })
-  chat = await crew.bot('panel', { roles, people: [{ name: 'Ana María', ids: ['web:admin'] }] })
+  chat = await installation.bot('panel', { roles, people: [{ name: 'Ana María', ids: ['web:admin'] }] })
 })
 
 afterAll(async () => {
   await proxmox.close()
-  await crew.close()
+  await installation.close()
 })
 
 async function seenBy(user: string, channel = 'general'): Promise<ClusterOverview[]> {
@@ -115,7 +115,7 @@ test('a typed line carries the name of its author', async () => {
 })
 
 test.skipIf(!hasBrowser)('the first page shows a dead node in red, its guests as unknown, and no switch', async () => {
-  const { cluster } = crew.sim
+  const { cluster } = installation.sim
   cutPower(cluster, cluster.nodes[1]!)
   await until(async () => JSON.stringify(await seenBy('admin')).includes('"offline"'), 'pve2 to be offline')
 

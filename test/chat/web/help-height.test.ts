@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { spellMessage } from '../../../src/core/spanish/spell-message.ts'
-import { catalogue, Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 import { PageFixture } from './page-fixture.ts'
 
@@ -8,16 +8,16 @@ const screenHeightPx = 700
 const topics = ['', 'vm', 'node', 'ha', 'vm create', 'vm start', 'storage add', 'drill schedule']
 
 test.skipIf(!hasBrowser)('help fits the screen of a phone in both languages', async () => {
-  const [stage, fixture, browser] = await Promise.all([Stage.open(), PageFixture.start(), startBrowser()])
+  const [harness, fixture, browser] = await Promise.all([CommandHarness.open(), PageFixture.start(), startBrowser()])
   onTestFinished(async () => {
     await browser.close()
-    await Promise.all([stage.close(), fixture.close()])
+    await Promise.all([harness.close(), fixture.close()])
   })
 
   const linesById = new Map<string, string>()
   for (const language of ['en', 'es'] as const) {
     for (const topic of topics) {
-      const card = await stage.say(`help ${topic}`, 'admin', language)
+      const card = await harness.say(`help ${topic}`, 'admin', language)
       linesById.set(fixture.say(spellMessage(card, language, catalogue)), `help ${topic} (${language})`)
     }
   }

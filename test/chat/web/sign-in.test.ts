@@ -11,14 +11,14 @@ import { Seal } from '../../../src/engine/store/seal.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
 import { ask, form } from '../../fixtures/http.ts'
 import { barriers } from '../../fixtures/readable.ts'
-import { Crew, type Listed, program, until } from '../../fixtures/test-installation.ts'
+import { type Listed, program, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { restore, takeSnapshot } from '../../proof/forgeries.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 
 const run = promisify(execFile)
 
 const publicHost = 'bot.example.org'
-const house = {
+const settings = {
   chat: { web: { listen: '127.0.0.1:0', signIn: 'link' } },
   http: { listen: '127.0.0.1:0', publicUrl: `https://${publicHost}` },
   people: [{ name: 'Ana María', ids: ['slack:U1', 'web:ana'] }],
@@ -28,25 +28,25 @@ const house = {
   ],
 }
 
-let crew: Crew
+let installation: TestInstallation
 let redis: Redis
 
 beforeAll(async () => {
-  crew = await Crew.start()
-  redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  installation = await TestInstallation.start()
+  redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
 })
 
 afterAll(async () => {
   redis.disconnect()
-  await crew.close()
+  await installation.close()
 })
 
 let count = 0
 /** A bot with links, in a world of its own. */
 async function bot(more: object = {}) {
   const prefix = `sign${++count}`
-  const running = await crew.bot(prefix, { ...house, ...more })
-  const env = await crew.environment(prefix, { ...house, ...more })
+  const running = await installation.bot(prefix, { ...settings, ...more })
+  const env = await installation.environment(prefix, { ...settings, ...more })
   await until(async () => (await ask(`${running.url}/sign-in?link=x`)).status === 404, 'the bot to reach Redis')
   const seal = new Seal(Buffer.from(env.QUORUM_KEY!, 'hex'))
   const signIn = new WebSignIn({ redis, prefix, seal, now: Date.now, random: randomBytes })
@@ -212,7 +212,7 @@ describe('a session', () => {
     await ask(`${url}/api/sign-out`, { method: 'POST', headers: { ...json, ...headers }, body: '{}' })
     for (const key of earlier.keys()) if (key.startsWith(`${prefix}:web-`)) await restore(redis, earlier, key)
 
-    const other = await crew.botProcess(prefix, house, { QUORUM_DATA: `${crew.folder}/other-host` })
+    const other = await installation.botProcess(prefix, settings, { QUORUM_DATA: `${installation.folder}/other-host` })
     expect((await ask(`${other.url}/api/me`, { headers })).status).toBe(401)
     expect((await ask(`${other.url}/sign-in`, form({ link }))).status).toBe(404)
     expect((await ask(`${other.url}/api/me`, { headers: await enter('web:ana') })).status).toBe(200)

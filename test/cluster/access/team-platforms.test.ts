@@ -5,16 +5,16 @@ import { restoreBackup, takeBackup } from '../../../src/engine/store/backup.ts'
 import { readOncallContext } from '../../../src/features/incidents/oncall/paging.ts'
 import { chainAt } from '../../../src/features/incidents/oncall/rotation.ts'
 import { cardWith, partsOf, workspace } from '../../chat/slack/installation.ts'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 
-const [crew, slack, discord] = await Promise.all([
-  Crew.start(),
+const [installation, slack, discord] = await Promise.all([
+  TestInstallation.start(),
   workspace(),
   startDiscord({ users: [{ name: 'olga' }, { name: 'pedro' }, { name: 'rosa' }], channels: [{ name: 'ops' }] }),
 ])
 afterAll(async () => {
-  await crew.close()
+  await installation.close()
   await Promise.all([slack.close(), discord.close()])
 })
 
@@ -27,13 +27,16 @@ const settings = (chat: object) => ({
 })
 
 async function openWorkerRuntime(prefix: string, chat: object) {
-  const runtime = await openRuntime({ ...(await partsOf(crew, 'worker', prefix, settings(chat))), name: 'worker' })
+  const runtime = await openRuntime({
+    ...(await partsOf(installation, 'worker', prefix, settings(chat))),
+    name: 'worker',
+  })
   onTestFinished(() => runtime.close())
   return runtime
 }
 
 test('in Slack, a mention names the person in a command, in a message, and where the app does not escape it', async () => {
-  const bot = await crew.bot('slack', settings(onSlack))
+  const bot = await installation.bot('slack', settings(onSlack))
   onTestFinished(bot.close)
   const { ana, eva } = slack.users
   const at = { user: 'luis', channel: 'ops' }
@@ -52,7 +55,7 @@ test('in Slack, a mention names the person in a command, in a message, and where
 })
 
 test('in Discord, a mention in an option names the person', async () => {
-  const bot = await crew.bot('discord', settings(onDiscord))
+  const bot = await installation.bot('discord', settings(onDiscord))
   onTestFinished(bot.close)
   const { pedro, rosa } = discord.users
   const shown = (text: string) => discord.until(() => discord.messages('ops').find((one) => textOf(one).includes(text)))
@@ -72,7 +75,7 @@ test('in Discord, a mention in an option names the person', async () => {
 })
 
 test('a running worker follows the team and the rotation, which also survive a restart and a restore', async () => {
-  const bot = await crew.bot('follow', settings({}))
+  const bot = await installation.bot('follow', settings({}))
   const worker = await openWorkerRuntime('follow', {})
   const oncall = openOncall(worker)
   const place = { channel: 'web:general', cluster: 'main' }
@@ -93,7 +96,7 @@ test('a running worker follows the team and the rotation, which also survive a r
   expect(before.plan.policy.critical[0]?.notify).toEqual(['channel', 'person'])
   expect(accountsOf(worker.config, 'rosa')).toEqual(['web:rosa'])
 
-  const location = { redis: worker.queueRedis, prefix: 'follow', dataDir: crew.folder }
+  const location = { redis: worker.queueRedis, prefix: 'follow', dataDir: installation.folder }
   const backup = await takeBackup(location)
   await say('team remove rosa', 'rosa was removed')
   expect(await worker.access.roleOf('web:rosa', place)).toBeUndefined()

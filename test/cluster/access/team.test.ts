@@ -3,35 +3,35 @@ import { buildRoster, type Member } from '../../../src/cluster/access/team-recor
 import { stillAllowed } from '../../../src/core/orders/rights.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { chainAt } from '../../../src/features/incidents/oncall/rotation.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { memoryTeam } from '../../commands/fixtures/memory-oncall.ts'
 
-const stage = await Stage.open()
-afterAll(() => stage.close())
+const harness = await CommandHarness.open()
+afterAll(() => harness.close())
 
-const { services } = stage
-const people = stage.team.people
-const configuredGrants = [...stage.grants, { role: 'admin' as const, who: ['web:boss'] }]
+const { services } = harness
+const people = harness.team.people
+const configuredGrants = [...harness.grants, { role: 'admin' as const, who: ['web:boss'] }]
 const groupsOf = async (identity: string) => (identity.startsWith('web:g-') ? ['web:*'] : [])
 
 beforeEach(() => {
-  stage.grants.splice(0, Infinity, ...configuredGrants)
-  services.team = memoryTeam({ people, roles: stage.grants, oncall: stage.oncall.plan })
-  services.access = new Access(stage.grants, people, { groupsOf }, { team: services.team })
+  harness.grants.splice(0, Infinity, ...configuredGrants)
+  services.team = memoryTeam({ people, roles: harness.grants, oncall: harness.oncall.plan })
+  services.access = new Access(harness.grants, people, { groupsOf }, { team: services.team })
   services.approvals = (of) => (of === 'access' ? 1 : 0)
   services.soloMs = undefined
 })
 
 const roleOf = (identity: string) => services.access.roleOf(identity, { channel: 'web:general', cluster: 'main' })
-const refusalOf = async (line: string, who = 'admin') => (await stage.say(line, who)).error?.code
+const refusalOf = async (line: string, who = 'admin') => (await harness.say(line, who)).error?.code
 
 async function request(line: string, who = 'admin'): Promise<string> {
-  const { key } = await stage.say(line, who)
-  await stage.click(key, 'confirm', who)
+  const { key } = await harness.say(line, who)
+  await harness.click(key, 'confirm', who)
   return key
 }
 
-const approved = async (line: string) => (await stage.click(await request(line), 'approve', 'boss')).message
+const approved = async (line: string) => (await harness.click(await request(line), 'approve', 'boss')).message
 
 describe('team add', () => {
   test.each([
@@ -42,29 +42,29 @@ describe('team add', () => {
     ['rosa', 'web:rosa', 'rosa'],
     ['@rosa', 'web:rosa', 'rosa'],
   ])('%s becomes a viewer at once', async (typed, identity, name) => {
-    expect((await stage.say(`team add ${typed}`, 'admin')).title).toBe(`${name} now has the role viewer`)
+    expect((await harness.say(`team add ${typed}`, 'admin')).title).toBe(`${name} now has the role viewer`)
     expect(await roleOf(identity)).toBe('viewer')
   })
 
   test('a higher role begins only when another admin has approved it, and the audit trail names both', async () => {
     const key = await request('team add rosa operator')
-    expect((await stage.click(key, 'approve', 'admin')).reply?.error?.code).toBe('own-approval')
-    expect((await stage.click(key, 'approve', 'rosa')).reply?.error?.code).toBe('not-allowed')
+    expect((await harness.click(key, 'approve', 'admin')).reply?.error?.code).toBe('own-approval')
+    expect((await harness.click(key, 'approve', 'rosa')).reply?.error?.code).toBe('not-allowed')
     expect(await roleOf('web:rosa')).toBeUndefined()
 
-    await stage.click(key, 'approve', 'boss')
+    await harness.click(key, 'approve', 'boss')
     expect(await roleOf('web:rosa')).toBe('operator')
-    expect((await stage.say('audit list', 'admin')).table?.rows.join('\n')).toMatch(
+    expect((await harness.say('audit list', 'admin')).table?.rows.join('\n')).toMatch(
       /admin,requested,Give rosa the role operator.*boss,approved,Give rosa the role operator/s,
     )
   })
 
   test('the only admin confirms twice where approvals.solo allows it', async () => {
-    stage.grants.pop()
+    harness.grants.pop()
     services.soloMs = 0
     const key = await request('team add rosa admin')
     expect(await roleOf('web:rosa')).toBeUndefined()
-    await stage.click(key, 'confirm', 'admin')
+    await harness.click(key, 'confirm', 'admin')
     expect(await roleOf('web:rosa')).toBe('admin')
   })
 
@@ -73,24 +73,24 @@ describe('team add', () => {
     await approved('team add rosa2 name:rosa')
     expect(await roleOf('web:rosa2')).toBe('admin')
     const key = await request('team add eva operator', 'rosa')
-    expect((await stage.click(key, 'approve', 'rosa2')).reply?.error?.code).toBe('own-approval')
+    expect((await harness.click(key, 'approve', 'rosa2')).reply?.error?.code).toBe('own-approval')
   })
 
   test("a name that nobody has approved does not make one's own account a second person", async () => {
-    await stage.say('team add <@42> name:somebody', 'admin')
+    await harness.say('team add <@42> name:somebody', 'admin')
     expect(services.access.areTwoPeople('web:ana', 'discord:42')).toBe(false)
     await approved('team add somebody operator')
     expect(services.access.areTwoPeople('web:ana', 'discord:42')).toBe(true)
   })
 
   test('an admin by a group gets no role of their own, which they could approve themselves', async () => {
-    stage.grants.push({ role: 'admin', who: ['web:*'] })
-    expect((await stage.say('team add g-rosa admin', 'admin')).title).toContain('already has the role admin')
+    harness.grants.push({ role: 'admin', who: ['web:*'] })
+    expect((await harness.say('team add g-rosa admin', 'admin')).title).toContain('already has the role admin')
   })
 
   test('without a role it leaves the present one as it is', async () => {
     await approved('team add rosa operator')
-    expect((await stage.say('team add rosa', 'admin')).title).toBe('rosa already has the role operator')
+    expect((await harness.say('team add rosa', 'admin')).title).toBe('rosa already has the role operator')
   })
 
   test.each([
@@ -107,7 +107,7 @@ describe('team add', () => {
   test.each(['team list', 'team add rosa', 'team remove rosa', 'oncall rotation ana'])(
     '%s is not for an admin of one cluster',
     async (line) => {
-      stage.grants.push({ role: 'admin', who: ['web:local'], clusters: ['main'] })
+      harness.grants.push({ role: 'admin', who: ['web:local'], clusters: ['main'] })
       expect(await refusalOf(line, 'local')).toBe('not-allowed')
     },
   )
@@ -116,14 +116,14 @@ describe('team add', () => {
 describe('team remove', () => {
   test('takes back only what the chat gave, and says where the rest is', async () => {
     await approved('team add ana admin')
-    expect((await stage.say('team remove <@U1>', 'admin')).title).toBe('ana keeps the role operator from quorum.yaml')
+    expect((await harness.say('team remove <@U1>', 'admin')).title).toBe('ana keeps the role operator from quorum.yaml')
     expect(await roleOf('web:ana')).toBe('operator')
-    expect((await stage.say('team remove ana', 'admin')).error?.hint).toContain('`roles:` in quorum.yaml')
+    expect((await harness.say('team remove ana', 'admin')).error?.hint).toContain('`roles:` in quorum.yaml')
   })
 
   test('the last admin can be neither removed nor lowered', async () => {
     await approved('team add rosa admin')
-    stage.grants.length = 0
+    harness.grants.length = 0
     expect(await refusalOf('team remove rosa', 'rosa')).toBe('last-admin')
     expect(await refusalOf('team add rosa viewer', 'rosa')).toBe('last-admin')
   })
@@ -131,16 +131,16 @@ describe('team remove', () => {
   test('of two admins who remove each other at once, one remains', async () => {
     await approved('team add rosa admin')
     await approved('team add eva admin')
-    stage.grants.length = 0
-    await Promise.all([stage.say('team remove eva', 'rosa'), stage.say('team remove rosa', 'eva')])
+    harness.grants.length = 0
+    await Promise.all([harness.say('team remove eva', 'rosa'), harness.say('team remove rosa', 'eva')])
     expect(services.team.grants).toHaveLength(1)
   })
 
   test("the person's waiting order can no longer be approved", async () => {
     await approved('team add rosa admin')
     const key = await request('team add eva admin', 'rosa')
-    await stage.say('team remove rosa', 'admin')
-    expect((await stage.click(key, 'approve', 'boss')).reply?.error?.code).toBe('not-allowed')
+    await harness.say('team remove rosa', 'admin')
+    expect((await harness.click(key, 'approve', 'boss')).reply?.error?.code).toBe('not-allowed')
     expect(await roleOf('web:eva')).toBeUndefined()
   })
 
@@ -148,18 +148,18 @@ describe('team remove', () => {
     await approved('team add rosa admin')
     services.approvals = () => 2
     const key = await request('team add eva admin')
-    await stage.click(key, 'approve', 'rosa')
-    await stage.say('team remove rosa', 'admin')
-    expect((await stage.click(key, 'approve', 'boss')).message.state).toBe('waiting')
+    await harness.click(key, 'approve', 'rosa')
+    await harness.say('team remove rosa', 'admin')
+    expect((await harness.click(key, 'approve', 'boss')).message.state).toBe('waiting')
     expect(await roleOf('web:eva')).toBeUndefined()
   })
 
   test("the person's queued job may not start", async () => {
     await approved('team add rosa operator')
-    await stage.say('vm create web9', 'rosa')
-    const check = () => stillAllowed({ ...services, proxmox: services.clusters }, stage.enqueued.at(-1)!)
+    await harness.say('vm create web9', 'rosa')
+    const check = () => stillAllowed({ ...services, proxmox: services.clusters }, harness.enqueued.at(-1)!)
     expect(await check()).toBeUndefined()
-    await stage.say('team remove rosa', 'admin')
+    await harness.say('team remove rosa', 'admin')
     expect((await check())?.code).toBe('not-allowed')
   })
 })
@@ -173,27 +173,27 @@ describe('oncall rotation', () => {
     ['operator rosa handoff:viernes 5pm', ['web:operator', 'rosa']],
   ])('%s: the first is on call at once', async (typed, expected) => {
     await approved('team add rosa operator')
-    expect((await stage.say(`oncall rotation ${typed}`, 'admin')).state).toBe('ok')
+    expect((await harness.say(`oncall rotation ${typed}`, 'admin')).state).toBe('ok')
     expect(chain()).toEqual(expected)
   })
 
   test('another handoff does not change who is on call', async () => {
-    await stage.say('oncall rotation ana operator admin', 'admin')
+    await harness.say('oncall rotation ana operator admin', 'admin')
     const before = chain()
     for (const handoff of ['tue', '"sun 23:30"', 'fri 17:00']) {
-      await stage.say(`oncall rotation handoff:${handoff}`, 'admin')
+      await harness.say(`oncall rotation handoff:${handoff}`, 'admin')
       expect(chain()).toEqual(before)
     }
     expect(services.team.oncall.rotation?.handoff).toEqual({ weekday: 5, minute: 17 * 60 })
   })
 
   test('warns of a viewer, loses a removed person, and can return to the file', async () => {
-    await stage.say('team add rosa', 'admin')
-    expect((await stage.say('oncall rotation rosa ana', 'admin')).text).toContain('team add web:rosa operator')
-    await stage.say('team remove rosa', 'admin')
+    await harness.say('team add rosa', 'admin')
+    expect((await harness.say('oncall rotation rosa ana', 'admin')).text).toContain('team add web:rosa operator')
+    await harness.say('team remove rosa', 'admin')
     expect(chain()).toEqual(['ana'])
-    await stage.say('oncall rotation reset:true', 'admin')
-    expect(services.team.oncall.rotation).toEqual(stage.oncall.plan.rotation)
+    await harness.say('oncall rotation reset:true', 'admin')
+    expect(services.team.oncall.rotation).toEqual(harness.oncall.plan.rotation)
   })
 
   test.each([
@@ -225,7 +225,7 @@ describe('when quorum.yaml changes later', () => {
   })
 
   test('its new rotation counts again', async () => {
-    const configured = { people, roles: stage.grants, oncall: stage.oncall.plan }
+    const configured = { people, roles: harness.grants, oncall: harness.oncall.plan }
     const team = memoryTeam(configured)
     const handoff = { weekday: 1, minute: 0 }
     await team.setRotation({ everyone: ['ana'], handoff }, 'web:admin')

@@ -7,18 +7,18 @@ import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { addOddBackups } from '../../../src/simulator/odd/backups.ts'
 import type { InterceptedCall } from '../../../src/simulator/router.ts'
 import { addVm, waitForTask } from '../../commands/fixtures/example-cluster.ts'
-import { type Chat, Crew, realTakeover, until } from '../../fixtures/test-installation.ts'
+import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Channel, fieldOf, guestsOf, tasksOf } from '../guests/installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat
 let proxmox: ReturnType<typeof createProxmoxWriter>
 let worker: { close(): Promise<void> }
 const afterCall: ((call: InterceptedCall) => void)[] = []
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 50 })
-  const { endpoints, token, readToken, ca, root, cluster } = crew.sim
+  installation = await TestInstallation.start({ speed: 50 })
+  const { endpoints, token, readToken, ca, root, cluster } = installation.sim
   addOddBackups(cluster)
   cluster.intercept = async (call, carryOut) => {
     const reply = await carryOut()
@@ -26,12 +26,12 @@ beforeAll(async () => {
     return reply
   }
   proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
-  const tls = { ca: `${crew.folder}/ca.pem` }
+  const tls = { ca: `${installation.folder}/ca.pem` }
   const settings = {
     clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, root }],
     roles: [{ role: 'admin', who: ['web:admin', 'web:operator'] }],
   }
-  const env = await crew.environment('backups', settings)
+  const env = await installation.environment('backups', settings)
   worker = await startWorker({
     config: loadConfig({ role: 'root-worker', env }),
     environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
@@ -40,16 +40,16 @@ beforeAll(async () => {
     root: true,
     labTime: () => cluster.clock.now() * 1000,
   })
-  chat = await crew.bot('backups', settings)
+  chat = await installation.bot('backups', settings)
 })
 
 afterAll(async () => {
   await worker.close()
   await proxmox.close()
-  await crew.close()
+  await installation.close()
 })
 
-const guest = (name: string) => guestsOf(crew).find((one) => one.name === name)!
+const guest = (name: string) => guestsOf(installation).find((one) => one.name === name)!
 const vm = (vmid: number) => ({ node: 'pve1', kind: 'qemu', vmid }) as const
 const warningsOf = ({ fields = [] }: Message) =>
   fields
@@ -201,14 +201,14 @@ describe.concurrent('restoring', { timeout: 120_000 }, () => {
     await channel.done(`backup run ${vmid}`)
     const end = channel.type(`backup verify ${vmid}`)
     const restore = await until(
-      async () => tasksOf(crew, 'qmrestore').find(({ lines }) => lines[0]?.includes(`vm/${vmid}/`)),
+      async () => tasksOf(installation, 'qmrestore').find(({ lines }) => lines[0]?.includes(`vm/${vmid}/`)),
       'the restore',
       60_000,
     )
     await chat.click('admin', (await channel.card(({ progress }) => progress?.label === step)).id, 'cancel')
     expect(fieldOf(await end, 'Left on the cluster')).toMatch(/^nothing/i)
     expect(
-      tasksOf(crew, 'qmdestroy').some(
+      tasksOf(installation, 'qmdestroy').some(
         ({ id, starttime, exitstatus }) => id === restore.id && starttime >= restore.starttime && exitstatus === 'OK',
       ),
     ).toBe(true)
@@ -218,7 +218,7 @@ describe.concurrent('restoring', { timeout: 120_000 }, () => {
     await Promise.all([530, 531].map((vmid) => addVm(proxmox, vmid, `many${vmid}`)))
     afterCall.push(({ method, path }) => {
       if (method !== 'POST' || !path.endsWith('/531/snapshot')) return
-      const task = tasksOf(crew, 'qmsnapshot').find(({ id }) => id === '531')!
+      const task = tasksOf(installation, 'qmsnapshot').find(({ id }) => id === '531')!
       task.warnings = 1
       task.lines.push('WARN: guest-fsfreeze-freeze problems', ...Array(40).fill('progress'))
     })

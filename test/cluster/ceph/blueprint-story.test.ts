@@ -2,14 +2,14 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { labBlueprints } from '../../../src/features/blueprints/blueprint-files.ts'
 import { cutPower, powerOn } from '../../../src/simulator/power.ts'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 const withinMs = 120_000
 
 test('three single hosts become a cluster whose VM on Ceph survives the loss of its node', async () => {
-  const crew = await Crew.start({ scenario: 'azuay', seed: 7, speed: 30 })
-  onTestFinished(() => crew.close())
-  const { sim, folder } = crew
+  const installation = await TestInstallation.start({ scenario: 'azuay', seed: 7, speed: 30 })
+  onTestFinished(() => installation.close())
+  const { sim, folder } = installation
   const root = { password: sim.root.password }
   const tls = { ca: `${folder}/ca.pem` }
   const settings = {
@@ -27,7 +27,10 @@ test('three single hosts become a cluster whose VM on Ceph survives the loss of 
     channels: [{ cluster: 'main', post: ['web:general'] }],
     blueprints: labBlueprints,
   }
-  const [chat] = await Promise.all([crew.bot('ceph', settings), crew.worker('ceph', settings, ['--root'])])
+  const [chat] = await Promise.all([
+    installation.bot('ceph', settings),
+    installation.worker('ceph', settings, ['--root']),
+  ])
   const shown = (text: RegExp) =>
     chat.card((message) => text.test(JSON.stringify(message)), text.source, 'general', withinMs)
 

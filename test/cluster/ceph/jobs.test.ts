@@ -16,14 +16,14 @@ afterEach(async () => {
   expect(world.faults).toEqual([])
 })
 
-const node = (i: number) => world.crew.sim.cluster.nodes[i]!
+const node = (i: number) => world.installation.sim.cluster.nodes[i]!
 const calls = () => world.effects.map(({ call }) => call.replace(/\/nodes\/|\/ceph/g, ''))
 const shown = (text: string) => until(async () => JSON.stringify(await world.messages()).includes(text), text, 60_000)
 
 async function open(disksPerNode: number) {
   world = await World.open()
-  for (const { hardware } of world.crew.sim.cluster.nodes) hardware.disks.length = 1 + disksPerNode
-  return world.crew.sim.cluster
+  for (const { hardware } of world.installation.sim.cluster.nodes) hardware.disks.length = 1 + disksPerNode
+  return world.installation.sim.cluster
 }
 
 async function openCeph(disksPerNode: number) {
@@ -80,7 +80,7 @@ test('a disk that was swapped after the approval is not wiped', async () => {
 test('without a root worker the setup shows each line to paste and continues by itself', async () => {
   const sim = await open(1)
   await world.redis.del(await world.redis.keys('proof:rights*'))
-  const { endpoints, ca, root } = world.crew.sim
+  const { endpoints, ca, root } = world.installation.sim
   const shell = createProxmoxRoot({
     cluster: 'main',
     endpoints,

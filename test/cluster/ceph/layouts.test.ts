@@ -4,22 +4,22 @@ import { insertDisk, pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addPool } from '../../../src/simulator/ceph/create.ts'
 import type { Bucket, Ceph, CephPool, CrushRule, Osd } from '../../../src/simulator/model/ceph.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 let ceph: Ceph
 beforeEach(async () => {
-  stage = await Stage.open({ scenario: 'ceph', speed: 0 })
-  const { clock } = stage.sim.cluster
+  harness = await CommandHarness.open({ scenario: 'ceph', speed: 0 })
+  const { clock } = harness.sim.cluster
   clock.pause = clock.advance
   ceph = node(1).config.ceph!
   ceph.recoveryBytesPerSecond = 1024 ** 4
 })
-afterEach(() => stage.close())
+afterEach(() => harness.close())
 
-const node = (number: number) => stage.sim.cluster.nodes[number - 1]!
-const settle = () => stage.sim.cluster.clock.advance(60)
-const say = (line: string, language = 'en') => stage.say(line, 'admin', language)
+const node = (number: number) => harness.sim.cluster.nodes[number - 1]!
+const settle = () => harness.sim.cluster.clock.advance(60)
+const say = (line: string, language = 'en') => harness.say(line, 'admin', language)
 const textOf = async (line: string) => JSON.stringify(await say(line))
 const refusalOf = async (line: string, language = 'en') => (await say(line, language)).error?.says
 
@@ -34,7 +34,7 @@ const rule = (name: string, more: Partial<CrushRule>): CrushRule => ({
 })
 
 function addPoolWith(name: string, settings: Partial<CephPool>) {
-  Object.assign(addPool(stage.sim.cluster, ceph, name, 32), settings)
+  Object.assign(addPool(harness.sim.cluster, ceph, name, 32), settings)
 }
 
 function useShelves() {
@@ -68,7 +68,7 @@ describe.each([
   })
 
   test('after a disk has failed, the status names its node and no other node may stop', async () => {
-    pullDisk(stage.sim.cluster, node(2), '/dev/sdb')
+    pullDisk(harness.sim.cluster, node(2), '/dev/sdb')
     await settle()
     expect(fieldOf(await say('ceph status'), 'OSDs down')).toContain('osd.2 (pve2)')
     expect(await refusalOf('node shutdown pve1')).toContain('degraded already')
@@ -122,12 +122,12 @@ describe('with a pool on the one SSD of each node', () => {
   })
 
   test('a spare SSD is added first', async () => {
-    insertDisk(stage.sim.cluster, node(1), '/dev/sdd')
+    insertDisk(harness.sim.cluster, node(1), '/dev/sdd')
     expect(await textOf('ceph osd replace 0')).toContain('first copies it to the new disk')
   })
 
   test('a spare hard disk does not replace the SSD', async () => {
-    insertDisk(stage.sim.cluster, node(1), '/dev/sdd').type = 'hdd'
+    insertDisk(harness.sim.cluster, node(1), '/dev/sdd').type = 'hdd'
     expect(await textOf('ceph osd replace 0')).not.toContain('/dev/sdd')
     expect((await say('ceph osd replace 0 disk:sdd')).error?.code).toBe('ceph-disk-other-class')
   })

@@ -20,13 +20,13 @@ beforeEach(async () => {
   await world.stopWorker()
   world.around = (_, proceed) => proceed()
   world.intercept = (_, carryOut) => carryOut()
-  await world.crew.sim.cluster.clock.sleep(180)
+  await world.installation.sim.cluster.clock.sleep(180)
   await setNoout(0)
 })
 afterAll(() => world.close())
 
 async function setNoout(value: number) {
-  await new Caller(world.crew.sim).call('PUT', '/cluster/ceph/flags/noout', { value })
+  await new Caller(world.installation.sim).call('PUT', '/cluster/ceph/flags/noout', { value })
   world.effects.length = 0
 }
 
@@ -74,7 +74,12 @@ test('a reboot that is cancelled while the node goes down keeps noout and the ex
   )
   expect(sent()).toEqual(['noout=1', 'reboot'])
 
-  const expectations = new Expectations({ redis: world.redis, prefix: 'proof', seal: world.crew.seal, now: () => 0 })
+  const expectations = new Expectations({
+    redis: world.redis,
+    prefix: 'proof',
+    seal: world.installation.seal,
+    now: () => 0,
+  })
   const { from, until } = (await expectations.list('main')).find(({ job }) => job === card.message.job)!
   expect(until - from).toBeGreaterThanOrEqual(900_000)
 })
@@ -86,7 +91,7 @@ test('a reboot that Proxmox refuses removes noout', async () => {
 })
 
 test('a node that does not return keeps noout, and its frozen guest can leave HA while the job waits', async () => {
-  const { cluster } = world.crew.sim
+  const { cluster } = world.installation.sim
   const node = cluster.nodes[2]!
   const failBoot = () => void (node.power === 'booting' && cutPower(cluster, node))
   cluster.listeners.add(failBoot)
@@ -94,7 +99,7 @@ test('a node that does not return keeps noout, and its frozen guest can leave HA
     cluster.listeners.delete(failBoot)
     powerOn(cluster, node)
   })
-  const proxmox = writerOf(world.crew.sim)
+  const proxmox = writerOf(world.installation.sim)
   await addVm(proxmox, 300, 'frozen', { node: 'pve3', running: true })
   await proxmox.close()
   node.config.ha.resources.set('vm:300', { sid: 'vm:300', type: 'vm', keys: { state: 'started' } })
@@ -130,7 +135,7 @@ test('a drill holds noout until redundancy is whole', async () => {
 })
 
 test('a disk that fails at the last moment stops the reboot, and noout is removed', async () => {
-  const { cluster } = world.crew.sim
+  const { cluster } = world.installation.sim
   world.intercept = async (_, carryOut) => {
     if (world.effects.length === 0) pullDisk(cluster, cluster.nodes[0]!, '/dev/sdb')
     await cluster.clock.sleep(30)

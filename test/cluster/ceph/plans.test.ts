@@ -10,18 +10,18 @@ import { installCeph } from '../../../src/simulator/ceph/install.ts'
 import { addCeph } from '../../../src/simulator/ceph/scenario.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
-let stage: Stage
-const node = (i: number) => stage.sim.cluster.nodes[i]!
-const say = (line: string, language = 'en') => stage.say(line, 'admin', language)
+let harness: CommandHarness
+const node = (i: number) => harness.sim.cluster.nodes[i]!
+const say = (line: string, language = 'en') => harness.say(line, 'admin', language)
 const textOf = async (line: string, language = 'en') => JSON.stringify(await say(line, language))
 const codeOf = async (line: string) => (await say(line)).error?.code
 
 async function open(disksPerNode: number, options: SimOptions = {}) {
-  stage = await Stage.open(options)
-  for (const { hardware } of stage.sim.cluster.nodes) hardware.disks.length = 1 + disksPerNode
-  return stage.sim.cluster
+  harness = await CommandHarness.open(options)
+  for (const { hardware } of harness.sim.cluster.nodes) hardware.disks.length = 1 + disksPerNode
+  return harness.sim.cluster
 }
 
 test('a node holds one copy, so a large node cannot make up for small ones', () => {
@@ -42,7 +42,7 @@ test.each([
 })
 
 describe('on a cluster', () => {
-  afterEach(() => stage.close())
+  afterEach(() => harness.close())
 
   test('the plan gives space, losses and memory, and recommends what fits', async () => {
     await open(1)
@@ -80,9 +80,9 @@ describe('on a cluster', () => {
     expect(JSON.stringify(card)).toContain(
       `will be lost:\\npve2: /dev/sdb (894.3 GiB, S/N ${node(1).hardware.disks[1]!.serial})`,
     )
-    const { message } = await stage.click(card.key, 'confirm', 'admin')
+    const { message } = await harness.click(card.key, 'confirm', 'admin')
     expect(message.actions?.map(({ id }) => id)).toContain('approve')
-    expect(stage.enqueued).toEqual([])
+    expect(harness.enqueued).toEqual([])
   })
 
   test('unsuited disks and wrong arguments are refused', async () => {
@@ -136,8 +136,8 @@ describe('on a cluster', () => {
 
   test('a node that the root worker does not trust is refused in the plan of a setup and of a replacement', async () => {
     const sim = await open(1)
-    stage.hasRootWorker = true
-    stage.rootProblems = [{ node: 'pve2', code: 'root-untrusted' }]
+    harness.hasRootWorker = true
+    harness.rootProblems = [{ node: 'pve2', code: 'root-untrusted' }]
     expect(await codeOf('ceph setup')).toBe('root-untrusted')
     addCeph(sim)
     expect(await codeOf('ceph osd replace 1')).toBe('root-untrusted')
@@ -163,11 +163,11 @@ describe('on a cluster', () => {
     await open(1)
     const folder = mkdtempSync(`${tmpdir()}/blueprints-`)
     onTestFinished(() => rmSync(folder, { recursive: true }))
-    stage.blueprints = folder
+    harness.blueprints = folder
     writeFileSync(`${folder}/old.yaml`, 'storage: [{ id: vms, type: ceph, release: reef }]')
     writeFileSync(`${folder}/new.yaml`, 'storage: [{ id: vms, type: ceph }]')
-    stage.hasRootWorker = true
-    stage.rootProblems = [{ node: 'pve2', code: 'root-untrusted' }]
+    harness.hasRootWorker = true
+    harness.rootProblems = [{ node: 'pve2', code: 'root-untrusted' }]
 
     expect((await say('blueprint apply old')).error?.says).toContain('It offers: squid, tentacle.')
     expect((await say('blueprint apply new')).error?.says).toMatch(/certificate.*pve2|pve2.*certificate/)
@@ -184,7 +184,7 @@ describe('on a cluster', () => {
     expect((await say('ceph plan')).title).toBe('Recommended: create the cluster first')
     const folder = mkdtempSync(`${tmpdir()}/blueprints-`)
     onTestFinished(() => rmSync(folder, { recursive: true }))
-    stage.blueprints = folder
+    harness.blueprints = folder
     writeFileSync(
       `${folder}/two.yaml`,
       'cluster: { name: c, first: pve1, join: [pve2] }\nstorage: [{ id: vms, type: ceph, disks: [pve1:sdb] }]',

@@ -2,24 +2,24 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { fillPool, pullDisk, setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 beforeEach(async () => {
-  stage = await Stage.open({ scenario: 'ceph', speed: 0 })
-  const { clock } = stage.sim.cluster
+  harness = await CommandHarness.open({ scenario: 'ceph', speed: 0 })
+  const { clock } = harness.sim.cluster
   clock.pause = clock.advance
   await advance(60)
 })
-afterEach(() => stage.close())
+afterEach(() => harness.close())
 
-const node = (number: number) => stage.sim.cluster.nodes[number - 1]!
-const advance = (seconds: number) => stage.sim.cluster.clock.advance(seconds)
-const say = (line: string) => stage.say(line, 'admin')
+const node = (number: number) => harness.sim.cluster.nodes[number - 1]!
+const advance = (seconds: number) => harness.sim.cluster.clock.advance(seconds)
+const say = (line: string) => harness.say(line, 'admin')
 
 test('a healthy Ceph shows its usage, the day on which it is full and slow disks', async () => {
   const ceph = node(1).config.ceph!
-  fillPool(stage.sim.cluster, 'vms', 0.5)
+  fillPool(harness.sim.cluster, 'vms', 0.5)
   ceph.pools.find(({ name }) => name === 'vms')!.backing.growthBytesPerDay = 10 * 2 ** 30
   ceph.osds[3]!.latencyMs = 400
   await advance(20)
@@ -32,8 +32,8 @@ test('a healthy Ceph shows its usage, the day on which it is full and slow disks
 })
 
 test('after a disk has failed, no other node is stopped and no drill runs until the data has recovered', async () => {
-  fillPool(stage.sim.cluster, 'vms', 0.1)
-  pullDisk(stage.sim.cluster, node(2), '/dev/sdb')
+  fillPool(harness.sim.cluster, 'vms', 0.1)
+  pullDisk(harness.sim.cluster, node(2), '/dev/sdb')
   await advance(60)
   for (const line of ['node reboot pve1', 'node shutdown pve3'])
     expect((await say(line)).error?.code).toBe('ceph-unsafe')
@@ -51,7 +51,7 @@ test('after a disk has failed, no other node is stopped and no drill runs until 
 })
 
 test('while an OSD is down, the size that Ceph overstates is not shown', async () => {
-  pullDisk(stage.sim.cluster, node(2), '/dev/sdb')
+  pullDisk(harness.sim.cluster, node(2), '/dev/sdb')
   await advance(60)
   expect(fieldOf(await say('ceph status'), 'Storage vms')).toMatch(/^Size and usage unknown/)
 })
@@ -62,20 +62,20 @@ test('a muted check is shown only if it decides whether a node may stop', async 
   ceph.mutedChecks = ['POOL_FULL', 'MON_DOWN']
   expect((await say('ceph status')).state).toBe('ok')
 
-  setMonitorBlocked(stage.sim.cluster, node(3), true)
+  setMonitorBlocked(harness.sim.cluster, node(3), true)
   await advance(20)
   expect(fieldOf(await say('ceph status'), 'MON_DOWN')).toContain('muted in Ceph, but counts')
 })
 
 test('a node with missing copies is not removed from the cluster', async () => {
-  cutPower(stage.sim.cluster, node(3))
+  cutPower(harness.sim.cluster, node(3))
   await advance(300)
   expect((await say('cluster remove pve3 unplugged:yes')).error?.code).toBe('leave-ceph-copies')
   expect(fieldOf(await say('ceph status'), 'OSDs down')).toBe('osd.4 (pve3), osd.5 (pve3)')
 })
 
 test('while Ceph does not answer, cards say so and no node is stopped', async () => {
-  for (const number of [2, 3]) setMonitorBlocked(stage.sim.cluster, node(number), true)
+  for (const number of [2, 3]) setMonitorBlocked(harness.sim.cluster, node(number), true)
   await advance(60)
   expect(await say('ceph status')).toMatchObject({ state: 'failed', text: expect.stringContaining('no quorum') })
   expect((await say('node reboot pve1')).error?.says).toContain('It is unknown')

@@ -5,10 +5,10 @@ import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../../src/simulator/router.ts'
 import { addVm, type VmOptions } from '../../commands/fixtures/example-cluster.ts'
-import { type Chat, Crew, realTakeover, until } from '../../fixtures/test-installation.ts'
+import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Channel, fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat
 let proxmox: ReturnType<typeof createProxmoxWriter>
 let worker: { close(): Promise<void> }
@@ -17,8 +17,8 @@ let lastVmid = 500
 const beforeChange: ((call: InterceptedCall) => unknown)[] = []
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 50 })
-  const { endpoints, token, readToken, ca, root, cluster } = crew.sim
+  installation = await TestInstallation.start({ speed: 50 })
+  const { endpoints, token, readToken, ca, root, cluster } = installation.sim
   proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
   cluster.intercept = async (call, carryOut) => {
     if (call.method !== 'GET') for (const listener of beforeChange) await listener(call)
@@ -26,7 +26,13 @@ beforeAll(async () => {
   }
   const settings = {
     clusters: [
-      { name: 'main', endpoints, tokens: { read: readToken, act: token }, tls: { ca: `${crew.folder}/ca.pem` }, root },
+      {
+        name: 'main',
+        endpoints,
+        tokens: { read: readToken, act: token },
+        tls: { ca: `${installation.folder}/ca.pem` },
+        root,
+      },
     ],
     roles: [
       { role: 'admin', who: ['web:admin'] },
@@ -35,7 +41,7 @@ beforeAll(async () => {
       { role: 'viewer', who: ['web:viewer'] },
     ],
   }
-  const env = await crew.environment('daily', settings)
+  const env = await installation.environment('daily', settings)
   worker = await startWorker({
     config: loadConfig({ role: 'root-worker', env }),
     environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
@@ -44,22 +50,22 @@ beforeAll(async () => {
     root: true,
     labTime: () => cluster.clock.now() * 1000,
   })
-  chat = await crew.bot('daily', settings)
+  chat = await installation.bot('daily', settings)
 })
 
 afterAll(async () => {
   await worker.close()
   await proxmox.close()
-  await crew.close()
+  await installation.close()
 })
 
-const guest = (name: string) => guestsOf(crew).find((one) => one.name === name)!
-const nas = () => crew.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
+const guest = (name: string) => guestsOf(installation).find((one) => one.name === name)!
+const nas = () => installation.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
 
 /** Creates the VMs of a test and returns its channel. */
 async function withVms(names: string, options: VmOptions = {}): Promise<Channel> {
   await Promise.all(names.split(' ').map((name) => addVm(proxmox, ++lastVmid, name, options)))
-  await crew.sim.cluster.clock.sleep(11)
+  await installation.sim.cluster.clock.sleep(11)
   return new Channel(chat)
 }
 
@@ -159,7 +165,7 @@ describe.concurrent('settings', { timeout: 120_000 }, () => {
   test('a pending change takes effect at the start after a crash', async () => {
     const channel = await withVms('crashed', { running: true })
     await channel.done('vm set crashed cores:3')
-    crew.sim.cluster.nodes[0]!.processes.delete(guest('crashed').vmid)
+    installation.sim.cluster.nodes[0]!.processes.delete(guest('crashed').vmid)
     await channel.done('vm start crashed')
     expect(guest('crashed').keys.cores).toBe(3)
   })
@@ -259,7 +265,7 @@ describe.concurrent('backups and migrations', { timeout: 120_000 }, () => {
   })
 
   test('a deleted VM is restored from a Proxmox Backup Server', async () => {
-    const { shared, nodes } = crew.sim.cluster
+    const { shared, nodes } = installation.sim.cluster
     shared.set('pbs:172.16.1.40:store1', { total: 2 ** 40, baseUsed: 0, volumes: [] })
     const options = { server: '172.16.1.40', datastore: 'store1' }
     nodes[0]!.config.storages.set('pbs', {
@@ -284,7 +290,7 @@ describe.concurrent('backups and migrations', { timeout: 120_000 }, () => {
 
   test('a backup job is scheduled, listed and removed', async () => {
     const channel = new Channel(chat)
-    const { backupJobs } = crew.sim.cluster.nodes[0]!.config
+    const { backupJobs } = installation.sim.cluster.nodes[0]!.config
     expect((await channel.done('backup schedule all sat 22:00 keep:4')).decisions).toEqual(['confirm', 'approve'])
     expect(backupJobs.get('quorum-1')).toMatchObject({ all: 1, schedule: 'sat 22:00', 'prune-backups': 'keep-last=4' })
     expect((await channel.type('backup schedule')).table?.rows[0]?.slice(0, 3)).toEqual([
@@ -298,7 +304,7 @@ describe.concurrent('backups and migrations', { timeout: 120_000 }, () => {
 
   test('a running VM with the CPU type host goes only to a node with the same features', async () => {
     const channel = await withVms('native', { running: true, config: { cpu: 'host', scsi0: 'Storage:1' } })
-    crew.sim.cluster.nodes[1]!.hardware.cpuFlags = 'fpu vmx'
+    installation.sim.cluster.nodes[1]!.hardware.cpuFlags = 'fpu vmx'
     expect((await channel.type('vm migrate native pve2')).error?.code).toBe('migrate-cpu')
     expect((await channel.done('vm migrate native')).title).toContain('migrated to pve3')
   })
@@ -332,7 +338,7 @@ describe.concurrent('many guests, and expiry dates', { timeout: 120_000 }, () =>
     ])
     expect(await channel.cards()).toHaveLength(1)
     const [third, fourth] = ['many3', 'many4'].map(
-      (name) => tasksOf(crew, 'qmstart').find(({ id }) => id === String(guest(name).vmid))!,
+      (name) => tasksOf(installation, 'qmstart').find(({ id }) => id === String(guest(name).vmid))!,
     )
     expect(fourth!.starttime).toBeGreaterThanOrEqual(third!.endtime!)
     await channel.done('vm unlock many2')
@@ -354,7 +360,7 @@ describe.concurrent('many guests, and expiry dates', { timeout: 120_000 }, () =>
 
   test('a role that is limited to a pool reaches no other guest by a tag', async () => {
     await withVms('inside outside', { config: { tags: 'course' } })
-    crew.sim.cluster.nodes[0]!.config.access.pools.set('class', {
+    installation.sim.cluster.nodes[0]!.config.access.pools.set('class', {
       poolid: 'class',
       vmids: new Set([guest('inside').vmid]),
       storages: new Set(),
@@ -416,8 +422,8 @@ describe('bad input', () => {
       i % 2 ? `vm create same${i} disk:1G` : `ct create same${i} alpine disk:1G start:false`,
     )
     await Promise.all(lines.map((line) => new Channel(chat).done(line)))
-    expect(guestsOf(crew).filter(({ name }) => name.startsWith('same'))).toHaveLength(20)
-    expect(tasksOf(crew, 'download').filter(({ id }) => id.startsWith('alpine'))).toHaveLength(1)
+    expect(guestsOf(installation).filter(({ name }) => name.startsWith('same'))).toHaveLength(20)
+    expect(tasksOf(installation, 'download').filter(({ id }) => id.startsWith('alpine'))).toHaveLength(1)
   })
 
   test('an ISO image vanishes after the plan', async () => {
@@ -432,12 +438,12 @@ describe('bad input', () => {
     const channel = await withVms('large', { config: { scsi0: 'Storage:2000' } })
     const backup = channel.type('backup run large')
     await channel.card(({ log = [] }) => log.some((line) => /\d+% \(.* of 2\.0 TiB\)/.test(line)))
-    crew.sim.cluster.clock.setSpeed(1)
+    installation.sim.cluster.clock.setSpeed(1)
     const other = new Channel(chat)
     expect((await other.type('vm set large cores:2')).error?.says).toContain('locked (backup)')
     expect((await other.type('vm unlock large')).error?.code).toBe('lock-in-use')
     nas().baseUsed = nas().total
-    crew.sim.cluster.clock.setSpeed(1000)
+    installation.sim.cluster.clock.setSpeed(1000)
     expect((await backup).error).toMatchObject({
       code: 'backup-write-failed',
       raw: expect.stringContaining('Broken pipe'),

@@ -1,13 +1,13 @@
 import { expect } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { type Chat, type Crew, type Listed, until } from '../../fixtures/test-installation.ts'
+import { type Chat, type Listed, type TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 export const sshKey = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKl3tUSFZv+/Z7ePgf31Tgdk6NpyVZg4ndS8HItV6/T+'
 
 export const fieldOf = ({ fields = [] }: Message, name: string) => fields.find((field) => field.name === name)?.value
 
 /** The guests of the simulated cluster as they really are. */
-export function guestsOf({ sim: { cluster } }: Crew) {
+export function guestsOf({ sim: { cluster } }: TestInstallation) {
   return [...cluster.nodes[0]!.config.guests.values()].map((config) => ({
     ...config,
     config,
@@ -16,7 +16,7 @@ export function guestsOf({ sim: { cluster } }: Crew) {
   }))
 }
 
-export const tasksOf = ({ sim }: Crew, type: string) =>
+export const tasksOf = ({ sim }: TestInstallation, type: string) =>
   sim.cluster.nodes.flatMap(({ tasks }) => tasks.filter((task) => task.type === type))
 
 /** A card that has ended. `decisions`: what it has asked for on the way. */

@@ -2,16 +2,16 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { fail } from '../../../src/simulator/fault.ts'
 import type { InterceptedCall } from '../../../src/simulator/router.ts'
-import { type Chat, Crew } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation } from '../../fixtures/test-installation.ts'
 import { Channel, fieldOf, guestsOf } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat
 /** Runs before the cluster carries out a call, and may refuse it. */
 let beforeCall: ((call: InterceptedCall) => void) | undefined
 
 const onPve1 = 'node:pve1 storage:local-lvm'
-const storage = () => crew.sim.cluster.nodes[0]!.local.get('local-lvm')!
+const storage = () => installation.sim.cluster.nodes[0]!.local.get('local-lvm')!
 const isContentList = ({ method, path }: InterceptedCall): boolean => method === 'GET' && path.endsWith('/content')
 const type = (line: string) => new Channel(chat).type(line)
 const typeAndReadLeft = async (line: string) => fieldOf(await type(line), 'Left on the cluster')
@@ -36,25 +36,25 @@ function failListsAfterChange(count: number): void {
 
 async function createVmWithUnusedDisk(name: string): Promise<void> {
   await new Channel(chat).done(`vm create ${name} ${onPve1} disk:1G`)
-  const { keys } = guestsOf(crew).find((guest) => guest.name === name)!
+  const { keys } = guestsOf(installation).find((guest) => guest.name === name)!
   keys.unused0 = String(keys.scsi0).split(',')[0]!
   delete keys.scsi0
 }
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 50 })
-  crew.sim.cluster.intercept = (call, carryOut) => {
+  installation = await TestInstallation.start({ speed: 50 })
+  installation.sim.cluster.intercept = (call, carryOut) => {
     beforeCall?.(call)
     return carryOut()
   }
-  ;[chat] = await Promise.all([crew.bot('leftovers'), crew.worker('leftovers')])
+  ;[chat] = await Promise.all([installation.bot('leftovers'), installation.worker('leftovers')])
   await new Channel(chat).done('vm create source vmid:700 node:pve1 storage:Storage disk:1G')
 })
 afterEach(() => {
   beforeCall = undefined
   storage().failsEfiDisks = false
 })
-afterAll(() => crew.close())
+afterAll(() => installation.close())
 
 test('the EFI disk of a VM that could not be created is named, with a command that would remove it', async () => {
   storage().failsEfiDisks = true

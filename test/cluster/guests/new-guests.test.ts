@@ -156,7 +156,7 @@ describe('on Proxmox VE 9.2', { timeout: 120_000 }, () => {
     failingStarts.delete(String(vmid))
     await site.chat.click('admin', failed.id, 'retry')
     await channel.card(({ state }) => state === 'ok')
-    expect(guestsOf(site.crew).filter(({ name }) => name === `again${vmid}`)).toMatchObject([
+    expect(guestsOf(site.installation).filter(({ name }) => name === `again${vmid}`)).toMatchObject([
       { vmid, process: { qmpstatus: 'running' } },
     ])
   })
@@ -168,7 +168,7 @@ describe('on Proxmox VE 9.2', { timeout: 120_000 }, () => {
       code: 'unknown-vmids',
       says: expect.stringContaining('599, x'),
     })
-    expect(tasksOf(site.crew, 'qmstart').filter(({ id }) => id === '520')).toEqual([])
+    expect(tasksOf(site.installation, 'qmstart').filter(({ id }) => id === '520')).toEqual([])
     failingStarts.add('520').add('521')
     const none = await channel.type('vm start vmids:520,521 parallel:2')
     expect(none).toMatchObject({

@@ -1,21 +1,21 @@
 /** Jobs on the guests of the scenario `odd`, from the chat to the cluster and with the read token for plans. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Chat, Crew } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation } from '../../fixtures/test-installation.ts'
 import { Channel, guestsOf } from './installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 50, scenario: 'odd' })
+  installation = await TestInstallation.start({ speed: 50, scenario: 'odd' })
   // At this speed, a node with HA guests would reset itself on a busy machine.
-  crew.sim.cluster.nodes[0]!.config.ha.resources.clear()
-  ;[chat] = await Promise.all([crew.bot('odd'), crew.worker('odd')])
+  installation.sim.cluster.nodes[0]!.config.ha.resources.clear()
+  ;[chat] = await Promise.all([installation.bot('odd'), installation.worker('odd')])
 })
-afterAll(() => crew.close())
+afterAll(() => installation.close())
 
-const guest = (name: string) => guestsOf(crew).find((one) => one.name === name)!
-const volumes = () => crew.sim.cluster.shared.get('lvm:vg_array')!.volumes.map(({ name }) => name)
+const guest = (name: string) => guestsOf(installation).find((one) => one.name === name)!
+const volumes = () => installation.sim.cluster.shared.get('lvm:vg_array')!.volumes.map(({ name }) => name)
 
 test.concurrent('a VM boots again from a disk that was detached and attached', async () => {
   const channel = new Channel(chat)
@@ -65,7 +65,7 @@ test.concurrent('a replicated VM migrates live, and is then replicated back', as
     process: { qmpstatus: 'running' },
     keys: { scsi0: 'tank:vm-301-disk-0,size=8G' },
   })
-  expect(crew.sim.cluster.nodes[0]!.config.replication!.get('301-0')!.target).toBe('pve1')
+  expect(installation.sim.cluster.nodes[0]!.config.replication!.get('301-0')!.target).toBe('pve1')
 })
 
 test.concurrent('a disk without a stated size grows by what was asked', async () => {

@@ -3,15 +3,15 @@ import { startWorker } from '../../../src/app/worker.ts'
 import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
-import { Crew, realTakeover } from '../../fixtures/test-installation.ts'
+import { realTakeover, TestInstallation } from '../../fixtures/test-installation.ts'
 import { Channel, guestsOf } from './installation.ts'
 
 export type Site = Awaited<ReturnType<typeof startSite>>
 
 /** A simulated site with a bot and a root worker in this process. `student` is an operator of the pool `class` only. */
 export async function startSite(options: SimOptions) {
-  const crew = await Crew.start({ speed: 50, ...options })
-  const { endpoints, token, readToken, ca, root, cluster, control } = crew.sim
+  const installation = await TestInstallation.start({ speed: 50, ...options })
+  const { endpoints, token, readToken, ca, root, cluster, control } = installation.sim
   const hosts = cluster.nodes.map(({ name, certificate }, i) => ({
     name,
     endpoint: endpoints[i],
@@ -21,7 +21,13 @@ export async function startSite(options: SimOptions) {
   const settings = {
     hosts,
     clusters: [
-      { name: 'main', endpoints, tokens: { read: readToken, act: token }, tls: { ca: `${crew.folder}/ca.pem` }, root },
+      {
+        name: 'main',
+        endpoints,
+        tokens: { read: readToken, act: token },
+        tls: { ca: `${installation.folder}/ca.pem` },
+        root,
+      },
     ],
     power: Object.fromEntries(hosts.map(({ name }) => [name, { webhook: `${control}/api/lab/nodes/${name}` }])),
     roles: [
@@ -29,7 +35,7 @@ export async function startSite(options: SimOptions) {
       { role: 'operator', who: ['web:student'], pools: ['class'] },
     ],
   }
-  const env = await crew.environment('site', settings)
+  const env = await installation.environment('site', settings)
   const worker = await startWorker({
     config: loadConfig({ role: 'root-worker', env }),
     environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
@@ -37,19 +43,19 @@ export async function startSite(options: SimOptions) {
     membership: localMembership(true),
     root: true,
   })
-  const chat = await crew.bot('site', settings)
+  const chat = await installation.bot('site', settings)
   const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
   return {
-    crew,
+    installation,
     chat,
     cluster,
     proxmox,
     channel: (user?: string) => new Channel(chat, user),
-    guest: (name: string) => guestsOf(crew).find((one) => one.name === name)!,
+    guest: (name: string) => guestsOf(installation).find((one) => one.name === name)!,
     async close() {
       await worker.close()
       await proxmox.close()
-      await crew.close()
+      await installation.close()
     },
   }
 }

@@ -4,7 +4,7 @@ import { languages } from '../../../src/core/language.ts'
 import { readLine } from '../../../src/core/orders/read-order.ts'
 import { assignArguments } from '../../../src/core/parsing/parse.ts'
 import { inProcessBot, inProcessWorker, read, workspace } from '../../chat/slack/installation.ts'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { type Person, playTuesday } from './tuesday.ts'
@@ -92,7 +92,7 @@ test.concurrent.for(cases)(
   { timeout: 300_000 },
   async ({ platform, language }) => {
     const users = ['ana', 'luis'].map((name) => ({ name, locale: language === 'en' ? 'en-US' : 'es-419' }))
-    const crew = await Crew.start({ speed: 50 })
+    const installation = await TestInstallation.start({ speed: 50 })
     const standIn = await (platform === 'Slack'
       ? workspace({ users })
       : startDiscord({ users, channels: [{ name: 'ops' }] }))
@@ -104,12 +104,15 @@ test.concurrent.for(cases)(
         : { discord: { token: standIn.token, guilds: [standIn.guildId], apiUrl } },
       roles: [{ role: 'operator', who: users.map(({ name }) => `${platform.toLowerCase()}:${standIn.users[name]}`) }],
     }
-    const processes = [await inProcessWorker(crew, 'tuesday', settings), await inProcessBot(crew, 'tuesday', settings)]
+    const processes = [
+      await inProcessWorker(installation, 'tuesday', settings),
+      await inProcessBot(installation, 'tuesday', settings),
+    ]
     try {
-      await playTuesday(crew, isSlack ? inSlack(standIn) : inDiscord(standIn), language)
+      await playTuesday(installation, isSlack ? inSlack(standIn) : inDiscord(standIn), language)
       expect(standIn.violations).toEqual([])
     } finally {
-      for (const running of [...processes, standIn, crew]) await running.close()
+      for (const running of [...processes, standIn, installation]) await running.close()
     }
   },
 )

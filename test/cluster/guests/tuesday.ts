@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
 import type { Language } from '../../../src/core/language.ts'
-import type { Crew } from '../../fixtures/test-installation.ts'
+import type { TestInstallation } from '../../fixtures/test-installation.ts'
 import { guestsOf, sshKey } from './installation.ts'
 
 /** A person in a chat. Both functions take the decisions that a card asks for, and resolve with its last text. */
@@ -11,11 +11,11 @@ export interface Person {
 }
 
 /** A day of a small team. After each order, the card and the cluster are checked. */
-export async function playTuesday(crew: Crew, person: Person, language: Language): Promise<void> {
+export async function playTuesday(installation: TestInstallation, person: Person, language: Language): Promise<void> {
   const pick = (en: string, es: string) => (language === 'en' ? en : es)
   const type = async (line: string, en: string, es: string) =>
     expect(await person.type(line), line).toContain(pick(en, es))
-  const guest = (name: string) => guestsOf(crew).find((one) => one.name === name)!
+  const guest = (name: string) => guestsOf(installation).find((one) => one.name === name)!
   const team = () => ['erp', 'web', 'dns'].map(guest)
 
   await type(
@@ -69,7 +69,7 @@ export async function playTuesday(crew: Crew, person: Person, language: Language
   await type('vm show web', 'Last backup', 'Último respaldo')
 
   await type('node drain pve2 local:true', '3 guests migrated, 0 left', '3 guests migrados, quedan 0')
-  expect(guestsOf(crew).filter(({ node }) => node === 'pve2')).toEqual([])
+  expect(guestsOf(installation).filter(({ node }) => node === 'pve2')).toEqual([])
 
   await type('vm start tag:lab', '3 of 3 done', '3 de 3 listos')
   expect(team().filter(({ process }) => !process)).toEqual([])

@@ -7,15 +7,15 @@ import { judgeGuest } from '../../../src/features/drills/downtime.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { waitForTask } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 const signal = new AbortController().signal
-const config = () => stage.sim.cluster.nodes[0]!.config
-const advance = (seconds: number) => stage.sim.cluster.clock.advance(seconds)
-const explain = (line: string, locale = 'en') => stage.say(`${line} --explain`, 'admin', locale)
+const config = () => harness.sim.cluster.nodes[0]!.config
+const advance = (seconds: number) => harness.sim.cluster.clock.advance(seconds)
+const explain = (line: string, locale = 'en') => harness.say(`${line} --explain`, 'admin', locale)
 const predictionFor = async (line: string, locale = 'en') =>
-  (await stage.say(line, 'admin', locale)).table?.rows.find(([guest]) => guest === 'web (vm:100)')?.slice(1)
+  (await harness.say(line, 'admin', locale)).table?.rows.find(([guest]) => guest === 'web (vm:100)')?.slice(1)
 
 async function setMaintenance(mode: 'enable' | 'disable', ...nodes: string[]): Promise<void> {
   config().ha.commands.push(...nodes.map((node) => `node-maintenance ${mode} ${node}`))
@@ -28,23 +28,23 @@ function setOption(key: string, value: string): void {
 }
 
 beforeAll(async () => {
-  stage = await Stage.open()
+  harness = await CommandHarness.open()
   const onSharedStorage = { running: true, config: { scsi0: 'Storage:1' } }
-  await stage.machine(100, 'web', onSharedStorage)
-  await stage.machine(102, 'files', { ...onSharedStorage, node: 'pve3' })
-  await stage.machine(110, 'plain', onSharedStorage)
-  await stage.machine(120, 'parked', { node: 'pve2', config: { scsi0: 'Storage:1' } })
-  await stage.machine(121, 'local', { node: 'pve2', config: { scsi0: 'local-lvm:1' } })
+  await harness.machine(100, 'web', onSharedStorage)
+  await harness.machine(102, 'files', { ...onSharedStorage, node: 'pve3' })
+  await harness.machine(110, 'plain', onSharedStorage)
+  await harness.machine(120, 'parked', { node: 'pve2', config: { scsi0: 'Storage:1' } })
+  await harness.machine(121, 'local', { node: 'pve2', config: { scsi0: 'local-lvm:1' } })
   await waitForTask(
-    stage.proxmox,
-    await stage.proxmox.backUp({ node: 'pve2', kind: 'qemu', vmid: 120 }, { storage: 'NASAccess' }),
+    harness.proxmox,
+    await harness.proxmox.backUp({ node: 'pve2', kind: 'qemu', vmid: 120 }, { storage: 'NASAccess' }),
   )
-  stage.sim.cluster.clock.setSpeed(0)
-  for (const node of stage.sim.cluster.nodes) node.repositories = { 'no-subscription': true }
-  for (const sid of ['vm:100', 'vm:102']) await stage.proxmox.createHaResource({ sid })
+  harness.sim.cluster.clock.setSpeed(0)
+  for (const node of harness.sim.cluster.nodes) node.repositories = { 'no-subscription': true }
+  for (const sid of ['vm:100', 'vm:102']) await harness.proxmox.createHaResource({ sid })
   await advance(60)
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 describe('with the idle node pve2 in maintenance mode', () => {
   beforeAll(() => setMaintenance('enable', 'pve2'))
@@ -52,7 +52,7 @@ describe('with the idle node pve2 in maintenance mode', () => {
 
   test('impact predicts the restart on pve3, and counts the vote of pve2', async () => {
     expect((await predictionFor('impact pve1'))?.[0]).toBe('restarts on pve3')
-    expect(fieldOf(await stage.say('impact pve1'), 'Quorum then')).toMatch(/^Quorate: 2 of 3 votes/)
+    expect(fieldOf(await harness.say('impact pve1'), 'Quorum then')).toMatch(/^Quorate: 2 of 3 votes/)
   })
 
   test('a drain moves the guests with and without HA to pve3', async () => {
@@ -85,9 +85,9 @@ describe('with the idle node pve2 in maintenance mode', () => {
   })
 
   test('undrain is refused, so that the guests can return later', async () => {
-    const guests = [{ sid: 'vm:100', name: 'web', seenAtSeconds: await stage.proxmox.nodeTime('pve1') }]
-    await stage.drains.save('main', { node: 'pve2', drainedAtMs: 0, guests })
-    onTestFinished(() => stage.drains.delete('main', 'pve2'))
+    const guests = [{ sid: 'vm:100', name: 'web', seenAtSeconds: await harness.proxmox.nodeTime('pve1') }]
+    await harness.drains.save('main', { node: 'pve2', drainedAtMs: 0, guests })
+    onTestFinished(() => harness.drains.delete('main', 'pve2'))
     expect((await explain('node undrain pve2')).error?.code).toBe('undrain-in-maintenance')
   })
 
@@ -109,7 +109,7 @@ describe('with the scheduler static or dynamic', () => {
 
   test('a drill accepts each of the possible nodes, and no other', async () => {
     setOption('crs', 'ha=static')
-    const { impact } = await readNodeStop(stage.proxmox, { node: 'pve1', kind: 'power' }, signal)
+    const { impact } = await readNodeStop(harness.proxmox, { node: 'pve1', kind: 'power' }, signal)
     const verdicts = ['pve2', 'pve3', 'pve4'].map((to) =>
       judgeGuest(impact.predictions[0]!, { to, downSeconds: 130 }, 240),
     )
@@ -133,7 +133,7 @@ describe('a frozen guest', () => {
 
   test('is promised no restart', async () => {
     expect(await predictionFor('impact pve1')).toEqual(['down until pve1 is back', expect.stringContaining('"freeze"')])
-    expect((await stage.say('impact pve1')).text).not.toContain('HA restarts')
+    expect((await harness.say('impact pve1')).text).not.toContain('HA restarts')
   })
 
   test('stays in a drain', async () => {
@@ -155,7 +155,7 @@ describe('with all other nodes in maintenance mode', () => {
       'down until pve1 is back',
       expect.stringContaining('node-maintenance disable pve2'),
     ])
-    expect((await stage.say('impact pve1')).text).toContain('are in maintenance mode')
+    expect((await harness.say('impact pve1')).text).toContain('are in maintenance mode')
   })
 
   test('a shutdown warns that the guests stay down', async () => {
@@ -188,16 +188,16 @@ describe('with all other nodes in maintenance mode', () => {
   })
 
   test('an incident knows that no node can take over', async () => {
-    const cache = new StartBlockerCache(stage.proxmox)
+    const cache = new StartBlockerCache(harness.proxmox)
     await cache.refresh(Date.now(), signal)
     expect(['pve1', 'pve2'].map((node) => cache.waitsForMaintenance(node))).toEqual([true, false])
   })
 })
 
 describe('on the last node, after pvecm expected 1', () => {
-  let survivor: Stage
+  let survivor: CommandHarness
   beforeAll(async () => {
-    survivor = await Stage.open()
+    survivor = await CommandHarness.open()
     const { cluster } = survivor.sim
     cluster.clock.setSpeed(0)
     for (const node of cluster.nodes.slice(1)) cutPower(cluster, node)

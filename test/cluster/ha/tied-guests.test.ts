@@ -5,17 +5,17 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { words } from '../../commands/fixtures/harness.ts'
-import { openOddStage } from '../../commands/fixtures/odd-harness.ts'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { openOddHarness } from '../../commands/fixtures/odd-harness.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { fieldOf } from '../guests/installation.ts'
 
 test('which guests can start nowhere else is still known after their node has failed', async ({ signal }) => {
-  const stage = await openOddStage()
-  onTestFinished(() => stage.close())
-  const { cluster } = stage.sim
-  const cache = new StartBlockerCache(stage.proxmox)
+  const harness = await openOddHarness()
+  onTestFinished(() => harness.close())
+  const { cluster } = harness.sim
+  const cache = new StartBlockerCache(harness.proxmox)
   await cache.refresh(Date.now(), signal)
-  stage.sim.cluster.nodes[0]!.config.guests.get(302)!.keys.scsi1 = 'Storage:vm-302-disk-1'
+  harness.sim.cluster.nodes[0]!.config.guests.get(302)!.keys.scsi1 = 'Storage:vm-302-disk-1'
   expect(cache.isTied('vm:302', 'pve1')).toBe(true)
   await cache.refresh(Date.now() + 600_000, signal)
   cutPower(cluster, cluster.nodes[0]!)
@@ -26,9 +26,9 @@ test('which guests can start nowhere else is still known after their node has fa
 })
 
 test('a restart is only promised once the configuration of the guest has been read', async ({ signal }) => {
-  const stage = await openOddStage()
-  onTestFinished(() => stage.close())
-  const cache = new StartBlockerCache(stage.proxmox)
+  const harness = await openOddHarness()
+  onTestFinished(() => harness.close())
+  const cache = new StartBlockerCache(harness.proxmox)
   const forecast = () => {
     const guests = [
       { guest: 'vm:300', haState: 'started', isStartUnverified: cache.isStartUnverified('vm:300', 'pve1') },
@@ -44,29 +44,35 @@ test('a restart is only promised once the configuration of the guest has been re
 })
 
 test('a local disk keeps a guest down after a power loss, but a migration copies it', async () => {
-  const stage = await openOddStage()
-  onTestFinished(() => stage.close())
+  const harness = await openOddHarness()
+  onTestFinished(() => harness.close())
   const rowOf = async (line: string) =>
-    (await stage.say(line)).table?.rows.find(([guest]) => guest?.includes('vm:302'))?.join()
+    (await harness.say(line)).table?.rows.find(([guest]) => guest?.includes('vm:302'))?.join()
   expect(await rowOf('impact pve1 kind:power')).toContain('stays down')
   expect(await rowOf('impact pve1 kind:migrate')).toMatch(/migrates live.*copies its scsi.*node drain pve1 local:true/)
 })
 
 test('the card of a failed node promises a restart only for the guest that can start elsewhere', async () => {
-  const crew = await Crew.start({ scenario: 'odd', speed: 0 })
-  onTestFinished(() => crew.close())
-  const { cluster } = crew.sim
+  const installation = await TestInstallation.start({ scenario: 'odd', speed: 0 })
+  onTestFinished(() => installation.close())
+  const { cluster } = installation.sim
   const { resources } = cluster.nodes[0]!.config.ha
   for (const sid of resources.keys()) if (sid !== 'vm:300' && sid !== 'vm:308') resources.delete(sid)
   await cluster.clock.advance(60)
   const paths: string[] = []
   cluster.intercept = (call, carryOut) => carryOut().finally(() => paths.push(call.path))
-  const { endpoints, readToken: read, token: act } = crew.sim
-  const main = { name: 'main', endpoints, tokens: { read, act }, tls: { ca: `${crew.folder}/ca.pem` }, poll: '250ms' }
-  const chat = await crew.both(
-    await crew.environment('tied', { clusters: [main], channels: [{ post: ['web:general'] }] }),
+  const { endpoints, readToken: read, token: act } = installation.sim
+  const main = {
+    name: 'main',
+    endpoints,
+    tokens: { read, act },
+    tls: { ca: `${installation.folder}/ca.pem` },
+    poll: '250ms',
+  }
+  const chat = await installation.both(
+    await installation.environment('tied', { clusters: [main], channels: [{ post: ['web:general'] }] }),
   )
-  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   onTestFinished(() => redis.disconnect())
   await until(async () => (await redis.exists('tied:watch:main:kept')) === 1, 'the watcher to know the cluster')
   await until(() => paths.includes('/cluster/replication'), 'the guests to be read')

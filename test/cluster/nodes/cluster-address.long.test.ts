@@ -5,13 +5,19 @@ import type { Message } from '../../../src/core/message.ts'
 import { formCluster } from '../../../src/simulator/hosts.ts'
 import type { SimNode } from '../../../src/simulator/model.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
-import { type Chat, Crew, ownAddresses, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import {
+  type Chat,
+  ownAddresses,
+  TestInstallation,
+  until,
+  type WorkerProcess,
+} from '../../fixtures/test-installation.ts'
 import { makeHostCertificate, RecordingHost } from './recording-host.ts'
 
 const stored = { cluster: 'stored-for-the-cluster', host: 'stored-for-a-host' }
 const passwordOf = (name: string): string => `entered-for-${name}`
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat
 let worker: WorkerProcess
 let settings: object
@@ -21,13 +27,14 @@ let listedHost: RecordingHost
 const simulatedRequests: string[] = []
 const usedLinks = new Set<string>()
 
-const node = (name: string): SimNode => crew.sim.cluster.nodes.find((one) => one.name === name)!
-const addressOf = (name: string): string => crew.sim.endpoints[crew.sim.cluster.nodes.indexOf(node(name))]!
+const node = (name: string): SimNode => installation.sim.cluster.nodes.find((one) => one.name === name)!
+const addressOf = (name: string): string =>
+  installation.sim.endpoints[installation.sim.cluster.nodes.indexOf(node(name))]!
 const joins = (name: string) => node(name).tasks.filter(({ type }) => type === 'clusterjoin')
 
 beforeAll(async () => {
-  crew = await Crew.start({ scenario: 'empty', speed: 200, ...ownAddresses() })
-  const { sim } = crew
+  installation = await TestInstallation.start({ scenario: 'empty', speed: 200, ...ownAddresses() })
+  const { sim } = installation
   formCluster([node('pve1')], 'office')
   for (const one of sim.cluster.nodes) one.shadow.set('root@pam', passwordOf(one.name))
   sim.cluster.intercept = (call, carryOut) => {
@@ -45,7 +52,7 @@ beforeAll(async () => {
         name: 'main',
         endpoints: [addressOf('pve1')],
         tokens: { read: sim.readToken, act: sim.token },
-        tls: { ca: `${crew.folder}/ca.pem` },
+        tls: { ca: `${installation.folder}/ca.pem` },
         root: { password: stored.cluster },
       },
     ],
@@ -59,14 +66,14 @@ beforeAll(async () => {
     roles: [...labRoles, { role: 'admin', who: ['web:second'] }],
     http: { listen, publicUrl: `http://${listen}`, monitoring: { listen: '127.0.0.1:0' } },
   }
-  chat = await crew.bot('join', settings)
-  worker = await crew.worker('join', settings, ['--root'])
+  chat = await installation.bot('join', settings)
+  worker = await installation.worker('join', settings, ['--root'])
 })
 
 afterAll(async () => {
   stranger?.close()
   listedHost?.close()
-  await crew?.close()
+  await installation?.close()
 })
 
 const offers = (action: string) => (message: Message) => message.actions?.some(({ id }) => id === action) === true
@@ -185,7 +192,7 @@ test('a host joins with two entered passwords, and takes a VM at once', async ()
 })
 
 test('after a crash during the join, a worker without --root completes it, and the host joins once', async () => {
-  const { clock } = crew.sim.cluster
+  const { clock } = installation.sim.cluster
   const id = await orderJoin(addressOf('pve3'), 'pve3')
   await enterPassword(passwordOf('pve3'), 'pve3')
   clock.setSpeed(5)
@@ -194,7 +201,7 @@ test('after a crash during the join, a worker without --root completes it, and t
 
   await worker.kill9()
   clock.setSpeed(200)
-  worker = await crew.worker('join', settings)
+  worker = await installation.worker('join', settings)
 
   expect((await endOf(id, 'pve3')).title).toContain('pve3 joined cluster office')
   expect(joins('pve3')).toHaveLength(1)

@@ -6,39 +6,40 @@ import { complete } from '../../../src/core/parsing/complete.ts'
 import type { NodeCertificate } from '../../../src/simulator/model.ts'
 import { makeAuthority } from '../../../src/simulator/pki.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
-import { catalogue, Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
 import { makeHostCertificate, RecordingHost } from './recording-host.ts'
 
-let stage: Stage
+let harness: CommandHarness
 let certificate: NodeCertificate
 let host: RecordingHost
 
 beforeAll(async () => {
-  stage = await Stage.open()
-  stage.grants.push({ role: 'admin', who: ['web:second'] })
-  stage.services.approvals = (of) => (of === 'access' ? 1 : 0)
+  harness = await CommandHarness.open()
+  harness.grants.push({ role: 'admin', who: ['web:second'] })
+  harness.services.approvals = (of) => (of === 'access' ? 1 : 0)
   certificate = await makeHostCertificate('pve4')
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 beforeEach(async () => {
-  stage.services.isSimulated = false
-  stage.enqueued.length = 0
+  harness.services.isSimulated = false
+  harness.enqueued.length = 0
   host = await RecordingHost.start(certificate)
 })
 afterEach(() => host.close())
 
-const join = (rest = '', who = 'admin', locale = 'en') => stage.say(`cluster join ${host.address} ${rest}`, who, locale)
+const join = (rest = '', who = 'admin', locale = 'en') =>
+  harness.say(`cluster join ${host.address} ${rest}`, who, locale)
 
 test('the plan shows the fingerprint, and the job waits for the approval of another admin', async () => {
   const card = await join()
   expect(fieldOf(card, `Fingerprint of ${host.address} before the join`)).toBe(certificate.fingerprint)
 
-  await stage.click(card.key, 'confirm', 'admin')
-  expect(stage.enqueued).toEqual([])
+  await harness.click(card.key, 'confirm', 'admin')
+  expect(harness.enqueued).toEqual([])
 
-  await stage.click(card.key, 'approve', 'second')
-  expect(stage.enqueued).toMatchObject([
+  await harness.click(card.key, 'approve', 'second')
+  expect(harness.enqueued).toMatchObject([
     { worker: 'cluster-join-address', payload: { fingerprint: certificate.fingerprint } },
   ])
   expect(host.requests).toEqual([])
@@ -46,13 +47,13 @@ test('the plan shows the fingerprint, and the job waits for the approval of anot
 
 test('another certificate at the approval has to be confirmed again', async () => {
   const card = await join()
-  await stage.click(card.key, 'confirm', 'admin')
+  await harness.click(card.key, 'confirm', 'admin')
   const other = await makeHostCertificate('pve4')
   host.showCertificate(other)
 
-  const { message } = await stage.click(card.key, 'approve', 'second')
+  const { message } = await harness.click(card.key, 'approve', 'second')
 
-  expect(stage.enqueued).toEqual([])
+  expect(harness.enqueued).toEqual([])
   expect(fieldOf(message, `Fingerprint of ${host.address} before the join`)).toBe(other.fingerprint)
   expect(message.actions?.map(({ id }) => id)).toContain('confirm')
 })
@@ -68,26 +69,26 @@ test.each([
 })
 
 test("an operator who sends an admin's form makes no connection", async () => {
-  const { key } = await stage.say('cluster join', 'admin')
+  const { key } = await harness.say('cluster join', 'admin')
 
-  await stage.click(key, 'form.submit', 'operator', { host: host.address })
+  await harness.click(key, 'form.submit', 'operator', { host: host.address })
 
   expect(host.connectionCount).toBe(0)
 })
 
 test('a form that is sent after its requester has lost the role makes no connection', async () => {
-  stage.grants.push({ role: 'admin', who: ['web:operator'] })
-  const { key } = await stage.say('cluster join', 'operator')
-  stage.grants.pop()
+  harness.grants.push({ role: 'admin', who: ['web:operator'] })
+  const { key } = await harness.say('cluster join', 'operator')
+  harness.grants.pop()
 
-  const { reply } = await stage.click(key, 'form.submit', 'operator', { host: host.address })
+  const { reply } = await harness.click(key, 'form.submit', 'operator', { host: host.address })
 
   expect(reply?.error?.code).toBe('not-allowed')
   expect(host.connectionCount).toBe(0)
 })
 
 test('completion makes no connection', async () => {
-  const ask = { language: 'en', proxmox: stage.proxmox, may: () => true, most: 20 } as const
+  const ask = { language: 'en', proxmox: harness.proxmox, may: () => true, most: 20 } as const
 
   await complete(`cluster join ${host.address} fingerprint:`, catalogue, ask)
 
@@ -95,7 +96,7 @@ test('completion makes no connection', async () => {
 })
 
 test('the admin of a simulated cluster reaches only its simulated hosts', async () => {
-  stage.services.isSimulated = true
+  harness.services.isSimulated = true
 
   expect((await join()).error?.code).toBe('join-not-simulated')
   expect(host.connectionCount).toBe(0)
@@ -110,7 +111,7 @@ test.each([
   'root@HOST',
   'HOST0000',
 ])('%s is refused without a connection, and no password is repeated', async (pattern) => {
-  const card = await stage.say(`cluster join ${pattern.replace('HOST', host.address)}`, 'admin')
+  const card = await harness.say(`cluster join ${pattern.replace('HOST', host.address)}`, 'admin')
 
   expect(card.error?.code).toBe('join-bad-address')
   expect(JSON.stringify(card)).not.toContain('hunter22')
@@ -146,7 +147,7 @@ test('an address where nothing answers is refused', async () => {
   const { address } = host
   host.close()
 
-  expect((await stage.say(`cluster join ${address}`, 'admin')).error?.code).toBe('join-no-answer')
+  expect((await harness.say(`cluster join ${address}`, 'admin')).error?.code).toBe('join-no-answer')
 })
 
 test('a certificate that Proxmox VE has not generated needs its fingerprint', async () => {
@@ -160,16 +161,16 @@ test('a certificate that Proxmox VE has not generated needs its fingerprint', as
 })
 
 test('a member is recognised by its certificate', async () => {
-  const { error } = await stage.say(`cluster join ${stage.sim.endpoints[1]}`, 'admin')
+  const { error } = await harness.say(`cluster join ${harness.sim.endpoints[1]}`, 'admin')
 
   expect(error).toMatchObject({ code: 'join-already-member', hint: 'node status pve2' })
 })
 
 test('an unknown name points to the address, also without any host in the configuration', async () => {
-  const hosts = stage.hosts.splice(0)
-  const { error } = await stage.say('cluster join pve4', 'admin')
-  const member = await stage.say('cluster join pve2', 'admin')
-  stage.hosts.push(...hosts)
+  const hosts = harness.hosts.splice(0)
+  const { error } = await harness.say('cluster join pve4', 'admin')
+  const member = await harness.say('cluster join pve2', 'admin')
+  harness.hosts.push(...hosts)
 
   expect(error).toMatchObject({ code: 'unknown-host', hint: 'cluster join ADDRESS' })
   expect(error?.says).toContain('Hosts in quorum.yaml: none.')

@@ -9,17 +9,17 @@ import type { Rings, SimNode } from '../../../src/simulator/model.ts'
 import { pasteLine } from '../../../src/simulator/paste.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { fieldOf, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 let root: RootAccess
 
-const host = (name: string): SimNode => stage.sim.cluster.nodes.find((node) => node.name === name)!
+const host = (name: string): SimNode => harness.sim.cluster.nodes.find((node) => node.name === name)!
 const entryOf = (name: string) => host('pve1').config.corosync?.nodes.find((node) => node.name === name)
 
 beforeEach(async () => {
-  stage = await Stage.open({ scenario: 'empty' })
-  const { sim } = stage
+  harness = await CommandHarness.open({ scenario: 'empty' })
+  const { sim } = harness
   const password = new Secret(sim.root.password)
   const hosts = sim.cluster.nodes.map(({ name, certificate }, i) => ({
     name,
@@ -36,13 +36,13 @@ beforeEach(async () => {
     Object.assign(card, { method: 'static', address, netmask: '24', cidr: `${address}/24` })
   }
 })
-afterEach(() => stage.close())
+afterEach(() => harness.close())
 
 async function confirmAndRun(line: string) {
-  const card = await stage.say(line, 'admin')
+  const card = await harness.say(line, 'admin')
   expect(card.error).toBeUndefined()
-  await stage.click(card.key, 'confirm', 'admin')
-  await runJob(stage, stage.enqueued.at(-1)!, undefined, { root } as never)
+  await harness.click(card.key, 'confirm', 'admin')
+  await runJob(harness, harness.enqueued.at(-1)!, undefined, { root } as never)
   return card
 }
 
@@ -73,13 +73,13 @@ test('a cluster with only link 1 is joined on link 1', async () => {
 test('a cluster with links 0 and 2 is joined on these, and shows their numbers', async () => {
   formClusterWith({ ring0: host('pve1').ip, ring2: '10.9.0.1' })
   await confirmAndRun('cluster join pve2 link2:10.9.0.2')
-  const { table } = await stage.say('cluster info')
+  const { table } = await harness.say('cluster info')
   expect(table?.rows[1]?.at(-1)).toBe(`link0: ${host('pve2').ip}, link2: 10.9.0.2`)
 })
 
 test('an export gives no link another number', async () => {
   formClusterWith({ ring1: '10.9.0.1', ring2: host('pve1').ip })
-  const card = await stage.say('blueprint export', 'admin')
+  const card = await harness.say('blueprint export', 'admin')
   expect(JSON.stringify(card)).toContain('link1: 10.9.0.0/24')
   expect(JSON.stringify(card)).not.toContain('link0')
   expect(fieldOf(card, 'Not included')).toContain('link2')
@@ -87,21 +87,21 @@ test('an export gives no link another number', async () => {
 
 test("links that do not fit the cluster's are refused in the plan", async () => {
   formClusterWith({ ring1: '10.9.0.1' })
-  const codeOf = async (line: string) => (await stage.say(line, 'admin')).error?.code
+  const codeOf = async (line: string) => (await harness.say(line, 'admin')).error?.code
   expect(await codeOf('cluster join pve2 link0:10.9.0.2')).toBe('join-no-such-link')
   expect(await codeOf('cluster join pve2 link1:10.8.0.2')).toBe('join-range')
   expect(await codeOf('cluster join pve2 link1:10.9.0.1')).toBe('join-address-taken')
 
-  stage.lone = await createHostMeasurer(root, { get: () => stage.proxmox })('main', ['pve3'])
+  harness.lone = await createHostMeasurer(root, { get: () => harness.proxmox })('main', ['pve3'])
   expect(await codeOf('cluster join pve3')).toBe('join-range')
 })
 
 test('no host joins while the quorum rests on lowered votes', async () => {
-  const { cluster } = stage.sim
+  const { cluster } = harness.sim
   formCluster(cluster.nodes, 'real')
   for (const name of ['pve2', 'pve3']) cutPower(cluster, host(name))
   await cluster.clock.advance(10)
   pasteLine(cluster, host('pve1'), 'pvecm expected 1')
-  stage.hosts.push({ name: 'pve4', endpoint: stage.sim.endpoints[2]! })
-  expect((await stage.say('cluster join pve4', 'admin')).error?.code).toBe('join-lowered-votes')
+  harness.hosts.push({ name: 'pve4', endpoint: harness.sim.endpoints[2]! })
+  expect((await harness.say('cluster join pve4', 'admin')).error?.code).toBe('join-lowered-votes')
 })

@@ -13,7 +13,7 @@ import { formCluster } from '../../../src/simulator/hosts.ts'
 import type { SimNode } from '../../../src/simulator/model.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { runJob } from '../../commands/fixtures/ha-harness.ts'
-import { Stage, words } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, words } from '../../commands/fixtures/harness.ts'
 import { loadRecordings } from '../../simulator/replay.ts'
 
 /** The error as people read it, after checking that it has no unfilled places. */
@@ -42,20 +42,20 @@ const withAnswers = <P extends object>(port: P, answers: Partial<P>): P =>
 
 /** A cluster of one node, and two hosts in no cluster, with root's access to all three. */
 async function openSite() {
-  const stage = await Stage.open({ scenario: 'empty', speed: 50 })
-  const { nodes } = stage.sim.cluster
+  const harness = await CommandHarness.open({ scenario: 'empty', speed: 50 })
+  const { nodes } = harness.sim.cluster
   formCluster(nodes.slice(0, 1), 'pvecluster')
-  const password = new Secret(stage.sim.root.password)
+  const password = new Secret(harness.sim.root.password)
   const hosts = nodes.map(({ name, certificate }, i) => ({
-    ...{ name, endpoint: stage.sim.endpoints[i]!, password },
+    ...{ name, endpoint: harness.sim.endpoints[i]!, password },
     tls: { fingerprints: [certificate.fingerprint] },
   }))
-  const cluster = { name: 'main', endpoints: stage.sim.endpoints, tls: hosts[0]!.tls }
+  const cluster = { name: 'main', endpoints: harness.sim.endpoints, tls: hosts[0]!.tls }
   const root = openRoot({ hosts, clusters: [cluster] } as unknown as Config)
   const host = (name: string): SimNode => nodes.find((node) => node.name === name)!
   const run = (name: string, by: RootAccess = root, more: object = {}) => {
     const job = { id: 'j-1', worker: 'cluster-join', payload: { host: name, lose: true }, node: 'pve1', since: 0 }
-    return runJob(stage, job, undefined, { root: by, ...more } as never)
+    return runJob(harness, job, undefined, { root: by, ...more } as never)
   }
   const join = (...asked: Parameters<typeof run>) => errorFrom(run(...asked))
   /** Root's access to this host, with some of its answers replaced. */
@@ -66,7 +66,7 @@ async function openSite() {
         return place.host === name ? withAnswers(real, answers(real)) : real
       },
     })
-  return { stage, host, run, join, access }
+  return { harness, host, run, join, access }
 }
 
 describe('a join', () => {
@@ -75,7 +75,7 @@ describe('a join', () => {
   beforeAll(async () => {
     site = await openSite()
   })
-  afterAll(() => site.stage.close())
+  afterAll(() => site.harness.close())
 
   const recordings = loadRecordings()
   const dataOf = (name: string) =>
@@ -182,7 +182,7 @@ describe('a join', () => {
   }
 
   /** Joins a host and cuts the power of a node as soon as the host is in the cluster's configuration. */
-  async function cutInTheMiddle({ host, join, access, stage: { sim } }: typeof site, o: Cut) {
+  async function cutInTheMiddle({ host, join, access, harness: { sim } }: typeof site, o: Cut) {
     const { joiner, victim, ...more } = o
     const isListed = () => host('pve1').config.corosync?.nodes.some(({ name }) => name === joiner)
     const by = access(joiner, (real) => ({
@@ -213,7 +213,7 @@ describe('a join', () => {
   })
 
   test('the Proxmox task fails after the vote: the node gets its certificate, or the card has the commands for it', async () => {
-    const { stage, host, join, access, run } = await openSite()
+    const { harness, host, join, access, run } = await openSite()
     host('pve2').failsJoin = true
     const locked = access('pve2', () => ({ restartService: () => Promise.reject(new Refused('root-password', {})) }))
     const error = await join('pve2', locked)
@@ -222,14 +222,14 @@ describe('a join', () => {
       hint: expect.stringContaining('pvecm updatecerts && systemctl restart pveproxy'),
     })
     expect(textsOf(error, 'es').says).toMatch(/^pve2 tiene voto en pvecluster pero/)
-    const other = await stage.say('cluster join pve3', 'admin')
+    const other = await harness.say('cluster join pve3', 'admin')
     expect(other.error).toMatchObject({ code: 'node-without-certificate', hint: 'cluster join pve2' })
-    expect((await stage.say('cluster join pve2', 'admin')).title).toContain('Complete the join of pve2')
+    expect((await harness.say('cluster join pve2', 'admin')).title).toContain('Complete the join of pve2')
     const { warnings } = await run('pve2')
     expect(warnings?.join()).toContain('wasRepaired')
     expect(host('pve2').lacksCertificate).toBeUndefined()
-    expect((await stage.say('cluster join pve2', 'admin')).title).toBe('pve2 is already a member of pvecluster')
-    await stage.close()
+    expect((await harness.say('cluster join pve2', 'admin')).title).toBe('pve2 is already a member of pvecluster')
+    await harness.close()
   })
 
   test('the member loses power during the join: the card says that no member has seen the vote', async () => {
@@ -237,23 +237,23 @@ describe('a join', () => {
     // One look is enough, since each request to the dead member waits for its timeout.
     const until = async (look: () => Promise<unknown>) => void (await look())
     const error = await cutInTheMiddle(other, { joiner: 'pve2', victim: 'pve1', until })
-    await other.stage.close()
+    await other.harness.close()
     expect(textsOf(error, 'en').code).toBe('join-no-vote')
     expect(textsOf(error, 'es').says).toContain('pve2')
   })
 })
 
 describe('a node cannot be removed', () => {
-  let stage: Stage
+  let harness: CommandHarness
   const guest = { vmid: 105, kind: 'qemu', name: 'web', node: 'pve3', status: 'stopped' }
 
   beforeAll(async () => {
-    stage = await Stage.open({ speed: 50 })
+    harness = await CommandHarness.open({ speed: 50 })
   })
-  afterAll(() => stage.close())
+  afterAll(() => harness.close())
 
   const refused = async (answers: Partial<ProxmoxWriter> = {}) => {
-    const error = await errorFrom(checkRemoval(withAnswers(stage.proxmox, answers), 'pve3'))
+    const error = await errorFrom(checkRemoval(withAnswers(harness.proxmox, answers), 'pve3'))
     return { en: textsOf(error, 'en'), es: textsOf(error, 'es') }
   }
 
@@ -265,7 +265,7 @@ describe('a node cannot be removed', () => {
 
   describe('while something depends on it', () => {
     beforeAll(async () => {
-      const { cluster } = stage.sim
+      const { cluster } = harness.sim
       const dead = cluster.nodes[2]!
       cutPower(cluster, dead)
       for (let i = 0; i < 60 && dead.member; i++) await cluster.clock.advance(1)
@@ -319,7 +319,7 @@ describe('a node cannot be removed', () => {
     })
 
     test('and can be, once nothing does and two members report it as offline', async () => {
-      const { witnesses, votes } = await checkRemoval(stage.proxmox, 'pve3')
+      const { witnesses, votes } = await checkRemoval(harness.proxmox, 'pve3')
       expect({ witnesses: witnesses.sort(), votes }).toEqual({ witnesses: ['pve1', 'pve2'], votes: 2 })
     })
   })

@@ -7,21 +7,21 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { isQuorate, type SimNode } from '../../../src/simulator/model.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
-import { type Chat, Crew, program, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { type Chat, program, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat & { close(): Promise<void> }
 let worker: WorkerProcess
 let lone: object
 const logs: (readonly string[])[] = []
 const sharePassword = 'share-password-of-the-nas'
 
-const host = (name: string): SimNode => crew.sim.cluster.nodes.find((node) => node.name === name)!
+const host = (name: string): SimNode => installation.sim.cluster.nodes.find((node) => node.name === name)!
 const joins = (name: string) => host(name).tasks.filter(({ type }) => type === 'clusterjoin')
 
 /** quorum.yaml while no host is in a cluster: each is pinned by its own certificate. */
-function site(ofHost: (name: string) => object, endpoints = crew.sim.endpoints) {
-  const { sim } = crew
+function site(ofHost: (name: string) => object, endpoints = installation.sim.endpoints) {
+  const { sim } = installation
   const hosts = sim.cluster.nodes.map(({ name, certificate }, i) => ({
     name,
     endpoint: sim.endpoints[i],
@@ -32,7 +32,7 @@ function site(ofHost: (name: string) => object, endpoints = crew.sim.endpoints) 
     name: 'main',
     endpoints,
     tokens: { read: sim.readToken, act: sim.token },
-    tls: { ca: `${crew.folder}/ca.pem` },
+    tls: { ca: `${installation.folder}/ca.pem` },
     poll: '250ms',
   }
   const roles = [...labRoles, { role: 'admin', who: ['web:second'] }]
@@ -40,22 +40,22 @@ function site(ofHost: (name: string) => object, endpoints = crew.sim.endpoints) 
 }
 
 async function startWorker(settings: object): Promise<void> {
-  worker = await crew.worker('saga', settings, ['--root'])
+  worker = await installation.worker('saga', settings, ['--root'])
   logs.push(worker.log)
 }
 
 beforeAll(async () => {
-  crew = await Crew.start({ scenario: 'azuay', seed: 7, speed: 200 })
+  installation = await TestInstallation.start({ scenario: 'azuay', seed: 7, speed: 200 })
   const smb = { total: 2 ** 40, baseUsed: 0, volumes: [], login: { username: 'lab', password: sharePassword } }
-  crew.sim.cluster.shared.set('cifs:172.16.1.21:data', smb)
-  const { password } = crew.sim.root
+  installation.sim.cluster.shared.set('cifs:172.16.1.21:data', smb)
+  const { password } = installation.sim.root
   lone = site(() => ({ password }))
-  chat = await crew.bot('saga', lone)
+  chat = await installation.bot('saga', lone)
   // The configuration has no password for pve3.
   await startWorker(site((name) => (name === 'pve3' ? {} : { password })))
 })
 
-afterAll(() => crew?.close())
+afterAll(() => installation?.close())
 
 const ended = (state: string) => ['ok', 'warning', 'failed'].includes(state)
 
@@ -176,7 +176,7 @@ test('an address that the host does not have is refused in the plan', async () =
 })
 
 test('a failed join shows its reason, and job log has the log from the host', async () => {
-  const { cluster } = crew.sim
+  const { cluster } = installation.sim
   const member = host('pve1').config.corosync!.nodes[0]!
   // Somebody adds a link to the cluster after the job has checked the links.
   cluster.intercept = (call, carryOut) => {
@@ -208,7 +208,7 @@ async function handleIn(channel: string): Promise<string> {
 /** Types a secret on the bot's machine. */
 async function handOver(handle: string, secret: string): Promise<void> {
   const child = spawn(process.execPath, [`${program}/src/cli.js`, 'secret', 'set', handle], {
-    env: await crew.environment('saga', lone),
+    env: await installation.environment('saga', lone),
     stdio: ['pipe', 'ignore', 'pipe'],
   })
   child.stdin.end(`${secret}\n`)
@@ -232,9 +232,9 @@ test('two joins at once, with bot and worker killed: the hosts join one after th
   // Proxmox's own task fails after the vote; the restart of pveproxy makes the certificate.
   host('pve3').failsJoin = true
   // As after `cluster create`: no other host is a way into the cluster yet.
-  const { endpoints, root } = crew.sim
+  const { endpoints, root } = installation.sim
   await startWorker(site(() => ({ password: root.password }), endpoints.slice(0, 1)))
-  const { clock } = crew.sim.cluster
+  const { clock } = installation.sim.cluster
   // Slow enough to be in the middle of it.
   clock.setSpeed(20)
   const dying = worker
@@ -243,7 +243,7 @@ test('two joins at once, with bot and worker killed: the hosts join one after th
     order('cluster join pve2', 'ana'),
     order('cluster join pve3', 'luis', 'second'),
   ])
-  await until(() => !isQuorate(crew.sim.cluster, host('pve1')), 'the cluster to be without quorum')
+  await until(() => !isQuorate(installation.sim.cluster, host('pve1')), 'the cluster to be without quorum')
   clock.setSpeed(0)
   await until(async () => {
     const messages = await Promise.all(['ana', 'luis'].map((channel) => chat.messages(channel)))
@@ -252,7 +252,7 @@ test('two joins at once, with bot and worker killed: the hosts join one after th
   clock.setSpeed(20)
   await Promise.all([dying.kill9(), chat.close()])
   clock.setSpeed(200)
-  chat = await crew.bot('saga', lone)
+  chat = await installation.bot('saga', lone)
   await standby
   const ends = await Promise.all([endOf(one.id, 'ana', 40_000), endOf(two.id, 'luis', 40_000)])
   expect(ends.map(({ title }) => title)).toEqual(
@@ -263,7 +263,7 @@ test('two joins at once, with bot and worker killed: the hosts join one after th
   const [first, second] = [...joins('pve2'), ...joins('pve3')].sort((a, b) => a.starttime - b.starttime)
   expect([joins('pve2').length, joins('pve3').length]).toEqual([1, 1])
   expect(second!.starttime).toBeGreaterThanOrEqual(first!.endtime!)
-  expect(isQuorate(crew.sim.cluster, host('pve1'))).toBe(true)
+  expect(isQuorate(installation.sim.cluster, host('pve1'))).toBe(true)
   for (const [i, name] of ['pve2', 'pve3'].entries()) {
     const { fingerprint } = host(name).certificate
     expect(ends[i]!.fields).toContainEqual({ name: `Fingerprint of ${name}`, value: fingerprint })
@@ -291,7 +291,8 @@ test('NFS, iSCSI, LVM and SMB storages are added, and every node reaches them', 
   await added('storage add NASAccess type:nfs server:172.16.1.20 export:/volume1/NASAccess', 'nas')
   await added(`storage add array type:iscsi portal:172.16.1.30 target:${target}`, 'array')
   const [ours, foreign] = [0, 1].map((n) => `array:0.0.${n}.scsi-36001405c0ffee00000000000000000${n}`)
-  const holds = () => crew.sim.cluster.shared.get(`iscsi:172.16.1.30:${target}`)!.volumes.map((lun) => lun.holds)
+  const holds = () =>
+    installation.sim.cluster.shared.get(`iscsi:172.16.1.30:${target}`)!.volumes.map((lun) => lun.holds)
   const before = JSON.stringify(holds())
   const another = await order(`storage add Storage type:lvm vg:vg_storage base:${ours} wipe:true`, 'another')
   expect(another.message.error).toMatchObject({ code: 'lun-of-another', says: expect.stringContaining('vg_array') })
@@ -317,7 +318,7 @@ test('NFS, iSCSI, LVM and SMB storages are added, and every node reaches them', 
 test('a node is removed when two members report it as offline, and only with the approval of another person', async () => {
   const alive = await order('cluster remove pve3 unplugged:yes', 'alive')
   expect(alive.message.error).toMatchObject({ code: 'leave-online' })
-  cutPower(crew.sim.cluster, host('pve3'))
+  cutPower(installation.sim.cluster, host('pve3'))
   await until(() => !host('pve3').member, 'pve3 to be missed')
   const replication = new Map(['pve2', 'pve3'].map((target, i) => [`100-${i}`, { guest: 100, target }]))
   host('pve1').config.replication = replication
@@ -332,7 +333,7 @@ test('a node is removed when two members report it as offline, and only with the
 })
 
 test('no password and no token is found in Redis, in a log or in the chat', async () => {
-  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   await redis.config('SET', 'rdbcompression', 'no')
   const keys = await redis.keys('*')
   const dumps = await Promise.all(keys.map((key) => redis.dumpBuffer(key)))
@@ -347,7 +348,7 @@ test('no password and no token is found in Redis, in a log or in the chat', asyn
   )
   expect(all).toContain('pvecluster')
   expect(all).toContain('vg_array')
-  const { root, token, readToken } = crew.sim
+  const { root, token, readToken } = installation.sim
   for (const secret of [root.password, token.secret, readToken.secret, sharePassword, 'not-the-password']) {
     expect(all).not.toContain(secret)
   }

@@ -11,7 +11,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { Seal } from '../../../src/engine/store/seal.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
-import { type Chat, Crew } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation } from '../../fixtures/test-installation.ts'
 
 const hash = '$6$saltsalt$qFmFH.bQmmtXzyBY0s9v7Oicd2z4XSIecDzlB5KiA2/jctKu9YterLp8wwnSq.qc.eoxqOmSuNp2xS0ktL3nh/'
 const mac = 'bc:24:11:0a:0b:0c'
@@ -27,7 +27,7 @@ const report = (serial = 'CZJ1') => ({
   'network-interfaces': [{ mac, 'is-management': true, address: '10.0.0.4/24' }],
 })
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat & { close(): Promise<void> }
 let folder: string
 let cert: string
@@ -43,7 +43,7 @@ beforeAll(async () => {
   })
   cert = made.cert
   await Promise.all([writeFile(join(folder, 'cert.pem'), made.cert), writeFile(join(folder, 'key.pem'), made.private)])
-  crew = await Crew.start()
+  installation = await TestInstallation.start()
   port = await findFreePort()
   const install = {
     serial: 'CZJ1',
@@ -57,7 +57,7 @@ beforeAll(async () => {
     gateway: '10.0.0.1',
     dns: '10.0.0.1',
   }
-  chat = await crew.bot('install', {
+  chat = await installation.bot('install', {
     http: {
       listen: '127.0.0.1:0',
       tls: { cert: join(folder, 'cert.pem'), key: join(folder, 'key.pem') },
@@ -66,8 +66,8 @@ beforeAll(async () => {
     hosts: [{ name: 'pve4', endpoint: 'https://10.0.0.4:8006', mac, install }],
     roles: [...labRoles, { role: 'admin', who: ['web:second'] }],
   })
-  const { QUORUM_KEY } = await crew.environment('key')
-  const redis = connect(parseRedisUrl(crew.redis.url), 'request', () => {})
+  const { QUORUM_KEY } = await installation.environment('key')
+  const redis = connect(parseRedisUrl(installation.redis.url), 'request', () => {})
   windows = new InstallWindows({
     redis,
     prefix: 'install',
@@ -78,7 +78,7 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
-  await crew.close()
+  await installation.close()
   await rm(folder, { recursive: true, force: true })
 })
 

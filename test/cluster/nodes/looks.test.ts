@@ -9,14 +9,14 @@ import { Secret } from '../../../src/core/secret.ts'
 import { Seal } from '../../../src/engine/store/seal.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 
 let sim: RunningSim
-let ground: Ground
+let testRedis: TestRedis
 let cluster: ReturnType<typeof createProxmox>
 
 beforeAll(async () => {
-  ;[sim, ground] = await Promise.all([startSim({ port: 0, seed: 4, scenario: 'empty' }), Ground.start()])
+  ;[sim, testRedis] = await Promise.all([startSim({ port: 0, seed: 4, scenario: 'empty' }), TestRedis.start()])
   cluster = createProxmox({
     cluster: 'main',
     endpoints: [sim.endpoints[0]!],
@@ -26,7 +26,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await cluster.close()
-  await ground.close()
+  await testRedis.close()
   await sim.close()
 })
 
@@ -77,12 +77,12 @@ test('a host that shows another certificate or has another name is not called of
 })
 
 test('two requests at once are measured once, and an answer with a wrong signature is ignored', async () => {
-  const { redis, prefix, seal } = ground.plot()
+  const { redis, prefix, seal } = testRedis.newKeyspace()
   let looks = 0
   const parts = { redis, prefix, seal, now: Date.now }
   const look = async () => ({ hosts: [{ name: 'pve2' }], clocks: [{ pve2: ++looks }] })
   const asking = new HostMeasurer(parts)
-  const worker = answerHostMeasurements({ ...parts, redis: ground.connection(), look, log: { warn: () => {} } })
+  const worker = answerHostMeasurements({ ...parts, redis: testRedis.connection(), look, log: { warn: () => {} } })
   const signal = AbortSignal.timeout(5000)
   const both = await Promise.all([asking.ask('main', ['pve2'], signal), asking.ask('main', ['pve2'], signal)])
   expect(both).toEqual([both[0], both[0]])
@@ -90,7 +90,7 @@ test('two requests at once are measured once, and an answer with a wrong signatu
   expect(looks).toBe(1)
   await worker.close()
   const stranger = { ...parts, seal: new Seal(Buffer.alloc(32, 7)) }
-  const forger = answerHostMeasurements({ ...stranger, redis: ground.connection(), look, log: { warn: () => {} } })
+  const forger = answerHostMeasurements({ ...stranger, redis: testRedis.connection(), look, log: { warn: () => {} } })
   expect(await asking.ask('main', ['pve3'], signal)).toBeUndefined()
   await Promise.all([forger.close(), asking.close()])
 })

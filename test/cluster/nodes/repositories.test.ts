@@ -5,7 +5,7 @@ import { openOutdatedCluster } from '../../features/updates/cluster.ts'
 import type { World } from '../../proof/world.ts'
 
 let world: World
-const pve2 = () => world.crew.sim.cluster.nodes[1]!
+const pve2 = () => world.installation.sim.cluster.nodes[1]!
 
 beforeAll(async () => {
   world = await openOutdatedCluster(0)

@@ -10,10 +10,10 @@ import { createClusters } from '../../../src/proxmox/clusters.ts'
 import type { RootAccess } from '../../../src/proxmox/port.ts'
 import { formCluster } from '../../../src/simulator/hosts.ts'
 import { runJob } from '../../commands/fixtures/ha-harness.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 
-let stage: Stage
+let harness: CommandHarness
 let client: ReturnType<typeof createProxmox>
 let hosts: Config['hosts']
 let joinWarnings: readonly string[] | undefined
@@ -29,8 +29,8 @@ function startRoot(changes: Record<string, Partial<Config['hosts'][number]>> = {
 const check = (root: RootAccess, ...nodes: string[]) => createRootChecker(root, createClusters([client]))('main', nodes)
 
 beforeAll(async () => {
-  stage = await Stage.open({ scenario: 'empty', speed: 200 })
-  const { sim } = stage
+  harness = await CommandHarness.open({ scenario: 'empty', speed: 200 })
+  const { sim } = harness
   formCluster(sim.cluster.nodes.slice(0, 1), 'pvecluster')
   hosts = sim.cluster.nodes.map(({ name, certificate }, i) => ({
     name,
@@ -42,16 +42,16 @@ beforeAll(async () => {
   client = createProxmox({ cluster: 'main', endpoints, auth: { token: sim.readToken }, tls: { ca: sim.ca } })
 
   const job = { id: 'j-1', worker: 'cluster-join', payload: { host: 'pve2', lose: true }, node: 'pve1', since: 0 }
-  joinWarnings = (await runJob(stage, job, undefined, { root: startRoot() } as never)).warnings
+  joinWarnings = (await runJob(harness, job, undefined, { root: startRoot() } as never)).warnings
 })
 
 afterAll(async () => {
   await client.close()
-  await stage.close()
+  await harness.close()
 })
 
 test('a joined node is trusted with the certificate that the cluster reports for it', async () => {
-  expect(hosts[1]!.tls.fingerprints).not.toContain(stage.sim.cluster.nodes[1]!.certificate.fingerprint)
+  expect(hosts[1]!.tls.fingerprints).not.toContain(harness.sim.cluster.nodes[1]!.certificate.fingerprint)
   expect(await check(startRoot(), 'pve1', 'pve2')).toEqual([])
 })
 
@@ -75,11 +75,11 @@ test('a member without a password of its own is reached through the cluster', as
 })
 
 test('a plan is refused for the wrong password that the root worker finds', async () => {
-  const ground = await Ground.start()
-  const installation = { ...ground.plot(), now: Date.now }
+  const testRedis = await TestRedis.start()
+  const installation = { ...testRedis.newKeyspace(), now: Date.now }
   const root = startRoot({ pve2: { password: new Secret('outdated-password') } })
   const worker = answerRootChecks(
-    { ...installation, redis: ground.connection() },
+    { ...installation, redis: testRedis.connection() },
     (_cluster, nodes) => check(root, ...nodes),
     () => {},
   )
@@ -89,6 +89,6 @@ test('a plan is refused for the wrong password that the root worker finds', asyn
     await expect(plan).rejects.toMatchObject({ code: 'root-password', values: { place: 'pve2' } })
   } finally {
     await Promise.all([worker.close(), bot.close()])
-    await ground.close()
+    await testRedis.close()
   }
 })

@@ -4,9 +4,9 @@ import { Refused } from '../../../src/core/errors.ts'
 import { errorOf } from '../../../src/core/refusal.ts'
 import type { Worker } from '../../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
-import { catalogue, Stage, words } from '../../commands/fixtures/harness.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
-import { type Order as Ordered, toyCrew } from '../../fixtures/toy-installation.ts'
+import { CommandHarness, catalogue, words } from '../../commands/fixtures/harness.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
+import { type Order as Ordered, toyInstallation } from '../../fixtures/toy-installation.ts'
 import { until } from '../../until.ts'
 
 type Order = Ordered & { id: string }
@@ -21,13 +21,13 @@ const workers = Object.fromEntries(
   }),
 )
 
-let ground: Ground
-let stage: Stage
+let testRedis: TestRedis
+let harness: CommandHarness
 
 beforeAll(async () => {
-  ;[ground, stage] = await Promise.all([Ground.start(), Stage.open()])
-  stage.grants.push({ role: 'admin', who: ['ana'] })
-  const { shared, nodes } = stage.sim.cluster
+  ;[testRedis, harness] = await Promise.all([TestRedis.start(), CommandHarness.open()])
+  harness.grants.push({ role: 'admin', who: ['ana'] })
+  const { shared, nodes } = harness.sim.cluster
   const box = (total: number, login?: { username: string; password: string }) => ({
     ...{ total, baseUsed: 0, volumes: [] },
     ...(login ? { login } : {}),
@@ -44,28 +44,28 @@ beforeAll(async () => {
   }
 })
 afterAll(async () => {
-  await stage.close()
-  await ground.close()
+  await harness.close()
+  await testRedis.close()
 })
 
 /** Typed, confirmed, and approved by somebody else where that is asked. */
 async function ordered(line: string, language = 'en', who = 'admin'): Promise<Order> {
-  const before = stage.enqueued.length
-  stage.forgetLanguages()
-  const card = await stage.say(line, who, language)
-  const { message } = card.state === 'waiting' ? await stage.click(card.key, 'confirm', who) : { message: card }
-  if (message.actions?.some(({ id }) => id === 'approve')) await stage.click(card.key, 'approve', 'ana')
-  const job = stage.enqueued[before]
+  const before = harness.enqueued.length
+  harness.forgetLanguages()
+  const card = await harness.say(line, who, language)
+  const { message } = card.state === 'waiting' ? await harness.click(card.key, 'confirm', who) : { message: card }
+  if (message.actions?.some(({ id }) => id === 'approve')) await harness.click(card.key, 'approve', 'ana')
+  const job = harness.enqueued[before]
   if (!job) throw new Error(`${line}: ${JSON.stringify(card)}`)
   return { ...job, card: `c-${job.id}` } as Order
 }
 
-const crewOf = () => toyCrew(ground, { workers })
-type Crew = ReturnType<typeof crewOf>
-const section = (id: string) => stage.sim.cluster.nodes[0]!.config.storages.get(id)
+const installationWith = () => toyInstallation(testRedis, { workers })
+type TestInstallation = ReturnType<typeof installationWith>
+const section = (id: string) => harness.sim.cluster.nodes[0]!.config.storages.get(id)
 
 /** Hands over what a job asks for, as the bot's machine does. */
-async function handOver({ redis, prefix, secrets }: Crew, secret: string): Promise<void> {
+async function handOver({ redis, prefix, secrets }: TestInstallation, secret: string): Promise<void> {
   const [key] = await until(async () => {
     const keys = await redis.keys(`${prefix}:secret:*`)
     return keys.length > 0 ? keys : undefined
@@ -74,15 +74,19 @@ async function handOver({ redis, prefix, secrets }: Crew, secret: string): Promi
 }
 
 /** Orders it, waits for its end and returns its card. */
-async function play(crew: Crew, line: string, { secret, language }: { secret?: string; language?: string } = {}) {
-  const id = await crew.order(await ordered(line, language))
-  if (secret !== undefined) await handOver(crew, secret)
-  await crew.ended(id)
-  return (await crew.card(id))!
+async function play(
+  installation: TestInstallation,
+  line: string,
+  { secret, language }: { secret?: string; language?: string } = {},
+) {
+  const id = await installation.order(await ordered(line, language))
+  if (secret !== undefined) await handOver(installation, secret)
+  await installation.ended(id)
+  return (await installation.card(id))!
 }
 
 /** What every job's corner of Redis holds, as a dump of it would show. */
-async function dump({ redis, prefix }: Crew): Promise<string> {
+async function dump({ redis, prefix }: TestInstallation): Promise<string> {
   await redis.config('SET', 'rdbcompression', 'no')
   const keys = await redis.keys(`${prefix}:*`)
   return (await Promise.all(keys.map((key) => redis.dumpBuffer(key)))).map((one) => one?.toString('latin1')).join('\n')
@@ -120,9 +124,9 @@ describe('storage add: each type with its own parameters, checked on every node'
       'AQD-the-key-of-ceph==',
     ],
   ])('%s', async (line, options, shown, secret) => {
-    const crew = crewOf()
-    crew.worker({ proxmox: () => stage.proxmox, polled: stage.proxmox })
-    const card = await play(crew, line, secret === undefined ? {} : { secret })
+    const installation = installationWith()
+    installation.worker({ proxmox: () => harness.proxmox, polled: harness.proxmox })
+    const card = await play(installation, line, secret === undefined ? {} : { secret })
     const id = line.split(' ')[2]!
     expect(card).toMatchObject({ state: 'ok', title: `Storage ${id} added: available on every node` })
     for (const node of ['pve1', 'pve2', 'pve3']) {
@@ -130,23 +134,23 @@ describe('storage add: each type with its own parameters, checked on every node'
     }
     expect(section(id)?.options).toMatchObject(options)
     if (secret !== undefined) {
-      const all = (await dump(crew)) + JSON.stringify(stage.enqueued)
+      const all = (await dump(installation)) + JSON.stringify(harness.enqueued)
       expect(all).toContain(id)
       expect(all).not.toContain(secret)
     }
-    expect(crew.faults).toEqual([])
-    const again = await stage.say(line.replace(' wipe:true', ''), 'admin')
+    expect(installation.faults).toEqual([])
+    const again = await harness.say(line.replace(' wipe:true', ''), 'admin')
     expect(again).toMatchObject({ state: 'ok', title: expect.stringContaining('already exists with these settings') })
   })
 
   test('an existing storage with other settings is refused, with the command that changes them', async () => {
     const line = 'storage add isos type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso nodes:pve1'
-    expect((await stage.say(line, 'admin')).error).toMatchObject({
+    expect((await harness.say(line, 'admin')).error).toMatchObject({
       code: 'storage-differs',
       hint: 'storage update isos content:iso nodes:pve1',
     })
     const twice = 'storage add array2 type:iscsi portal:172.16.1.30 target:iqn.2001-05.com.example:array.lun0'
-    expect((await stage.say(twice, 'admin')).error).toMatchObject({ code: 'target-taken' })
+    expect((await harness.say(twice, 'admin')).error).toMatchObject({ code: 'target-taken' })
   })
 })
 
@@ -157,7 +161,7 @@ describe('storage add, killed', () => {
   function port(sent: string[], at?: { n: number; after: boolean }) {
     const dying = gate()
     let calls = 0
-    const proxmox = new Proxy(stage.proxmox, {
+    const proxmox = new Proxy(harness.proxmox, {
       get(target, name: keyof ProxmoxWriter) {
         const own = target[name] as (...args: unknown[]) => Promise<unknown>
         if (typeof own !== 'function') return own
@@ -179,26 +183,26 @@ describe('storage add, killed', () => {
   const hasty = () => began + (Date.now() - began) * 20
 
   async function killedAt(order: Order, at: { n: number; after: boolean }) {
-    const crew = crewOf()
+    const installation = installationWith()
     const sent: string[] = []
     const { proxmox, arrived } = port(sent, at)
-    const first = crew.worker({ proxmox: () => proxmox })
-    const job = await crew.order(order)
+    const first = installation.worker({ proxmox: () => proxmox })
+    const job = await installation.order(order)
     await arrived
     await first.die()
-    await crew.locksRunOut(job)
-    crew.worker({ proxmox: () => port(sent).proxmox, now: hasty })
-    await crew.ended(job)
-    const { state, title } = (await crew.card(job))!
+    await installation.locksRunOut(job)
+    installation.worker({ proxmox: () => port(sent).proxmox, now: hasty })
+    await installation.ended(job)
+    const { state, title } = (await installation.card(job))!
     return { at: JSON.stringify(at), state, title, sent: sent.filter((name) => name === 'createStorage').length }
   }
 
   test('at every call that it makes: the storage is added once, and one card shows it', async () => {
-    const crew = crewOf()
+    const installation = installationWith()
     const calls: string[] = []
-    crew.worker({ proxmox: () => port(calls).proxmox })
-    const job = await crew.order(await ordered(lineOf('whole')))
-    await crew.ended(job)
+    installation.worker({ proxmox: () => port(calls).proxmox })
+    const job = await installation.order(await ordered(lineOf('whole')))
+    await installation.ended(job)
     const create = calls.indexOf('createStorage') + 1
     expect(create).toBeGreaterThan(1)
     const moments = [...calls.keys()].map((i) => ({ n: i + 1, after: false }))
@@ -218,14 +222,14 @@ describe('storage add, killed', () => {
 })
 
 describe('errors, in the language of the reader', () => {
-  let crew: Crew
-  const nas = () => stage.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
+  let installation: TestInstallation
+  const nas = () => harness.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
   const sum = '0'.repeat(64)
   const files = () => nas().volumes.map(({ name }) => name)
 
   beforeAll(() => {
-    crew = crewOf()
-    crew.worker({ proxmox: () => stage.proxmox, polled: stage.proxmox })
+    installation = installationWith()
+    installation.worker({ proxmox: () => harness.proxmox, polled: harness.proxmox })
   })
 
   interface Case {
@@ -364,9 +368,9 @@ describe('errors, in the language of the reader', () => {
         line: 'storage download https://example.com/c.iso storage:local',
         spoil: () => {
           removed = section('local')
-          stage.sim.cluster.nodes[0]!.config.storages.delete('local')
+          harness.sim.cluster.nodes[0]!.config.storages.delete('local')
         },
-        repair: () => stage.sim.cluster.nodes[0]!.config.storages.set('local', removed!),
+        repair: () => harness.sim.cluster.nodes[0]!.config.storages.set('local', removed!),
         code: 'no-such-storage',
         en: /The storage does not exist/,
         es: /El almacenamiento no existe/,
@@ -393,16 +397,16 @@ describe('errors, in the language of the reader', () => {
   test.each(cases)('%s', async (_, { line, secret, spoil, repair, code, en, es, hint }) => {
     const order = await ordered(line, 'es')
     spoil?.()
-    const id = await crew.order(order)
-    if (secret !== undefined) await handOver(crew, secret)
-    await crew.ended(id)
+    const id = await installation.order(order)
+    if (secret !== undefined) await handOver(installation, secret)
+    await installation.ended(id)
     repair?.()
-    const card = (await crew.card(id))!
+    const card = (await installation.card(id))!
     expect({ state: card.state, code: card.error?.code }).toEqual({ state: 'failed', code })
     expect(card.error?.says).toMatch(es)
     expect(card.error?.hint).toMatch(hint)
     // The same end as another reader has it.
-    const { error } = await crew.runs.view(id)
+    const { error } = await installation.runs.view(id)
     const own = (catalogue.worker(order.worker) as Worker).text.en.refusals
     const told = errorOf(words.en, own, new Refused(error!.code, error!.values), { job: id })
     expect(told.says).toMatch(en)
@@ -413,7 +417,7 @@ describe('errors, in the language of the reader', () => {
 
   test('a node that cannot use the new storage is named, with the message of Proxmox', async () => {
     nas().lostBy = new Set(['pve3'])
-    const card = await play(crew, 'storage add partly type:nfs server:172.16.1.20 export:/volume1/NASAccess', {
+    const card = await play(installation, 'storage add partly type:nfs server:172.16.1.20 export:/volume1/NASAccess', {
       language: 'es',
     })
     delete nas().lostBy
@@ -428,7 +432,7 @@ describe('errors, in the language of the reader', () => {
 
   test('a full storage is added with a warning and the command that shows its contents', async () => {
     nas().baseUsed += nas().total
-    const card = await play(crew, 'storage add stuffed type:nfs server:172.16.1.20 export:/volume1/NASAccess')
+    const card = await play(installation, 'storage add stuffed type:nfs server:172.16.1.20 export:/volume1/NASAccess')
     nas().baseUsed -= nas().total
     expect(card.state).toBe('warning')
     expect(JSON.stringify(card)).toMatch(/stuffed is full: 0 B of 8 TiB free on pve1.*storage contents stuffed/)
@@ -436,27 +440,27 @@ describe('errors, in the language of the reader', () => {
 })
 
 describe('storage update and delete', () => {
-  let crew: Crew
+  let installation: TestInstallation
   beforeAll(() => {
-    crew = crewOf()
-    crew.worker({ proxmox: () => stage.proxmox, polled: stage.proxmox })
+    installation = installationWith()
+    installation.worker({ proxmox: () => harness.proxmox, polled: harness.proxmox })
   })
-  const lines = async (line: string, who = 'admin') => (await stage.say(line, who)).error
+  const lines = async (line: string, who = 'admin') => (await harness.say(line, who)).error
 
   test('settings are shown before and after, and every node is checked', async () => {
-    const asked = await stage.say('storage update partly content:iso nodes:pve1,pve2 --explain', 'admin')
+    const asked = await harness.say('storage update partly content:iso nodes:pve1,pve2 --explain', 'admin')
     expect(asked.fields).toEqual(
       expect.arrayContaining([
         { name: 'content', value: 'backup, iso, vztmpl → iso' },
         { name: 'nodes', value: 'all → pve1, pve2' },
       ]),
     )
-    const card = await play(crew, 'storage update partly content:iso nodes:pve1,pve2')
+    const card = await play(installation, 'storage update partly content:iso nodes:pve1,pve2')
     expect(card).toMatchObject({ state: 'ok', title: 'Storage partly changed: available on pve1, pve2' })
     expect(section('partly')).toMatchObject({ content: ['iso'], nodes: ['pve1', 'pve2'] })
-    const again = await stage.say('storage update partly content:iso', 'admin')
+    const again = await harness.say('storage update partly content:iso', 'admin')
     expect(again).toMatchObject({ state: 'ok', title: 'Storage partly already has these settings' })
-    await play(crew, 'storage update partly nodes:all disabled:true')
+    await play(installation, 'storage update partly nodes:all disabled:true')
     expect(section('partly')).toMatchObject({ disable: true })
     expect(section('partly')?.nodes).toBeUndefined()
   })
@@ -464,24 +468,24 @@ describe('storage update and delete', () => {
   test('nothing is changed if somebody else has changed storage.cfg since the plan', async () => {
     const order = await ordered('storage update partly content:iso,backup')
     section('stuffed')!.content = ['iso']
-    const id = await crew.order(order)
-    await crew.ended(id)
-    expect((await crew.card(id))?.error).toMatchObject({ code: 'changed-at-once' })
+    const id = await installation.order(order)
+    await installation.ended(id)
+    expect((await installation.card(id))?.error).toMatchObject({ code: 'changed-at-once' })
     expect(section('partly')?.content).toEqual(['iso'])
   })
 
   test('a protected backup is deleted only with the line that its refusal suggests', async () => {
-    const nas = stage.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
+    const nas = harness.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!
     const name = 'backup/vzdump-qemu-900-2025_01_31-02_00_00.vma.zst'
     nas.volumes.push({ name, content: 'backup', format: 'vma.zst', size: 1024, vmid: 900, ctime: 1, protected: true })
     const line = `storage delete NASAccess:${name}`
     expect(await lines(line)).toMatchObject({ code: 'volume-protected', commands: [`${line} unprotect:true`] })
-    expect(await play(crew, `${line} unprotect:true`)).toMatchObject({ state: 'ok' })
+    expect(await play(installation, `${line} unprotect:true`)).toMatchObject({ state: 'ok' })
     expect(nas.volumes.map((volume) => volume.name)).not.toContain(name)
   })
 
   test('an unused image is deleted; an inserted image and a disk are refused, with the VM that uses them', async () => {
-    await stage.machine(100, 'web', { config: { ide2: 'NASAccess:iso/Win11.iso,media=cdrom' } })
+    await harness.machine(100, 'web', { config: { ide2: 'NASAccess:iso/Win11.iso,media=cdrom' } })
     expect(await lines('storage delete NASAccess:iso/Win11.iso')).toMatchObject({
       code: 'volume-used',
       says: expect.stringContaining('web (100) ide2'),
@@ -493,9 +497,9 @@ describe('storage update and delete', () => {
       code: 'volume-of-guest',
       says: expect.stringContaining('web (100) on pve1 (scsi0)'),
     })
-    const card = await play(crew, 'storage delete NASAccess:iso/ubuntu-24.04.iso')
+    const card = await play(installation, 'storage delete NASAccess:iso/ubuntu-24.04.iso')
     expect(card).toMatchObject({ state: 'ok', title: 'NASAccess:iso/ubuntu-24.04.iso deleted' })
-    expect(stage.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!.volumes).not.toContainEqual(
+    expect(harness.sim.cluster.shared.get('nfs:172.16.1.20:/volume1/NASAccess')!.volumes).not.toContainEqual(
       expect.objectContaining({ name: 'iso/ubuntu-24.04.iso' }),
     )
     expect(await lines('storage delete NASAccess:iso/ubuntu-24.04.iso')).toMatchObject({ code: 'no-volume' })
@@ -503,21 +507,21 @@ describe('storage update and delete', () => {
 
   test('an image that a VM uses since the plan is not deleted', async () => {
     const order = await ordered('storage delete NASAccess:iso/virtio-win.iso')
-    const { keys } = stage.sim.cluster.nodes[0]!.config.guests.get(100)!
+    const { keys } = harness.sim.cluster.nodes[0]!.config.guests.get(100)!
     keys.ide0 = 'NASAccess:iso/virtio-win.iso,media=cdrom'
-    const id = await crew.order(order)
-    await crew.ended(id)
+    const id = await installation.order(order)
+    await installation.ended(id)
     delete keys.ide0
-    expect((await crew.card(id))?.error).toMatchObject({ code: 'volume-used' })
+    expect((await installation.card(id))?.error).toMatchObject({ code: 'volume-used' })
   })
 
   test('a disk without a VM is deleted only with an approval', async () => {
-    const local = stage.sim.cluster.nodes[0]!.local.get('local-lvm')!
+    const local = harness.sim.cluster.nodes[0]!.local.get('local-lvm')!
     local.volumes.push({ name: 'vm-777-disk-0', content: 'images', format: 'raw', size: GIB, vmid: 777, ctime: 0 })
-    const card = await stage.say('storage delete local-lvm:vm-777-disk-0', 'admin')
-    const { message } = await stage.click(card.key, 'confirm', 'admin')
+    const card = await harness.say('storage delete local-lvm:vm-777-disk-0', 'admin')
+    const { message } = await harness.click(card.key, 'confirm', 'admin')
     expect(message.actions?.map(({ id }) => id)).toContain('approve')
-    const done = await play(crew, 'storage delete local-lvm:vm-777-disk-0')
+    const done = await play(installation, 'storage delete local-lvm:vm-777-disk-0')
     expect(done.state).toBe('ok')
     expect(local.volumes.map(({ name }) => name)).not.toContain('vm-777-disk-0')
   })
@@ -525,12 +529,12 @@ describe('storage update and delete', () => {
 
 describe('warnings about storages', () => {
   const text = async (line: string, who = 'viewer', language = 'en') => {
-    stage.forgetLanguages()
-    return JSON.stringify(await stage.say(line, who, language))
+    harness.forgetLanguages()
+    return JSON.stringify(await harness.say(line, who, language))
   }
 
   test('about local disks of HA guests, nodes that cannot use a storage, and disks without redundancy', async () => {
-    const { nodes, shared } = stage.sim.cluster
+    const { nodes, shared } = harness.sim.cluster
     for (const node of nodes) {
       node.pools!.find(({ name }) => name === 'tank')!.vdevs = [
         node.name === 'pve1'
@@ -538,9 +542,9 @@ describe('warnings about storages', () => {
           : { name: '', state: 'ONLINE', disks: node.name === 'pve2' ? ['/dev/sdb'] : ['/dev/sdb', '/dev/sdc'] },
       ]
     }
-    await stage.machine(101, 'db', { config: { scsi0: 'Storage:1' } })
-    await stage.proxmox.createHaResource({ sid: 'vm:100', state: 'started' })
-    await stage.proxmox.createHaResource({ sid: 'vm:101', state: 'started' })
+    await harness.machine(101, 'db', { config: { scsi0: 'Storage:1' } })
+    await harness.proxmox.createHaResource({ sid: 'vm:100', state: 'started' })
+    await harness.proxmox.createHaResource({ sid: 'vm:101', state: 'started' })
     shared.get('lvm:vg_array')!.lostBy = new Set(['pve3'])
 
     const list = await text('storage list')
@@ -567,7 +571,7 @@ describe('warnings about storages', () => {
       'A single disk or RAID 0 is not',
     )
 
-    await stage.machine(102, 'mail', { config: { scsi0: 'Storage:1', scsi1: 'zpool:1' } })
+    await harness.machine(102, 'mail', { config: { scsi0: 'Storage:1', scsi1: 'zpool:1' } })
     const add = await text('ha add mail anyway:true --explain', 'operator')
     expect(add).toContain('pve3 cannot use Storage now. HA may start mail (102) there')
     expect(add).toContain('The ZFS pool tank on pve2 has one disk')
@@ -576,17 +580,17 @@ describe('warnings about storages', () => {
 })
 
 test('a blueprint that two people apply at once creates each VM once, and both jobs succeed', async () => {
-  const crew = crewOf()
-  crew.worker({ proxmox: () => stage.proxmox, polled: stage.proxmox })
+  const installation = installationWith()
+  installation.worker({ proxmox: () => harness.proxmox, polled: harness.proxmox })
   const orders = [await ordered('blueprint apply lab'), await ordered('blueprint apply lab', 'es', 'ana')]
-  const jobs = await Promise.all(orders.map((order) => crew.order(order)))
-  await Promise.all(jobs.map((job) => crew.ended(job)))
-  const cards = await Promise.all(jobs.map((job) => crew.card(job)))
+  const jobs = await Promise.all(orders.map((order) => installation.order(order)))
+  await Promise.all(jobs.map((job) => installation.ended(job)))
+  const cards = await Promise.all(jobs.map((job) => installation.card(job)))
   expect(cards.map((card) => [card?.state, card?.title])).toEqual([
     ['ok', 'Blueprint lab applied: 4 steps'],
     ['ok', 'Plano lab aplicado: 4 pasos'],
   ])
-  const created = stage.sim.cluster.nodes.flatMap(({ tasks }) => tasks).filter(({ type }) => type === 'qmcreate')
+  const created = harness.sim.cluster.nodes.flatMap(({ tasks }) => tasks).filter(({ type }) => type === 'qmcreate')
   expect(created.filter(({ id }) => ['500', '501'].includes(id))).toHaveLength(2)
-  expect(crew.faults).toEqual([])
+  expect(installation.faults).toEqual([])
 })

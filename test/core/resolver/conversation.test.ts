@@ -1,50 +1,50 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open({ scenario: 'ceph' })
+  harness = await CommandHarness.open({ scenario: 'ceph' })
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 beforeEach(() => {
-  stage.enqueued.length = 0
+  harness.enqueued.length = 0
 })
 
 const linesOf = (card: { actions?: { line?: string }[] }) => card.actions?.flatMap(({ line }) => line ?? []) ?? []
 
 test('a read is answered at once, with its exact line', async () => {
-  const exact = await stage.say('vm snapshots db')
-  const card = await stage.say('does db have snapshots?')
+  const exact = await harness.say('vm snapshots db')
+  const card = await harness.say('does db have snapshots?')
 
   expect(card.title).toBe(exact.title)
   expect(card.text).toContain('`/pve vm snapshots db`')
 })
 
 test('a change is shown as its line, and runs only after a click', async () => {
-  const card = await stage.say('give web 3gb of ram')
+  const card = await harness.say('give web 3gb of ram')
   expect(card.error).toMatchObject({ code: 'unknown-command-near', hint: 'vm set web memory:3G' })
-  expect(stage.enqueued).toEqual([])
+  expect(harness.enqueued).toEqual([])
 
-  await stage.click(card.key, card.actions![0]!.id)
-  expect(stage.enqueued).toMatchObject([{ path: 'vm set', values: { guest: 'web', memory: '3G' } }])
+  await harness.click(card.key, card.actions![0]!.id)
+  expect(harness.enqueued).toMatchObject([{ path: 'vm set', values: { guest: 'web', memory: '3G' } }])
 })
 
 test('a second tap on an offer does not add the space again', async () => {
-  const card = await stage.say('grow the disk of web by 10gb')
-  await stage.click(card.key, card.actions![0]!.id)
-  const { reply } = await stage.click(card.key, card.actions![0]!.id)
+  const card = await harness.say('grow the disk of web by 10gb')
+  await harness.click(card.key, card.actions![0]!.id)
+  const { reply } = await harness.click(card.key, card.actions![0]!.id)
 
-  expect(stage.enqueued).toHaveLength(1)
+  expect(harness.enqueued).toHaveLength(1)
   expect(reply?.state).toBe('refused')
 })
 
 test('--explain works after a sentence, and changes nothing', async () => {
-  const exact = await stage.say('vm set web cores:3 --explain')
-  const card = await stage.say('give web 3 cores --explain')
+  const exact = await harness.say('vm set web cores:3 --explain')
+  const card = await harness.say('give web 3 cores --explain')
 
   expect([card.title, card.fields]).toEqual([exact.title, exact.fields])
-  expect(stage.enqueued).toEqual([])
+  expect(harness.enqueued).toEqual([])
 })
 
 test.each([
@@ -52,74 +52,74 @@ test.each([
   ['restart web', 'viewer', 'not-allowed'],
   ['restart vm wiki', 'operator', 'unknown-guest'],
 ])('"%s" of the %s is not offered, since it would fail: %s', async (typed, who, code) => {
-  const card = await stage.say(typed, who)
+  const card = await harness.say(typed, who)
 
   expect(card.error?.code).toBe(code)
   expect(linesOf(card)).not.toContain(card.title)
 })
 
 test('somebody without a role learns no name of the cluster', async () => {
-  const cards = [await stage.say('web', 'stranger'), await stage.say('nothere', 'stranger')]
+  const cards = [await harness.say('web', 'stranger'), await harness.say('nothere', 'stranger')]
 
   expect(cards.map(({ error }) => error?.code)).toEqual(['unknown-command', 'unknown-command'])
-  expect((await stage.say('restart wbe', 'stranger')).title).toBe('vm reboot wbe')
+  expect((await harness.say('restart wbe', 'stranger')).title).toBe('vm reboot wbe')
 })
 
 test('two commands that fit equally are both offered', async () => {
-  expect(linesOf(await stage.say('stop web'))).toEqual(['vm shutdown web', 'vm stop web'])
+  expect(linesOf(await harness.say('stop web'))).toEqual(['vm shutdown web', 'vm stop web'])
 })
 
 test('a negation says that nothing was changed', async () => {
-  const card = await stage.say('dont stop db')
+  const card = await harness.say('dont stop db')
 
   expect(card.error?.says).toContain('Nothing was changed')
   expect(linesOf(card)).toEqual(['vm show db', 'help'])
 })
 
 test('a group alone shows its help, with a button for its list', async () => {
-  const card = await stage.say('storage')
+  const card = await harness.say('storage')
 
-  expect(card.title).toBe((await stage.say('help storage')).title)
+  expect(card.title).toBe((await harness.say('help storage')).title)
   expect(linesOf(card)).toContain('storage list')
 })
 
 test('an exact command with a wrong name keeps its own refusal', async () => {
-  expect((await stage.say('vm reboot wbe')).error?.code).toBe('unknown-guest-near')
+  expect((await harness.say('vm reboot wbe')).error?.code).toBe('unknown-guest-near')
 })
 
 test('"sí" takes an offer, and then confirms its plan', async () => {
-  await stage.say('reinicia web')
-  const question = await stage.say('sí')
+  await harness.say('reinicia web')
+  const question = await harness.say('sí')
   expect(question.state).toBe('waiting')
-  expect(stage.enqueued).toEqual([])
+  expect(harness.enqueued).toEqual([])
 
-  await stage.say('sí')
-  expect(stage.enqueued).toMatchObject([{ path: 'vm reboot', isConfirmed: true }])
+  await harness.say('sí')
+  expect(harness.enqueued).toMatchObject([{ path: 'vm reboot', isConfirmed: true }])
 })
 
 test('"no" cancels the plan that waits', async () => {
-  const question = await stage.say('vm reboot web')
-  await stage.say('no')
+  const question = await harness.say('vm reboot web')
+  await harness.say('no')
 
-  expect(await stage.services.pendingOrders.find(question.key)).toBeUndefined()
-  expect(stage.enqueued).toEqual([])
+  expect(await harness.services.pendingOrders.find(question.key)).toBeUndefined()
+  expect(harness.enqueued).toEqual([])
 })
 
 test('"yes" confirms neither the plan of a colleague nor an earlier one', async () => {
-  await stage.say('vm reboot web', 'admin')
-  await stage.say('vm reboot db')
-  await stage.say('status')
-  await stage.say('yes')
+  await harness.say('vm reboot web', 'admin')
+  await harness.say('vm reboot db')
+  await harness.say('status')
+  await harness.say('yes')
 
-  expect(stage.enqueued).toEqual([])
+  expect(harness.enqueued).toEqual([])
 })
 
 test('when nothing fits, the card names the open incident to those who may see it', async () => {
-  stage.incidents.begin('i-night1', { kind: 'node.lost', node: 'pve3' })
-  const card = await stage.say('blargh flargh glorp')
+  harness.incidents.begin('i-night1', { kind: 'node.lost', node: 'pve3' })
+  const card = await harness.say('blargh flargh glorp')
 
   expect(card.error).toMatchObject({ code: 'unknown-command', says: expect.stringContaining('No command fits') })
   expect(card.text).toContain('pve3')
   expect(linesOf(card)).toEqual(['incident show i-night1', 'help'])
-  expect(JSON.stringify(await stage.say('blargh flargh glorp', 'stranger'))).not.toContain('pve3')
+  expect(JSON.stringify(await harness.say('blargh flargh glorp', 'stranger'))).not.toContain('pve3')
 })

@@ -4,14 +4,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { tryReadLine } from '../../../src/core/orders/read-order.ts'
 import { readArguments } from '../../../src/core/parsing/parse.ts'
-import { catalogue, Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
 
-let stage: Stage
+let harness: CommandHarness
 
 beforeAll(async () => {
-  stage = await Stage.open({ scenario: 'ceph' })
+  harness = await CommandHarness.open({ scenario: 'ceph' })
 })
-afterAll(() => stage.close())
+afterAll(() => harness.close())
 
 function parse(line: string) {
   const read = tryReadLine(line, catalogue)
@@ -54,14 +54,14 @@ async function play(file: string) {
   const wrongChanges: string[] = []
 
   for (const [typed, meant] of cases) {
-    stage.forgetLanguages()
-    stage.enqueued.length = 0
-    const card = await stage.say(typed, 'admin')
+    harness.forgetLanguages()
+    harness.enqueued.length = 0
+    const card = await harness.say(typed, 'admin')
     const labels = meant.split(' | ')
 
     const buttons = card.actions?.flatMap(({ line }) => line ?? []) ?? []
     const offered = card.error?.code === 'unknown-command-near' ? buttons : []
-    const changes = [...offered, ...stage.enqueued.map(({ line }) => line)].filter(
+    const changes = [...offered, ...harness.enqueued.map(({ line }) => line)].filter(
       (line) => parse(line)?.command.risk !== 'reads',
     )
     // A form for the right command is no wrong change, although it still asks for a value that was typed.
@@ -84,7 +84,7 @@ test.each(['tuned.tsv', 'held-out.tsv'])(
 
     expect(wrongChanges).toEqual([])
     expect(servedShare).toBeGreaterThanOrEqual(0.85)
-    expect(stage.reported).toEqual([])
+    expect(harness.reported).toEqual([])
   },
   300_000,
 )

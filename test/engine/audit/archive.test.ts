@@ -7,33 +7,33 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Audit, openAudit } from '../../../src/app/audit.ts'
 import { keepArchive } from '../../../src/engine/audit/daily.ts'
 import { until } from '../../fixtures/test-installation.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 
 const dayMs = 24 * 3600_000
 const now = Date.UTC(2026, 8, 20)
 /** What is older goes to the files. */
 const before = now - 30 * dayMs
-let ground: Ground
+let testRedis: TestRedis
 let folder: string
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
   folder = await mkdtemp(join(tmpdir(), 'quorum-archive-'))
 })
 
 afterAll(async () => {
-  await ground.close()
+  await testRedis.close()
   await rm(folder, { recursive: true, force: true })
 })
 
 /** An installation whose trail has an entry every ten days, the newest from today. */
 async function installation({ entries = 12 } = {}) {
-  const { redis, prefix } = ground.plot()
+  const { redis, prefix } = testRedis.newKeyspace()
   const key = randomBytes(32)
   const host = (name: string) => {
     const dataDir = join(folder, prefix, name)
     const files = join(dataDir, `audit-${prefix}`)
-    return { ...openAudit({ redis: ground.connection(), prefix, key, dataDir }), files }
+    return { ...openAudit({ redis: testRedis.connection(), prefix, key, dataDir }), files }
   }
   const main = host('main')
   const stream = `${prefix}:audit`

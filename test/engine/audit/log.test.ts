@@ -8,28 +8,28 @@ import type { AuditEntry, Head } from '../../../src/core/audit.ts'
 import { keepHeads } from '../../../src/engine/audit/daily.ts'
 import { HeadFile } from '../../../src/engine/audit/head-file.ts'
 import { until } from '../../fixtures/test-installation.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
-import { toyCrew } from '../../fixtures/toy-installation.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
+import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { starter } from '../../fixtures/toy-workers.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 let folder: string
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
   folder = await mkdtemp(join(tmpdir(), 'quorum-audit-'))
 })
 
 afterAll(async () => {
-  await ground.close()
+  await testRedis.close()
   await rm(folder, { recursive: true, force: true })
 })
 
 /** As many writers of one chain as asked for, each with a connection of its own, as processes have. */
 function writers(count: number) {
-  const { redis, prefix } = ground.plot()
+  const { redis, prefix } = testRedis.newKeyspace()
   const key = randomBytes(32)
-  const open = () => openAudit({ redis: ground.connection(), prefix, key, dataDir: join(folder, prefix) })
+  const open = () => openAudit({ redis: testRedis.connection(), prefix, key, dataDir: join(folder, prefix) })
   return { redis, prefix, key, open, audits: Array.from({ length: count }, open) }
 }
 
@@ -58,7 +58,7 @@ test('an entry takes one round trip to Redis, and so do many at once', async () 
   const { audits, prefix } = writers(1)
   const { log } = audits[0]!
   await log.append(entry('first'))
-  const monitor = await ground.connection().monitor()
+  const monitor = await testRedis.connection().monitor()
   const commands: string[] = []
   monitor.on('monitor', (_time: string, words: string[], source: string) => {
     if (source !== 'lua' && words.some((word) => word.startsWith(prefix))) commands.push(words[0]!)
@@ -211,8 +211,8 @@ test('nothing is sent to the cluster while the audit trail cannot be written', a
     await redis.set(`${prefix}:audit`, 'not a stream')
   }
   // After the job has started, right before its effect.
-  const crew = toyCrew(ground, { workers: { start: starter({ look: () => spoil() }) } })
-  const { redis, prefix, worker, order, ended, cluster, card, trail } = crew
+  const installation = toyInstallation(testRedis, { workers: { start: starter({ look: () => spoil() }) } })
+  const { redis, prefix, worker, order, ended, cluster, card, trail } = installation
   worker()
   const id = await order({ worker: 'start', payload: { vmid: 100 } })
   expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'audit-gone' } })
@@ -224,22 +224,22 @@ test('nothing is sent to the cluster while the audit trail cannot be written', a
 })
 
 test('a job records its start, each call before it is sent, its task and its end', async () => {
-  const crew = toyCrew(ground, { workers: { start: starter() } })
-  crew.worker()
-  const id = await crew.order({ worker: 'start', payload: { vmid: 100 } })
-  await crew.ended(id)
-  const records = (await crew.trail.list(({ job }) => job === id, 50)).map(({ record }) => record!)
+  const installation = toyInstallation(testRedis, { workers: { start: starter() } })
+  installation.worker()
+  const id = await installation.order({ worker: 'start', payload: { vmid: 100 } })
+  await installation.ended(id)
+  const records = (await installation.trail.list(({ job }) => job === id, 50)).map(({ record }) => record!)
   expect(records.map(({ kind }) => kind)).toEqual(['started', 'effect', 'upid', 'ended'])
   const [, effect, task, end] = records
   expect(effect?.effect).toEqual({ step: 'act', node: 'pve1', types: ['qmstart'], id: '100' })
   expect(task?.upids).toEqual(end?.upids)
   expect(end).toMatchObject({ result: 'ok', who: { identity: 'web:ana' }, cluster: 'main' })
-  expect(await crew.trail.verify()).toMatchObject({ entries: 4, faults: [] })
+  expect(await installation.trail.verify()).toMatchObject({ entries: 4, faults: [] })
 })
 
 test('a call that was recorded but not sent, because another process took over the job, has an entry that says so', async () => {
   const looking = gate()
-  const { worker, order, steal, cluster, letGo, trail } = toyCrew(ground, { workers: { start: starter() } })
+  const { worker, order, steal, cluster, letGo, trail } = toyInstallation(testRedis, { workers: { start: starter() } })
   const port = cluster.port()
   const tasks: typeof port.tasks = async (...of) => {
     await looking.pass()
@@ -257,13 +257,13 @@ test('a call that was recorded but not sent, because another process took over t
 })
 
 test('a forged job is not run, and is recorded', async () => {
-  const crew = toyCrew(ground, { workers: { start: starter() } })
-  crew.worker()
-  await crew.desk.queue.add('start', { vmid: 100 }, { jobId: 'j-forged' })
+  const installation = toyInstallation(testRedis, { workers: { start: starter() } })
+  installation.worker()
+  await installation.desk.queue.add('start', { vmid: 100 }, { jobId: 'j-forged' })
   const forged = await until(
-    async () => (await crew.trail.list(({ kind }) => kind === 'forged', 5))[0],
+    async () => (await installation.trail.list(({ kind }) => kind === 'forged', 5))[0],
     'the forged job in the trail',
   )
   expect(forged.record).toMatchObject({ job: 'j-forged', result: 'forged-job' })
-  expect(crew.cluster.sent('guestPower')).toBe(0)
+  expect(installation.cluster.sent('guestPower')).toBe(0)
 })

@@ -5,31 +5,31 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openAudit } from '../../../src/app/audit.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
-import { Crew, program, until } from '../../fixtures/test-installation.ts'
+import { program, TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 const prefix = 'audited'
-let crew: Crew
-let bot: Awaited<ReturnType<Crew['bot']>>
+let installation: TestInstallation
+let bot: Awaited<ReturnType<TestInstallation['bot']>>
 let redis: Redis
 let env: Record<string, string>
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 50 })
-  bot = await crew.bot(prefix)
-  await crew.worker(prefix)
-  env = await crew.environment(prefix)
-  redis = connect(parseRedisUrl(crew.redis.url), 'queue', () => {})
+  installation = await TestInstallation.start({ speed: 50 })
+  bot = await installation.bot(prefix)
+  await installation.worker(prefix)
+  env = await installation.environment(prefix)
+  redis = connect(parseRedisUrl(installation.redis.url), 'queue', () => {})
 })
 
 afterAll(async () => {
   redis?.disconnect()
-  await crew?.close()
+  await installation?.close()
 })
 
 /** The whole trail, oldest first, read with the key of this world. */
 async function trail() {
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
-  const { trail } = openAudit({ redis, prefix, key, dataDir: crew.folder })
+  const { trail } = openAudit({ redis, prefix, key, dataDir: installation.folder })
   return (await trail.list(() => true, 1000)).map(({ record }) => record!)
 }
 
@@ -88,7 +88,7 @@ test('typed secrets are not in the audit trail', async () => {
   await until(async () => (await trail()).some(({ line = '' }) => line.includes('web9')), 'the refusal in the trail')
   const all = JSON.stringify(await redis.xrange(`${prefix}:audit`, '-', '+'))
   expect(all).toContain('vm create web9 password:[secret] token=[secret]')
-  const { readToken, token } = crew.sim
+  const { readToken, token } = installation.sim
   const secrets = ['hunter2secret', 'f0a9b1c2', env.QUORUM_KEY!, readToken.secret, token.secret]
   for (const secret of secrets) expect(all).not.toContain(secret)
 })
@@ -111,11 +111,11 @@ test('only admins can list, export and verify the audit trail in the chat', asyn
 })
 
 test('a process saves the head in a file and posts it; with the file alone, removed entries are found', async () => {
-  const second = await crew.bot(prefix, { channels: [{ post: ['web:heads'], language: 'es' }] })
+  const second = await installation.bot(prefix, { channels: [{ post: ['web:heads'], language: 'es' }] })
   const posted = await second.card(({ fields }) => fields?.[0]?.name === 'Sello', 'the head of the day', 'heads')
   await second.close()
   const head = posted.message.fields![0]!.value
-  const file = join(crew.folder, 'audit-head.log')
+  const file = join(installation.folder, 'audit-head.log')
   const lines = (await readFile(file, 'utf8')).trim().split('\n')
   expect(lines.at(-1)).toMatch(new RegExp(`^\\d{4}-\\d\\d-\\d\\dT\\S+Z ${prefix} ${head}$`))
   expect((await stat(file)).mode & 0o777).toBe(0o600)
@@ -155,7 +155,7 @@ test('quorum audit verify exits with 0 for an intact trail, and with 1 and the p
 
 test('what was moved from Redis to files is verified, listed and exported with the rest', async () => {
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
-  const audit = openAudit({ redis, prefix, key, dataDir: crew.folder })
+  const audit = openAudit({ redis, prefix, key, dataDir: installation.folder })
   const all = await trail()
   const { job } = all.find(({ path, job }) => path === 'vm create' && job !== undefined)!
   await audit.trail.moveToFiles({ before: Date.now() - 1000, most: 3 })
@@ -171,7 +171,7 @@ test('what was moved from Redis to files is verified, listed and exported with t
   expect(listed.out).toMatch(/^\d+ .*Proxmox task.*\n\d+ .*job ended.*ok\n$/)
   await bot.say('admin', `audit list job:${job}`, 'moved')
   await bot.card(({ table }) => table?.rows.length === 5, 'the list', 'moved')
-  const folder = join(crew.folder, `audit-${prefix}`)
+  const folder = join(installation.folder, `audit-${prefix}`)
   for (const file of await readdir(folder)) await truncate(join(folder, file), 100)
   const damaged = await verify()
   expect(damaged.out).toContain(`audit-${prefix}/`)

@@ -1,25 +1,25 @@
 /** Rights and realms, killed at every step: real Redis, the simulated cluster, the token that is for this alone. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Stage } from '../../commands/fixtures/harness.ts'
-import { simCrew } from '../../fixtures/sim-installation.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { simInstallation } from '../../fixtures/sim-installation.ts'
 
-let stage: Stage
-let crew: Awaited<ReturnType<typeof simCrew>>
-const access = () => stage.sim.cluster.nodes[0]!.config.access
+let harness: CommandHarness
+let installation: Awaited<ReturnType<typeof simInstallation>>
+const access = () => harness.sim.cluster.nodes[0]!.config.access
 const password = 'read-only-1'
 
 beforeAll(async () => {
-  stage = await Stage.open()
+  harness = await CommandHarness.open()
   access().groups.set('helpdesk', { groupid: 'helpdesk' })
   const user = { enable: true, expire: 0, groups: ['helpdesk'], tokens: new Map() }
   access().users.set('ana@pve', { userid: 'ana@pve', ...user })
   access().acl.push({ path: '/', type: 'user', ugid: 'ana@pve', roleid: 'PVEAuditor', propagate: true })
-  await stage.machine(100, 'web1')
-  crew = await simCrew(stage, { secret: password })
+  await harness.machine(100, 'web1')
+  installation = await simInstallation(harness, { secret: password })
 })
 afterAll(async () => {
-  await crew?.close()
-  await stage?.close()
+  await installation?.close()
+  await harness?.close()
 })
 
 const field = (card: { fields?: { name: string; value: string }[] }, name: string) =>
@@ -27,7 +27,7 @@ const field = (card: { fields?: { name: string; value: string }[] }, name: strin
 const entries = (ugid: string) => access().acl.filter((entry) => entry.ugid === ugid)
 
 test('a wish becomes the smallest role; the card says before and after, and what no longer holds', async () => {
-  const card = await stage.say('access grant ana@pve may:power path:/vms/100', 'admin')
+  const card = await harness.say('access grant ana@pve may:power path:/vms/100', 'admin')
   expect(field(card, 'Smallest role')).toBe('PVEVMUser is the smallest role with VM.Audit, VM.PowerMgmt')
   expect(field(card, 'Roles on this path')).toBe('PVEAuditor (from /) → PVEVMUser (from /vms/100)')
   expect(field(card, 'Loses')).toContain('Sys.Audit')
@@ -37,7 +37,7 @@ test('a wish becomes the smallest role; the card says before and after, and what
 })
 
 test('access grant: one entry, one call, one card', async () => {
-  const end = await crew.carriedOut('access grant ana@pve may:power path:/vms/100')
+  const end = await installation.carriedOut('access grant ana@pve may:power path:/vms/100')
   expect(end).toMatchObject({
     calls: ['updateAccess'],
     card: { state: 'ok', title: 'Roles of ana@pve on /vms/100: PVEVMUser' },
@@ -47,11 +47,11 @@ test('access grant: one entry, one call, one card', async () => {
     'PVEAuditor /',
     'PVEVMUser /vms/100',
   ])
-  expect((await stage.say('access grant ana@pve role:PVEVMUser path:/vms/100', 'admin')).title).toContain('already')
+  expect((await harness.say('access grant ana@pve role:PVEVMUser path:/vms/100', 'admin')).title).toContain('already')
 })
 
 test('access revoke: one call, and what comes from above holds again', async () => {
-  const end = await crew.carriedOut('access revoke ana@pve path:/vms/100')
+  const end = await installation.carriedOut('access revoke ana@pve path:/vms/100')
   expect(end).toMatchObject({
     calls: ['updateAccess'],
     card: { state: 'ok', title: 'Roles of ana@pve on /vms/100: PVEAuditor (from /)' },
@@ -59,51 +59,51 @@ test('access revoke: one call, and what comes from above holds again', async () 
 })
 
 test('Quorum itself is changed by nobody unsaid, also where the bot knew nothing of a token', async () => {
-  expect((await stage.say('access revoke quorum-access@pve path:/', 'admin')).error?.code).toBe('access-ours')
-  const said = await stage.say('access grant quorum@pve!read role:PVEAdmin path:/pool/x ours:yes', 'admin')
+  expect((await harness.say('access revoke quorum-access@pve path:/', 'admin')).error?.code).toBe('access-ours')
+  const said = await harness.say('access grant quorum@pve!read role:PVEAdmin path:/pool/x ours:yes', 'admin')
   expect(said.fields?.some(({ value }) => value.includes('Quorum'))).toBe(true)
-  stage.own = []
-  const end = await crew.carriedOut('access grant quorum@pve!read role:PVEAdmin path:/pool/x')
+  harness.own = []
+  const end = await installation.carriedOut('access grant quorum@pve!read role:PVEAdmin path:/pool/x')
   expect(end).toMatchObject({ calls: [], card: { state: 'failed', error: { code: 'access-ours' } } })
   expect(entries('quorum@pve!read')).toHaveLength(1)
 })
 
 test('realm add, test and sync: the password reaches Proxmox alone, and only what was seen is done', async () => {
   const line = 'access realm add school type:ad server:dc1.lab.test domain:lab.test bind:cn=reader,dc=lab,dc=test'
-  const added = await crew.carriedOut(line)
+  const added = await installation.carriedOut(line)
   expect(added).toMatchObject({ calls: ['createRealm'], card: { state: 'ok' } })
   expect(access().realms.get('school')).toMatchObject({ password, options: { mode: 'ldaps', verify: 1 } })
-  const tested = await crew.carriedOut('access realm test school')
+  const tested = await installation.carriedOut('access realm test school')
   expect(tested.calls).toEqual(['syncRealm'])
   expect(field(tested.card, 'Added')).toContain('user maria@school')
   expect(access().users.has('maria@school')).toBe(false)
   const next = field(tested.card, 'To synchronize')!
   expect(next).toMatch(/^access realm sync school seen:\w+$/)
 
-  const directory = stage.sim.cluster.directories.get('dc1.lab.test')!
+  const directory = harness.sim.cluster.directories.get('dc1.lab.test')!
   const pablo = directory.users.pop()!
-  const stale = await crew.carriedOut(next)
+  const stale = await installation.carriedOut(next)
   expect(stale).toMatchObject({ calls: ['syncRealm'], card: { state: 'failed', error: { code: 'realm-changed' } } })
   directory.users.push(pablo)
-  const synced = await crew.carriedOut(next)
+  const synced = await installation.carriedOut(next)
   expect(synced).toMatchObject({ calls: ['syncRealm', 'syncRealm'], card: { state: 'ok' } })
   expect(access().users.has('maria@school')).toBe(true)
 
   directory.unreachable = true
-  const silent = await crew.carriedOut('access realm test school')
+  const silent = await installation.carriedOut('access realm test school')
   expect(silent.card.error).toMatchObject({ code: 'realm-silent', says: expect.stringContaining('dc1.lab.test') })
   directory.unreachable = false
-  await crew.redis.config('SET', 'rdbcompression', 'no')
-  const keys = await crew.redis.keys('*')
-  const dumps = await Promise.all(keys.map((key) => crew.redis.dumpBuffer(key)))
+  await installation.redis.config('SET', 'rdbcompression', 'no')
+  const keys = await installation.redis.keys('*')
+  const dumps = await Promise.all(keys.map((key) => installation.redis.dumpBuffer(key)))
   const all = dumps.map((bytes) => bytes?.toString('latin1')).join()
   expect(all).toContain('dc1.lab.test')
   expect(all).not.toContain(password)
-  expect(crew.faults).toEqual([])
+  expect(installation.faults).toEqual([])
 })
 
 test('without a token for access nothing is changed, and the card says where it goes', async () => {
-  const bare = await simCrew(stage, { access: { get: () => undefined, own: () => [] } })
+  const bare = await simInstallation(harness, { access: { get: () => undefined, own: () => [] } })
   const end = await bare.carriedOut('access grant ana@pve role:PVEVMUser path:/vms/100')
   await bare.close()
   expect(end).toMatchObject({ calls: [], card: { state: 'failed', error: { code: 'no-access-token' } } })

@@ -1,24 +1,24 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
-import { toyCrew } from '../../fixtures/toy-installation.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
+import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { type Between, starter } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
-const crewWith = (between: Between = {}) => toyCrew(ground, { workers: { start: starter(between) } })
+const installationWith = (between: Between = {}) => toyInstallation(testRedis, { workers: { start: starter(between) } })
 const left = { name: 'Left on the cluster', value: 'guest 100' }
 
 describe.concurrent('cancelling', () => {
   test('a job that waits takes it out of the queue: it never runs', async () => {
-    const { worker, order, ended, desk, card, cluster } = crewWith()
+    const { worker, order, ended, desk, card, cluster } = installationWith()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     expect(await desk.cancel(id, 'web:ana')).toBe('left-queue')
     expect(await desk.get(id)).toMatchObject({ state: 'cancelled' })
@@ -32,7 +32,7 @@ describe.concurrent('cancelling', () => {
 
   test('a job that waits for a lock leaves the others where they were', async () => {
     const middle = gate()
-    const { worker, order, ended, desk, showing, locks } = crewWith({
+    const { worker, order, ended, desk, showing, locks } = installationWith({
       look: (vmid) => (vmid === 1 ? middle.pass() : undefined),
     })
     worker()
@@ -51,7 +51,7 @@ describe.concurrent('cancelling', () => {
 
   test('a job that could not be removed from the queue ends without waiting for its lock', async () => {
     const middle = gate()
-    const { worker, order, ended, runs } = crewWith({ look: () => middle.pass() })
+    const { worker, order, ended, runs } = installationWith({ look: () => middle.pass() })
     worker()
     await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived
@@ -62,7 +62,7 @@ describe.concurrent('cancelling', () => {
   })
 
   test('a running job stops its Proxmox task, in whatever process, and lists what was left behind', async () => {
-    const { worker, order, ended, desk, card, cluster, runs, locks } = crewWith()
+    const { worker, order, ended, desk, card, cluster, runs, locks } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -77,7 +77,7 @@ describe.concurrent('cancelling', () => {
 
   test('before the effect sends nothing', async () => {
     const middle = gate()
-    const { worker, order, ended, desk, cluster } = crewWith({ look: () => middle.pass() })
+    const { worker, order, ended, desk, cluster } = installationWith({ look: () => middle.pass() })
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived
@@ -89,7 +89,7 @@ describe.concurrent('cancelling', () => {
 
   test('while the request is under way stops the task that comes of it', async () => {
     const sending = gate()
-    const { worker, order, ended, desk, cluster } = crewWith()
+    const { worker, order, ended, desk, cluster } = installationWith()
     cluster.endsAtOnce = false
     cluster.before = ({ call }) => (call === 'guestPower' ? sending.pass() : undefined)
     worker()
@@ -102,7 +102,7 @@ describe.concurrent('cancelling', () => {
   })
 
   test('while nobody runs it: the next process stops what the dead one began', async () => {
-    const { worker, order, ended, desk, cluster, runs, locksRunOut } = crewWith()
+    const { worker, order, ended, desk, cluster, runs, locksRunOut } = installationWith()
     cluster.endsAtOnce = false
     const first = worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -116,7 +116,7 @@ describe.concurrent('cancelling', () => {
   })
 
   test('while a lost answer is looked for still finds the task, at the same pace, and stops it', async () => {
-    const { worker, order, ended, desk, cluster } = crewWith()
+    const { worker, order, ended, desk, cluster } = installationWith()
     cluster.endsAtOnce = false
     cluster.before = ({ call }) => {
       if (call === 'guestPower')
@@ -137,7 +137,7 @@ describe.concurrent('cancelling', () => {
   })
 
   test('is told what could not be stopped', async () => {
-    const { worker, order, ended, desk, card, cluster, runs } = crewWith()
+    const { worker, order, ended, desk, card, cluster, runs } = installationWith()
     cluster.endsAtOnce = false
     cluster.before = ({ call }) => {
       if (call === 'stopTask') throw new Error('Permission check failed')
@@ -152,7 +152,7 @@ describe.concurrent('cancelling', () => {
 
   test('that nobody of ours has wished is not believed', async () => {
     const middle = gate()
-    const { worker, order, ended, redis, prefix, seal, runs } = crewWith({ look: () => middle.pass() })
+    const { worker, order, ended, redis, prefix, seal, runs } = installationWith({ look: () => middle.pass() })
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived

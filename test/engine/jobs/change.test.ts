@@ -2,16 +2,16 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
-import { fastClock, toyCrew } from '../../fixtures/toy-installation.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
+import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 /** A setting of the cluster that a job switches on, and what the story puts around the call. */
 class Setting {
@@ -46,8 +46,8 @@ const switcher = (setting: Setting) =>
     },
   })
 
-function crewWith(setting: Setting) {
-  return toyCrew(ground, { workers: { switch: switcher(setting) } })
+function installationWith(setting: Setting) {
+  return toyInstallation(testRedis, { workers: { switch: switcher(setting) } })
 }
 
 const lostAnswer = () => new OutcomeUnknown({ method: 'PUT', path: '/setting' }, 'https://pve1', new Error('hang up'))
@@ -55,7 +55,7 @@ const lostAnswer = () => new OutcomeUnknown({ method: 'PUT', path: '/setting' },
 describe.concurrent('a change without a task', () => {
   test('is made once, and not at all where it is so already', async () => {
     const setting = new Setting()
-    const { worker, order, ended, card } = crewWith(setting)
+    const { worker, order, ended, card } = installationWith(setting)
     worker()
     const first = await order({ worker: 'switch', payload: {} })
     await ended(first)
@@ -69,7 +69,7 @@ describe.concurrent('a change without a task', () => {
     const setting = new Setting()
     const dying = gate()
     setting.after = () => dying.pass()
-    const { worker, order, ended, locksRunOut } = crewWith(setting)
+    const { worker, order, ended, locksRunOut } = installationWith(setting)
     const first = worker()
     const id = await order({ worker: 'switch', payload: {} })
     await dying.arrived
@@ -84,7 +84,7 @@ describe.concurrent('a change without a task', () => {
     const setting = new Setting()
     const dying = gate()
     setting.before = () => dying.pass()
-    const { worker, order, ended, locksRunOut } = crewWith(setting)
+    const { worker, order, ended, locksRunOut } = installationWith(setting)
     const first = worker()
     const id = await order({ worker: 'switch', payload: {} })
     await dying.arrived
@@ -107,7 +107,7 @@ describe.concurrent('a change without a task', () => {
     }
     const ends = await Promise.all(
       [made, lost].map(async (setting) => {
-        const { worker, order, ended } = crewWith(setting)
+        const { worker, order, ended } = installationWith(setting)
         worker({ now: fastClock() })
         return ended(await order({ worker: 'switch', payload: {} }))
       }),

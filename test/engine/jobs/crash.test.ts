@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Chat, Crew, realTakeover, until } from '../../fixtures/test-installation.ts'
+import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 /** Worlds side by side, and how often the process with the workers of all is killed. */
 const worlds = 10
@@ -9,13 +9,13 @@ const longestMs = 3500
 /** Simulated seconds a second: a machine is made in about half a second, so that kills fall into every step. */
 const speed = 4
 
-let crew: Crew
+let installation: TestInstallation
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed })
+  installation = await TestInstallation.start({ speed })
 })
 
-afterAll(() => crew.close())
+afterAll(() => installation.close())
 
 /** Numbers from 0 to 1 that are the same in each run, so that a failure can be looked at again. */
 function* draws(seed: number) {
@@ -30,7 +30,7 @@ const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
 /** The guests of that name, as the cluster itself has them. */
 async function guests(name: string) {
-  const state = (await (await fetch(`${crew.sim.control}/api/lab`)).json()) as {
+  const state = (await (await fetch(`${installation.sim.control}/api/lab`)).json()) as {
     guests: { name: string; vmid: number }[]
   }
   return state.guests.filter((guest) => guest.name === name)
@@ -48,7 +48,7 @@ const ended = (chat: Chat, name: string) =>
 test(`kill -9 of the worker at ${worlds * kills} random moments of a create and a clone: one machine each, all ok`, async () => {
   const random = draws(7)
   const prefixes = Array.from({ length: worlds }, (_, world) => `world-${world}`)
-  const bots = await Promise.all(prefixes.map((prefix) => crew.bot(prefix)))
+  const bots = await Promise.all(prefixes.map((prefix) => installation.bot(prefix)))
   // Ten bots that open their connections at once can take longer than a plan may.
   for (const bot of bots) {
     await bot.say('operator', 'node list', 'warm-up')
@@ -56,7 +56,7 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
   }
 
   const names: string[][] = prefixes.map(() => [])
-  let worker = await crew.workers(prefixes)
+  let worker = await installation.workers(prefixes)
   for (let kill = 0; kill < kills; kill++) {
     const end = pause(longestMs)
     const said = bots.map(async (bot, world) => {
@@ -71,10 +71,10 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
     await worker.kill9()
     // It takes up what its forerunner left, beside the next round, and may be killed in the middle of that too.
     const isLastWorker = kill === kills - 1
-    worker = await crew.workers(prefixes, isLastWorker ? realTakeover : {})
+    worker = await installation.workers(prefixes, isLastWorker ? realTakeover : {})
   }
   // Nothing dies any more: what still waits for its turn at the template need not take its time.
-  crew.sim.cluster.clock.setSpeed(100)
+  installation.sim.cluster.clock.setSpeed(100)
   const stories = bots.map(async (bot, world) => {
     const cards = await Promise.all(names[world]!.map((name) => ended(bot, name)))
     const machines = await Promise.all(names[world]!.map(async (name) => (await guests(name)).length))
@@ -90,15 +90,15 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
 }, 240_000)
 
 test('Redis killed -9 and started again in the middle of a job: one machine, job and message ok', async () => {
-  const bot = await crew.bot('redis-gone')
-  const worker = await crew.worker('redis-gone')
+  const bot = await installation.bot('redis-gone')
+  const worker = await installation.worker('redis-gone')
   await bot.say('operator', 'vm create survivor node:pve1 disk:8G')
   await bot.card(({ progress }) => progress?.label !== undefined, 'the job to run')
-  await crew.redis.kill9()
+  await installation.redis.kill9()
   const refused = await bot.post('/api/messages', { user: 'operator', channel: 'general', text: 'vm list' })
   expect(refused.status).toBe(503)
   expect(await refused.json()).toMatchObject({ error: { code: 'redis-gone' } })
-  await crew.redis.restart()
+  await installation.redis.restart()
   await bot.card(({ state }) => state === 'ok', 'the job to end well', 'general', 90_000)
   expect(await guests('survivor')).toHaveLength(1)
   await until(

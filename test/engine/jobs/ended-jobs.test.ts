@@ -9,21 +9,21 @@ import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
 import { oneWorker } from '../../fixtures/one-worker.ts'
 import { until } from '../../fixtures/test-installation.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
-import { toyHouse } from '../../fixtures/toy-dispatch.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
+import { toyDispatch } from '../../fixtures/toy-dispatch.ts'
 
 const dayMs = 24 * 3600_000
-let ground: Ground
+let testRedis: TestRedis
 let folder: string
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'quorum-ended-'))
   return () => rm(folder, { recursive: true, force: true })
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 describe('what has ended on a machine', () => {
   test('is known to every process of it, at once and after a restart', async () => {
@@ -78,9 +78,9 @@ describe('somebody who can write to Redis', () => {
         return {}
       },
     })
-    const { prefix, seal } = ground.plot()
-    const place = oneWorker({ connection: () => ground.connection(), prefix, seal, workers: { count: worker } })
-    ground.onClose(place.close)
+    const { prefix, seal } = testRedis.newKeyspace()
+    const place = oneWorker({ connection: () => testRedis.connection(), prefix, seal, workers: { count: worker } })
+    testRedis.onClose(place.close)
     const queuedAgain = async (record: JobRecord, sealed: string) => {
       // Everything but the signed order is taken back, and the job put into the queue.
       await place.redis.del(`${prefix}:run:${record.id}`)
@@ -133,15 +133,15 @@ describe('somebody who can write to Redis', () => {
   })
 
   test('cannot bring back what was typed long ago', async () => {
-    const { prefix, seal } = ground.plot()
+    const { prefix, seal } = testRedis.newKeyspace()
     const event = { event: 'e1', identity: 'web:ana', target: 'web:x', text: 'vm start 100', locales: [] }
     const inboxes = [Date.now() - 2 * dayMs, Date.now()].map(
-      (at) => new Inbox(ground.connection(), prefix, seal, () => at),
+      (at) => new Inbox(testRedis.connection(), prefix, seal, () => at),
     )
     const heard: string[] = []
     const ignored: string[] = []
     const worker = startInbox({
-      redis: ground.connection(),
+      redis: testRedis.connection(),
       prefix,
       seal,
       audit: async () => {},
@@ -161,18 +161,18 @@ describe('somebody who can write to Redis', () => {
 describe('an ended order, put back into Redis for another machine', () => {
   const machine = async () => {
     const dir = await mkdtemp(join(tmpdir(), 'quorum-machine-'))
-    ground.onClose(() => rm(dir, { recursive: true, force: true }))
+    testRedis.onClose(() => rm(dir, { recursive: true, force: true }))
     return dir
   }
 
   /** A start that has ended well, and a way to put its signed order back as if nothing had ever come of it. */
   async function done() {
-    const house = toyHouse(ground)
-    const { redis, prefix, desk, cluster } = house
-    const here = house.worker({ auditedEnds: house.toldAt(await machine()) })
-    const id = (await house.jobOf(await house.say('web:ana', 'toy change 100')))!.id
+    const toy = toyDispatch(testRedis)
+    const { redis, prefix, desk, cluster } = toy
+    const here = toy.worker({ auditedEnds: toy.toldAt(await machine()) })
+    const id = (await toy.jobOf(await toy.say('web:ana', 'toy change 100')))!.id
     const record = (await redis.hget(`${prefix}:run:${id}`, 'record'))!
-    expect(await house.ended(id)).toMatchObject({ state: 'ok' })
+    expect(await toy.ended(id)).toMatchObject({ state: 'ok' })
     await here.stop()
     const again = async (fields: Record<string, string> = { record }) => {
       const claims = await redis.keys(`${prefix}:claim:*`)
@@ -182,10 +182,10 @@ describe('an ended order, put back into Redis for another machine', () => {
       await desk.queue.add('start', {}, { jobId: id })
     }
     const forged = async () =>
-      (await house.trail.list(({ kind }) => kind === 'forged', 10)).map(({ record }) => record?.result)
+      (await toy.trail.list(({ kind }) => kind === 'forged', 10)).map(({ record }) => record?.result)
     // Proxmox itself no longer tells that it was done.
     const tasks = cluster.taskList.splice(0)
-    return { ...house, id, again, forged, tasks }
+    return { ...toy, id, again, forged, tasks }
   }
 
   test('is not run by one that has only the trail', async () => {

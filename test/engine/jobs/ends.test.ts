@@ -2,23 +2,23 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { Refused, Unavailable } from '../../../src/core/errors.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { newDesk, toyCommands } from '../../fixtures/toy-commands.ts'
-import { fastClock, toyCrew } from '../../fixtures/toy-installation.ts'
+import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
 import { type Between, starter } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
-function crewWith(between: Between = {}) {
+function installationWith(between: Between = {}) {
   const start = starter(between)
-  return toyCrew(ground, { workers: { start }, commands: toyCommands(start, newDesk()) })
+  return toyInstallation(testRedis, { workers: { start }, commands: toyCommands(start, newDesk()) })
 }
 
 const unavailable = () => new Unavailable('proxmox-unreachable', { service: 'Proxmox main' })
@@ -27,7 +27,7 @@ describe.concurrent('a job that meets', () => {
   test('a service that does not answer is tried again, says which try it is, and goes on where it was', async () => {
     let failures = 2
     const looked: string[] = []
-    const { worker, order, ended, cluster, showing, card } = crewWith({ look: () => void looked.push('look') })
+    const { worker, order, ended, cluster, showing, card } = installationWith({ look: () => void looked.push('look') })
     cluster.before = () => {
       if (failures-- > 0) throw unavailable()
     }
@@ -42,7 +42,7 @@ describe.concurrent('a job that meets', () => {
 
   test('a service that never answers ends after five tries', async () => {
     let tries = 0
-    const { worker, order, ended, cluster, card } = crewWith()
+    const { worker, order, ended, cluster, card } = installationWith()
     cluster.before = () => {
       tries += 1
       throw unavailable()
@@ -56,7 +56,7 @@ describe.concurrent('a job that meets', () => {
 
   test('a refusal ends at once, in the words of its worker, with what is left behind', async () => {
     let tries = 0
-    const { worker, order, ended, card } = crewWith({
+    const { worker, order, ended, card } = installationWith({
       look: () => {
         tries += 1
         throw new Refused('no-such', { vmid: 100 })
@@ -75,7 +75,7 @@ describe.concurrent('a job that meets', () => {
   })
 
   test('a fault of ours ends with the id under which the log has it, and nothing of its inside', async () => {
-    const { worker, order, ended, card, faults } = crewWith({
+    const { worker, order, ended, card, faults } = installationWith({
       look: () => {
         throw new TypeError('Cannot read properties of undefined')
       },
@@ -90,7 +90,7 @@ describe.concurrent('a job that meets', () => {
   })
 
   test('a failed task ends with Proxmox’s own line', async () => {
-    const { worker, order, ended, cluster, card } = crewWith()
+    const { worker, order, ended, cluster, card } = installationWith()
     cluster.after = () => cluster.end(cluster.taskList[0]!, 'got timeout')
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -99,7 +99,7 @@ describe.concurrent('a job that meets', () => {
   })
 
   test('a worker that no longer knows its cluster says so', async () => {
-    const { worker, order, ended } = crewWith()
+    const { worker, order, ended } = installationWith()
     worker({
       proxmox: () => {
         throw new Refused('unknown-cluster', { given: 'main', clusters: 'other', first: 'other' })
@@ -110,7 +110,7 @@ describe.concurrent('a job that meets', () => {
   })
 
   test('a right that was taken away while it waited does nothing', async () => {
-    const { worker, order, ended, cluster } = crewWith()
+    const { worker, order, ended, cluster } = installationWith()
     worker({
       whyNotAllowed: async () => new Refused('not-allowed', { command: 'x', needs: 'admin', have: '-', who: 'ana' }),
     })
@@ -123,7 +123,7 @@ describe.concurrent('a job that meets', () => {
 describe.concurrent('a job whose process', () => {
   test('dies of it five times in a row is ended, and what exists is listed', async () => {
     let starts = 0
-    const { worker, order, ended, locksRunOut, card, cluster } = crewWith({
+    const { worker, order, ended, locksRunOut, card, cluster } = installationWith({
       look: () => {
         starts += 1
         return new Promise(() => {})
@@ -145,7 +145,7 @@ describe.concurrent('a job whose process', () => {
 
   test('dies often but gets further each time is no such job', async () => {
     const reached: string[] = []
-    const { worker, order, ended, locksRunOut, cluster } = crewWith({
+    const { worker, order, ended, locksRunOut, cluster } = installationWith({
       look: () => {
         reached.push('look')
         return reached.length > 3 ? undefined : new Promise(() => {})
@@ -169,7 +169,7 @@ describe.concurrent('a job whose process', () => {
   })
 
   test('is stopped for an update, again and again, goes on in the next one at once and has failed at nothing', async () => {
-    const { worker, order, ended, cluster, runs, redis, prefix } = crewWith()
+    const { worker, order, ended, cluster, runs, redis, prefix } = installationWith()
     cluster.endsAtOnce = false
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     const isRun = async () =>
@@ -188,7 +188,7 @@ describe.concurrent('a job whose process', () => {
   test('is frozen writes no end over that of its successor', async () => {
     const frozen = gate()
     let looks = 0
-    const { worker, order, ended, steal, locksRunOut, letGo, card, cards } = crewWith({
+    const { worker, order, ended, steal, locksRunOut, letGo, card, cards } = installationWith({
       look: async () => {
         looks += 1
         if (looks > 1) return
@@ -210,7 +210,7 @@ describe.concurrent('a job whose process', () => {
   })
 
   test('is frozen does not take the task from under its successor when it thaws', async () => {
-    const { worker, order, ended, locksRunOut, letGo, cluster, runs, redis, prefix } = crewWith()
+    const { worker, order, ended, locksRunOut, letGo, cluster, runs, redis, prefix } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -231,7 +231,7 @@ describe.concurrent('the retry button', () => {
   const noSpace = 'no space left on device'
 
   test('runs a failed job again on the same card, under a new id, with an effect of its own', async () => {
-    const { worker, order, ended, cluster, desk, card, runs } = crewWith()
+    const { worker, order, ended, cluster, desk, card, runs } = installationWith()
     cluster.after = () => cluster.end(cluster.taskList.at(-1)!, noSpace)
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -247,7 +247,7 @@ describe.concurrent('the retry button', () => {
   })
 
   test('pressed twice at once makes one run, and can be pressed again when that fails too', async () => {
-    const { worker, order, ended, cluster, desk } = crewWith()
+    const { worker, order, ended, cluster, desk } = installationWith()
     cluster.after = () => cluster.end(cluster.taskList.at(-1)!, noSpace)
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -265,7 +265,7 @@ describe.concurrent('the retry button', () => {
   })
 
   test('after a lost answer finds the task that has shown up since, and sends nothing', async () => {
-    const { worker, order, ended, cluster, desk } = crewWith()
+    const { worker, order, ended, cluster, desk } = installationWith()
     let late = true
     cluster.before = () => {
       if (late) throw new OutcomeUnknown({ method: 'POST', path: '/x' }, 'https://pve1', new Error('reset'))
@@ -283,7 +283,7 @@ describe.concurrent('the retry button', () => {
 
   test('has nothing to do while the job runs', async () => {
     const middle = gate()
-    const { worker, order, ended, desk } = crewWith({ look: () => middle.pass() })
+    const { worker, order, ended, desk } = installationWith({ look: () => middle.pass() })
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived
@@ -294,7 +294,7 @@ describe.concurrent('the retry button', () => {
 })
 
 test('as soon as a card says that its job failed, the job no longer counts as running and can be retried', async () => {
-  const { worker, order, desk, ended, showing } = crewWith({
+  const { worker, order, desk, ended, showing } = installationWith({
     look: () => {
       throw new Refused('unknown-node')
     },

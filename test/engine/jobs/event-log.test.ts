@@ -3,14 +3,14 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import { Seal } from '../../../src/engine/store/seal.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 const event = (key: string): ClusterEvent => ({
   kind: 'node.lost',
@@ -22,9 +22,9 @@ const event = (key: string): ClusterEvent => ({
 })
 
 function opened() {
-  const plot = ground.plot()
-  const log = () => new EventLog<{ n: number }>({ ...plot, subscriber: ground.connection(), cluster: 'main' })
-  return { ...plot, log }
+  const keyspace = testRedis.newKeyspace()
+  const log = () => new EventLog<{ n: number }>({ ...keyspace, subscriber: testRedis.connection(), cluster: 'main' })
+  return { ...keyspace, log }
 }
 
 async function leading(log: EventLog<{ n: number }>, holder: string) {

@@ -1,20 +1,20 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Locks } from '../../../src/engine/jobs/locks.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
-import { toyCrew } from '../../fixtures/toy-installation.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
+import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { starter } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 function lockOnly() {
-  const { redis, prefix } = ground.plot()
+  const { redis, prefix } = testRedis.newKeyspace()
   return { redis, prefix, locks: new Locks(redis, prefix) }
 }
 
@@ -65,7 +65,7 @@ describe.concurrent('a lock', () => {
   })
 })
 
-/** A crew whose jobs stop in the middle until their gate is opened, and tell who runs when. */
+/** An installation whose jobs stop in the middle until their gate is opened, and tell who runs when. */
 function gated() {
   const gates = new Map<string, ReturnType<typeof gate>>()
   const of = (vmid: number) => {
@@ -81,7 +81,7 @@ function gated() {
     },
     check: (vmid) => void events.push(`end ${vmid}`),
   })
-  return { ...toyCrew(ground, { workers: { start } }), events, of }
+  return { ...toyInstallation(testRedis, { workers: { start } }), events, of }
 }
 
 describe.concurrent('jobs', () => {

@@ -3,14 +3,14 @@ import { z } from 'zod'
 import { Refused } from '../../../src/core/errors.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
-import { toyCrew } from '../../fixtures/toy-installation.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
+import { toyInstallation } from '../../fixtures/toy-installation.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 const text = { steps: { work: 'Work' }, done: 'Cloned' }
 const clone = defineWorker({
@@ -30,13 +30,13 @@ const clone = defineWorker({
 
 /** Runs a job, and returns the titles of the cards that mention its requester. */
 async function notificationsOf(payload: string, { ageMs = 0, requester = 'slack:UANA', target = 'slack:COPS' } = {}) {
-  const crew = toyCrew(ground, { workers: { clone } })
-  crew.worker()
+  const installation = toyInstallation(testRedis, { workers: { clone } })
+  installation.worker()
   const order = { worker: 'clone', payload, requester, target, plan: 'hash', title: 'Cloning' }
-  await crew.ended(await crew.order(order, crew.deskOf(ageMs)))
+  await installation.ended(await installation.order(order, installation.deskOf(ageMs)))
 
-  const [lane] = await crew.cards.lanes(target.split(':')[0]!)
-  const cards = await Promise.all((await crew.cards.waiting(lane!)).map((key) => crew.cards.get(key)))
+  const [lane] = await installation.cards.lanes(target.split(':')[0]!)
+  const cards = await Promise.all((await installation.cards.waiting(lane!)).map((key) => installation.cards.get(key)))
   return cards.filter((card) => card?.mentions?.includes(requester)).map((card) => card?.message.title)
 }
 
@@ -61,7 +61,7 @@ test('the web chat, which has no notifications, gets no second message', async (
 })
 
 test('the migrations of earlier and parallel parts still belong to a job when it expects something else', async () => {
-  const expectations = new Expectations({ ...ground.plot(), now: Date.now })
+  const expectations = new Expectations({ ...testRedis.newKeyspace(), now: Date.now })
   const shown = { card: 'c-1', target: 'web:ops', thread: 'c-1', language: 'en' } as const
   const job = { job: 'j-1', cluster: 'main', shown }
   const move = (guest: string) =>

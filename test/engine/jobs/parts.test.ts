@@ -1,18 +1,18 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineWorker, type Worker } from '../../../src/core/worker.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
-import { toyCrew } from '../../fixtures/toy-installation.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
+import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { starter } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 const start = starter() as unknown as Worker
 const kinds: Record<string, Worker> = {
@@ -35,11 +35,11 @@ const several = defineWorker({
   },
 })
 
-const crew = () => toyCrew(ground, { workers: { several: several as unknown as Worker } })
+const installation = () => toyInstallation(testRedis, { workers: { several: several as unknown as Worker } })
 
 describe.concurrent('a job of parts', () => {
   test('waits for root when a part is root’s, and not when none is', async () => {
-    const { worker, order, ended, showing, cluster } = crew()
+    const { worker, order, ended, showing, cluster } = installation()
     worker()
     const waits = await order({ worker: 'several', payload: { kinds: ['start', 'roots'] } })
     const plain = await order({ worker: 'several', payload: { kinds: ['start', 'start'] } })
@@ -53,7 +53,7 @@ describe.concurrent('a job of parts', () => {
       ['start', ['guestPower', 'stopTask']],
       ['careful', ['guestPower']],
     ] as const) {
-      const { worker, order, ended, desk, cluster, runs, locksRunOut } = crew()
+      const { worker, order, ended, desk, cluster, runs, locksRunOut } = installation()
       cluster.endsAtOnce = false
       const first = worker()
       const id = await order({ worker: 'several', payload: { kinds: [kind] } })

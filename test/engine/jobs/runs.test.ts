@@ -3,24 +3,24 @@ import { Catalogue } from '../../../src/core/catalogue.ts'
 import { LostJob } from '../../../src/core/errors.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
-import { fastClock, toyCrew } from '../../fixtures/toy-installation.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
+import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
 import { type Between, starter } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
-const crewWith = (between: Between = {}) => toyCrew(ground, { workers: { start: starter(between) } })
+const installationWith = (between: Between = {}) => toyInstallation(testRedis, { workers: { start: starter(between) } })
 
 describe.concurrent('what a job stores', () => {
   test('is written by the process that owns the job, and by no other', async () => {
-    const { runs, redis, prefix } = crewWith()
+    const { runs, redis, prefix } = installationWith()
     const lock = `${prefix}:jobs:j1:lock`
     await redis.set(lock, 'mine', 'PX', 10_000)
     await runs.write('j1', 'mine', 'step:a', { result: 1 })
@@ -32,13 +32,13 @@ describe.concurrent('what a job stores', () => {
   })
 
   test('counts as begun only if it is signed, so that a forged step does not skip the second plan', async () => {
-    const { runs, redis, prefix } = crewWith()
+    const { runs, redis, prefix } = installationWith()
     await redis.hset(`${prefix}:run:j1`, 'step:a', 'forged')
     expect((await runs.open('j1')).hasBegun).toBe(false)
   })
 
   test('tells for how long this process owns it', async () => {
-    const { runs, redis, prefix } = crewWith()
+    const { runs, redis, prefix } = installationWith()
     const lock = `${prefix}:jobs:j1:lock`
     await redis.set(lock, 'mine', 'PX', 10_000)
     expect(await runs.requireOwner('j1', 'mine')).toBeGreaterThan(9000)
@@ -48,7 +48,7 @@ describe.concurrent('what a job stores', () => {
   })
 
   test('holds for its own place only: copied to another step or job, or altered, it is not found', async () => {
-    const { runs, redis, prefix } = crewWith()
+    const { runs, redis, prefix } = installationWith()
     await redis.set(`${prefix}:jobs:j1:lock`, 'mine', 'PX', 10_000)
     await runs.write('j1', 'mine', 'step:a', { result: 'yes' })
     const sealed = (await redis.hget(`${prefix}:run:j1`, 'step:a'))!
@@ -61,7 +61,7 @@ describe.concurrent('what a job stores', () => {
   })
 
   test('is claimed by one job only, whoever asks at once', async () => {
-    const { runs } = crewWith()
+    const { runs } = installationWith()
     const jobs = Array.from({ length: 20 }, (_, i) => `j${i}`)
     const claims = await Promise.all(jobs.map((job) => runs.claim('main', 'vmid:100', job)))
     expect(claims.filter(Boolean)).toHaveLength(1)
@@ -71,7 +71,7 @@ describe.concurrent('what a job stores', () => {
   })
 
   test('is forgotten for the oldest ended ones of more than 5,000 jobs, never for one that waits', async () => {
-    const { runs, redis, prefix } = crewWith()
+    const { runs, redis, prefix } = installationWith()
     const create = (id: string, createdAt: number) => runs.create({ id, createdAt, card: `c-${id}` } as JobRecord)
     await create('ended', 1)
     await create('waits', 2)
@@ -83,7 +83,7 @@ describe.concurrent('what a job stores', () => {
   })
 
   test('of an ended job stays as it is, whatever a late process writes', async () => {
-    const { runs } = crewWith()
+    const { runs } = installationWith()
     await runs.setView('j1', { state: 'running', progress: { step: 1, of: 3 } })
     await runs.setView('j1', { state: 'ok', endedAt: 7 })
     await runs.setView('j1', { state: 'running' })
@@ -91,7 +91,7 @@ describe.concurrent('what a job stores', () => {
   })
 
   test('is not ended by a process that has lost it', async () => {
-    const { runs, redis, prefix } = crewWith()
+    const { runs, redis, prefix } = installationWith()
     await redis.set(`${prefix}:jobs:j1:lock`, 'another', 'PX', 10_000)
     await expect(runs.setView('j1', { state: 'ok', endedAt: 7 }, 'mine')).rejects.toThrow(LostJob)
     expect(await runs.view('j1')).toEqual({ state: 'queued' })
@@ -104,7 +104,7 @@ describe.concurrent('a job', () => {
   test('whose process died goes on behind its last stored step', async () => {
     const looked: string[] = []
     const dying = gate()
-    const { worker, order, ended, locksRunOut, cluster } = crewWith({
+    const { worker, order, ended, locksRunOut, cluster } = installationWith({
       look: () => void looked.push('look'),
       check: () => {
         looked.push('check')
@@ -125,7 +125,7 @@ describe.concurrent('a job', () => {
   test('that lost its lock before the effect sends nothing, and the new owner sends it once', async () => {
     const before = gate()
     let looks = 0
-    const { worker, order, ended, steal, locksRunOut, cluster, letGo } = crewWith({
+    const { worker, order, ended, steal, locksRunOut, cluster, letGo } = installationWith({
       look: () => (looks++ === 0 ? before.pass() : undefined),
     })
     worker()
@@ -143,7 +143,7 @@ describe.concurrent('a job', () => {
 
   test('that lost its lock while it looked for the effect does not send it', async () => {
     const reading = gate()
-    const { worker, order, ended, steal, locksRunOut, cluster, runs, letGo } = crewWith({
+    const { worker, order, ended, steal, locksRunOut, cluster, runs, letGo } = installationWith({
       look: () => {
         cluster.reading = () => reading.pass()
       },
@@ -169,7 +169,7 @@ describe.concurrent('a job', () => {
     ['and Redis lost all that it had stored', ['intent:act', 'step:look', 'upid:act']],
   ])('that died right after its effect %s adopts it', async (_, lost) => {
     const dying = gate()
-    const { worker, order, ended, locksRunOut, cluster, redis, prefix, card } = crewWith()
+    const { worker, order, ended, locksRunOut, cluster, redis, prefix, card } = installationWith()
     cluster.after = () => dying.pass()
     const first = worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -186,7 +186,7 @@ describe.concurrent('a job', () => {
 
   test('that died while Proxmox still held its request waits for the task, and sends nothing', async () => {
     const held = gate()
-    const { worker, order, ended, locksRunOut, cluster } = crewWith()
+    const { worker, order, ended, locksRunOut, cluster } = installationWith()
     cluster.before = () => held.pass()
     const first = worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -203,7 +203,7 @@ describe.concurrent('a job', () => {
   })
 
   test('that Redis gives to the same process again ends its earlier run', async () => {
-    const { worker, order, ended, cluster, redis, prefix, runs, letGo } = crewWith()
+    const { worker, order, ended, cluster, redis, prefix, runs, letGo } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -217,7 +217,7 @@ describe.concurrent('a job', () => {
   })
 
   test('of a kind that an older process does not know stays in the queue until a newer one comes', async () => {
-    const { worker, order, ended, card, cluster, trail } = crewWith()
+    const { worker, order, ended, card, cluster, trail } = installationWith()
     const older = worker({ catalogue: new Catalogue({ commands: new Map(), groups: new Map(), workers: new Map() }) })
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await until(async () => (await card(id))?.text?.includes('newer version'), 'the card to say why it waits')
@@ -230,7 +230,7 @@ describe.concurrent('a job', () => {
 
   test('finds its effect on another node too, by that node’s own clock, when Redis lost the intent', async () => {
     const dying = gate()
-    const { worker, order, ended, locksRunOut, cluster, redis, prefix } = crewWith()
+    const { worker, order, ended, locksRunOut, cluster, redis, prefix } = installationWith()
     cluster.clocks.pve1 = 1_800_000_000
     cluster.clocks.pve2 = 1_700_000_000
     cluster.after = () => dying.pass()
@@ -247,7 +247,7 @@ describe.concurrent('a job', () => {
   })
 
   test('takes no task for its own that is older, of another token, or another job’s', async () => {
-    const { worker, order, ended, cluster, runs } = crewWith()
+    const { worker, order, ended, cluster, runs } = installationWith()
     cluster.now -= 60
     const older = cluster.begin('qmstart', '100', 'pve1')
     cluster.now += 60
@@ -268,7 +268,7 @@ describe.concurrent('a job', () => {
     new OutcomeUnknown({ method: 'POST', path: '/x' }, 'https://pve1', new Error('socket hang up'))
 
   test('whose answer was lost finds the task that it caused', async () => {
-    const { worker, order, ended, cluster, runs } = crewWith()
+    const { worker, order, ended, cluster, runs } = installationWith()
     cluster.after = () => {
       throw lostAnswer()
     }
@@ -281,7 +281,7 @@ describe.concurrent('a job', () => {
 
   test('whose answer was lost and whose task is nowhere is never sent again, and says so', async () => {
     let tries = 0
-    const { worker, order, ended, cluster, card, showing } = crewWith()
+    const { worker, order, ended, cluster, card, showing } = installationWith()
     cluster.before = () => {
       tries += 1
       throw lostAnswer()

@@ -3,22 +3,22 @@ import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { Gone, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { Sheet } from '../../fixtures/sheet.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 const quiet = { warn: () => {}, error: () => {} }
 
 /** An outbox, and as many delivering processes as a story starts. */
-function office(on = ground) {
-  const { redis, prefix, seal } = on.plot()
+function office(on = testRedis) {
+  const { redis, prefix, seal } = on.newKeyspace()
   const outbox = new BullOutbox(redis, prefix, seal)
   const cards = new CardStore(redis, prefix, seal)
   const sheet = new Sheet()
@@ -269,7 +269,7 @@ describe.concurrent('the outbox', () => {
 })
 
 test('Redis is killed and started again in the middle: nothing is lost, nothing is shown twice', async () => {
-  const shaky = await Ground.start()
+  const shaky = await TestRedis.start()
   try {
     const { put, deliver, sheet, cards } = office(shaky)
     const slow = gate()

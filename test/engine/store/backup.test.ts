@@ -10,14 +10,14 @@ import { isInUse } from '../../../src/engine/store/presence.ts'
 import { connectOnce, type Redis } from '../../../src/engine/store/redis.ts'
 import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
 import { startBoth } from '../../fixtures/bot-and-worker.ts'
-import { Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 type Env = Record<string, string>
-let crew: Crew
+let installation: TestInstallation
 let redis: Redis
 let env: Env
 let running: Awaited<ReturnType<typeof startBoth>>
-const path = (name: string) => join(crew.folder, name)
+const path = (name: string) => join(installation.folder, name)
 const newMachine = (db: number): Env => ({
   ...env,
   QUORUM_KEY: '',
@@ -43,9 +43,9 @@ async function succeed(chat: Chat, line: string, channel: string) {
 }
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 100 })
-  redis = await connectOnce(parseRedisUrl(crew.redis.url))
-  env = { ...(await crew.environment('q')), LOG_LEVEL: 'silent' }
+  installation = await TestInstallation.start({ speed: 100 })
+  redis = await connectOnce(parseRedisUrl(installation.redis.url))
+  env = { ...(await installation.environment('q')), LOG_LEVEL: 'silent' }
   running = await startBoth(env)
   await succeed(new Chat(running.web), 'vm create before', 'before')
   await run(backup, env, path('plain.gz'))
@@ -57,7 +57,7 @@ afterEach(() => {
 })
 afterAll(async () => {
   redis.disconnect()
-  await crew.close()
+  await installation.close()
 })
 
 test('a backup is private, holds no key unless asked, and overwrites nothing', async () => {
@@ -74,7 +74,7 @@ test('a backup is private, holds no key unless asked, and overwrites nothing', a
 
 test('a new machine gets history and audit trail from one file', async () => {
   expect(await run(restore, newMachine(1), path('with-key.gz'))).toContain('Restored the backup')
-  const chat = await crew.both(newMachine(1))
+  const chat = await installation.both(newMachine(1))
   expect((await chat.messages('before')).at(-1)?.message.state).toBe('ok')
   await succeed(chat, 'audit verify', 'audit')
 })
@@ -109,7 +109,7 @@ test('newer data is replaced only on request and while Quorum is stopped, and is
   await expect(run(restore, env, path('plain.gz'))).rejects.toThrow('--replace')
   const [, copy] = /saved in (\S+)\./.exec(await run(restore, env, path('plain.gz'), '--replace'))!
   expect(gunzipSync(readFileSync(copy!)).toString()).toContain('vm create after')
-  const chat = await crew.both(env)
+  const chat = await installation.both(env)
   expect(await chat.messages('after')).toEqual([])
   await succeed(chat, 'audit verify', 'audit')
 })

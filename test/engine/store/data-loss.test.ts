@@ -6,25 +6,25 @@ import { startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { markRedis, writeAtOnce } from '../../fixtures/redis-rollback.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 const log = { warn: () => {}, error: () => {} }
 const message = { title: 'hello', state: 'info' } as const
 
 beforeEach(async () => {
-  ground = await Ground.start()
-  await writeAtOnce(ground.connection())
+  testRedis = await TestRedis.start()
+  await writeAtOnce(testRedis.connection())
 })
-afterEach(() => ground.close())
+afterEach(() => testRedis.close())
 
 /** Redis confirms what the first call writes, and then loses it. */
 function loseFirst<A extends unknown[]>(write: (...args: A) => Promise<unknown>) {
   const lossy = {
     isLost: false,
     async write(...args: A) {
-      const rollBack = markRedis(ground)
+      const rollBack = markRedis(testRedis)
       await write(...args)
       if (!lossy.isLost) await rollBack()
       lossy.isLost = true
@@ -34,20 +34,20 @@ function loseFirst<A extends unknown[]>(write: (...args: A) => Promise<unknown>)
 }
 
 test('a message of the web chat that Redis loses before it counts as sent is written again', async () => {
-  const { redis, prefix, seal } = ground.plot()
-  const channels = new ChannelLog(redis, ground.connection(), prefix, seal, Date.now)
+  const { redis, prefix, seal } = testRedis.newKeyspace()
+  const channels = new ChannelLog(redis, testRedis.connection(), prefix, seal, Date.now)
   const [cards, outbox] = [new CardStore(redis, prefix, seal), new BullOutbox(redis, prefix, seal)]
   await outbox.put({ key: 'a', target: 'web:general', order: 0, message })
   const carrier = webCarrier(loseFirst(channels.write.bind(channels)))
   const worker = startDelivery({ redis, prefix, cards, outbox, carrier, log })
-  ground.onClose(() => Promise.all([worker.close(true), outbox.close()]))
+  testRedis.onClose(() => Promise.all([worker.close(true), outbox.close()]))
   await until(async () => (await cards.lanes('web')).length === 0, 'the delivery')
   expect(await channels.after('general', 0)).toMatchObject([{ id: 'a', message }])
 })
 
 test('a page that has seen messages which Redis has lost gets the next one', async () => {
-  const { redis, prefix, seal } = ground.plot()
-  const channels = new ChannelLog(redis, ground.connection(), prefix, seal, Date.now)
+  const { redis, prefix, seal } = testRedis.newKeyspace()
+  const channels = new ChannelLog(redis, testRedis.connection(), prefix, seal, Date.now)
   const write = (id: string) => channels.write('general', { id, author: 'quorum', message })
   await write('first')
   await loseFirst(write).write('lost')
@@ -56,12 +56,12 @@ test('a page that has seen messages which Redis has lost gets the next one', asy
 })
 
 test('a typed line whose answer Redis has lost is handled again', async () => {
-  const { redis, prefix, seal } = ground.plot()
+  const { redis, prefix, seal } = testRedis.newKeyspace()
   const inbox = new Inbox(redis, prefix, seal)
   await inbox.said({ event: 'e1', identity: 'web:ana', target: 'web:general', text: 'help', locales: [] })
   const answer = loseFirst(() => redis.set('answer', 'stored'))
   const dispatch = { say: answer.write, click: answer.write }
   const worker = startInbox({ redis, prefix, seal, audit: async () => {}, dispatch, log })
-  ground.onClose(() => Promise.all([worker.close(true), inbox.close()]))
+  testRedis.onClose(() => Promise.all([worker.close(true), inbox.close()]))
   await until(async () => answer.isLost && (await redis.get('answer')) === 'stored', 'the answer', 20_000)
 })

@@ -14,17 +14,17 @@ import type { Redis } from '../../../src/engine/store/redis.ts'
 import { Seal } from '../../../src/engine/store/seal.ts'
 import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
 import { killedRedis } from '../../features/incidents/installation.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import { prefix } from './releases/history.ts'
 import { openFixture } from './releases/installation.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 let redis: Redis
 let store: Parameters<typeof openStore>[0]
 let unreadable: UnreadableRecord[]
 let migrationCount: number
 
-const newDataDir = () => join(ground.folder, randomBytes(6).toString('hex'))
+const newDataDir = () => join(testRedis.folder, randomBytes(6).toString('hex'))
 
 async function load(fixture: string) {
   const { key, seal, keys, createdAt } = await openFixture(fixture)
@@ -63,20 +63,20 @@ const plantCard = (message: object) =>
 const plantedCard = () => new CardStore(redis, prefix, store.seal).get('c-planted')
 
 beforeAll(async () => {
-  ground = await Ground.start()
-  redis = ground.connection()
+  testRedis = await TestRedis.start()
+  redis = testRedis.connection()
 })
 beforeEach(() => load('format-1'))
 afterAll(async () => {
   vi.restoreAllMocks()
-  await ground.close()
+  await testRedis.close()
 })
 
 test('processes that start together migrate once, and a later start changes nothing', async () => {
   await openStore(store)
   const expected = await contents()
   await load('format-1')
-  await Promise.all([1, 2, 3, 4].map(() => openStore({ ...store, redis: ground.connection() })))
+  await Promise.all([1, 2, 3, 4].map(() => openStore({ ...store, redis: testRedis.connection() })))
   expect(await contents()).toEqual(expected)
   await openStore(store)
   expect(await contents()).toEqual(expected)

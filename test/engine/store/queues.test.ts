@@ -1,16 +1,16 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openQueue, startQueueWorker } from '../../../src/engine/store/queues.ts'
-import { Ground, gate } from '../../fixtures/test-redis.ts'
+import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 test('a job that is taken again by the process that still runs it keeps its lock after the older run has ended', async () => {
-  const installation = { ...ground.plot(), takeoverMs: 4000 }
+  const installation = { ...testRedis.newKeyspace(), takeoverMs: 4000 }
   const { redis, prefix } = installation
   const lockKey = `${prefix}:slow:one:lock`
   const [olderRun, newerRun] = [gate(), gate()]
@@ -18,7 +18,7 @@ test('a job that is taken again by the process that still runs it keeps its lock
   const work = () => (++runCount === 1 ? olderRun : newerRun).pass()
   const worker = startQueueWorker('slow', installation, work, { concurrency: 2 })
   const queue = openQueue('slow', installation, {})
-  ground.onClose(() => Promise.all([worker.close(true), queue.close()]))
+  testRedis.onClose(() => Promise.all([worker.close(true), queue.close()]))
 
   await queue.add('slow', {}, { jobId: 'one' })
   await olderRun.arrived

@@ -6,24 +6,24 @@ import { RedisPendingOrders } from '../../../src/engine/jobs/pending-orders.ts'
 import { monitorForMs, RecordMonitor } from '../../../src/engine/store/record-monitor.ts'
 import { Seal } from '../../../src/engine/store/seal.ts'
 import { SealedHash } from '../../../src/engine/store/sealed-hash.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
-import { toyCrew } from '../../fixtures/toy-installation.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
+import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { starter } from '../../fixtures/toy-workers.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
 
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 /** The stores of two processes of one installation. */
 function openProcesses() {
-  const { redis, prefix } = ground.plot()
+  const { redis, prefix } = testRedis.newKeyspace()
   const secret = randomBytes(32)
   const key = `${prefix}:expiries`
-  const open = (redis = ground.connection(), seal = new Seal(secret)) => ({
+  const open = (redis = testRedis.connection(), seal = new Seal(secret)) => ({
     seal,
     monitor: seal.monitor,
     hash: new SealedHash<{ days: number }>({ redis, seal, key, kind: 'expiry', purpose: 'expiry', cluster: 'main' }),
@@ -94,7 +94,7 @@ describe('a record in a sealed hash', () => {
 })
 
 test('an HA group without guests is still there after a month', async () => {
-  const { redis, prefix, seal } = ground.plot()
+  const { redis, prefix, seal } = testRedis.newKeyspace()
   const drafts = new RedisDrafts(redis, prefix, seal)
   await drafts.keep('main', { name: 'spare', nodes: [], strict: false })
   const later = Date.now() + 31 * 24 * 3600_000
@@ -127,7 +127,7 @@ test('a card may ask a second question, but that question may not disappear', as
 })
 
 test('a job that is removed from the queue is reported, unless a person has cancelled it', async () => {
-  const { order, desk, runs, redis, prefix } = toyCrew(ground, { workers: { start: starter({}) } })
+  const { order, desk, runs, redis, prefix } = toyInstallation(testRedis, { workers: { start: starter({}) } })
   const cancelled = await order({ worker: 'start', payload: { vmid: 100 } })
   const removed = await order({ worker: 'start', payload: { vmid: 101 } })
   await desk.cancel(cancelled, 'web:ana')

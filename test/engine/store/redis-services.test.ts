@@ -9,13 +9,13 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { readEnvironment } from '../../../src/config.ts'
 import { lossTimeLua, readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { connect, connectOnce, ready } from '../../../src/engine/store/redis.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 /** Finds a call by ioredis, or in a script, with all of these options. */
 const callOf = (commands: string, ...options: string[]) =>
@@ -45,13 +45,13 @@ test('the source uses none of the commands and options that Redis 6.2 is known t
 })
 
 test('a server that names no run_id has lost nothing', async () => {
-  const { redis, prefix } = ground.plot()
+  const { redis, prefix } = testRedis.newKeyspace()
   const script = `${lossTimeLua.replace("'server'", "'clients'")} return readLossTime(KEYS[1])`
   expect([await redis.eval(script, 1, prefix), await redis.eval(script, 1, prefix)]).toEqual([0, 0])
 })
 
 test('a server that refuses INFO still dates a loss that Quorum has noticed', async () => {
-  const { redis, prefix } = ground.plot()
+  const { redis, prefix } = testRedis.newKeyspace()
   await redis.call('ACL', 'SETUSER', 'hosted', 'on', '>secret', '~*', '+@all', '-info')
   await redis.auth('hosted', 'secret')
   expect(await readLossTime(redis, prefix)).toBe(0)
@@ -69,13 +69,13 @@ test('rediss:// sends the server name, and trusts a private certificate only by 
     names.push(socket.servername)
     socket
       .on('error', () => {})
-      .pipe(createConnection(ground.redis.socketPath))
+      .pipe(createConnection(testRedis.redis.socketPath))
       .pipe(socket)
   }).listen(0, 'localhost')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
   const REDIS_URL = `rediss://localhost:${(server.address() as AddressInfo).port}`
-  const file = join(ground.folder, 'ca.pem')
+  const file = join(testRedis.folder, 'ca.pem')
   writeFileSync(file, cert)
   for (const REDIS_CA of [cert, file]) {
     const redis = await connectOnce(readEnvironment({ REDIS_URL, REDIS_CA }).redis!)
@@ -89,7 +89,7 @@ test('rediss:// sends the server name, and trusts a private certificate only by 
 })
 
 async function connectForRequests() {
-  const redis = connect(readEnvironment({ REDIS_URL: ground.redis.url }).redis!, 'request', () => {})
+  const redis = connect(readEnvironment({ REDIS_URL: testRedis.redis.url }).redis!, 'request', () => {})
   onTestFinished(() => redis.disconnect())
   await ready(redis)
   return redis

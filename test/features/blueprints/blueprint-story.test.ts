@@ -4,17 +4,17 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { labBlueprints } from '../../../src/features/blueprints/blueprint-files.ts'
 import { onRequests } from '../../bench/requests.ts'
-import { type Chat, Crew, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let chat: Chat & { close(): Promise<void> }
 let worker: WorkerProcess
 let site: object
 let redis: Redis
 
 beforeAll(async () => {
-  crew = await Crew.start({ scenario: 'azuay', seed: 7, speed: 100 })
-  const { sim, folder } = crew
+  installation = await TestInstallation.start({ scenario: 'azuay', seed: 7, speed: 100 })
+  const { sim, folder } = installation
   const root = { password: sim.root.password }
   const hosts = sim.cluster.nodes.map(({ name, certificate }, i) => {
     return { name, endpoint: sim.endpoints[i], tls: { fingerprints: [certificate.fingerprint] }, ...root }
@@ -24,18 +24,20 @@ beforeAll(async () => {
   // Who gives a node its power back after a drill.
   const power = Object.fromEntries(hosts.map(({ name }) => [name, { webhook: `${sim.control}/api/lab/nodes/${name}` }]))
   site = { hosts, clusters, blueprints: labBlueprints, power }
-  redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
-  ;[chat, worker] = await Promise.all([crew.bot('azuay', site), crew.worker('azuay', site, ['--root'])])
+  redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
+  ;[chat, worker] = await Promise.all([installation.bot('azuay', site), installation.worker('azuay', site, ['--root'])])
 })
 
 afterAll(async () => {
   redis.disconnect()
-  await crew.close()
+  await installation.close()
 })
 
 const ended = (state: string) => ['ok', 'warning', 'failed'].includes(state)
 const tasks = (type?: string) =>
-  crew.sim.cluster.nodes.flatMap((node) => node.tasks).filter((task) => type === undefined || task.type === type)
+  installation.sim.cluster.nodes
+    .flatMap((node) => node.tasks)
+    .filter((task) => type === undefined || task.type === type)
 
 /** The card of a line, once it asks, refuses or answers. */
 async function answer(user: string, line: string, channel: string) {
@@ -57,7 +59,7 @@ async function killed(job: string) {
   await worker.kill9()
   await redis.del('azuay:jobs:stalled-check', `azuay:jobs:${job}:lock`, 'azuay:tasks:main:lease')
   await redis.sadd('azuay:jobs:stalled', job)
-  worker = await crew.worker('azuay', site, ['--root'])
+  worker = await installation.worker('azuay', site, ['--root'])
 }
 
 test('somebody who may not create a cluster cannot do so with a blueprint', async () => {
@@ -66,7 +68,7 @@ test('somebody who may not create a cluster cannot do so with a blueprint', asyn
 })
 
 test('cluster, storages and the ISO image are created once, although the worker is killed five times', async () => {
-  const { cluster } = crew.sim
+  const { cluster } = installation.sim
   const storages = () => cluster.nodes[0]!.config.storages
   const moments: [string, () => boolean][] = [
     ['the cluster to be made', () => tasks('clustercreate').length > 0],
@@ -96,7 +98,10 @@ test('cluster, storages and the ISO image are created once, although the worker 
 
 test('applied again, nothing is to do and nothing is sent', async () => {
   const sent: string[] = []
-  const stop = onRequests(crew.sim.endpoints, ({ method, path }) => method !== 'GET' && sent.push(`${method} ${path}`))
+  const stop = onRequests(
+    installation.sim.endpoints,
+    ({ method, path }) => method !== 'GET' && sent.push(`${method} ${path}`),
+  )
   const { message } = await answer('admin', 'blueprint apply azuay until:storage', 'again')
   expect(message).toMatchObject({ state: 'ok', title: 'Blueprint azuay: nothing to do' })
   expect(message.table?.rows.map(([, state]) => state)).toEqual(Array.from({ length: 7 }, () => 'done'))
@@ -112,7 +117,7 @@ test('an operator can apply the steps for the Windows 11 VM and its HA', async (
     state: 'ok',
     title: 'Blueprint azuay applied: 3 steps',
   })
-  const { config, processes } = crew.sim.cluster.nodes[0]!
+  const { config, processes } = installation.sim.cluster.nodes[0]!
   expect(config.guests.get(100)?.keys).toMatchObject({
     name: 'Win11',
     ostype: 'win11',

@@ -7,35 +7,35 @@ import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { Shell } from '../../fixtures/pveum.ts'
-import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
 
-/** The whole house on a cluster where docs/reference/least-privilege.md has been followed, and nothing more was given. */
-let crew: Crew
+/** The whole installation on a cluster where docs/reference/least-privilege.md has been followed, and nothing more was given. */
+let installation: TestInstallation
 let chat: Chat
 let shell: Shell
 const closers: (() => Promise<unknown>)[] = []
 const secret = '11111111-2222-4333-8444-555555555555'
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 20 })
-  closers.push(() => crew.close())
-  const { access } = crew.sim.cluster.nodes[0]!.config
+  installation = await TestInstallation.start({ speed: 20 })
+  closers.push(() => installation.close())
+  const { access } = installation.sim.cluster.nodes[0]!.config
   access.users.delete('quorum@pve')
   access.acl = []
-  shell = new Shell(crew.sim)
+  shell = new Shell(installation.sim)
   closers.unshift(() => shell.close())
   for (const line of privilegeScript(await loadCatalogue())) await shell.run(line)
   const { tokens } = access.users.get('quorum@pve')!
   for (const token of tokens.values()) token.secret = secret
-  chat = await crew.bot('least', { clusters: clusters() })
+  chat = await installation.bot('least', { clusters: clusters() })
 })
 
 const clusters = () => [
   {
     name: 'main',
-    endpoints: crew.sim.endpoints,
+    endpoints: installation.sim.endpoints,
     tokens: { read: { id: 'quorum@pve!read', secret }, act: { id: 'quorum@pve!act', secret } },
-    tls: { ca: join(crew.folder, 'ca.pem') },
+    tls: { ca: join(installation.folder, 'ca.pem') },
   },
 ]
 
@@ -44,8 +44,11 @@ afterAll(async () => {
 })
 
 async function openWorker() {
-  const env = await crew.environment('least', { clusters: clusters() })
-  const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(crew.redis.url) }
+  const env = await installation.environment('least', { clusters: clusters() })
+  const environment = {
+    ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }),
+    redis: parseRedisUrl(installation.redis.url),
+  }
   const config = loadConfig({ role: 'worker', env })
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
   return startWorker({ config, environment, key, membership: localMembership(true) })
@@ -101,7 +104,7 @@ test('with what the script gives, every job is done', async () => {
 }, 120_000)
 
 test('a privilege that was taken away is told after the next report, in Spanish too', async () => {
-  const { roles } = crew.sim.cluster.nodes[0]!.config.access
+  const { roles } = installation.sim.cluster.nodes[0]!.config.access
   roles.get('Quorum')!.delete('VM.Clone')
   expect((await done('vm clone debian-12-template name:web9')).error).toMatchObject({ code: 'forbidden' })
   const again = await openWorker()

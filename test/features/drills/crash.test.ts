@@ -11,18 +11,21 @@ afterAll(() => Promise.all([killed?.close(), silent?.close()]))
 
 describe.concurrent('a crash in the middle of a drill', { timeout: 120_000 }, () => {
   test('worker and bot are killed after the power loss of the only configured endpoint: the next ones measure, restore and report', async () => {
-    const { crew, more } = killed
-    const [bot, worker] = await Promise.all([crew.botProcess('drills', more), crew.worker('drills', more)])
+    const { installation, more } = killed
+    const [bot, worker] = await Promise.all([
+      installation.botProcess('drills', more),
+      installation.worker('drills', more),
+    ])
     killed.chat = bot
-    crew.sim.cluster.clock.setSpeed(1)
+    installation.sim.cluster.clock.setSpeed(1)
     const moments = killed.trackGuest()
     const card = await killed.orderDrill('drill run pve1 kind:power')
     const pve1 = killed.node('pve1')
     await until(() => pve1.power === 'off', 'the power loss')
-    crew.sim.cluster.clock.setSpeed(50)
+    installation.sim.cluster.clock.setSpeed(50)
     await Promise.all([worker.kill9(), bot.kill9()])
-    await crew.lapse('drills')
-    const [next] = await Promise.all([crew.bot('drills', more), crew.worker('drills', more)])
+    await installation.lapse('drills')
+    const [next] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
     killed.chat = next
     const end = await killed.endOf(card)
     expect(end.message, JSON.stringify(end.message)).toMatchObject({ state: 'ok' })
@@ -41,16 +44,16 @@ describe.concurrent('a crash in the middle of a drill', { timeout: 120_000 }, ()
   })
 
   test('Redis is killed: the worker powers the node on without it, and ends the drill when Redis is back', async () => {
-    const { crew, more } = silent
-    const [bot] = await Promise.all([crew.bot('drills', more), crew.worker('drills', more)])
+    const { installation, more } = silent
+    const [bot] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
     silent.chat = bot
-    crew.sim.cluster.clock.setSpeed(50)
+    installation.sim.cluster.clock.setSpeed(50)
     const card = await silent.orderDrill('drill run pve1 kind:power')
     const pve1 = silent.node('pve1')
     await until(() => pve1.power === 'off', 'the power loss')
-    await crew.redis.kill9()
+    await installation.redis.kill9()
     await until(() => pve1.power === 'on', 'the dead-man switch', 30_000)
-    await crew.redis.restart()
+    await installation.redis.restart()
     const end = await silent.endOf(card)
     expect(end.message, JSON.stringify(end.message)).toMatchObject({
       state: 'warning',

@@ -14,10 +14,10 @@ const speed = 50
 
 beforeAll(async () => {
   world = await DrillWorld.start()
-  const { crew, more } = world
-  ;[world.chat, worker] = await Promise.all([crew.bot('ends', more), crew.worker('ends', more)])
+  const { installation, more } = world
+  ;[world.chat, worker] = await Promise.all([installation.bot('ends', more), installation.worker('ends', more)])
   await world.waitUntilHealthy()
-  crew.sim.cluster.clock.setSpeed(speed)
+  installation.sim.cluster.clock.setSpeed(speed)
 })
 afterAll(() => world?.close())
 
@@ -50,16 +50,16 @@ test('a HA guest with a local disk: the drill is refused with what to do first, 
 })
 
 test('no drill on the node that runs the bot, or through which alone it reaches the cluster', async () => {
-  const { crew, more } = world
+  const { installation, more } = world
   const own = Object.values(networkInterfaces()).flatMap((all) => all ?? [])
   const { address } = own.find(({ family, internal }) => family === 'IPv4' && !internal) ?? own[0]!
   const pve1 = world.node('pve1')
   const { ip } = pve1
-  crew.isLab = false
+  installation.isLab = false
   try {
     const { clusters } = more as { clusters: [object] }
-    const one = { ...clusters[0], endpoints: crew.sim.endpoints.slice(0, 1) }
-    const chat = await crew.bot('one-endpoint', { ...more, clusters: [one] })
+    const one = { ...clusters[0], endpoints: installation.sim.endpoints.slice(0, 1) }
+    const chat = await installation.bot('one-endpoint', { ...more, clusters: [one] })
     Object.assign(pve1, { ip: address })
     await chat.say('operator', 'drill run pve1', 'ops', 'es')
     const { message } = await chat.card(isRefused, 'the refusal', 'ops')
@@ -68,7 +68,7 @@ test('no drill on the node that runs the bot, or through which alone it reaches 
     await chat.close()
   } finally {
     Object.assign(pve1, { ip })
-    crew.isLab = true
+    installation.isLab = true
   }
 })
 
@@ -124,19 +124,19 @@ test.each([
     timeout,
   },
   async (_, forgotten, expected) => {
-    const { crew, more } = world
+    const { installation, more } = world
     const pve1 = world.node('pve1')
     const before = offs()
     const card = await world.confirmDrill('drill run pve1 kind:power')
     // The minutes until the approval are no downtime, even if only the time of the order is left of the drill.
-    await crew.sim.cluster.clock.advance(180)
+    await installation.sim.cluster.clock.advance(180)
     await world.agree(card)
     await until(() => pve1.power === 'off', 'the power loss')
-    const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+    const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
     const [run] = (await redis.keys('ends:run:*')).filter((key) => key.endsWith(card.replace(/^c-/, 'j-')))
     await until(async () => (await redis.hexists(run!, 'step:inject')) === 1, 'the fault to be stored')
     // The clock stands still while no worker runs, so that a slow start does not count as downtime.
-    crew.sim.cluster.clock.setSpeed(0)
+    installation.sim.cluster.clock.setSpeed(0)
     await worker.kill9()
     const lost = (await redis.hkeys(run!)).filter((field) => forgotten.test(field))
     expect(lost).toContain('step:inject')
@@ -144,9 +144,9 @@ test.each([
     redis.disconnect()
     // Now HA would move nothing, so the drill could not begin again.
     await world.advanceUntil(() => world.node('pve2').processes.has(100), 'the recovery')
-    worker = await crew.worker('ends', more)
-    await crew.lapse('ends')
-    crew.sim.cluster.clock.setSpeed(speed)
+    worker = await installation.worker('ends', more)
+    await installation.lapse('ends')
+    installation.sim.cluster.clock.setSpeed(speed)
     const { message } = await world.endOf(card)
     expect(message, JSON.stringify(message)).toMatchObject(expected)
     await until(() => pve1.power === 'on', 'pve1')
@@ -156,8 +156,8 @@ test.each([
 )
 
 test('an incident that closes between the question and Confirm does not make a new plan', { timeout }, async () => {
-  const { crew, more, chat } = world
-  const { cluster } = crew.sim
+  const { installation, more, chat } = world
+  const { cluster } = installation.sim
   const before = (await chat.messages('ops')).at(-1)?.seq ?? 0
   cutPower(cluster, world.node('pve3'))
   const isAlert = (message: Message, { seq, threadId }: Listed) =>
@@ -173,7 +173,7 @@ test('an incident that closes between the question and Confirm does not make a n
   const asked = await chat.card(isQuestion, 'the question', 'ops')
   expect(inFields(asked.message)).toContain('Incidents are open')
 
-  worker = await crew.worker('ends', more)
+  worker = await installation.worker('ends', more)
   await chat.card(({ state }, { id }) => id === incident.id && state === 'ok', 'the end of the incident', 'ops')
   await chat.click('operator', asked.id, 'confirm')
 
@@ -186,15 +186,15 @@ test('an incident that closes between the question and Confirm does not make a n
 test('a drill whose approver loses the rights stops and restores the node', {
   timeout,
 }, async () => {
-  const { crew, more } = world
+  const { installation, more } = world
   const pve1 = world.node('pve1')
   const before = offs()
   const card = await world.orderDrill('drill run pve1 kind:power')
   await until(() => pve1.power === 'off', 'the power loss')
   await worker.kill9()
   // For the next worker the approver is no longer an admin.
-  await crew.worker('ends', { ...more, roles: [{ role: 'operator', who: ['web:operator'] }] })
-  await crew.lapse('ends')
+  await installation.worker('ends', { ...more, roles: [{ role: 'operator', who: ['web:operator'] }] })
+  await installation.lapse('ends')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'warning', title: expect.stringContaining('stopped') })
   expect(inFields(message)).toContain('the person who ordered or approved it no longer has the rights')

@@ -27,8 +27,8 @@ beforeAll(async () => {
   await new Promise<void>((resolve) => pager.listen(0, '127.0.0.1', resolve))
   const url = `http://127.0.0.1:${(pager.address() as AddressInfo).port}`
   world = await DrillWorld.start({ oncall: { pager: { url, key: 'routing' } } })
-  const { crew, more } = world
-  ;[world.chat] = await Promise.all([crew.bot('drills', more), crew.worker('drills', more)])
+  const { installation, more } = world
+  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
 })
 afterAll(async () => {
   await world?.close()
@@ -38,7 +38,7 @@ beforeEach(async () => {
   paged.length = 0
   world.removeGuest(106)
   await world.waitUntilHealthy()
-  world.crew.sim.cluster.clock.setSpeed(50)
+  world.installation.sim.cluster.clock.setSpeed(50)
 })
 
 /** All that incidents have said, their cards and the lines in their threads. */
@@ -46,12 +46,12 @@ const incidentMessages = async () =>
   (await world.chat.messages('ops')).map(({ message }) => message).filter(({ incident }) => incident !== undefined)
 
 const setPower = (node: string, power: 'on' | 'off') =>
-  fetch(`${world.crew.sim.control}/api/lab/nodes/${node}`, {
+  fetch(`${world.installation.sim.control}/api/lab/nodes/${node}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ power }),
   })
-const calls = () => new Caller(world.crew.sim)
+const calls = () => new Caller(world.installation.sim)
 const inFields = ({ fields }: Message) => JSON.stringify(fields)
 
 test('a node that is shut down: its guest restarts on the predicted node, fails back, and its downtime is right', {
@@ -223,12 +223,12 @@ test('a storage cut: guests with a disk there hang but stay started, HA moves no
 }, async () => {
   await world.startGuestWithoutHa(106, 'db')
   const pve1 = world.node('pve1')
-  const storage = () => world.crew.sim.cluster.shared.get('lvm:vg_array')!
+  const storage = () => world.installation.sim.cluster.shared.get('lvm:vg_array')!
   const runs = pve1.processes.get(100)!.pid
   const moments = world.trackGuest()
   const card = await world.orderDrill('drill run pve1 kind:storage storage:storage')
   await until(() => storage().lostBy?.has('pve1') === true, 'the cut')
-  const { clock } = world.crew.sim.cluster
+  const { clock } = world.installation.sim.cluster
   clock.setSpeed(1)
   const why = await world.answerTo('why Win11', ({ state }) => state === 'failed', 'viewer')
   expect(why.text).toContain('scsi0 is on storage Storage, which pve1 cannot reach')
@@ -268,7 +268,7 @@ test('an aborted storage cut connects the storage at once, and says what could n
   timeout,
 }, async () => {
   const card = await world.orderDrill('drill run pve1 kind:storage storage:Storage', 'es')
-  const storage = world.crew.sim.cluster.shared.get('lvm:vg_array')!
+  const storage = world.installation.sim.cluster.shared.get('lvm:vg_array')!
   await until(() => storage.lostBy?.has('pve1') === true, 'the cut')
   await world.chat.click('operator', card, 'cancel')
   const { message } = await world.endOf(card)
@@ -292,7 +292,7 @@ test('a storage cut that is impossible or would show nothing is refused with the
   expect(await closed('Storge')).toMatchObject({ code: 'no-storage-near', says: expect.stringContaining('Storage') })
   const wrong = await refused('drill run pve1 kind:power storage:Storage')
   expect([wrong.code, wrong.hint]).toEqual(['storage-of-kind', 'drill plan pve1 kind:storage storage:Storage'])
-  const box = world.crew.sim.cluster.shared.get('lvm:vg_array')!
+  const box = world.installation.sim.cluster.shared.get('lvm:vg_array')!
   box.lostBy = new Set(['pve1'])
   expect((await closed('Storage')).says).toContain('pve1 cannot reach this storage')
   delete box.lostBy
@@ -324,7 +324,7 @@ test('when another node fails the drill stops and restores, and that node pages 
 test('a node that never comes back: a person is asked again and again, and the report says what to do', {
   timeout,
 }, async () => {
-  const { clock } = world.crew.sim.cluster
+  const { clock } = world.installation.sim.cluster
   world.device.isDeaf = true
   const card = await world.orderDrill('drill run pve1 kind:power', 'es')
   const isAsked = (says: RegExp) =>

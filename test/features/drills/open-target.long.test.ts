@@ -7,15 +7,15 @@ test('a drill passes when the scheduler static chooses another node than basic w
 }, async () => {
   const world = await DrillWorld.start()
   onTestFinished(() => world.close())
-  const { crew, more } = world
+  const { installation, more } = world
   const { options, ha } = world.node('pve1').config
   options.crs = 'ha=static'
   ha.rules.get('grupoHA')!.keys.nodes = 'pve1:2,pve2:1,pve3:1'
-  await new Caller(crew.sim).begin('POST', '/nodes/pve2/qemu', { vmid: 200, name: 'large', memory: 4096 })
-  await crew.sim.cluster.clock.advance(20)
-  ;[world.chat] = await Promise.all([crew.bot('drills', more), crew.worker('drills', more)])
+  await new Caller(installation.sim).begin('POST', '/nodes/pve2/qemu', { vmid: 200, name: 'large', memory: 4096 })
+  await installation.sim.cluster.clock.advance(20)
+  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
   await world.waitUntilHealthy()
-  crew.sim.cluster.clock.setSpeed(50)
+  installation.sim.cluster.clock.setSpeed(50)
 
   const { message } = await world.endOf(await world.orderDrill('drill run pve1 kind:shutdown'))
 

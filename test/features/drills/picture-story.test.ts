@@ -7,20 +7,20 @@ import { CardStage } from '../../../src/core/cards/outbox.ts'
 import type { Language } from '../../../src/core/language.ts'
 import { type DrillReport, postReport } from '../../../src/features/drills/report/report.ts'
 import { read, workspace } from '../../chat/slack/installation.ts'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let discord: DiscordStandIn
-let bot: Awaited<ReturnType<Crew['bot']>>
+let bot: Awaited<ReturnType<TestInstallation['bot']>>
 let runtime: Awaited<ReturnType<typeof openRuntime>>
 let drills: ReturnType<typeof openDrills>
 const closers: (() => Promise<unknown>)[] = []
 
 beforeAll(async () => {
-  crew = await Crew.start({ speed: 0 })
+  installation = await TestInstallation.start({ speed: 0 })
   slack = await workspace()
   discord = await startDiscord({ users: [{ name: 'luis', locale: 'en-US' }], channels: [{ name: 'ops' }] })
   const settings = {
@@ -30,9 +30,12 @@ beforeAll(async () => {
       web: { listen: '127.0.0.1:0', signIn: 'none' },
     },
   }
-  bot = await crew.bot('pictures', settings)
-  const env = await crew.environment('pictures', settings)
-  const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(crew.redis.url) }
+  bot = await installation.bot('pictures', settings)
+  const env = await installation.environment('pictures', settings)
+  const environment = {
+    ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }),
+    redis: parseRedisUrl(installation.redis.url),
+  }
   const config = loadConfig({ role: 'worker', env })
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
   runtime = await openRuntime({ config, environment, key, name: 'test', membership: localMembership(true) })
@@ -43,7 +46,7 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const close of closers) await close()
   await Promise.all([discord.close(), slack.close()])
-  await crew.close()
+  await installation.close()
 })
 
 const report: DrillReport = {

@@ -16,17 +16,17 @@ beforeAll(async () => {
       return isHung || world.node('pve1').power !== 'off'
     },
     set isOn(isOn) {
-      if (isOn) powerOn(world.crew.sim.cluster, world.node('pve1'))
-      else cutPower(world.crew.sim.cluster, world.node('pve1'))
+      if (isOn) powerOn(world.installation.sim.cluster, world.node('pve1'))
+      else cutPower(world.installation.sim.cluster, world.node('pve1'))
     },
   })
   const redfish = { url: bmc.url, ...bmc.login, tls: { fingerprints: [bmc.fingerprint] } }
   const pve2 = { mac: '02:00:00:00:00:02', webhook: bmc.url }
   world = await DrillWorld.start({ power: { pve1: { redfish }, pve2, pve3: { mac: '02:00:00:00:00:03' } } })
-  const { crew, more } = world
-  ;[world.chat] = await Promise.all([crew.bot('power', more), crew.worker('power', more)])
+  const { installation, more } = world
+  ;[world.chat] = await Promise.all([installation.bot('power', more), installation.worker('power', more)])
   await world.waitUntilHealthy()
-  crew.sim.cluster.clock.setSpeed(50)
+  installation.sim.cluster.clock.setSpeed(50)
 }, timeout)
 afterAll(async () => {
   await world?.close()
@@ -78,7 +78,7 @@ test('a power drill by Redfish names each failed start with its reason, and ends
 })
 
 test('votes are lowered only once the BMC reports no power, and the node is woken by it', { timeout }, async () => {
-  const { cluster } = world.crew.sim
+  const { cluster } = world.installation.sim
   cluster.clock.setSpeed(0)
   isHung = true
   cutPower(cluster, world.node('pve1'))

@@ -13,15 +13,15 @@ import {
 import { announcedRun, announcementId } from '../../../src/features/drills/schedules/schedule-cards.ts'
 import { ScheduleManager } from '../../../src/features/drills/schedules/schedule-manager.ts'
 import { ScheduleStore } from '../../../src/features/drills/schedules/schedule-store.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 test.each([
   ['every month first tuesday 10:00', '0 10 * * 2#1'],
@@ -80,7 +80,7 @@ function dying(redis: Redis, at: number): Redis {
 
 /** A schedule with managers that check it only when a test says so. What they would say and start is noted. */
 class World {
-  readonly plot = ground.plot()
+  readonly keyspace = testRedis.newKeyspace()
   now = Date.parse('2026-02-20T00:00:00Z')
   /** What planning the drill gives. */
   plan: RunOutcome = started
@@ -108,9 +108,9 @@ class World {
     runs: [],
   }
 
-  store(redis = this.plot.redis): ScheduleStore {
+  store(redis = this.keyspace.redis): ScheduleStore {
     return new ScheduleStore({
-      ...this.plot,
+      ...this.keyspace,
       redis,
       audit: async (entry) => void this.audit.push(entry),
       note: async () => {},
@@ -118,7 +118,7 @@ class World {
     })
   }
 
-  manager(redis = this.plot.redis, clusters = ['main']): ScheduleManager {
+  manager(redis = this.keyspace.redis, clusters = ['main']): ScheduleManager {
     const manager = new ScheduleManager({
       store: this.store(redis),
       clusters,
@@ -139,7 +139,7 @@ class World {
         reportEnd: async () => void this.said.push('ended'),
       },
     })
-    ground.onClose(() => manager.close())
+    testRedis.onClose(() => manager.close())
     return manager
   }
 }
@@ -271,7 +271,7 @@ describe('a scheduled drill', () => {
 describe('somebody who can write to Redis', () => {
   test('cannot schedule a drill, nor start one early', async () => {
     const { world, checkAt } = await addSchedule()
-    const { redis, prefix } = world.plot
+    const { redis, prefix } = world.keyspace
     await redis.hset(`${prefix}:drill-schedules:main`, 'evil00', JSON.stringify({ ...world.schedule, id: 'evil00' }))
     const sealed = (await redis.hget(`${prefix}:drill-schedules:main`, 'abc123'))!
     await redis.hset(`${prefix}:drill-schedules:main`, 'moved0', sealed)
@@ -285,7 +285,7 @@ describe('somebody who can write to Redis', () => {
 
   test('cannot undo a cancellation or the end of a schedule, because both are in the audit trail', async () => {
     const { world, checkAt } = await addSchedule()
-    const { redis, prefix } = world.plot
+    const { redis, prefix } = world.keyspace
     await checkAt(first - hour)
     const schedules = `${prefix}:drill-schedules:main`
     const announced = (await redis.hget(schedules, 'abc123'))!
@@ -310,7 +310,7 @@ test('a worker that crashes at any write is followed by the next one, and the dr
     const world = new World()
     await world.store().add(world.schedule)
     world.now = first - hour
-    const crashing = world.manager(dying(world.plot.redis, at))
+    const crashing = world.manager(dying(world.keyspace.redis, at))
     let isWhole = true
     const died = async () => {
       isWhole = false

@@ -15,17 +15,17 @@ import { DrillWorld } from './world.ts'
 let world: DrillWorld
 beforeAll(async () => {
   world = await DrillWorld.start({ drills: { remind: 'weekly' }, oncall: { tz: 'America/Guayaquil' } })
-  const { crew, more } = world
-  ;[world.chat] = await Promise.all([crew.bot('drills', more), crew.worker('drills', more)])
+  const { installation, more } = world
+  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
 })
 afterAll(() => world?.close())
 
 /** A schedule manager whose clock the test sets. The drills that it starts are run by the worker. */
 async function openSchedules() {
-  const env = await world.crew.environment('drills', world.more)
+  const env = await world.installation.environment('drills', world.more)
   const environment = {
     ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }),
-    redis: parseRedisUrl(world.crew.redis.url),
+    redis: parseRedisUrl(world.installation.redis.url),
   }
   const config = loadConfig({ role: 'worker', env })
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
@@ -52,7 +52,7 @@ async function openSchedules() {
 
 test('a drill schedule: approved once, announced, cancelled, skipped when it would do more, run, and ended', async () => {
   await world.waitUntilHealthy()
-  world.crew.sim.cluster.clock.setSpeed(50)
+  world.installation.sim.cluster.clock.setSpeed(50)
   const { at, clock, reminder, schedules, runtime, close } = await openSchedules()
   try {
     // On a Thursday evening nothing is sent; on Monday from 9:00 in Guayaquil once, although several workers check it.
@@ -106,8 +106,8 @@ test('a drill schedule: approved once, announced, cancelled, skipped when it wou
 
     await at(second - notice, id)
     await announced(second)
-    const { config, processes } = world.crew.sim.cluster.nodes[0]!
-    const caller = new Caller(world.crew.sim)
+    const { config, processes } = world.installation.sim.cluster.nodes[0]!
+    const caller = new Caller(world.installation.sim)
     await caller.begin('POST', '/nodes/pve1/qemu', { vmid: 105, name: 'db', scsi0: 'local-lvm:1' })
     const isMade = () => config.guests.get(105)?.keys.scsi0 !== undefined && !config.guests.get(105)?.keys.lock
     await until(isMade, 'the new VM')
@@ -125,7 +125,7 @@ test('a drill schedule: approved once, announced, cancelled, skipped when it wou
     const runs = await outcome(third, /started: j-/)
     await at(third, id)
     // It is a drill like any other: it can be aborted, and says what cannot be undone.
-    const pve1 = world.crew.sim.cluster.nodes[0]!
+    const pve1 = world.installation.sim.cluster.nodes[0]!
     await until(() => pve1.power === 'stopping', 'the shutdown')
     await world.chat.say('operator', 'drill abort', 'ops')
     const answer = await world.chat.card(({ title }) => /is ending$/.test(title), 'the abort', 'ops')
@@ -147,7 +147,7 @@ test('a drill schedule: approved once, announced, cancelled, skipped when it wou
     await at(fourth - notice, id)
     await at(fourth, id)
     await outcome(fourth, /cancelled by operator/)
-    expect(world.crew.sim.cluster.nodes[0]!.power).toBe('on')
+    expect(world.installation.sim.cluster.nodes[0]!.power).toBe('on')
   } finally {
     await close()
   }

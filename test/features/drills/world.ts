@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { type Chat, Crew, type Listed, type ownAddresses, until } from '../../fixtures/test-installation.ts'
+import { type Chat, type Listed, type ownAddresses, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
 
 /**
@@ -10,24 +10,24 @@ import { Caller } from '../../simulator/calls.ts'
  * power device, pve2 a Wake-on-LAN address, and the lab can power on pve3.
  */
 export class DrillWorld {
-  readonly crew: Crew
+  readonly installation: TestInstallation
   readonly more: object
   /** What the power device was told. `isDeaf`: it powers nothing on. `isBroken`: it obeys, but returns an error. */
   readonly device = { isDeaf: false, isBroken: false, told: [] as string[] }
   chat!: Chat
   readonly #server: Server
 
-  private constructor(crew: Crew, server: Server, more: object) {
-    this.crew = crew
+  private constructor(installation: TestInstallation, server: Server, more: object) {
+    this.installation = installation
     this.#server = server
     this.more = more
   }
 
   /** @param addresses of the nodes; then the configuration names only the first node */
   static async start(options: object = {}, addresses?: ReturnType<typeof ownAddresses>): Promise<DrillWorld> {
-    const crew = await Crew.start({ seed: 7, speed: 0, ...addresses })
-    const { clock, nodes } = crew.sim.cluster
-    const made = await new Caller(crew.sim).begin('POST', '/nodes/pve1/qemu', {
+    const installation = await TestInstallation.start({ seed: 7, speed: 0, ...addresses })
+    const { clock, nodes } = installation.sim.cluster
+    const made = await new Caller(installation.sim).begin('POST', '/nodes/pve1/qemu', {
       vmid: 100,
       name: 'Win11',
       scsi0: 'Storage:8',
@@ -40,15 +40,15 @@ export class DrillWorld {
     const keys = { resources: 'vm:100', nodes: 'pve1:3,pve2:2,pve3:1' }
     ha.rules.set('grupoHA', { rule: 'grupoHA', type: 'node-affinity', order: 1, keys })
     await clock.advance(60)
-    crew.isLab = true
+    installation.isLab = true
     const wakeonlan = '02:00:00:00:00:02'
     Object.assign(nodes[1]!, { wakeonlan })
     const server = createServer()
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     const device = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-    const tokens = { read: crew.sim.readToken, act: crew.sim.token }
-    const tls = { ca: `${crew.folder}/ca.pem` }
-    const endpoints = addresses ? crew.sim.endpoints.slice(0, 1) : crew.sim.endpoints
+    const tokens = { read: installation.sim.readToken, act: installation.sim.token }
+    const tls = { ca: `${installation.folder}/ca.pem` }
+    const endpoints = addresses ? installation.sim.endpoints.slice(0, 1) : installation.sim.endpoints
     const more = {
       clusters: [{ name: 'main', endpoints, tokens, tls, poll: '250ms' }],
       power: { pve1: { webhook: `${device}/pve1` }, pve2: { mac: wakeonlan } },
@@ -56,7 +56,7 @@ export class DrillWorld {
       channels: [{ cluster: 'main', post: ['web:ops'] }],
       ...options,
     }
-    const world = new DrillWorld(crew, server, more)
+    const world = new DrillWorld(installation, server, more)
     server.on('request', (request, response) => {
       const name = request.url!.slice(1)
       let body = ''
@@ -67,7 +67,7 @@ export class DrillWorld {
         world.device.told.push(`${name} ${body}`)
         if (world.device.isDeaf && body.includes('on')) return void response.writeHead(500).end()
         const headers = { 'content-type': 'application/json' }
-        fetch(`${crew.sim.control}/api/lab/nodes/${name}`, { method: 'POST', headers, body }).then(
+        fetch(`${installation.sim.control}/api/lab/nodes/${name}`, { method: 'POST', headers, body }).then(
           ({ status }) => response.writeHead(world.device.isBroken ? 500 : status).end(),
           () => response.writeHead(502).end(),
         )
@@ -77,12 +77,12 @@ export class DrillWorld {
   }
 
   async close(): Promise<void> {
-    await this.crew?.close()
+    await this.installation?.close()
     this.#server?.close()
   }
 
   node(name: string) {
-    return this.crew.sim.cluster.nodes.find((one) => one.name === name)!
+    return this.installation.sim.cluster.nodes.find((one) => one.name === name)!
   }
 
   /** Types a line, confirms it and has another person approve it. Returns its card. */
@@ -131,7 +131,7 @@ export class DrillWorld {
 
   /** Jumps ahead on the cluster's clock until something has happened. A running clock would make HA's rounds late on a busy machine. */
   async advanceUntil(hasHappened: () => boolean, what: string): Promise<void> {
-    const { clock } = this.crew.sim.cluster
+    const { clock } = this.installation.sim.cluster
     const { speed } = clock
     clock.setSpeed(0)
     for (let i = 0; i < 120 && !hasHappened(); i++) await clock.advance(10)
@@ -142,8 +142,8 @@ export class DrillWorld {
   /** Starts a VM on pve1 that HA does not manage, with a local disk. */
   async startGuestWithoutHa(vmid: number, name: string): Promise<void> {
     const { config, processes } = this.node('pve1')
-    const { clock } = this.crew.sim.cluster
-    const caller = new Caller(this.crew.sim)
+    const { clock } = this.installation.sim.cluster
+    const caller = new Caller(this.installation.sim)
     await caller.begin('POST', '/nodes/pve1/qemu', { vmid, name, scsi0: 'local-lvm:1' })
     const { speed } = clock
     clock.setSpeed(0)
@@ -186,7 +186,7 @@ export class DrillWorld {
 
   /** Records from now on where VM 100 runs, according to the simulator. Times are seconds on its clock. */
   trackGuest() {
-    const { clock, nodes } = this.crew.sim.cluster
+    const { clock, nodes } = this.installation.sim.cluster
     const moments: { at: number; node: string | undefined }[] = []
     const look = () => {
       const node = nodes.find(({ processes }) => processes.has(100))?.name
@@ -199,7 +199,7 @@ export class DrillWorld {
 
   /** Until every node is online, VM 100 is back, and the HA service of pve1 works: after a boot that takes two minutes. */
   async waitUntilHealthy(): Promise<void> {
-    const { nodes } = this.crew.sim.cluster
+    const { nodes } = this.installation.sim.cluster
     const { ha } = nodes[1]!.config
     const isDone = () => {
       const isBack = nodes.every(({ power, member }) => power === 'on' && member) && nodes[0]!.processes.has(100)

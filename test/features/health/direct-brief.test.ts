@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { Dispatch } from '../../../src/core/dispatch.ts'
 import { postBrief } from '../../../src/features/health/brief.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
 test('a brief in direct messages ends with the role of its reader', async () => {
-  const stage = await Stage.open()
-  onTestFinished(() => stage.close())
-  const { services, grants, outbox } = stage
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+  const { services, grants, outbox } = harness
   const countBriefs = () => [...outbox.cards.keys()].filter((key) => key.startsWith('h-')).length
   grants.push({ role: 'operator', who: ['slack:UEVA'] })
 

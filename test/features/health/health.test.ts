@@ -14,7 +14,7 @@ import { runChecks } from '../../../src/features/health/run-checks.ts'
 import { fillPool } from '../../../src/simulator/ceph/controls.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { done, fieldOf } from '../../commands/fixtures/ha-harness.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { addOnlinePool, faults } from './faults.ts'
 import {
   addBackup,
@@ -30,27 +30,27 @@ import {
 } from './healthy-cluster.ts'
 
 async function open(options: SimOptions = {}) {
-  const stage = await Stage.open({ speed: 0, ...options })
-  onTestFinished(() => stage.close())
-  const { services } = stage
-  const sim = stage.sim.cluster
+  const harness = await CommandHarness.open({ speed: 0, ...options })
+  onTestFinished(() => harness.close())
+  const { services } = harness
+  const sim = harness.sim.cluster
   sim.clock.pause = async () => {}
   makeHealthy(sim)
   const report = async () => (await services.health.report('main'))!
   const health = async (line = 'health') => {
     await sim.clock.advance(40)
-    return stage.say(line)
+    return harness.say(line)
   }
   /** Runs the background checks once and returns the cards that they have added. */
   const round = async (wait = async () => {}) => {
     await sim.clock.advance(40)
-    const before = new Set(stage.outbox.cards.keys())
+    const before = new Set(harness.outbox.cards.keys())
     const channels = [{ target: 'web:general', language: 'en', tz: 'UTC' } as const]
     await checkInBackground(services, { cluster: 'main', channels, signal: new AbortController().signal, wait })
-    return [...stage.outbox.cards.values()].filter(({ key }) => key.startsWith('h-') && !before.has(key))
+    return [...harness.outbox.cards.values()].filter(({ key }) => key.startsWith('h-') && !before.has(key))
   }
   const kinds = async () => listFindings(await report()).map(({ kind }) => kind.id)
-  return { stage, services, sim, health, round, report, kinds }
+  return { harness, services, sim, health, round, report, kinds }
 }
 
 const records = ['daily/health', 'operations/backupjob'].flatMap((file) =>
@@ -64,8 +64,8 @@ const recorded = (name: string) => records.find((record) => record.name === name
 
 describe('findings', () => {
   test.each(faults)('$kind is found, and nothing else', async ({ kind, says, fix, plant }) => {
-    const { stage, services, sim, health, kinds, report } = await open()
-    await plant(sim, stage.proxmox)
+    const { harness, services, sim, health, kinds, report } = await open()
+    await plant(sim, harness.proxmox)
     const card = await health()
     expect(linesOf(card)).toEqual([expect.stringMatching(says)])
     expect(await kinds()).toEqual([kind])
@@ -98,15 +98,15 @@ describe('findings', () => {
   })
 
   test('the worst comes first, guests without a backup share a button, and status has the count', async () => {
-    const { stage, sim, health } = await open()
-    expect(fieldOf(await stage.say('status'), 'Health')).toContain('not checked yet')
+    const { harness, sim, health } = await open()
+    expect(fieldOf(await harness.say('status'), 'Health')).toContain('not checked yet')
     for (const vmid of [100, 101, 102, 103]) addBareVm(sim, vmid)
     addSoundVm(sim, 104, { keys: { unused0: 'Storage:vm-104-disk-1' } })
     sim.nodes[2]!.hardware.disks[0]!.health = 'FAILED!'
     const card = await health()
     expect(card.fields!.map(({ name }) => name)).toEqual(['❌ 1. Disks', '⚠️ 2. Backups', 'ℹ️ 3. Unused disks'])
     expect(card.actions![0]).toMatchObject({ label: '2. Back up', line: 'backup run vmids:100,101,102,103' })
-    const status = await stage.say('status')
+    const status = await harness.say('status')
     expect(status.state).toBe('warning')
     expect(fieldOf(status, 'Health')).toContain('3 findings (1 critical)')
     expect(card.title).toBe('Health of main: 3 findings (1 critical)')
@@ -120,9 +120,9 @@ describe('findings', () => {
   })
 
   test('the backup of an earlier guest with the same VMID does not count', async () => {
-    const { stage, sim, health } = await open()
+    const { harness, sim, health } = await open()
     addSoundVm(sim, 100)
-    await stage.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 100 })
+    await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 100 })
     await sim.clock.advance(30)
     addBareVm(sim, 100)
     expect(linesOf(await health())).toEqual([expect.stringContaining('has no backup')])
@@ -228,13 +228,13 @@ describe('findings', () => {
   })
 
   test('a replication that fails again says why', async () => {
-    const { stage, sim, health } = await open()
+    const { harness, sim, health } = await open()
     addSoundVm(sim, 100)
     configOf(sim).replication = new Map([
       ['100-0', { guest: 100, target: 'pve2', error: 'out of space', keepsFailing: true }],
     ])
     await health()
-    await expect(done(stage, 'vm replicate 100')).rejects.toMatchObject({
+    await expect(done(harness, 'vm replicate 100')).rejects.toMatchObject({
       code: 'replication-failed',
       raw: 'out of space',
     })
@@ -292,16 +292,18 @@ describe('what cannot be read', () => {
   })
 
   test('backups on a disabled storage are unknown to every command that reads them', async () => {
-    const { stage, sim, health, kinds } = await open()
+    const { harness, sim, health, kinds } = await open()
     addSoundVm(sim, 100)
     configOf(sim).storages.get('NASAccess')!.disable = true
     expect(linesOf(await health())).toEqual([
       'Backups (100): the storage NASAccess cannot be read, because it is disabled.',
     ])
     expect(await kinds()).toEqual([])
-    expect(fieldOf(await stage.say('vm show 100'), 'Last backup')).toBe('unknown')
+    expect(fieldOf(await harness.say('vm show 100'), 'Last backup')).toBe('unknown')
     for (const line of ['backup list', 'backup list 100', 'backup restore 100'])
-      expect(JSON.stringify(await stage.say(line)), line).toMatch(/NASAccess cannot be read|cannot be read.*NASAccess/)
+      expect(JSON.stringify(await harness.say(line)), line).toMatch(
+        /NASAccess cannot be read|cannot be read.*NASAccess/,
+      )
   })
 
   test('a disabled storage of other nodes does not hide that a backup is missing', async () => {
@@ -312,10 +314,10 @@ describe('what cannot be read', () => {
   })
 
   test('an offline node keeps its findings, with their date and without a button', async () => {
-    const { stage, sim, health } = await open()
+    const { harness, sim, health } = await open()
     sim.nodes[2]!.repositories = { enterprise: true }
     await health()
-    await stage.proxmox.hostPower('pve3', 'shutdown')
+    await harness.proxmox.hostPower('pve3', 'shutdown')
     await sim.clock.advance(200)
     const card = await health()
     expect(linesOf(card)).toEqual([
@@ -326,7 +328,7 @@ describe('what cannot be read', () => {
   })
 
   test('a request that hangs does not hold up the report', async () => {
-    const { stage, services, sim } = await open()
+    const { harness, services, sim } = await open()
     const timeout = new AbortController()
     sim.intercept = (call, carryOut) => {
       if (call.path !== '/nodes/pve3/apt/versions') return carryOut()
@@ -335,7 +337,7 @@ describe('what cannot be read', () => {
     }
     const { signal } = timeout
     const report = await runChecks(
-      { proxmox: stage.proxmox, services, cluster: 'main' },
+      { proxmox: harness.proxmox, services, cluster: 'main' },
       { mostGuests: 1, gate: untilAborted(signal), signal },
     )
     expect(report.ofChecks['reboots pve3']!.unknowns).toMatchObject([{ reason: 'no-answer' }])
@@ -356,7 +358,7 @@ describe('what cannot be read', () => {
 
 describe('in the background', () => {
   test('a finding is posted once, again after its snooze, and at once when it gets worse', async () => {
-    const { stage, sim, round, health } = await open()
+    const { harness, sim, round, health } = await open()
     const disk = sim.nodes[0]!.hardware.disks[0]!
     expect(await round()).toEqual([])
     disk.wearout = 5
@@ -366,18 +368,18 @@ describe('in the background', () => {
     expect(await round()).toEqual([])
 
     const snooze = post!.message.actions![0]!.id
-    expect((await stage.click(post!.key, snooze, 'viewer')).reply?.state).toBe('refused')
-    expect((await stage.click(post!.key, snooze)).reply?.state).toBe('ok')
+    expect((await harness.click(post!.key, snooze, 'viewer')).reply?.state).toBe('refused')
+    expect((await harness.click(post!.key, snooze)).reply?.state).toBe('ok')
     expect(await health()).toMatchObject({ state: 'ok', fields: [{ name: 'Snoozed' }] })
-    await stage.say('snooze disks end:true')
+    await harness.say('snooze disks end:true')
     expect((await health()).state).toBe('warning')
 
-    await stage.say('posponer discos pve1 for:10min')
+    await harness.say('posponer discos pve1 for:10min')
     expect(await round()).toEqual([])
     await sim.clock.advance(600)
     expect(await round()).toHaveLength(1)
     expect(await round()).toEqual([])
-    await stage.say('snooze disks')
+    await harness.say('snooze disks')
     disk.health = 'FAILED!'
     expect(await round()).toHaveLength(1)
   })
@@ -392,20 +394,20 @@ describe('in the background', () => {
   })
 
   test('posts wait for the end of a maintenance window', async () => {
-    const { stage, sim, round } = await open()
+    const { harness, sim, round } = await open()
     addBareVm(sim, 100)
-    stage.oncall.windows = async () => [{ cluster: 'main', from: 0, until: Number.MAX_VALUE } as never]
+    harness.oncall.windows = async () => [{ cluster: 'main', from: 0, until: Number.MAX_VALUE } as never]
     expect(await round()).toEqual([])
-    stage.oncall.windows = async () => []
+    harness.oncall.windows = async () => []
     expect(await round()).toHaveLength(1)
   })
 
   test('a finding of a node that cannot be read is posted only when it has been read again', async () => {
-    const { stage, sim, round, health } = await open()
+    const { harness, sim, round, health } = await open()
     await round()
     for (const node of sim.nodes.slice(1)) node.repositories = { enterprise: true }
     await health()
-    await done(stage, 'node set pve2 repository:no-subscription', 'admin')
+    await done(harness, 'node set pve2 repository:no-subscription', 'admin')
 
     answerWith(sim, /apt\/repositories/, 'no usable answer')
     expect(await round()).toEqual([])
@@ -415,7 +417,7 @@ describe('in the background', () => {
   })
 
   test('a round does not post what a job has fixed since the round read it', async () => {
-    const { stage, sim, round } = await open()
+    const { harness, sim, round } = await open()
     sim.nodes[0]!.repositories = { enterprise: true }
     let hasReadSources = false
     sim.intercept = (call, carryOut) => {
@@ -423,8 +425,8 @@ describe('in the background', () => {
       return carryOut()
     }
     const fixRepository = async () => {
-      await done(stage, 'node set pve1 repository:no-subscription', 'admin')
-      stage.jobs.views = [{ id: 'j-1', cluster: 'main', worker: 'node-set', endedAt: Date.now() } as JobView]
+      await done(harness, 'node set pve1 repository:no-subscription', 'admin')
+      harness.jobs.views = [{ id: 'j-1', cluster: 'main', worker: 'node-set', endedAt: Date.now() } as JobView]
     }
     let fixing: Promise<void> | undefined
     const posts = await round(async () => {

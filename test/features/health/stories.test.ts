@@ -9,18 +9,18 @@ import { briefQueue } from '../../../src/features/health/health-store.ts'
 import { readingsOf } from '../../../src/features/health/report.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { Channel } from '../../cluster/guests/installation.ts'
-import { Stage } from '../../commands/fixtures/harness.ts'
-import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { faults } from './faults.ts'
 import { addBareVm, addSoundVm, configOf, day, linesOf, makeHealthy } from './healthy-cluster.ts'
 
 test('seven healthy days with nightly backups, a snapshot and replication have no finding', {
   timeout: 300_000,
 }, async () => {
-  const stage = await Stage.open({ speed: 0 })
-  onTestFinished(() => stage.close())
-  const { services, proxmox } = stage
-  const sim = stage.sim.cluster
+  const harness = await CommandHarness.open({ speed: 0 })
+  onTestFinished(() => harness.close())
+  const { services, proxmox } = harness
+  const sim = harness.sim.cluster
   makeHealthy(sim)
   addSoundVm(sim, 100, { state: 'ha' })
   addSoundVm(sim, 101, { state: 'running', keys: { scsi0: 'local-lvm:vm-101-disk-0,size=64G' } })
@@ -46,42 +46,42 @@ test('seven healthy days with nightly backups, a snapshot and replication have n
     expect([...configOf(sim).guests.values()].some(({ lock }) => lock === 'backup')).toBe(true)
     await checkAfter(15)
   }
-  expect(stage.outbox.cards.size).toBe(0)
+  expect(harness.outbox.cards.size).toBe(0)
 })
 
 test('two workers post a finding once', { timeout: 300_000 }, async () => {
-  const crew = await Crew.start({ speed: 1 })
-  onTestFinished(() => crew.close())
+  const installation = await TestInstallation.start({ speed: 1 })
+  onTestFinished(() => installation.close())
   const settings = { health: { every: '10s' }, channels: [{ post: ['web:ops'], language: 'es' }] }
-  const env = await crew.environment('posts', settings)
+  const env = await installation.environment('posts', settings)
   let readCount = 0
-  crew.sim.cluster.intercept = (call, carryOut) => {
+  installation.sim.cluster.intercept = (call, carryOut) => {
     if (call.path === '/nodes/pve1/disks/zfs') readCount++
     return carryOut()
   }
-  const [chat] = [await crew.both(env), await crew.both(env)]
+  const [chat] = [await installation.both(env), await installation.both(env)]
   await chat.card(({ title }) => title === 'Nuevo: Repositorios en main: 3 hallazgos', 'the post', 'ops', 200_000)
   expect(readCount).toBe(1)
   expect((await chat.messages('ops')).filter(({ id }) => id.startsWith('h-'))).toHaveLength(1)
 })
 
 describe('through the chat, with a root worker', { timeout: 200_000 }, () => {
-  let crew: Crew
+  let installation: TestInstallation
   let chat: Chat
   let worker: { close(): Promise<void> }
   let proxmox: ReturnType<typeof createProxmoxWriter>
 
   beforeAll(async () => {
-    crew = await Crew.start({ speed: 30 })
-    const { endpoints, token, readToken, ca, root, cluster } = crew.sim
+    installation = await TestInstallation.start({ speed: 30 })
+    const { endpoints, token, readToken, ca, root, cluster } = installation.sim
     makeHealthy(cluster)
     proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
-    const tls = { ca: `${crew.folder}/ca.pem` }
+    const tls = { ca: `${installation.folder}/ca.pem` }
     const settings = {
       clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, root }],
       roles: [{ role: 'admin', who: ['web:admin', 'web:operator'] }],
     }
-    const env = await crew.environment('health', settings)
+    const env = await installation.environment('health', settings)
     worker = await startWorker({
       config: loadConfig({ role: 'root-worker', env }),
       environment: readEnvironment({ ...env, LOG_LEVEL: 'error' }),
@@ -89,25 +89,25 @@ describe('through the chat, with a root worker', { timeout: 200_000 }, () => {
       membership: localMembership(true),
       root: true,
     })
-    chat = await crew.bot('health', settings)
+    chat = await installation.bot('health', settings)
   })
 
   afterAll(async () => {
     await worker.close()
     await proxmox.close()
-    await crew.close()
+    await installation.close()
   })
 
   const several = {
     kind: 'several missing backups',
     says: /4 guests have no backup/,
-    plant: () => [200, 201, 202, 203].map((vmid) => addBareVm(crew.sim.cluster, vmid)),
+    plant: () => [200, 201, 202, 203].map((vmid) => addBareVm(installation.sim.cluster, vmid)),
   }
 
   test.each([several, ...faults.filter(({ fix }) => fix)])('the button fixes $kind', async ({ says, plant }) => {
     const channel = new Channel(chat)
-    await plant(crew.sim.cluster, proxmox)
-    await crew.sim.cluster.clock.advance(40)
+    await plant(installation.sim.cluster, proxmox)
+    await installation.sim.cluster.clock.advance(40)
     const card = await channel.type('health')
     expect(linesOf(card)).toEqual([expect.stringMatching(says)])
     const ended = await channel.press(card, card.actions![0]!.label)
@@ -117,14 +117,14 @@ describe('through the chat, with a root worker', { timeout: 200_000 }, () => {
 
   test('a snooze that the bot has stored hides the finding', async () => {
     const channel = new Channel(chat)
-    crew.sim.cluster.nodes[0]!.hardware.disks[0]!.wearout = 3
+    installation.sim.cluster.nodes[0]!.hardware.disks[0]!.wearout = 3
     await channel.press(await channel.type('health disks'), 'Snooze 7 days')
     expect(await channel.done('health disks')).toMatchObject({ fields: [{ name: 'Snoozed' }] })
   })
 
   test('a brief comes when its scheduler fires, until it is switched off', async () => {
     const channel = new Channel(chat)
-    const redis = new Redis(crew.redis.url)
+    const redis = new Redis(installation.redis.url)
     const queue = openQueue(briefQueue, { redis, prefix: 'health' }, {})
     onTestFinished(() => redis.disconnect())
     await channel.done('brief 07:00')

@@ -3,22 +3,22 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { cutNetwork, healNetwork } from '../../../src/simulator/power.ts'
-import { type Chat, Crew, until } from '../../fixtures/test-installation.ts'
+import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
 
 /** Two installations watch the same simulated cluster. Bot and worker of the second are killed four times. */
-let crew: Crew
+let installation: TestInstallation
 let redis: Redis
 let undisturbed: Chat
 let killed: KilledInstallation
 
 /** The clock of the cluster moves only when the test lets it, so that a busy machine makes no node late. */
 beforeAll(async () => {
-  crew = await Crew.start({ seed: 5, speed: 0 })
-  redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
-  killed = new KilledInstallation(await crew.environment('killed', settings()))
-  const lab = new Caller(crew.sim)
-  const { clock, nodes } = crew.sim.cluster
+  installation = await TestInstallation.start({ seed: 5, speed: 0 })
+  redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
+  killed = new KilledInstallation(await installation.environment('killed', settings()))
+  const lab = new Caller(installation.sim)
+  const { clock, nodes } = installation.sim.cluster
   const created = await lab.begin('POST', '/nodes/pve1/qemu', { vmid: 100, name: 'Win11', scsi0: 'Storage:8' })
   await clock.advance(22)
   expect(created.exitstatus).toBe('OK')
@@ -28,7 +28,10 @@ beforeAll(async () => {
   ha.rules.set('grupoHA', { rule: 'grupoHA', type: 'node-affinity', order: 1, keys })
   await clock.advance(40)
   expect(ha.manager.service_status?.['vm:100']).toMatchObject({ state: 'started', node: 'pve1', running: 1 })
-  ;[undisturbed] = await Promise.all([crew.both(await crew.environment('calm', settings())), killed.start()])
+  ;[undisturbed] = await Promise.all([
+    installation.both(await installation.environment('calm', settings())),
+    killed.start(),
+  ])
   await until(
     async () => (await redis.exists('calm:watch:main:kept', 'killed:watch:main:kept')) === 2,
     'both watchers to see the healthy cluster',
@@ -37,12 +40,12 @@ beforeAll(async () => {
 
 afterAll(async () => {
   redis.disconnect()
-  await crew.close()
+  await installation.close()
 })
 
 /** Polls often, since the clock of the cluster runs faster than ours. */
 const settings = () => {
-  const { sim, folder } = crew
+  const { sim, folder } = installation
   const tokens = { read: sim.readToken, act: sim.token }
   const tls = { ca: `${folder}/ca.pem` }
   return {
@@ -57,24 +60,24 @@ const settings = () => {
 class KilledInstallation {
   chat!: Chat
   readonly #env: Record<string, string>
-  #running!: ReturnType<Crew['pair']>
+  #running!: ReturnType<TestInstallation['pair']>
   /** Loaded in advance, so that a restart is quick. */
-  #next: ReturnType<Crew['pair']>
+  #next: ReturnType<TestInstallation['pair']>
 
   constructor(env: Record<string, string>) {
     this.#env = env
-    this.#next = crew.pair(env)
+    this.#next = installation.pair(env)
   }
 
   async start(): Promise<void> {
     this.#running = this.#next
-    this.#next = crew.pair(this.#env)
+    this.#next = installation.pair(this.#env)
     this.chat = await this.#running.begin()
   }
 
   async kill(): Promise<void> {
     await this.#running.kill9()
-    await crew.lapse('killed')
+    await installation.lapse('killed')
   }
 
   async restart(): Promise<void> {
@@ -107,7 +110,7 @@ function readDowntime(title: string): { seconds: number; uncertainty: number } {
 }
 
 test('a node loses its network: the cards are the same, whether or not bot and worker are killed in each phase', async () => {
-  const { cluster } = crew.sim
+  const { cluster } = installation.sim
   const { clock } = cluster
   const pve1 = cluster.nodes.find(({ name }) => name === 'pve1')!
   const chats = () => [undisturbed, killed.chat]

@@ -1,19 +1,19 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 const field = (card: Message, name: string) => card.fields?.find((one) => one.name === name)?.value
 const buttons = (card: Message) => card.actions?.map(({ label }) => label)
 
 test('the incident of a failed node stays open until every guest runs again, also those that HA does not manage', async () => {
-  const cluster = await WatchedCluster.start(ground)
+  const cluster = await WatchedCluster.start(testRedis)
   const card = async (channel?: 'guardia') => (await cluster.cards(channel))[0]!
   await cluster.addVm(100, 'web1', 'pve1', { ha: true })
   await cluster.addVm(102, 'db1', 'pve1')
@@ -69,7 +69,7 @@ test('the incident of a failed node stays open until every guest runs again, als
 }, 120_000)
 
 test('a node that is powered on while HA fences it: each change is reported once and in order', async () => {
-  const cluster = await WatchedCluster.start(ground, 2)
+  const cluster = await WatchedCluster.start(testRedis, 2)
   const { nodes } = cluster.lab.sim.cluster
   for (const [i, { name }] of nodes.entries()) await cluster.addVm(101 + i, `web${i + 1}`, name, { ha: true })
   const manager = nodes[0]!.config.ha.manager.master_node
@@ -94,7 +94,7 @@ test('a node that is powered on while HA fences it: each change is reported once
 }, 120_000)
 
 test('a VM that was migrated away just before its node failed is not listed as affected', async () => {
-  const cluster = await WatchedCluster.start(ground, 3)
+  const cluster = await WatchedCluster.start(testRedis, 3)
   await cluster.addVm(100, 'web1', 'pve1')
   await cluster.addVm(101, 'db1', 'pve1')
   const task = await cluster.lab.begin('POST', '/nodes/pve1/qemu/100/migrate', { target: 'pve2', online: 1 })
@@ -105,7 +105,7 @@ test('a VM that was migrated away just before its node failed is not listed as a
 }, 60_000)
 
 test('a token that has lost its role is not blamed on the network', async () => {
-  const cluster = await WatchedCluster.start(ground, 4)
+  const cluster = await WatchedCluster.start(testRedis, 4)
   await cluster.call('PUT', '/access/acl', { path: '/', tokens: 'quorum@pve!read', roles: 'PVEAuditor', delete: 1 })
   await cluster.until('the card', async () => (await cluster.cards()).length > 0)
   const [card] = await cluster.cards()

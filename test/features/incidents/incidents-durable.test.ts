@@ -10,15 +10,15 @@ import { IncidentService } from '../../../src/features/incidents/incident-servic
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
 import { severityOf } from '../../../src/features/incidents/severity.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import { Installation, killedRedis } from './installation.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 const access = new Access([], [{ name: 'ana', ids: ['web:ana', 'slack:UANA'] }], { groupsOf: async () => [] })
 const places = [
@@ -32,12 +32,12 @@ const posts = places.map(([target, language]) => ({
 const keysOf = (id: string) => places.map(([target]) => cardKey(id, target))
 
 class WatchedInstallation extends Installation {
-  readonly log = new EventLog({ ...this.plot, subscriber: ground.connection(), cluster: 'main' })
+  readonly log = new EventLog({ ...this.keyspace, subscriber: testRedis.connection(), cluster: 'main' })
   guests: ObservedGuest[] = []
   #count = 0
 
   constructor() {
-    super(ground, access, posts, Date.parse('2026-01-01T00:00:00Z'))
+    super(testRedis, access, posts, Date.parse('2026-01-01T00:00:00Z'))
   }
 
   /** Adds events to the watcher's log. */
@@ -182,7 +182,9 @@ test('a worker that is killed at any Redis command leaves nothing out and posts 
 async function runFailover(killed?: { at: number; when: 'before' | 'after' }) {
   const installation = new WatchedInstallation()
   installation.guests = [win11]
-  const first = installation.process(killed ? killedRedis(installation.plot.redis, killed.at, killed.when) : undefined)
+  const first = installation.process(
+    killed ? killedRedis(installation.keyspace.redis, killed.at, killed.when) : undefined,
+  )
   await installation.report(...failover)
   await first.updater.processEvents().catch(() => {})
   await installation.report([
@@ -304,7 +306,7 @@ describe('people', () => {
 describe('somebody who can write to Redis', () => {
   test('cannot begin or end an incident, or choose which events are read', async () => {
     const { installation, updater, incidents, store, id } = await startWithFailedNode()
-    const { redis, prefix } = installation.plot
+    const { redis, prefix } = installation.keyspace
     const base = `${prefix}:incidents`
     const sealed = (await redis.hget(`${base}:one:${id}`, 'sealed'))!
     await redis.hset(`${base}:one:${id}`, 'sealed', sealed.replace('"open"', '"resolved"'))

@@ -12,16 +12,16 @@ import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.t
 import { severityOf } from '../../../src/features/incidents/severity.ts'
 import { newState } from '../../../src/features/watch/state.ts'
 import { cardWith, read, workspace } from '../../chat/slack/installation.ts'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 
-let crew: Crew
+let installation: TestInstallation
 let slack: SlackStandIn
 let discord: DiscordStandIn
 
 beforeAll(async () => {
-  crew = await Crew.start()
+  installation = await TestInstallation.start()
   slack = await workspace()
   discord = await startDiscord({
     users: [
@@ -34,7 +34,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await Promise.all([discord.close(), slack.close()])
-  await crew.close()
+  await installation.close()
 })
 
 const settings = () => ({
@@ -65,8 +65,11 @@ const settings = () => ({
 
 /** The part of a worker that handles incidents and notifies people, and a way to add events to the watcher's log. */
 async function startIncidentWorker(prefix: string) {
-  const env = await crew.environment(prefix, settings())
-  const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(crew.redis.url) }
+  const env = await installation.environment(prefix, settings())
+  const environment = {
+    ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }),
+    redis: parseRedisUrl(installation.redis.url),
+  }
   const config = loadConfig({ role: 'worker', env })
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
   const runtime = await openRuntime({ config, environment, key, name: 'worker', membership: localMembership(true) })
@@ -92,7 +95,7 @@ const onDiscord = (part: string) =>
   discord.until(() => discord.messages('ops').find((message) => textOf(message).includes(part)), 20_000)
 
 test('an incident on Slack, Discord and the web: what people do on one platform is shown on all', async () => {
-  const bot = await crew.bot('platforms', settings())
+  const bot = await installation.bot('platforms', settings())
   const { report, close } = await startIncidentWorker('platforms')
   await report('node.lost', { node: 'pve1' })
   const onSlack = await cardWith(slack, 'ops', 'Nodo pve1 fuera de línea')

@@ -6,28 +6,28 @@ import type { Redis } from '../../../src/engine/store/redis.ts'
 import type { Post } from '../../../src/features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../../../src/features/incidents/incident-service.ts'
 import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
-import type { Ground } from '../../fixtures/test-redis.ts'
+import type { TestRedis } from '../../fixtures/test-redis.ts'
 
 /** One installation, with as many processes as a test wants. Its clock moves only when the test lets it. */
 export class Installation {
-  readonly plot: ReturnType<Ground['plot']>
+  readonly keyspace: ReturnType<TestRedis['newKeyspace']>
   readonly cards: CardStore
   readonly audited: AuditEntry[] = []
   now: number
   readonly #access: Access
   readonly #posts: readonly Post[]
 
-  constructor(ground: Ground, access: Access, posts: readonly Post[], now: number) {
-    this.plot = ground.plot()
-    this.cards = new CardStore(this.plot.redis, this.plot.prefix, this.plot.seal)
+  constructor(testRedis: TestRedis, access: Access, posts: readonly Post[], now: number) {
+    this.keyspace = testRedis.newKeyspace()
+    this.cards = new CardStore(this.keyspace.redis, this.keyspace.prefix, this.keyspace.seal)
     this.now = now
     this.#access = access
     this.#posts = posts
   }
 
   /** What one process has, with its own connection to Redis. */
-  openProcess(redis = this.plot.redis) {
-    const { prefix, seal } = this.plot
+  openProcess(redis = this.keyspace.redis) {
+    const { prefix, seal } = this.keyspace
     const now = () => this.now
     const store = new IncidentStore(redis, prefix, seal, now)
     const cards = new CardStore(redis, prefix, seal)
@@ -41,8 +41,8 @@ export class Installation {
   }
 
   async cardKeys(): Promise<string[]> {
-    const start = `${this.plot.prefix}:card:`
-    return (await this.plot.redis.keys(`${start}*`)).map((key) => key.slice(start.length)).sort()
+    const start = `${this.keyspace.prefix}:card:`
+    return (await this.keyspace.redis.keys(`${start}*`)).map((key) => key.slice(start.length)).sort()
   }
 }
 

@@ -20,16 +20,16 @@ import { PagerSync } from '../../../src/features/incidents/oncall/pager-sync.ts'
 import { type PagerUserAction, pagerClient, pagerHook } from '../../../src/features/incidents/oncall/pagerduty.ts'
 import { chainAt } from '../../../src/features/incidents/oncall/rotation.ts'
 import { refreshIncident } from '../../../src/features/incidents/refresh-incident.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 import { Installation, killedRedis } from './installation.ts'
 
-let ground: Ground
+let testRedis: TestRedis
 
 beforeAll(async () => {
-  ground = await Ground.start()
+  testRedis = await TestRedis.start()
 })
-afterAll(() => ground.close())
+afterAll(() => testRedis.close())
 
 const people = [
   { name: 'ana', ids: ['slack:UANA', 'discord:7'] },
@@ -73,14 +73,14 @@ async function startPager(answers: { status: number; after?: string }[]) {
     response.writeHead(status, after === undefined ? {} : { 'retry-after': after }).end()
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  ground.onClose(async () => server.close())
+  testRedis.onClose(async () => server.close())
   pager.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/v2/enqueue`
   return pager
 }
 
 class OncallInstallation extends Installation {
   constructor() {
-    super(ground, access, posts, anasWeek)
+    super(testRedis, access, posts, anasWeek)
   }
 
   process(redis?: Redis) {
@@ -94,7 +94,7 @@ class OncallInstallation extends Installation {
   async openIncident(): Promise<Incident> {
     const at = new Date(this.now).toISOString()
     const event = { kind: 'node.lost', cluster: 'main', key: 'k1', severity: 'critical', at, node: 'pve1' } as const
-    const context = { now: this.now, severities: {}, makeId: (value: unknown) => this.plot.seal.name(value) }
+    const context = { now: this.now, severities: {}, makeId: (value: unknown) => this.keyspace.seal.name(value) }
     const [incident] = applyEvents([], [event], context)
     expect(await this.process().store.commit('main', [{ before: undefined, after: incident! }])).toBe(true)
     return incident!
@@ -190,7 +190,7 @@ describe('notifying people', () => {
     for (let at = 0; at < 40; at += 3) {
       const installation = new OncallInstallation()
       await installation.openIncident()
-      const notifyAndDie = () => installation.process(killedRedis(installation.plot.redis, at)).notifier().notify()
+      const notifyAndDie = () => installation.process(killedRedis(installation.keyspace.redis, at)).notifier().notify()
       await notifyAndDie().catch(() => {})
       installation.now += 300_000
       await notifyAndDie().catch(() => {})
@@ -203,7 +203,7 @@ describe('notifying people', () => {
   test('a maintenance window delays the messages until it ends; a forged one does not', async () => {
     const installation = new OncallInstallation()
     const { oncall, notifier } = installation.process()
-    const { now: from, plot } = installation
+    const { now: from, keyspace } = installation
     const window = { cluster: 'main', node: 'pve1', from, until: from + 3_600_000, by: 'web:ana' }
     const { id } = await oncall.openWindow(window, 'event-1')
     // A bot that is killed after this repeats the command when it is back.
@@ -215,7 +215,7 @@ describe('notifying people', () => {
     installation.now += 1000
     expect(await oncall.endWindow(id, 'web:ana')).toBe(true)
     const forged = JSON.stringify({ id: 'w-f', cluster: 'main', from: 0, until: from * 2, by: 'web:eve' })
-    await plot.redis.hset(`${plot.prefix}:oncall:window`, 'w-f', `AAAA.${forged}`)
+    await keyspace.redis.hset(`${keyspace.prefix}:oncall:window`, 'w-f', `AAAA.${forged}`)
     await one.notify()
     expect(await installation.pages()).toEqual(['1.0.ana.slack.UANA'])
   })
@@ -232,7 +232,7 @@ describe('the pager', () => {
     const { id } = await installation.openIncident()
     const send = pagerClient({ url: pager.url, key: new Secret('PK') })
     const pagerSync = new PagerSync({
-      ...installation.plot,
+      ...installation.keyspace,
       incidents,
       context: async () => ({ now: installation.now, plan, swaps: [], windows: [] }),
       async send(event) {
@@ -242,7 +242,7 @@ describe('the pager', () => {
       reader,
       speed: 1000,
     })
-    ground.onClose(() => pagerSync.close())
+    testRedis.onClose(() => pagerSync.close())
     const one = notifier({ updatePager: (incident: Incident, context: never) => pagerSync.update(incident, context) })
     /** Whether the incident has recorded this notification by now. */
     const hasRecorded = async (once: string) => {

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutNetwork, healNetwork } from '../../../src/simulator/power.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
-import { Crew, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 
-type Bot = Awaited<ReturnType<Crew['botProcess']>>
+type Bot = Awaited<ReturnType<TestInstallation['botProcess']>>
 
 const hookSecret = 'signs-what-the-pager-says'
 /** Requests to the pager in their order, and when the last heartbeat was received. */
@@ -22,23 +22,23 @@ const outside = createServer(async (request, response) => {
   response.writeHead(202).end()
 })
 
-let crew: Crew
+let installation: TestInstallation
 let bot: Bot
 let worker: WorkerProcess
 let settings: object
 
 const startBot = async () => {
-  bot = await crew.botProcess('oncall', settings)
+  bot = await installation.botProcess('oncall', settings)
 }
 const startWorker = async () => {
-  worker = await crew.worker('oncall', settings)
+  worker = await installation.worker('oncall', settings)
 }
 
 beforeAll(async () => {
   await new Promise<void>((resolve) => outside.listen(0, '127.0.0.1', resolve))
   const url = `http://127.0.0.1:${(outside.address() as AddressInfo).port}`
-  crew = await Crew.start({ seed: 5, speed: 0 })
-  const { sim, folder } = crew
+  installation = await TestInstallation.start({ seed: 5, speed: 0 })
+  const { sim, folder } = installation
   const tokens = { read: sim.readToken, act: sim.token }
   settings = {
     clusters: [{ name: 'main', endpoints: sim.endpoints, tokens, tls: { ca: `${folder}/ca.pem` }, poll: '250ms' }],
@@ -64,17 +64,17 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
-  await crew.close()
+  await installation.close()
   outside.closeAllConnections()
   outside.close()
 })
 
-const nodeNamed = (name: string) => crew.sim.cluster.nodes.find((node) => node.name === name)!
+const nodeNamed = (name: string) => installation.sim.cluster.nodes.find((node) => node.name === name)!
 
 /** Advances the clock of the cluster until `look` returns a value. */
 const advanceUntil = <T>(look: () => T | Promise<T>, what: string) =>
   until(async () => {
-    await crew.sim.cluster.clock.advance(3)
+    await installation.sim.cluster.clock.advance(3)
     return look()
   }, what)
 
@@ -103,13 +103,13 @@ const heartbeatGoesOn = (what: string) => {
 test('an unacknowledged incident reaches the pager and two people, each once, although the worker is killed', async () => {
   await advanceUntil(() => lastHeartbeatAt > 0, 'the first heartbeat: the watcher has looked')
   await bot.say('luis', 'language es', 'ops')
-  cutNetwork(crew.sim.cluster, nodeNamed('pve3'))
+  cutNetwork(installation.sim.cluster, nodeNamed('pve3'))
   const first = await card('pve3', /Notified: pager/)
   const id = first.message.incident!
   await worker.kill9()
   // Until the next one starts, there is no heartbeat either.
   await heartbeatStops('the worker died')
-  await crew.lapse('oncall')
+  await installation.lapse('oncall')
   await startWorker()
   for (const person of ['ana', 'luis']) await card('pve3', new RegExp(`Notified: ${person} \\(web\\)`))
   const ackOf = async (person: string) => (await directMessages(person, id))[0]?.message.actions?.[0]?.label
@@ -121,7 +121,7 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
   expect(await bot.click('luis', called!.id, 'ack')).toBe(202)
   await card('pve3', /acknowledged by luis/)
   await advanceUntil(() => actions(id).length === 2, 'the pager to hear of it')
-  healNetwork(crew.sim.cluster, nodeNamed('pve3'))
+  healNetwork(installation.sim.cluster, nodeNamed('pve3'))
   await card('pve3', /resolved automatically/)
   await advanceUntil(() => actions(id).length === 3, 'the end')
   expect(actions(id)).toEqual(['trigger', 'acknowledge', 'resolve'])
@@ -133,7 +133,7 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
 })
 
 test('an acknowledgement in the pager is shown on the card if it is signed', async () => {
-  cutNetwork(crew.sim.cluster, nodeNamed('pve2'))
+  cutNetwork(installation.sim.cluster, nodeNamed('pve2'))
   const { message } = await card('pve2', /Notified: pager/)
   const say = (agent: string, secret: string) => {
     const data = { incident_key: `quorum-${message.incident}` }
@@ -147,7 +147,7 @@ test('an acknowledgement in the pager is shown on the card if it is signed', asy
   expect((await say('PANA', hookSecret)).status).toBe(202)
   const acked = await card('pve2', /acknowledged by/)
   expect(JSON.stringify(acked.message.fields)).toContain('acknowledged by pager:PANA')
-  healNetwork(crew.sim.cluster, nodeNamed('pve2'))
+  healNetwork(installation.sim.cluster, nodeNamed('pve2'))
   await card('pve2', /resolved automatically/)
 })
 
@@ -157,8 +157,8 @@ test('the heartbeat stops when the worker, the bot or Redis is killed, and goes 
   await heartbeatStops('the bot died')
   await startBot()
   await heartbeatGoesOn('a bot')
-  await crew.redis.kill9()
+  await installation.redis.kill9()
   await heartbeatStops('Redis died')
-  await crew.redis.restart()
+  await installation.redis.restart()
   await heartbeatGoesOn('Redis')
 })

@@ -3,30 +3,30 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower, powerOn } from '../../../src/simulator/power.ts'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
 
 test('after a loss of quorum the card in the chat offers the way out, and its Start button ends the incident', async () => {
-  const crew = await Crew.start({ seed: 5, speed: 0 })
-  const redis = connect(parseRedisUrl(crew.redis.url)!, 'queue', () => {})
+  const installation = await TestInstallation.start({ seed: 5, speed: 0 })
+  const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   onTestFinished(() => {
     redis.disconnect()
-    return crew.close()
+    return installation.close()
   })
-  const { cluster, endpoints, readToken, token } = crew.sim
-  const lab = new Caller(crew.sim)
+  const { cluster, endpoints, readToken, token } = installation.sim
+  const lab = new Caller(installation.sim)
   await lab.begin('POST', '/nodes/pve1/qemu', { vmid: 100, name: 'web', scsi0: 'Storage:8' })
   await lab.begin('POST', '/nodes/pve1/qemu', { vmid: 101, name: 'db', scsi0: 'Storage:8', start: 1 })
   await cluster.clock.advance(30)
   await lab.call('POST', '/cluster/ha/resources', { sid: 'vm:100' })
   await cluster.clock.advance(60)
   cluster.nodes[2]!.wakeonlan = 'bc:24:11:00:00:03'
-  const tls = { ca: `${crew.folder}/ca.pem` }
+  const tls = { ca: `${installation.folder}/ca.pem` }
   const settings = {
     clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, poll: '250ms' }],
     channels: [{ cluster: 'main', post: ['web:ops'], language: 'es' }],
   }
-  const chat = await crew.both(await crew.environment('outage', settings))
+  const chat = await installation.both(await installation.environment('outage', settings))
   await until(async () => (await redis.exists('outage:watch:main:kept')) === 1, 'the watcher to see the cluster')
   const cardWith = (what: string, fits: (message: Message) => unknown) =>
     chat.card(

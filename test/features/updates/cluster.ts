@@ -56,14 +56,14 @@ export const rootOf = ({ endpoints, root, fingerprints }: RunningSim) =>
   createProxmoxRoot({ cluster: 'main', endpoints, auth: { root }, tls: { fingerprints } })
 
 export const placesOf = (world: World) =>
-  world.crew.sim.cluster.nodes.map(({ processes }) => [...processes.keys()].sort())
+  world.installation.sim.cluster.nodes.map(({ processes }) => [...processes.keys()].sort())
 
 export const rebootsOf = (world: World) =>
   world.effects.filter(({ params }) => params.command === 'reboot').map(({ call }) => call.split('/')[2])
 
 /** A person runs a line in the shell of a node, and answers its questions with yes. */
 export async function paste(world: World, node: string, line: string) {
-  const root = rootOf(world.crew.sim)
+  const root = rootOf(world.installation.sim)
   const terminal = await root.openTerminal(node, { command: 'login' })
   await until(async () => terminal.output.endsWith('# '), 'a prompt')
   terminal.clear()

@@ -12,7 +12,7 @@ afterEach(async () => {
 
 test('three nodes with twelve guests are updated one at a time, and the card has the downtime of each guest', async () => {
   world = await openOutdatedCluster(4)
-  const { cluster } = world.crew.sim
+  const { cluster } = world.installation.sim
   const places = placesOf(world)
   const atReboot: object[] = []
   cluster.listeners.add((event) => {
@@ -57,7 +57,7 @@ test('three nodes with twelve guests are updated one at a time, and the card has
 
 test('a package that fails stops the update until it is repaired, and the same card continues', async () => {
   world = await openOutdatedCluster(1)
-  const [pve1, pve2, pve3] = world.crew.sim.cluster.nodes
+  const [pve1, pve2, pve3] = world.installation.sim.cluster.nodes
   const places = placesOf(world)
   pve1!.updates![2]!.fault = 'fails'
   pve3!.updates = []
@@ -80,7 +80,7 @@ test('a package that fails stops the update until it is repaired, and the same c
 
 test('without root the card gives the line and waits for the end of apt; a second update is refused meanwhile', async () => {
   world = await openOutdatedCluster(0)
-  const pve2 = world.crew.sim.cluster.nodes[1]!
+  const pve2 = world.installation.sim.cluster.nodes[1]!
   await world.redis.del('proof:rights:root:main')
   const { id } = await world.order('nodo actualizar pve2')
   await world.startWorker()
@@ -93,7 +93,7 @@ test('without root the card gives the line and waits for the end of apt; a secon
   // The API shows nothing of this failure.
   pve2.updates![2]!.fault = 'fails'
   await paste(world, 'pve2', line)
-  await world.crew.sim.cluster.clock.sleep(200)
+  await world.installation.sim.cluster.clock.sleep(200)
   expect(rebootsOf(world)).toEqual([])
 
   delete pve2.updatedPackages![2]!.fault

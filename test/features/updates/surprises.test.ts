@@ -14,7 +14,7 @@ afterEach(async () => {
   expect(world.faults).toEqual([])
 })
 
-const cluster = () => world.crew.sim.cluster
+const cluster = () => world.installation.sim.cluster
 const node = (number: number) => cluster().nodes[number - 1]!
 const update = async (line = 'node update') => world.runToEnd(await world.order(line))
 
@@ -142,7 +142,7 @@ test('a migration that fails leaves the node without updates and its guest runni
 
 test('a guest that cannot migrate is shut down only on request, and runs again afterwards', async () => {
   world = await openOutdatedCluster(0)
-  const proxmox = writerOf(world.crew.sim)
+  const proxmox = writerOf(world.installation.sim)
   await addVm(proxmox, 100, 'camera', { running: true })
   await addVm(proxmox, 101, 'spare')
   await proxmox.close()
@@ -213,7 +213,7 @@ test('guests do not return to a node that has lost a storage', async () => {
     headers: { 'content-type': 'application/json' },
     body: '{"network":"cut","node":"pve1"}',
   }
-  afterStoring('step:3/kernel', () => fetch(`${world.crew.sim.control}/api/lab/storages/NASAccess`, cut))
+  afterStoring('step:3/kernel', () => fetch(`${world.installation.sim.control}/api/lab/storages/NASAccess`, cut))
   expect((await update()).message.error?.says).toBe('Storage NASAccess is not available on pve1 after the update.')
   expect(placesOf(world)[0]).toEqual([])
   expect(rebootsOf(world)).toEqual(['pve1'])
@@ -221,7 +221,7 @@ test('guests do not return to a node that has lost a storage', async () => {
 
 test('a root worker with its watcher reports itself, updates a node and opens no incident', async () => {
   world = await openOutdatedCluster(2)
-  const { sim, folder } = world.crew
+  const { sim, folder } = world.installation
   const tokens = { read: sim.readToken, act: sim.token }
   const settings = {
     clusters: [{ name: 'main', endpoints: sim.endpoints, tokens, tls: { ca: `${folder}/ca.pem` }, root: sim.root }],
@@ -230,7 +230,7 @@ test('a root worker with its watcher reports itself, updates a node and opens no
   await world.redis.del('proof:rights:root:main')
   await world.whilePaused(async () => {
     cluster().clock.setSpeed(4)
-    const worker = await world.crew.worker('proof', settings, ['--root'])
+    const worker = await world.installation.worker('proof', settings, ['--root'])
     await until(async () => (await world.redis.exists('proof:rights:root:main')) === 1, 'the report')
     expect((await world.endOf((await world.order('node update pve1')).id)).message.state).toBe('ok')
     await world.settle()

@@ -9,15 +9,15 @@ import { openOutdatedCluster } from './cluster.ts'
 
 test('the migrations of `node update` are in its thread, with the names of the guests', async () => {
   const world = await openOutdatedCluster(2)
-  const { endpoints, readToken: read, token: act } = world.crew.sim
+  const { endpoints, readToken: read, token: act } = world.installation.sim
   const main = {
     name: 'main',
     endpoints,
     tokens: { read, act },
-    tls: { ca: `${world.crew.folder}/ca.pem` },
+    tls: { ca: `${world.installation.folder}/ca.pem` },
     poll: '250ms',
   }
-  const parts = await partsOf(world.crew, 'worker', 'proof', {
+  const parts = await partsOf(world.installation, 'worker', 'proof', {
     clusters: [main],
     channels: [{ post: ['web:general'] }],
   })

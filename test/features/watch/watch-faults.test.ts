@@ -11,7 +11,7 @@ import { createProxmox } from '../../../src/proxmox/client.ts'
 import { cutNetwork, healNetwork } from '../../../src/simulator/power.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
 import { addGuest } from '../../cluster/ha/recorded-site.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import { type Authority, createAuthority, startNode, type TestNode } from '../../proxmox/server.ts'
 
 /** The simulated cluster behind proxies that can refuse connections and falsify answers. */
@@ -30,8 +30,8 @@ const closers: (() => unknown)[] = []
 const beat = 2
 
 beforeAll(async () => {
-  const [ground, authority, started] = await Promise.all([
-    Ground.start(),
+  const [testRedis, authority, started] = await Promise.all([
+    TestRedis.start(),
     createAuthority(),
     startSim({ port: 0, speed: 0 }),
   ])
@@ -46,8 +46,8 @@ beforeAll(async () => {
     tls: { ca: authority.ca },
     now: nowMs,
   })
-  const plot = ground.plot()
-  log = new EventLog<WatchState>({ ...plot, subscriber: ground.connection(), cluster: 'main' })
+  const keyspace = testRedis.newKeyspace()
+  log = new EventLog<WatchState>({ ...keyspace, subscriber: testRedis.connection(), cluster: 'main' })
   const began = nowMs()
   watcher = watcherOf({
     cluster: 'main',
@@ -63,7 +63,7 @@ beforeAll(async () => {
     () => proxmox.close(),
     ...doors.map((one) => () => one.close()),
     () => sim.close(),
-    () => ground.close(),
+    () => testRedis.close(),
   )
   const { config } = sim.cluster.nodes[0]!
   for (let i = 0; i < 40; i++) {

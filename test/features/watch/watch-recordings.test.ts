@@ -5,27 +5,27 @@ import type { WatchState } from '../../../src/features/watch/state.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import { type Frame, loadScenarios } from '../../cluster/ha/scenarios.ts'
 import { compare, lineOf, type Told } from '../../cluster/ha/story.ts'
-import { Ground } from '../../fixtures/test-redis.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
 import { ReplayCluster } from '../../simulator/replay-cluster.ts'
 import { traceFrames } from './real-traces.ts'
 
 const epoch = 1_767_225_600
-let ground: Ground
+let testRedis: TestRedis
 let cluster: ReplayCluster
-let corner: ReturnType<Ground['plot']>
-let subscriber: ReturnType<Ground['connection']>
+let corner: ReturnType<TestRedis['newKeyspace']>
+let subscriber: ReturnType<TestRedis['connection']>
 let proxmox: ReturnType<typeof openClient>
 
 beforeAll(async () => {
-  ;[ground, cluster] = await Promise.all([Ground.start(), ReplayCluster.start(5)])
-  corner = ground.plot()
-  subscriber = ground.connection()
+  ;[testRedis, cluster] = await Promise.all([TestRedis.start(), ReplayCluster.start(5)])
+  corner = testRedis.newKeyspace()
+  subscriber = testRedis.connection()
   proxmox = openClient()
 })
 afterAll(async () => {
   await proxmox.close()
   await cluster.close()
-  await ground.close()
+  await testRedis.close()
 })
 
 /** Time for all recordings, one after another: no clock ever goes back for the one client that they share. */

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { chatOf, inProcessBot, inProcessWorker, read, workspace } from '../../chat/slack/installation.ts'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 import type { Scenario, Tried } from '../scenario.ts'
@@ -29,13 +29,13 @@ export const chatOutage: Scenario = {
   isIdle: true,
   cases: async ({ short }) => Object.keys(outages).filter((name) => short === (name === 'short')),
   async run(name) {
-    const crew = await Crew.start({ speed: 20 })
+    const installation = await TestInstallation.start({ speed: 20 })
     const slack = await workspace()
     const discord = await startDiscord({ users: [{ name: place.user }], channels: [{ name: place.channel }] })
     try {
-      return await tryOutage(outages[name]!, crew, slack, discord)
+      return await tryOutage(outages[name]!, installation, slack, discord)
     } finally {
-      await Promise.all([slack.close(), discord.close(), crew.close()])
+      await Promise.all([slack.close(), discord.close(), installation.close()])
     }
   },
 }
@@ -59,7 +59,7 @@ const platformsOf = (slack: SlackStandIn, discord: DiscordStandIn) => [
 
 async function tryOutage(
   { kind, minutes, jobs }: Outage,
-  crew: Crew,
+  installation: TestInstallation,
   slack: SlackStandIn,
   discord: DiscordStandIn,
 ): Promise<Tried> {
@@ -73,7 +73,7 @@ async function tryOutage(
     Array.from({ length: jobs }, (_, i) => ({ ...platform, vm: `${platform.name}-${i}-vm`, isLast: i === jobs - 1 })),
   )
   const vmsNamed = (name: string) =>
-    [...crew.sim.cluster.nodes[0]!.config.guests.values()].filter(({ keys }) => keys.name === name)
+    [...installation.sim.cluster.nodes[0]!.config.guests.values()].filter(({ keys }) => keys.name === name)
   const failures = () =>
     orders.flatMap(({ vm, texts }) => {
       const cards = texts().filter((text) => text.includes(vm))
@@ -81,7 +81,7 @@ async function tryOutage(
       return isOnce ? [] : [`${vm}: ${vmsNamed(vm).length} VMs, with the cards ${JSON.stringify(cards)}`]
     })
 
-  const processes = [await inProcessBot(crew, prefix, config)]
+  const processes = [await inProcessBot(installation, prefix, config)]
   try {
     for (const { vm, isLast, standIn, createVm, loseAnswer, texts } of orders) {
       // So the bot cannot know, for the whole outage, whether this card was posted.
@@ -89,7 +89,7 @@ async function tryOutage(
       const posted = standIn.until(() => texts().some((text) => text.includes(vm)), 60_000)
       await Promise.all([createVm(vm), posted.then(() => isLast && standIn.outage(kind))])
     }
-    processes.push(await inProcessWorker(crew, prefix, config))
+    processes.push(await inProcessWorker(installation, prefix, config))
     await pause(minutes * 60_000)
     await until(() => orders.every(({ vm }) => vmsNamed(vm).length > 0), 'the jobs to run during the outage')
     for (const { standIn } of platforms) standIn.outage(false)

@@ -70,14 +70,14 @@ export const forger: Scenario = {
   what: 'Every Redis key of a running installation altered, swapped, replayed, filled with garbage, given another type, deleted',
   cases: async ({ short }) => (short ? ['short'] : forgeries),
   async run(name) {
-    const installation = await openServices(settings)
-    const bot = await inProcessBot(installation.crew, prefix, settings)
-    const worker = await inProcessWorker(installation.crew, prefix, settings)
+    const opened = await openServices(settings)
+    const bot = await inProcessBot(opened.installation, prefix, settings)
+    const worker = await inProcessWorker(opened.installation, prefix, settings)
     try {
-      const state = await createState(installation, bot.web!, name === 'short')
+      const state = await createState(opened, bot.web!, name === 'short')
       return await forgeAll(name === 'short' ? 'replayed' : (name as Forgery), state, name === 'short')
     } finally {
-      for (const one of [bot, worker, installation]) await one.close()
+      for (const one of [bot, worker, opened]) await one.close()
     }
   },
 }
@@ -86,9 +86,9 @@ const from = (who: string) => ({ event: randomUUID(), identity: `web:${who}`, ta
 const kindOf = (key: string) => key.split(':')[1]!
 
 /** Uses the installation. `earlier` is Redis before people have rejected, cancelled and signed out. */
-async function createState(installation: Installation, web: string, isShort: boolean) {
-  const { crew, runtime, services } = installation
-  const { cluster } = crew.sim
+async function createState(opened: Installation, web: string, isShort: boolean) {
+  const { installation, runtime, services } = opened
+  const { cluster } = installation.sim
   const effects: string[] = []
   cluster.intercept = ({ method, path }, carryOut) => {
     if (method !== 'GET') effects.push(path.replace('/nodes/pve1/qemu/', ''))
@@ -138,7 +138,7 @@ async function createState(installation: Installation, web: string, isShort: boo
   const cancelled = await order('vm suspend web1', 'confirm')
   await until(() => services.pendingOrders.decisionOf(cancelled), 'the job to be queued')
   await offers(rejected, 'approve')
-  const signIn = openSignIn(runtime, installation.ends)
+  const signIn = openSignIn(runtime, opened.ends)
   const enter = async (link: string) => ((await signIn.redeem(link)) as { cookie: string }).cookie
   const signedOut = await enter(await signIn.issue('web:admin'))
   const cookie = await enter(await signIn.issue('web:admin'))
@@ -169,7 +169,7 @@ async function createState(installation: Installation, web: string, isShort: boo
   await until(() => effects.length === 2, 'the shutdown')
   await offers(await order('vm cdrom web1 debian-12.iso'), 'cancel')
   return {
-    ...installation,
+    ...opened,
     web,
     effects,
     earlier,

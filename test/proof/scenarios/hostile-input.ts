@@ -31,7 +31,7 @@ export const hostileInput: Scenario = {
   async run(name) {
     const [points = 0, seed = 0] = name.split(' with seed ').map(Number)
     const random = createRandom(seed)
-    const { crew, services, close } = await openServices({
+    const { installation, services, close } = await openServices({
       roles: Object.entries(roles).map(([who, role]) => ({ role, who: [who] })),
     })
     const { catalogue } = services
@@ -78,7 +78,7 @@ export const hostileInput: Scenario = {
         return send({ ...from, identity, card: `c-${services.hash(from.event)}`, action: 'form.submit', values })
       }
       // Its own generator, since the order of requests differs from run to run.
-      crew.sim.cluster.intercept = hostileAnswers(createRandom(seed + i))
+      installation.sim.cluster.intercept = hostileAnswers(createRandom(seed + i))
       await send({ ...from, identity: 'web:admin', text: pick(random, entry.command.examples).say })
     }
 
@@ -96,7 +96,7 @@ export const hostileInput: Scenario = {
       await sendOne(i).catch((error) => faults.push(`not answered: ${error.stack}`))
       if (process.cpuUsage(start).user > mostCpuMs * 1000) faults.push('it blocked the process')
       if (faults.length > 0) failures.push(`${JSON.stringify(input!).slice(0, 300)}: ${faults.splice(0).join('; ')}`)
-      delete crew.sim.cluster.intercept
+      delete installation.sim.cluster.intercept
     }
     await close()
     return { points, failures }

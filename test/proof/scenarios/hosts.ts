@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { findFalseAlarms, withAlerts } from '../loss-notice.ts'
 import type { Scenario } from '../scenario.ts'
 import { Workload } from '../workload.ts'
@@ -10,14 +10,14 @@ export const hosts: Scenario = {
   // Starting five processes and waiting for locks to expire takes too long for `npm test`.
   cases: async ({ short }) => (short ? [] : ['changes unanswered', 'tasks running']),
   async run(name) {
-    const crew = await Crew.start({ speed: 0 })
+    const installation = await TestInstallation.start({ speed: 0 })
     try {
-      const envOf = (host: string) => ({ QUORUM_DATA: join(crew.folder, host) })
-      const startBot = (host: string) => crew.botProcess('proof', withAlerts, envOf(host))
-      const startWorker = (host: string) => crew.worker('proof', withAlerts, [], envOf(host))
+      const envOf = (host: string) => ({ QUORUM_DATA: join(installation.folder, host) })
+      const startBot = (host: string) => installation.botProcess('proof', withAlerts, envOf(host))
+      const startWorker = (host: string) => installation.worker('proof', withAlerts, [], envOf(host))
       // Host a starts first, so that it has jobs and polls the tasks of all.
       const [botA, workerA] = await Promise.all([startBot('a'), startWorker('a')])
-      const jobs = new Workload(crew)
+      const jobs = new Workload(installation)
       await jobs.order(botA, 3)
       await jobs.untilSent()
       const [botB] = await Promise.all([startBot('b'), startWorker('b'), startWorker('c')])
@@ -28,11 +28,11 @@ export const hosts: Scenario = {
       await jobs.order(botA, 5)
       await Promise.all([botA.kill9(), workerA.kill9()])
       answer?.()
-      crew.sim.cluster.clock.setSpeed(5)
+      installation.sim.cluster.clock.setSpeed(5)
       const failures = [...(await jobs.findFailures(botB)), ...(await findFalseAlarms(botB))]
       return { points: jobs.size, failures: failures.map((failure) => `${name}: ${failure}`) }
     } finally {
-      await crew.close()
+      await installation.close()
     }
   },
 }

@@ -95,7 +95,7 @@ function failChange(world: World, answer: Fault['answer'], moment: Moment, chang
     if (moment === 'after') await carryOut()
     return answer(socket).finally(() => {
       if (moment === 'late')
-        world.crew.sim.cluster.clock
+        world.installation.sim.cluster.clock
           .sleep(lateSeconds)
           .then(carryOut)
           .catch((error) => world.faults.push(error))
@@ -103,8 +103,8 @@ function failChange(world: World, answer: Fault['answer'], moment: Moment, chang
   }
 }
 
-function failReads({ crew, effects }: World, { answer, requests = 1 }: Fault): void {
-  const { cluster } = crew.sim
+function failReads({ installation, effects }: World, { answer, requests = 1 }: Fault): void {
+  const { cluster } = installation.sim
   const intercept = cluster.intercept!
   const counts = new Map<string, number>()
   let endsAt: number | undefined
@@ -119,10 +119,10 @@ function failReads({ crew, effects }: World, { answer, requests = 1 }: Fault): v
 }
 
 /** BullMQ would wait 30 real seconds over the attempts of a job. Ends when the world is closed. */
-async function skipBackoff({ redis, crew }: World): Promise<void> {
+async function skipBackoff({ redis, installation }: World): Promise<void> {
   const queue = openQueue(jobsQueue, { redis, prefix: 'proof' }, {})
   while (redis.status !== 'end') {
-    await crew.sim.cluster.clock.sleep(16)
+    await installation.sim.cluster.clock.sleep(16)
     await queue.promoteJobs().catch(() => {})
   }
 }

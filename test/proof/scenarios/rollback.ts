@@ -29,7 +29,7 @@ const losses: Record<string, Loss> = {
     let rollBack: () => Promise<void>
     const { around } = world
     world.around = (what, proceed) => {
-      rollBack ??= markRedis(world.crew)
+      rollBack ??= markRedis(world.installation)
       return around(what, proceed)
     }
     const isLost = after(world, point, () => losesEntries(world, rollBack))
@@ -40,21 +40,21 @@ const losses: Record<string, Loss> = {
 
   /** The job is back in the queue, and its host is dead. A host that has never seen the job takes it. */
   async 'other host'(world, card, point) {
-    const rollBack = markRedis(world.crew)
+    const rollBack = markRedis(world.installation)
     const isDone = after(world, point, () => {
       world.killWorker()
       return world.whilePaused(rollBack)
     })
     await world.startWorker()
     await isDone
-    world.workerEnv = { QUORUM_DATA: join(world.crew.folder, 'other-host') }
+    world.workerEnv = { QUORUM_DATA: join(world.installation.folder, 'other-host') }
     await world.whilePaused(() => world.startWorker())
     return untilEnded(world, card)
   },
 
   /** The job ends. Then Redis goes back to the point. */
   async 'after the end'(world, card, point) {
-    const rollBack = after(world, point, async () => markRedis(world.crew))
+    const rollBack = after(world, point, async () => markRedis(world.installation))
     await world.startWorker()
     await untilEnded(world, card)
     if (await losesEntries(world, await rollBack)) await untilReported(world)
@@ -98,7 +98,7 @@ async function tryLoss(line: string, loss: Loss, point: string, calm: Ran): Prom
   const world = await openSituation('in order', withAlerts)
   try {
     await writeAtOnce(world.redis)
-    const before = clusterState(world.crew.sim.cluster)
+    const before = clusterState(world.installation.sim.cluster)
     const card = await world.order(line)
     await untilIdle(world, ['inbox', 'deliver-web'])
     const end = await loss(world, card, point)

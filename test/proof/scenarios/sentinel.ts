@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
-import { Crew, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { untilLossNotice, withAlerts } from '../loss-notice.ts'
 import type { Scenario, Tried } from '../scenario.ts'
 import { Workload } from '../workload.ts'
@@ -23,11 +23,11 @@ export const sentinel: Scenario = {
   // A failover takes too long for `npm test`.
   cases: async ({ short }) => (short ? [] : ['killed', 'frozen', 'replica behind']),
   async run(name) {
-    const crew = await Crew.start({ speed: 0 })
+    const installation = await TestInstallation.start({ speed: 0 })
     const servers: Server[] = []
     try {
-      return await failOver(name, crew, async (config, ...flags) => {
-        const server = await startServer(crew.folder, config, flags)
+      return await failOver(name, installation, async (config, ...flags) => {
+        const server = await startServer(installation.folder, config, flags)
         servers.push(server)
         await until(() => server.redis.status === 'ready', 'redis-server')
         return server
@@ -37,12 +37,12 @@ export const sentinel: Scenario = {
         redis.disconnect()
         child.kill('SIGKILL')
       }
-      await crew.close()
+      await installation.close()
     }
   },
 }
 
-async function failOver(name: string, crew: Crew, start: StartServer): Promise<Tried> {
+async function failOver(name: string, installation: TestInstallation, start: StartServer): Promise<Tried> {
   const master = await start(['repl-diskless-sync-delay 0'])
   const replica = await start([`replicaof 127.0.0.1 ${master.port}`])
   await untilReplicated(master, replica)
@@ -51,11 +51,11 @@ async function failOver(name: string, crew: Crew, start: StartServer): Promise<T
   await monitor.redis.call('SENTINEL', 'SET', 'main', 'failover-timeout', 10_000)
   const envOf = (host: string) => ({
     REDIS_URL: `redis+sentinel://127.0.0.1:${monitor.port}/main`,
-    QUORUM_DATA: join(crew.folder, host),
+    QUORUM_DATA: join(installation.folder, host),
   })
-  const startWorker = (host: string) => crew.worker('proof', withAlerts, [], envOf(host))
-  const [bot, worker] = await Promise.all([crew.botProcess('proof', withAlerts, envOf('a')), startWorker('b')])
-  const jobs = new Workload(crew)
+  const startWorker = (host: string) => installation.worker('proof', withAlerts, [], envOf(host))
+  const [bot, worker] = await Promise.all([installation.botProcess('proof', withAlerts, envOf('a')), startWorker('b')])
+  const jobs = new Workload(installation)
   await jobs.order(bot, 3)
   await jobs.untilSent()
 
@@ -81,7 +81,7 @@ async function failOver(name: string, crew: Crew, start: StartServer): Promise<T
   // Only now, so that a busy machine causes no failover before.
   await monitor.redis.call('SENTINEL', 'SET', 'main', 'down-after-milliseconds', 3000)
   answer()
-  crew.sim.cluster.clock.setSpeed(5)
+  installation.sim.cluster.clock.setSpeed(5)
   const masterPort = async () =>
     ((await monitor.redis.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'main')) as string[])[1]
   await until(async () => Number(await masterPort()) === replica.port, 'Sentinel to promote the replica', 120_000)

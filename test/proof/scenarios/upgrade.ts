@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { Crew } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { findFalseAlarms, withAlerts } from '../loss-notice.ts'
 import type { Scenario } from '../scenario.ts'
 import { Workload } from '../workload.ts'
@@ -17,30 +17,30 @@ export const upgrade: Scenario = {
   // Needs the history of the repository, and installs the packages of the previous version.
   cases: async ({ short }) => (short ? [] : [previous.commit]),
   async run(commit) {
-    const crew = await Crew.start({ speed: 5 })
+    const installation = await TestInstallation.start({ speed: 5 })
     try {
-      const cli = await build(commit, join(crew.folder, 'previous'))
-      const bot = await crew.bot('proof', withAlerts)
-      const oldWorker = await crew.workerFrom(cli, 'proof', withAlerts)
-      const jobs = new Workload(crew)
+      const cli = await build(commit, join(installation.folder, 'previous'))
+      const bot = await installation.bot('proof', withAlerts)
+      const oldWorker = await installation.workerFrom(cli, 'proof', withAlerts)
+      const jobs = new Workload(installation)
       await jobs.order(bot, 1)
       await bot.card(({ state }) => state === 'ok', 'the first VM', 'load0', 90_000)
 
-      crew.sim.cluster.clock.setSpeed(0)
+      installation.sim.cluster.clock.setSpeed(0)
       await bot.say('operator', previous.unknownCommand)
       await jobs.order(bot, 3)
       await jobs.untilSent()
       await bot.card(({ state }) => state === 'queued', 'the job that waits for a new worker')
-      await crew.worker('proof', withAlerts)
+      await installation.worker('proof', withAlerts)
       await jobs.order(bot, 6)
       await jobs.untilSent()
       await oldWorker.kill9()
 
-      crew.sim.cluster.clock.setSpeed(5)
+      installation.sim.cluster.clock.setSpeed(5)
       await bot.card(({ state }) => state === 'ok', previous.unknownCommand, 'general', 90_000)
       return { points: jobs.size, failures: [...(await jobs.findFailures(bot)), ...(await findFalseAlarms(bot))] }
     } finally {
-      await crew.close()
+      await installation.close()
     }
   },
 }

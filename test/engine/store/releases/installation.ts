@@ -9,7 +9,7 @@ import { restoreDataFiles } from '../../../../src/engine/store/data-files.ts'
 import { connectOnce } from '../../../../src/engine/store/redis.ts'
 import { Seal } from '../../../../src/engine/store/seal.ts'
 import { writeSnapshot } from '../../../../src/engine/store/snapshot.ts'
-import { Chat, Crew } from '../../../fixtures/test-installation.ts'
+import { Chat, TestInstallation } from '../../../fixtures/test-installation.ts'
 import { type ClusterHistory, currentSettings, prefix, replay, rootSettings } from './history.ts'
 
 const downtimeMs = 60_000
@@ -29,14 +29,14 @@ export async function upgradeFrom(name: string, { hasRootWorker = false, setting
   const origin = vi
     .spyOn(performance, 'timeOrigin', 'get')
     .mockImplementation(() => history.startSeconds * 1000 - performance.now())
-  const crew = await Crew.start({ speed: 0 })
+  const installation = await TestInstallation.start({ speed: 0 })
   origin.mockRestore()
-  crew.isLab = true
-  await replay(crew.sim, history)
+  installation.isLab = true
+  await replay(installation.sim, history)
   const { key, seal, keys, files } = await openFixture(name)
-  const clusterSettings = hasRootWorker ? rootSettings(crew.sim) : {}
+  const clusterSettings = hasRootWorker ? rootSettings(installation.sim) : {}
   const allSettings = { ...currentSettings, ...clusterSettings, ...settings }
-  const env = { ...(await crew.environment(prefix, allSettings)), LOG_LEVEL: 'silent' }
+  const env = { ...(await installation.environment(prefix, allSettings)), LOG_LEVEL: 'silent' }
   const environment = readEnvironment(env)
   const redis = await connectOnce(environment.redis!)
   // An upgrade keeps its Redis server, and this cluster has other certificates than the recorded one.
@@ -46,11 +46,11 @@ export async function upgradeFrom(name: string, { hasRootWorker = false, setting
     keys.filter((stored) => stored.key !== `${prefix}:data-loss`),
   )
   await restoreDataFiles(
-    crew.folder,
+    installation.folder,
     prefix,
     files.filter(({ path }) => !path.startsWith('nodes/')),
   )
-  await crew.lapse(prefix)
+  await installation.lapse(prefix)
   const parts = { environment, key, membership: localMembership(false) }
   const workerConfig = loadConfig({ role: hasRootWorker ? 'root-worker' : 'worker', env })
   const clusters = workerConfig.clusters.map((cluster) => ({ ...cluster, pollMs: 250 }))
@@ -58,11 +58,11 @@ export async function upgradeFrom(name: string, { hasRootWorker = false, setting
     startBot({ ...parts, config: loadConfig({ role: 'bot', env }) }),
     startWorker({ ...parts, config: { ...workerConfig, clusters }, root: hasRootWorker }),
   ])
-  crew.sim.cluster.clock.setSpeed(50)
+  installation.sim.cluster.clock.setSpeed(50)
   const chat = new Chat(bot.web!)
   let questionCount = 0
   return {
-    sim: crew.sim,
+    sim: installation.sim,
     bot,
     chat,
     redis,
@@ -83,7 +83,7 @@ export async function upgradeFrom(name: string, { hasRootWorker = false, setting
     async close(): Promise<void> {
       await Promise.all([bot.close(), worker.close()])
       redis.disconnect()
-      await crew.close()
+      await installation.close()
       vi.restoreAllMocks()
     },
   }

@@ -12,7 +12,7 @@ import { parseRedisUrl } from '../../../../src/config.ts'
 import { takeBackup } from '../../../../src/engine/store/backup.ts'
 import { writeBackupFile } from '../../../../src/engine/store/backup-file.ts'
 import { connectOnce } from '../../../../src/engine/store/redis.ts'
-import { Chat, Crew, until } from '../../../fixtures/test-installation.ts'
+import { Chat, TestInstallation, until } from '../../../fixtures/test-installation.ts'
 import {
   type Change,
   classSettings,
@@ -27,17 +27,17 @@ import {
 } from './history.ts'
 
 const [name = '', story = '', release = '', laterRelease] = process.argv.slice(2)
-const crew = await Crew.start({ speed: 0 })
-crew.isLab = true
-const { cluster } = crew.sim
+const installation = await TestInstallation.start({ speed: 0 })
+installation.isLab = true
+const { cluster } = installation.sim
 const { clock } = cluster
-const redis = await connectOnce(parseRedisUrl(crew.redis.url))
+const redis = await connectOnce(parseRedisUrl(installation.redis.url))
 const startSeconds = clock.now()
 const children: (() => Promise<unknown>)[] = []
 const hasRootWorker = story === 'maintenance' || story === 'update'
 
 function chooseSettings(folder: string): object {
-  if (hasRootWorker) return { ...currentSettings, ...rootSettings(crew.sim) }
+  if (hasRootWorker) return { ...currentSettings, ...rootSettings(installation.sim) }
   if (story === 'records') return { ...currentSettings, ...classSettings }
   const hasMonitoringListener = ['src/http', 'src/chat/http'].some((http) =>
     existsSync(join(folder, http, 'monitoring.ts')),
@@ -46,7 +46,7 @@ function chooseSettings(folder: string): object {
 }
 
 async function startProcess(folder: string, args: string[], readyLine: string) {
-  const env = await crew.environment(prefix, chooseSettings(folder))
+  const env = await installation.environment(prefix, chooseSettings(folder))
   const child = spawn(process.execPath, [join(folder, 'dist/src/cli.js'), ...args], {
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -113,7 +113,7 @@ async function office({ chat, killWorker }: Release): Promise<void> {
   await order(chat, 'skip', `drill skip ${(await redis.hkeys(`${prefix}:drill-schedules:main`))[0]}`, 'ok')
   await order(chat, 'window', 'oncall maintenance pve1 for:2h why:"new memory"', 'ok')
   changes.push({ atSeconds: clock.now(), failedNode: 'pve3' })
-  await setPower(crew.sim, 'pve3', 'off')
+  await setPower(installation.sim, 'pve3', 'off')
   const { message } = await chat.card(({ incident }) => incident !== undefined, 'the incident', 'alerts')
   await order(chat, 'note', `incident note ${message.incident} the power supply is ordered`, 'ok')
   await order(chat, 'running', 'vm create unanswered node:pve1 storage:local-lvm disk:1G memory:512M', 'running')
@@ -141,7 +141,7 @@ async function drill({ chat }: Release): Promise<void> {
 async function publishUpdates(): Promise<void> {
   const change = { atSeconds: clock.now(), outdatedNode: 'pve3' }
   changes.push(change)
-  await replay(crew.sim, { startSeconds, changes: [change], endSeconds: change.atSeconds })
+  await replay(installation.sim, { startSeconds, changes: [change], endSeconds: change.atSeconds })
 }
 
 /** Leaves a drill report, health findings, a drained node, a student and pending maintenance. */
@@ -202,7 +202,7 @@ async function update({ chat, killWorker }: Release): Promise<void> {
 
 /** Format 2 did not migrate: it fails the jobs of format 1, and writes its own records between the old ones. */
 async function runLaterRelease(folder: string): Promise<void> {
-  await crew.lapse(prefix)
+  await installation.lapse(prefix)
   const { chat } = await startRelease(folder)
   await chat.card(({ error }) => error !== undefined, 'the end of the old job', 'queued-create')
   await order(chat, 'finished', 'vm create later node:pve1 storage:local-lvm disk:1G memory:512M', 'ok')
@@ -210,7 +210,7 @@ async function runLaterRelease(folder: string): Promise<void> {
 
 const killAll = () => Promise.all(children.map((kill) => kill()))
 try {
-  await replay(crew.sim, { startSeconds, changes, endSeconds: startSeconds + 200 })
+  await replay(installation.sim, { startSeconds, changes, endSeconds: startSeconds + 200 })
   cluster.intercept = async ({ method, path, params }, carryOut) => {
     const reply = await carryOut()
     const isLogin = /\/(?:ticket|termproxy)$/.test(path)
@@ -222,8 +222,8 @@ try {
   await killAll()
   if (laterRelease) await runLaterRelease(laterRelease)
   await killAll()
-  const keyHex = (await crew.environment(prefix)).QUORUM_KEY!
-  const backup = { ...(await takeBackup({ redis, prefix, dataDir: crew.folder })), keyHex }
+  const keyHex = (await installation.environment(prefix)).QUORUM_KEY!
+  const backup = { ...(await takeBackup({ redis, prefix, dataDir: installation.folder })), keyHex }
   await writeBackupFile(`test/store/releases/${name}.jsonl.gz`, backup, Buffer.from(keyHex, 'hex'))
   await writeFile(
     `test/store/releases/${name}.json`,
@@ -235,5 +235,5 @@ try {
 } finally {
   await killAll()
   redis.disconnect()
-  await crew.close()
+  await installation.close()
 }

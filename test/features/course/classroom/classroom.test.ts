@@ -41,7 +41,7 @@ test('learn start in a channel opens the course in private, and the channel stay
 test('ten tabs that start at once get one cluster', async () => {
   const cards = await Promise.all(Array.from({ length: 10 }, () => ana.say('learn start')))
   expect(cards.map(({ message }) => message.title.slice(0, 9))).toEqual(Array(10).fill('Lección 1'))
-  expect(await readdir(join(school.ground.folder, 'practice'))).toHaveLength(2)
+  expect(await readdir(join(school.testRedis.folder, 'practice'))).toHaveLength(2)
 })
 
 test('strangers, students who have not begun and one student too many are told why', async () => {
@@ -103,13 +103,13 @@ test('a student who has cut every node resets, which ends the incident and leave
     async () => !(await ana.cards()).some(({ message }) => message.incident && message.actions),
     'no incident',
   )
-  expect(await school.ground.connection().keys(`*${clusterId}*`)).toEqual([])
-  expect(await readdir(join(school.ground.folder, 'practice'))).not.toContain(clusterId)
+  expect(await school.testRedis.connection().keys(`*${clusterId}*`)).toEqual([])
+  expect(await readdir(join(school.testRedis.folder, 'practice'))).not.toContain(clusterId)
 })
 
 test('a file of the replaced cluster that cannot be deleted does not keep the new one from starting', async () => {
   const seat = school.bot().registry!.seatOf('web:ana')!
-  const savedCluster = join(school.ground.folder, 'students', `${seat.record.clusterId}.cluster`)
+  const savedCluster = join(school.testRedis.folder, 'students', `${seat.record.clusterId}.cluster`)
 
   const reset = seat.use(async (lab) => {
     // A folder in the file's place cannot be deleted as a file, not even by root.
@@ -129,7 +129,9 @@ test('progress, clusters and a running job survive a restart; a damaged cluster 
   const job = await luis.type('vm create name:kept disk:8G node:pve2')
   await until(() => cluster.nodes[1]!.tasks.some(({ endtime }) => !endtime), 'the task')
   const { clusterId } = school.bot().registry!.seatOf('web:ana')!.record
-  await school.restart({}, () => writeFile(join(school.ground.folder, 'students', `${clusterId}.cluster`), 'cut off'))
+  await school.restart({}, () =>
+    writeFile(join(school.testRedis.folder, 'students', `${clusterId}.cluster`), 'cut off'),
+  )
   expect(await powerOf(luis)).toEqual(['off', 'on', 'on'])
   expect((await luis.sim()).cluster.clock.now()).toBeGreaterThan(cluster.clock.now())
   await luis.card(({ id, message }) => id === job && message.state === 'ok')

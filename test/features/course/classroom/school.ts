@@ -6,7 +6,7 @@ import type { ListedMessage } from '../../../../src/core/message.ts'
 import { Secret } from '../../../../src/core/secret.ts'
 import { Seal } from '../../../../src/engine/store/seal.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
-import { Ground } from '../../../fixtures/test-redis.ts'
+import { TestRedis } from '../../../fixtures/test-redis.ts'
 import { until } from '../../../until.ts'
 
 export const anyPort = { host: '127.0.0.1', port: 0 }
@@ -36,10 +36,14 @@ async function readAnswer(reply: Response) {
 
 /** A bot with the course and a web chat without sign-in, in this process. `web:admin` teaches. */
 export async function startSchool(settings: Partial<Config> = {}) {
-  const ground = await Ground.start()
+  const testRedis = await TestRedis.start()
   const key = randomBytes(32)
   const seal = new Seal(key)
-  const environment = readEnvironment({ REDIS_URL: ground.redis.url, QUORUM_DATA: ground.folder, LOG_LEVEL: 'error' })
+  const environment = readEnvironment({
+    REDIS_URL: testRedis.redis.url,
+    QUORUM_DATA: testRedis.folder,
+    LOG_LEVEL: 'error',
+  })
   const config: Config = {
     ...loadConfig({ role: 'lab', env: {} }),
     chat: { web: { listen: anyPort, signIn: 'none' } },
@@ -93,7 +97,7 @@ export async function startSchool(settings: Partial<Config> = {}) {
   }
 
   return {
-    ground,
+    testRedis,
     parts,
     student,
     bot: () => bot,
@@ -104,7 +108,7 @@ export async function startSchool(settings: Partial<Config> = {}) {
     },
     async close() {
       await bot.close()
-      await ground.close()
+      await testRedis.close()
     },
   }
 }
