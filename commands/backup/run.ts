@@ -3,8 +3,6 @@ import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { idOf } from '../../src/cluster/guests/guest-job.ts'
-import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
-import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
 import { someNode } from '../../src/cluster/guests/ha-state.ts'
 import {
   changesOneOrMany,
@@ -13,6 +11,7 @@ import {
   selectionArgs,
   singleGuest,
 } from '../../src/cluster/guests/selection.ts'
+import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { findCephRelease } from '../../src/cluster/nodes/repositories.ts'
+import { findCephRelease } from '../../src/cluster/nodes/packages/repositories.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'

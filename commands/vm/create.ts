@@ -13,8 +13,7 @@ import {
   wantsDrivers,
 } from '../../src/cluster/guests/create/presets.ts'
 import { planFromImage } from '../../src/cluster/guests/create/provision.ts'
-import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
-import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
+import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { findDrivers } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/args.ts'

@@ -2,8 +2,6 @@ import { z } from 'zod'
 import { toolOf } from '../../src/cluster/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { idOf } from '../../src/cluster/guests/guest-job.ts'
-import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
-import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
 import {
   changesOneOrMany,
   runOnSelection,
@@ -12,6 +10,7 @@ import {
   singleGuest,
 } from '../../src/cluster/guests/selection.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import type { Guest } from '../../src/proxmox/port.ts'

@@ -4,8 +4,6 @@ import { lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
 import { toolOf } from '../../src/cluster/guests/guest.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { idOf } from '../../src/cluster/guests/guest-job.ts'
-import { guestsEn } from '../../src/cluster/guests/guests-en.ts'
-import { guestsEs } from '../../src/cluster/guests/guests-es.ts'
 import {
   changesOneOrMany,
   runOnSelection,
@@ -15,6 +13,7 @@ import {
 } from '../../src/cluster/guests/selection.ts'
 import { whyNoSnapshots } from '../../src/cluster/guests/snapshots/snapshot-advice.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { arg } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'

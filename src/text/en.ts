@@ -1,17 +1,17 @@
-import { accessErrorsEn } from '../cluster/access/access-en.ts'
-import { backupErrorsEn, backupsEn } from '../cluster/backups/backups-en.ts'
-import { cephRefusalsEn } from '../cluster/ceph/refusals-en.ts'
-import { cephSetupEn, cephSetupErrorsEn } from '../cluster/ceph/setup/setup-en.ts'
-import { newGuestEn, newGuestErrorsEn } from '../cluster/guests/create/new-guest-en.ts'
-import { guestErrorsEn, guestsEn } from '../cluster/guests/guests-en.ts'
-import { haEn, haErrorsEn } from '../cluster/ha/ha-en.ts'
-import { clusterErrorsEn } from '../cluster/nodes/membership/cluster-en.ts'
-import { hostsEn } from '../cluster/nodes/nodes-en.ts'
-import { storageEn, storageErrorsEn } from '../cluster/storage/storage-en.ts'
-import { blueprintEn, blueprintErrorsEn } from '../features/blueprints/blueprint-en.ts'
-import { lessonErrorsEn } from '../features/course/errors.ts'
-import { drillEn } from '../features/drills/drills-en.ts'
-import { incidents } from '../features/incidents/incidents-en.ts'
+import { accessErrorsEn } from '../cluster/access/texts.ts'
+import { backupErrorsEn, backupsEn } from '../cluster/backups/texts.ts'
+import { cephSetupEn, cephSetupErrorsEn } from '../cluster/ceph/setup/texts.ts'
+import { cephRefusalsEn } from '../cluster/ceph/texts.ts'
+import { newGuestEn, newGuestErrorsEn } from '../cluster/guests/create/texts.ts'
+import { guestErrorsEn, guestsEn } from '../cluster/guests/texts.ts'
+import { haEn, haErrorsEn } from '../cluster/ha/texts.ts'
+import { clusterErrorsEn } from '../cluster/nodes/membership/texts.ts'
+import { hostsEn } from '../cluster/nodes/texts.ts'
+import { storageEn, storageErrorsEn } from '../cluster/storage/texts.ts'
+import { blueprintEn, blueprintErrorsEn } from '../features/blueprints/texts.ts'
+import { lessonErrorsEn } from '../features/course/texts.ts'
+import { drillEn } from '../features/drills/texts.ts'
+import { incidentsEn } from '../features/incidents/texts.ts'
 import { errorsEn } from './errors-en.ts'
 
 /** Texts that several commands share. A command's own texts are in its file. */
@@ -319,7 +319,7 @@ export const en = {
     cardByHand: "On the bot's server, within {minutes} minutes: `{cli}`. Never type the secret into the chat.",
     cardGiven: 'The secret was received.',
   },
-  incidents,
+  incidents: incidentsEn,
   guests: guestsEn,
   newGuest: newGuestEn,
   backups: backupsEn,

@@ -1,18 +1,18 @@
-import { accessErrorsEs } from '../cluster/access/access-es.ts'
-import { backupErrorsEs, backupsEs } from '../cluster/backups/backups-es.ts'
-import { cephRefusalsEs } from '../cluster/ceph/refusals-es.ts'
-import { cephSetupErrorsEs, cephSetupEs } from '../cluster/ceph/setup/setup-es.ts'
-import { newGuestErrorsEs, newGuestEs } from '../cluster/guests/create/new-guest-es.ts'
-import { guestErrorsEs, guestsEs } from '../cluster/guests/guests-es.ts'
-import { haErrorsEs, haEs } from '../cluster/ha/ha-es.ts'
-import { clusterErrorsEs } from '../cluster/nodes/membership/cluster-es.ts'
-import { hostsEs } from '../cluster/nodes/nodes-es.ts'
-import { storageErrorsEs, storageEs } from '../cluster/storage/storage-es.ts'
+import { accessErrorsEs } from '../cluster/access/texts.ts'
+import { backupErrorsEs, backupsEs } from '../cluster/backups/texts.ts'
+import { cephSetupErrorsEs, cephSetupEs } from '../cluster/ceph/setup/texts.ts'
+import { cephRefusalsEs } from '../cluster/ceph/texts.ts'
+import { newGuestErrorsEs, newGuestEs } from '../cluster/guests/create/texts.ts'
+import { guestErrorsEs, guestsEs } from '../cluster/guests/texts.ts'
+import { haErrorsEs, haEs } from '../cluster/ha/texts.ts'
+import { clusterErrorsEs } from '../cluster/nodes/membership/texts.ts'
+import { hostsEs } from '../cluster/nodes/texts.ts'
+import { storageErrorsEs, storageEs } from '../cluster/storage/texts.ts'
 import type { Same } from '../core/language.ts'
-import { blueprintErrorsEs, blueprintEs } from '../features/blueprints/blueprint-es.ts'
-import { lessonErrorsEs } from '../features/course/errors.ts'
-import { drillEs } from '../features/drills/drills-es.ts'
-import { incidents } from '../features/incidents/incidents-es.ts'
+import { blueprintErrorsEs, blueprintEs } from '../features/blueprints/texts.ts'
+import { lessonErrorsEs } from '../features/course/texts.ts'
+import { drillEs } from '../features/drills/texts.ts'
+import { incidentsEs } from '../features/incidents/texts.ts'
 import type { en } from './en.ts'
 import { errorsEs } from './errors-es.ts'
 
@@ -315,7 +315,7 @@ export const es: Same<typeof en> = {
       'En el servidor del bot, en los próximos {minutes} minutos: `{cli}`. Nunca escribas el secreto en el chat.',
     cardGiven: 'Se recibió el secreto.',
   },
-  incidents,
+  incidents: incidentsEs,
   guests: guestsEs,
   newGuest: newGuestEs,
   backups: backupsEs,

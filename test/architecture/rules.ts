@@ -43,7 +43,7 @@ const layersBelow = (layer: string): string[] => layerOrder.slice(layerOrder.ind
 
 const libraries = ['node:', '*']
 
-const sharedByChats = ['cards', 'marks', 'answer-cache', 'time-limit', 'words'].map((name) => `src/chat/${name}.ts`)
+const sharedByChats = ['cards', 'marks', 'answer-cache', 'time-limit', 'texts'].map((name) => `src/chat/${name}.ts`)
 
 /** A chat only carries lines and cards, so it skips the layers that know a cluster. */
 const belowChats = ['src/text/', 'src/config/', 'src/core/', ...libraries]

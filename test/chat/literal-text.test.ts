@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { drawingsOf } from '../../src/chat/discord/drawings.ts'
-import { escaped } from '../../src/chat/discord/text.ts'
+import { escaped } from '../../src/chat/discord/texts.ts'
 import { render } from '../../src/chat/slack/render.ts'
-import { cutEscaped, plainText, readTyped } from '../../src/chat/slack/text.ts'
+import { cutEscaped, plainText, readTyped } from '../../src/chat/slack/texts.ts'
 import type { Message } from '../../src/core/message.ts'
 import { textsIn } from '../stand-ins/slack/index.ts'
 

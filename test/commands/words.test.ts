@@ -63,7 +63,7 @@ describe.each([...pieces, { name: 'src/text', text: { en, es } }])('$name', ({ t
 
 const updateFiles = [
   ...filesBelow('src/features/updates'),
-  ...['repositories', 'install-packages', 'install-texts', 'apt-dialog'].map((name) => `src/cluster/nodes/${name}`),
+  ...filesBelow('src/cluster/nodes/packages'),
   'src/cluster/ceph/loss',
 ]
 
@@ -84,7 +84,7 @@ const rooms: Record<string, string[]> = {
     'src/cluster/guests/create/provision',
   ],
   'commands/ceph/osd/replace': ['src/cluster/ceph/replace/safety'],
-  'workers/ceph/ceph-setup': ['src/cluster/nodes/install-packages'],
+  'workers/ceph/ceph-setup': ['src/cluster/nodes/packages/install-packages'],
   'commands/class/cut': ['src/features/course/classroom/teaching', 'src/features/course/classroom/switch-command'],
   'commands/class/restore': ['src/features/course/classroom/teaching', 'src/features/course/classroom/switch-command'],
   'commands/class/export': ['src/features/course/classroom/teaching'],

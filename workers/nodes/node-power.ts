@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { reducesCopies } from '../../src/cluster/ceph/loss.ts'
-import { lossRefusals } from '../../src/cluster/ceph/loss-texts.ts'
 import {
   cleanUpNoout,
   listNooutLeftovers,
@@ -9,6 +8,7 @@ import {
   releaseNoout,
   setNoout,
 } from '../../src/cluster/ceph/noout.ts'
+import { lossRefusals } from '../../src/cluster/ceph/texts.ts'
 import { readNodeStop, requireCephAllowsStop } from '../../src/cluster/ha/node-stop.ts'
 import {
   describePresence,

@@ -12,7 +12,7 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
@@ -20,7 +20,7 @@ import { showMentions, withMentions } from './mentions.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
 import { filesOf, markOf, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
-import { cut, plain } from './text.ts'
+import { cut, plain } from './texts.ts'
 
 interface Options {
   /** With the bot token. It must neither retry nor wait for a rate limit: the delivery of cards does both. */

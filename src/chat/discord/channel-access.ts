@@ -1,7 +1,7 @@
 import { ChannelType, type Interaction } from 'discord.js'
 import { fill } from '../../core/language.ts'
+import { say } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { say } from '../words.ts'
 import { Code, isCode } from './errors.ts'
 import { localesOf } from './interaction.ts'
 

@@ -5,7 +5,7 @@ import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs, typedLineO
 import { freeText, lineOf, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal } from './modal.ts'
-import { cut, plain } from './text.ts'
+import { cut, plain } from './texts.ts'
 
 const completeMs = 2000
 const mostChoices = 25

@@ -12,7 +12,7 @@ import type { Language } from '../../core/language.ts'
 import { isCompleted } from '../../core/parsing/completion-values.ts'
 import { groupByWord, type SlashCommand, slashCommands, slashNameOf, splitArguments, wordAt } from './layout.ts'
 import { formerSubcommand, freeText } from './line.ts'
-import { cut } from './text.ts'
+import { cut } from './texts.ts'
 
 export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
 

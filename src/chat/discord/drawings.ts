@@ -1,7 +1,7 @@
 import type { RawFile } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import { type CardLook, withNote } from '../cards.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { Code, isCode } from './errors.ts'
 import { filesOf, type Rendered, render, renderShort, withOverflowFiles, withoutFiles } from './render.ts'
 

@@ -6,7 +6,7 @@ import {
   type ModalSubmitInteraction,
 } from 'discord.js'
 import type { TypedLine } from '../../core/events.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { Code, isCode } from './errors.ts'
 import type { ListenPorts } from './listen.ts'
 import { threadKey } from './place.ts'

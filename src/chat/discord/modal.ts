@@ -6,7 +6,7 @@ import {
   TextInputStyle,
 } from 'discord.js'
 import type { FormField } from '../../core/message.ts'
-import { cut, plain } from './text.ts'
+import { cut, plain } from './texts.ts'
 
 const mostFields = 5
 const mostOptions = 25

@@ -29,9 +29,9 @@ import {
   progressText,
 } from '../cards.ts'
 import { fieldText, forInlineCode, isDetail, markPrefix, plainValues } from '../marks.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { alignedLines, tableText } from './table.ts'
-import { code, codeOverhead, cut, escaped, plain } from './text.ts'
+import { code, codeOverhead, cut, escaped, plain } from './texts.ts'
 
 /** Discord's limit for all texts of a message together is 4000 characters. */
 const textBudget = 3900

@@ -3,7 +3,7 @@ import type { Language } from '../../core/language.ts'
 import type { Table } from '../../core/message.ts'
 import { arrangeTable, type Cell } from '../../core/table.ts'
 import { cellText, type Excerpt, labelledCells, markPrefix, writeFirst } from '../marks.ts'
-import { code, codeOverhead, escaped, plain } from './text.ts'
+import { code, codeOverhead, escaped, plain } from './texts.ts'
 
 /** A phone wraps the lines of a code block at about this many characters, which destroys its columns. */
 const phoneWidth = 36

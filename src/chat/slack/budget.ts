@@ -1,6 +1,6 @@
 import type { KnownBlock, MrkdwnElement } from '@slack/types'
 import { plainMoments } from '../../core/time.ts'
-import { cutCode, cutEscaped, escapeText, unescapeText } from './text.ts'
+import { cutCode, cutEscaped, escapeText, unescapeText } from './texts.ts'
 
 const longestLinkLabel = 200
 

@@ -1,7 +1,7 @@
 import type { App } from '@slack/bolt'
 import type { Click } from '../../core/events.ts'
 import { readButtonId } from '../../core/message.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { openDialog } from './dialogs.ts'
 import type { ListenPorts } from './listen.ts'
 import { identityOf, targetOf } from './place.ts'

@@ -9,7 +9,7 @@ import {
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import type { SlackClients } from './clients.ts'
 import { failureOf, isThreadClosed } from './failure.ts'
 import { filesAsText, uploadFiles, uploadsOf } from './files.ts'
@@ -17,7 +17,7 @@ import { withMentions } from './mentions.ts'
 import type { Pace } from './pace.ts'
 import { formatPlace, type Place, parsePlace, targetOf, threadOf } from './place.ts'
 import { type Rendered, render, renderPlain } from './render.ts'
-import { cutCode } from './text.ts'
+import { cutCode } from './texts.ts'
 
 interface Options {
   clients: Pick<SlackClients, 'final' | 'edits' | 'health' | 'responses'>

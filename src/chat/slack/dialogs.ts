@@ -1,8 +1,8 @@
 import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
 import type { OpenForm } from '../../core/cards/forms.ts'
+import { say } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { say } from '../words.ts'
 import { failureOf } from './failure.ts'
 import type { ListenPorts } from './listen.ts'
 import {
@@ -20,7 +20,7 @@ import {
   withNote,
 } from './modal.ts'
 import { identityOf } from './place.ts'
-import { cut } from './text.ts'
+import { cut } from './texts.ts'
 
 /** Parts of the 3 s within which Slack wants an answer. */
 const findWithinMs = 1800

@@ -1,7 +1,7 @@
 import type { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'
 import type { Rendered } from './render.ts'
-import { cutCode, cutEscaped } from './text.ts'
+import { cutCode, cutEscaped } from './texts.ts'
 
 interface Upload {
   bytes: Buffer

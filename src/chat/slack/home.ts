@@ -7,12 +7,12 @@ import { arrangeTable, type Cell } from '../../core/table.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { andMore, type CardLook, isShellField, type Log } from '../cards.ts'
 import { cellText, isDetail, labelledCells, writeFirst } from '../marks.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
 import type { SlackClients } from './clients.ts'
 import { detailBlocks, fieldBlocks } from './fields.ts'
 import { identityOf, parsePlace } from './place.ts'
-import { cutEscaped, plainText } from './text.ts'
+import { cutEscaped, plainText } from './texts.ts'
 
 /** Something to look at or to decide. It is done on its card, where the whole plan or incident is shown. */
 export interface HomeEntry {

@@ -2,7 +2,7 @@ import type { App, webApi } from '@slack/bolt'
 import type { Forms, OpenForm } from '../../core/cards/forms.ts'
 import type { Click, TypedLine } from '../../core/events.ts'
 import type { Log } from '../cards.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { listenToButtons } from './buttons.ts'
 import { listenToDialogs, openDialog } from './dialogs.ts'
 import type { SlackHealth } from './health.ts'
@@ -10,7 +10,7 @@ import type { SlackMembership } from './membership.ts'
 import { listenToMessages } from './messages.ts'
 import { identityOf, targetOf } from './place.ts'
 import type { ResponseUrls } from './response-urls.ts'
-import { readTyped } from './text.ts'
+import { readTyped } from './texts.ts'
 
 export interface ListenPorts {
   inbox: { said(event: TypedLine): Promise<void>; clicked(event: Click): Promise<void> }

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import type { App } from '@slack/bolt'
 import type { TypedLine } from '../../core/events.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import type { ListenPorts } from './listen.ts'
 import { identityOf, targetOf, threadKey } from './place.ts'
-import { readDirectMessage, readMention } from './text.ts'
+import { readDirectMessage, readMention } from './texts.ts'
 
 interface PersonMessage {
   user: string

@@ -3,9 +3,9 @@ import type { InputBlock, KnownBlock, ModalView, PlainTextOption } from '@slack/
 import type { OpenForm } from '../../core/cards/forms.ts'
 import { fill } from '../../core/language.ts'
 import type { FormField } from '../../core/message.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { section } from './budget.ts'
-import { cutEscaped, plainText } from './text.ts'
+import { cutEscaped, plainText } from './texts.ts'
 
 /** Slack's limits (docs.slack.dev/reference/views and /block-kit), except `fields`: no command has more arguments. */
 const limits = {

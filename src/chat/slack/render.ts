@@ -6,7 +6,7 @@ import { forInlineCode, isDetail, plainValues } from '../marks.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
 import { detailBlocks, fieldBlocks, shellBlock } from './fields.ts'
 import { tableBlocks } from './table.ts'
-import { cut, cutCode, cutEscaped, plainText } from './text.ts'
+import { cut, cutCode, cutEscaped, plainText } from './texts.ts'
 
 /** Slack's limits: docs.slack.dev/reference/block-kit. */
 const limits = {

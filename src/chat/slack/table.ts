@@ -5,9 +5,9 @@ import { arrangeTable } from '../../core/table.ts'
 import { splitMoments } from '../../core/time.ts'
 import { andMore } from '../cards.ts'
 import { cellText } from '../marks.ts'
-import { say } from '../words.ts'
+import { say } from '../texts.ts'
 import { smallText } from './budget.ts'
-import { cut, cutEscaped, dateFormats } from './text.ts'
+import { cut, cutEscaped, dateFormats } from './texts.ts'
 
 /** Slack's limits are 100 rows, 20 columns and 10,000 characters in all cells (docs.slack.dev, table block). */
 const limits = { rows: 99, columns: 20, all: 9000, note: 200 }

@@ -4,7 +4,6 @@ import type { Field } from '../../core/message.ts'
 import type { CallOptions, Proxmox } from '../../proxmox/port.ts'
 import type { CephMonitor, CephOsd } from '../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
-import { erasureTexts, lossTexts } from './loss-texts.ts'
 import {
   acceptsData,
   type CephLayout,
@@ -17,6 +16,7 @@ import {
 } from './placement.ts'
 import { chooseCephNode, readCeph } from './read.ts'
 import { hasPgState, redundancyOf } from './redundancy.ts'
+import { erasureTexts, lossTexts } from './texts.ts'
 
 type LossTarget = { node: string } | { osdId: number }
 

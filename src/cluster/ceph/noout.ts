@@ -9,7 +9,7 @@ import type { ChangeEffect, Outcome, Results, RunContext, WorkerWords } from '..
 import { readPresence } from '../nodes/node-presence.ts'
 import { readCeph } from './read.ts'
 import { describeRedundancy, redundancyOf } from './redundancy.ts'
-import { statusTexts } from './status-texts.ts'
+import { statusTexts } from './status/texts.ts'
 
 export const nooutNeed: Need = { path: '/', privileges: ['Sys.Modify'] }
 

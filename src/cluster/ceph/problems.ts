@@ -1,10 +1,9 @@
 import { fill, type Language } from '../../core/language.ts'
 import type { Field, State } from '../../core/message.ts'
 import type { CephCheck, CephStatus } from '../../proxmox/replies/ceph-status.ts'
-import { checkTexts } from './check-texts.ts'
 import type { CephReading } from './read.ts'
 import { redundancyOf } from './redundancy.ts'
-import { statusTexts } from './status-texts.ts'
+import { checkTexts, statusTexts } from './status/texts.ts'
 
 export interface CephProblem {
   /** The name of Ceph's health check, `NO_QUORUM` or `UNKNOWN`. */

@@ -2,7 +2,7 @@ import { formatSize } from '../../core/args.ts'
 import { fill, type Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
-import { statusTexts } from './status-texts.ts'
+import { statusTexts } from './status/texts.ts'
 
 /** `whole`: all data has all of its copies. `unavailable`: some has too few to be read or written. */
 export type Redundancy = 'whole' | 'degraded' | 'unavailable' | 'unknown'

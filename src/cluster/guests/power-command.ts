@@ -17,8 +17,6 @@ import { reads } from '../../core/needs.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
 import { decidedOn, type GuestFacts, guestTitle, hasAgent, readGuest, refuseLocked, toolOf } from './guest.ts'
-import { guestsEn } from './guests-en.ts'
-import { guestsEs } from './guests-es.ts'
 import {
   changesOneOrMany,
   filterText,
@@ -28,6 +26,7 @@ import {
   selectionArgs,
   singleGuest,
 } from './selection.ts'
+import { guestsEn, guestsEs } from './texts.ts'
 
 /** The power state that each action leads to. */
 export const stateAfter = {

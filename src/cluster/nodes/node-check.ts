@@ -1,6 +1,6 @@
 import type { Qdevice } from '../ha/quorum.ts'
 import { networkOf } from './network/ipv4.ts'
-import { type AptSources, findStandardUri, judgeRepositories } from './repositories.ts'
+import { type AptSources, findStandardUri, judgeRepositories } from './packages/repositories.ts'
 import { classifySmartHealth } from './smart.ts'
 
 /**

@@ -13,7 +13,7 @@ import { parseBoolean } from '../../core/parsing/values/boolean.ts'
 import { parseChoice } from '../../core/parsing/values/choice.ts'
 import { parseDurationMs } from '../../core/parsing/values/duration.ts'
 import { findAmbiguousNumber } from '../../core/parsing/values/number.ts'
-import type { blueprintEn } from './blueprint-en.ts'
+import type { blueprintEn } from './texts.ts'
 
 /**
  * The schema of a blueprint: one file that describes a cluster with its storages, guests, HA and drills. Errors are

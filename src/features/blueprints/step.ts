@@ -1,6 +1,6 @@
 import type { Refused } from '../../core/errors.ts'
 import type { Values } from '../../core/language.ts'
-import type { blueprintEn } from './blueprint-en.ts'
+import type { blueprintEn } from './texts.ts'
 
 type Texts = typeof blueprintEn
 

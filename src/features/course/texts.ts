@@ -1,5 +1,6 @@
+import type { Bilingual, Same } from '../../core/language.ts'
+
 /** The texts that several `learn` commands and the page share. */
-import type { Bilingual } from '../../core/language.ts'
 
 const en = {
   title: 'Lesson {number} of {count}: {title}',
@@ -41,4 +42,20 @@ export const courseTexts: Bilingual<typeof en> = {
       progress: 'Mi progreso',
     },
   },
+}
+
+export const lessonErrorsEn = {
+  'course-off': {
+    says: 'The course is not enabled in this installation.',
+    hint: 'Ask an admin to add the section "classroom" to the configuration, or start a class on your own computer: see docs/guide/teaching.md.',
+  },
+  'no-lesson': { says: 'You have not started the course yet.', hint: 'learn start', button: 'Start the course' },
+}
+
+export const lessonErrorsEs: Same<typeof lessonErrorsEn> = {
+  'course-off': {
+    says: 'El curso no está activado en esta instalación.',
+    hint: 'Pide a un administrador que agregue la sección «classroom» a la configuración, o abre una clase en tu computadora: consulta docs/es/teaching.md.',
+  },
+  'no-lesson': { says: 'Todavía no empiezas el curso.', hint: 'aprender empezar', button: 'Empezar el curso' },
 }

@@ -1,5 +1,5 @@
 import { type Found, reason, result, type Say } from './say.ts'
-import type { Word } from './words.ts'
+import type { Word } from './texts.ts'
 
 const kindWords = {
   answer: 'kindAnswer',

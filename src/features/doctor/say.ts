@@ -1,6 +1,6 @@
 import { fill, type Language, type Values } from '../../core/language.ts'
 import type { Check, Verdict } from './port.ts'
-import { type Word, words } from './words.ts'
+import { type Word, words } from './texts.ts'
 
 export type Say = (word: Word, values?: Values) => string
 

@@ -8,7 +8,7 @@ import { hasPowerDevice } from '../../cluster/nodes/power-device.ts'
 import type { StorageCut } from '../../cluster/storage/storage-cut.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
-import type { drillEn } from './drills-en.ts'
+import type { drillEn } from './texts.ts'
 
 /** Each has a text for when it passes and one for when it does not, in `drills-en.ts`. */
 export type CheckCode = keyof typeof drillEn.checks

@@ -1,6 +1,6 @@
-import type { Measurements } from './measure.ts'
-import type { ClusterObserver } from './observe.ts'
-import type { DrillContext, WatchedGuest } from './prepare.ts'
+import type { Measurements } from './job/measure.ts'
+import type { ClusterObserver } from './job/observe.ts'
+import type { DrillContext, WatchedGuest } from './job/prepare.ts'
 
 const probeEveryMs = 250
 

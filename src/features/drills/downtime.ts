@@ -1,8 +1,8 @@
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
 import type { ClusterTask } from './drills.ts'
-import type { Snapshot } from './observe.ts'
-import type { Baseline } from './prepare.ts'
+import type { Snapshot } from './job/observe.ts'
+import type { Baseline } from './job/prepare.ts'
 import type { DrillGuest } from './report/report.ts'
 
 /** What is known of a guest so far. All times are seconds. */

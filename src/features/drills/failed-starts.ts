@@ -1,7 +1,7 @@
 import { numberOf } from '../../cluster/guests/ha-state.ts'
 import { redact } from '../../core/redact.ts'
-import type { Snapshot } from './observe.ts'
-import type { Baseline, DrillContext } from './prepare.ts'
+import type { Snapshot } from './job/observe.ts'
+import type { Baseline, DrillContext } from './job/prepare.ts'
 
 export interface FailedStart {
   sid: string

@@ -1,10 +1,10 @@
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
-import type { InjectedFault } from './inject-fault.ts'
-import type { Judge, Measurements } from './measure.ts'
-import { snapshotEveryMs } from './observe.ts'
+import type { InjectedFault } from './job/inject-fault.ts'
+import type { Judge, Measurements } from './job/measure.ts'
+import { snapshotEveryMs } from './job/observe.ts'
+import type { Drill, DrillContext } from './job/prepare.ts'
+import type { Verification } from './job/verify.ts'
 import { nameFaultTarget } from './order.ts'
-import type { Drill, DrillContext } from './prepare.ts'
-import type { Verification } from './verify.ts'
 
 /** A node notices within this time that a storage is lost; seconds on Proxmox's clock. */
 const reactionSeconds = 90

@@ -6,7 +6,7 @@ import {
   installAsRoot,
   installByPaste,
   requireAptFinished,
-} from '../../cluster/nodes/install-packages.ts'
+} from '../../cluster/nodes/packages/install-packages.ts'
 import { Refused } from '../../core/errors.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { Proxmox } from '../../proxmox/port.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { RunContext } from '../../core/worker.ts'
-import type { updateTexts } from './update-texts.ts'
+import type { updateTexts } from './texts.ts'
 
 export const updateOrder = z.object({
   /** In the order in which they are updated. */

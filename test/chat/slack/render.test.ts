@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { modal, selectOptions } from '../../../src/chat/slack/modal.ts'
 import { render } from '../../../src/chat/slack/render.ts'
-import { cut, cutEscaped, readDirectMessage, readMention } from '../../../src/chat/slack/text.ts'
+import { cut, cutEscaped, readDirectMessage, readMention } from '../../../src/chat/slack/texts.ts'
 import type { Action, FormField, Message, State } from '../../../src/core/message.ts'
 import { blockProblems, textsIn, viewProblems } from '../../stand-ins/slack/index.ts'
 

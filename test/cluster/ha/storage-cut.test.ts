@@ -5,10 +5,10 @@ import { predictStorageLoss, storageImpact } from '../../../src/cluster/ha/predi
 import { goneWith } from '../../../src/cluster/storage/storage-cut.ts'
 import { checkStorageFault } from '../../../src/features/drills/check.ts'
 import { judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
-import { findStopReason } from '../../../src/features/drills/measure.ts'
-import type { Snapshot } from '../../../src/features/drills/observe.ts'
+import { findStopReason } from '../../../src/features/drills/job/measure.ts'
+import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
+import type { Baseline } from '../../../src/features/drills/job/prepare.ts'
 import { findProvenGroups } from '../../../src/features/drills/overdue.ts'
-import type { Baseline } from '../../../src/features/drills/prepare.ts'
 import type { DrillGuest, DrillReport } from '../../../src/features/drills/report/report.ts'
 import { effectsOf, findNewEffects } from '../../../src/features/drills/schedules/schedule-approval.ts'
 

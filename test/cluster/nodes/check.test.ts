@@ -7,8 +7,7 @@ import {
   worstOf,
 } from '../../../src/cluster/nodes/node-check.ts'
 import { clockOffsets } from '../../../src/cluster/nodes/node-facts.ts'
-import { hostsEn } from '../../../src/cluster/nodes/nodes-en.ts'
-import { hostsEs } from '../../../src/cluster/nodes/nodes-es.ts'
+import { hostsEn, hostsEs } from '../../../src/cluster/nodes/texts.ts'
 
 const GIB = 1024 ** 3
 const GB = 1e9

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
 import { silenceOf } from '../../../src/features/drills/downtime-probes.ts'
 import type { WatcherSnapshot } from '../../../src/features/drills/drills.ts'
-import { ClusterObserver } from '../../../src/features/drills/observe.ts'
+import { ClusterObserver } from '../../../src/features/drills/job/observe.ts'
 import { probe } from '../../../src/features/drills/probes.ts'
 import { ProxmoxClock } from '../../../src/features/drills/proxmox-clock.ts'
 

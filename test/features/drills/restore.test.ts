@@ -1,10 +1,10 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import type { DrillMeans } from '../../../src/cluster/nodes/power-device.ts'
-import { restoreWhileRedisFails } from '../../../src/features/drills/dead-man-switch.ts'
-import type { Measurements } from '../../../src/features/drills/measure.ts'
-import type { Snapshot } from '../../../src/features/drills/observe.ts'
-import type { Drill } from '../../../src/features/drills/prepare.ts'
-import { restore } from '../../../src/features/drills/restore.ts'
+import { restoreWhileRedisFails } from '../../../src/features/drills/job/dead-man-switch.ts'
+import type { Measurements } from '../../../src/features/drills/job/measure.ts'
+import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
+import type { Drill } from '../../../src/features/drills/job/prepare.ts'
+import { restore } from '../../../src/features/drills/job/restore.ts'
 
 afterEach(() => vi.useRealTimers())
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { followApt } from '../../../src/cluster/nodes/apt-dialog.ts'
+import { followApt } from '../../../src/cluster/nodes/packages/apt-dialog.ts'
 import { findPendingKernel } from '../../../src/features/updates/pending-reboot.ts'
 import { createProxmoxRoot } from '../../../src/proxmox/client.ts'
 import { Endpoints } from '../../../src/proxmox/http/endpoints.ts'

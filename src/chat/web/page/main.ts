@@ -18,8 +18,8 @@ import { type Page, PageContext } from './page-context.ts'
 import { hrefOf, type Route, useRoute } from './route.ts'
 import { remember, useSettings } from './settings.ts'
 import { Sidebar } from './sidebar.ts'
+import { type Words, wordsOf } from './texts.ts'
 import { findThread, threads } from './timeline.ts'
-import { type Words, wordsOf } from './words.ts'
 
 const signedIn = document.documentElement.dataset.signIn === 'link'
 const sessionParts = signedIn ? await import('./session-parts.ts') : undefined

@@ -5,8 +5,8 @@ import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { Command } from './rich-text.ts'
+import type { Words } from './texts.ts'
 import type { Thread as ThreadOf } from './timeline.ts'
-import type { Words } from './words.ts'
 
 const shownAtFirst = 150
 const nearPx = 60

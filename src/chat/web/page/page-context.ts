@@ -2,8 +2,8 @@ import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
 import type { Click } from './api.ts'
+import { type Words, wordsOf } from './texts.ts'
 import type { ApiError } from './wire.ts'
-import { type Words, wordsOf } from './words.ts'
 
 /** What every part of the page may use. */
 export interface Page {

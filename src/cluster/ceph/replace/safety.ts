@@ -5,7 +5,6 @@ import { PveError } from '../../../proxmox/errors.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd, LocatedOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
-import { lossTexts } from '../loss-texts.ts'
 import {
   acceptsData,
   type CephLayout,
@@ -21,6 +20,7 @@ import {
 import { hasPgState, redundancyOf } from '../redundancy.ts'
 import { nearFullRatio, sizeOf, sum, usableBytes } from '../setup/sizing.ts'
 import { areAllPgs, readStatus } from '../setup/wait.ts'
+import { lossTexts } from '../texts.ts'
 
 /**
  * `move-first`: the other OSDs take the data. `add-first`: the new disk is added first, to take it.

@@ -4,7 +4,6 @@ import { fill } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { type ChosenDisk, describeDisk, isSameDisk } from './disks.ts'
 import { carriesCorosync, copyCount, isOwnCephStorage } from './layout.ts'
-import type { SetupTexts } from './setup-en.ts'
 import {
   cardSpeedOf,
   memoryOf,
@@ -18,6 +17,7 @@ import {
   usableBytes,
 } from './sizing.ts'
 import type { Survey, SurveyedNode } from './survey.ts'
+import type { SetupTexts } from './texts.ts'
 
 /** With a smaller share of the raw space in use, the nodes count as uneven. */
 const evenShare = 0.9

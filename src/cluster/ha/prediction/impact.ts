@@ -1,9 +1,9 @@
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
 import { type Quorum, quorumOf, quorumWithout } from '../quorum.ts'
-import type { impactEn } from './ha-impact-en.ts'
 import { type OutlookGuest, type RecoveryTime, recoveryTime } from './outlook.ts'
 import { type Failure, predictGuest } from './predict-guest.ts'
 import { predictQuorum } from './quorum-outcome.ts'
+import type { impactEn } from './texts.ts'
 
 /** How a node fails or is shut down. After a network cut the node resets itself and is fenced, as after a power loss. */
 export const lossKinds = ['shutdown', 'migrate', 'reboot', 'power', 'network'] as const

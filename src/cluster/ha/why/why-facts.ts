@@ -6,7 +6,7 @@ import type { HaSite } from '../../guests/ha-state.ts'
 import { type Affinities, affinitiesOf } from '../affinity.ts'
 import { findStartBlockers, type StartBlocker } from '../prediction/start-blockers.ts'
 import { readStartFacts } from '../prediction/start-facts.ts'
-import type { reasonsEn } from './ha-why-en.ts'
+import type { reasonsEn } from './texts.ts'
 
 /** What is known of a guest and of its cluster. What could not be read is absent. */
 export interface WhyFacts {

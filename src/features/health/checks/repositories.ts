@@ -1,4 +1,4 @@
-import { readRepositoryVerdict } from '../../../cluster/nodes/repositories.ts'
+import { readRepositoryVerdict } from '../../../cluster/nodes/packages/repositories.ts'
 import { type Check, finding, type Kind, quote } from '../check.ts'
 
 const malformed: Kind = {

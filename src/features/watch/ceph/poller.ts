@@ -1,6 +1,6 @@
 import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph } from '../../../cluster/ceph/read.ts'
 import { redundancyOf } from '../../../cluster/ceph/redundancy.ts'
-import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status-details.ts'
+import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status/status-details.ts'
 import type { CallOptions, Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import type { ClusterSnapshot } from '../snapshot.ts'

@@ -5,7 +5,7 @@ import { usePage } from '../page-context.ts'
 import { Segments } from '../sidebar.ts'
 import type { Lab, LabNode, PanelNode, PanelQuorum } from '../wire.ts'
 import { ClusterIcon, type ClusterIconName } from './icons.ts'
-import { useClusterWords } from './words.ts'
+import { useClusterWords } from './texts.ts'
 
 /** Changes the lab. `path`: below the lab's address. */
 type ChangeLab = (path: string, body: object) => void

@@ -5,7 +5,7 @@ import { usePage } from '../page-context.ts'
 import { Command } from '../rich-text.ts'
 import type { PanelGuest, PanelGuests, PanelNode, PanelStorage } from '../wire.ts'
 import { ClusterIcon, type ClusterIconName } from './icons.ts'
-import { useClusterWords } from './words.ts'
+import { useClusterWords } from './texts.ts'
 
 const conditionIcons: Record<PanelNode['condition'], ClusterIconName> = {
   online: 'ok',

@@ -7,12 +7,12 @@ import type { Polled } from '../hooks/use-polling.ts'
 import { html } from '../html.ts'
 import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
+import { wordsOf } from '../texts.ts'
 import type { ApiError, ClusterOverview, Lab } from '../wire.ts'
-import { wordsOf } from '../words.ts'
 import { Controls, describeLabNode, describeLabQuorum, Switches } from './lab.ts'
 import { GuestList, NodeCard } from './node.ts'
 import { Nodes, QuorumLine, Tasks } from './parts.ts'
-import { clusterWords, useClusterWords } from './words.ts'
+import { clusterWords, useClusterWords } from './texts.ts'
 
 interface LabPanelProps {
   polled: Polled<Lab> & { refresh(): void }

@@ -6,7 +6,7 @@ import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
 import type { LabTask, PanelQuorum } from '../wire.ts'
 import { useGuestMoves } from './guest-moves.ts'
-import { useClusterWords } from './words.ts'
+import { useClusterWords } from './texts.ts'
 
 const quorumIcons = { quorate: 'ok', lost: 'failed', standalone: 'info', unknown: 'unknown' } as const
 

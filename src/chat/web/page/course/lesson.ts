@@ -6,7 +6,7 @@ import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
 import { RichText } from '../rich-text.ts'
 import type { CourseState } from '../wire.ts'
-import { courseWords } from './words.ts'
+import { courseWords } from './texts.ts'
 
 interface LessonProps {
   course: CourseState | undefined

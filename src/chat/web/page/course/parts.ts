@@ -10,7 +10,7 @@ import { hrefOf } from '../route.ts'
 import type { ApiError, Lab, Member } from '../wire.ts'
 import { LessonPanel } from './lesson.ts'
 import { TeacherPanel } from './teacher.ts'
-import { courseWords } from './words.ts'
+import { courseWords } from './texts.ts'
 
 /** A channel that has a panel beside it. */
 export interface Room {

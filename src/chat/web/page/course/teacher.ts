@@ -6,7 +6,7 @@ import { html } from '../html.ts'
 import { usePage } from '../page-context.ts'
 import { TablePart } from '../table-part.ts'
 import type { ApiError, Roster } from '../wire.ts'
-import { courseWords } from './words.ts'
+import { courseWords } from './texts.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3']
 const everyMs = 2000

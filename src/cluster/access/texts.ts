@@ -1,0 +1,77 @@
+import { translateErrors } from '../../core/translate.ts'
+
+/** Errors that the `access` commands and their workers share. */
+export const accessErrorsEn = {
+  'access-who': { says: 'Unknown user, group or token: "{given}". Known: {near}.', hint: 'access list' },
+  'access-path': {
+    says: '"{given}" is not a path of Proxmox\'s access control.',
+    hint: 'access list path:/vms/100   # or /, /pool/NAME, /nodes/NAME, /storage/NAME',
+  },
+  'access-absent': {
+    says: '{what} does not exist, so a role there would have no effect.',
+    hint: 'status   # what there is',
+  },
+  'access-role': { says: 'Unknown role: "{given}". Known: {roles}.', hint: 'help access grant' },
+  'access-ours': {
+    says: '{who} belongs to Quorum: this changes what the bot may do ({own}). Confirm it with ours:yes.',
+    hint: '{line} ours:yes',
+  },
+  'access-everything': {
+    says: 'The role {role} on {path} gives {who} full control of the cluster, including the right to give permissions to anybody.',
+    hint: '{line} everything:yes',
+  },
+  'access-wish': {
+    says: 'Unknown value for may: "{given}". Use {wishes}, a command of Quorum, or a command group.',
+    hint: 'access grant … may:power',
+  },
+  'access-wish-elsewhere': {
+    says: '"{given}" needs permissions on other paths than {path}: {wanted}.',
+    hint: 'access grant … path:/ may:"{given}"',
+  },
+  'no-access-token': {
+    says: 'No token for access management is configured for {cluster}.',
+    hint: 'Under clusters: tokens: { access: { id: quorum-access@pve!access, secret: … } }   # docs/reference/least-privilege.md makes it',
+  },
+  'unknown-realm': { says: 'Unknown realm: "{given}". Known: {realms}.', hint: 'access realm list' },
+  'realm-kind': {
+    says: 'Realm {realm} has the type {type}. Only Active Directory (ad) and LDAP (ldap) can be synchronized.',
+    hint: 'access realm list',
+  },
+  'realm-login': {
+    says: 'The directory server {server} refused the account {bind} or its password.',
+    hint: 'access realm add {realm} …   # asks for the password again',
+  },
+  'realm-silent': {
+    says: 'The directory server {server} does not answer.',
+    hint: 'nc -zv {server} 636   # in a shell on a node; 389 for mode:ldap',
+  },
+} as const
+
+export const accessErrorsEs = translateErrors(accessErrorsEn, {
+  'access-who': 'Usuario, grupo o token desconocido: «{given}». Conocidos: {near}.',
+  'access-path': {
+    says: '«{given}» no es una ruta del control de acceso de Proxmox.',
+    hint: 'access list path:/vms/100   # o /, /pool/NOMBRE, /nodes/NOMBRE, /storage/NOMBRE',
+  },
+  'access-absent': { says: '{what} no existe, así que un rol ahí no tendría efecto.', hint: 'status   # lo que hay' },
+  'access-role': 'Rol desconocido: «{given}». Conocidos: {roles}.',
+  'access-ours': '{who} es de Quorum: esto cambia lo que el bot puede hacer ({own}). Confírmalo con ours:yes.',
+  'access-everything':
+    'El rol {role} en {path} da a {who} el control total del clúster, incluso para dar permisos a cualquiera.',
+  'access-wish': 'Valor desconocido para may: «{given}». Usa {wishes}, un comando de Quorum o un grupo de comandos.',
+  'access-wish-elsewhere': '«{given}» necesita permisos en otras rutas que {path}: {wanted}.',
+  'no-access-token': {
+    says: 'No hay un token para administrar accesos configurado para {cluster}.',
+    hint: 'Bajo clusters: tokens: { access: { id: quorum-access@pve!access, secret: … } }   # docs/reference/least-privilege.md lo crea',
+  },
+  'unknown-realm': 'Dominio de autenticación desconocido: «{given}». Conocidos: {realms}.',
+  'realm-kind': 'El dominio {realm} es de tipo {type}. Solo se pueden sincronizar Active Directory (ad) y LDAP (ldap).',
+  'realm-login': {
+    says: 'El servidor de directorio {server} rechazó la cuenta {bind} o su contraseña.',
+    hint: 'access realm add {realm} …   # pide la contraseña otra vez',
+  },
+  'realm-silent': {
+    says: 'El servidor de directorio {server} no responde.',
+    hint: 'nc -zv {server} 636   # en una consola de un nodo; 389 con mode:ldap',
+  },
+})

@@ -1,0 +1,66 @@
+import type { CallOptions, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
+import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
+import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
+import { type Forecast, readForecast } from '../../storage/forecast.ts'
+import { chooseCephNode, isOnOwnCeph } from '../read.ts'
+
+export interface CephStorageUsage {
+  storage: string
+  usedBytes: number
+  totalBytes: number
+  forecast: Forecast
+}
+
+interface CephDetails {
+  /** Empty if they cannot be read. The status has their count. */
+  osds: CephOsd[]
+  onlineNodes: string[]
+  storages: CephStorageUsage[]
+}
+
+/** Each forecast is a request, so only the fullest storages get one. */
+const mostStorages = 4
+
+/** What the status of Ceph does not say. */
+export async function readDetails(proxmox: Proxmox, status: CephStatus, options: CallOptions): Promise<CephDetails> {
+  const [{ members }, resources] = await Promise.all([proxmox.clusterStatus(options), proxmox.resources(options)])
+  const onlineNodes = members.filter(({ online }) => online).map(({ name }) => name)
+  const rows = resources.storages.filter(({ node }) => onlineNodes.includes(node))
+  const [osds, storages] = await Promise.all([
+    status.hasActiveManager ? proxmox.cephOsds(chooseCephNode(status, members), options).catch(() => []) : [],
+    readStorageUsage(proxmox, rows, options),
+  ])
+  return { osds, onlineNodes, storages }
+}
+
+/** The storages on the cluster's own Ceph, the fullest first. @param rows the storages of online nodes */
+export async function readStorageUsage(
+  proxmox: Pick<Proxmox, 'storageConfig' | 'storageHistory'>,
+  rows: readonly Pick<StorageOnNode, 'storage' | 'node' | 'status' | 'used' | 'total'>[],
+  options: CallOptions,
+): Promise<CephStorageUsage[]> {
+  const fullest = (await proxmox.storageConfig(options))
+    .filter(isOnOwnCeph)
+    .flatMap(({ storage }) => rows.find((row) => row.storage === storage && row.status === 'available') ?? [])
+    .sort((a, b) => (b.used ?? 0) - (a.used ?? 0))
+    .slice(0, mostStorages)
+  return Promise.all(
+    fullest.map(async ({ storage, node, used = 0, total = 0 }) => ({
+      storage,
+      usedBytes: used,
+      totalBytes: total,
+      forecast: await readForecast(proxmox, { node, storage }, options),
+    })),
+  )
+}
+
+/** A busy hard disk needs tens of milliseconds to commit a write, a flash disk a few. */
+const slowMs = { hdd: 250, flash: 100 }
+
+/** The slowest first. */
+export const findSlowOsds = (osds: readonly CephOsd[]): CephOsd[] =>
+  osds
+    .filter(
+      ({ isUp, deviceClass, latencyMs }) => isUp && latencyMs >= (deviceClass === 'hdd' ? slowMs.hdd : slowMs.flash),
+    )
+    .sort((a, b) => b.latencyMs - a.latencyMs)

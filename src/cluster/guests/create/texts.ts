@@ -1,0 +1,113 @@
+import type { Same } from '../../../core/language.ts'
+import { translateErrors } from '../../../core/translate.ts'
+
+/** Texts that the commands which create or clone a guest share. */
+export const newGuestEn = {
+  bridgesUnknown: 'Node {node} shows no bridge to Quorum. If it has no {bridge}, the guest cannot start.',
+  source: 'Source',
+  clone: 'Clone',
+  linked: 'linked: ready in seconds, always needs the template',
+  full: 'full: copies all data, independent of the source',
+  copies: 'Data to copy',
+  login: 'Log in',
+  noAddress:
+    'It has reported no IP address within a minute. Look for {name} in your DHCP server, or set one: `vm nic set {vmid} ip:ADDRESS gateway:ADDRESS`',
+  onlyStartLeft: 'It is complete. If it is not running: `vm start {vmid}`',
+} as const
+
+export const newGuestEs: Same<typeof newGuestEn> = {
+  bridgesUnknown:
+    'El nodo {node} no le muestra ningún bridge a Quorum. Si no tiene {bridge}, el guest no podrá iniciar.',
+  source: 'Origen',
+  clone: 'Clon',
+  linked: 'enlazado: listo en segundos, siempre necesita la plantilla',
+  full: 'completo: copia todos los datos, independiente del origen',
+  copies: 'Datos por copiar',
+  login: 'Para entrar',
+  noAddress:
+    'No informó ninguna dirección IP en un minuto. Busca {name} en tu servidor DHCP, o asigna una: `vm nic set {vmid} ip:DIRECCIÓN gateway:DIRECCIÓN`',
+  onlyStartLeft: 'La creación terminó. Si no está en ejecución: `vm start {vmid}`',
+}
+
+/** Refusals about finding, creating and cloning guests. */
+export const newGuestErrorsEn = {
+  'guest-names-unknown': {
+    says: 'The names of the guests on {nodes} (offline or not answering) are unknown, so "{given}" may be one of them. Their VMIDs: {vmids}. No other guest has this name.',
+    hint: 'why {node}',
+  },
+  'guest-names-unknown-near': {
+    says: 'Did you mean {near}? "{given}" may also be a guest on {nodes} (offline or not answering), whose names are unknown. Their VMIDs: {vmids}.',
+    hint: 'vm list',
+  },
+  'guests-unread': {
+    says: 'These guests may use {what}, and cannot be read while their node does not answer: {guests}. Nothing was changed.',
+    hint: 'why {node}',
+  },
+  'unknown-vmids': {
+    says: 'vmids: names guests that this command cannot find: {vmids}. Nothing was done.',
+    hint: '{group} list',
+  },
+  'template-in-vmids': {
+    says: 'vmids: names templates, which cannot be selected: {vmids}. Nothing was done.',
+    hint: '{group} list',
+  },
+  'stopped-after-start': { says: 'The guest was started and has stopped again.', hint: 'why {vmid}' },
+  'clone-of-node-path': {
+    says: 'Proxmox cannot clone {source}: {key} is a folder or device of its node ({path}).',
+    hint: 'vm show {source}',
+  },
+  'clone-to-local-storage': {
+    says: 'Proxmox clones to another node only onto shared storage, and {storage} is not shared.',
+    hint: 'storage list node:{node}',
+  },
+  'not-a-template': {
+    says: '{source} is not a template, and only templates have linked clones.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
+  'no-links': {
+    says: 'Storage {storage} ({type}) does not support linked clones of {source}.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
+  'linked-stays': {
+    says: 'A linked clone uses the storage of its template. Only full clones can use another one.',
+    hint: 'vm clone {source} name:{new} storage:{storage} full:true',
+  },
+  'not-on-target': { says: 'Node {node} cannot reach storage {storage}.', hint: 'storage list node:{node}' },
+  'raw-disk-without-snapshots': {
+    says: 'On {storage} only qcow2 images support snapshots. These disks have another format: {disks}. They can be converted in place, one by one; a TPM state only while the VM is stopped.',
+    hint: '`vm disk move {vmid} disk:{disk} storage:{storage} format:qcow2`, or instead of a snapshot: `backup run {vmid}`',
+    button: 'Convert the disk',
+  },
+} as const
+
+export const newGuestErrorsEs: Same<typeof newGuestErrorsEn> = translateErrors(newGuestErrorsEn, {
+  'guest-names-unknown':
+    'Se desconocen los nombres de los guests de {nodes} (fuera de línea o sin respuesta), así que «{given}» puede ser uno de ellos. Sus VMID: {vmids}. Ningún otro guest tiene ese nombre.',
+  'guest-names-unknown-near':
+    '¿Quisiste decir {near}? «{given}» también puede ser un guest de {nodes} (fuera de línea o sin respuesta), cuyos nombres se desconocen. Sus VMID: {vmids}.',
+  'guests-unread':
+    'Estos guests podrían usar {what}, y no se pueden leer mientras su nodo no responda: {guests}. No se cambió nada.',
+  'unknown-vmids': 'vmids: nombra guests que este comando no encuentra: {vmids}. No se hizo nada.',
+  'template-in-vmids': 'vmids: nombra plantillas, que no se pueden seleccionar: {vmids}. No se hizo nada.',
+  'stopped-after-start': 'El guest se inició y volvió a detenerse.',
+  'clone-of-node-path': 'Proxmox no puede clonar {source}: {key} es una carpeta o un dispositivo de su nodo ({path}).',
+  'clone-to-local-storage': 'Proxmox solo clona hacia otro nodo en un almacenamiento compartido, y {storage} no lo es.',
+  'not-a-template': {
+    says: '{source} no es una plantilla, y solo las plantillas tienen clones enlazados.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
+  'no-links': {
+    says: 'El almacenamiento {storage} ({type}) no admite clones enlazados de {source}.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
+  'linked-stays': {
+    says: 'Un clon enlazado usa el almacenamiento de su plantilla. Solo un clon completo puede usar otro.',
+    hint: 'vm clone {source} name:{new} storage:{storage} full:true',
+  },
+  'not-on-target': 'El nodo {node} no llega al almacenamiento {storage}.',
+  'raw-disk-without-snapshots': {
+    says: 'En {storage} solo las imágenes qcow2 admiten snapshots. Estos discos tienen otro formato: {disks}. Se pueden convertir ahí mismo, uno por uno; el estado del TPM solo con la VM detenida.',
+    hint: '`vm disk move {vmid} disk:{disk} storage:{storage} format:qcow2`, o en lugar de un snapshot: `backup run {vmid}`',
+    button: 'Convertir el disco',
+  },
+})

@@ -1,0 +1,453 @@
+import type { Same } from '../../core/language.ts'
+import { impactEn, impactEs, outlookEn, outlookEs } from './prediction/texts.ts'
+import { reasonsEn, reasonsEs } from './why/texts.ts'
+
+/** The texts about HA that several commands and cards share. */
+export const haEn = {
+  /** The state of a guest in HA, by Proxmox's name for it. */
+  states: {
+    queued: 'queued: the HA manager has not picked it up yet',
+    starting: 'starting',
+    started: 'running',
+    stopping: 'stopping',
+    request_stop: 'stopping',
+    request_start: 'about to start',
+    request_start_balance: 'about to start on a less busy node',
+    stopped: 'stopped',
+    disabled: 'stopped (disabled)',
+    migrate: 'migrating live',
+    relocate: 'relocating: stops, then starts on another node',
+    fence: 'waiting until its node is fenced',
+    recovery: 'waiting for a node that may run it',
+    freeze: 'frozen: HA neither moves nor recovers it',
+    error: 'error: HA does nothing for it. See: why {guest}',
+    'clearing error flag': 'clearing the state "error"',
+    deleting: 'being removed from HA',
+    ignored: 'ignored by HA',
+    ignore: 'ignored: HA is disarmed',
+    'not found': 'no longer exists',
+  },
+  /** The requested state of a guest. */
+  wanted: {
+    started: 'started',
+    enabled: 'started',
+    stopped: 'stopped (recovered but not started)',
+    disabled: 'disabled',
+    ignored: 'ignored',
+  },
+  nodes: {
+    online: 'online',
+    maintenance: 'in maintenance',
+    unknown: 'no response; fenced after a minute',
+    fence: 'being fenced',
+    gone: 'no longer in the cluster',
+  },
+  armed: {
+    armed: 'armed: a node that fails is fenced, and its guests start on other nodes',
+    standby: 'standby: HA manages no guests',
+    standbyDead: 'standby although HA manages guests: the HA manager is not working',
+    disarming: 'disarming ({mode})',
+    disarmed: 'DISARMED ({mode}): nothing is fenced, recovered or moved until `ha arm`',
+    unsaid: 'armed while HA manages guests',
+  },
+  /** What happens to HA guests when their node is shut down or rebooted, by shutdown policy. */
+  policies: {
+    conditional: {
+      shutdown: 'guests stop, then start on other nodes about a minute later',
+      reboot: 'guests stop and start on the same node when it is back',
+    },
+    freeze: {
+      shutdown: 'guests stop and start when the node is back; no other node recovers them',
+      reboot: 'the same',
+    },
+    failover: {
+      shutdown: 'guests stop, then start on other nodes about a minute later',
+      reboot: 'the same, unless the node is back within that minute',
+    },
+    migrate: {
+      shutdown: 'VMs migrate live first, containers restart on other nodes; all fail back when the node is online',
+      reboot: 'the same',
+    },
+  },
+  /** The steps in the web interface of Proxmox. */
+  clicks: {
+    open: 'Select "Datacenter" in the tree on the left, then "HA"',
+    add: 'Under "Resources" click "Add", choose {guest}, and enter the settings above',
+    edit: 'Under "Resources" select {sid}, click "Edit", and enter the settings above',
+    remove: 'Under "Resources" select {sid} and click "Remove"',
+    move: 'Select {guest} in the tree on the left, click "Migrate" at the top right, and choose {node}',
+    rules: 'Click "Affinity Rules" below "HA"; add, edit or remove {rule} there',
+    groups: 'Click "Groups" below "HA"; create, edit or remove {rule} there',
+    options: 'Click "Options" below "Datacenter", then "HA Settings", "Edit", and choose {policy}',
+    noClicks: 'The web interface has no button for this',
+  },
+  warnings: {
+    stops: 'HA shuts it down.',
+    restarts: 'Containers do not migrate live: HA stops {guests}, then starts them on another node.',
+    disarmed: 'HA is disarmed and does nothing with it until: ha arm',
+  },
+  groups: {
+    save: 'Save HA group {group}',
+    saving: 'Saving HA group {group}',
+    saved: 'HA group {group} saved: {nodes}',
+    isDraft:
+      'Proxmox VE 9 shows it as a node affinity rule once it has a guest; until then only Quorum stores it. To add one: ha add GUEST group:{group}',
+    moves: 'HA migrates its guests to the online node with the highest priority, live where possible.',
+    oneNode: 'It is restricted to {node}: if that node fails, its guests stay down.',
+    delete: 'Delete HA group {group}',
+    deleting: 'Deleting HA group {group}',
+    deleted: 'HA group {group} deleted',
+    inUse: 'It is in use by {guests}. They stay in HA, which may then run them on any node.',
+  },
+  reasons: reasonsEn,
+  impact: impactEn,
+  outlook: outlookEn,
+  labels: {
+    ha: 'HA',
+    rule: 'Rule',
+    prefers: 'Node affinity rule',
+    strict: 'Strict',
+    together: 'keep together',
+    apart: 'keep on different nodes',
+    wanted: 'Requested state',
+    restart: 'Max. restarts',
+    relocate: 'Max. relocations',
+    failback: 'Failback',
+    comment: 'Comment',
+    guests: 'Guests',
+    nodes: 'Nodes',
+    policy: 'Shutdown policy',
+    onShutdown: 'On shutdown',
+    onReboot: 'On reboot',
+  },
+} as const
+
+export const haEs: Same<typeof haEn> = {
+  states: {
+    queued: 'en cola: el gestor de HA todavía no lo tomó',
+    starting: 'iniciando',
+    started: 'en ejecución',
+    stopping: 'deteniendo',
+    request_stop: 'deteniendo',
+    request_start: 'por iniciar',
+    request_start_balance: 'por iniciar en un nodo menos ocupado',
+    stopped: 'sin ejecutar',
+    disabled: 'sin ejecutar (disabled)',
+    migrate: 'migrando en caliente',
+    relocate: 'reubicando: se detiene y luego se inicia en otro nodo',
+    fence: 'espera el aislamiento (fencing) de su nodo',
+    recovery: 'espera un nodo que lo pueda ejecutar',
+    freeze: 'congelado: HA no lo mueve ni lo recupera',
+    error: 'error: HA no hace nada. Mira: why {guest}',
+    'clearing error flag': 'saliendo del estado «error»',
+    deleting: 'saliendo de HA',
+    ignored: 'HA lo ignora',
+    ignore: 'HA está desarmada y lo ignora',
+    'not found': 'ya no existe',
+  },
+  wanted: { ...haEn.wanted, stopped: 'stopped (se recupera, pero no se inicia)' },
+  nodes: {
+    online: 'en línea',
+    maintenance: 'en mantenimiento',
+    unknown: 'sin respuesta; se aísla (fencing) tras un minuto',
+    fence: 'aislándose (fencing)',
+    gone: 'ya no está en el clúster',
+  },
+  armed: {
+    armed: 'armada: un nodo que falla se aísla, y sus guests se inician en otros nodos',
+    standby: 'en espera: HA no administra guests',
+    standbyDead: 'en espera aunque HA administra guests: el gestor de HA no funciona',
+    disarming: 'desarmándose ({mode})',
+    disarmed: 'DESARMADA ({mode}): nada se aísla, se recupera ni se mueve hasta `ha arm`',
+    unsaid: 'armada mientras HA administre guests',
+  },
+  policies: {
+    conditional: {
+      shutdown: 'los guests se detienen y se inician en otros nodos cerca de un minuto después',
+      reboot: 'los guests se detienen y se inician en el mismo nodo cuando vuelve',
+    },
+    freeze: {
+      shutdown: 'los guests se detienen y se inician cuando vuelve el nodo; ningún otro los recupera',
+      reboot: 'lo mismo',
+    },
+    failover: {
+      shutdown: 'los guests se detienen y se inician en otros nodos cerca de un minuto después',
+      reboot: 'lo mismo, salvo que el nodo vuelva en ese minuto',
+    },
+    migrate: {
+      shutdown:
+        'las VM migran antes en caliente y los contenedores se reinician en otros nodos; todos vuelven cuando el nodo está en línea',
+      reboot: 'lo mismo',
+    },
+  },
+  clicks: {
+    open: 'Selecciona «Datacenter» en el árbol de la izquierda, luego «HA»',
+    add: 'En «Resources» haz clic en «Add», elige {guest} e ingresa los ajustes de arriba',
+    edit: 'En «Resources» selecciona {sid}, haz clic en «Edit» e ingresa los ajustes de arriba',
+    remove: 'En «Resources» selecciona {sid} y haz clic en «Remove»',
+    move: 'Selecciona {guest} en el árbol de la izquierda, haz clic en «Migrate» arriba a la derecha, y elige {node}',
+    rules: 'Haz clic en «Affinity Rules» bajo «HA»; ahí agrega, edita o quita {rule}',
+    groups: 'Haz clic en «Groups» bajo «HA»; ahí crea, edita o quita {rule}',
+    options: 'Haz clic en «Options» bajo «Datacenter», luego en «HA Settings», «Edit», y elige {policy}',
+    noClicks: 'La interfaz web no tiene un botón para esto',
+  },
+  warnings: {
+    stops: 'HA hace el apagado.',
+    restarts: 'Los contenedores no migran en caliente: HA detiene {guests} y luego los inicia en otro nodo.',
+    disarmed: 'HA está desarmada y no hace nada hasta: ha arm',
+  },
+  groups: {
+    save: 'Guardar el grupo de HA {group}',
+    saving: 'Guardando el grupo de HA {group}',
+    saved: 'Grupo de HA {group} guardado: {nodes}',
+    isDraft:
+      'Proxmox VE 9 lo muestra como regla de afinidad de nodos cuando tiene un guest; hasta entonces solo Quorum lo guarda. Para agregar uno: ha add GUEST group:{group}',
+    moves: 'HA migra sus guests al nodo en línea con la prioridad más alta, en vivo si es posible.',
+    oneNode: 'Está restringido a {node}: si ese nodo falla, sus guests quedan caídos.',
+    delete: 'Eliminar el grupo de HA {group}',
+    deleting: 'Eliminando el grupo de HA {group}',
+    deleted: 'Grupo de HA {group} eliminado',
+    inUse: 'Está en uso por {guests}. Siguen en HA, que podrá ejecutarlos en cualquier nodo.',
+  },
+  reasons: reasonsEs,
+  impact: impactEs,
+  outlook: outlookEs,
+  labels: {
+    ha: 'HA',
+    rule: 'Regla',
+    prefers: 'Regla de afinidad de nodos',
+    strict: 'Estricta',
+    together: 'mantener juntos',
+    apart: 'mantener en nodos distintos',
+    wanted: 'Estado solicitado',
+    restart: 'Máx. de reinicios',
+    relocate: 'Máx. de reubicaciones',
+    failback: 'Failback',
+    comment: 'Comentario',
+    guests: 'Guests',
+    nodes: 'Nodos',
+    policy: 'Política de apagado',
+    onShutdown: 'Al apagar',
+    onReboot: 'Al reiniciar',
+  },
+}
+
+export const haErrorsEn = {
+  'ha-not-under': { says: '{name} is not managed by HA.', hint: 'ha add {guest}' },
+  'ha-no-nodes': { says: 'Rule {rule} has no nodes.', hint: 'ha prefer {rule} pve1:3 pve2:2' },
+  'ha-unknown-node': {
+    says: 'Rule {rule} names {node}, but the cluster has only: {nodes}.',
+    hint: 'ha prefer {rule} {nodes}',
+  },
+  'ha-no-guests': {
+    says: 'Rule {rule} would have no guests, which Proxmox VE 9 does not accept.',
+    hint: 'ha add GUEST prefer:{rule}',
+  },
+  'ha-not-managed': {
+    says: '{sid} is not managed by HA, and rules are only for guests that are.',
+    hint: 'ha add {guest}',
+  },
+  'ha-needs-two': { says: 'Rule {rule} needs at least two guests.', hint: 'help ha together' },
+  'ha-two-preferences': {
+    says: '{sid} already has the node affinity rule {other}, and a guest can have only one.',
+    hint: 'ha set {guest} prefer:{rule}   # replaces {other}',
+  },
+  'ha-together-and-apart': {
+    says: 'Rule {other} keeps {sids} together, and rule {rule} keeps them apart.',
+    hint: 'ha unrule {other}',
+  },
+  'ha-apart-too-many': {
+    says: 'Rule {rule} needs a separate node for each of its {count} guests, but the cluster has only {nodes} nodes.',
+    hint: 'ha rules',
+  },
+  'ha-apart-no-room': {
+    says: 'Rule {rule} cannot be fulfilled: strict node affinity rules leave too few separate nodes for {sids}.',
+    hint: 'ha rules',
+  },
+  'ha-several-priorities': {
+    says: 'The node affinity rule {other} of {sids} has nodes with different priorities. Proxmox does not combine that with rules that keep guests together or apart.',
+    hint: 'ha rules   # give all nodes of {other} the same priority',
+  },
+  'ha-no-common-node': {
+    says: 'Rule {rule} keeps guests together, but their node affinity rules ({preferences}) have no node in common.',
+    hint: 'ha rules',
+  },
+  'ha-error-first': {
+    says: '{name} is in the HA state "error". It has to be disabled once before HA accepts anything else.',
+    hint: 'ha set {guest} state:disabled   # then: ha set {guest} state:started',
+  },
+  'ha-changed-meanwhile': {
+    says: 'Somebody else has changed {what} since the plan was made. Nothing was changed.',
+    hint: 'ha status',
+  },
+  'changed-at-once': {
+    says: 'Somebody else changed the same configuration at the same time. Nothing was changed.',
+    hint: 'Check it and try again.',
+  },
+  'ha-groups-not-migrated': {
+    says: 'The cluster still has HA groups from before Proxmox VE 9. It converts them to rules when all nodes run version 9.',
+    hint: 'node list   # all nodes must be online and upgraded',
+  },
+  'ha-template': {
+    says: '{name} is a template, and templates cannot run.',
+    hint: 'vm clone {guest} name:NAME   # then add the clone to HA',
+  },
+  'ha-local-disk': {
+    says: '{key} of {name} is on {storage}, which only its node has: without replication HA cannot start it on another node.',
+    hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # to a shared storage; or add it anyway: ha add {guest} anyway:true',
+  },
+  'ha-cdrom': {
+    says: 'The disc in {key} of {name} is on {storage}, which some nodes cannot reach: it cannot start there.',
+    hint: 'vm cdrom {guest} eject drive:{key}',
+  },
+  'ha-storage': {
+    says: '{key} of {name} is on {storage}, which {nodes} cannot reach: it cannot start there.',
+    hint: 'storage update {storage} nodes:NODES   # or add it anyway: ha add {guest} anyway:true',
+  },
+  'ha-host-file': {
+    says: '{key} of {name} is {storage}, a file or device of its node: it cannot start on another node.',
+    hint: 'ha add {guest} anyway:true   # if every node has it',
+  },
+  'ha-passthrough': {
+    says: '{name} uses a device of its node ({key}): it cannot migrate or start on another node.',
+    hint: 'vm device remove {guest} {key}   # or use a mapped device that other nodes have too',
+  },
+  'ha-bad-nodes': {
+    says: '"{given}" is not a list of nodes with priorities.',
+    hint: 'ha prefer {rule} pve1:3 pve2:2 pve3:1   # the highest priority is preferred',
+  },
+  'ha-bad-name': {
+    says: '"{given}" is not a valid rule name: it needs a letter first, then one or more letters, digits, - or _.',
+    hint: 'ha rules',
+  },
+  'ha-name-taken': { says: 'Another kind of rule is already called {rule}.', hint: 'ha rules' },
+  'ha-is-disarmed': { says: 'HA is disarmed and moves nothing.', hint: 'ha arm' },
+  'ha-still-queued': { says: 'The HA manager has not picked up {name} yet.', hint: 'why {guest}' },
+  'ha-is-ignored': { says: 'HA ignores {name}.', hint: 'ha set {guest} state:started' },
+  'ha-already-there': { says: '{name} is already on {node}.', hint: 'vm show {guest}' },
+  'ha-in-maintenance': { says: '{node} is in maintenance and accepts no guests.', hint: 'ha status' },
+  'ha-node-not-ready': { says: 'HA does not count {node} as online yet, and would drop the order.', hint: 'ha status' },
+  'only-closed-node': {
+    says: 'Only {node} could take this guest, and it is in maintenance mode or not ready for HA.',
+    hint: 'To use it all the same, name it: node:{node}',
+  },
+  'ha-is-busy': { says: 'HA is busy with {name} (state: {state}).', hint: 'why {guest}' },
+  'ha-not-allowed': { says: 'Rule {rule} is strict and does not allow {sid} on {node}.', hint: 'ha rules' },
+  'ha-is-blocked': {
+    says: '{sid} is on {node}, and rule {rule} keeps it apart from {name} or a guest that moves with it.',
+    hint: 'ha migrate {sid} NODE   # first',
+  },
+  'ha-nothing-to-change': { says: '{what} is already set like that.', hint: 'ha status' },
+  'ha-cannot-move': { says: '{name} cannot move to {node}: {why}', hint: 'vm show {guest}' },
+  'ha-no-group': { says: 'There is no HA group {group}.', hint: 'ha groups' },
+  'ha-bad-group-nodes': {
+    says: '"{given}" is not a list of nodes. Name each once, with a priority from 0 to 1000 if you like: pve1:2,pve2:1',
+    hint: 'node list',
+  },
+  'ha-no-rule': { says: 'There is no rule {rule}.', hint: 'ha rules' },
+  'ha-since-nine': {
+    says: 'Rules that keep guests together or apart need Proxmox VE 9. This cluster has {version}.',
+    hint: 'ha prefer NAME pve1:2 pve2:1 guests:100,101   # gives them the same preferred node',
+  },
+} as const
+
+/** Only the text, where the hint is the same command in both languages. */
+const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: string }> = {
+  'ha-not-under': '{name} no tiene HA.',
+  'ha-no-nodes': 'La regla {rule} no tiene nodos.',
+  'ha-unknown-node': 'La regla {rule} nombra {node}, pero el clúster solo tiene: {nodes}.',
+  'ha-no-guests': 'La regla {rule} quedaría sin guests, y Proxmox VE 9 no lo acepta.',
+  'ha-not-managed': '{sid} no tiene HA, y las reglas son solo para guests con HA.',
+  'ha-needs-two': 'La regla {rule} necesita al menos dos guests.',
+  'ha-two-preferences': {
+    says: '{sid} ya tiene la regla de afinidad de nodos {other}, y un guest solo puede tener una.',
+    hint: 'ha set {guest} prefer:{rule}   # reemplaza {other}',
+  },
+  'ha-together-and-apart': 'La regla {other} mantiene {sids} juntos, y la regla {rule} los mantiene separados.',
+  'ha-apart-too-many':
+    'La regla {rule} necesita un nodo distinto para cada uno de sus {count} guests, pero el clúster solo tiene {nodes} nodos.',
+  'ha-apart-no-room':
+    'La regla {rule} no se puede cumplir: las reglas estrictas de afinidad de nodos dejan muy pocos nodos distintos para {sids}.',
+  'ha-several-priorities': {
+    says: 'La regla de afinidad de nodos {other} de {sids} tiene nodos con prioridades distintas. Proxmox no combina eso con reglas que mantienen guests juntos o separados.',
+    hint: 'ha rules   # da la misma prioridad a todos los nodos de {other}',
+  },
+  'ha-no-common-node':
+    'La regla {rule} mantiene guests juntos, pero sus reglas de afinidad de nodos ({preferences}) no tienen ningún nodo en común.',
+  'ha-error-first': {
+    says: '{name} está en el estado «error» de HA. Hay que desactivar su HA una vez antes de pedir otra cosa.',
+    hint: 'ha set {guest} state:disabled   # luego: ha set {guest} state:started',
+  },
+  'ha-changed-meanwhile': 'Otra persona cambió {what} después de hacerse el plan. No se cambió nada.',
+  'changed-at-once': {
+    says: 'Otra persona cambió la misma configuración al mismo tiempo. No se cambió nada.',
+    hint: 'Revísala e intenta otra vez.',
+  },
+  'ha-groups-not-migrated': {
+    says: 'El clúster todavía tiene grupos de HA de antes de Proxmox VE 9. Los convierte en reglas cuando todos los nodos tienen la versión 9.',
+    hint: 'node list   # todos los nodos tienen que estar en línea y actualizados',
+  },
+  'ha-template': {
+    says: '{name} es una plantilla, y las plantillas no se pueden iniciar.',
+    hint: 'vm clone {guest} name:NAME   # luego agrega el clon a HA',
+  },
+  'ha-local-disk': {
+    says: '{key} de {name} está en {storage}, que solo tiene su nodo: sin replicación, HA no puede hacer el inicio en otro nodo.',
+    hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # a un almacenamiento compartido; o agregar igual: ha add {guest} anyway:true',
+  },
+  'ha-cdrom': 'El disco en {key} de {name} está en {storage}, al que algunos nodos no llegan: ahí no se puede iniciar.',
+  'ha-storage': {
+    says: '{key} de {name} está en {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
+    hint: 'storage update {storage} nodes:NODES   # o agregar igual: ha add {guest} anyway:true',
+  },
+  'ha-host-file': {
+    says: '{key} de {name} es {storage}, un archivo o dispositivo de su nodo: no se puede iniciar en otro.',
+    hint: 'ha add {guest} anyway:true   # si todos los nodos lo tienen',
+  },
+  'ha-passthrough': {
+    says: '{name} usa un dispositivo de su nodo ({key}): no puede migrar ni iniciarse en otro.',
+    hint: 'vm device remove {guest} {key}   # o usa un dispositivo mapeado que también tengan otros nodos',
+  },
+  'ha-bad-nodes': {
+    says: '«{given}» no es una lista de nodos con prioridades.',
+    hint: 'ha prefer {rule} pve1:3 pve2:2 pve3:1   # se prefiere la prioridad más alta',
+  },
+  'ha-bad-name':
+    '«{given}» no es un nombre de regla válido: primero una letra, luego una o más letras, dígitos, - o _.',
+  'ha-name-taken': 'Ya hay una regla de otro tipo llamada {rule}.',
+  'ha-is-disarmed': 'HA está desarmada y no mueve nada.',
+  'ha-still-queued': 'El gestor de HA todavía no tomó {name}.',
+  'ha-is-ignored': 'HA ignora {name}.',
+  'ha-already-there': '{name} ya está en {node}.',
+  'ha-in-maintenance': '{node} está en mantenimiento y no acepta guests.',
+  'ha-node-not-ready': 'Para HA, {node} todavía no está en línea, así que descartaría la orden.',
+  'only-closed-node': {
+    says: 'Solo {node} podría recibir este guest, y está en modo de mantenimiento o no está listo para HA.',
+    hint: 'Para usarlo de todos modos, nómbralo: node:{node}',
+  },
+  'ha-is-busy': 'HA está ocupada con {name} (estado: {state}).',
+  'ha-not-allowed': 'La regla {rule} es estricta y no permite {sid} en {node}.',
+  'ha-is-blocked': {
+    says: '{sid} está en {node}, y la regla {rule} lo mantiene separado de {name} o de un guest que se mueve con él.',
+    hint: 'ha migrate {sid} NODE   # primero',
+  },
+  'ha-nothing-to-change': '{what} ya tiene esos ajustes.',
+  'ha-cannot-move': { says: '{name} no puede pasar a {node}: {why}', hint: 'vm show {guest}' },
+  'ha-no-group': { says: 'No existe el grupo de HA {group}.', hint: 'ha groups' },
+  'ha-bad-group-nodes': {
+    says: '«{given}» no es una lista de nodos. Nombra cada uno una vez, con una prioridad de 0 a 1000 si quieres: pve1:2,pve2:1',
+    hint: 'node list',
+  },
+  'ha-no-rule': 'No hay ninguna regla {rule}.',
+  'ha-since-nine': {
+    says: 'Las reglas que mantienen guests juntos o separados necesitan Proxmox VE 9. Este clúster tiene {version}.',
+    hint: 'ha prefer NAME pve1:2 pve2:1 guests:100,101   # les da el mismo nodo preferido',
+  },
+}
+
+export const haErrorsEs = Object.fromEntries(
+  Object.entries(haErrorsEn).map(([code, { hint }]) => {
+    const text = errors[code as keyof typeof haErrorsEn]
+    return [code, typeof text === 'string' ? { says: text, hint } : text]
+  }),
+) as Same<typeof haErrorsEn>

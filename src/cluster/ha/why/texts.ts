@@ -1,0 +1,145 @@
+import type { Same } from '../../../core/language.ts'
+
+/** Why a guest is in its state, or on its node. What happens next and what to do is in `ha-outlook-en.ts`. */
+export const reasonsEn = {
+  'no-guest': '{sid} does not exist in this cluster.',
+  'no-quorum':
+    'Node {node}, which answered, has no quorum. Nothing is started, moved or changed until the cluster has quorum again. See: quorum',
+  'let-go': 'It is being removed from HA.',
+  ignored: 'HA ignores it (requested state: ignored). To change that: ha set {vmid} state:started',
+  disarmed: 'HA is disarmed ({mode}): it starts, moves and recovers nothing. To arm it: ha arm',
+  disarming: 'HA is being disarmed ({mode}) and starts nothing new.',
+  template:
+    'It is a template, and templates cannot run: HA ends in the state "error". To remove it from HA: ha remove {vmid}',
+  'no-master':
+    'No HA manager is running yet. It starts within a minute after the first guest is added to HA, if the cluster has quorum.',
+  'master-silent':
+    'The HA manager on {node} has not been heard from for {seconds} s. Another node takes over after 2 minutes; until then HA does nothing.',
+  queued: 'The HA manager has not picked it up yet, which takes up to 10 seconds.',
+  error: 'HA does not say why it is in the state "error": a stop failed, or a start ended unexpectedly.',
+  'gave-up':
+    'Its start failed on {nodes}. HA gave up, since that was all it may try (restarts per node: {restart}, other nodes: {relocate}).',
+  'wrong-node': 'HA expects it on {node}, but it is on {real}: it was moved there without HA.',
+  clearing: 'It is leaving the HA state "error" on {node}. When its state is "disabled": ha set {vmid} state:started',
+  frozen: 'The HA services of {node} are restarting, or the node is rebooting. Until then HA leaves it as it is.',
+  'frozen-node-gone':
+    'Node {node} went down for a reboot and is not back. HA does not recover guests of a node that reboots. See: ha policy',
+  fencing:
+    'Its node {node} is offline and being fenced. HA starts it on another node only when it is certain that it no longer runs on {node}.',
+  'node-offline': 'Its node {node} is offline.',
+  'no-target-strict':
+    'Its node {node} failed, and rule {rule} allows only {nodes} (strict). None of them is available.',
+  'no-target-apart':
+    'Its node {node} failed, and rule {rule} keeps it apart from {sids}, which run on all other nodes.',
+  'no-target': 'Its node {node} failed, and HA finds no other node for it.',
+  moving: 'It is migrating from {node} to {target} ({how}). To see the task: status',
+  'failed-starts': 'Its start failed on {nodes}. HA tries {node} now.',
+  'waits-for-lock':
+    'Node {node} waits for its HA lock, up to 2 minutes after it came back. A guest that was migrated there live keeps running.',
+  starting: 'HA has ordered its start on {node}.',
+  stopping:
+    'It is being stopped on {node}. If it does not respond, it is stopped hard after its timeout (60 s by default).',
+  'off-as-wanted':
+    'It is stopped because that was requested (requested state: stopped). To start it: ha set {vmid} state:started',
+  'off-disabled':
+    'It is stopped because it is disabled in HA (requested state: disabled). To start it: ha set {vmid} state:started',
+  'off-unmanaged': 'Its last tasks on {node} do not show who stopped it.',
+  'stopped-by': '{user} stopped it (task {type} on {node}).',
+  'stopped-without-task': 'No task stopped it: its node failed or restarted, or it was shut down from inside.',
+  'never-started': 'It has not been started since it was created.',
+  'away-for-maintenance':
+    'It is on {node} because {home} is or was in maintenance, or was shut down under the policy "migrate". It fails back when {home} is online.',
+  'leaving-maintenance': 'Node {node} is in maintenance: HA moves it to another node.',
+  'failback-off':
+    'Rule {rule} prefers {home}, which is online, but failback is disabled for it. To move it: ha migrate {vmid} {home}',
+  'favourite-away': 'It is on {node} because {away}, which rule {rule} prefers, is not available.',
+  follows: 'It is on {node} because rule {rule} keeps it together with {sids}.',
+  'kept-apart': 'Rule {rule} keeps it apart from {sids}, which is on {away}.',
+  'on-favourite': 'It is on {node} because rule {rule} prefers that node.',
+  'disk-lost':
+    '{key} is on storage {storage}, which {node} cannot reach: programs inside wait for their disk. HA does not notice that and moves nothing. See: storage show {storage}',
+  'runs-as-wanted': 'HA keeps it running. No rule prefers a node for it.',
+  'runs-unmanaged': 'It is not managed by HA: if {node} fails, it stays down. To change that: ha add {vmid}',
+  'is-template': 'It is a template. To make a VM from it: vm clone {vmid} name:NAME',
+  'rule-ignored': 'Proxmox ignores rule {rule}, which names it, because it cannot be fulfilled:',
+  'storage-lacking': '{key} is on storage {storage}, which {nodes} cannot reach: it cannot run there.',
+  'replica-lacking': '{key} has no replica on {nodes}: it cannot run there.',
+  'device-lacking': '{key} is a device or folder of one node: it cannot run on {nodes}.',
+  'bridge-lacking': '{key} uses the bridge {storage}, which is missing on {nodes}: it cannot start there.',
+  'mapping-lacking': '{key} uses the mapping {storage}, which has no entry for {nodes}: it cannot run there.',
+  'start-unknown': 'Whether it can run on {nodes} is unknown: the details of {key} cannot be read.',
+  locked: 'It is locked ({lock}): a task is working on it, or was interrupted.',
+  'last-failure': 'Its last task failed: {type} on {node}. {cause}',
+}
+
+export const reasonsEs: Same<typeof reasonsEn> = {
+  'no-guest': '{sid} no existe en este clúster.',
+  'no-quorum':
+    'El nodo {node}, que respondió, no tiene quórum. Nada se inicia, se migra ni se cambia hasta que el clúster vuelva a tener quórum. Mira: quorum',
+  'let-go': 'Se está quitando de HA.',
+  ignored: 'HA la ignora (estado solicitado: ignored). Para cambiarlo: ha set {vmid} state:started',
+  disarmed: 'HA está desarmada ({mode}): no inicia, no migra ni recupera nada. Para armarla: ha arm',
+  disarming: 'HA se está desarmando ({mode}) y no empieza nada nuevo.',
+  template:
+    'Es una plantilla, y las plantillas no se pueden iniciar: en HA termina en el estado «error». Para quitarla de HA: ha remove {vmid}',
+  'no-master':
+    'Todavía no hay un gestor de HA. Empieza en menos de un minuto desde que se agrega el primer guest a HA, si el clúster tiene quórum.',
+  'master-silent':
+    'El gestor de HA en {node} no da señales desde hace {seconds} s. Otro nodo toma su lugar a los 2 minutos; hasta entonces HA no hace nada.',
+  queued: 'El gestor de HA todavía no la tomó, lo que tarda hasta 10 segundos.',
+  error: 'HA no dice por qué está en el estado «error»: falló al detenerse, o un inicio terminó de forma inesperada.',
+  'gave-up':
+    'No se pudo iniciar en {nodes}. HA se rindió, porque no puede intentar más (reinicios por nodo: {restart}, otros nodos: {relocate}).',
+  'wrong-node': 'HA la espera en {node}, pero está en {real}: se movió sin HA.',
+  clearing:
+    'Está saliendo del estado «error» de HA en {node}. Cuando su estado sea «disabled»: ha set {vmid} state:started',
+  frozen: 'Los servicios de HA de {node} se están reiniciando, o el nodo se reinicia. Hasta entonces HA no la toca.',
+  'frozen-node-gone':
+    'El nodo {node} se apagó para reiniciarse y no ha vuelto. HA no recupera guests de un nodo que se reinicia. Mira: ha policy',
+  fencing:
+    'Su nodo {node} está fuera de línea y en proceso de aislamiento (fencing). HA la inicia en otro nodo solo cuando es seguro que ya no corre en {node}.',
+  'node-offline': 'Su nodo {node} está fuera de línea.',
+  'no-target-strict':
+    'Su nodo {node} falló, y la regla {rule} solo permite {nodes} (estricta). Ninguno está disponible.',
+  'no-target-apart':
+    'Su nodo {node} falló, y la regla {rule} la mantiene separada de {sids}, que están en todos los demás nodos.',
+  'no-target': 'Su nodo {node} falló, y HA no encuentra otro nodo para ella.',
+  moving: 'Está migrando de {node} a {target} ({how}). Para ver la tarea: status',
+  'failed-starts': 'No se pudo iniciar en {nodes}. HA prueba ahora en {node}.',
+  'waits-for-lock':
+    'El nodo {node} espera su bloqueo de HA, hasta 2 minutos después de volver. Un guest que se migró en caliente sigue en ejecución.',
+  starting: 'HA ordenó su inicio en {node}.',
+  stopping:
+    'Se está deteniendo en {node}. Si no responde, se detiene a la fuerza al vencer su tiempo de espera (60 s por defecto).',
+  'off-as-wanted':
+    'No está en ejecución porque así se solicitó (estado solicitado: stopped). Para iniciarla: ha set {vmid} state:started',
+  'off-disabled':
+    'No está en ejecución porque está desactivada en HA (estado solicitado: disabled). Para iniciarla: ha set {vmid} state:started',
+  'off-unmanaged': 'Sus últimas tareas en {node} no muestran quién la detuvo.',
+  'stopped-by': '{user} la detuvo (tarea {type} en {node}).',
+  'stopped-without-task': 'Ninguna tarea la detuvo: su nodo falló o se reinició, o se apagó desde adentro.',
+  'never-started': 'No se ha iniciado desde que se creó.',
+  'away-for-maintenance':
+    'Está en {node} porque {home} está o estuvo en mantenimiento, o se apagó con la política «migrate». Vuelve (failback) cuando {home} esté en línea.',
+  'leaving-maintenance': 'El nodo {node} está en mantenimiento: HA la migra a otro nodo.',
+  'failback-off':
+    'La regla {rule} prefiere {home}, que está en línea, pero su failback está desactivado. Para migrarla: ha migrate {vmid} {home}',
+  'favourite-away': 'Está en {node} porque {away}, que la regla {rule} prefiere, no está disponible.',
+  follows: 'Está en {node} porque la regla {rule} la mantiene junto con {sids}.',
+  'kept-apart': 'La regla {rule} la mantiene separada de {sids}, que está en {away}.',
+  'on-favourite': 'Está en {node} porque la regla {rule} prefiere ese nodo.',
+  'disk-lost':
+    '{key} está en el almacenamiento {storage}, al que {node} no llega: los programas adentro esperan su disco. HA no lo nota y no migra nada. Mira: storage show {storage}',
+  'runs-as-wanted': 'HA la mantiene en ejecución. Ninguna regla prefiere un nodo para ella.',
+  'runs-unmanaged': 'No tiene HA: si falla {node}, deja de funcionar. Para cambiarlo: ha add {vmid}',
+  'is-template': 'Es una plantilla. Para crear una VM con ella: vm clone {vmid} name:NAME',
+  'rule-ignored': 'Proxmox ignora la regla {rule}, que la nombra, porque no se puede cumplir:',
+  'storage-lacking': '{key} está en el almacenamiento {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
+  'replica-lacking': '{key} no tiene réplica en {nodes}: ahí no se puede iniciar.',
+  'device-lacking': '{key} es un dispositivo o una carpeta de un solo nodo: no se puede iniciar en {nodes}.',
+  'bridge-lacking': '{key} usa el bridge {storage}, que falta en {nodes}: ahí no se puede iniciar.',
+  'mapping-lacking': '{key} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',
+  'start-unknown': 'No se sabe si se puede iniciar en {nodes}: no se pueden leer los detalles de {key}.',
+  locked: 'Está bloqueada ({lock}): una tarea trabaja en ella, o se interrumpió.',
+  'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
+}

@@ -1,0 +1,116 @@
+/** Reads what apt prints in a terminal. The terminal's task ends with OK whatever happens, so only the output tells. */
+import { redact } from '../../../core/redact.ts'
+import type { Terminal } from '../../../proxmox/terminal.ts'
+
+export interface AptResult {
+  end: 'finished' | 'failed' | 'locked' | 'question' | 'removal' | 'stalled' | 'disconnected'
+  lastLines: string[]
+}
+
+const confirmationPrompt = /continue\? \[Y\/n\] $/i
+const removalSummary = /\b[1-9]\d* to remove\b|\bRemoving: [1-9]/
+const upgradeEnd = /^starting shell/m
+/** `pveceph install` prints the errors of its refresh and goes on, so only its own closing line counts. */
+const cephSuccess = /^installed ceph .*successfully/im
+const cephFailure = /^apt failed during ceph installation/m
+const lockError = /^(?:E|Error): Could not get lock \/var\/lib\/dpkg\//m
+/** `pveupgrade` prints "Your System is up-to-date" even after a package's script has failed. */
+const errorLine =
+  /^(?:E: |Error: (?:Sub-process|Could not|Unable to|dpkg)|dpkg: error|apt failed|Your package database is out)/m
+/** The prompts of dpkg, of debconf with and without a dialog, and of the pager that shows a package's news. */
+const questionPrompt = /(?:\? |[[(]y(?:es)?\/no?[\])]:? ?|\(END\)|\(press q to quit\)|\n:)$|<(?:Ok|Yes)>/i
+
+/** Output that only looks like a question is followed by more within this time. */
+const questionAfterMs = 3000
+/** Building kernel modules prints nothing for many minutes. */
+const stalledAfterMs = 30 * 60_000
+const probeEveryMs = 1000
+const echoWithinMs = 3000
+const maxProbeCount = 120
+const auditWithinMs = 60_000
+const shownLineCount = 12
+const shownLineLength = 200
+
+/**
+ * Confirms apt's list of packages unless it removes some, and waits for the end. It answers no other question.
+ * @param signal counts only until apt is confirmed
+ */
+export async function followApt(terminal: Terminal, signal: AbortSignal): Promise<AptResult> {
+  const endAs = (end: AptResult['end']): AptResult => ({ end, lastLines: lastLinesOf(terminal.output) })
+  let hasConfirmed = false
+  let isAsking = false
+  for (;;) {
+    const event = await terminal.waitForOutput(isAsking ? questionAfterMs : stalledAfterMs)
+    if (event === 'timeout') return endAs(isAsking ? 'question' : 'stalled')
+    const { output } = terminal
+    if (cephSuccess.test(output)) {
+      await waitForProgramEnd(terminal)
+      return endAs('finished')
+    }
+    const failure = lockError.test(output) ? 'locked' : 'failed'
+    if (cephFailure.test(output)) return endAs(failure)
+    // What precedes the installation of Ceph is about the refresh.
+    const hasError = errorLine.test(output.split(/^start installation$/m).at(-1)!)
+    if (upgradeEnd.test(output)) return endAs(hasError ? failure : 'finished')
+    if (event === 'closed') return endAs(hasError ? failure : 'disconnected')
+
+    isAsking = questionPrompt.test(output)
+    if (hasConfirmed || !confirmationPrompt.test(output)) continue
+    if (removalSummary.test(output)) {
+      terminal.typeLine('n')
+      return endAs('removal')
+    }
+    signal.throwIfAborted()
+    terminal.typeLine('y')
+    hasConfirmed = true
+    isAsking = false
+  }
+}
+
+/**
+ * `pveceph install` reloads the API after its last line, and closing the terminal would hang that up. Proxmox may leave the
+ * connection open after the end, but only the terminal of a running program echoes an empty line.
+ */
+async function waitForProgramEnd(terminal: Terminal): Promise<void> {
+  for (let count = 0; count < maxProbeCount; count++) {
+    const event = await terminal.waitForOutput(probeEveryMs)
+    if (event === 'closed') return
+    if (event === 'output') continue
+
+    terminal.typeLine('')
+    if ((await terminal.waitForOutput(echoWithinMs)) !== 'output') return
+  }
+}
+
+/** The process that holds the lock of dpkg according to apt's complaints, such as `apt-get, PID 1452`. */
+export function findLockHolder(lines: readonly string[]): string | undefined {
+  const line = lines.find((one) => lockError.test(one))
+  if (line === undefined) return undefined
+  const [, pid, name = 'apt'] = /held by process (\d+)(?: \(([\w.-]+)\))?/.exec(line) ?? []
+  return pid === undefined ? name : `${name}, PID ${pid}`
+}
+
+/**
+ * Asks a root shell for apt's lock and for unfinished packages.
+ * @returns the complaints of apt and dpkg, or undefined if the shell does not answer
+ */
+export async function auditPackages(terminal: Terminal): Promise<string[] | undefined> {
+  // What is typed before the shell has started can be lost.
+  while (terminal.output.trim() === '') {
+    if ((await terminal.waitForOutput(auditWithinMs)) !== 'output') return undefined
+  }
+  terminal.clear()
+  terminal.typeLine('echo AUDIT; LC_ALL=C apt-get -qq check && dpkg --audit; echo DONE')
+  while ((await terminal.waitForOutput(auditWithinMs)) === 'output') {
+    const report = /AUDIT\n(.*)^DONE\n/ms.exec(terminal.output)?.[1]
+    if (report !== undefined) return lastLinesOf(report).filter((line) => !/^[WN]: /.test(line))
+  }
+  return undefined
+}
+
+/** Without what `pveupgrade` prints after apt, which claims success in any case. */
+function lastLinesOf(output: string): string[] {
+  const [aptOutput = ''] = output.split(/^(?:Your System is up-to-date|starting shell)/m)
+  const lines = aptOutput.split('\n').filter((line) => line.trim() !== '')
+  return lines.slice(-shownLineCount).map((line) => redact(line).slice(0, shownLineLength))
+}

@@ -1,0 +1,99 @@
+import { pause } from '../../../core/pause.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import { readSnapshot } from './observe.ts'
+import { type Drill, guestsWithoutHa } from './prepare.ts'
+import { undoFault } from './restore.ts'
+
+/** A Redis that restarts or fails over answers again within this time. */
+const toleratedMs = 8_000
+const askEveryMs = 1_000
+const answerWithinMs = 2_000
+/** A node needs some time to boot before it makes sense to try again. */
+const restoreEveryMs = 15_000
+
+/**
+ * Restores the node if Redis fails during the drill: no worker can continue the job then, and the node would stay down. The
+ * audit trail has an entry before anything is broken, because it cannot be written while Redis does not answer.
+ */
+export async function armDeadManSwitch(drill: Drill): Promise<void> {
+  const { payload, job, drills, change } = drill.context
+  const { node, storage } = payload
+  const rescue =
+    storage === undefined ? `${drills.means(node).restore} starts ${node}` : `lab gives ${storage} back to ${node}`
+  const note = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
+  await change('guard', note)
+  drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, restoreDirectly(drill))
+}
+
+/** Restores the node and starts the guests without HA, without any stored step. Safe to repeat. */
+function restoreDirectly(drill: Drill): () => Promise<void> {
+  const { context } = drill
+  const { payload, proxmox } = context
+  const { node } = payload
+  const started = new Set<string>()
+  return async () => {
+    await undoFault(context)
+    const { online, leaving } = await readSnapshot(proxmox, node)
+    if (!online.includes(node) || leaving.includes(node)) return
+    for (const { sid, vmid, kind } of guestsWithoutHa(drill)) {
+      const guest = { node, kind, vmid }
+      if (started.has(sid) || (await proxmox.guestState(guest, { avoid: [node] })).status !== 'stopped') continue
+      started.add(sid)
+      await proxmox.guestPower(guest, 'start')
+    }
+  }
+}
+
+interface Options {
+  redis: Pick<Redis, 'status'>
+  /** Asks Redis whether the drill has ended. `lost`: Redis has lost its data, so no worker will continue the drill. */
+  hasEnded(): Promise<boolean | 'lost'>
+  /** Added to the log lines. */
+  about: object
+  /** Called repeatedly, so doing it twice must do no harm. */
+  restore(): Promise<void>
+  log: { warn(about: object, text: string): void }
+}
+
+/**
+ * Calls `restore` whenever Redis does not answer, until the drill has ended: also while the drill waits for another attempt,
+ * or is continued by another process.
+ */
+export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, log }: Options): Promise<void> {
+  let answeredAt = performance.now()
+  let restoredAt: number | undefined
+  const tryToRestore = () =>
+    restore().then(
+      () => true,
+      (error) => {
+        log.warn({ ...about, error: String(error) }, 'restoring without Redis failed')
+        return false
+      },
+    )
+  // The status is `end` when this process closes its own connection.
+  while (redis.status !== 'end') {
+    const answer = redis.status === 'ready' ? await answerInTime(hasEnded()) : undefined
+    if (answer === true) return
+    const now = performance.now()
+    if (answer === 'lost') {
+      log.warn(about, 'Redis has lost this drill: restoring without it')
+      if (await tryToRestore()) return
+      await pause(restoreEveryMs, new AbortController().signal)
+    } else if (answer === false) {
+      if (restoredAt !== undefined) log.warn(about, 'Redis answers again: the job continues')
+      answeredAt = now
+      restoredAt = undefined
+    } else if (now - answeredAt >= toleratedMs && (restoredAt === undefined || now - restoredAt >= restoreEveryMs)) {
+      if (restoredAt === undefined) log.warn(about, 'Redis does not answer: restoring without it')
+      restoredAt = now
+      await tryToRestore()
+    }
+    await pause(askEveryMs, new AbortController().signal)
+  }
+}
+
+/** Undefined: Redis failed, or did not answer in time. */
+function answerInTime<T>(answer: Promise<T>): Promise<T | undefined> {
+  const timeout = pause(answerWithinMs, new AbortController().signal).then(() => undefined)
+  return Promise.race([answer.catch(() => undefined), timeout])
+}

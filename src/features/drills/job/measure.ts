@@ -1,0 +1,200 @@
+import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
+import type { StopAsked } from '../../../core/worker.ts'
+import { type GuestMeasurement, isMoving, measureGuest } from '../downtime.ts'
+import { nameFaultTarget } from '../order.ts'
+import { waitForStorageHold, waitForStorageLoss } from '../storage-fault.ts'
+import type { drillEn } from '../texts.ts'
+import type { InjectedFault } from './inject-fault.ts'
+import { maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'
+import type { Baseline, Drill, DrillContext } from './prepare.ts'
+import { hasRebooted } from './restore.ts'
+
+const timeoutMs = 20 * 60_000
+/** A node that was told to shut down says so within this time; seconds on Proxmox's clock. */
+const reactionSeconds = 90
+
+/** Why a drill is ended early. */
+export interface StopReason {
+  code: keyof typeof drillEn.stops
+  about: string
+}
+
+/** What was measured while the fault lasted. Times are seconds on Proxmox's clock. */
+export interface Measurements {
+  guests: Record<string, GuestMeasurement>
+  timeline: { at: number; what: string }[]
+  /** When the node, or its storage, was lost. */
+  lostAt?: number
+  /** Why the drill was ended early. */
+  stop?: StopReason
+}
+
+/** Looks at a snapshot: `done` ends the phase, a reason stops the drill, undefined continues. */
+export type Judge = (snapshot: Snapshot) => Promise<'done' | StopReason | undefined>
+
+/** Measures from the fault until every guest that moves runs elsewhere, or until there is a reason to stop. */
+export async function measure(drill: Drill, fault: InjectedFault): Promise<Measurements> {
+  const { step, words } = drill.context
+  // Stored as soon as the node is lost: after a crash it may be back already.
+  const lost = await step('measure', () => waitForLoss(drill, fault), 2)
+  const { stop, ...measurements } = await step('measure', async () =>
+    lost.stop ? lost : waitForRecovery(drill, fault, lost),
+  )
+  return stop ? { ...measurements, stop: { ...stop, about: stop.about || words.say.unknown } } : measurements
+}
+
+async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurements> {
+  const { context } = drill
+  const { node, kind } = context.payload
+  const measurements: Measurements = {
+    guests: {},
+    timeline: [{ at: fault.from, what: `${nameFaultTarget(context.payload)} ${kind}` }],
+  }
+  if (kind === 'storage') return observe(drill, fault, measurements, waitForStorageLoss(context, fault, measurements))
+  return observe(drill, fault, measurements, async (snapshot) => {
+    if (hasRebooted(snapshot, fault)) {
+      measurements.lostAt = fault.to
+      // Only a reboot can be that fast. Otherwise the node has been down while nobody looked.
+      if (kind !== 'reboot' || fault.isResumed) return { code: 'control-lost', about: '' }
+    }
+    if (measurements.lostAt !== undefined) return 'done'
+    const isGoingDown = snapshot.bootedAt === undefined || snapshot.leaving?.includes(node)
+    if (isGoingDown || snapshot.now - fault.to < reactionSeconds) return undefined
+    return { code: fault.isCertain ? 'not-gone' : 'control-lost', about: node }
+  })
+}
+
+/** Until every guest that moves runs elsewhere. A guest that takes longer than predicted opens an incident. */
+function waitForRecovery(drill: Drill, fault: InjectedFault, lost: Measurements): Promise<Measurements> {
+  const { context, baseline, withinSeconds } = drill
+  const { node, kind } = context.payload
+  if (kind === 'storage') return observe(drill, fault, lost, waitForStorageHold(context, lost))
+  let isLate = false
+  return observe(drill, fault, lost, async (snapshot) => {
+    if (hasRecovered(baseline, snapshot, lost.lostAt)) return 'done'
+    if (!isLate && snapshot.now - (lost.lostAt ?? snapshot.now) > withinSeconds) {
+      isLate = true
+      await context.endExpectation({ succeeded: false })
+    }
+    return kind !== 'reboot' && snapshot.online.includes(node) ? { code: 'back-early', about: node } : undefined
+  })
+}
+
+/** Takes snapshots and adds them to the measurements until `judge` is done or there is a reason to stop. */
+async function observe(
+  drill: Drill,
+  fault: InjectedFault,
+  measurements: Measurements,
+  judge: Judge,
+): Promise<Measurements> {
+  const { context, baseline, observer } = drill
+  let previous: Snapshot | undefined
+  let sawClusterAt = performance.now()
+  let reasonsInARow = 0
+  const end = await context.until(
+    async (): Promise<'done' | StopReason | undefined> => {
+      const snapshot = await observer.takeSnapshot().catch(() => undefined)
+      if (snapshot) {
+        sawClusterAt = performance.now()
+        addSnapshot(drill, fault, measurements, previous, snapshot)
+        await drill.failedStarts.announceTasks(snapshot)
+        previous = snapshot
+      }
+      // Asked after the snapshot, so that the report of an aborted drill names the guests that are already down.
+      const asked = await context.stopAsked()
+      if (asked) return stopReasonFor(asked)
+      if (!snapshot) {
+        return performance.now() - sawClusterAt > maxBlindMs ? { code: 'control-lost', about: '' } : undefined
+      }
+      const result = findStopReason(baseline, snapshot) ?? (await judge(snapshot))
+      if (result === 'done') return result
+      // One snapshot may be wrong: a reason to stop must be in two in a row.
+      reasonsInARow = result === undefined ? 0 : reasonsInARow + 1
+      if (reasonsInARow > 1) return result
+      await showHaStates(context, baseline, snapshot)
+      return undefined
+    },
+    { everyMs: snapshotEveryMs, withinMs: timeoutMs },
+  )
+  if (end === 'done') return measurements
+  return { ...measurements, stop: end ?? { code: 'timeout', about: '' } }
+}
+
+export const stopReasonFor = (asked: StopAsked): StopReason =>
+  'by' in asked ? { code: 'aborted', about: asked.by } : { code: 'not-allowed', about: '' }
+
+function addSnapshot(
+  { context, baseline }: Drill,
+  fault: InjectedFault,
+  measurements: Measurements,
+  previous: Snapshot | undefined,
+  snapshot: Snapshot,
+): void {
+  const { node, kind } = context.payload
+  measurements.timeline.push(...describeChanges(previous, snapshot))
+  if (kind !== 'storage' && measurements.lostAt === undefined && !snapshot.online.includes(node)) {
+    measurements.lostAt = Math.max(snapshot.seenAt, fault.to)
+  }
+  // Guests go down at once with their power or network, else at some time during the shutdown of their node.
+  const isSudden = kind === 'power' || kind === 'network'
+  const from = isSudden ? fault.from : fault.to
+  const to = isSudden ? fault.to : (measurements.lostAt ?? snapshot.now)
+  const downAt = { at: (from + to) / 2, uncertainty: (to - from) / 2 }
+  const pollSeconds = previous ? snapshot.now - previous.now : 1
+  for (const prediction of baseline.impact.predictions) {
+    const { sid } = prediction
+    const measured = measureGuest(prediction, baseline, snapshot, downAt, pollSeconds)
+    measurements.guests[sid] = { ...measurements.guests[sid], ...measured }
+  }
+}
+
+const showHaStates = ({ shows }: DrillContext, { impact }: Baseline, { services }: Snapshot): Promise<void> =>
+  shows(
+    impact.predictions.flatMap(({ sid, name }) => {
+      const service = services[sid]
+      return service ? [{ name: `${name} (${sid})`, value: `${service.state} @ ${service.node}` }] : []
+    }),
+  )
+
+/** Something that the drill did not predict. The first reason found is reported. */
+export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReason | undefined {
+  const { node, kind } = baseline.impact
+  // A node that loses a storage stays online, and HA leaves its guests alone.
+  const mayFail = (name: string) => name === node && kind !== 'storage'
+  if (!snapshot.quorate) return { code: 'quorum-gone', about: '' }
+  const lost = baseline.online.filter((name) => !mayFail(name) && !snapshot.online.includes(name))
+  if (lost.length > 0) return { code: lost.includes(node) ? 'unpredicted' : 'another-node', about: lost.join(', ') }
+  const inError = Object.keys(snapshot.services).filter(
+    (sid) => snapshot.services[sid]?.state === 'error' && !baseline.errors.includes(sid),
+  )
+  if (inError.length > 0) return { code: 'guest-error', about: inError.join(', ') }
+  const recovering = Object.keys(baseline.running).filter(
+    (sid) => !mayFail(baseline.running[sid]!) && /^(?:fence|recovery)$/.test(snapshot.services[sid]?.state ?? ''),
+  )
+  return recovering.length > 0 ? { code: 'unpredicted', about: recovering.join(', ') } : undefined
+}
+
+/** Whether the node is gone and every guest that moves runs elsewhere. */
+export function hasRecovered(baseline: Baseline, snapshot: Snapshot, lostAt: number | undefined): boolean {
+  const { node, predictions, kind } = baseline.impact
+  if (lostAt === undefined || (kind !== 'reboot' && snapshot.online.includes(node))) return false
+  const runsElsewhere = ({ sid }: Prediction) => {
+    const running = snapshot.running[sid]
+    return running !== undefined && running.node !== node && snapshot.services[sid]?.state === 'started'
+  }
+  return predictions.filter((one) => isMoving(one) && baseline.running[one.sid] !== undefined).every(runsElsewhere)
+}
+
+/** The lines of the timeline: nodes and HA states that changed between two snapshots, named as Proxmox names them. */
+function describeChanges(before: Snapshot | undefined, after: Snapshot): { at: number; what: string }[] {
+  if (!before) return []
+  const lines = [
+    ...before.online.filter((node) => !after.online.includes(node)).map((node) => `${node} offline`),
+    ...after.online.filter((node) => !before.online.includes(node)).map((node) => `${node} online`),
+    ...Object.entries(after.services).flatMap(([sid, { node, state }]) => {
+      const was = before.services[sid]
+      return was && (was.node !== node || was.state !== state) ? [`${sid} ${state} @ ${node}`] : []
+    }),
+  ]
+  return lines.map((what) => ({ at: after.seenAt, what }))
+}

@@ -1,0 +1,257 @@
+import type { ProxmoxPort } from '../../../core/ports.ts'
+import { isMissed } from '../../watch/nodes.ts'
+import { type ClusterSnapshot, isQuorate } from '../../watch/snapshot.ts'
+import type { ClusterTask, WatcherSnapshot } from '../drills.ts'
+import { ProxmoxClock } from '../proxmox-clock.ts'
+import type { DrillContext, WatchedGuest } from './prepare.ts'
+
+/** The cluster during a drill, seen from a node that does not fail. Times are seconds on Proxmox's clock. */
+export interface Snapshot {
+  now: number
+  /** When the states below were read, which may be a little earlier. */
+  seenAt: number
+  quorate: boolean
+  online: readonly string[]
+  /** Nodes that are shutting down or rebooting, according to their HA service. */
+  leaving?: readonly string[]
+  awaitingLock?: WatcherSnapshot['awaitingLock']
+  /** Guests managed by HA, with their HA state. */
+  services: Readonly<Record<string, { node: string; state: string }>>
+  /** Guests that their own node reports as running, with their uptime in seconds. */
+  running: Readonly<Record<string, { node: string; uptime: number }>>
+  tasks: readonly ClusterTask[]
+  /** When the node of the drill has booted last. Absent: it has not answered yet. */
+  bootedAt?: number | undefined
+  /** Whether the node reaches the storage that it loses in this drill. */
+  storage?: { active: boolean; at: number } | undefined
+}
+
+/** How often a phase takes a snapshot. */
+export const snapshotEveryMs = 250
+/** If nobody can see the cluster for this long, a drill ends and restores the node. */
+export const maxBlindMs = 60_000
+/** Without a watcher the observer reads the cluster itself, but only in every third round: it takes three requests. */
+const roundsPerOwnSnapshot = 3
+const requestTimeoutMs = 5000
+
+interface Question {
+  /** Asked again after this many rounds. */
+  everyRounds: number
+  /** Undefined: there is nothing to ask now. */
+  ask(seen: WatcherSnapshot): Promise<void> | undefined
+  askedAt?: number
+}
+
+/**
+ * Observes the cluster with few requests: it uses the snapshots of the cluster's watcher, and asks at most one question of
+ * its own in each round (about a second). Each guest is asked about at its own node, because the list of all guests shows
+ * the guests of a dead node as running for another minute.
+ */
+export class ClusterObserver {
+  readonly clock: ProxmoxClock
+  readonly #context: DrillContext
+  readonly #guests: readonly WatchedGuest[]
+  readonly #questions: readonly Question[]
+  readonly #tasks = new Map<string, ClusterTask>()
+  readonly #running = new Map<string, { node: string; since: number }>()
+  #bootedAt: number | undefined
+  #storage: { active: boolean; at: number } | undefined
+  #ownSnapshot: { snapshot: WatcherSnapshot; at: number } | undefined
+  #askedAt = Number.NEGATIVE_INFINITY
+  #nextGuest = 0
+
+  constructor(context: DrillContext, guests: readonly WatchedGuest[]) {
+    this.#context = context
+    this.#guests = guests
+    this.clock = new ProxmoxClock(context.drills.polling.hasRealClock)
+    this.#questions = [
+      { everyRounds: 5, ask: (seen) => this.#askTime(seen) },
+      { everyRounds: 0, ask: (seen) => this.#askNextGuest(seen) },
+      { everyRounds: 5, ask: () => this.#askTasks() },
+      context.payload.storage === undefined
+        ? { everyRounds: 5, ask: (seen) => this.#askBootTime(seen) }
+        : { everyRounds: 2, ask: (seen) => this.#askStorage(seen) },
+    ]
+  }
+
+  /** @throws if no node of the cluster answers */
+  async takeSnapshot(): Promise<Snapshot> {
+    const { drills, job } = this.#context
+    const {
+      tasks = [],
+      ageMs = 0,
+      ...seen
+    } = (await drills.watcherSnapshot(job.cluster)) ?? (await this.#readSnapshot())
+    for (const task of tasks) this.#tasks.set(taskKey(task), task)
+    this.#forgetMovedGuests(seen)
+    if (performance.now() - this.#askedAt >= drills.polling.everyMs) {
+      this.#askedAt = performance.now()
+      await this.#askNextQuestion(seen).catch(() => {})
+    }
+    const now = this.clock.now()
+    const running = [...this.#running].map(([sid, { node, since }]) => [
+      sid,
+      { node, uptime: Math.max(0, now - since) },
+    ])
+    return {
+      ...seen,
+      now,
+      seenAt: this.clock.now(performance.now() - ageMs),
+      running: Object.fromEntries(running),
+      tasks: [...this.#tasks.values()],
+      bootedAt: this.#bootedAt,
+      storage: this.#storage,
+    }
+  }
+
+  async #readSnapshot(): Promise<WatcherSnapshot> {
+    const { drills, payload, proxmox } = this.#context
+    const now = performance.now()
+    if (!this.#ownSnapshot || now - this.#ownSnapshot.at >= drills.polling.everyMs * roundsPerOwnSnapshot) {
+      this.#ownSnapshot = { snapshot: await readSnapshot(proxmox, payload.node), at: now }
+    }
+    return { ...this.#ownSnapshot.snapshot, ageMs: now - this.#ownSnapshot.at }
+  }
+
+  /** Guests that have moved, or whose node is offline, are asked about again. */
+  #forgetMovedGuests(seen: WatcherSnapshot): void {
+    for (const [sid, { node }] of this.#running) {
+      if (node !== this.#nodeOf(sid, seen) || !seen.online.includes(node)) this.#running.delete(sid)
+    }
+  }
+
+  #nodeOf = (sid: string, seen: WatcherSnapshot) => seen.services[sid]?.node ?? this.#context.payload.node
+
+  /** Of the questions that are due, the one that was asked longest ago. */
+  async #askNextQuestion(seen: WatcherSnapshot): Promise<void> {
+    const now = performance.now()
+    const { everyMs } = this.#context.drills.polling
+    const age = ({ askedAt = Number.NEGATIVE_INFINITY }: Question) => now - askedAt
+    const due = this.#questions.filter((question) => age(question) >= question.everyRounds * everyMs)
+    for (const question of due.sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0))) {
+      const answer = question.ask(seen)
+      if (!answer) continue
+      question.askedAt = now
+      return answer
+    }
+  }
+
+  #requestOptions = () => ({ avoid: [this.#context.payload.node], timeoutMs: requestTimeoutMs })
+
+  async #askTime({ online }: WatcherSnapshot): Promise<void> {
+    const { payload, proxmox } = this.#context
+    const other = online.find((name) => name !== payload.node) ?? payload.node
+    this.clock.read(await proxmox.nodeTime(other, this.#requestOptions()))
+  }
+
+  /** The speed of a simulated clock may have changed since it was read. */
+  async #updateSimulatedClock(seen: WatcherSnapshot): Promise<void> {
+    if (!this.#context.drills.polling.hasRealClock) await this.#askTime(seen)
+  }
+
+  /** Asks about a guest that should run on an online node and has not been seen there. */
+  #askNextGuest(seen: WatcherSnapshot): Promise<void> | undefined {
+    const unseen = this.#guests.filter(({ sid }) => {
+      const state = seen.services[sid]?.state ?? 'started'
+      const isNodeOnline = seen.online.includes(this.#nodeOf(sid, seen))
+      return isNodeOnline && !this.#running.has(sid) && !/^(?:fence|recovery|stopped)$/.test(state)
+    })
+    return unseen.length === 0 ? undefined : this.#askGuest(unseen[this.#nextGuest++ % unseen.length]!, seen)
+  }
+
+  async #askGuest({ sid, vmid, kind }: WatchedGuest, seen: WatcherSnapshot): Promise<void> {
+    const node = this.#nodeOf(sid, seen)
+    const request = this.#context.proxmox.guestState({ node, kind, vmid }, this.#requestOptions())
+    const since = await this.#startOf(request, seen)
+    const { status } = await request
+    if (status !== 'stopped' && status !== 'unknown') this.#running.set(sid, { node, since })
+  }
+
+  #askBootTime(seen: WatcherSnapshot): Promise<void> | undefined {
+    const { payload, proxmox } = this.#context
+    if (!seen.online.includes(payload.node)) return undefined
+    const request = proxmox.hostStatus(payload.node, this.#requestOptions())
+    return this.#startOf(request, seen).then((bootedAt) => {
+      this.#bootedAt = bootedAt
+    })
+  }
+
+  /** When a guest or node was started that tells its uptime. */
+  async #startOf(request: Promise<{ uptime: number }>, seen: WatcherSnapshot): Promise<number> {
+    const answer = request.then(({ uptime }) => ({ uptime, at: performance.now() }))
+    const [{ uptime, at }] = await Promise.all([answer, this.#updateSimulatedClock(seen)])
+    return this.clock.now(at) - uptime
+  }
+
+  async #askStorage(seen: WatcherSnapshot): Promise<void> {
+    const { payload, proxmox } = this.#context
+    const { node, storage = '' } = payload
+    await this.#updateSimulatedClock(seen)
+    const at = this.clock.now()
+    const { active } = await proxmox.storageState(node, storage, this.#requestOptions())
+    this.#storage = { active, at }
+  }
+
+  async #askTasks(): Promise<void> {
+    for (const task of await this.#context.proxmox.clusterTasks(this.#requestOptions())) {
+      this.#tasks.set(taskKey(task), task)
+    }
+  }
+}
+
+/** A task keeps its key when it ends. */
+const taskKey = ({ node, type, id, starttime }: ClusterTask) => `${node}/${type}/${id}/${starttime}`
+
+/** Reads the cluster through any node but the one that fails. */
+export async function readSnapshot(proxmox: ProxmoxPort, failingNode: string): Promise<WatcherSnapshot> {
+  const options = { avoid: [failingNode], timeoutMs: requestTimeoutMs }
+  const [status, entries, manager] = await Promise.all([
+    proxmox.clusterStatus(options),
+    proxmox.haStatus(options),
+    proxmox.managerStatus(options),
+  ])
+  const quorum = entries.find(({ type }) => type === 'quorum')
+  return {
+    quorate: (status.cluster?.quorate ?? true) && (quorum?.quorate ?? true),
+    online: status.members.filter((member) => member.online).map(({ name }) => name),
+    leaving: leavingNodes(manager),
+    awaitingLock: nodesAwaitingLock(manager),
+    services: servicesOf(entries),
+  }
+}
+
+/** What the cluster's watcher has read. Undefined: it does not say enough to be trusted. */
+export function snapshotOfWatcher(look: ClusterSnapshot): WatcherSnapshot | undefined {
+  const { ha, status, tasks, manager } = look
+  const quorate = isQuorate(look)
+  if (quorate === undefined || !ha || !status) return undefined
+  // A node counts as online again only when HA has seen it too.
+  const online = status.members.filter((member) => member.online && !isMissed(manager?.nodes[member.name]))
+  return {
+    quorate,
+    online: online.map(({ name }) => name),
+    leaving: leavingNodes(manager),
+    awaitingLock: nodesAwaitingLock(manager),
+    services: servicesOf(ha),
+    ...(tasks === undefined ? {} : { tasks }),
+  }
+}
+
+const leavingNodes = (manager: ClusterSnapshot['manager']): string[] =>
+  Object.entries(manager?.lrms ?? {}).flatMap(([node, { mode = '' }]) =>
+    /^(?:shutdown|restart|maintenance)$/.test(mode) ? [node] : [],
+  )
+
+function nodesAwaitingLock(manager: ClusterSnapshot['manager']): string[] {
+  if (!manager) return []
+  const started = Object.values(manager.services).filter(({ state }) => state === 'started')
+  const nodes = new Set(started.flatMap(({ node }) => node ?? []))
+  return [...nodes].filter((node) => manager.lrms[node]?.state === 'wait_for_agent_lock')
+}
+
+const servicesOf = (entries: readonly { type: string; sid?: string; node?: string; state?: string }[]) =>
+  Object.fromEntries(
+    entries.flatMap(({ type, sid, node = '', state = '' }) =>
+      type === 'service' && sid !== undefined ? [[sid, { node, state }]] : [],
+    ),
+  )

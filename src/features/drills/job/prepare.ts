@@ -1,0 +1,125 @@
+import { reducesCopies } from '../../../cluster/ceph/loss.ts'
+import { type NooutOwner, setNoout } from '../../../cluster/ceph/noout.ts'
+import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import type { Impact } from '../../../cluster/ha/prediction/impact.ts'
+import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
+import { Refused } from '../../../core/errors.ts'
+import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
+import type { RunContext } from '../../../core/worker.ts'
+import { changesOf } from '../../incidents/separate-expected.ts'
+import { describeCheck } from '../check.ts'
+import { type DowntimeProbes, startProbes } from '../downtime-probes.ts'
+import { FailedStarts } from '../failed-starts.ts'
+import type { DrillOrder } from '../order.ts'
+import { describeFailure } from '../plan-card.ts'
+import { findOtherNode, planDrill, readClusterFacts } from '../predict.ts'
+import { ClusterObserver } from './observe.ts'
+import type { drillJobTexts } from './texts.ts'
+
+/** What the job runner offers: steps that are stored, Proxmox, the chat, and the services of drills. */
+export type DrillContext = RunContext<DrillOrder, typeof drillJobTexts.en>
+
+/** The cluster before the fault. */
+export interface Baseline {
+  /** Seconds on Proxmox's clock. */
+  at: number
+  online: readonly string[]
+  /** Guests that ran, and their nodes. */
+  running: Readonly<Record<string, string>>
+  /** Guests that were in the HA state `error` already. */
+  errors: readonly string[]
+  /** The prediction. */
+  impact: Impact
+  /** Guests managed by HA. */
+  managed: readonly string[]
+}
+
+/** A guest that ran on the node before the fault. */
+export interface WatchedGuest {
+  sid: string
+  vmid: number
+  kind: 'qemu' | 'lxc'
+}
+
+/** What the first phase stores for the others. */
+export interface Prepared {
+  baseline: Baseline
+  guests: readonly WatchedGuest[]
+  /** Guests that move must run again within this time. */
+  withinSeconds: number
+  /** Another node, whose clock dates the fault. */
+  clockNode: string
+}
+
+/** What each phase of a running drill works with. */
+export interface Drill extends Prepared {
+  context: DrillContext
+  observer: ClusterObserver
+  probes: DowntimeProbes
+  failedStarts: FailedStarts
+  nooutOwner: NooutOwner
+}
+
+/** If the job ends without a word, its predicted events open incidents again after this time. */
+const expectedForMs = 3600_000
+
+/**
+ * The first phase: predicts and checks again, since the approval may be hours old, and tells the watcher which events to
+ * expect. Nothing has been broken when it throws.
+ * @throws Refused `checks-failed`, `device-test-failed`
+ */
+export async function prepareDrill(context: DrillContext): Promise<Drill> {
+  const { payload, job, step, drills } = context
+  const { changes, stopsOsds, ...prepared } = await step('check', () => readBaseline(context))
+  const { baseline, guests } = prepared
+  const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'
+  await step('expect', () => context.expectChanges(changes, { forMs: expectedForMs }))
+  const start = { kind: 'drill.started', node: payload.node, drill: job.id, at: baseline.at } as const
+  await step('announce', () => drills.postEvent(start))
+  const observer = new ClusterObserver(context, guests)
+  return {
+    ...prepared,
+    context,
+    observer,
+    nooutOwner,
+    failedStarts: new FailedStarts(context, baseline),
+    probes: await startProbes(context, guests, observer),
+  }
+}
+
+async function readBaseline({ payload, proxmox, drills, words, signal }: DrillContext) {
+  const { node } = payload
+  const read = await readClusterFacts(withCurrentGuests(proxmox), payload, signal)
+  // Jobs, incidents and the hosts of Quorum were checked when the drill was ordered.
+  const facts = { ...read, jobs: [], incidents: [], lives: [], means: drills.means(node) }
+  const { impact, checks, withinSeconds } = planDrill(facts, payload)
+  const failure = describeFailure(checks, payload, words)
+  if (failure) throw new Refused('checks-failed', failure)
+  if (checks.some(({ code }) => code === 'device')) {
+    await drills.testPower(node).catch((error: unknown) => {
+      const failed = { code: 'device', result: 'fail', about: describeDeviceError(error, words) } as const
+      throw new Refused('device-test-failed', { node, check: describeCheck(failed, node, words.ha.drill) })
+    })
+  }
+  const { ha } = read.look
+  const running = ha.guests
+    .filter(({ template, status }) => !template && status === 'running')
+    .map((guest) => ({ sid: sidOf(guest), vmid: guest.vmid, kind: guest.kind, node: guest.node }))
+  const clockNode = findOtherNode(ha.nodes, node)
+  const baseline: Baseline = {
+    at: await proxmox.nodeTime(clockNode),
+    online: ha.nodes.filter(({ status }) => status === 'online').map(({ name }) => name),
+    running: Object.fromEntries(running.map((guest) => [guest.sid, guest.node])),
+    errors: ha.entries.flatMap(({ sid, state }) => (sid !== undefined && state === 'error' ? [sid] : [])),
+    impact,
+    managed: ha.managed.map(({ sid }) => sid),
+  }
+  const guests = running.filter((guest) => guest.node === node)
+  const changes = changesOf(impact, { storages: read.cut?.gone })
+  const stopsOsds = payload.kind !== 'storage' && reducesCopies(read.cephLoss)
+  return { baseline, guests, withinSeconds, clockNode, changes, stopsOsds }
+}
+
+/** Guests that HA does not start again. */
+export const guestsWithoutHa = ({ baseline, guests }: Pick<Prepared, 'baseline' | 'guests'>): readonly WatchedGuest[] =>
+  guests.filter(({ sid }) => !baseline.managed.includes(sid))

@@ -1,0 +1,138 @@
+import { nooutTexts } from '../../../cluster/ceph/noout.ts'
+import { lossRefusals } from '../../../cluster/ceph/texts.ts'
+
+/** What the job of a drill says: its steps, what it asks people to do, and why it fails. */
+export const drillJobTexts = {
+  en: {
+    title: 'Drill on {node} ({kind})',
+    steps: {
+      check: 'Check again',
+      noout: nooutTexts.en.noout,
+      expect: 'Record the prediction',
+      announce: 'Announce the start',
+      guard: 'Arm the dead-man switch',
+      inject: 'Inject the fault',
+      measure: 'Measure the downtime',
+      restore: 'Restore the node',
+      restart: 'Start the guests without HA',
+      verify: 'Verify that everything is as before',
+      report: 'Write the report',
+      redundancy: nooutTexts.en.redundancy,
+    },
+    done: '{title}',
+    words: {
+      person: 'Please power on {node}',
+      personAgain: '{node} has been off for {minutes} minutes: please power it on',
+      personText: 'The drill is waiting. To stop waiting: drill done',
+      'how-lab': 'The lab was asked to power it on, and it has not come back. Press its power button.',
+      'how-redfish':
+        'Its BMC was asked to power it on, and it has not come back. Check its console, or press its power button.',
+      'how-refused': 'Quorum could not power it on, and keeps trying. Press its power button.',
+      'how-webhook': 'Its power device was asked to power it on, and it has not come back. Press its power button.',
+      'how-wake':
+        'Another node sends it a Wake-on-LAN packet every 30 s. If it does not start, press its power button.',
+      'how-person': 'Quorum cannot power it on. Press its power button.',
+      startFailed: '{name} ({sid}) failed to start on {node}',
+      startFailedText: '{reason}. See: why {guest}',
+      unsettled: 'Not as before: {what}. See: status',
+      neverDown: '{node} did not go down, but it still may. See: node list. If it goes down: node wake {node}',
+      stillDown: '{node} has not come back. Press its power button, or: node wake {node}',
+      handled: '{by} handled {node}, so the drill stopped waiting.',
+      startLine: 'Then start the guest that HA does not manage: {line}',
+      undone: 'This could not be undone: {node} went down, and with it {guests}.',
+      nodeOnline: '{node} is online.',
+      giveBack: 'Please connect {node} to {storage} again',
+      giveBackText: 'The lab was asked to do it, but {node} still cannot reach the storage.',
+      waited: 'This could not be undone: up to {seconds} s without access to {storage}: {guests}.',
+      stillCut:
+        '{node} cannot reach {storage}. In the lab: POST /api/lab/storages/{storage} {"network":"up","node":"{node}"}. Then: storage show {storage}',
+      storageLost: '{node} cannot reach {storage} because of this drill. See: storage show {storage}',
+      storageReached: '{node} can reach {storage}.',
+    },
+    refusals: {
+      ...lossRefusals.en,
+      'checks-failed': {
+        says: 'Something has changed since the drill was planned. Nothing was done.\n{checks}',
+        hint: 'drill plan {node}',
+      },
+      'device-test-failed': { says: 'The drill did not start. {check}', hint: 'drill plan {node}' },
+      'device-failed': {
+        says: 'The device that should cut off {node} returned an error. Check whether the node is still online.',
+        hint: 'drill plan {node}',
+      },
+      'never-back': {
+        says: '{node} is down because of this drill and has not come back. The report is in the thread.',
+        hint: 'node wake {node}',
+      },
+      'still-cut': {
+        says: '{node} cannot reach {storage} because of this drill, and Quorum could not connect it again. The report is in the thread.',
+        hint: 'storage show {storage}',
+      },
+    },
+  },
+  es: {
+    title: 'Simulacro en {node} ({kind})',
+    steps: {
+      check: 'Comprobar otra vez',
+      noout: nooutTexts.es.noout,
+      expect: 'Registrar lo previsto',
+      announce: 'Anunciar el inicio',
+      guard: 'Activar el interruptor de emergencia',
+      inject: 'Provocar la falla',
+      measure: 'Medir la caída',
+      restore: 'Restaurar el nodo',
+      restart: 'Iniciar los guests sin HA',
+      verify: 'Verificar que todo está como antes',
+      report: 'Escribir el informe',
+      redundancy: nooutTexts.es.redundancy,
+    },
+    done: '{title}',
+    words: {
+      person: 'Por favor enciende {node}',
+      personAgain: '{node} lleva {minutes} minutos apagado: por favor enciéndelo',
+      personText: 'El simulacro está esperando. Para que deje de esperar: drill done',
+      'how-lab': 'Se le pidió al laboratorio encenderlo y no ha vuelto. Usa su botón de encendido.',
+      'how-redfish': 'Se le pidió a su BMC encenderlo y no ha vuelto. Revisa su consola, o usa su botón de encendido.',
+      'how-refused': 'Quorum no pudo encenderlo y lo sigue intentando. Usa su botón de encendido.',
+      'how-webhook': 'Se le pidió a su dispositivo de energía encenderlo y no ha vuelto. Usa su botón de encendido.',
+      'how-wake': 'Otro nodo le envía un paquete Wake-on-LAN cada 30 s. Si no se inicia, usa su botón de encendido.',
+      'how-person': 'Quorum no puede encenderlo. Usa su botón de encendido.',
+      startFailed: '{name} ({sid}) no pudo iniciar en {node}',
+      startFailedText: '{reason}. Mira: why {guest}',
+      unsettled: 'No está como antes: {what}. Mira: status',
+      neverDown: '{node} no se apagó, pero todavía puede hacerlo. Mira: node list. Si se apaga: node wake {node}',
+      stillDown: '{node} no ha vuelto. Usa su botón de encendido, o: node wake {node}',
+      handled: '{by} se encargó de {node}, así que el simulacro dejó de esperar.',
+      startLine: 'Después inicia el guest que no tiene HA: {line}',
+      undone: 'Esto no se pudo deshacer: {node} se apagó, y con él {guests}.',
+      nodeOnline: '{node} está en línea.',
+      giveBack: 'Por favor conecta {node} otra vez con {storage}',
+      giveBackText: 'Se le pidió al laboratorio, pero {node} todavía no llega al almacenamiento.',
+      waited: 'Esto no se pudo deshacer: hasta {seconds} s sin acceso a {storage}: {guests}.',
+      stillCut:
+        '{node} no llega a {storage}. En el laboratorio: POST /api/lab/storages/{storage} {"network":"up","node":"{node}"}. Luego: storage show {storage}',
+      storageLost: '{node} no llega a {storage} por este simulacro. Mira: storage show {storage}',
+      storageReached: '{node} llega a {storage}.',
+    },
+    refusals: {
+      ...lossRefusals.es,
+      'checks-failed': {
+        says: 'Algo cambió desde que se planeó el simulacro. No se hizo nada.\n{checks}',
+        hint: 'drill plan {node}',
+      },
+      'device-test-failed': { says: 'El simulacro no empezó. {check}', hint: 'drill plan {node}' },
+      'device-failed': {
+        says: 'El dispositivo que debía cortar {node} devolvió un error. Revisa si el nodo sigue en línea.',
+        hint: 'drill plan {node}',
+      },
+      'never-back': {
+        says: '{node} está apagado por este simulacro y no ha vuelto. El informe está en el hilo.',
+        hint: 'node wake {node}',
+      },
+      'still-cut': {
+        says: '{node} no llega a {storage} por este simulacro, y Quorum no pudo conectarlo otra vez. El informe está en el hilo.',
+        hint: 'storage show {storage}',
+      },
+    },
+  },
+}
