@@ -54,6 +54,7 @@ const outsideOfChat: Record<string, string[]> = {
     'src/cluster/ceph/status/texts.ts unnamed',
     'src/cluster/ceph/noout.ts kept',
   ],
+  'Quorum does not manage CephFS': ['src/cluster/ceph/texts.ts pve-ceph-fs-'],
   'Quorum stops nothing on a layout of Ceph that it does not understand': ['src/cluster/ceph/texts.ts'],
   'no API moves an OSD into a CRUSH bucket': ['placeOsdLine'],
   "no API ends a node's maintenance mode": [
@@ -65,7 +66,6 @@ const outsideOfChat: Record<string, string[]> = {
   'the API does not show expected votes that were lowered by hand': ['loweredUnknown', 'quorumUnknown'],
   'the API does not show which packages are on hold': ['keptBack'],
   'the tokens cannot read the addresses of a host that has not joined': ['same-link-address'],
-  'Quorum does not manage CephFS': ['src/cluster/ceph/texts.ts pve-ceph-fs-'],
   "Proxmox's own messages are no next steps": ['src/proxmox/known-ceph-errors.ts'],
   'no API unlocks a container': ['container-lock', 'src/features/health/checks/locks.ts'],
   'no API renews a certificate without ACME, and private keys stay out of chat': [
