@@ -1,3 +1,4 @@
+import { backoffMs } from '../../../core/backoff.ts'
 import { plainMoments } from '../../../core/time.ts'
 import {
   type Job,
@@ -90,7 +91,6 @@ const keyOf = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
 const loadSent = async ({ redis, prefix, seal }: Storage, id: string): Promise<PagerState | undefined> =>
   seal.unwrap<PagerState>('pager', id, await redis.get(keyOf(prefix, id)))
 
-const backoffMs = (attempts: number) => Math.min(500 * 2 ** Math.min(attempts - 1, 10), 30_000)
 const keepSeconds = 180 * 24 * 3600
 
 /**
