@@ -1,39 +1,45 @@
 import { normalizeTimes, weekdays } from './parsing/values/times.ts'
 
-/** Words that add nothing: `every month on the first tuesday at 10:00`. */
-const fillers = new Set(
-  'every each from on the at of in month monthly weekly cada de del a las los la el en mes mensual semanal todos todas'.split(
-    ' ',
-  ),
-)
+/** These words add nothing to `every month on the first tuesday at 10:00`. */
+const englishFillers = 'every each from on the at of in month monthly weekly and'
+const spanishFillers = 'cada de del a las los la el en mes mensual semanal todos todas y'
+const fillers = new Set(`${englishFillers} ${spanishFillers}`.split(' '))
 
-/** Which of a month's; `L`: the last. */
-const ordinals: Readonly<Record<string, string>> = {
-  ...{ first: '1', second: '2', third: '3', fourth: '4', last: 'L' },
-  ...{ '1st': '1', '2nd': '2', '3rd': '3', '4th': '4' },
-  ...{ primer: '1', primero: '1', segundo: '2', tercer: '3', tercero: '3', cuarto: '4', ultimo: 'L' },
-}
+/** Cron writes the first Tuesday of a month as `2#1`, and the last as `2L`. */
+const weekOfMonthSuffixes = [
+  { suffix: '#1', words: ['first', '1st', 'primer', 'primero'] },
+  { suffix: '#2', words: ['second', '2nd', 'segundo'] },
+  { suffix: '#3', words: ['third', '3rd', 'tercer', 'tercero'] },
+  { suffix: '#4', words: ['fourth', '4th', 'cuarto'] },
+  { suffix: 'L', words: ['last', 'ultimo'] },
+]
+
+const cronFieldPattern = /^[\d*,/#l-]+$|^(?:[a-z]{3}[,-]?)+(?:#\d)?$/
+const timeOfDayPattern = /(?<![\d:])([01]?\d|2[0-3]):([0-5]\d)(?![\d:])/g
 
 const daily = new Set(['day', 'days', 'daily', 'dia', 'dias', 'diario', 'diariamente'])
 const quarterly = new Set(['quarter', 'quarterly', 'trimestre', 'trimestral'])
 
 /**
- * The cron pattern of a time that comes again, in plain words of either language (`every month first tuesday 10:00`,
- * `cada lunes 10:00`) or as cron itself has it, five fields. Undefined for what is neither: nothing is guessed.
+ * Reads a schedule as a cron pattern. It may be written in plain words of either language (`every month first tuesday 10:00`,
+ * `cada lunes 10:00`) or as the five fields of cron. Anything else gives no pattern, because nothing is guessed.
  */
 export function cronOf(text: string): string | undefined {
   const plain = normalizeTimes(text)
+
   const fields = plain.split(/\s+/)
-  if (fields.length === 5 && fields.every((field) => /^[\d*,/#l-]+$|^(?:[a-z]{3}[,-]?)+(?:#\d)?$/.test(field))) {
-    return fields.join(' ').toUpperCase()
-  }
-  const times = [...plain.matchAll(/(?<![\d:])([01]?\d|2[0-3]):([0-5]\d)(?![\d:])/g)]
-  const [time] = times
-  if (!time || times.length > 1) return undefined
-  const rest = expandDayRanges(plain.replace(time[0], ' ')).split(/[\s,]+/)
-  const words = rest.filter((word) => word !== '' && word !== 'y' && word !== 'and' && !fillers.has(word))
-  const dates = datesOf(words)
-  return dates && `${Number(time[2])} ${Number(time[1])} ${dates}`
+  const isCronAlready = fields.length === 5 && fields.every((field) => cronFieldPattern.test(field))
+  if (isCronAlready) return fields.join(' ').toUpperCase()
+
+  const [time, ...otherTimes] = plain.matchAll(timeOfDayPattern)
+  if (!time || otherTimes.length > 0) return undefined
+  const [timeText, hour, minute] = time
+
+  const words = expandDayRanges(plain.replace(timeText, ' '))
+    .split(/[\s,]+/)
+    .filter((word) => word !== '' && !fillers.has(word))
+  const dateFields = readDateFields(words)
+  return dateFields && `${Number(minute)} ${Number(hour)} ${dateFields}`
 }
 
 const dayRange = new RegExp(`(${weekdays.join('|')})(?:-|\\.\\.| to | a )(${weekdays.join('|')})\\b`, 'g')
@@ -47,17 +53,25 @@ function expandDayRanges(text: string): string {
   })
 }
 
-/** Day of the month, month and weekday. */
-function datesOf(words: readonly string[]): string | undefined {
+/** Reads the last three fields of a pattern: day of the month, month and weekday. */
+function readDateFields(words: readonly string[]): string | undefined {
   const isQuarterly = words.some((word) => quarterly.has(word))
-  const [first, ...more] = words.filter((word) => !quarterly.has(word))
-  const months = isQuarterly ? '1,4,7,10' : '*'
+  const [first, ...rest] = words.filter((word) => !quarterly.has(word))
   if (first === undefined) return undefined
-  if (daily.has(first)) return more.length === 0 && !isQuarterly ? '* * *' : undefined
-  const ordinal = Object.hasOwn(ordinals, first) ? ordinals[first] : undefined
-  const days = (ordinal === undefined ? [first, ...more] : more).map((word) => weekdays.indexOf(word))
-  if (days.length === 0 || days.includes(-1)) return undefined
-  if (ordinal === undefined) return isQuarterly ? undefined : `* * ${days.join(',')}`
-  if (days.length > 1) return undefined
-  return `* ${months} ${days[0]}${ordinal === 'L' ? 'L' : `#${ordinal}`}`
+
+  // As in `first tuesday`.
+  const weekOfMonth = weekOfMonthSuffixes.find((row) => row.words.includes(first))
+  if (weekOfMonth) {
+    const weekday = rest.length === 1 ? weekdays.indexOf(rest[0]!) : -1
+    const months = isQuarterly ? '1,4,7,10' : '*'
+    return weekday === -1 ? undefined : `* ${months} ${weekday}${weekOfMonth.suffix}`
+  }
+
+  // A quarterly schedule must name one day of the month.
+  if (isQuarterly) return undefined
+
+  if (daily.has(first)) return rest.length === 0 ? '* * *' : undefined
+
+  const days = [first, ...rest].map((word) => weekdays.indexOf(word))
+  return days.includes(-1) ? undefined : `* * ${days.join(',')}`
 }

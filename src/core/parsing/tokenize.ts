@@ -9,7 +9,7 @@ export interface Token {
 }
 
 /** For each opening quote the characters that can close it. */
-const closing: Record<string, string> = {
+const closingQuotes: Record<string, string> = {
   '"': '"',
   "'": "'",
   '“': '”',
@@ -58,23 +58,28 @@ export function locateTokens(line: string): LocatedToken[] {
       i += 1
       continue
     }
+
     const start = offsets[i]!
     let text = ''
     let endsQuoted = false
-    const quoted = closing[characters[i]!] !== undefined
+    const quoted = closingQuotes[characters[i]!] !== undefined
+
     while (i < characters.length && !/\s/u.test(characters[i]!)) {
-      const close = text === '' || /[:=]$/.test(text) ? closing[characters[i]!] : undefined
+      const mayOpenQuote = text === '' || /[:=]$/.test(text)
+      const close = mayOpenQuote ? closingQuotes[characters[i]!] : undefined
       endsQuoted = close !== undefined
       if (close === undefined) {
         text += characters[i]
         i += 1
         continue
       }
+
       const end = characters.findIndex((character, j) => j > i && close.includes(character))
       if (end < 0) throw new Refused('open-quote', { quote: characters[i]! })
       text += characters.slice(i + 1, end).join('')
       i = end + 1
     }
+
     tokens.push({ token: { text, quoted, endsQuoted }, start, end: offsets[i]! })
   }
   return tokens

@@ -10,11 +10,17 @@ const freeTextNames = ['comment', 'description', 'key', 'notes', 'text', 'why']
 const listNames = ['accept', 'content', 'guests', 'may', 'nodes', 'order', 'ports', 'prefer', 'tags', 'vmids']
 const kindsWithUnit: readonly ArgKind[] = ['size', 'disk', 'newSize', 'lifetime', 'choice', 'integer']
 /** `1 h 30 min` has three words after its first. */
-const mostUnitWords = 3
+const maxUnitWords = 3
 
 export interface Argument {
   name: string
   schema: z.ZodType
+}
+
+interface ReadValue {
+  value: string
+  /** How many of the following words belong to it. */
+  extraCount: number
 }
 
 export const isFreeText = (name: string): boolean => freeTextNames.includes(name)
@@ -23,29 +29,35 @@ export const isFreeText = (name: string): boolean => freeTextNames.includes(name
  * Reads the value that begins with `first`. It continues in the words that follow if they are its unit (`4 GB`) or more
  * items of its list (`web1, db1`).
  */
-export function readValue(
-  argument: Argument,
-  first: Token,
-  following: readonly Token[],
-): { value: string; extraCount: number } {
-  const words = [first, ...following]
-  if (listNames.includes(argument.name)) {
-    const extraCount = words.findIndex(({ text }, i) => !continuesList(text, following[i]?.text ?? ''))
-    const list = join(words.slice(0, extraCount + 1), ',')
-    return { value: cleanValue(argument, { ...list, text: list.text.replaceAll(',,', ',') }), extraCount }
-  }
-  if (kindsWithUnit.includes(describeArg(argument.schema).kind)) {
-    for (let extraCount = Math.min(mostUnitWords, following.length); extraCount > 0; extraCount--) {
-      const value = cleanValue(argument, join(words.slice(0, extraCount + 1), ' '))
-      if (argument.schema.safeParse(value).success) return { value, extraCount }
-    }
-    // A wrong number keeps its unit, so that the refusal is about `2,048 MB` and not about an extra word `MB`.
-    const isWrong = !argument.schema.safeParse(cleanValue(argument, first)).success
-    if (isWrong && isUnit(following[0]?.text ?? '')) {
-      return { value: cleanValue(argument, join(words.slice(0, 2), ' ')), extraCount: 1 }
-    }
-  }
+export function readValue(argument: Argument, first: Token, following: readonly Token[]): ReadValue {
+  if (listNames.includes(argument.name)) return readList(argument, first, following)
+  if (kindsWithUnit.includes(describeArg(argument.schema).kind)) return readQuantity(argument, first, following)
   return { value: cleanValue(argument, first), extraCount: 0 }
+}
+
+function readList(argument: Argument, first: Token, following: readonly Token[]): ReadValue {
+  const words = [first, ...following]
+  const extraCount = words.findIndex(({ text }, i) => !continuesList(text, following[i]?.text ?? ''))
+
+  const list = join(words.slice(0, extraCount + 1), ',')
+  return { value: cleanValue(argument, { ...list, text: list.text.replaceAll(',,', ',') }), extraCount }
+}
+
+function readQuantity(argument: Argument, first: Token, following: readonly Token[]): ReadValue {
+  const withWords = (extraCount: number): ReadValue => {
+    const words = [first, ...following.slice(0, extraCount)]
+    return { value: cleanValue(argument, join(words, ' ')), extraCount }
+  }
+  const isValid = ({ value }: ReadValue): boolean => argument.schema.safeParse(value).success
+
+  // The longest valid reading wins, so that `1 h 30 min` is not cut after `1 h`.
+  for (let extraCount = Math.min(maxUnitWords, following.length); extraCount >= 0; extraCount--) {
+    const reading = withWords(extraCount)
+    if (isValid(reading)) return reading
+  }
+
+  // A wrong number keeps its unit, so that the refusal is about `2,048 MB` and not about an extra word `MB`.
+  return withWords(isUnit(following[0]?.text ?? '') ? 1 : 0)
 }
 
 function isUnit(word: string): boolean {
@@ -67,12 +79,16 @@ export const join = (words: readonly Token[], separator: string): Token => ({
 /** Removes what cannot be meant as a part of this argument's value. */
 export function cleanValue({ name, schema }: Argument, { text, endsQuoted }: Token): string {
   if (isFreeText(name)) return text
+
   const { kind } = describeArg(schema)
   const takesAnyCharacter = kind === 'text' || kind === 'iso'
   if (takesAnyCharacter && endsQuoted) return text
+
   const visible = withoutInvisible(text)
   // Paths, addresses and LDAP names can have dashes and can end with a dot.
   if (kind === 'text' && /[/=]/.test(text)) return visible.replace(/,$/, '')
+
   const clean = cleanName(endsQuoted ? visible : withoutPunctuation(visible))
+  // People write a VMID as `#100`.
   return clean.replace(/(?<=^|,)#(?=\d{3,9}(?:,|$))/g, '')
 }
