@@ -42,7 +42,7 @@ export const guestAt = (api: Api, { node, kind, vmid }: GuestRef): Vm => api.nod
 /** What the files in calls/ make their requests with. */
 export interface Client {
   /** The API for one call. */
-  api(o?: RequestOptions): Api
+  api(options?: RequestOptions): Api
   openSocket(endpoint: string, pathWithQuery: string): Promise<WebSocket>
   /** Parses the answer to a call that changes nothing. `select` also gives access to what Proxmox sends in addition to the data. */
   read<T>(schema: z.ZodType<T>, call: Promise<Reply>, select?: (reply: Reply) => unknown): Promise<T>

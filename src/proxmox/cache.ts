@@ -5,7 +5,7 @@ import type { CallOptions, Proxmox } from './port.ts'
 interface Cached {
   at: number
   value: Promise<unknown>
-  last?: { value: unknown }
+  last: { value: unknown } | undefined
 }
 
 /**
@@ -18,11 +18,13 @@ export function withCache(
 ): Proxmox {
   const cache = new Map<string, Cached>()
 
-  function ask(key: string, call: () => Promise<unknown>): Cached {
+  function findOrRequest(key: string, call: () => Promise<unknown>): Cached {
     const known = cache.get(key)
     if (known && now() - known.at < maxAgeMs) return known
-    const next: Cached = { at: now(), value: call(), ...(known?.last ? { last: known.last } : {}) }
+
+    const next: Cached = { at: now(), value: call(), last: known?.last }
     cache.set(key, next)
+
     next.value.then(
       (value) => {
         next.last = { value }
@@ -35,19 +37,20 @@ export function withCache(
     return next
   }
 
-  async function once<T>(key: string, call: () => Promise<T>): Promise<T> {
-    const { value, last } = ask(key, call)
+  async function readCached<T>(key: string, call: () => Promise<T>): Promise<T> {
+    const { value, last } = findOrRequest(key, call)
     if (!last) return value as Promise<T>
+
     const staleValue = delay(staleAfterMs, last.value, { ref: false })
     return Promise.race([value.catch(() => last.value), staleValue]) as Promise<T>
   }
 
   return {
     ...proxmox,
-    resources: () => once('resources', () => proxmox.resources()),
-    appliances: (node) => once('appliances', () => proxmox.appliances(node)),
+    resources: () => readCached('resources', () => proxmox.resources()),
+    appliances: (node) => readCached('appliances', () => proxmox.appliances(node)),
     storageContents: (node, storage, content) =>
-      once(`${node} ${storage} ${content}`, () => proxmox.storageContents(node, storage, content)),
+      readCached(`${node} ${storage} ${content}`, () => proxmox.storageContents(node, storage, content)),
   }
 }
 

@@ -44,8 +44,8 @@ export interface ProxmoxOptions {
   connectTimeoutMs?: number
 }
 
-interface Closes {
-  /** Closes all connections; calls that have not finished fail. */
+interface Closable {
+  /** Closable all connections; calls that have not finished fail. */
   close(): Promise<void>
 }
 
@@ -53,34 +53,34 @@ interface Closes {
  * A read-only client. It connects with the first call.
  * @throws TypeError for invalid options
  */
-export const createProxmox = (options: ProxmoxOptions): Proxmox & Closes => start(options).reads
+export const createProxmox = (options: ProxmoxOptions): Proxmox & Closable => openClient(options).reads
 
 /** A client that can also change guests, HA, nodes and storages. */
-export function createProxmoxWriter(options: ProxmoxOptions): ProxmoxWriter & Closes {
-  const { client, reads } = start(options)
-  return { ...reads, ...writesOf(client), ...connectionOf(options) }
+export function createProxmoxWriter(options: ProxmoxOptions): ProxmoxWriter & Closable {
+  const { client, reads } = openClient(options)
+  return { ...reads, ...commonWrites(client), ...connectionMethods(options) }
 }
 
 /** A client that can also change permissions, but nothing else. */
 export function createProxmoxAccess(options: ProxmoxOptions): ProxmoxAccess {
-  const { client, reads } = start(options)
+  const { client, reads } = openClient(options)
   return { ...reads, ...accessWrites(client) }
 }
 
 /** A client for the calls that Proxmox allows only to root@pam. */
 export function createProxmoxRoot(options: ProxmoxOptions): ProxmoxRoot {
-  const { client, reads } = start(options)
+  const { client, reads } = openClient(options)
   return {
     ...reads,
-    ...writesOf(client),
-    ...connectionOf(options),
+    ...commonWrites(client),
+    ...connectionMethods(options),
     ...rootWrites(client),
     ...cephRootWrites(client),
-    logIn: (o) => logIn(reads, o),
+    logIn: (callOptions) => logIn(reads, callOptions),
   }
 }
 
-const connectionOf = (options: ProxmoxOptions): Pick<ProxmoxWriter, 'openAsRoot' | 'isPinned'> => ({
+const connectionMethods = (options: ProxmoxOptions): Pick<ProxmoxWriter, 'openAsRoot' | 'isPinned'> => ({
   openAsRoot: (node, password) => createProxmoxRoot({ ...options, prefer: node, auth: { root: { password } } }),
   isPinned(endpoint) {
     const hasPins = (options.tls?.fingerprints ?? []).length > 0
@@ -88,7 +88,7 @@ const connectionOf = (options: ProxmoxOptions): Pick<ProxmoxWriter, 'openAsRoot'
   },
 })
 
-const writesOf = (client: Client) => ({
+const commonWrites = (client: Client) => ({
   ...backupWrites(client),
   ...cephWrites(client),
   ...clusterWrites(client),
@@ -100,9 +100,9 @@ const writesOf = (client: Client) => ({
   ...taskWrites(client),
 })
 
-async function logIn(reads: Proxmox, o?: CallOptions): ReturnType<ProxmoxRoot['logIn']> {
+async function logIn(reads: Proxmox, callOptions?: CallOptions): ReturnType<ProxmoxRoot['logIn']> {
   try {
-    await reads.version(o)
+    await reads.version(callOptions)
     return 'in'
   } catch (error) {
     if (error instanceof TfaRequired) return 'second-factor'
@@ -111,7 +111,7 @@ async function logIn(reads: Proxmox, o?: CallOptions): ReturnType<ProxmoxRoot['l
   }
 }
 
-function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Closes } {
+function openClient(options: ProxmoxOptions): { client: Client; reads: Proxmox & Closable } {
   const now = options.now ?? Date.now
   const endpoints = new Endpoints(options.endpoints, now, { nodes: options.nodes, prefer: options.prefer })
   const engine = new Engine({
@@ -124,8 +124,9 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
     writeTimeoutMs: options.writeTimeoutMs ?? 30_000,
     connectTimeoutMs: options.connectTimeoutMs ?? 3_000,
   })
+
   const client: Client = {
-    api: (o) => proxmoxApi(engine.with(o)) as unknown as Api,
+    api: (callOptions) => proxmoxApi(engine.with(callOptions)) as unknown as Api,
     openSocket: (endpoint, pathWithQuery) => engine.openSocket(endpoint, pathWithQuery),
     async read(schema, call, select) {
       try {
@@ -138,9 +139,11 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
       }
     },
   }
+
   const cluster = clusterReads(client)
   const capabilities = new CapabilityProbe(() => cluster.version(), now)
   const missingStatistics = new MissingStatistics(client)
+
   const reads = {
     cluster: options.cluster,
     webUrl: endpointOrigin(options.endpoints[0]!),
@@ -151,7 +154,8 @@ function start(options: ProxmoxOptions): { client: Client; reads: Proxmox & Clos
     ...backupReads(client),
     ...cephReads(client),
     ...cluster,
-    resources: async (o?: CallOptions) => missingStatistics.fill(await cluster.resources(o), o),
+    resources: async (callOptions?: CallOptions) =>
+      missingStatistics.fill(await cluster.resources(callOptions), callOptions),
     ...guestReads(client),
     ...haReads(client),
     ...healthReads(client),

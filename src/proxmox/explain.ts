@@ -1,3 +1,4 @@
+/** Turns the errors of the Proxmox client into errors that have a text and a next step for people. */
 import { Refused, Unavailable } from '../core/errors.ts'
 import type { Values } from '../core/language.ts'
 import {
@@ -13,20 +14,28 @@ import {
 } from './errors.ts'
 import { knownErrors } from './known-errors.ts'
 
-/** The explanation of a message; undefined if there is none, so that only the message itself can be shown. */
+/** The cluster that was asked, and the user or token that asked. */
+interface Caller {
+  cluster: string
+  user: string
+}
+
+/** Looks up a message of Proxmox among the known errors. Of an unknown one, only the message itself can be shown. */
 export function explainLine(text: string): { code: string; values?: Values } | undefined {
   for (const [message, code] of knownErrors) {
     const match = message.exec(text)
     if (!match) continue
-    const found = Object.entries(match.groups ?? {}).filter(([, value]) => value !== undefined)
-    return found.length > 0 ? { code, values: Object.fromEntries(found) } : { code }
+
+    const captured = Object.entries(match.groups ?? {}).filter(([, value]) => value !== undefined)
+    return captured.length > 0 ? { code, values: Object.fromEntries(captured) } : { code }
   }
   return undefined
 }
 
 /** Converts an error of this client into one that people understand, with Proxmox's message; undefined for other errors. */
-export function explain(error: unknown, who: { cluster: string; user: string }): Refused | Unavailable | undefined {
-  const service = `Proxmox ${who.cluster}`
+export function explain(error: unknown, caller: Caller): Refused | Unavailable | undefined {
+  const service = `Proxmox ${caller.cluster}`
+
   if (error instanceof Unreachable) return error
   if (error instanceof CertificateMismatch || error instanceof CertificateUntrusted) return explainCertificate(error)
   if (error instanceof OutcomeUnknown) return new Unavailable('outcome-unknown', { service, cause: error })
@@ -34,8 +43,8 @@ export function explain(error: unknown, who: { cluster: string; user: string }):
   if (error instanceof TruncatedReply) return new Unavailable('bad-reply', { service, cause: error })
   if (error instanceof BadReply) return new Refused('bad-reply', { service }, { raw: error.message, cause: error })
   if (error instanceof InvalidName) return new Refused('invalid-name', {}, { raw: error.message, cause: error })
-  if (!(error instanceof PveError)) return undefined
-  return explainPve(error, service, who)
+  if (error instanceof PveError) return explainPveError(error, service, caller)
+  return undefined
 }
 
 /** Problems of a certificate that the cluster's CA file would not solve. */
@@ -51,8 +60,8 @@ function explainCertificate(error: CertificateMismatch | CertificateUntrusted): 
   return new Refused(code, values, { raw: error.message, cause: error })
 }
 
-/** Of a reverse proxy that cannot reach the node. */
-const gatewayErrors = [502, 503, 504]
+/** A reverse proxy answers with these when it cannot reach the node. */
+const gatewayStatuses = [502, 503, 504]
 
 const isCephTimeout = ({ path, text }: PveError): boolean =>
   /^\/(?:cluster|nodes\/[^/]+)\/ceph\//.test(path) && text.endsWith('got timeout')
@@ -60,34 +69,48 @@ const isCephTimeout = ({ path, text }: PveError): boolean =>
 const isStorageTimeout = ({ method, path, status, text }: PveError): boolean =>
   method === 'GET' && path.endsWith('/content') && status === 596 && text === 'Connection timed out'
 
-function explainPve(error: PveError, service: string, who: { cluster: string; user: string }): Refused | Unavailable {
+/** Finds the code of an error that may pass by itself, so that the call is worth repeating. */
+function findOutageCode(error: PveError): string | undefined {
+  if (isStorageTimeout(error)) return 'storage-timeout'
+  // A read may be repeated after the monitors' election. A write may have arrived, so it is refused.
+  if (isCephTimeout(error)) return error.method === 'GET' ? 'pve-ceph-no-answer' : undefined
+  if (error.nodeUnreachable) return 'node-unreachable'
+  if (gatewayStatuses.includes(error.status)) return 'proxmox-unreachable'
+  return undefined
+}
+
+function explainPveError(error: PveError, service: string, caller: Caller): Refused | Unavailable {
+  const outageCode = findOutageCode(error)
+  if (outageCode) return new Unavailable(outageCode, { service, cause: error })
+
   const raw = `${error.status} ${error.text || error.reason}`.trim()
   const vmid = /\/(?:qemu|lxc)\/(\d+)/.exec(error.path)?.[1]
-  const known = vmid === undefined ? {} : { vmid }
-  const refused = (code: string, values: Values = {}) =>
-    new Refused(code, { cluster: who.cluster, user: who.user, service, ...known, ...values }, { raw, cause: error })
-  if (isStorageTimeout(error)) return new Unavailable('storage-timeout', { service, cause: error })
-  if (isCephTimeout(error)) {
-    // A read may be repeated after the monitors' election. A write may have arrived.
-    if (error.method === 'GET') return new Unavailable('pve-ceph-no-answer', { service, cause: error })
-    return refused('pve-ceph-no-answer')
-  }
-  if (error.nodeUnreachable) return new Unavailable('node-unreachable', { service, cause: error })
-  if (gatewayErrors.includes(error.status)) return new Unavailable('proxmox-unreachable', { service, cause: error })
-  if (error.status === 401) return refused('unauthorized', { owner: who.user.split('!')[0] })
+  const guest: Values = vmid === undefined ? {} : { vmid }
+  const refuse = (code: string, values: Values = {}): Refused =>
+    new Refused(
+      code,
+      { cluster: caller.cluster, user: caller.user, service, ...guest, ...values },
+      { raw, cause: error },
+    )
+
+  if (isCephTimeout(error)) return refuse('pve-ceph-no-answer')
+  if (error.status === 401) return refuse('unauthorized', { owner: caller.user.split('!')[0] })
+
   if (error.status === 403) {
-    if (explainLine(error.text)?.code === 'root-only') return refused('root-only')
+    if (explainLine(error.text)?.code === 'root-only') return refuse('root-only')
+    // Proxmox writes `Permission check failed (/vms/100, VM.PowerMgmt)`.
     const [, path, privilege] = /\(([^,()]+), ([^()]+)\)/.exec(error.text) ?? []
-    return path === undefined ? refused('forbidden-unsaid') : refused('forbidden', { path, privilege })
+    return path === undefined ? refuse('forbidden-unsaid') : refuse('forbidden', { path, privilege })
   }
-  const fields = Object.entries(error.fields)
-  const hotplug = fields.find(([, text]) => explainLine(text)?.code === 'hotplug-failed')
-  if (hotplug) return new Refused('hotplug-failed', known, { raw: hotplug.join(': ').trim(), cause: error })
-  if (fields.length > 0) {
-    return refused('rejected-parameters', {
-      fields: fields.map(([name, text]) => `${name}: ${text.trim()}`).join('; '),
-    })
+
+  const parameterErrors = Object.entries(error.fields)
+  const hotplug = parameterErrors.find(([, text]) => explainLine(text)?.code === 'hotplug-failed')
+  if (hotplug) return new Refused('hotplug-failed', guest, { raw: hotplug.join(': ').trim(), cause: error })
+  if (parameterErrors.length > 0) {
+    const fields = parameterErrors.map(([name, text]) => `${name}: ${text.trim()}`).join('; ')
+    return refuse('rejected-parameters', { fields })
   }
-  const cause = explainLine(error.text)
-  return cause ? refused(cause.code, cause.values) : refused('proxmox-refused')
+
+  const known = explainLine(error.text)
+  return known ? refuse(known.code, known.values) : refuse('proxmox-refused')
 }

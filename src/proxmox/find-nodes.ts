@@ -12,10 +12,10 @@ const statusTimeoutMs = 5_000
 export function nodeReads(
   { api, read }: Client,
   endpoints: Endpoints,
-  joinInfo: (node: undefined, o: CallOptions) => Promise<JoinInfo | undefined>,
+  joinInfo: (node: undefined, options: CallOptions) => Promise<JoinInfo | undefined>,
 ) {
-  async function clusterStatus(o?: RequestOptions): Promise<ClusterStatus> {
-    const call = api(o).cluster.status.$get()
+  async function clusterStatus(options?: RequestOptions): Promise<ClusterStatus> {
+    const call = api(options).cluster.status.$get()
     const status = await read(ClusterStatusReply, call)
     const { endpoint } = await call
     const { cluster, members } = status
@@ -24,7 +24,7 @@ export function nodeReads(
     const offline = members.filter(({ online }) => !online).map(({ name }) => name)
     const isMajorityOnline = 2 * offline.length < members.length
     if (cluster && !(cluster.quorate && isMajorityOnline)) {
-      cluster.quorate = (await readCurrentQuorum({ ...o, only: endpoint })) ?? cluster.quorate
+      cluster.quorate = (await readCurrentQuorum({ ...options, only: endpoint })) ?? cluster.quorate
     }
     if (cluster?.quorate) endpoints.noteOutsideQuorum(offline)
     return status
@@ -34,28 +34,28 @@ export function nodeReads(
    * `/cluster/status` is cached until a node joins or leaves, so it misses the quorum that `pvecm expected` gives, and its
    * end. The HA status is current, also in a cluster that does not use HA. Undefined if it cannot be read.
    */
-  async function readCurrentQuorum(o: RequestOptions): Promise<boolean | undefined> {
-    const entries = await read(HaStatusReply, api(o).cluster.ha.status.current.$get()).catch(() => [])
+  async function readCurrentQuorum(options: RequestOptions): Promise<boolean | undefined> {
+    const entries = await read(HaStatusReply, api(options).cluster.ha.status.current.$get()).catch(() => [])
     return entries.find(({ type }) => type === 'quorum')?.quorate
   }
 
-  const askEach = (origins: readonly string[], o?: CallOptions) =>
-    origins.map((only) => clusterStatus({ timeoutMs: statusTimeoutMs, ...o, only }))
+  const askEach = (origins: readonly string[], options?: CallOptions) =>
+    origins.map((only) => clusterStatus({ timeoutMs: statusTimeoutMs, ...options, only }))
 
-  async function learnNodes(o?: CallOptions): Promise<void> {
-    await Promise.allSettled(askEach(endpoints.unidentified, o))
-    const info = await joinInfo(undefined, { timeoutMs: statusTimeoutMs, ...o })
+  async function learnNodes(options?: CallOptions): Promise<void> {
+    await Promise.allSettled(askEach(endpoints.unidentified, options))
+    const info = await joinInfo(undefined, { timeoutMs: statusTimeoutMs, ...options })
     // A host that is in no cluster, or is just joining one, names no members.
     if (info) endpoints.learn(info.members)
   }
 
-  async function reachableNodes(o?: CallOptions): Promise<string[]> {
+  async function reachableNodes(options?: CallOptions): Promise<string[]> {
     // Both at once, so that the time limit for a dead node passes only once. The known nodes may be enough.
     const known = endpoints.origins
-    const asked = askEach(known, o)
-    const [statuses] = await Promise.all([collectAnswers(asked), learnNodes(o).catch(() => {})])
+    const asked = askEach(known, options)
+    const [statuses] = await Promise.all([collectAnswers(asked), learnNodes(options).catch(() => {})])
     const learned = endpoints.origins.filter((origin) => !known.includes(origin))
-    statuses.push(...(await collectAnswers(askEach(learned, o))))
+    statuses.push(...(await collectAnswers(askEach(learned, options))))
     if (statuses.length === 0) await asked[0]
 
     const local = statuses.flatMap(({ members }) => members.filter((member) => member.local))
@@ -63,9 +63,10 @@ export function nodeReads(
   }
 
   return {
-    clusterStatus: (o?: CallOptions) => clusterStatus(o),
+    clusterStatus: (options?: CallOptions) => clusterStatus(options),
     /** The status according to each node but these, asked at the same time. Nodes that do not answer are left out. */
-    otherStatuses: (nodes: readonly string[], o?: CallOptions) => collectAnswers(askEach(endpoints.except(nodes), o)),
+    otherStatuses: (nodes: readonly string[], options?: CallOptions) =>
+      collectAnswers(askEach(endpoints.except(nodes), options)),
     /**
      * Reads the addresses and certificates of all nodes, so that the cluster can be reached when the configured endpoints are
      * down. Only a node that is already trusted can name others. Needs `Sys.Audit` on `/`.

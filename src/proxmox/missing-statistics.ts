@@ -33,7 +33,7 @@ export class MissingStatistics {
     this.#client = client
   }
 
-  async fill(resources: Resources, o?: CallOptions): Promise<Resources> {
+  async fill(resources: Resources, callOptions?: CallOptions): Promise<Resources> {
     const { api, read } = this.#client
     const unknownKeys = resources.storages.filter(({ status }) => status === 'unknown').map(keyOf)
     this.#failedStorages = new Set(unknownKeys.filter((key) => this.#failedStorages.has(key)))
@@ -44,15 +44,17 @@ export class MissingStatistics {
       row.status === 'unknown' && !offline.includes(row.node) && !this.#failedStorages.has(keyOf(row))
     if (unreported.length === 0 && !resources.storages.some(needsAsking)) return resources
 
-    const statusCall = api({ ...o, timeoutMs }).cluster.status.$get()
+    const statusCall = api({ ...callOptions, timeoutMs }).cluster.status.$get()
     const status = await read(ClusterStatusReply, statusCall).catch(() => undefined)
     if (!status) return resources
+
     // A slow read would otherwise be repeated through each other endpoint, and all of them lead to the same node.
-    const options = { ...o, timeoutMs, only: (await statusCall).endpoint }
+    const options = { ...callOptions, timeoutMs, only: (await statusCall).endpoint }
     const online = status.members.filter((member) => member.online).map(({ name }) => name)
     const completed = structuredClone(resources)
     const nodes = unreported.filter((name) => online.includes(name))
     const storages = completed.storages.filter((row) => online.includes(row.node) && needsAsking(row))
+
     await Promise.all([
       requestEach(nodes, (name) => this.#fillNode(completed, name, options)),
       requestEach(storages, (storage) => this.#fillStorage(storage, options)),
@@ -68,6 +70,7 @@ export class MissingStatistics {
       read(GuestStatisticsReply, nodeApi.qemu.$get()).catch(() => []),
       read(GuestStatisticsReply, nodeApi.lxc.$get()).catch(() => []),
     ])
+
     Object.assign(resources.nodes.find((node) => node.name === name)!, statistics, { status: 'online' })
     const guestsByVmid = new Map([...vms, ...containers].map((guest) => [guest.vmid, guest]))
     for (const guest of resources.guests) Object.assign(guest, guestsByVmid.get(guest.vmid))
@@ -79,7 +82,7 @@ export class MissingStatistics {
     const { node, storage } = entry
     const call = api(options).nodes.$(node).storage.$get({ storage })
     const active = await read(StorageStatisticsReply, call).catch(() => [])
-    const figures = active.find((one) => one.storage === storage)
+    const figures = active.find((row) => row.storage === storage)
     if (figures) Object.assign(entry, figures)
     else this.#failedStorages.add(keyOf(entry))
   }

@@ -90,7 +90,7 @@ export interface Proxmox
   readonly webUrl: string
   /** `user@realm` and token name that these calls are made as. */
   readonly identity: { user: string; tokenid?: string }
-  capabilities(o?: CallOptions): Promise<Capabilities>
+  capabilities(options?: CallOptions): Promise<Capabilities>
 }
 
 /** Calls that change something. Each is sent at most once; see `OutcomeUnknown`. */
@@ -114,7 +114,7 @@ export interface ProxmoxWriter
 /** Acts as root@pam, with a ticket. Only a worker started with `--root` has a stored password for it. */
 export interface ProxmoxRoot extends ProxmoxWriter, ReturnType<typeof rootWrites>, ReturnType<typeof cephRootWrites> {
   /** Whether the password is right; other failures are thrown. */
-  logIn(o?: CallOptions): Promise<'in' | 'wrong-password' | 'second-factor'>
+  logIn(options?: CallOptions): Promise<'in' | 'wrong-password' | 'second-factor'>
   close(): Promise<void>
 }
 

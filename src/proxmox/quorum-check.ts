@@ -60,8 +60,12 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
 
   const checked = Object.fromEntries(
     clusterCalls.map((name) => {
-      const call: (o?: CallOptions) => Promise<unknown> = proxmox[name]
-      return [name, async (o?: CallOptions) => call(o?.avoid || o?.prefer ? o : { ...o, avoid: await nodesToAvoid() })]
+      const call: (options?: CallOptions) => Promise<unknown> = proxmox[name]
+      return [
+        name,
+        async (options?: CallOptions) =>
+          call(options?.avoid || options?.prefer ? options : { ...options, avoid: await nodesToAvoid() }),
+      ]
     }),
   ) as Pick<Proxmox, (typeof clusterCalls)[number]>
   return { ...proxmox, ...checked }

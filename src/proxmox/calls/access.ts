@@ -14,22 +14,23 @@ import {
 /** Proxmox leaves out of these lists what the token may not see. */
 export const accessReads = ({ api, read }: Client) => ({
   /** The permissions of our own token: path → privileges. True: the privilege also applies to the paths below. */
-  permissions: (o?: CallOptions) => read(PermissionsReply, api(o).access.permissions.$get()),
-  accessList: (o?: CallOptions) => read(AclReply, api(o).access.acl.$get()),
-  accessRoles: (o?: CallOptions) => read(RolesReply, api(o).access.roles.$get()),
-  accessGroups: (o?: CallOptions) => read(GroupsReply, api(o).access.groups.$get()),
-  accessRealms: (o?: CallOptions) => read(RealmsReply, api(o).access.domains.$get()),
+  permissions: (options?: CallOptions) => read(PermissionsReply, api(options).access.permissions.$get()),
+  accessList: (options?: CallOptions) => read(AclReply, api(options).access.acl.$get()),
+  accessRoles: (options?: CallOptions) => read(RolesReply, api(options).access.roles.$get()),
+  accessGroups: (options?: CallOptions) => read(GroupsReply, api(options).access.groups.$get()),
+  accessRealms: (options?: CallOptions) => read(RealmsReply, api(options).access.domains.$get()),
   /** The section of a realm in `domains.cfg`, without its password. */
-  realmOptions: (realm: string, o?: CallOptions) => read(RealmOptionsReply, api(o).access.domains.$(realm).$get()),
-  users: (o?: CallOptions) => read(UsersReply, api(o).access.users.$get({ full: true })),
+  realmOptions: (realm: string, options?: CallOptions) =>
+    read(RealmOptionsReply, api(options).access.domains.$(realm).$get()),
+  users: (options?: CallOptions) => read(UsersReply, api(options).access.users.$get({ full: true })),
   /** Whether an account must give a second factor at login. */
-  hasSecondFactor: (user: string, o?: CallOptions) => read(FactorsReply, api(o).access.tfa.$(user).$get()),
+  hasSecondFactor: (user: string, options?: CallOptions) => read(FactorsReply, api(options).access.tfa.$(user).$get()),
 })
 
 export const accessWrites = ({ api }: Client) => ({
-  updateAccess: (params: Params, o?: CallOptions) => send(api(o).access.acl.$put(params)),
-  createRealm: (params: Params, o?: CallOptions) => send(api(o).access.domains.$post(params)),
+  updateAccess: (params: Params, options?: CallOptions) => send(api(options).access.acl.$put(params)),
+  createRealm: (params: Params, options?: CallOptions) => send(api(options).access.domains.$post(params)),
   /** With `dry-run` it reads the directory and changes nothing. */
-  syncRealm: (realm: string, params: Params, o?: CallOptions) =>
-    startTask(api(o).access.domains.$(realm).sync.$post(params)),
+  syncRealm: (realm: string, params: Params, options?: CallOptions) =>
+    startTask(api(options).access.domains.$(realm).sync.$post(params)),
 })

@@ -3,21 +3,22 @@ import type { CallOptions, GuestRef, Params } from '../port.ts'
 import { BackupConfigReply, BackupJobsReply, UtcOffsetReply } from '../replies/backup.ts'
 
 export const backupReads = ({ api, read }: Client) => ({
-  backupJobs: (o?: CallOptions) => read(BackupJobsReply, api(o).cluster.backup.$get()),
+  backupJobs: (options?: CallOptions) => read(BackupJobsReply, api(options).cluster.backup.$get()),
   /** The text of the configuration file in a backup. It needs the same privileges as seeing the backup. */
-  backupConfig: (node: string, volid: string, o?: CallOptions) =>
-    read(BackupConfigReply, api(o).nodes.$(node).vzdump.extractconfig.$get({ volume: volid })),
+  backupConfig: (node: string, volid: string, options?: CallOptions) =>
+    read(BackupConfigReply, api(options).nodes.$(node).vzdump.extractconfig.$get({ volume: volid })),
   /** The names of backup files have the local time of their node. */
-  utcOffsetSeconds: (node: string, o?: CallOptions) => read(UtcOffsetReply, api(o).nodes.$(node).time.$get()),
+  utcOffsetSeconds: (node: string, options?: CallOptions) =>
+    read(UtcOffsetReply, api(options).nodes.$(node).time.$get()),
 })
 
 export const backupWrites = ({ api }: Client) => ({
-  backUp: ({ node, vmid }: GuestRef, params: Params, o?: CallOptions) =>
+  backUp: ({ node, vmid }: GuestRef, params: Params, options?: CallOptions) =>
     startTask(
-      api(o)
+      api(options)
         .nodes.$(node)
         .vzdump.$post({ vmid, ...params }),
     ),
-  createBackupJob: (params: Params, o?: CallOptions) => send(api(o).cluster.backup.$post(params)),
-  deleteBackupJob: (id: string, o?: CallOptions) => send(api(o).cluster.backup.$(id).$delete()),
+  createBackupJob: (params: Params, options?: CallOptions) => send(api(options).cluster.backup.$post(params)),
+  deleteBackupJob: (id: string, options?: CallOptions) => send(api(options).cluster.backup.$(id).$delete()),
 })

@@ -25,93 +25,102 @@ type SafetyQuestion = { service: 'osd' | 'mon'; id: string | number; action: 'st
 
 export const cephReads = ({ api, read }: Client) => ({
   /** Ceph as one node sees it, with the status if it runs. */
-  cephState: (node: string, o?: CallOptions) => stateOf(read(CephStatusReply, api(o).nodes.$(node).ceph.status.$get())),
+  cephState: (node: string, options?: CallOptions) =>
+    stateOf(read(CephStatusReply, api(options).nodes.$(node).ceph.status.$get())),
   /** The same from whichever node answers: `not-installed` says nothing about the others. */
-  clusterCephState: (o?: CallOptions) => stateOf(read(CephStatusReply, api(o).cluster.ceph.status.$get())),
+  clusterCephState: (options?: CallOptions) => stateOf(read(CephStatusReply, api(options).cluster.ceph.status.$get())),
   /** The version by node, also without Ceph or its quorum. A node is listed only once Ceph is initialized. */
-  cephVersions: (o?: CallOptions) => read(CephVersionsReply, api(o).cluster.ceph.metadata.$get({ scope: 'versions' })),
+  cephVersions: (options?: CallOptions) =>
+    read(CephVersionsReply, api(options).cluster.ceph.metadata.$get({ scope: 'versions' })),
   /** The section `global` of ceph.conf: `public_network`, `osd_pool_default_size`, … It needs no quorum. */
-  cephConfig: (node: string, o?: CallOptions) => read(CephConfigReply, getConfig(api(o), node)),
+  cephConfig: (node: string, options?: CallOptions) => read(CephConfigReply, getConfig(api(options), node)),
   /** All monitors of the cluster. It needs no quorum. */
-  cephMonitors: (node: string, o?: CallOptions) => read(CephMonitorsReply, api(o).nodes.$(node).ceph.mon.$get()),
-  cephManagers: (node: string, o?: CallOptions) => read(CephManagersReply, api(o).nodes.$(node).ceph.mgr.$get()),
+  cephMonitors: (node: string, options?: CallOptions) =>
+    read(CephMonitorsReply, api(options).nodes.$(node).ceph.mon.$get()),
+  cephManagers: (node: string, options?: CallOptions) =>
+    read(CephManagersReply, api(options).nodes.$(node).ceph.mgr.$get()),
   /** All OSDs of the cluster. Without an active manager it fails with `got timeout`. */
-  async cephOsds(node: string, o?: CallOptions): Promise<CephOsd[]> {
+  async cephOsds(node: string, options?: CallOptions): Promise<CephOsd[]> {
     const [osds, nodes] = await Promise.all([
-      read(CephOsdsReply, api(o).nodes.$(node).ceph.osd.$get()),
-      readOsdNodes({ api, read }, o),
+      read(CephOsdsReply, api(options).nodes.$(node).ceph.osd.$get()),
+      readOsdNodes({ api, read }, options),
     ])
     return osds.map((osd) => ({ ...osd, node: nodes.get(osd.id) }))
   },
-  cephCrushMap: (node: string, o?: CallOptions) => read(CrushMapReply, api(o).nodes.$(node).ceph.crush.$get()),
+  cephCrushMap: (node: string, options?: CallOptions) =>
+    read(CrushMapReply, api(options).nodes.$(node).ceph.crush.$get()),
   /** It needs no Ceph on the node. Before Proxmox VE 9.2, and in its first builds, it fails with 501. */
-  cephReleases: (node: string, o?: CallOptions) =>
-    read(CephReleasesReply, (api(o).nodes.$(node).ceph as AllCephPaths).releases.$get()),
+  cephReleases: (node: string, options?: CallOptions) =>
+    read(CephReleasesReply, (api(options).nodes.$(node).ceph as AllCephPaths).releases.$get()),
   /** The disks that an OSD had at its last start. Only its own node answers. */
-  cephOsdDevices: (node: string, osdId: number, o?: CallOptions) =>
-    read(CephOsdDevicesReply, api(o).nodes.$(node).ceph.osd.$(osdId).metadata.$get()),
-  cephPools: (node: string, o?: CallOptions) =>
+  cephOsdDevices: (node: string, osdId: number, options?: CallOptions) =>
+    read(CephOsdDevicesReply, api(options).nodes.$(node).ceph.osd.$(osdId).metadata.$get()),
+  cephPools: (node: string, options?: CallOptions) =>
     read(
       CephPoolsReply,
-      callPools(api(o), node, (pools) => pools.$get()),
+      callPools(api(options), node, (pools) => pools.$get()),
     ),
   /** The names of the flags that are set. */
-  cephFlags: (o?: CallOptions) => read(CephFlagsReply, api(o).cluster.ceph.flags.$get()),
+  cephFlags: (options?: CallOptions) => read(CephFlagsReply, api(options).cluster.ceph.flags.$get()),
   /** Ceph's own verdict on one daemon. It also calls an OSD that does not exist safe to stop. */
-  cephSafety: (node: string, question: SafetyQuestion, o?: CallOptions) =>
-    read(CephSafetyReply, api(o).nodes.$(node).ceph['cmd-safety'].$get(question)),
+  cephSafety: (node: string, question: SafetyQuestion, options?: CallOptions) =>
+    read(CephSafetyReply, api(options).nodes.$(node).ceph['cmd-safety'].$get(question)),
 })
 
 export const cephWrites = ({ api }: Client) => ({
   /** A second call keeps the sizes and overwrites the networks, also those of a running cluster. */
-  initCeph: (node: string, params: Params, o?: CallOptions) => send(api(o).nodes.$(node).ceph.init.$post(params)),
+  initCeph: (node: string, params: Params, options?: CallOptions) =>
+    send(api(options).nodes.$(node).ceph.init.$post(params)),
   /** The first monitor also starts a manager. Its task must end before the next starts, or there will be two clusters. */
-  createCephMonitor: (node: string, params: Params, o?: CallOptions) =>
-    startTask(api(o).nodes.$(node).ceph.mon.$(node).$post(params)),
-  createCephManager: (node: string, o?: CallOptions) => startTask(api(o).nodes.$(node).ceph.mgr.$(node).$post()),
+  createCephMonitor: (node: string, params: Params, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).ceph.mon.$(node).$post(params)),
+  createCephManager: (node: string, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).ceph.mgr.$(node).$post()),
   /** The task ends OK for a pool that exists, and can fail and leave the pool behind. */
-  createCephPool: (node: string, params: Params, o?: CallOptions) =>
-    startTask(callPools(api(o), node, (pools) => pools.$post(params))),
-  setCephFlag: (flag: string, value: boolean, o?: CallOptions) =>
-    send(api(o).cluster.ceph.flags.$(flag).$put({ value })),
-  markOsdOut: (node: string, osdId: number, o?: CallOptions) =>
-    send(api(o).nodes.$(node).ceph.osd.$(osdId).out.$post()),
-  markOsdIn: (node: string, osdId: number, o?: CallOptions) => send(api(o).nodes.$(node).ceph.osd.$(osdId).in.$post()),
+  createCephPool: (node: string, params: Params, options?: CallOptions) =>
+    startTask(callPools(api(options), node, (pools) => pools.$post(params))),
+  setCephFlag: (flag: string, value: boolean, options?: CallOptions) =>
+    send(api(options).cluster.ceph.flags.$(flag).$put({ value })),
+  markOsdOut: (node: string, osdId: number, options?: CallOptions) =>
+    send(api(options).nodes.$(node).ceph.osd.$(osdId).out.$post()),
+  markOsdIn: (node: string, osdId: number, options?: CallOptions) =>
+    send(api(options).nodes.$(node).ceph.osd.$(osdId).in.$post()),
   /** `service` is a daemon of that node, such as `osd.2` or `mon.pve1`. */
-  startCephService: (node: string, service: string, o?: CallOptions) =>
-    startTask(api(o).nodes.$(node).ceph.start.$post({ service })),
-  stopCephService: (node: string, service: string, o?: CallOptions) =>
-    startTask(api(o).nodes.$(node).ceph.stop.$post({ service })),
+  startCephService: (node: string, service: string, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).ceph.start.$post({ service })),
+  stopCephService: (node: string, service: string, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).ceph.stop.$post({ service })),
 })
 
 export const cephRootWrites = ({ api }: Client) => ({
   /** The task ends some seconds before the OSD is up. */
-  createOsd: (node: string, params: Params, o?: CallOptions) => startTask(api(o).nodes.$(node).ceph.osd.$post(params)),
+  createOsd: (node: string, params: Params, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).ceph.osd.$post(params)),
   /** Proxmox requires it to be out and down, but does not look for other copies. The task ends OK even if the disk was not wiped. */
-  destroyOsd: (node: string, osdId: number, o?: CallOptions) =>
-    startTask(api(o).nodes.$(node).ceph.osd.$(osdId).$delete({ cleanup: true })),
-  wipeDisk: (node: string, devpath: string, o?: CallOptions) =>
-    startTask(api(o).nodes.$(node).disks.wipedisk.$put({ disk: devpath })),
+  destroyOsd: (node: string, osdId: number, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).ceph.osd.$(osdId).$delete({ cleanup: true })),
+  wipeDisk: (node: string, devpath: string, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).disks.wipedisk.$put({ disk: devpath })),
 })
 
 type Reader = Pick<Client, 'api' | 'read'>
 
 /** Proxmox passes the call for the metadata on to no other node, so it fails on an endpoint that only runs guests. */
-async function readOsdNodes({ api, read }: Reader, o?: CallOptions): Promise<Map<number, string>> {
+async function readOsdNodes({ api, read }: Reader, options?: CallOptions): Promise<Map<number, string>> {
   try {
-    return await read(CephOsdNodesReply, api(o).cluster.ceph.metadata.$get())
+    return await read(CephOsdNodesReply, api(options).cluster.ceph.metadata.$get())
   } catch (error) {
     const lacksCeph = error instanceof PveError && error.text.includes('binary not installed')
     if (!lacksCeph) throw error
-    return findOsdNodesByDisks({ api, read }, o)
+    return findOsdNodesByDisks({ api, read }, options)
   }
 }
 
 /** It leaves out the OSDs of dead disks and offline nodes, and an id that is on disks of two nodes. */
-async function findOsdNodesByDisks({ api, read }: Reader, o?: CallOptions): Promise<Map<number, string>> {
-  const versions = await read(CephVersionsReply, api(o).cluster.ceph.metadata.$get({ scope: 'versions' }))
+async function findOsdNodesByDisks({ api, read }: Reader, options?: CallOptions): Promise<Map<number, string>> {
+  const versions = await read(CephVersionsReply, api(options).cluster.ceph.metadata.$get({ scope: 'versions' }))
   const lists = await requestEach(Object.keys(versions), async (node) => {
-    const call = api(o).nodes.$(node).disks.list.$get({ 'include-partitions': true, skipsmart: true })
+    const call = api(options).nodes.$(node).disks.list.$get({ 'include-partitions': true, skipsmart: true })
     const disks = await read(DisksReply, call).catch(() => [])
     return disks.flatMap(({ osdIds }) => osdIds.map((id) => ({ id, node })))
   })

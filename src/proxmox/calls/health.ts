@@ -13,27 +13,30 @@ import {
 
 export const healthReads = ({ api, read }: Client) => ({
   /** Proxmox asks each disk, which takes seconds. */
-  diskHealth: (node: string, o?: CallOptions) => read(DiskHealthReply, api(o).nodes.$(node).disks.list.$get()),
-  zfsPools: (node: string, o?: CallOptions) => read(ZfsPoolsReply, api(o).nodes.$(node).disks.zfs.$get()),
-  zfsDetails: (node: string, pool: string, o?: CallOptions) =>
-    read(ZfsDetailsReply, api(o).nodes.$(node).disks.zfs.$(pool).$get()),
-  thinPools: (node: string, o?: CallOptions) => read(ThinPoolsReply, api(o).nodes.$(node).disks.lvmthin.$get()),
-  certificateDates: (node: string, o?: CallOptions) =>
-    read(CertificatesReply, api(o).nodes.$(node).certificates.info.$get()),
-  usesAcme: (node: string, o?: CallOptions) => read(UsesAcmeReply, api(o).nodes.$(node).config.$get()),
-  aptSources: (node: string, o?: CallOptions) => read(AptSourcesReply, api(o).nodes.$(node).apt.repositories.$get()),
+  diskHealth: (node: string, options?: CallOptions) =>
+    read(DiskHealthReply, api(options).nodes.$(node).disks.list.$get()),
+  zfsPools: (node: string, options?: CallOptions) => read(ZfsPoolsReply, api(options).nodes.$(node).disks.zfs.$get()),
+  zfsDetails: (node: string, pool: string, options?: CallOptions) =>
+    read(ZfsDetailsReply, api(options).nodes.$(node).disks.zfs.$(pool).$get()),
+  thinPools: (node: string, options?: CallOptions) =>
+    read(ThinPoolsReply, api(options).nodes.$(node).disks.lvmthin.$get()),
+  certificateDates: (node: string, options?: CallOptions) =>
+    read(CertificatesReply, api(options).nodes.$(node).certificates.info.$get()),
+  usesAcme: (node: string, options?: CallOptions) => read(UsesAcmeReply, api(options).nodes.$(node).config.$get()),
+  aptSources: (node: string, options?: CallOptions) =>
+    read(AptSourcesReply, api(options).nodes.$(node).apt.repositories.$get()),
   /** The last and the next run of each replication job whose guest is on this node. */
-  replicationRuns: (node: string, o?: CallOptions) =>
-    read(ReplicationRunsReply, api(o).nodes.$(node).replication.$get()),
+  replicationRuns: (node: string, options?: CallOptions) =>
+    read(ReplicationRunsReply, api(options).nodes.$(node).replication.$get()),
 })
 
 export const healthWrites = ({ api }: Client) => ({
   /** Without `force`, Proxmox renews only in the last 30 days. */
-  renewCertificate: (node: string, o?: CallOptions) =>
-    startTask(api(o).nodes.$(node).certificates.acme.certificate.$put({ force: true })),
-  enableReplication: (id: string, o?: CallOptions) =>
-    send(api(o).cluster.replication.$(id).$put({ delete: 'disable' })),
+  renewCertificate: (node: string, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).certificates.acme.certificate.$put({ force: true })),
+  enableReplication: (id: string, options?: CallOptions) =>
+    send(api(options).cluster.replication.$(id).$put({ delete: 'disable' })),
   /** This starts no task: the scheduler of the node runs the job within a minute. */
-  scheduleReplication: (node: string, id: string, o?: CallOptions) =>
-    send(api(o).nodes.$(node).replication.$(id).schedule_now.$post()),
+  scheduleReplication: (node: string, id: string, options?: CallOptions) =>
+    send(api(options).nodes.$(node).replication.$(id).schedule_now.$post()),
 })

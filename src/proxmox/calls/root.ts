@@ -17,15 +17,16 @@ export interface JoinRequest {
 /** The calls that Proxmox allows only to root@pam with its password. */
 export const rootWrites = ({ api, openSocket }: Client) => ({
   openTerminal: (node: string, program: TerminalProgram) => openTerminal({ api, openSocket }, node, program),
-  createCluster: (params: Params, o?: CallOptions) => startTask(api(o).cluster.config.$post(params)),
-  joinCluster: ({ hostname, fingerprint, password, links }: JoinRequest, o?: CallOptions) => {
+  createCluster: (params: Params, options?: CallOptions) => startTask(api(options).cluster.config.$post(params)),
+  joinCluster: ({ hostname, fingerprint, password, links }: JoinRequest, options?: CallOptions) => {
     const params = { hostname, fingerprint, password: password.reveal(), ...links }
-    return startTask(api(o).cluster.config.join.$post(params))
+    return startTask(api(options).cluster.config.join.$post(params))
   },
-  removeNode: (node: string, o?: CallOptions) => send(api(o).cluster.config.nodes.$(node).$delete()),
+  removeNode: (node: string, options?: CallOptions) => send(api(options).cluster.config.nodes.$(node).$delete()),
   /** A restart of `pveproxy` also creates the certificate of its node if it is missing (`pvecm updatecerts`). */
-  restartService: (node: string, service: 'pveproxy', o?: CallOptions) =>
-    startTask(api(o).nodes.$(node).services.$(service).restart.$post()),
+  restartService: (node: string, service: 'pveproxy', options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).services.$(service).restart.$post()),
   /** Without cleaning up the target. As root, so that the token needs no privilege for replication. */
-  deleteReplication: (id: string, o?: CallOptions) => send(api(o).cluster.replication.$(id).$delete({ force: true })),
+  deleteReplication: (id: string, options?: CallOptions) =>
+    send(api(options).cluster.replication.$(id).$delete({ force: true })),
 })

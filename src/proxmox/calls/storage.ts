@@ -18,11 +18,11 @@ import {
 const storageAt = (api: Api, node: string, storage: string) => api.nodes.$(node).storage.$(storage)
 
 export const storageReads = ({ api, read }: Client) => ({
-  storageConfig: (o?: CallOptions) => read(StorageConfigReply, api(o).storage.$get()),
-  storageContents: (node: string, storage: string, content?: string, o?: CallOptions) =>
-    read(VolumesReply, storageAt(api(o), node, storage).content.$get({ content })),
-  async storageState(node: string, storage: string, o?: CallOptions): Promise<StorageState> {
-    const at = storageAt(api(o), node, storage)
+  storageConfig: (options?: CallOptions) => read(StorageConfigReply, api(options).storage.$get()),
+  storageContents: (node: string, storage: string, content?: string, options?: CallOptions) =>
+    read(VolumesReply, storageAt(api(options), node, storage).content.$get({ content })),
+  async storageState(node: string, storage: string, options?: CallOptions): Promise<StorageState> {
+    const at = storageAt(api(options), node, storage)
     try {
       const state = await read(StorageActiveReply, at.status.$get())
       if (state.active) return state
@@ -35,34 +35,36 @@ export const storageReads = ({ api, read }: Client) => ({
     }
   },
   /** Its usage during the last month, oldest first. */
-  storageHistory: (node: string, storage: string, o?: CallOptions) =>
-    read(StorageHistoryReply, storageAt(api(o), node, storage).rrddata.$get({ timeframe: 'month' })),
-  volumeGroups: (node: string, o?: CallOptions) => read(VolumeGroupsReply, api(o).nodes.$(node).disks.lvm.$get()),
-  zfsPool: (node: string, pool: string, o?: CallOptions) =>
-    read(ZfsPoolReply, api(o).nodes.$(node).disks.zfs.$(pool).$get()),
-  urlFacts: (node: string, url: string, o?: CallOptions) =>
-    read(UrlFactsReply, api(o).nodes.$(node)['query-url-metadata'].$get({ url })),
-  appliances: (node: string, o?: CallOptions) => read(AppliancesReply, api(o).nodes.$(node).aplinfo.$get()),
+  storageHistory: (node: string, storage: string, options?: CallOptions) =>
+    read(StorageHistoryReply, storageAt(api(options), node, storage).rrddata.$get({ timeframe: 'month' })),
+  volumeGroups: (node: string, options?: CallOptions) =>
+    read(VolumeGroupsReply, api(options).nodes.$(node).disks.lvm.$get()),
+  zfsPool: (node: string, pool: string, options?: CallOptions) =>
+    read(ZfsPoolReply, api(options).nodes.$(node).disks.zfs.$(pool).$get()),
+  urlFacts: (node: string, url: string, options?: CallOptions) =>
+    read(UrlFactsReply, api(options).nodes.$(node)['query-url-metadata'].$get({ url })),
+  appliances: (node: string, options?: CallOptions) => read(AppliancesReply, api(options).nodes.$(node).aplinfo.$get()),
 })
 
 /** Changes of storage.cfg start no task. */
 export const storageWrites = ({ api, read }: Client) => ({
   /** Names of exports, targets, volume groups or pools. It changes nothing, but requires the right to add storages. */
-  scanStorage: (node: string, what: Scan, params?: Params, o?: CallOptions) =>
-    read(scanReply(what), api(o).nodes.$(node).scan[what].$get(params)),
-  createStorage: (params: Params, o?: CallOptions) => send(api(o).storage.$post(params)),
-  updateStorage: (storage: string, params: Params, o?: CallOptions) => send(api(o).storage.$(storage).$put(params)),
-  deleteStorage: (storage: string, o?: CallOptions) => send(api(o).storage.$(storage).$delete()),
-  unprotectVolume: (node: string, storage: string, volid: string, o?: CallOptions) =>
-    send(storageAt(api(o), node, storage).content.$(volid).$put({ protected: false })),
-  deleteVolume: (node: string, volid: string, o?: CallOptions) =>
+  scanStorage: (node: string, what: Scan, params?: Params, options?: CallOptions) =>
+    read(scanReply(what), api(options).nodes.$(node).scan[what].$get(params)),
+  createStorage: (params: Params, options?: CallOptions) => send(api(options).storage.$post(params)),
+  updateStorage: (storage: string, params: Params, options?: CallOptions) =>
+    send(api(options).storage.$(storage).$put(params)),
+  deleteStorage: (storage: string, options?: CallOptions) => send(api(options).storage.$(storage).$delete()),
+  unprotectVolume: (node: string, storage: string, volid: string, options?: CallOptions) =>
+    send(storageAt(api(options), node, storage).content.$(volid).$put({ protected: false })),
+  deleteVolume: (node: string, volid: string, options?: CallOptions) =>
     startTask(
-      storageAt(api(o), node, volid.split(':')[0] ?? '')
+      storageAt(api(options), node, volid.split(':')[0] ?? '')
         .content.$(volid)
         .$delete(),
     ),
-  downloadUrl: (node: string, storage: string, params: Params, o?: CallOptions) =>
-    startTask(storageAt(api(o), node, storage)['download-url'].$post(params)),
-  downloadAppliance: (node: string, storage: string, template: string, o?: CallOptions) =>
-    startTask(api(o).nodes.$(node).aplinfo.$post({ storage, template })),
+  downloadUrl: (node: string, storage: string, params: Params, options?: CallOptions) =>
+    startTask(storageAt(api(options), node, storage)['download-url'].$post(params)),
+  downloadAppliance: (node: string, storage: string, template: string, options?: CallOptions) =>
+    startTask(api(options).nodes.$(node).aplinfo.$post({ storage, template })),
 })

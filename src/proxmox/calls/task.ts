@@ -4,24 +4,24 @@ import { TaskLogReply, TaskReply, TasksReply } from '../replies/task.ts'
 import { parseUpid } from '../tasks/upid.ts'
 
 export const taskReads = ({ api, read }: Client) => ({
-  tasks: (node: string, filter?: TaskFilter & { until?: number; errors?: boolean }, o?: CallOptions) =>
+  tasks: (node: string, filter?: TaskFilter & { until?: number; errors?: boolean }, options?: CallOptions) =>
     read(
       TasksReply,
-      api(o)
+      api(options)
         .nodes.$(node)
         .tasks.$get({ ...filter }),
     ),
   /** The last tasks of the whole cluster, about 25 per node. */
-  clusterTasks: (o?: CallOptions) => read(TasksReply, api(o).cluster.tasks.$get()),
-  task: (upid: Upid, o?: CallOptions) => read(TaskReply, taskAt({ api }, upid, o).status.$get()),
+  clusterTasks: (options?: CallOptions) => read(TasksReply, api(options).cluster.tasks.$get()),
+  task: (upid: Upid, options?: CallOptions) => read(TaskReply, taskAt({ api }, upid, options).status.$get()),
   /** `start` counts from 0; `limit` 0 = all. */
-  taskLog: (upid: Upid, page: { start: number; limit: number }, o?: CallOptions) =>
-    read(TaskLogReply, taskAt({ api }, upid, o).log.$get(page), ({ data, total }) => ({ lines: data, total })),
+  taskLog: (upid: Upid, page: { start: number; limit: number }, options?: CallOptions) =>
+    read(TaskLogReply, taskAt({ api }, upid, options).log.$get(page), ({ data, total }) => ({ lines: data, total })),
 })
 
 export const taskWrites = ({ api }: Client) => ({
-  stopTask: (upid: Upid, o?: CallOptions) => send(taskAt({ api }, upid, o).$delete()),
+  stopTask: (upid: Upid, options?: CallOptions) => send(taskAt({ api }, upid, options).$delete()),
 })
 
-const taskAt = ({ api }: Pick<Client, 'api'>, upid: Upid, o: CallOptions | undefined) =>
-  api(o).nodes.$(parseUpid(upid).node).tasks.$(upid)
+const taskAt = ({ api }: Pick<Client, 'api'>, upid: Upid, options: CallOptions | undefined) =>
+  api(options).nodes.$(parseUpid(upid).node).tasks.$(upid)

@@ -37,7 +37,7 @@ const ClusterRow = z.object({ name: z.string(), quorate: Flag, nodes: Num.defaul
 export const ClusterStatusReply: z.ZodType<ClusterStatus> = listsOf({
   members: rowsOf(['node'], MemberRow),
   clusters: rowsOf(['cluster'], ClusterRow),
-}).transform(({ members, clusters: [cluster] }) => ({ members, ...(cluster ? { cluster } : {}) }))
+}).transform(({ members, clusters: [cluster] }) => present({ members, cluster }))
 
 /** `GET /cluster/config/nodes`: the votes of all configured nodes, online or not. */
 export interface Votes {

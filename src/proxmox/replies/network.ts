@@ -14,7 +14,7 @@ const HostInterface = z
     gateway: z.string().optional(),
     bridge_ports: ListText,
     bridge_vlan_aware: Flag,
-    /** Of a bond. */
+    /** The interfaces that a bond joins. */
     slaves: ListText,
     bond_mode: z.string().optional(),
     'vlan-id': Num.optional(),
@@ -58,12 +58,14 @@ export const AddressesReply: z.ZodType<NetworkAddress[]> = z
       cidr6: z.string().optional(),
     }),
   )
-  .transform((rows) =>
-    rows.flatMap(({ iface, address, cidr, address6, cidr6 }) => [
-      ...(address ? [present({ iface, address, cidr })] : []),
-      ...(address6 ? [present({ iface, address: address6, cidr: cidr6 })] : []),
-    ]),
-  )
+  .transform((rows) => {
+    const addresses: NetworkAddress[] = []
+    for (const { iface, address, cidr, address6, cidr6 } of rows) {
+      if (address) addresses.push(present({ iface, address, cidr }))
+      if (address6) addresses.push(present({ iface, address: address6, cidr: cidr6 }))
+    }
+    return addresses
+  })
 
 export const BridgesReply: z.ZodType<string[]> = z
   .array(z.object({ iface: z.string() }))

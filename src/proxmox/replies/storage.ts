@@ -30,7 +30,10 @@ export const StorageConfigReply: z.ZodType<StorageConfig[]> = z.array(
     .catchall(z.unknown())
     .transform(({ storage, type, content, shared, nodes, disable, digest, ...others }) =>
       present({
-        ...{ storage, type, shared, digest },
+        storage,
+        type,
+        shared,
+        digest,
         content: content.toSorted(),
         nodes: nodes.length > 0 ? nodes : undefined,
         disabled: disable,

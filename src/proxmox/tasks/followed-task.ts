@@ -5,7 +5,7 @@ import { type ParsedUpid, parseUpid } from './upid.ts'
 /** The last known state of a task. */
 export interface TaskState {
   upid: Upid
-  /** False without `exit`: the node no longer has the task. */
+  /** A task that does not run and has no `exit` has vanished from its node. */
   running: boolean
   /** `OK`, `WARNINGS: n`, or the error. */
   exit?: string
@@ -67,12 +67,15 @@ export class FollowedTask {
   update(task: Task): void {
     const { unknownSince: _, ...known } = this.#state
     this.isUnlisted = false
+
+    // A task that has ended stays so, because a list may be older than its own status.
     if (task.exit === undefined) {
-      this.#state = known // Once a task has ended it stays so: a list may be older than its own status.
+      this.#state = known
       return
     }
-    const end = task.endtime === undefined ? {} : { endtime: task.endtime }
-    this.#state = { ...known, running: false, exit: task.exit, ...end }
+
+    this.#state = { ...known, running: false, exit: task.exit }
+    if (task.endtime !== undefined) this.#state.endtime = task.endtime
   }
 
   /** The node no longer has the task. */
@@ -95,13 +98,18 @@ export class FollowedTask {
   addLog(page: TaskLog, start: number, wasRunning: boolean): void {
     const end = start + page.lines.length
     const isWhole = page.total <= end
-    const before = start === this.#tailEnd - 1 ? this.#state.logTail.slice(0, -1) : []
-    const logTail = [...before, ...page.lines].slice(-tailLines)
-    const percent = percentOf(this.parsed.type, page.lines)
+
+    // A page that continues the tail begins with its last line again.
+    const earlierLines = start === this.#tailEnd - 1 ? this.#state.logTail.slice(0, -1) : []
+    const logTail = [...earlierLines, ...page.lines].slice(-tailLines)
     this.#tailEnd = end
+    this.#state = { ...this.#state, logTail, logTotal: page.total }
+
+    const percent = percentOf(this.parsed.type, page.lines)
+    if (percent !== undefined) this.#state.percent = percent
+
     // Of a log that is much longer than a page, only the end is read.
     this.#nextLine = isWhole ? Math.max(0, page.total - 1) : Math.max(end, page.total - tailLines)
-    this.#state = { ...this.#state, logTail, logTotal: page.total, ...(percent === undefined ? {} : { percent }) }
     this.hasLastLine = isWhole && (logTail.at(-1)?.startsWith('TASK ') ?? false)
     if (isWhole && !wasRunning) this.#readAfterEnd = true
   }

@@ -24,15 +24,17 @@ export const isUpid = (text: string): boolean => upidPattern.test(text)
 export function parseUpid(upid: string): ParsedUpid {
   const parts = upidPattern.exec(upid)
   if (!parts) throw new TypeError(`not a UPID: ${JSON.stringify(upid.slice(0, 200))}`)
-  const [, node, pid, pstart, starttime, type, id, user, tokenid] = parts as unknown as [string, ...string[]]
-  return {
-    node: node as string,
-    pid: Number.parseInt(pid as string, 16),
-    pstart: Number.parseInt(pstart as string, 16),
-    starttime: Number.parseInt(starttime as string, 16),
-    type: type as string,
-    id: id as string,
-    user: user as string,
-    ...(tokenid === undefined ? {} : { tokenid }),
+
+  const [, node = '', pid = '', pstart = '', starttime = '', type = '', id = '', user = '', tokenid] = parts
+  const parsed: ParsedUpid = {
+    node,
+    pid: Number.parseInt(pid, 16),
+    pstart: Number.parseInt(pstart, 16),
+    starttime: Number.parseInt(starttime, 16),
+    type,
+    id,
+    user,
   }
+  if (tokenid !== undefined) parsed.tokenid = tokenid
+  return parsed
 }
