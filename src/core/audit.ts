@@ -173,12 +173,12 @@ export async function readTrail(
 /** Whether an entry is about this job, and about somebody who requested or approved it. */
 export function matchesEntry({ who, approvals = [], job }: AuditRecord, filter: EntryFilter): boolean {
   if (filter.job !== undefined && !isJobId(job ?? '', filter.job)) return false
-  const name = filter.who?.trim().toLowerCase()
-  const people = [...(who ? [who] : []), ...approvals]
-  return (
-    name === undefined ||
-    people.some(({ identity, person }) => [identity, person].some((one) => one?.toLowerCase() === name))
-  )
+  if (filter.who === undefined) return true
+
+  const wantedName = filter.who.trim().toLowerCase()
+  const people = who ? [who, ...approvals] : approvals
+  const names = people.flatMap(({ identity, person }) => [identity, person])
+  return names.some((name) => name?.toLowerCase() === wantedName)
 }
 
 const mostFaults = 20

@@ -100,7 +100,7 @@ export interface ActPlan {
   risk?: Risk
   /** A class of approvals that this plan needs although its command does not always. */
   approval?: 'access' | undefined
-  /** Of one that waits: what it was computed from. */
+  /** What the plan was computed from, if it waits for people. See `RunPlan`. */
   state?: unknown
   /**
    * Makes the change and returns the card; its state is `ok` unless given. If the bot is killed meanwhile, this is called
@@ -149,12 +149,12 @@ export interface PlanContext<A, E extends CommandWords> {
   path: string
   /** The command's own words in the asker's language. */
   say: (key: keyof E['words'] & string, values?: Values) => string
-  /** Jobs, help, people and what the subjects offer. */
+  /** Jobs, people, and what Quorum keeps about the cluster. */
   services: Services
   signal: AbortSignal
 }
 
-/** Added to by core's own parts; see `services.ts`. */
+/** src/app/services.ts lists them. */
 export type Services = import('./services.ts').Services
 
 export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandWords = CommandWords> {
@@ -168,7 +168,7 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
    * command then always needs a confirmation, and as many approvals as are configured for the class (one by default).
    */
   approval?: 'drill' | 'access'
-  /** False: the command asks nothing of a cluster. */
+  /** A command that asks nothing of a cluster, such as `help`, says `cluster: false`. */
   cluster?: false
   /**
    * It is about the whole installation, such as the on-call rotation. A role that is limited to clusters, channels or pools
@@ -181,11 +181,11 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
    * such a role does not reach it.
    */
   pools?: 'shown' | readonly (keyof z.output<S> & string)[]
-  /** What its plan asks of the reading token. What its jobs ask of the acting one, their workers say. */
+  /** The Proxmox privileges that its plan needs on the read token. Workers declare those of the acting token. */
   needs?: readonly Need[]
   /** Its plan is made from a file that only the bot's machine may have, so a worker does not make it again. */
   isPlannedOnce?: true
-  /** Who its plan hands jobs to, where no example of a running cluster can show it. */
+  /** The workers that run its jobs. They are needed here only where no example can show them. */
   workers?: readonly Pick<Worker, 'needs'>[]
   args: S
   /** Arguments that may be given without their name, in order; at most three. */
@@ -221,8 +221,8 @@ export function approvalClasses(
   { risk, approval }: Pick<Command, 'risk' | 'approval'>,
   plan?: Pick<RunPlan, 'risk' | 'approval'>,
 ): ApprovalClass[] {
-  const byRisk = [risk, plan?.risk].filter((one) => one === 'endangers' || one === 'destroys')
-  const declared = [approval, plan?.approval].filter((one) => one !== undefined)
+  const byRisk = [risk, plan?.risk].filter((level) => level === 'endangers' || level === 'destroys')
+  const declared = [approval, plan?.approval].filter((approvalClass) => approvalClass !== undefined)
   return [...new Set([...byRisk, ...declared])]
 }
 

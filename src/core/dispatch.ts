@@ -1,16 +1,13 @@
 import { commandClicks } from './cards/command-buttons.ts'
 import { withHintButtons } from './cards/hint-buttons.ts'
 import { shortTitle } from './cards/order-card.ts'
-import type { Card } from './cards/outbox.ts'
-import { CardStage } from './cards/outbox.ts'
+import { type Card, CardStage } from './cards/outbox.ts'
 import { Refused, Unavailable } from './errors.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from './events.ts'
 import { dateButtons } from './guests/guest-identity.ts'
 import { jobClicks } from './job.ts'
-import type { Locale } from './language.ts'
-import { fill } from './language.ts'
-import type { ActionId, Target } from './message.ts'
-import { type Action, offerCode } from './message.ts'
+import { fill, type Locale } from './language.ts'
+import { type Action, type ActionId, offerCode, type Target } from './message.ts'
 import { originalCard } from './orders/approvals.ts'
 import { decide } from './orders/decisions.ts'
 import { executeOrder } from './orders/execute.ts'
@@ -48,29 +45,30 @@ export class Dispatch {
   }
 
   /** Takes a typed line. A line that is delivered twice is done once. */
-  async say(said: TypedLine): Promise<void> {
+  async say(typed: TypedLine): Promise<void> {
     const services = this.#services
-    const locale = await localeOfLine(said, services)
-    const { identity, target, thread, text: line } = said
-    const card = cardOf(said, services)
+    const locale = await localeOfLine(typed, services)
+    const { identity, target, thread, text: line } = typed
+    const card = cardOf(typed, services)
     const attempt = { identity, target, thread, card, line, locale }
-    try {
-      const answered = await findAnsweredButton(said, services)
-      if (answered) return await this.#clickFor(said, answered, attempt)
 
-      rememberCard(said, card, services)
-      const order = await readOrder(said, locale, services)
-      if (tryReadLine(line, services.catalogue)?.isGroupAlone) await answerGroup(order, said, services)
+    try {
+      const answered = await findAnsweredButton(typed, services)
+      if (answered) return await this.#clickFor(typed, answered, attempt)
+
+      rememberCard(typed, card, services)
+      const order = await readOrder(typed, locale, services)
+      if (tryReadLine(line, services.catalogue)?.isGroupAlone) await answerGroup(order, typed, services)
       else await executeOrder(order, services)
     } catch (thrown) {
-      if (mayBeSentence(thrown)) await this.#resolve(said, thrown, attempt)
+      if (mayBeSentence(thrown)) await this.#resolve(typed, thrown, attempt)
       else await this.#answerError(thrown, attempt)
     }
   }
 
   /** Takes a typed "yes" or "no" as a click. */
-  async #clickFor(said: TypedLine, { card, button }: { card: Card; button: Action }, attempt: Attempt): Promise<void> {
-    const clicked: Click = { ...said, card: card.key, action: button.id }
+  async #clickFor(typed: TypedLine, { card, button }: { card: Card; button: Action }, attempt: Attempt): Promise<void> {
+    const clicked: Click = { ...typed, card: card.key, action: button.id }
     if (button.plan !== undefined) clicked.plan = button.plan
 
     const click = await this.#findClick(clicked, attempt.locale)
@@ -79,31 +77,32 @@ export class Dispatch {
     await click.take()
 
     // The command of an offer has answered with its own card, but a decision only changes the question's card.
-    if (button.line !== undefined) return rememberCard(said, attempt.card, this.#services)
+    if (button.line !== undefined) return rememberCard(typed, attempt.card, this.#services)
     const { confirmed, cancelled } = resolverTexts[attempt.locale.language]
     const title = fill(button.id === 'confirm' ? confirmed : cancelled, { title: card.message.title })
-    await this.#answer(attempt, { message: { title, state: 'info' }, onlyTo: said.identity })
+    await this.#answer(attempt, { message: { title, state: 'info' }, onlyTo: typed.identity })
   }
 
   /** Answers a line that is no exact command. */
-  async #resolve(said: TypedLine, refusal: Refused, typed: Attempt): Promise<void> {
+  async #resolve(typed: TypedLine, refusal: Refused, first: Attempt): Promise<void> {
     const services = this.#services
     // A Spanish sentence may begin with an English command: `status de web`.
-    const isSpanish = detectLanguage(said.text, services.catalogue) === 'es'
-    const attempt: Attempt = isSpanish ? { ...typed, locale: { ...typed.locale, language: 'es' } } : typed
+    const isSpanish = detectLanguage(typed.text, services.catalogue) === 'es'
+    const attempt: Attempt = isSpanish ? { ...first, locale: { ...first.locale, language: 'es' } } : first
 
-    const resolution = await resolveLine(said, attempt.locale, refusal, services).catch(
-      (error): Resolution => ({ kind: 'failed', line: said.text, error }),
+    const resolution = await resolveLine(typed, attempt.locale, refusal, services).catch(
+      (error): Resolution => ({ kind: 'failed', line: typed.text, error }),
     )
     if (resolution.kind === 'unresolved') return this.#answerError(refusal, attempt, resolution)
     if (resolution.kind === 'failed') return this.#answerError(resolution.error, { ...attempt, line: resolution.line })
     if (resolution.kind === 'answered') return
 
+    // The resolver offers commands, and the person chooses one with a button.
     const { message, cluster } = resolution
     await this.#auditRefusal(attempt, undefined, offerCode)
     const seenAtSeconds =
       cluster === undefined ? undefined : await dateButtons(message, () => services.clusters.get(cluster))
-    await this.#answer(attempt, { message, cluster, seenAtSeconds, onlyTo: said.identity })
+    await this.#answer(attempt, { message, cluster, seenAtSeconds, onlyTo: typed.identity })
   }
 
   /** Takes a click on a card. Of several clicks the first counts; the others get a card that says who was faster. */
@@ -112,21 +111,28 @@ export class Dispatch {
     const { identity, target, card: thread, action } = clicked
     const card = `r-${this.#services.hash(clicked.event)}`
     const attempt: Attempt = { identity, target, thread, card, line: action, action, locale }
+
     try {
       const click = await this.#findClick(clicked, locale)
       const answerKey = cardOf(clicked, this.#services)
+
       // The button of an offer is removed by its click, which may be delivered again.
       if (!click && (await this.#services.outbox.find(answerKey))) return
       if (!click) throw await this.#tooLate(originalCard(clicked.card), locale)
+
       if (action.startsWith('run.')) rememberCard(clicked, answerKey, this.#services)
       attempt.line = click.line
+
       const about = { card, who: identity, target, line: click.line, action }
       if (click.isRepeatable) await click.take()
       else await this.#services.once(about, click.take)
     } catch (thrown) {
       // The command of a button may have a card already, which says that the cluster is being read.
-      const begun = await this.#services.outbox.find(cardOf(clicked, this.#services))
-      await this.#answerError(thrown, begun ? { ...attempt, card: begun.key, thread: begun.thread } : attempt)
+      const progressCard = await this.#services.outbox.find(cardOf(clicked, this.#services))
+      await this.#answerError(
+        thrown,
+        progressCard ? { ...attempt, card: progressCard.key, thread: progressCard.thread } : attempt,
+      )
     }
   }
 
@@ -142,6 +148,7 @@ export class Dispatch {
         take: () => decide(onOriginal, pending, locale.language, services),
       }
     }
+
     for (const find of [...services.cardClicks, offerClicks, commandClicks]) {
       const click = await find(clicked, locale, services)
       if (click) return click
@@ -167,13 +174,15 @@ export class Dispatch {
     const error = this.#expectedError(thrown, attempt)
     // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
     if (error.code === 'redis-gone' || error.code === 'audit-gone') throw error
+
     const read = tryReadLine(line, catalogue)
     const path = read?.entry.path
     await this.#auditRefusal(attempt, path, error.code)
+
     const words = allWords[locale.language]
-    const button = line === action ? (words.actions as Record<string, string>)[action] : undefined
+    const buttonLabel = line === action ? (words.actions as Record<string, string>)[action] : undefined
     const own = path === undefined ? undefined : catalogue.commandAt(path).text[locale.language].refusals
-    const title = button ?? redact(shortTitle(line))
+    const title = buttonLabel ?? redact(shortTitle(line))
     const context = { title, command: path ?? '', line: shortTitle(line), identity }
     const message = refusalMessage(words, own, error, context)
     if (error.code === 'internal') message.state = 'failed'
@@ -199,6 +208,7 @@ export class Dispatch {
   /** An error that has a text for people. Any other is a bug: it is logged, and the card has the id to find it in the log. */
   #expectedError(thrown: unknown, { card, line }: Attempt): Refused | Unavailable {
     if (thrown instanceof Refused || thrown instanceof Unavailable) return thrown
+
     const explained = this.#services.explain(thrown)
     if (explained) return explained
     return new Refused('internal', { incident: this.#services.report(thrown, { card, title: shortTitle(line) }) })

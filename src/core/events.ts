@@ -51,7 +51,7 @@ export interface CardClick {
   take(): Promise<void>
 }
 
-/** Finds what a click on a subject's own card does; undefined: the card is not one of this subject's. */
+/** Finds what a click does, if the card belongs to the feature that provides this function. */
 export type CardClicks = (clicked: Click, asker: Locale, services: DispatchServices) => Promise<CardClick | undefined>
 
 /** What `Dispatch` needs: the services of commands, and the stores for cards, jobs and decisions. */
@@ -60,12 +60,12 @@ export interface DispatchServices extends Services {
   channels: {
     clusterOf(target: Target): string | undefined
     languageOf(target: Target): Language | undefined
-    /** The channels that take commands; undefined: all. */
+    /** The channels that take commands, if the configuration limits them. */
     taken(): readonly Target[] | undefined
     /** The channels for messages about this cluster. */
     posts(cluster: string): readonly Target[]
   }
-  /** Absent for the simulated cluster of a student, which has no other cluster beside it and no channels. */
+  /** Absent for the simulated cluster of a student, which has no other clusters and no channels. */
   alerts?: Alerts
   /** Asked in this order; the first that knows the card takes the click. */
   cardClicks: readonly CardClicks[]
@@ -80,10 +80,10 @@ export interface DispatchServices extends Services {
    */
   once(about: Omit<AuditEntry, 'kind'> & { card: string }, change: () => Promise<void>): Promise<void>
   /** How many other people must approve a command of this class. */
-  approvals(of: ApprovalClass): number
+  approvals(approvalClass: ApprovalClass): number
   /** A requester whom nobody could approve may confirm again after this time. Absent: never. */
   soloMs?: number | undefined
-  /** Translates an error of a client, such as the one for Proxmox; undefined: it is a bug in Quorum. */
+  /** Translates an error of a client, such as the one for Proxmox. An error that it does not know is a bug in Quorum. */
   explain(error: unknown): Refused | Unavailable | undefined
   /** Logs a bug and returns the id to find it in the log. */
   report(error: unknown, about: Record<string, unknown>): string

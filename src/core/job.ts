@@ -1,3 +1,4 @@
+/** Finds jobs for the people who may see them, and takes the clicks on a job's card. */
 import { CardStage } from './cards/outbox.ts'
 import type { Asker } from './command.ts'
 import { Refused } from './errors.ts'
@@ -10,35 +11,35 @@ import { holds, type Role } from './roles.ts'
 import type { Services } from './services.ts'
 import type { JobView } from './worker.ts'
 
-interface Seeker {
+interface Lookup {
   services: Services
   asker: Asker
   channel: Target
 }
 
 /** The jobs that the asker may look at: a role is held per cluster and pool, and jobs run in several. */
-export async function visibleJobs({ services, asker, channel }: Seeker, jobs: readonly JobView[]): Promise<JobView[]> {
+export async function visibleJobs({ services, asker, channel }: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
   const roles = await Promise.all(jobs.map((job) => services.access.roleOf(asker.identity, placeOf(job, channel))))
   return jobs.filter((_, i) => holds(roles[i], 'viewer'))
 }
 
-const mostSearched = 100
-const mostNamedIds = 5
+const maxSearchedJobs = 100
+const maxNamedIds = 5
 
 /**
  * Finds a job by its id, in full or as cards show it, or by the beginning of its id; without any, the newest.
  * @throws Refused `unknown-job`, `ambiguous-id`
  */
-export async function findJob(seeker: Seeker, given: string | undefined): Promise<JobView> {
-  const { jobs } = seeker.services
+export async function findJob(lookup: Lookup, given: string | undefined): Promise<JobView> {
+  const { jobs } = lookup.services
   if (given === undefined) {
-    const [newest] = await visibleJobs(seeker, await jobs.list({ most: mostSearched }))
+    const [newest] = await visibleJobs(lookup, await jobs.list({ most: maxSearchedJobs }))
     if (!newest) throw new Refused('unknown-job', { given: '' })
     return newest
   }
 
   const exact = await jobs.get(withJobPrefix(given))
-  const candidates = await visibleJobs(seeker, exact ? [exact] : await listRecentAndLive(jobs))
+  const candidates = await visibleJobs(lookup, exact ? [exact] : await listRecentAndLive(jobs))
   const job = chooseById(candidates, given, 'job list')
   if (!job) throw new Refused('unknown-job', { given })
   return job
@@ -46,7 +47,10 @@ export async function findJob(seeker: Seeker, given: string | undefined): Promis
 
 /** A job that has run for long is in `job list live:true`, however many came after it. */
 async function listRecentAndLive(jobs: Services['jobs']): Promise<JobView[]> {
-  const lists = await Promise.all([jobs.list({ most: mostSearched }), jobs.list({ live: true, most: mostSearched })])
+  const lists = await Promise.all([
+    jobs.list({ most: maxSearchedJobs }),
+    jobs.list({ live: true, most: maxSearchedJobs }),
+  ])
   return [...new Map(lists.flat().map((job) => [job.id, job])).values()]
 }
 
@@ -62,12 +66,12 @@ export function chooseById<T extends { id: string }>(
 ): T | undefined {
   const matches = matchJobId(candidates, given)
   if (matches.length <= 1) return matches[0]
-  const ids = matches.slice(0, mostNamedIds).map(({ id }) => id)
+  const ids = matches.slice(0, maxNamedIds).map(({ id }) => id)
   throw new Refused('ambiguous-id', { given, ids: ids.join(', '), list })
 }
 
 /** @throws Refused `not-allowed` unless the asker is an operator where the job runs */
-export async function mayChange({ services, asker, channel }: Seeker, job: JobView, command: string): Promise<void> {
+export async function mayChange({ services, asker, channel }: Lookup, job: JobView, command: string): Promise<void> {
   const place = placeOf(job, channel)
   const { identity, language } = asker
   const role = await services.access.roleOf(identity, place)
@@ -77,24 +81,34 @@ export async function mayChange({ services, asker, channel }: Seeker, job: JobVi
 /** The buttons of a job's card, and the role that each needs. */
 const buttons: Partial<Record<Click['action'], Role>> = { cancel: 'operator', retry: 'operator', log: 'viewer' }
 
-export const jobClicks: CardClicks = async (clicked, asker, services) => {
-  const { access, jobs } = services
-  const { language } = asker
-  const { action, card, identity, target, event } = clicked
+export const jobClicks: CardClicks = async (clicked, { language }, services) => {
+  const { action, card, identity, target } = clicked
   const needs = buttons[action]
   if (card === '' || needs === undefined) return undefined
-  const job = await jobs.ofCard(card)
+
+  const job = await services.jobs.ofCard(card)
   if (!job) return undefined
+
   const take = async (): Promise<void> => {
     const place = placeOf(job, target)
-    const role = await access.roleOf(identity, place)
+    const role = await services.access.roleOf(identity, place)
     requireRole(role, { command: `job ${action}`, needs, identity, place, language }, services)
-    if (action === 'log') return showLog(job, clicked, language, services)
-    if (action === 'retry') {
-      if (!(await jobs.retry(job.id, identity, event))) throw new Refused('not-ended', { job: job.id })
-    } else if ((await jobs.cancel(job.id, identity)) === 'ended') throw new Refused('already-ended', { job: job.id })
+
+    if (action === 'log') await showLog(job, clicked, language, services)
+    else if (action === 'retry') await retryJob(job, clicked, services)
+    else await cancelJob(job, clicked, services)
   }
   return { line: action, isRepeatable: action !== 'cancel', take }
+}
+
+async function retryJob({ id }: JobView, { identity, event }: Click, { jobs }: Services): Promise<void> {
+  const newJob = await jobs.retry(id, identity, event)
+  if (!newJob) throw new Refused('not-ended', { job: id })
+}
+
+async function cancelJob({ id }: JobView, { identity }: Click, { jobs }: Services): Promise<void> {
+  const result = await jobs.cancel(id, identity)
+  if (result === 'ended') throw new Refused('already-ended', { job: id })
 }
 
 /** Shows the newest 200 lines of the job's tasks in the thread of its card. */
@@ -106,12 +120,10 @@ async function showLog(
 ): Promise<void> {
   const { say } = words[language]
   const log = await jobs.log(id, 200)
-  const message: Message = {
-    title: fill(say.logTitle, { title }),
-    state: 'info',
-    job: id,
-    thread,
-    ...(log.length > 0 ? { log } : { text: say.logEmpty }),
-  }
+
+  const message: Message = { title: fill(say.logTitle, { title }), state: 'info', job: id, thread }
+  if (log.length > 0) message.log = log
+  else message.text = say.logEmpty
+
   await outbox.put({ key: `r-${hash(event)}`, target, thread, message, language, order: CardStage.final })
 }

@@ -172,11 +172,11 @@ export const isActionId = (id: string): id is ActionId =>
 export const buttonId = ({ id, plan }: Pick<Action, 'id' | 'plan'>, card: string): string =>
   `${id}:${card}${plan === undefined ? '' : `|${plan}`}`
 
-/** Undefined if the text cannot be the id of a button. */
+/** Reads what `buttonId` has written. Other text gives no result. */
 export function readButtonId(text: string): { action: ActionId; card: string; plan?: string } | undefined {
   const [, action = '', card = '', plan] = /^([^:]*):([^|]*)(?:\|(.*))?$/s.exec(text) ?? []
   if (!isActionId(action)) return undefined
-  return { action, card, ...(plan === undefined ? {} : { plan }) }
+  return plan === undefined ? { action, card } : { action, card, plan }
 }
 
 export const runAction = (line: string): ActionId => `run.${line.replaceAll(' ', '.')}`
@@ -189,6 +189,8 @@ export const lineOfAction = (action: ActionId): string | undefined =>
 export function commandButton(line: string, label: string): Action {
   const readable = runAction(line)
   if (isActionId(readable) && readable.length <= longestActionId) return { id: readable, label, line }
+
+  // The line does not fit into an id, so its first two words and a checksum stand for it.
   const checksum = [...line].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) >>> 0, 0)
   const words = line.split(' ', 2).map((word) => word.replace(/[^\w-]/g, '_').slice(0, 40))
   return { id: runAction([...words, checksum.toString(36)].join(' ')), label, line }

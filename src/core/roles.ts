@@ -167,9 +167,10 @@ export class Access {
     })
 
     const extended = this.grants
-      .filter(({ channels }) => channels?.some((one) => clusterChannels.includes(one)))
+      .filter(({ channels }) => channels?.some((granted) => clusterChannels.includes(granted)))
       .map((grant) => ({ ...byName(grant), channels: [channel] }))
-    return [...(this.#hasListedChannels ? this.grants.map(byName) : this.grants), ...extended]
+    const general = this.#hasListedChannels ? this.grants.map(byName) : this.grants
+    return [...general, ...extended]
   }
 
   /** Every grant that reaches `identity`, wherever it holds. */
@@ -181,10 +182,10 @@ export class Access {
   /** The highest role that `identity` holds at `place`. */
   async roleOf(identity: Identity, place: Place): Promise<Role | undefined> {
     const names = await this.#namesOf(identity)
-    const held = this.#grantsAt({ ...place, asker: identity })
+    const heldRoles = this.#grantsAt({ ...place, asker: identity })
       .filter((grant) => grant.who.some((who) => names.has(who)) && covers(grant, place))
       .map(({ role }) => role)
-    return roles.findLast((role) => held.includes(role))
+    return roles.findLast((role) => heldRoles.includes(role))
   }
 
   /** Whether anybody's role is limited to pools: only then it matters where a guest lies. */
@@ -204,26 +205,29 @@ export class Access {
   }
 
   /** Who holds at least `role` at `place`, as the configuration names them; all of them, or all but one human. */
-  whoMay(role: Needed, place: Place, but?: Identity): string[] {
+  whoMay(role: Needed, place: Place, except?: Identity): string[] {
     const names = this.#grantsAt(place)
       .filter((grant) => holds(grant.role, role) && covers(grant, place))
-      .flatMap((g) => g.who)
-    const person = but === undefined ? undefined : this.person(but)
-    const own = new Set([but, person?.name, ...(person?.ids ?? [])])
-    return [...new Set(names)].filter((name) => !own.has(name))
+      .flatMap((grant) => grant.who)
+
+    const person = except === undefined ? undefined : this.person(except)
+    const excludedNames = new Set([except, person?.name, ...(person?.ids ?? [])])
+    return [...new Set(names)].filter((name) => !excludedNames.has(name))
   }
 }
 
 function covers(grant: Grant, place: Place): boolean {
   if (place.everything) return isUnlimited(grant)
-  const within = (list: readonly string[] | undefined, value: string | undefined) =>
-    list === undefined || (value !== undefined && list.includes(value))
-  // A grant limited to clusters still lets its holder ask what concerns no cluster (help, whoami).
-  const cluster = place.cluster === undefined ? true : within(grant.clusters, place.cluster)
-  return (
-    cluster && within(grant.channels, place.channel) && (grant.pools === undefined || reaches(grant.pools, place.pools))
-  )
+
+  // A grant that is limited to clusters still lets its holder ask what concerns no cluster, such as `help`.
+  const coversCluster = place.cluster === undefined || isWithinLimit(place.cluster, grant.clusters)
+  const coversChannel = isWithinLimit(place.channel, grant.channels)
+  const coversPools = grant.pools === undefined || includesAllPools(grant.pools, place.pools)
+  return coversCluster && coversChannel && coversPools
 }
 
-const reaches = (granted: readonly string[], pools: Place['pools']): boolean =>
+const isWithinLimit = (value: string, limit: readonly string[] | undefined): boolean =>
+  limit === undefined || limit.includes(value)
+
+const includesAllPools = (granted: readonly string[], pools: Place['pools']): boolean =>
   pools !== undefined && pools.length > 0 && pools.every((pool) => pool !== undefined && granted.includes(pool))

@@ -1,6 +1,6 @@
 import type { Language } from './language.ts'
 
-const steps = [
+const units = [
   ['d', 86_400],
   ['h', 3600],
   ['min', 60],
@@ -9,15 +9,18 @@ const steps = [
 
 /** `3 d 4 h`, `2 min 4 s`: the two largest units, the same in every language. */
 export function formatDuration(seconds: number): string {
-  let left = Math.max(0, Math.round(seconds))
+  let remainingSeconds = Math.max(0, Math.round(seconds))
   const parts: string[] = []
-  for (const [unit, length] of steps) {
-    const count = Math.floor(left / length)
+
+  for (const [unit, unitSeconds] of units) {
+    const count = Math.floor(remainingSeconds / unitSeconds)
     if (count > 0) parts.push(`${count} ${unit}`)
     else if (parts.length > 0) break
-    left -= count * length
+
+    remainingSeconds -= count * unitSeconds
     if (parts.length === 2) break
   }
+
   return parts.join(' ') || '0 s'
 }
 
@@ -27,25 +30,24 @@ interface TimeReader {
   tz: string
 }
 
-const localeOf = ({ language }: TimeReader) => (language === 'es' ? 'es-419' : 'en-GB')
+const toIntlLocale = ({ language }: TimeReader) => (language === 'es' ? 'es-419' : 'en-GB')
 
 /** What is shown of a moment: `time` 03:12, `minute` 17 Dec, 03:12, `second` 17 Dec, 03:12:04. */
 export type MomentStyle = 'time' | 'minute' | 'second'
+
+const formatsByStyle: Record<MomentStyle, Intl.DateTimeFormatOptions> = {
+  time: { hour: '2-digit', minute: '2-digit' },
+  minute: { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' },
+  second: { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', second: '2-digit' },
+}
 
 /**
  * A moment (milliseconds since the epoch) as fixed text that names its zone: `17 Dec, 03:12 GMT-5`. For files and other
  * plain text; cards use `moment`.
  */
 export function formatTime(ms: number, reader: TimeReader, style: MomentStyle = 'minute'): string {
-  return new Intl.DateTimeFormat(localeOf(reader), {
-    timeZone: reader.tz,
-    ...(style === 'time' ? {} : { day: 'numeric', month: 'short' }),
-    hour: '2-digit',
-    minute: '2-digit',
-    ...(style === 'second' ? { second: '2-digit' } : {}),
-    hourCycle: 'h23',
-    timeZoneName: 'short',
-  }).format(ms)
+  const options = { ...formatsByStyle[style], timeZone: reader.tz, hourCycle: 'h23', timeZoneName: 'short' } as const
+  return new Intl.DateTimeFormat(toIntlLocale(reader), options).format(ms)
 }
 
 /** A moment found in the text of a message. `text`: how `formatTime` writes it. */
@@ -59,9 +61,9 @@ export interface Moment {
  * A moment in a text stands between U+FDD0 and U+FDD1. Unicode reserves both for use inside programs, so no text needs
  * them; `replaceMomentMarks` takes them out of everything that comes from outside.
  */
-const written = /\uFDD0(\d+) (time|minute|second) ([^\uFDD0\uFDD1]*)\uFDD1/g
+const momentPattern = /\uFDD0(\d+) (time|minute|second) ([^\uFDD0\uFDD1]*)\uFDD1/g
 /** A moment that was cut in the middle, or a mark alone. */
-const broken = /\uFDD0[^\uFDD1]*$|[\uFDD0\uFDD1]/g
+const brokenMarkPattern = /\uFDD0[^\uFDD1]*$|[\uFDD0\uFDD1]/g
 
 /**
  * A moment (milliseconds since the epoch) for the text of a message. Each chat shows it in the zone of its reader;
@@ -75,20 +77,22 @@ export function moment(ms: number, reader: TimeReader, style: MomentStyle = 'min
 export function splitMoments(text: string): (string | Moment)[] {
   const parts: (string | Moment)[] = []
   let from = 0
-  for (const found of text.matchAll(written)) {
+
+  for (const found of text.matchAll(momentPattern)) {
     const [whole, seconds, style, fixed] = found
-    parts.push(text.slice(from, found.index).replace(broken, ''))
+    parts.push(text.slice(from, found.index).replace(brokenMarkPattern, ''))
     parts.push({ seconds: Number(seconds), style: style as MomentStyle, text: fixed! })
     from = found.index + whole.length
   }
-  parts.push(text.slice(from).replace(broken, ''))
+
+  parts.push(text.slice(from).replace(brokenMarkPattern, ''))
   return parts.filter((part) => part !== '')
 }
 
 export const hasMoments = (text: string): boolean => /[\uFDD0\uFDD1]/.test(text)
 
 /** The text with its moments as fixed text, for places that take nothing else. */
-export const plainMoments = (text: string): string => text.replace(written, '$3').replace(broken, '')
+export const plainMoments = (text: string): string => text.replace(momentPattern, '$3').replace(brokenMarkPattern, '')
 
 /** JSON from outside with U+FFFD for the marks of a moment: nobody can write one into a card. */
 export const replaceMomentMarks = (json: string): string =>
@@ -97,7 +101,7 @@ export const replaceMomentMarks = (json: string): string =>
 
 /** The day of a moment in the reader's zone: `3 Mar 2026`. */
 export function formatDay(ms: number, reader: TimeReader): string {
-  return new Intl.DateTimeFormat(localeOf(reader), {
+  return new Intl.DateTimeFormat(toIntlLocale(reader), {
     timeZone: reader.tz,
     day: 'numeric',
     month: 'short',

@@ -1,3 +1,7 @@
+/**
+ * The contract of the files in workers/. A worker runs one kind of job, and may be killed at any line. The next process runs it
+ * again from the start, and `step`, `effect` and `change` return what was stored, so that Proxmox gets no call twice.
+ */
 import type { z } from 'zod'
 import type { ExpectationLimit, ExpectedChange } from './expected.ts'
 import type { Bilingual, Language, Same, Values } from './language.ts'
@@ -9,7 +13,7 @@ import type { Sentence } from './refusal.ts'
 import type { Identity } from './roles.ts'
 import type { Secret } from './secret.ts'
 
-/** A label for each step in the order they run; `done` when the cluster says so. */
+/** The texts of a worker in one language: a label for each step in their order, and `done` as the title of a success. */
 export interface WorkerWords {
   steps: Record<string, string>
   done: string
@@ -34,11 +38,11 @@ export interface TaskEffect {
   node: string
   /** Task types, as in a UPID: `qmcreate`, or `qmstart` and, for a guest under HA, `hastart`. */
   types: readonly string[]
-  /** The task's id, a VMID for guests; absent: any, then `isOurs` decides. */
+  /** The task's id, which is the VMID for guests. Without it, `isOurs` decides. */
   id?: string
-  /** Who makes the call, where it is not the cluster's acting token: root@pam on a host. Its tasks are looked for there. */
+  /** The client that makes the call, if it is not the cluster's acting token, such as root@pam on a host. */
   by?: Pick<ProxmoxPort, 'identity' | 'nodeTime' | 'tasks'>
-  /** Proof beyond type, id, time and our own token, where there is one: the job's id in the guest's description. */
+  /** Checks further proof that a task is this job's, such as the job's id in the description of the guest. */
   isOurs?: (task: { upid: string; id: string; running: boolean }) => Promise<boolean>
   /** The call itself. Sent at most once for one intent. */
   send: () => Promise<string>
@@ -70,55 +74,58 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
   root: ProxmoxRootPort
   /** For workers that change access rights (`token: 'access'` in their needs); throws for others. */
   access: ProxmoxAccessPort
+
   /**
-   * Runs `work` once and stores what it returned before going on; a job that another worker picks up after a crash
-   * gets the stored value. `work` must not change the cluster: that is what `effect` is for. A step that has to be
-   * repeated with another outcome (a VMID that somebody took meanwhile) counts its rounds.
+   * Runs `work` once and stores its result, which a later attempt gets without running it again. `work` must not change the
+   * cluster: `effect` and `change` do that.
+   * @param round counts the repetitions of a step that needs a new result, such as a VMID that was taken meanwhile
    */
   step<T>(name: keyof E['steps'] & string, work: () => Promise<T>, round?: number): Promise<T>
   /**
-   * Causes one Proxmox task at most once and returns its UPID: stores the intent, looks whether the task is there
-   * already (on every attempt), and only then sends. Throws `LostJob` when another worker owns the job by now, and
-   * `Refused` for what Proxmox refuses.
+   * Starts one Proxmox task at most once, and returns its UPID. It stores the intent, searches for the task in case an earlier
+   * attempt has started it, and only then sends the call.
+   * @throws LostJob if another worker owns the job by now, and Refused for what Proxmox refuses
    */
-  effect(name: keyof E['steps'] & string, look: TaskEffect, round?: number): Promise<string>
+  effect(name: keyof E['steps'] & string, task: TaskEffect, round?: number): Promise<string>
   /**
-   * Makes a change that has no task: looks whether it is so already (`there`: somebody made it, perhaps this job before a
-   * crash), else sends it (`made`). A lost answer is looked for and the call never sent again blindly.
+   * Makes a change that has no task, unless the cluster shows it already. If the answer is lost, the cluster is read again, and
+   * the call is never repeated blindly.
+   * @returns `made` if it sent the call, and `there` if somebody had made the change, perhaps this job before a crash
    */
-  change(name: keyof E['steps'] & string, look: ChangeEffect, round?: number): Promise<'made' | 'there'>
+  change(name: keyof E['steps'] & string, change: ChangeEffect, round?: number): Promise<'made' | 'there'>
   /**
-   * Asks the person who ordered the job for a secret, outside of the chat, and waits until it is there. Only memory holds
-   * it: after a crash the person is asked again. Throws `Refused('no-secret')` when ten minutes have passed.
+   * Asks the requester for a secret outside of the chat, and waits for it. It is kept in memory only, so after a crash the person
+   * is asked again.
+   * @throws Refused `no-secret` after ten minutes
    */
   secret(name: keyof E['steps'] & string, ask: { purpose: string; label: string }): Promise<Secret>
+
   /**
-   * Says which events this job is about to cause: they are shown in its thread and alert nobody. All others are incidents
-   * at once, and so is an expected problem that is not over after `forMs`, or when the job ends. Said again, it takes the
-   * place of what was said before.
+   * Declares the events that this job is about to cause. They are shown in its thread and alert nobody. Any other event is an
+   * incident at once, and so is an expected problem that is not over after `forMs` or when the job ends. A second call replaces
+   * the first.
    */
   expectChanges(changes: readonly ExpectedChange[], limit: ExpectationLimit): Promise<void>
-  /** Ends that early. Not `succeeded`: what is still wrong becomes an incident at once. */
-  endExpectation(how: { succeeded: boolean }): Promise<void>
-  /**
-   * Who or what wants this job to end early; for a worker that `restores`, which nobody breaks off. It looks, stops going
-   * on, and puts back what it has changed.
-   */
+  /** Stops expecting events. Unless the work has succeeded, what is still wrong becomes an incident at once. */
+  endExpectation(result: { succeeded: boolean }): Promise<void>
+  /** Tells a worker with `restores` whether it should end early. Such a worker is never interrupted, so it must ask. */
   stopAsked(): Promise<StopAsked | undefined>
-  /** Takes a name in this cluster for this job alone (`vmid:105`), for some hours; false if another job has it. */
+  /** Reserves a name in this cluster (`vmid:105`) for some hours. Returns whether this job has got it. */
   claim(name: string): Promise<boolean>
+
   /**
-   * Looks every `everyMs` until `look` gives a value, the job is stopped, or `withinMs` have passed (undefined). A failed read of
-   * Proxmox means "not yet"; only the error of the last look is thrown.
+   * Calls `read` every `everyMs` until it gives a value. There is no result if the job is stopped or `withinMs` have passed. A
+   * failed request to Proxmox counts as "not yet", and only the error of the last call is thrown.
    */
-  until<T>(look: () => Promise<T | undefined>, times: { everyMs: number; withinMs: number }): Promise<T | undefined>
+  until<T>(read: () => Promise<T | undefined>, times: { everyMs: number; withinMs: number }): Promise<T | undefined>
   /** Waits for a task's end, showing its percent and log. Throws `Refused('task-failed')` with Proxmox's line. */
   follow(name: keyof E['steps'] & string, upid: string): Promise<TaskEnd>
   /** Stores the log of a task on a host that the cluster cannot reach, for `job log`. Saving it again replaces it. */
   saveTaskLog(upid: string, lines: readonly string[]): Promise<void>
+
   /**
-   * Does another kind of job as one part of this one, number `n` of `of` (from 1): its steps are stored under its own
-   * names, so that a crash anywhere goes on from there. The locks that it needs are this job's to take.
+   * Runs another kind of job as part `n` (from 1) of this one. Its steps are stored under names of their own, so that it goes on
+   * after a crash. This job must hold the locks that the part needs.
    */
   part(place: { n: number; of: number }, job: JobRequest): Promise<Outcome>
   /**
@@ -126,6 +133,7 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
    * stored as round `n` of the step.
    */
   parallelParts(name: keyof E['steps'] & string, jobs: readonly JobRequest[], atOnce: number): Promise<PartResult[]>
+
   /** Shows more on the card, such as the VMID once it is chosen. */
   shows(fields: Field[]): Promise<void>
   /**
@@ -175,11 +183,11 @@ export type PartResult = Pick<Outcome, 'warnings' | 'isSkipped'> & { error?: Mes
 
 export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords = WorkerWords> {
   payload: S
-  /** What its calls ask of the acting token, beyond what every job does; `quorum doctor` looks for them. */
+  /** The Proxmox privileges that its calls need, beyond those of every job. `quorum doctor` checks them. */
   needs?: readonly Need[]
   /** For a worker of which only some jobs need root@pam: whether this one does. */
   needsRoot?(payload: z.output<S>): boolean
-  /** Its Proxmox tasks, begun, are left to end also when the job is cancelled: broken off they would do more harm. */
+  /** A cancel does not stop its Proxmox tasks, because an interrupted one would do more harm than a finished one. */
   unstoppable?: true
   /** The jobs that one of these is made of, in their order; each keeps its own rules: who may run it, what may be stopped. */
   parts?(payload: z.output<S>): readonly JobRequest[]

@@ -1,63 +1,91 @@
 import type { ArgFacts } from '../args.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
+type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
+
+/** A value that a form or the completion offers for an argument. */
 export interface Choice {
   value: string
   label: string
-  /** As one would type it, where that is not `value`. */
+  /** What a person would type for it, where that is not `value`. */
   typed?: string
 }
 
-const listed: ReadonlySet<string> = new Set(['guest', 'node', 'storage', 'pool', 'tag', 'template'])
+const toChoice = (value: string): Choice => ({ value, label: value })
 
-/** What the cluster offers for an argument of this kind; empty where it offers nothing. */
+const toSortedChoices = (values: readonly string[]): Choice[] => [...new Set(values)].sort().map(toChoice)
+
+/** Lists what the cluster offers for an argument. For most kinds, such as a size, it offers nothing. */
 export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined): Promise<Choice[]> {
-  if (facts.kind === 'boolean' || facts.kind === 'choice')
-    return (facts.options ?? []).map((value) => ({ value, label: value }))
+  if (facts.kind === 'boolean' || facts.kind === 'choice') return (facts.options ?? []).map(toChoice)
   if (!proxmox) return []
-  if (facts.kind === 'iso') return isoChoices(proxmox)
-  if (!listed.has(facts.kind)) return []
-  const { guests, nodes, storages } = await proxmox.resources()
-  if (facts.kind === 'node')
-    return nodes.filter(({ status }) => status === 'online').map(({ name }) => ({ value: name, label: name }))
-  if (facts.kind === 'template') {
-    const node = nodes.find(({ status }) => status === 'online')
-    const systems = (node ? await proxmox.appliances(node.name) : []).filter(({ section }) => section === 'system')
-    return [...new Set(systems.map(({ template }) => template.split('_')[0]!))]
-      .sort()
-      .map((value) => ({ value, label: value }))
+
+  switch (facts.kind) {
+    case 'guest':
+      return listGuests(await proxmox.resources(), facts.only)
+    case 'node':
+      return listOnlineNodes(await proxmox.resources()).map(toChoice)
+    case 'storage':
+      return toSortedChoices(listStorages(await proxmox.resources(), facts.content ?? []))
+    case 'pool':
+      return toSortedChoices((await proxmox.resources()).guests.flatMap(({ pool }) => pool ?? []))
+    case 'tag':
+      return toSortedChoices((await proxmox.resources()).guests.flatMap(({ tags }) => tags))
+    case 'template':
+      return toSortedChoices(await listContainerTemplates(proxmox))
+    case 'iso':
+      return toSortedChoices(await listIsoImages(proxmox))
+    default:
+      return []
   }
-  if (facts.kind === 'pool' || facts.kind === 'tag') {
-    const names = new Set(guests.flatMap(({ pool, tags }) => (facts.kind === 'tag' ? tags : (pool ?? []))))
-    return [...names].sort().map((value) => ({ value, label: value }))
-  }
-  if (facts.kind === 'storage') {
-    const wanted = facts.content ?? []
-    const fitting = storages.filter(({ content }) => wanted.length === 0 || wanted.some((one) => content.includes(one)))
-    return [...new Set(fitting.map(({ storage }) => storage))].sort().map((value) => ({ value, label: value }))
-  }
-  // The VMID, because several guests may have one name.
-  const uses = new Map<string, number>()
-  for (const { name } of guests) uses.set(name.toLowerCase(), (uses.get(name.toLowerCase()) ?? 0) + 1)
-  return guests
-    .filter(({ kind, template }) => facts.only !== 'vm-templates' || (kind === 'qemu' && template))
-    .filter(({ template }) => facts.only !== 'no-templates' || !template)
-    .toSorted((a, b) => a.vmid - b.vmid)
-    .map(({ vmid, name, node, status }) => ({
-      value: String(vmid),
-      label: `${name || vmid} (${vmid}, ${node}, ${status})`,
-      ...(uses.get(name.toLowerCase()) === 1 && /^\S+$/.test(name) ? { typed: name } : {}),
-    }))
 }
 
-/** ISO images of every storage that holds some, each once. */
-async function isoChoices(proxmox: ProxmoxPort): Promise<Choice[]> {
+function listGuests({ guests }: Resources, only: ArgFacts['only']): Choice[] {
+  const countByName = new Map<string, number>()
+  for (const { name } of guests) countByName.set(name.toLowerCase(), (countByName.get(name.toLowerCase()) ?? 0) + 1)
+
+  const fitting = guests
+    .filter(({ kind, template }) => only !== 'vm-templates' || (kind === 'qemu' && template))
+    .filter(({ template }) => only !== 'no-templates' || !template)
+    .toSorted((a, b) => a.vmid - b.vmid)
+
+  return fitting.map(({ vmid, name, node, status }) => {
+    // The value is the VMID, because several guests may have one name.
+    const choice: Choice = { value: String(vmid), label: `${name || vmid} (${vmid}, ${node}, ${status})` }
+    const isUniqueWord = countByName.get(name.toLowerCase()) === 1 && /^\S+$/.test(name)
+    if (isUniqueWord) choice.typed = name
+    return choice
+  })
+}
+
+const listOnlineNodes = ({ nodes }: Resources): string[] =>
+  nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
+
+const listStorages = ({ storages }: Resources, wantedContent: readonly string[]): string[] =>
+  storages
+    .filter(({ content }) => wantedContent.length === 0 || wantedContent.some((type) => content.includes(type)))
+    .map(({ storage }) => storage)
+
+/** Lists names without their version: `debian-12-standard` for `debian-12-standard_12.7-1_amd64.tar.zst`. */
+async function listContainerTemplates(proxmox: ProxmoxPort): Promise<string[]> {
+  const [node] = listOnlineNodes(await proxmox.resources())
+  if (node === undefined) return []
+
+  const appliances = await proxmox.appliances(node)
+  return appliances.filter(({ section }) => section === 'system').map(({ template }) => template.split('_')[0]!)
+}
+
+async function listIsoImages(proxmox: ProxmoxPort): Promise<string[]> {
   const { storages } = await proxmox.resources()
-  const holding = storages.filter(({ content, status }) => content.includes('iso') && status === 'available')
-  const once = holding.filter((s, i) => !s.shared || holding.findIndex((other) => other.storage === s.storage) === i)
-  const lists = await Promise.all(
-    once.map(({ node, storage }) => proxmox.storageContents(node, storage, 'iso').catch(() => [])),
+  const isoStorages = storages.filter(({ content, status }) => content.includes('iso') && status === 'available')
+
+  // Every node lists a shared storage, so only the first is asked.
+  const distinct = isoStorages.filter(
+    (row) => !row.shared || row === isoStorages.find(({ storage }) => storage === row.storage),
   )
-  const names = lists.flat().map(({ volid }) => volid.slice(volid.lastIndexOf('/') + 1))
-  return [...new Set(names)].sort().map((value) => ({ value, label: value }))
+  const lists = await Promise.all(
+    distinct.map(({ node, storage }) => proxmox.storageContents(node, storage, 'iso').catch(() => [])),
+  )
+
+  return lists.flat().map(({ volid }) => volid.slice(volid.lastIndexOf('/') + 1))
 }

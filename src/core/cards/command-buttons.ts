@@ -1,23 +1,30 @@
-import type { CardClicks, DispatchServices } from '../events.ts'
+import type { CardClicks, DispatchServices, TypedLine } from '../events.ts'
 import { readVmidEvents } from '../guests/guest-history.ts'
 import { bindToSeenGuests, readNamedVmids } from '../guests/order-guests.ts'
 import { executeOrder } from '../orders/execute.ts'
 import type { Order } from '../orders/order.ts'
 import { readOrder } from '../orders/read-order.ts'
+import type { ProxmoxPort } from '../ports.ts'
 import { spellLine } from '../spanish/spell-line.ts'
 
 /** Runs the command of a button as if the person who clicked had typed it. The line is taken from the signed card. */
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
-  const offered = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
-  if (!card || offered === undefined) return undefined
-  // The same VMID is another guest in the default cluster of the channel.
-  const line = card.cluster && services.clusterNames.length > 1 ? `${offered} cluster:${card.cluster}` : offered
-  // A message that only one person sees cannot have a thread.
-  const thread = card.thread ?? (card.onlyTo === undefined ? card.key : undefined)
+  const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
+  if (!card || buttonLine === undefined) return undefined
+
+  // The line names the card's cluster, because the same VMID is another guest in the default cluster of the channel.
+  const needsClusterName = card.cluster && services.clusterNames.length > 1
+  const line = needsClusterName ? `${buttonLine} cluster:${card.cluster}` : buttonLine
+
   const { event, at = services.now(), identity, target, locales } = clicked
   const text = `/pve ${spellLine(line, locale.language, services.catalogue)}`
-  const typed = { event, at, identity, target, locales, text, ...(thread && { thread }) }
+  const typed: TypedLine = { event, at, identity, target, locales, text }
+
+  // A message that only one person sees cannot have a thread.
+  const thread = card.thread ?? (card.onlyTo === undefined ? card.key : undefined)
+  if (thread) typed.thread = thread
+
   return {
     line,
     isRepeatable: true,
@@ -39,14 +46,26 @@ const cardLifetimeSeconds = 14 * 86_400
 async function estimateSeenAt(card: string, order: Order, services: DispatchServices): Promise<number> {
   const vmids = await readNamedVmids(order, services)
   if (vmids.length === 0) return services.now() / 1000
+
   const proxmox = services.clusters.get(order.cluster)
   const upids = (await services.jobs.ofCard(card))?.upids ?? []
+  return (await findLastTaskEnd(proxmox, upids)) ?? findTimeBeforeDeletions(proxmox, vmids)
+}
+
+async function findLastTaskEnd(proxmox: ProxmoxPort, upids: readonly string[]): Promise<number | undefined> {
+  // A UPID begins with `UPID:node:`.
   const node = upids.at(-1)?.split(':')[1]
-  const tasks = node === undefined ? [] : await proxmox.tasks(node, { source: 'all', limit: 1000 }).catch(() => [])
-  const endSeconds = tasks.find(({ upid }) => upids.includes(upid))?.endtime
-  if (endSeconds !== undefined) return endSeconds
+  if (node === undefined) return undefined
+
+  const newestFirst = await proxmox.tasks(node, { source: 'all', limit: 1000 }).catch(() => [])
+  return newestFirst.find(({ upid }) => upids.includes(upid))?.endtime
+}
+
+/** Finds the time of the first deletion of these guests that a stored card can have seen. Without one, it is now. */
+async function findTimeBeforeDeletions(proxmox: ProxmoxPort, vmids: readonly number[]): Promise<number> {
   const nowSeconds = await proxmox.nodeTime('localhost')
   const eventsByVmid = await readVmidEvents(proxmox, await proxmox.resources(), vmids)
+
   const deletions = [...eventsByVmid.values()]
     .flat()
     .filter(({ kind, atSeconds }) => kind === 'deleted' && atSeconds > nowSeconds - cardLifetimeSeconds)

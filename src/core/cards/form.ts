@@ -20,8 +20,10 @@ import { askOnCard, waitingFor } from './order-card.ts'
 export async function askForArguments(order: Order, missing: string[], services: DispatchServices): Promise<void> {
   const text = describeMissing(order, missing, services)
   const command = services.catalogue.commandAt(order.path)
+
   // What is missing was not asked for yet, so it is no fault.
   const faults = argumentFaults(order, command).filter(({ code }) => code !== 'missing-argument')
+
   await askOnCard(waitingFor('form', order, services), await formCard(order, services, { text, faults }), services)
 }
 
@@ -51,23 +53,31 @@ export async function formCard(
   const words = services.words[language]
   const { pools } = await requesterRights(order, services)
   const proxmox = command.cluster === false ? undefined : limitToPools(services.clusters.get(cluster), pools)
-  const [first, ...others] = faults
-  const fault = first && new Refused(first.code, first.values, { others })
-  return {
+
+  const card: Message = {
     title: formTitle(order, services),
     state: 'waiting',
-    ...(text === undefined ? {} : { text }),
     form: { id: order.card, fields: await form(command, values, language, proxmox) },
-    ...(fault ? { error: errorOf(words, command.text[language].refusals, fault, { command: path }) } : {}),
     actions: [
       { id: 'form.submit', label: words.actions['form.submit'], style: 'primary' },
       { id: 'form.cancel', label: words.actions['form.cancel'] },
     ],
   }
+  if (text !== undefined) card.text = text
+
+  const [first, ...others] = faults
+  if (first) {
+    const refusal = new Refused(first.code, first.values, { others })
+    card.error = errorOf(words, command.text[language].refusals, refusal, { command: path })
+  }
+  return card
 }
 
-/** In Slack's selection lists. */
-const longestOption = 75
+/** Slack refuses a longer option in a selection list. */
+const maxOptionLength = 75
+
+/** A list of this length is typed with completion, not scrolled through. */
+const longListLength = 100
 
 /** A form begins with this many fields, unless more are required or were typed. */
 const mainFieldCount = 5
@@ -85,28 +95,37 @@ export async function form(
   const labels = command.text[language].args as Record<string, string>
   const dependent = command.dependentArguments?.(given)
   const shown = Object.entries(command.args.shape).filter(([name]) => !dependent?.hidden.includes(name))
+
   const fields = await Promise.all(
     shown.map(async ([name, schema]): Promise<FormField> => {
       const facts = await narrowToGuest(describeArg(schema as z.ZodType), given.guest ?? given.source, proxmox)
-      const live = await selection(facts, language, proxmox)
-      const options = live?.map(({ value, label }) => ({ value, label }))
-      const written = given[name] ?? facts.default
-      const value = live?.find(({ typed }) => typed !== undefined && typed === written)?.value ?? written
-      // What was typed stays selected, also if the cluster lists it under another name or not at all.
-      const isUnlisted =
-        value !== undefined && facts.options === undefined && !options?.some((one) => one.value === value)
-      if (isUnlisted && value.length <= longestOption) options?.unshift({ value, label: value })
-      return {
+      const offered = await listOptions(facts, language, proxmox)
+      const field: FormField = {
         name,
         label: labels[name] ?? name,
-        type: typeOf(facts, options !== undefined),
+        type: chooseFieldType(facts, offered),
         required: facts.required || dependent?.required.includes(name) === true,
-        ...(options === undefined ? {} : { options }),
-        ...(value === undefined ? {} : { value }),
       }
+      if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
+
+      const written = given[name] ?? facts.default
+      return written === undefined ? field : withValue(field, written, offered, facts)
     }),
   )
+
   return arrangeFields(fields, command, given)
+}
+
+/** What was typed stays selected, also if the cluster lists it under another name or not at all. */
+function withValue(field: FormField, written: string, offered: readonly Choice[], facts: ArgFacts): FormField {
+  const value = offered.find(({ typed }) => typed === written)?.value ?? written
+  if (!field.options) return { ...field, value }
+
+  const hasFixedOptions = facts.options !== undefined
+  const isListed = offered.some((choice) => choice.value === value)
+  if (hasFixedOptions || isListed || value.length > maxOptionLength) return { ...field, value }
+
+  return { ...field, options: [{ value, label: value }, ...field.options], value }
 }
 
 /** A field with a fault is required or has a typed value, so it is never advanced. */
@@ -142,16 +161,16 @@ async function narrowToGuest(
   }
 }
 
-const typeOf = (facts: ArgFacts, listed: boolean): FormField['type'] =>
-  facts.kind === 'boolean' ? 'boolean' : listed ? 'select' : facts.kind === 'integer' ? 'number' : 'text'
+function chooseFieldType({ kind }: ArgFacts, offered: readonly Choice[]): FormField['type'] {
+  if (kind === 'boolean') return 'boolean'
+  if (offered.length > 0) return 'select'
+  return kind === 'integer' ? 'number' : 'text'
+}
 
-async function selection(
-  facts: ArgFacts,
-  language: Language,
-  proxmox: ProxmoxPort | undefined,
-): Promise<Choice[] | undefined> {
+/** Lists the options of a selection field. A field without any is typed. */
+async function listOptions(facts: ArgFacts, language: Language, proxmox: ProxmoxPort | undefined): Promise<Choice[]> {
   if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: spellOption(value, language) }))
-  const live = await choices(facts, proxmox).catch(() => [])
-  // A long list is typed with completion, not scrolled through.
-  return live.length > 0 && live.length < 100 ? live : undefined
+
+  const offered = await choices(facts, proxmox).catch(() => [])
+  return offered.length < longListLength ? offered : []
 }

@@ -56,12 +56,14 @@ export class Forms {
   }
 
   /** The form that a line opens. Undefined if no argument is missing, or if the line is refused: its card says why. */
-  async prepare(said: TypedLine): Promise<OpenForm | undefined> {
+  async prepare(typed: TypedLine): Promise<OpenForm | undefined> {
     const services = this.#services
-    const locale = await localeOfLine(said, services)
+    const locale = await localeOfLine(typed, services)
+
     try {
-      const order = await readOrder(said, locale, services)
+      const order = await readOrder(typed, locale, services)
       if (missing(order, services.catalogue.commandAt(order.path)).length === 0) return undefined
+
       await savePending(waitingFor('form', order, services), services)
       return await this.#open(order)
     } catch (error) {
@@ -72,45 +74,49 @@ export class Forms {
 
   /** The form that waits on this card, for its requester. */
   async reopen({ card, identity }: Asker): Promise<OpenForm | undefined> {
-    const order = await this.#waiting(card)
+    const order = await this.#findWaitingOrder(card)
     if (!order || !this.#services.access.samePerson(identity, order.requester)) return undefined
     return this.#open(order)
   }
 
   /** What is wrong with these values, by field; empty if nothing is, or if the form no longer waits. */
   async check(card: string, sent: Record<string, string>): Promise<Record<string, string>> {
-    const order = await this.#waiting(card)
+    const order = await this.#findWaitingOrder(card)
     if (!order) return {}
+
     const command = this.#services.catalogue.commandAt(order.path)
     const filled = Object.entries({ ...order.values, ...sent }).filter(([, value]) => value.trim() !== '')
     const [first, ...others] = argumentFaults({ values: Object.fromEntries(filled) }, command)
     if (!first) return {}
+
     const refused = new Refused(first.code, first.values, { others })
-    const own = command.text[order.language].refusals
-    return errorOf(this.#services.words[order.language], own, refused).fields ?? {}
+    const refusalTexts = command.text[order.language].refusals
+    return errorOf(this.#services.words[order.language], refusalTexts, refused).fields ?? {}
   }
 
   /** Values for a field from the live cluster; none for people who may not run the command. */
   async choices({ card, identity, target }: Asker, field: string, typed: string): Promise<Choice[]> {
-    const order = await this.#waiting(card)
+    const order = await this.#findWaitingOrder(card)
     if (!order) return []
+
     const command = this.#services.catalogue.commandAt(order.path)
     const schema = findArg(command.args, field)
     if (!schema || command.cluster === false) return []
+
     const place = { cluster: order.cluster, channel: target }
     const { role, pools } = await rightsFor(this.#services.access, command, identity, place)
     if (!holds(role, command.role)) return []
-    const start = typed.trim().toLowerCase()
+
+    const search = typed.trim().toLowerCase()
     const all = await choices(describeArg(schema), limitToPools(this.#live(order.cluster), pools))
-    return all.filter(({ value, label }) => [value, label].some((text) => text.toLowerCase().includes(start)))
+    return all.filter(({ value, label }) => [value, label].some((text) => text.toLowerCase().includes(search)))
   }
 
   async waits(card: string): Promise<boolean> {
-    return (await this.#waiting(card)) !== undefined
+    return (await this.#findWaitingOrder(card)) !== undefined
   }
 
-  /** The order whose form waits on this card. */
-  async #waiting(card: string): Promise<Order | undefined> {
+  async #findWaitingOrder(card: string): Promise<Order | undefined> {
     const pending = await this.#services.pendingOrders.find(card)
     const isOpen = pending?.kind === 'form' && pending.expiresAt >= this.#services.now()
     return isOpen && this.#services.catalogue.get(pending.order.path) ? pending.order : undefined
@@ -120,9 +126,11 @@ export class Forms {
     const { card, path, cluster, language, values } = order
     const { actions } = this.#services.words[language]
     const command = this.#services.catalogue.commandAt(path)
+
     const { pools } = await requesterRights(order, this.#services)
     const live = command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
     const fields = await form(command, values, language, live)
+
     return {
       card,
       title: formTitle(order, this.#services),

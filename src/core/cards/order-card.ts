@@ -6,12 +6,11 @@ import type { Field, Message } from '../message.ts'
 import type { Approved, Order, PendingOrder } from '../orders/order.ts'
 import type { Words } from '../ports.ts'
 import type { Services } from '../services.ts'
-import { CardStage, stageOf } from './outbox.ts'
+import { type Card, CardStage, stageOf } from './outbox.ts'
 import { describeRequest } from './request.ts'
 
 /**
- * Shows a message as the newest state of the order's card. False: the card has reached a later state already, so that
- * nothing was changed.
+ * Shows a message as the newest state of the order's card, unless the card has reached a later state already.
  * @param stage one of `CardStage`
  */
 export async function showOnCard(
@@ -19,21 +18,26 @@ export async function showOnCard(
   message: Message,
   stage: number,
   { outbox, clusters }: Pick<DispatchServices, 'outbox' | 'clusters'>,
-): Promise<boolean> {
-  const { card, target, thread, language, cluster } = order
-  const inThread = thread === undefined ? {} : { thread }
-  const shown = { ...message, ...inThread }
+): Promise<'shown' | 'outdated'> {
+  const { card: key, target, thread, language, cluster } = order
   const seenAtSeconds = await dateButtons(message, () => clusters.get(cluster))
-  return outbox.put({
-    key: card,
+
+  const card: Card = {
+    key,
     target,
-    ...inThread,
-    message: shown,
+    message: { ...message },
     language,
     cluster,
     seenAtSeconds,
     order: stageOf(order, stage),
-  })
+  }
+  if (thread !== undefined) {
+    card.thread = thread
+    card.message.thread = thread
+  }
+
+  const isStored = await outbox.put(card)
+  return isStored ? 'shown' : 'outdated'
 }
 
 /** Like `showOnCard`, for the card of a change: it names the person and the line. */
@@ -67,8 +71,9 @@ export function explainedCard(plan: ChangePlan, words: Words): Message {
   }
 }
 
-/** Who agreed to an order. `isAlone`: the requester confirmed twice, since nobody else could approve. */
+/** Who agreed to an order. */
 export interface Agreement extends Approved {
+  /** The requester confirmed twice, since nobody else could approve. */
   isAlone?: true
 }
 
@@ -79,9 +84,13 @@ export function agreementField(
   { access, words }: Services,
 ): Field {
   const { say } = words[language]
-  const who = (approvedBy.length > 0 ? approvedBy : [requester]).map((identity) => access.nameOf(identity)).join(', ')
-  const text = approvedBy.length > 0 ? say.approvedBy : isAlone ? say.soloConfirmed : say.confirmedBy
-  return { name: say.decision, value: fill(text, { who }) }
+  if (approvedBy.length > 0) {
+    const who = approvedBy.map((identity) => access.nameOf(identity)).join(', ')
+    return { name: say.decision, value: fill(say.approvedBy, { who }) }
+  }
+
+  const text = isAlone ? say.soloConfirmed : say.confirmedBy
+  return { name: say.decision, value: fill(text, { who: access.nameOf(requester) }) }
 }
 
 /** An order that now waits for a click. `before`: the question that this one replaces. */
@@ -98,22 +107,26 @@ export const waitingFor = (
   version: (before?.version ?? 0) + 1,
 })
 
-/** Stores an order that waits, unless a redelivery finds it stored. False: a click has changed it since. */
+/** Stores an order that waits. A line that is delivered again finds it stored, unless a click has changed it since. */
 export async function savePending(
   pending: PendingOrder,
   { pendingOrders }: Pick<DispatchServices, 'pendingOrders'>,
-): Promise<boolean> {
-  if (await pendingOrders.save(pending)) return true
+): Promise<'stored' | 'outdated'> {
+  if (await pendingOrders.save(pending)) return 'stored'
+
   const stored = await pendingOrders.find(pending.order.card)
-  return stored?.kind === pending.kind && stored.version === pending.version
+  const isSameQuestion = stored?.kind === pending.kind && stored.version === pending.version
+  return isSameQuestion ? 'stored' : 'outdated'
 }
 
 /** Stores an order that waits and shows the question on its card. */
 export async function askOnCard(pending: PendingOrder, question: Message, services: DispatchServices): Promise<void> {
-  if (!(await savePending(pending, services))) return
-  // The line of a form is not complete yet.
+  if ((await savePending(pending, services)) === 'outdated') return
+
+  // The line of a form is not complete yet, so its card does not quote it.
   const show = pending.kind === 'form' ? showOnCard : showChange
-  const isAsked = await show(pending.order, question, CardStage.waiting, services)
-  // The card is past this question: people had decided before this line was delivered again.
-  if (!isAsked) await services.pendingOrders.remove(pending)
+  const result = await show(pending.order, question, CardStage.waiting, services)
+
+  // People had decided before this line was delivered again, so nothing waits any more.
+  if (result === 'outdated') await services.pendingOrders.remove(pending)
 }

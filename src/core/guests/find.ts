@@ -9,7 +9,7 @@ type Guest = Resources['guests'][number]
 const nodeListTimeoutMs = 3000
 
 /** Lists whose new guests have been asked for their names: plans that share a list share the answers too. */
-const named = new WeakMap<Resources, Promise<Resources>>()
+const namedLists = new WeakMap<Resources, Promise<Resources>>()
 
 /**
  * Guests, nodes and storages of a cluster. For up to 10 s Proxmox lists a new guest without name, size and power state
@@ -17,8 +17,8 @@ const named = new WeakMap<Resources, Promise<Resources>>()
  */
 export async function readResources(proxmox: ProxmoxPort, signal?: AbortSignal): Promise<Resources> {
   const resources = await proxmox.resources(signal === undefined ? {} : { signal })
-  const result = named.get(resources) ?? nameNewGuests(proxmox, resources)
-  named.set(resources, result)
+  const result = namedLists.get(resources) ?? nameNewGuests(proxmox, resources)
+  namedLists.set(resources, result)
   return result
 }
 
@@ -34,6 +34,7 @@ async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promis
   const online = new Set(resources.nodes.filter(({ status }) => status === 'online').map(({ name }) => name))
   const isNew = (guest: Guest): boolean => online.has(guest.node) && (hasNoStatistics(guest) || mayBeJustCreated(guest))
   const byVmid = await readFromNodes(proxmox, resources.guests.filter(isNew))
+
   const guests = resources.guests.map((guest) => {
     const current = isNew(guest) && byVmid.get(guest.vmid)
     return current ? { ...guest, name: current.name || guest.name, status: current.status } : guest
@@ -63,18 +64,21 @@ interface Named {
 /** Five minutes after the last report of a node, Proxmox lists its guests without name and state. */
 const isNameUnknown = ({ name, status }: Named): boolean => status === 'unknown' && /^(?:VM|CT) \d+$/.test(name)
 
-const mostListedVmids = 20
+const maxListedVmids = 20
 
 /** @throws Refused `guest-names-unknown` if `given` may be the name of a guest whose name Proxmox does not report */
-function refuseUnknownNames(guests: readonly Named[], given: string, close: readonly string[]): void {
+function refuseUnknownNames(guests: readonly Named[], given: string, similarNames: readonly string[]): void {
   const unnamed = guests.filter(isNameUnknown)
   const [first] = unnamed
   if (!first) return
-  const vmids = unnamed.slice(0, mostListedVmids).map(({ vmid }) => String(vmid))
-  if (unnamed.length > mostListedVmids) vmids.push('…')
+
+  const vmids = unnamed.slice(0, maxListedVmids).map(({ vmid }) => String(vmid))
+  if (unnamed.length > maxListedVmids) vmids.push('…')
+
   const nodes = [...new Set(unnamed.map(({ node }) => node))].join(', ')
   const values = { given, nodes, node: first.node, vmids: vmids.join(', ') }
-  if (close.length > 0) throw new Refused('guest-names-unknown-near', { ...values, near: close.join(', ') })
+  if (similarNames.length > 0)
+    throw new Refused('guest-names-unknown-near', { ...values, near: similarNames.join(', ') })
   throw new Refused('guest-names-unknown', values)
 }
 
@@ -83,11 +87,12 @@ function refuseUnknownNames(guests: readonly Named[], given: string, close: read
  * @throws Refused `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `guest-names-unknown`
  */
 export function findGuest<G extends Named>(guests: readonly G[], given: string, cluster: string): G {
-  const number = /^(?:(?:vm|ct):)?(\d+)$/i.exec(given.trim())?.[1]
+  const typedVmid = /^(?:(?:vm|ct):)?(\d+)$/i.exec(given.trim())?.[1]
   const found =
-    number === undefined
+    typedVmid === undefined
       ? guests.filter(({ name }) => name.toLowerCase() === given.trim().toLowerCase())
-      : guests.filter(({ vmid }) => vmid === Number(number))
+      : guests.filter(({ vmid }) => vmid === Number(typedVmid))
+
   if (found.length === 1) return found[0]!
   if (found.length > 1) {
     throw new Refused('ambiguous-guest', {
@@ -96,9 +101,11 @@ export function findGuest<G extends Named>(guests: readonly G[], given: string, 
       first: found[0]!.vmid,
     })
   }
-  const close = closestMatches(given, guests.map(({ name }) => name).filter(Boolean))
-  if (number === undefined) refuseUnknownNames(guests, given, close)
-  if (close.length > 0) throw new Refused('unknown-guest-near', { given, cluster, near: close.join(', ') })
+
+  const similarNames = closestMatches(given, guests.map(({ name }) => name).filter(Boolean))
+  if (typedVmid === undefined) refuseUnknownNames(guests, given, similarNames)
+  if (similarNames.length > 0)
+    throw new Refused('unknown-guest-near', { given, cluster, near: similarNames.join(', ') })
   throw new Refused('unknown-guest', { given, cluster })
 }
 

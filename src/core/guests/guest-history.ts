@@ -24,30 +24,46 @@ const hasSucceeded = ({ exit = '' }: Task): boolean => exit === 'OK' || exit.sta
 /** The events of each of these VMIDs, oldest first, with one request per online node. */
 export async function readVmidEvents(
   proxmox: ProxmoxPort,
-  { nodes, guests }: Pick<Resources, 'nodes' | 'guests'>,
+  resources: Pick<Resources, 'nodes' | 'guests'>,
   vmids: readonly number[],
 ): Promise<Map<number, VmidEvent[]>> {
   if (vmids.length === 0) return new Map()
+
   const tasksByVmid = new Map(vmids.map((vmid): [number, Task[]] => [vmid, []]))
+  for (const task of await readSucceededTasks(proxmox, resources, vmids)) tasksByVmid.get(Number(task.id))?.push(task)
+
+  const entries = await requestEach(
+    [...tasksByVmid],
+    async ([vmid, tasks]) => [vmid, await toEvents(proxmox, tasks)] as const,
+  )
+  return new Map(entries)
+}
+
+/** Reads the tasks of all online nodes, oldest first. Proxmox can filter them for one VMID, but not for several. */
+async function readSucceededTasks(
+  proxmox: ProxmoxPort,
+  { nodes, guests }: Pick<Resources, 'nodes' | 'guests'>,
+  vmids: readonly number[],
+): Promise<Task[]> {
   const filter: Parameters<ProxmoxPort['tasks']>[1] = { source: 'all', limit: taskLimit }
   if (vmids.length === 1) filter.vmid = vmids[0]!
-  const ownNode = guests.find(({ vmid }) => vmid === filter.vmid)?.node
+
+  const guestsNode = guests.find(({ vmid }) => vmid === filter.vmid)?.node
   const online = nodes.filter(({ status }) => status !== 'offline')
   const lists = await requestEach(online, ({ name, status }) => {
-    if (name === ownNode && status === 'online') return proxmox.tasks(name, filter)
+    if (name === guestsNode && status === 'online') return proxmox.tasks(name, filter)
     return proxmox.tasks(name, filter, { timeoutMs: otherNodeTimeoutMs }).catch(() => [])
   })
+
   // Lists begin with the newest task. Reversing them keeps the order of tasks that began in the same second.
   const tasks = lists.flat().filter(hasSucceeded).reverse()
-  for (const task of tasks.sort((a, b) => a.starttime - b.starttime)) tasksByVmid.get(Number(task.id))?.push(task)
-  return new Map(
-    await requestEach([...tasksByVmid], async ([vmid, own]) => [vmid, await toEvents(proxmox, own)] as const),
-  )
+  return tasks.sort((a, b) => a.starttime - b.starttime)
 }
 
 async function toEvents(proxmox: ProxmoxPort, tasks: readonly Task[]): Promise<VmidEvent[]> {
   const events: VmidEvent[] = []
   let isFree = false
+
   for (const task of tasks) {
     const action = /^(?:qm|vz)(\w+)$/.exec(task.type)?.[1]
     if (action === 'destroy') events.push({ kind: 'deleted', atSeconds: task.starttime })
@@ -61,10 +77,15 @@ async function toEvents(proxmox: ProxmoxPort, tasks: readonly Task[]): Promise<V
 /** A restore into a free VMID brings a deleted guest back if the backup is of that VMID. Only the log names the backup. */
 async function readRestore(proxmox: ProxmoxPort, { upid, id, node, starttime: atSeconds }: Task): Promise<VmidEvent> {
   const log = (await proxmox.taskLog(upid, { start: 0, limit: restoreLogLineCount })).lines.join('\n')
+
+  // Proxmox Backup Server names a backup by its time in UTC.
   const [, utcTime] = new RegExp(`\\b(?:vm|ct)/${id}/([\\d-]{10}T[\\d:]{8}Z)`).exec(log) ?? []
   if (utcTime) return { kind: 'restored', atSeconds, backupAtSeconds: Date.parse(utcTime) / 1000 }
+
+  // The name of a vzdump file has the local time of the node.
   const [, date, time] = new RegExp(`vzdump-(?:qemu|lxc)-${id}-([\\d_]{10})-([\\d_]{8})`).exec(log) ?? []
   if (!date || !time) return { kind: 'created', atSeconds }
+
   const localSeconds = Date.parse(`${date.replaceAll('_', '-')}T${time.replaceAll('_', ':')}Z`) / 1000
   return { kind: 'restored', atSeconds, backupAtSeconds: localSeconds - (await proxmox.utcOffsetSeconds(node)) }
 }

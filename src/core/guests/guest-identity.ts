@@ -19,15 +19,18 @@ export interface SeenGuests {
 const completeListLength = 20
 const clockTimeoutMs = 2000
 
-/** False if the cluster's recent tasks prove that nothing was replaced. That usual case costs one request. */
+/** Usually the cluster's recent tasks prove that nothing was replaced, which costs one request. */
 async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot }: SeenGuests): Promise<boolean> {
   if (vmids.length === 0) return false
-  const replacing = snapshot === undefined ? /^(?:qm|vz)(?:destroy|create)$/ : /^(?:qm|vz)(?:destroy|create|snapshot)$/
+
+  const replacingTypes =
+    snapshot === undefined ? /^(?:qm|vz)(?:destroy|create)$/ : /^(?:qm|vz)(?:destroy|create|snapshot)$/
   const recentCountByNode = new Map<string, number>()
   for (const { node, type, id, starttime, endtime = starttime } of await proxmox.clusterTasks()) {
-    if (starttime >= atSeconds && replacing.test(type) && vmids.includes(Number(id))) return true
+    if (starttime >= atSeconds && replacingTypes.test(type) && vmids.includes(Number(id))) return true
     if (endtime >= atSeconds) recentCountByNode.set(node, (recentCountByNode.get(node) ?? 0) + 1)
   }
+
   return [...recentCountByNode.values()].some((count) => count >= completeListLength)
 }
 
@@ -36,22 +39,28 @@ const creationTimeIn = ({ meta = '' }: Record<string, string>): number => Number
 /** A refusal for each VMID whose guest or snapshot is another one now. */
 async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<Refused[]> {
   if (!(await mayBeReplaced(proxmox, seen))) return []
+
   const { vmids, atSeconds, snapshot } = seen
   const resources = await readResources(proxmox)
   const eventsByVmid = await readVmidEvents(proxmox, resources, vmids)
   const guests = resources.guests.filter(({ vmid }) => vmids.includes(vmid))
+
   const refusals = await requestEach(guests, async (guest) => {
     const { vmid, name, node } = guest
     const events = eventsByVmid.get(vmid)!
-    const isOffline = resources.nodes.some((one) => one.name === node && one.status === 'offline')
+    const isOffline = resources.nodes.some((row) => row.name === node && row.status === 'offline')
+
     // A busy node drops old tasks from its list, but a VM also records its creation itself.
     const needsConfig = events.length === 0 && guests.length === 1 && !isOffline
     const createdAtSeconds = needsConfig ? creationTimeIn(await proxmox.guestConfig(guest)) : 0
     if (!isSameGuestSince(events, atSeconds) || createdAtSeconds > atSeconds) {
       return [new Refused('another-guest', { vmid, now: name })]
     }
+
     if (snapshot === undefined || isOffline) return []
-    const isNewer = (await proxmox.snapshots(guest)).some((one) => one.name === snapshot && one.takenAt > atSeconds)
+    const isNewer = (await proxmox.snapshots(guest)).some(
+      (taken) => taken.name === snapshot && taken.takenAt > atSeconds,
+    )
     return isNewer ? [new Refused('another-snapshot', { vmid, snapshot })] : []
   })
   return refusals.flat()

@@ -1,20 +1,26 @@
 /** Commands and groups in the order in which people need them; what is not listed follows by name. */
 const everyday = [
-  ...[
-    'status',
-    'vm list',
-    'vm create',
-    'vm start',
-    'vm shutdown',
-    'vm show',
-    'vm',
-    'ct',
-    'backup',
-    'storage',
-    'node',
-    'ha',
-  ],
-  ...['incident', 'why', 'oncall', 'impact', 'drill', 'job', 'quorum', 'blueprint', 'cluster'],
+  'status',
+  'vm list',
+  'vm create',
+  'vm start',
+  'vm shutdown',
+  'vm show',
+  'vm',
+  'ct',
+  'backup',
+  'storage',
+  'node',
+  'ha',
+  'incident',
+  'why',
+  'oncall',
+  'impact',
+  'drill',
+  'job',
+  'quorum',
+  'blueprint',
+  'cluster',
 ]
 
 /** Sorts paths of commands and names of groups so that a list begins with what people do most. */
@@ -27,6 +33,7 @@ function rankOf(path: string): number {
   const rank = everyday.indexOf(everyday.includes(path) ? path : group)
   return rank === -1 ? everyday.length : rank
 }
+
 /** Within a group, these come first. */
 const everydayVerbs =
   'status list who next create start shutdown show run plan ack restore add drain reboot join apply'.split(' ')

@@ -56,30 +56,36 @@ export function reference(catalogue: Catalogue, language: Language, words: Words
 
 function commandSection(entry: Entry, catalogue: Catalogue, language: Language, words: Words): string {
   const { path, command, file } = entry
-  const { columns, required, facts, risks, aliases } = headings[language]
-  const text = command.text[language]
-  const names = catalogue.aliasesOf(entry).map((name) => `\`${name}\``)
-  const about = [`${text.summary}.`, fill(facts, { role: command.role, risk: risks[command.risk] })]
-  if (names.length > 0) about.push(fill(aliases, { aliases: names.join(', ') }))
+  const { columns, facts, risks, aliases } = headings[language]
+  const { summary } = command.text[language]
+
+  // `ct start` runs the file of `vm start`, so it only links there.
+  if (file !== path) return `## ${path}\n\n${summary}: [${file}](#${file.replaceAll(' ', '-')}).`
+
+  const about = [`${summary}.`, fill(facts, { role: command.role, risk: risks[command.risk] })]
+  const otherNames = catalogue.aliasesOf(entry).map((name) => `\`${name}\``)
+  if (otherNames.length > 0) about.push(fill(aliases, { aliases: otherNames.join(', ') }))
   const parts = [`## ${path}`, about.join(' ')]
-  if (file !== path) return [`## ${path}`, `${text.summary}: [${file}](#${file.replaceAll(' ', '-')}).`].join('\n\n')
-  const rows = Object.entries(command.args.shape).map(([name, schema]) => {
-    const found = describeArg(schema as z.ZodType)
-    const wanted = wants(words, {
-      kind: found.kind,
-      min: found.min,
-      max: found.max,
-      options: found.options?.join(', '),
-    })
-    const fallback = found.required ? required : (found.default ?? '')
-    const labels = text.args as Record<string, string>
-    const keys = [...new Set([spellKey(name, language), name])].map((key) => `\`${key}\``)
-    return `| ${keys.join(', ')} | ${wanted} | ${fallback} | ${labels[name] ?? ''} |`
-  })
+
+  const rows = argumentRows(entry, language, words)
   if (rows.length > 0) parts.push([`| ${columns.join(' | ')} |`, '|---|---|---|---|', ...rows].join('\n'))
-  const lines = command.examples
+
+  const examples = command.examples
     .filter(({ refuses }) => refuses === undefined)
     .map(({ say }) => `/pve ${spellLine(say, language, catalogue)}`)
-  if (lines.length > 0) parts.push(['```', ...lines, '```'].join('\n'))
+  if (examples.length > 0) parts.push(['```', ...examples, '```'].join('\n'))
+
   return parts.join('\n\n')
+}
+
+function argumentRows({ command }: Entry, language: Language, words: Words): string[] {
+  const labels = command.text[language].args as Record<string, string>
+
+  return Object.entries(command.args.shape).map(([name, schema]) => {
+    const { kind, min, max, options, required, default: defaultValue = '' } = describeArg(schema as z.ZodType)
+    const keys = [...new Set([spellKey(name, language), name])].map((key) => `\`${key}\``)
+    const wanted = wants(words, { kind, min, max, options: options?.join(', ') })
+    const ifOmitted = required ? headings[language].required : defaultValue
+    return `| ${keys.join(', ')} | ${wanted} | ${ifOmitted} | ${labels[name] ?? ''} |`
+  })
 }

@@ -1,10 +1,11 @@
+/** Asks people to agree to a plan: the requester confirms it, and others approve it. */
 import { askOnCard, planFields, showChange, waitingFor } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
 import { describeRequest } from '../cards/request.ts'
 import { approvalClasses, type ChangePlan } from '../command.ts'
 import type { DispatchServices } from '../events.ts'
 import { fill } from '../language.ts'
-import type { Message, Target } from '../message.ts'
+import type { Action, Message, Target } from '../message.ts'
 import type { Words } from '../ports.ts'
 import { moment } from '../time.ts'
 import { type ApprovalCard, notifyApprovers } from './notify.ts'
@@ -20,18 +21,28 @@ export const originalCard = (card: string): string => card.split('~')[0]!
 
 const minutesToDecide = ({ decideWithinMs }: DispatchServices): number => Math.round(decideWithinMs / 60_000)
 
-/** Asks the requester to confirm a plan. `after`: the form or the question that this one follows. */
+interface ConfirmOptions {
+  /** The form or the question that this one replaces. */
+  after?: PendingOrder | undefined
+  /** The plan is no longer the one that people were asked about. */
+  isChanged?: boolean
+}
+
+/** Asks the requester to confirm a plan. */
 export async function askToConfirm(
   order: Order,
   plan: ChangePlan,
   services: DispatchServices,
-  { after, isChanged = false }: { after?: PendingOrder | undefined; isChanged?: boolean } = {},
+  { after, isChanged = false }: ConfirmOptions = {},
 ): Promise<void> {
   const words = services.words[order.language]
   const { actions, say } = words
   const hash = planHash(order, plan, services)
   const pending = { ...waitingFor('confirm', order, services, after), plan: hash }
+
   const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
+  const isDangerous = classes.some((approvalClass) => approvalClass !== 'endangers')
+
   const asker = describeRequest(order).by
   const text = fill(say.confirmText, { asker, minutes: minutesToDecide(services) })
   const question: Message = {
@@ -40,33 +51,37 @@ export async function askToConfirm(
     text: isChanged ? `${say.changedText}\n${text}` : text,
     fields: planFields(plan, words),
     actions: [
-      {
-        id: 'confirm',
-        label: actions.confirm,
-        style: classes.some((of) => of !== 'endangers') ? 'danger' : 'primary',
-        plan: hash,
-      },
+      { id: 'confirm', label: actions.confirm, style: isDangerous ? 'danger' : 'primary', plan: hash },
       { id: 'cancel', label: actions.cancel },
     ],
   }
+
   await askOnCard(pending, question, services)
 }
 
 /** How many people besides the requester must approve: of several classes the strictest counts. */
-export const approvalsNeeded = (
-  { path }: Order,
-  plan: ChangePlan,
-  { approvals, catalogue }: DispatchServices,
-): number => Math.max(0, ...approvalClasses(catalogue.commandAt(path), plan).map((of) => approvals(of)))
+export function approvalsNeeded({ path }: Order, plan: ChangePlan, { approvals, catalogue }: DispatchServices): number {
+  const classes = approvalClasses(catalogue.commandAt(path), plan)
+  return Math.max(0, ...classes.map((approvalClass) => approvals(approvalClass)))
+}
 
 /** Who could approve, as the configuration names them: people and groups that hold the role in one of the channels. */
 export function possibleApprovers(order: Order, services: DispatchServices): string[] {
   const { role } = services.catalogue.commandAt(order.path)
   const channels = [order.target, ...otherChannels(order, services)]
-  return [
-    ...new Set(channels.flatMap((channel) => services.access.whoMay(role, placeOf(order, channel), order.requester))),
-  ]
+  const approvers = channels.flatMap((channel) =>
+    services.access.whoMay(role, placeOf(order, channel), order.requester),
+  )
+  return [...new Set(approvers)]
 }
+
+/** The names of the possible approvers, as cards show them. */
+export const nameApprovers = (order: Order, services: DispatchServices): string[] =>
+  possibleApprovers(order, services).map((approver) => services.access.nameOf(approver))
+
+/** Where the configuration allows it, a requester whom nobody could approve confirms a second time after a wait. */
+export const mayDecideAlone = (order: Order, services: DispatchServices): boolean =>
+  services.soloMs !== undefined && possibleApprovers(order, services).length === 0
 
 const otherChannels = ({ cluster, target }: Order, { channels }: DispatchServices): Target[] =>
   channels.posts(cluster).filter((channel) => channel !== target)
@@ -80,12 +95,15 @@ export async function askForApproval(
   const { order, solo } = pending
   const { actions } = services.words[order.language]
   const cancel = { id: 'cancel', label: actions.cancel } as const
-  const agreesTo = pending.plan === undefined ? {} : { plan: pending.plan }
-  const confirm = { id: 'confirm', label: actions.confirm, style: 'danger', ...agreesTo } as const
   const question = approvalQuestion(pending, order, plan, services)
-  const buttons = solo ? [confirm, cancel] : [...question.actions, cancel]
-  await showChange(order, { ...question, actions: buttons }, CardStage.waiting, services)
-  if (solo) return
+
+  if (solo) {
+    const confirm = agreeButton('confirm', actions.confirm, pending)
+    await showChange(order, { ...question, actions: [confirm, cancel] }, CardStage.waiting, services)
+    return
+  }
+
+  await showChange(order, { ...question, actions: [...question.actions, cancel] }, CardStage.waiting, services)
 
   const cards: ApprovalCard[] = [{ order, title: plan.title }]
   for (const copy of copiesOf(pending, services)) {
@@ -93,22 +111,28 @@ export async function askForApproval(
     await showChange(copy, approvalQuestion(pending, copy, translated, services), CardStage.waiting, services)
     cards.push({ order: copy, title: translated.title })
   }
+
   await notifyApprovers(cards, planHash(order, plan, services), services)
 }
 
+/** The button carries the hash of its plan, so that a click on an old card cannot agree to a new plan. */
+function agreeButton(id: 'confirm' | 'approve', label: string, { plan }: PendingOrder): Action {
+  const button: Action = { id, label, style: 'danger' }
+  if (plan !== undefined) button.plan = plan
+  return button
+}
+
+/** @param shown the order itself, or its copy for another channel */
 function approvalQuestion(pending: PendingOrder, shown: Order, plan: ChangePlan, services: DispatchServices) {
   const words = services.words[shown.language]
   const { actions } = words
-  const agreesTo = pending.plan === undefined ? {} : { plan: pending.plan }
+
   return {
     title: plan.title,
     state: 'waiting',
     text: approvalText(pending, shown, plan, services),
     fields: planFields(plan, words),
-    actions: [
-      { id: 'approve', label: actions.approve, style: 'danger', ...agreesTo },
-      { id: 'reject', label: actions.reject },
-    ],
+    actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
   } satisfies Message
 }
 
@@ -122,9 +146,9 @@ function approvalText(
   const asker = describeRequest(order).by
   const minutes = minutesToDecide(services)
   if (solo) return fill(say.soloText, { asker, time: moment(solo.from, shown), minutes })
+
   const count = approvalsNeeded(order, plan, services) - approvedBy.length
-  const approvers = possibleApprovers(order, services).map((approver) => services.access.nameOf(approver))
-  const who = [...new Set(approvers)].join(', ') || say.none
+  const who = [...new Set(nameApprovers(order, services))].join(', ') || say.none
   const { role } = services.catalogue.commandAt(order.path)
   return fill(say.approveText, { asker, count, role, who, minutes })
 }
@@ -134,16 +158,16 @@ function approvalText(
  * the plan changes, people get a new card, and the old one stays as it was closed.
  */
 export function copiesOf({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
-  const { thread: _, ...shared } = order
+  const { thread: _thread, ...withoutThread } = order
   return otherChannels(order, services).map((target) => ({
-    ...shared,
+    ...withoutThread,
     card: `${order.card}~${services.hash([target, plan])}`,
     target,
     language: services.channels.languageOf(target) ?? order.language,
   }))
 }
 
-/** The same plan in another language; in the first one if the cluster has changed meanwhile. */
+/** Plans again in the language of a copy. If the cluster has changed meanwhile, the first plan is shown untranslated. */
 async function planInLanguageOf(
   { language }: Order,
   order: Order,
@@ -151,6 +175,7 @@ async function planInLanguageOf(
   services: DispatchServices,
 ): Promise<ChangePlan> {
   if (language === order.language) return plan
+
   const translated = await planOrder({ ...order, language }, services).catch(() => plan)
   const isSame =
     translated.kind !== 'answer' && planHash(order, translated, services) === planHash(order, plan, services)
@@ -163,25 +188,24 @@ export async function closeCopies(
   services: DispatchServices,
   messageIn: (words: Words) => Message,
 ): Promise<void> {
-  if (pending.kind !== 'approve' || pending.solo) return
+  const hasCopies = pending.kind === 'approve' && !pending.solo
+  if (!hasCopies) return
+
   for (const copy of copiesOf(pending, services)) {
     await showChange(copy, messageIn(services.words[copy.language]), CardStage.decided, services)
   }
 }
 
-/**
- * If nobody else could approve, announces in all channels that the requester may confirm a second time, and returns from
- * when on. Undefined: somebody else must approve.
- */
+/** Announces in all channels that the requester may confirm a second time. Returns from when on, in milliseconds. */
 export async function announceSolo(
   { order, version }: PendingOrder,
   plan: ChangePlan,
   services: DispatchServices,
-): Promise<number | undefined> {
-  const { soloMs, now, channels, hash, outbox } = services
-  if (soloMs === undefined || possibleApprovers(order, services).length > 0) return undefined
+): Promise<number> {
+  const { soloMs = 0, now, channels, hash, outbox } = services
   const from = now() + soloMs
   const request = describeRequest(order)
+
   for (const target of [order.target, ...otherChannels(order, services)]) {
     const language = channels.languageOf(target) ?? order.language
     const time = moment(from, { language, tz: order.tz })
@@ -190,5 +214,6 @@ export async function announceSolo(
     const key = `solo-${hash([order.card, version, target])}`
     await outbox.put({ key, target, message, language, order: CardStage.final })
   }
+
   return from
 }

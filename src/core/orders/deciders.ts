@@ -1,11 +1,12 @@
+/** Checks who may press the buttons of an order that waits. */
 import { Refused } from '../errors.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import type { Language } from '../language.ts'
 import type { ActionId } from '../message.ts'
 import { holds, type Identity, type Role } from '../roles.ts'
-import { possibleApprovers } from './approvals.ts'
-import type { PendingOrder } from './order.ts'
-import { placeOf, requireRole, rightsFor, roleNow } from './rights.ts'
+import { nameApprovers } from './approvals.ts'
+import type { Order, PendingOrder } from './order.ts'
+import { placeIgnoringPools, requireRole, rightsFor, roleNow } from './rights.ts'
 
 type Decider = 'requester' | 'requester or admin' | 'anybody' | 'anybody else'
 
@@ -24,62 +25,69 @@ export async function checkDecider(
   language: Language,
   services: DispatchServices,
 ): Promise<void> {
-  const { access, catalogue, words } = services
+  const { access, catalogue } = services
   const { order, kind } = pending
   const isRequester = access.samePerson(click.identity, order.requester)
-  const decider = buttons[kind][click.action]
-  // Other people see the button only on a card that was confirmed just now.
+
+  // Other people see this button only on a card that was confirmed just now.
   const isOldButton = kind === 'approve' && click.action === 'confirm' && !isRequester
+  const decider = buttons[kind][click.action]
   if (decider === undefined || isOldButton) throw new Refused('not-a-decision')
-  const role = await roleOfClicker(click, pending, isRequester, services)
-  const isForOthers = decider.startsWith('anybody') || (decider === 'requester or admin' && role === 'admin')
-  if (!isRequester && !isForOthers) {
+
+  const role = await findClickersRole(click, pending, services)
+  const isOpenToOthers = decider.startsWith('anybody') || (decider === 'requester or admin' && role === 'admin')
+  if (!isRequester && !isOpenToOthers) {
     throw new Refused('not-yours', { who: access.nameOf(order.requester), line: order.line })
   }
+
   const { role: needs } = catalogue.commandAt(order.path)
-  const { within: _, ...elsewhere } = order
-  const place = placeOf(elsewhere, click.target)
+  const place = placeIgnoringPools(order, click.target)
   requireRole(role, { command: order.path, needs, identity: click.identity, place, language }, services)
-  if (decider !== 'anybody else') return
-  if (isRequester) {
-    const who =
-      possibleApprovers(order, services)
-        .map((one) => access.nameOf(one))
-        .join(', ') || words[order.language].say.none
-    throw new Refused('own-approval', { role: needs, who })
+
+  if (decider === 'anybody else') requireAnotherPerson(click.identity, order, services)
+}
+
+/** @throws Refused unless the approver is certainly not the requester */
+function requireAnotherPerson(approver: Identity, order: Order, services: DispatchServices): void {
+  const { access, catalogue, words } = services
+
+  if (access.samePerson(approver, order.requester)) {
+    const who = nameApprovers(order, services).join(', ') || words[order.language].say.none
+    throw new Refused('own-approval', { role: catalogue.commandAt(order.path).role, who })
   }
-  if (!access.areTwoPeople(click.identity, order.requester)) {
-    const unnamed = [click.identity, order.requester].filter((identity) => access.person(identity) === undefined)
+
+  if (!access.areTwoPeople(approver, order.requester)) {
+    const unnamed = [approver, order.requester].filter((identity) => access.person(identity) === undefined)
     throw new Refused('perhaps-one-person', { accounts: unnamed.join(', '), first: unnamed[0]! })
   }
 }
 
-async function roleOfClicker(
+async function findClickersRole(
   { identity, target }: Click,
   { kind, order }: PendingOrder,
-  isRequester: boolean,
   { access, catalogue, clusters }: DispatchServices,
 ): Promise<Role | undefined> {
   const command = catalogue.commandAt(order.path)
-  const { within, ...elsewhere } = order
-  const place = placeOf(elsewhere, target)
+  const place = placeIgnoringPools(order, target)
+
   // A form does not say yet where it will act, so any pool of the requester is enough until it is submitted.
-  if (kind === 'form' && isRequester) return (await rightsFor(access, command, identity, place)).role
-  return roleNow({ identity, needs: command.role, place, within }, access, clusters)
+  const isOwnForm = kind === 'form' && access.samePerson(identity, order.requester)
+  if (isOwnForm) return (await rightsFor(access, command, identity, place)).role
+
+  return roleNow({ identity, needs: command.role, place, within: order.within }, access, clusters)
 }
 
-/** The earlier approvals of people who still hold the role, and who have not turned out to be the requester. */
+/** Lists the earlier approvers who still hold the role, and who have not turned out to be the requester. */
 export async function validApprovals(
   { order, approvedBy, approvedIn }: PendingOrder,
   { access, catalogue, clusters }: DispatchServices,
 ): Promise<Identity[]> {
   const { role: needs } = catalogue.commandAt(order.path)
-  const { within, ...elsewhere } = order
   const valid: Identity[] = []
 
   for (const identity of approvedBy) {
-    const place = placeOf(elsewhere, approvedIn?.[identity] ?? order.target)
-    const role = await roleNow({ identity, needs, place, within }, access, clusters)
+    const place = placeIgnoringPools(order, approvedIn?.[identity] ?? order.target)
+    const role = await roleNow({ identity, needs, place, within: order.within }, access, clusters)
     if (holds(role, needs) && access.areTwoPeople(identity, order.requester)) valid.push(identity)
   }
   return valid

@@ -1,3 +1,4 @@
+/** Takes the clicks on an order that waits: its form, its confirmation and its approvals. */
 import { formCard } from '../cards/form.ts'
 import { type Agreement, shortTitle, showChange, showOnCard } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
@@ -19,6 +20,7 @@ import {
   askForApproval,
   askToConfirm,
   closeCopies,
+  mayDecideAlone,
   possibleApprovers,
 } from './approvals.ts'
 import { checkDecider, validApprovals } from './deciders.ts'
@@ -41,9 +43,11 @@ export async function decide(
   // A form that opened as a dialog was stored without the name, and so was an order of an earlier release.
   const order = { requesterName: services.access.nameOf(stored.order.requester), ...stored.order }
   const pending = { ...stored, order }
+
   if (!services.catalogue.get(pending.order.path)) throw new Refused('nothing-waits')
   if (pending.expiresAt < services.now()) return expire(pending, services)
   await checkDecider(click, pending, language, services)
+
   const { action } = click
   if (action === 'cancel' || action === 'form.cancel' || action === 'reject') return drop(click, pending, services)
   if (action === 'form.submit') return submitForm(click, pending, services)
@@ -57,15 +61,19 @@ async function expire(pending: PendingOrder, services: DispatchServices): Promis
     const title = shortTitle(describeRequest(order).line)
     await closeCards(pending, services, ({ say }) => ({ title, state: 'warning', text: say.expiredText }))
   }
+
   throw new Refused('expired', { line: order.line })
 }
 
-/** Cancelled or rejected: nothing is done, and all cards say so. */
+/** Ends an order that was cancelled or rejected. Nothing is done, and all its cards say so. */
 async function drop(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { order } = pending
-  if (!(await services.pendingOrders.remove(pending, decisionOf(click, services)))) throw new Refused('nothing-waits')
+  const isFirstClick = await services.pendingOrders.remove(pending, toDecision(click, services))
+  if (!isFirstClick) throw new Refused('nothing-waits')
+
   const isRejected = click.action === 'reject'
   await auditOrder(isRejected ? 'rejected' : 'dropped', order, services, { ...clickedBy(click), job: jobIdOf(order) })
+
   const who = services.access.nameOf(click.identity)
   await closeCards(pending, services, ({ say }) => ({
     title: fill(isRejected ? say.rejectedTitle : say.droppedTitle, { title: shortTitle(describeRequest(order).line) }),
@@ -78,22 +86,27 @@ async function drop(click: Click, pending: PendingOrder, services: DispatchServi
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const sent = Object.entries({ ...pending.order.values, ...click.values }).filter(([, value]) => value.trim() !== '')
   const filled = { ...pending.order, values: Object.fromEntries(sent) }
+
   const faults = argumentFaults(filled, services.catalogue.commandAt(filled.path))
   if (faults.length > 0) {
     await showOnCard(filled, await formCard(filled, services, { faults }), CardStage.waiting, services)
     refuseAll(faults)
   }
+
   const order = await locateOrder({ ...filled, formLine: formatFormLine(filled) }, services)
   await followPlan(await planForReaders(order, services), services, pending)
-  // Last, so that after a crash the redelivered click finds the form. If a confirmation is asked for, that replaced the form.
-  await services.pendingOrders.remove(pending, decisionOf(click, services))
+
+  // The form is removed last, so that a click that is delivered again after a crash finds it. A confirmation has replaced it already.
+  await services.pendingOrders.remove(pending, toDecision(click, services))
 }
 
 /** Plans once more: people decide about the plan on the card, and only that one is carried out. */
 async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
   if (click.plan !== undefined && click.plan !== asked.plan) throw new Refused('old-plan')
+
   // An approval does not replace the requester's own role.
   await requireRequesterRole(asked.order, services)
+
   const order = await locateOrder(await checkWaitingOrder(asked.order, services), services)
   const pending = { ...asked, order }
   const plan = await planOrder(order, services)
@@ -101,15 +114,16 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
     await services.pendingOrders.remove(pending)
     return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
   }
+
   if (!isAgreedPlan(plan, pending.plan, order, services)) {
-    const title = titleOf(plan, order, services)
     await closeCopies(pending, services, (words) => ({
-      title: title(words),
+      title: titleForReaders(plan, order, words, services),
       state: 'warning',
       text: words.say.changedText,
     }))
     return askToConfirm(order, plan, services, { after: pending, isChanged: true })
   }
+
   if (click.action === 'approve') return approve(click, pending, plan, services)
   if (pending.kind === 'confirm') return confirm(click, pending, plan, services)
   await confirmAgain(click, pending, plan, services)
@@ -122,24 +136,19 @@ async function confirm(
   services: DispatchServices,
 ): Promise<void> {
   const { order } = pending
-  await auditOrder('confirmed', order, services, { ...clickedBy(click), of: plan, approvals: [] })
+  await auditOrder('confirmed', order, services, { ...clickedBy(click), changePlan: plan, approvals: [] })
   if (approvalsNeeded(order, plan, services) === 0) return carryOut(click, pending, plan, services)
-  const from = await announceSolo(pending, plan, services)
-  const { now, decideWithinMs } = services
-  await waitForApproval(
-    {
-      ...pending,
-      kind: 'approve',
-      ...(from === undefined ? {} : { solo: { from, event: click.event } }),
-      expiresAt: (from ?? now()) + decideWithinMs,
-      version: pending.version + 1,
-    },
-    plan,
-    services,
-  )
+
+  const next: PendingOrder = { ...pending, kind: 'approve', version: pending.version + 1 }
+  if (mayDecideAlone(order, services)) {
+    next.solo = { from: await announceSolo(pending, plan, services), event: click.event }
+  }
+  next.expiresAt = (next.solo?.from ?? services.now()) + services.decideWithinMs
+
+  await waitForApproval(next, plan, services)
 }
 
-/** The second confirmation of a requester who has nobody to ask. */
+/** Takes the second confirmation of a requester who has nobody to ask. */
 async function confirmAgain(
   click: Click,
   pending: PendingOrder,
@@ -147,16 +156,24 @@ async function confirmAgain(
   services: DispatchServices,
 ): Promise<void> {
   const { order, solo } = pending
-  // The first confirmation, delivered again: the card that asks for the approval may be missing.
-  if (solo === undefined || solo.event === click.event) return askForApproval(pending, plan, services)
-  const approvers = possibleApprovers(order, services)
-  if (services.soloMs === undefined || approvers.length > 0) {
-    throw new Refused('solo-no-more', { who: approvers.join(', '), line: order.line })
+
+  // If the first confirmation is delivered again, the card that asks for the approval may be missing.
+  const isFirstConfirmation = solo === undefined || solo.event === click.event
+  if (isFirstConfirmation) return askForApproval(pending, plan, services)
+
+  if (!mayDecideAlone(order, services)) {
+    throw new Refused('solo-no-more', { who: possibleApprovers(order, services).join(', '), line: order.line })
   }
   if (services.now() < solo.from) {
     throw new Refused('solo-too-early', { time: moment(solo.from, order), line: order.line })
   }
-  await auditOrder('confirmed', order, services, { ...clickedBy(click), of: plan, approvals: [], result: 'alone' })
+
+  await auditOrder('confirmed', order, services, {
+    ...clickedBy(click),
+    changePlan: plan,
+    approvals: [],
+    result: 'alone',
+  })
   await carryOut(click, pending, plan, services, { approvedBy: [], isAlone: true })
 }
 
@@ -169,11 +186,14 @@ async function approve(
   const { order } = pending
   const approvedBy = onePerPerson(services.access, [...(await validApprovals(pending, services)), click.identity])
   const approvedIn = { [click.identity]: click.target, ...pending.approvedIn }
-  await auditOrder('approved', order, services, { ...clickedBy(click), of: plan, approvals: approvedBy })
+  await auditOrder('approved', order, services, { ...clickedBy(click), changePlan: plan, approvals: approvedBy })
+
   if (approvedBy.length >= approvalsNeeded(order, plan, services)) {
     return carryOut(click, pending, plan, services, { approvedBy, approvedIn })
   }
-  const { solo: _, ...rest } = pending
+
+  // Somebody else has approved, so the requester can no longer decide alone.
+  const { solo: _solo, ...rest } = pending
   const expiresAt = services.now() + services.decideWithinMs
   const next = { ...rest, approvedBy, approvedIn, expiresAt, version: pending.version + 1 }
   await waitForApproval(next, plan, services)
@@ -184,7 +204,7 @@ async function waitForApproval(next: PendingOrder, plan: ChangePlan, services: D
   await askForApproval(next, plan, services)
 }
 
-/** Everybody has agreed: starts the job, or makes the change at once. */
+/** Starts the job, or makes the change at once, when everybody has agreed. */
 async function carryOut(
   click: Click,
   pending: PendingOrder,
@@ -195,18 +215,19 @@ async function carryOut(
   const { order } = pending
   if (plan.kind === 'run') await startJob(order, plan, services, agreement)
   else {
-    await auditOrder('ordered', order, services, { of: plan, approvals: agreement.approvedBy })
+    await auditOrder('ordered', order, services, { changePlan: plan, approvals: agreement.approvedBy })
     await actNow(order, plan, services, agreement)
   }
+
   const who = agreement.approvedBy.map((identity) => services.access.nameOf(identity)).join(', ')
-  const title = titleOf(plan, order, services)
   await closeCopies(pending, services, (words) => ({
-    title: title(words),
+    title: titleForReaders(plan, order, words, services),
     state: 'info',
     text: fill(words.say.approvedBy, { who }),
   }))
-  // Last: after a crash the redelivered click finds the order, and starts the same job id, which is one job.
-  await services.pendingOrders.remove(pending, decisionOf(click, services))
+
+  // The order is removed last. A click that is delivered again after a crash finds it and queues the same job id, which is one job.
+  await services.pendingOrders.remove(pending, toDecision(click, services))
 }
 
 /** Shows how it ended, on the requester's card and in the other channels. */
@@ -220,13 +241,13 @@ async function closeCards(
   await closeCopies(pending, services, messageIn)
 }
 
-/** A plan has its title in one language only; in the other one the typed line stands for it. */
-const titleOf =
-  (plan: ChangePlan, order: Order, { words }: DispatchServices) =>
-  (shown: Words): string =>
-    shown === words[order.language] ? plan.title : shortTitle(describeRequest(order).line)
+/** A plan has its title in one language only. In the other language the typed line stands for it. */
+function titleForReaders(plan: ChangePlan, order: Order, readersWords: Words, { words }: DispatchServices): string {
+  const isOrdersLanguage = readersWords === words[order.language]
+  return isOrdersLanguage ? plan.title : shortTitle(describeRequest(order).line)
+}
 
-const decisionOf = ({ identity }: Click, { now }: DispatchServices): Decision => ({ by: identity, at: now() })
+const toDecision = ({ identity }: Click, { now }: DispatchServices): Decision => ({ by: identity, at: now() })
 
 const clickedBy = ({ identity, target, action }: Click) => ({ who: identity, target, action })
 

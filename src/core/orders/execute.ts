@@ -1,3 +1,4 @@
+import type { AuditEntry } from '../audit.ts'
 import { askForArguments } from '../cards/form.ts'
 import {
   type Agreement,
@@ -8,16 +9,16 @@ import {
   showOnCard,
 } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
-import { type ActPlan, approvalClasses, type Plan, type RunPlan } from '../command.ts'
+import { type ActPlan, approvalClasses, type ChangePlan, type Plan, type RunPlan } from '../command.ts'
 import { isDirectMessage } from '../direct-messages.ts'
 import type { Click, DispatchServices } from '../events.ts'
 import { requireSameGuests } from '../guests/guest-identity.ts'
 import { bindToSeenGuests, readPlannedGuests } from '../guests/order-guests.ts'
 import type { Locale } from '../language.ts'
-import type { Message } from '../message.ts'
+import type { Field, Message } from '../message.ts'
 import { convert, missing } from '../parsing/parse.ts'
 import { askToConfirm } from './approvals.ts'
-import { jobIdOf, type Order, type PendingOrder } from './order.ts'
+import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from './order.ts'
 import { auditOrder, planForReaders, planHash, withProgress } from './planning.ts'
 import { readOrder } from './read-order.ts'
 import { locateOrder } from './rights.ts'
@@ -30,10 +31,12 @@ import { refuseUnseenApproval } from './unseen-approval.ts'
  */
 export async function executeOrder(order: Order, services: DispatchServices): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
-  const lacking = missing(order, command)
-  if (lacking.length > 0) return askForArguments(order, lacking, services)
-  // Refuses wrong values before the cluster is read.
+  const missingNames = missing(order, command)
+  if (missingNames.length > 0) return askForArguments(order, missingNames, services)
+
+  // Converting the values refuses wrong ones before the cluster is read.
   convert(order, command)
+
   const located = await locateOrder(order, services)
   const planned = await withProgress(located, services, () => planForReaders(located, services))
   await followPlan(planned, services)
@@ -50,9 +53,10 @@ export async function executeLine(
   services: DispatchServices,
   seenAtSeconds?: number,
 ): Promise<void> {
-  const said = { event, identity, target, thread: card, text: `/pve ${line}`, locales }
-  const order = await readOrder(said, locale, services)
+  const typed = { event, identity, target, thread: card, text: `/pve ${line}`, locales }
+  const order = await readOrder(typed, locale, services)
   if (seenAtSeconds === undefined) return executeOrder(order, services)
+
   await executeOrder(await bindToSeenGuests(order, seenAtSeconds, services), services)
 }
 
@@ -65,33 +69,55 @@ export async function followPlan(
   services: DispatchServices,
   form?: PendingOrder,
 ): Promise<void> {
-  // Somebody else may go on with an order, such as an update that has stopped.
+  // The name is looked up each time, because somebody else may go on with an order, such as an update that has stopped.
   const order = { ...planned, requesterName: services.access.nameOf(planned.requester) }
-  const show = async (message: Message): Promise<void> => {
-    const isInterim = message.state === 'running' && form === undefined
-    const position = form ? CardStage.decided : isInterim ? CardStage.interim : CardStage.waiting
-    await showOnCard(order, message, position, services)
-  }
-  if (plan.kind === 'answer') return show({ state: 'info', ...plan.answer })
-  if (order.explain) return show(explainedCard(plan, services.words[order.language]))
+  if (plan.kind === 'answer') return showAnswer(order, { state: 'info', ...plan.answer }, services, form)
+  if (order.explain) return showAnswer(order, explainedCard(plan, services.words[order.language]), services, form)
+
   if (form && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
-  await auditOrder('asked', order, services, { of: plan, ...(form ? { action: 'form.submit' } : {}) })
+
+  const submission: Partial<AuditEntry> = form ? { action: 'form.submit' } : {}
+  await auditOrder('asked', order, services, { changePlan: plan, ...submission })
   await services.alerts?.traceChange(order)
-  if (approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0) {
-    await askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: form })
-    const isPrivate = isDirectMessage({ identity: order.requester, target: order.target })
-    if (isPrivate) await refuseUnseenApproval(order.card, services)
-    return
-  }
-  if (plan.kind === 'act') return actNow(order, plan, services)
-  await startJob(order, plan, services)
+
+  const needsConfirmation = approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0
+  if (needsConfirmation) await requestConfirmation(order, plan, services, form)
+  else if (plan.kind === 'act') await actNow(order, plan, services)
+  else await startJob(order, plan, services)
+}
+
+async function showAnswer(
+  order: Order,
+  message: Message,
+  services: DispatchServices,
+  form?: PendingOrder,
+): Promise<void> {
+  let stage: number = CardStage.waiting
+  if (form) stage = CardStage.decided
+  else if (message.state === 'running') stage = CardStage.interim
+
+  await showOnCard(order, message, stage, services)
+}
+
+async function requestConfirmation(
+  order: Order,
+  plan: ChangePlan,
+  services: DispatchServices,
+  form?: PendingOrder,
+): Promise<void> {
+  await askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: form })
+
+  const isPrivate = isDirectMessage({ identity: order.requester, target: order.target })
+  if (isPrivate) await refuseUnseenApproval(order.card, services)
 }
 
 /** People decide about the guests of this plan, whichever guests have their VMIDs by the time they click. */
-async function withSeenGuests(order: Order, plan: ActPlan | RunPlan, services: DispatchServices): Promise<Order> {
+async function withSeenGuests(order: Order, plan: ChangePlan, services: DispatchServices): Promise<Order> {
   if (plan.kind === 'act') return order
+
   const planned = await readPlannedGuests(order, plan.job, services)
   if (planned.vmids.length === 0) return order
+
   const atSeconds = await services.clusters.get(order.cluster).nodeTime(plan.node)
   return { ...order, seen: { ...planned, atSeconds } }
 }
@@ -107,52 +133,67 @@ export async function actNow(
   agreement?: Agreement,
 ): Promise<void> {
   const { card, requester: who, target, cluster, path, line } = order
+
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
-    const done = await plan.act(order.card)
-    const fields = [...(done.fields ?? []), ...(agreement ? [agreementField(agreement, order, services)] : [])]
-    const message = { state: 'ok' as const, ...done, ...(fields.length === 0 ? {} : { fields }) }
+    const message: Message = { state: 'ok', ...(await plan.act(order.card)) }
+    if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
+
     await showChange(order, message, CardStage.decided, services)
   })
 }
 
-/** @param agreement who confirmed or approved, if anybody was asked; the card shows it */
+/**
+ * Queues the job of a plan, and shows its card.
+ * @param agreement who confirmed or approved, if anybody was asked; the card shows it
+ */
 export async function startJob(
   order: Order,
   plan: RunPlan,
   services: DispatchServices,
   agreement?: Agreement,
 ): Promise<void> {
-  const words = services.words[order.language]
-  const { node, job, role } = plan
-  const title = plan.running ?? plan.title
-  const id = jobIdOf(order)
-  const waitedMs = Math.max(0, services.now() - order.askedAt)
-  const atSeconds = await services.clusters.get(order.cluster).nodeTime(node)
-  const since = atSeconds - waitedMs / 1000
-  const seen = { ...(await readPlannedGuests(order, job, services)), atSeconds }
-  const shows = [...planFields(plan, words), ...(agreement ? [agreementField(agreement, order, services)] : [])]
-  const { approvedBy = [], approvedIn } = agreement ?? {}
-  await auditOrder('ordered', order, services, { of: plan, approvals: approvedBy, job: id })
-  const cancel = { id: 'cancel', label: words.actions.cancel } as const
-  const card: Message = { title, state: 'queued', fields: shows, job: id, actions: [cancel] }
+  const job = await prepareJob(order, plan, services, agreement)
+  await auditOrder('ordered', order, services, { changePlan: plan, approvals: job.approvedBy, job: job.id })
+
   // The card comes first: after a crash in between, the chat sends the line again and the job is queued then. In the opposite
   // order the card could be missing for good.
+  const cancel = { id: 'cancel', label: services.words[order.language].actions.cancel } as const
+  const card: Message = { title: job.title, state: 'queued', fields: job.shows, job: job.id, actions: [cancel] }
   await showChange(order, card, CardStage.queued, services)
-  await services.enqueue({
+
+  await services.enqueue(job)
+}
+
+async function prepareJob(
+  order: Order,
+  plan: RunPlan,
+  services: DispatchServices,
+  agreement?: Agreement,
+): Promise<OrderedJob> {
+  // Proxmox dates its tasks by the node's clock, so the time of the order is converted to that clock.
+  const waitedSeconds = Math.max(0, services.now() - order.askedAt) / 1000
+  const nodeNowSeconds = await services.clusters.get(order.cluster).nodeTime(plan.node)
+  const guests = await readPlannedGuests(order, plan.job, services)
+
+  const fields: Field[] = planFields(plan, services.words[order.language])
+  if (agreement) fields.push(agreementField(agreement, order, services))
+
+  const job: OrderedJob = {
     ...order,
-    id,
-    worker: services.catalogue.workerName(job.worker),
-    payload: job.payload,
+    id: jobIdOf(order),
+    worker: services.catalogue.workerName(plan.job.worker),
+    payload: plan.job.payload,
     plan: planHash(order, plan, services),
-    ...(role === undefined ? {} : { role }),
     isConfirmed: agreement !== undefined,
     isCumulative: plan.isCumulative,
-    approvedBy,
-    ...(approvedIn === undefined ? {} : { approvedIn }),
-    title,
-    shows,
-    node,
-    since,
-    seen,
-  })
+    approvedBy: agreement?.approvedBy ?? [],
+    title: plan.running ?? plan.title,
+    shows: fields,
+    node: plan.node,
+    since: nodeNowSeconds - waitedSeconds,
+    seen: { ...guests, atSeconds: nodeNowSeconds },
+  }
+  if (plan.role !== undefined) job.role = plan.role
+  if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
+  return job
 }

@@ -25,11 +25,14 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   const { role, pools } = await requesterRights(order, services)
   const words = command.text[language].words as Record<string, string> | undefined
   const signal = AbortSignal.timeout(planTimeoutMs)
-  const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> =>
-    command.plan({
+
+  const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> => {
+    // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
+    const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, pools) : proxmox
+    return command.plan({
       args: convert(order, command),
-      // Lists show the requester's pools only; other commands see all guests, to notice whom they would affect.
-      proxmox: (proxmox && command.pools === 'shown' ? limitToPools(proxmox, pools) : proxmox) as never,
+      // A command that concerns no cluster gets no client, and uses none.
+      proxmox: visibleCluster as ProxmoxPort,
       cluster,
       asker: { identity: order.requester, role, pools, language, tz: order.tz },
       channel: order.target,
@@ -38,12 +41,15 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
       services,
       signal,
     })
+  }
+
   const planning =
     cluster === '' ? planWith() : retryWithCurrentNames(withCurrentGuests(services.clusters.get(cluster)), planWith)
   const plan = await planning.catch((error) => {
-    if (error !== signal.reason) throw error
-    throw new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error })
+    const hasTimedOut = error === signal.reason
+    throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
   })
+
   if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
   return plan
 }
@@ -56,8 +62,9 @@ export async function planForReaders(order: Order, services: DispatchServices): 
   const plan = await planOrder(order, services)
   const language = services.channels.languageOf(order.target) ?? order.language
   if (plan.kind === 'answer' || order.explain || language === order.language) return { order, plan }
-  const shared = { ...order, language }
-  return { order: shared, plan: await planOrder(shared, services) }
+
+  const translated = { ...order, language }
+  return { order: translated, plan: await planOrder(translated, services) }
 }
 
 /** Says on the card that the cluster is being read if `work` takes longer than a moment. */
@@ -69,6 +76,7 @@ export async function withProgress<T>(order: Order, services: DispatchServices, 
       (error) => services.report(error, { card: order.card }),
     )
   }, progressAfterMs)
+
   try {
     return await work()
   } finally {
@@ -89,10 +97,11 @@ export async function auditOrder(
   kind: AuditEntry['kind'],
   order: Order,
   services: DispatchServices,
-  more: Partial<AuditEntry> & { of?: ChangePlan } = {},
+  details: Partial<AuditEntry> & { changePlan?: ChangePlan } = {},
 ): Promise<void> {
   const { requester: who, target, cluster, card, path, line } = order
-  const { of: plan, ...entry } = more
+  const { changePlan: plan, ...entry } = details
   const planned = plan && { title: plan.title, hash: planHash(order, plan, services), fields: plan.shows }
+
   await services.audit({ kind, who, target, cluster: cluster || undefined, card, path, line, plan: planned, ...entry })
 }

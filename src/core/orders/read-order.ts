@@ -17,34 +17,42 @@ import { placeOf, requireRole, rightsFor } from './rights.ts'
  * Turns a typed line into an order: finds its command, its arguments and its cluster, and checks the person's role.
  * @throws Refused
  */
-export async function readOrder(said: TypedLine, locale: Locale, services: DispatchServices): Promise<Order> {
-  const { identity, target, text, thread } = said
-  requireOpenChannel(said, services)
+export async function readOrder(typed: TypedLine, locale: Locale, services: DispatchServices): Promise<Order> {
+  const { identity, target, text, thread } = typed
+  requireOpenChannel(typed, services)
+
   const { entry, rest } = readLine(text, services.catalogue)
   const { command, path } = entry
-  const { values, explain, cluster: named } = assignArguments(rest, command)
-  const cluster = (await chooseCluster(named, said, services)) ?? (command.cluster === false ? '' : undefined)
-  const everything = command.everything === undefined ? {} : { everything: command.everything }
-  const place = placeOf({ cluster: cluster ?? '', ...everything }, target)
+  const { values, explain, cluster: namedCluster } = assignArguments(rest, command)
+
+  const chosenCluster = await chooseCluster(namedCluster, typed, services)
+  const scope: Pick<Order, 'cluster' | 'everything'> = { cluster: chosenCluster ?? '' }
+  if (command.everything) scope.everything = true
+
+  // A role that is limited to pools is checked later, when the guests of the order are known.
+  const place = placeOf(scope, target)
   const { role, pools } = await rightsFor(services.access, command, identity, place)
   if (pools === undefined) {
     requireRole(role, { command: path, needs: command.role, identity, place, language: locale.language }, services)
   }
-  if (cluster === undefined) throw await askForCluster(shortTitle(text), said, services)
-  return {
-    card: cardOf(said, services),
+
+  const needsCluster = command.cluster !== false
+  if (needsCluster && chosenCluster === undefined) throw await askForCluster(shortTitle(text), typed, services)
+
+  const order: Order = {
+    card: cardOf(typed, services),
     path,
     values,
     line: text,
     explain,
-    cluster,
-    ...everything,
+    ...scope,
     requester: identity,
-    askedAt: said.at ?? services.now(),
+    askedAt: typed.at ?? services.now(),
     target,
-    ...(thread === undefined ? {} : { thread }),
     ...locale,
   }
+  if (thread !== undefined) order.thread = thread
+  return order
 }
 
 /** The key of the card that answers an event; the same when the event is delivered again. */
@@ -63,12 +71,12 @@ export async function localeOf(
 }
 
 /** How to answer a line: in the language that it is written in, if its words tell, else in the person's. */
-export async function localeOfLine(said: TypedLine, services: DispatchServices): Promise<Locale> {
-  const locale = await localeOf(said, services)
-  return { ...locale, language: languageOfLine(said.text, services.catalogue) ?? locale.language }
+export async function localeOfLine(typed: TypedLine, services: DispatchServices): Promise<Locale> {
+  const locale = await localeOf(typed, services)
+  return { ...locale, language: languageOfLine(typed.text, services.catalogue) ?? locale.language }
 }
 
-/** Undefined if the words of the line do not tell, as those of an English command do not. */
+/** Finds the language that the words of a line show. An English command shows none, because everybody types those. */
 export function languageOfLine(text: string, catalogue: Catalogue): Language | undefined {
   const read = tryReadLine(text, catalogue)
   return read ? read.language : detectLanguage(unwrapLine(text), catalogue)

@@ -34,24 +34,30 @@ export async function replan(
   const services = { ...allServices, jobs: withoutJob(allServices.jobs, job.id) }
   const entry = services.catalogue.get(job.path)
   if (job.plan === undefined || !entry || entry.command.isPlannedOnce) return { kind: 'go', job }
+
   const seen = guestsOfJob(job, services.catalogue.worker(job.worker)!)
   await requireSameGuests(services.clusters.get(job.cluster), seen)
+
   const plan = await planOrder(pinGuest(job, seen, services), services)
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
   if (plan.kind === 'act') throw new Error(`${job.path} plans no job any more`)
-  const next = orderAgain(job)
+
+  const nextOrder = orderAgain(job)
   const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
-  if (hasChanged && approvalClasses(entry.command, plan).length > 0) {
+  const needsConfirmation = approvalClasses(entry.command, plan).length > 0
+  if (hasChanged && needsConfirmation) {
     await mayGoOn()
-    await askAgain(next, plan, services)
-    await notifyOfChangedPlan(next, plan.title, services.outbox)
+    await askAgain(nextOrder, plan, services)
+    await notifyOfChangedPlan(nextOrder, plan.title, services.outbox)
     return { kind: 'replaced' }
   }
+
   if (!hasSameLocks(job, plan, services)) {
     await mayGoOn()
-    await startJob(next, plan, services)
+    await startJob(nextOrder, plan, services)
     return { kind: 'replaced' }
   }
+
   const words = services.words[job.language]
   const decisions = job.shows.filter(({ name }) => name === words.say.decision)
   const shows = [...planFields(plan, words), ...decisions]
@@ -69,14 +75,14 @@ async function askAgain(order: Order, plan: RunPlan, services: DispatchServices)
   if (stored === undefined) await askToConfirm(order, plan, services, { isChanged: true })
 }
 
-/** A drill is refused while other jobs run; this one is no other. */
-const withoutJob = (jobs: Jobs, id: string): Jobs => ({
-  list: async (filter) => (await jobs.list(filter)).filter((one) => one.id !== id),
-  get: (one) => jobs.get(one),
+/** Hides a job from its own plan: a drill is refused while other jobs run, and must not count itself. */
+const withoutJob = (jobs: Jobs, hiddenId: string): Jobs => ({
+  list: async (filter) => (await jobs.list(filter)).filter((job) => job.id !== hiddenId),
+  get: (id) => jobs.get(id),
   ofCard: (card) => jobs.ofCard(card),
-  log: (one, most) => jobs.log(one, most),
-  cancel: (one, by) => jobs.cancel(one, by),
-  retry: (one, by, once) => jobs.retry(one, by, once),
+  log: (id, most) => jobs.log(id, most),
+  cancel: (id, by) => jobs.cancel(id, by),
+  retry: (id, by, once) => jobs.retry(id, by, once),
 })
 
 /** The order of a job, for its next job. */
@@ -96,6 +102,6 @@ function orderAgain({ id: _id, worker: _worker, payload: _payload, plan: _plan, 
 
 /** A job holds the locks for the guests and nodes that it was ordered for; another choice needs others. */
 function hasSameLocks({ worker, payload }: OrderedJob, { job }: RunPlan, { catalogue }: DispatchServices): boolean {
-  const locksOf = (payload: unknown) => [...(catalogue.worker(worker)?.locks(payload) ?? [])].sort().join(' ')
-  return catalogue.workerName(job.worker) === worker && locksOf(job.payload) === locksOf(payload)
+  const listLocks = (payload: unknown) => [...(catalogue.worker(worker)?.locks(payload) ?? [])].sort().join(' ')
+  return catalogue.workerName(job.worker) === worker && listLocks(job.payload) === listLocks(payload)
 }

@@ -1,3 +1,4 @@
+/** Checks people's roles for an order. A role may be limited to clusters, channels and Proxmox's resource pools. */
 import type { z } from 'zod'
 import { describeArg } from '../args.ts'
 import { Refused } from '../errors.ts'
@@ -13,7 +14,7 @@ import type { Order, OrderedJob } from './order.ts'
 
 type Clusters = Pick<DispatchServices['clusters'], 'get'>
 
-/** Longest look at a cluster for one line; people wait for the answer. */
+/** One line may read the cluster for this long, because people wait for the answer. */
 export const planTimeoutMs = 20_000
 
 /** Where an order or a job acts, for somebody who asks about it in this channel. */
@@ -22,7 +23,11 @@ export const placeOf = (
   channel: Target,
 ): Place => ({ cluster: cluster || undefined, everything, channel, pools: within && poolsIn(within) })
 
-interface Wanted {
+/** The same place without the pools of its guests, so that only a role without a limit to pools holds there. */
+export const placeIgnoringPools = ({ within: _within, ...order }: Order, channel: Target): Place =>
+  placeOf(order, channel)
+
+interface RoleRequirement {
   /** The command's path, for the answer. */
   command: string
   needs: Needed
@@ -33,14 +38,15 @@ interface Wanted {
 
 /** @throws Refused `not-allowed`, or `no-roles` where the configuration gives the role to nobody */
 export function requireRole(
-  held: Role | undefined,
-  { command, needs, identity, place, language }: Wanted,
+  heldRole: Role | undefined,
+  { command, needs, identity, place, language }: RoleRequirement,
   { access, words }: Pick<Services, 'access' | 'words'>,
 ): void {
-  if (holds(held, needs)) return
+  if (holds(heldRole, needs)) return
+
   const who = access.whoMay(needs, { ...place, asker: identity })
   if (who.length === 0) throw new Refused('no-roles', { command, needs, identity })
-  throw new Refused('not-allowed', { command, needs, have: held ?? words[language].say.none, who: who.join(', ') })
+  throw new Refused('not-allowed', { command, needs, have: heldRole ?? words[language].say.none, who: who.join(', ') })
 }
 
 /** What the requester holds now where the order acts: a role, and the pools that it is limited to, if any. */
@@ -48,24 +54,24 @@ export async function requesterRights(
   order: Order,
   { access, catalogue }: Pick<Services, 'access' | 'catalogue'>,
 ): Promise<Rights> {
-  const { within, ...elsewhere } = order
-  const place = placeOf(elsewhere, order.target)
+  const place = placeIgnoringPools(order, order.target)
   const rights = await rightsFor(access, catalogue.commandAt(order.path), order.requester, place)
-  if (rights.pools === undefined || within === undefined) return rights
+  if (rights.pools === undefined || order.within === undefined) return rights
+
   return { ...rights, role: await access.roleOf(order.requester, placeOf(order, order.target)) }
 }
 
 /** @throws Refused unless the requester holds the command's role, or the one given, where the order acts */
 export async function requireRequesterRole(order: Order, services: Services, needs?: Role): Promise<void> {
   const { role } = await requesterRights(order, services)
-  const wanted = {
+  const requirement = {
     command: order.path,
     needs: needs ?? services.catalogue.commandAt(order.path).role,
     identity: order.requester,
     place: placeOf(order, order.target),
     language: order.language,
   }
-  requireRole(role, wanted, services)
+  requireRole(role, requirement, services)
 }
 
 /**
@@ -74,36 +80,57 @@ export async function requireRequesterRole(order: Order, services: Services, nee
  * @throws Refused `unknown-guest`, `outside-pools`, `which-pool`, `not-allowed`
  */
 export async function locateOrder(order: Order, services: DispatchServices): Promise<Order> {
-  const { pools: names, args, dependentArguments } = services.catalogue.commandAt(order.path)
-  if (!services.access.knowsPools || !Array.isArray(names)) return order
-  const { pools: limit } = await requesterRights(order, services)
+  const { pools: placeArguments, args, dependentArguments } = services.catalogue.commandAt(order.path)
+  if (!services.access.knowsPools || !Array.isArray(placeArguments)) return order
+
   // For somebody who is limited to pools, guests outside of them do not exist.
-  const proxmox = limitToPools(services.clusters.get(order.cluster), limit)
+  const { pools: allowedPools } = await requesterRights(order, services)
+  const proxmox = limitToPools(services.clusters.get(order.cluster), allowedPools)
   const signal = AbortSignal.timeout(planTimeoutMs)
-  const within = { guests: [] as Within['guests'][number][], pools: [] as string[] }
+
+  const guests: PooledGuest[] = []
+  const pools: string[] = []
   const values = { ...order.values }
-  const hidden = dependentArguments?.(values).hidden ?? []
-  for (const arg of names as string[]) {
+  const hiddenArguments = dependentArguments?.(values).hidden ?? []
+
+  for (const arg of placeArguments as string[]) {
     const given = values[arg]?.trim()
-    if (given === undefined && hidden.includes(arg)) continue
-    if (given === undefined && limit === undefined) return order
-    if (given === undefined) throw new Refused('which-pool', { arg, pools: limit!.join(', '), first: limit![0] ?? '' })
+    if (given === undefined) {
+      if (hiddenArguments.includes(arg)) continue
+      if (allowedPools === undefined) return order
+      throw new Refused('which-pool', { arg, pools: allowedPools.join(', '), first: allowedPools[0] ?? '' })
+    }
+
     if (describeArg(args.shape[arg] as z.ZodType).kind === 'pool') {
-      if (limit !== undefined && !limit.includes(given)) {
-        throw new Refused('outside-pools', { given, pools: limit.join(', '), first: limit[0] ?? '' })
-      }
-      within.pools.push(given)
+      requireAllowedPool(given, allowedPools)
+      pools.push(given)
     } else {
-      const { vmid, pool } = await retryWithCurrentNames(proxmox, async (client) =>
-        findGuest((await readResources(client, signal)).guests, given, order.cluster),
-      )
-      within.guests.push({ vmid, ...(pool === undefined ? {} : { pool }) })
-      values[arg] = String(vmid)
+      const guest = await findPooledGuest(proxmox, given, order.cluster, signal)
+      guests.push(guest)
+      values[arg] = String(guest.vmid)
     }
   }
-  const located = { ...order, values, within }
+
+  const located = { ...order, values, within: { guests, pools } }
   await requireRequesterRole(located, services)
   return located
+}
+
+function requireAllowedPool(given: string, allowedPools: readonly string[] | undefined): void {
+  if (allowedPools === undefined || allowedPools.includes(given)) return
+  throw new Refused('outside-pools', { given, pools: allowedPools.join(', '), first: allowedPools[0] ?? '' })
+}
+
+async function findPooledGuest(
+  proxmox: ProxmoxPort,
+  given: string,
+  cluster: string,
+  signal: AbortSignal,
+): Promise<PooledGuest> {
+  const { vmid, pool } = await retryWithCurrentNames(proxmox, async (client) =>
+    findGuest((await readResources(client, signal)).guests, given, cluster),
+  )
+  return pool === undefined ? { vmid } : { vmid, pool }
 }
 
 /** The role of somebody at a place; for roles limited to pools, with the pools that the guests are in now. */
@@ -114,6 +141,7 @@ export async function roleNow(
 ): Promise<Role | undefined> {
   const role = await access.roleOf(identity, place)
   if (holds(role, needs) || within === undefined || !place.cluster) return role
+
   return access.roleOf(identity, { ...place, pools: await poolsNow(within, clusters.get(place.cluster)) })
 }
 
@@ -125,22 +153,29 @@ export async function stillAllowed(
   { catalogue, access, proxmox }: Pick<Services, 'catalogue' | 'access'> & { proxmox: Clusters },
   job: OrderedJob,
 ): Promise<Refused | undefined> {
-  const own = catalogue.get(job.path)?.command.role ?? 'admin'
-  for (const [i, identity] of [job.requester, ...job.approvedBy].entries()) {
-    const needs = i === 0 ? (job.role ?? own) : own
-    const { within, ...elsewhere } = job
-    const place = placeOf(elsewhere, job.approvedIn?.[identity] ?? job.target)
-    const role = await roleNow({ identity, needs, place, within }, access, proxmox)
+  const commandRole = catalogue.get(job.path)?.command.role ?? 'admin'
+  const requester = { identity: job.requester, needs: job.role ?? commandRole }
+  const approvers = job.approvedBy.map((identity) => ({ identity, needs: commandRole }))
+
+  for (const { identity, needs } of [requester, ...approvers]) {
+    const place = placeIgnoringPools(job, job.approvedIn?.[identity] ?? job.target)
+    const role = await roleNow({ identity, needs, place, within: job.within }, access, proxmox)
     if (holds(role, needs)) continue
+
     const who = access.whoMay(needs, place).join(', ')
     return new Refused('not-allowed', { command: job.path, needs, have: role ?? '-', who })
   }
   return undefined
 }
 
+interface PooledGuest {
+  vmid: number
+  pool?: string
+}
+
 /** The guests that an order acts on, with the pools that they were in at that time, and the pools that it names. */
 export interface Within {
-  guests: readonly { vmid: number; pool?: string }[]
+  guests: readonly PooledGuest[]
   pools: readonly string[]
 }
 
@@ -150,6 +185,7 @@ const poolsIn = ({ guests, pools }: Within): (string | undefined)[] => [...guest
 /** The same with the pools that the guests are in now. A guest that no longer exists counts with its last pool. */
 async function poolsNow(within: Within, proxmox: ProxmoxPort): Promise<(string | undefined)[]> {
   if (within.guests.length === 0) return poolsIn(within)
+
   const { guests: current } = await proxmox.resources()
   const guests = within.guests.map((guest) => current.find(({ vmid }) => vmid === guest.vmid) ?? guest)
   return poolsIn({ ...within, guests })
@@ -158,10 +194,12 @@ async function poolsNow(within: Within, proxmox: ProxmoxPort): Promise<(string |
 /** The cluster as somebody sees it whose role is limited to pools: without the guests outside of them. */
 export function limitToPools(proxmox: ProxmoxPort, pools: readonly string[] | undefined): ProxmoxPort {
   if (pools === undefined) return proxmox
+
   const resources: ProxmoxPort['resources'] = async (...options) => {
     const all = await proxmox.resources(...options)
     return { ...all, guests: all.guests.filter(({ pool }) => pool !== undefined && pools.includes(pool)) }
   }
+
   return new Proxy(proxmox, {
     get(target, name) {
       const value: unknown = name === 'resources' ? resources : target[name as keyof ProxmoxPort]
@@ -185,6 +223,7 @@ export async function rightsFor(
 ): Promise<Rights> {
   const role = await access.roleOf(identity, place)
   if (holds(role, command.role) || command.pools === undefined) return { role }
+
   const pools = await access.poolsOf(identity, place, command.role)
   if (pools.length === 0) return { role }
   return { role: await access.roleOf(identity, { ...place, pools: pools.slice(0, 1) }), pools }

@@ -2,12 +2,12 @@ import { showChange } from '../cards/order-card.ts'
 import { CardStage } from '../cards/outbox.ts'
 import type { DispatchServices } from '../events.ts'
 import type { Bilingual } from '../language.ts'
-import { approvalsNeeded, possibleApprovers } from './approvals.ts'
+import { approvalsNeeded, mayDecideAlone } from './approvals.ts'
 import { auditOrder, planOrder } from './planning.ts'
 
 const code = 'approval-unseen'
 
-const words: Bilingual<{ says: string; hint: string }> = {
+const texts: Bilingual<{ says: string; hint: string }> = {
   en: {
     says: 'Another person must approve this, but nobody else can see the request here. Nothing was done.',
     hint: 'Send the command again in a channel that Quorum has joined.',
@@ -19,21 +19,26 @@ const words: Bilingual<{ says: string; hint: string }> = {
 }
 
 /**
- * For a card that only its asker can see: refuses the order if it needs an approval that no other channel would ask for.
- * Returns whether it was refused.
+ * Checks a card that only its requester can see. Its order is refused if it needs an approval that no other channel would ask for.
+ * @returns whether the order was refused
  */
 export async function refuseUnseenApproval(card: string, services: DispatchServices): Promise<boolean> {
   const pending = await services.pendingOrders.find(card)
   if (!pending || pending.kind === 'form') return false
+
   const { order } = pending
   const hasOtherChannel = services.channels.posts(order.cluster).some((channel) => channel !== order.target)
-  const mayDecideAlone = services.soloMs !== undefined && possibleApprovers(order, services).length === 0
-  if (hasOtherChannel || mayDecideAlone) return false
+  if (hasOtherChannel || mayDecideAlone(order, services)) return false
+
   // If planning fails now, the click on the card plans again and says why.
   const plan = await planOrder(order, services).catch(() => undefined)
-  if (!plan || plan.kind === 'answer' || approvalsNeeded(order, plan, services) === 0) return false
-  if (!(await services.pendingOrders.remove(pending))) return false
-  const error = { code, ...words[order.language] }
+  if (!plan || plan.kind === 'answer') return false
+  if (approvalsNeeded(order, plan, services) === 0) return false
+
+  const wasStillWaiting = await services.pendingOrders.remove(pending)
+  if (!wasStillWaiting) return false
+
+  const error = { code, ...texts[order.language] }
   await showChange(order, { title: plan.title, state: 'refused', error }, CardStage.decided, services)
   await auditOrder('refused', order, services, { result: code })
   return true
