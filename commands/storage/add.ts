@@ -1,6 +1,7 @@
 import { z } from 'zod'
-import { lookAtLun } from '../../src/cluster/storage/lun.ts'
-import { differencesOf, hasSameData } from '../../src/cluster/storage/storage-compare.ts'
+import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
+import { type Lun, lookAtLun } from '../../src/cluster/storage/lun.ts'
+import { hasSameData, listDifferences } from '../../src/cluster/storage/storage-compare.ts'
 import { canHoldDisks, sharingOf } from '../../src/cluster/storage/storage-features.ts'
 import {
   addLine,
@@ -8,6 +9,7 @@ import {
   forEachStorageArg,
   isStorageId,
   parseSettings,
+  type StorageParams,
   type StorageType,
   secretOf,
   storageParams,
@@ -17,8 +19,9 @@ import { describeRisk, redundancyRisks } from '../../src/cluster/storage/storage
 import { arg, formatSize } from '../../src/core/args.ts'
 import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import type { Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
-import type { StorageConfig } from '../../src/proxmox/port.ts'
+import type { Node, StorageConfig } from '../../src/proxmox/port.ts'
 import storageAdd from '../../workers/storage/storage-add.ts'
 
 /** Names of the storage types in the web interface. */
@@ -35,14 +38,17 @@ const menuNames: Record<StorageType, string> = {
   pbs: 'Proxmox Backup Server',
 }
 
-/** How to check by hand whether the disks are redundant, for types on disks of the node. */
-const redundancyChecks: Partial<
-  Record<StorageType, (args: { [name in 'vg' | 'pool']?: string | undefined }) => string>
-> = {
-  dir: () => 'lsblk',
-  lvm: ({ vg }) => `pvs -S vg_name=${vg}`,
-  lvmthin: ({ vg }) => `pvs -S vg_name=${vg}`,
-  zfspool: ({ pool }) => `zpool status ${pool}`,
+/** The storage that a person wants to add, and what is known about its place in the cluster. */
+interface NewStorage {
+  id: string
+  type: StorageType
+  params: StorageParams
+  /** The nodes that may use it. */
+  allowedNodes: Node[]
+  isOnAllNodes: boolean
+  /** The names of existing storages with the same data. */
+  sameDataAs: string[]
+  lun: Lun | undefined
 }
 
 /**
@@ -226,91 +232,137 @@ export default defineCommand({
     { say: 'storage add vg2 type:lvm vg:vg2 base:array:0.0.1.scsi-36001', refuses: 'no-such-base' },
     { say: 'storage add data type:zfspool pool:tank vg:data', refuses: 'not-of-type' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
     const { id, type, base, vg } = args
-    const words = services.words[asker.language]
     if (!isStorageId(id)) throw new Refused('bad-id', { id, type })
-    const wrong = dependentStorageArgs(type).hidden.filter((name) => args[name] !== undefined)
-    if (wrong.length > 0) throw new Refused('not-of-type', { type, args: wrong.join(', ') })
+    const unsupportedArgs = dependentStorageArgs(type).hidden.filter((name) => args[name] !== undefined)
+    if (unsupportedArgs.length > 0) throw new Refused('not-of-type', { type, args: unsupportedArgs.join(', ') })
+
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
     const settings = parseSettings(args, nodes, cluster)
     const params = storageParams(type, { ...args, ...settings })
+
     const existing = sections.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
-    if (existing) return answerExisting(existing)
-    const sameData = sections.filter((one) => hasSameData(one, { type, options: params }))
-    if (type === 'iscsi' && sameData[0]) {
-      throw new Refused('target-taken', { storage: sameData[0].storage, target: args.target })
+    if (existing) return answerForExisting(context, existing, { id, type, params })
+
+    const sameDataAs = sections
+      .filter((section) => hasSameData(section, { type, options: params }))
+      .map(({ storage }) => storage)
+    if (type === 'iscsi' && sameDataAs.length > 0) {
+      throw new Refused('target-taken', { storage: sameDataAs[0], target: args.target })
     }
-    const usable = nodes.filter(({ name }) => settings.nodes?.includes(name) ?? true)
-    const node = usable.find(({ status }) => status === 'online')?.name
+
+    const allowedNodes = nodes.filter(({ name }) => settings.nodes?.includes(name) ?? true)
+    const node = allowedNodes.find(({ status }) => status === 'online')?.name
     if (node === undefined) throw new Refused('no-node')
+
     const lun = base === undefined ? undefined : await lookAtLun(proxmox, { base, vg: vg!, node, signal })
-    const wipes = lun?.holds === 'unproved'
-    if (lun && wipes && args.wipe !== true) {
+    const wipesLun = lun?.holds === 'unproved'
+    if (wipesLun && args.wipe !== true) {
       const line = `storage add ${id} type:lvm vg:${vg} base:${base}`
       throw new Refused('lun-not-proved', { base, size: formatSize(lun.size), line })
     }
+
     const secret = secretOf(type, args)
-    const fields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
-    const about = { size: formatSize(lun?.size ?? 0), lun: lun?.volid, vg }
-    const plan = run(storageAdd.job({ id, type, params, secret, lun, node }), {
+    const job = storageAdd.job({ id, type, params, secret, lun, node })
+
+    const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
+    const shows: Field[] = paramFields.filter(({ name }) => name !== 'base' && name !== 'nodes')
+    shows.push({
+      name: services.words[asker.language].labels.node,
+      value: settings.nodes?.join(', ') ?? say('everyNode'),
+    })
+    if (lun) {
+      const values = { size: formatSize(lun.size), lun: lun.volid, vg }
+      shows.push({ name: 'LUN', value: say(wipesLun ? 'lunWiped' : 'lunOurs', values) })
+    }
+    if (secret) shows.push({ name: secret, value: say('secret') })
+
+    const isOnAllNodes = allowedNodes.length === nodes.length
+    const storage: NewStorage = { id, type, params, allowedNodes, isOnAllNodes, sameDataAs, lun }
+    const secretOption = secret ? ` --${secret} …` : ''
+    const plan: PlanDetails = {
       title: say('title', { id, type }),
       node,
-      shows: [
-        ...fields.filter(({ name }) => name !== 'base' && name !== 'nodes'),
-        { name: words.labels.node, value: settings.nodes?.join(', ') ?? say('everyNode') },
-        ...(lun ? [{ name: 'LUN', value: say(wipes ? 'lunWiped' : 'lunOurs', about) }] : []),
-        ...(secret ? [{ name: secret, value: say('secret') }] : []),
-      ],
-      warnings: [...(wipes ? [say('wiped')] : []), ...haWarnings(), ...(await diskWarnings())],
+      shows,
+      warnings: [...warnOfLimits(context, storage), ...(await warnOfMissingRedundancy(context, storage))],
       explain: {
-        shell: [`${addLine(type, id, params)}${secret ? ` --${secret} …` : ''}`],
+        shell: [addLine(type, id, params) + secretOption],
         clicks: [
           `Datacenter → Storage → Add → ${menuNames[type]}`,
-          say('clickId', { id, fields: fields.map(({ name, value }) => `${name} ${value}`).join(', ') }),
+          say('clickId', { id, fields: paramFields.map(({ name, value }) => `${name} ${value}`).join(', ') }),
         ],
       },
       state: { lun },
-    })
-    return wipes && plan.kind === 'run' ? { ...plan, risk: 'destroys' } : plan
-
-    function answerExisting(current: StorageConfig): Plan {
-      const taken = { id: current.storage, type: current.type }
-      if (current.storage !== id || !hasSameData(current, { type, options: params })) {
-        throw new Refused('storage-taken', taken)
-      }
-      const differs = differencesOf(current, params)
-      if (differs.length > 0) throw new Refused('storage-differs', { ...taken, differs: differs.join(' ') })
-      return answer({ title: say('there', taken), state: 'ok' })
     }
-
-    function haWarnings(): string[] {
-      const isLocal = sharingOf(type) !== 'always' && params.shared !== true && canHoldDisks(type)
-      return [
-        ...(isLocal ? [type === 'lvm' ? say('notShared') : say('local', { id })] : []),
-        ...(usable.length < nodes.length ? [say('some', { nodes: usable.map(({ name }) => name).join(', ') })] : []),
-        ...(type === 'lvm' ? [say('thick')] : []),
-      ]
-    }
-
-    async function diskWarnings(): Promise<string[]> {
-      const known = [
-        ...(sameData.length > 0 ? [say('twin', { other: sameData.map(({ storage }) => storage).join(', ') })] : []),
-        ...(type === 'iscsi' ? [say('multipath')] : []),
-      ]
-      if (lun) return known
-      const options = Object.fromEntries(fields.map(({ name, value }) => [name, value]))
-      const section = { storage: id, type, content: [], shared: params.shared === true, disabled: false, options }
-      const risks = await redundancyRisks(proxmox, [section], usable, signal)
-      const read = risks.filter(({ code }) => code !== 'unlooked')
-      // Only ZFS reports its redundancy. Below LVM and directories there may be a RAID that Proxmox cannot see.
-      const isReported = type === 'zfspool' && risks.length === read.length
-      const check = isReported ? undefined : redundancyChecks[type]?.(args)
-      return [
-        ...known,
-        ...read.map((risk) => describeRisk(risk, words)),
-        ...(check === undefined ? [] : [say('redundancy', { look: check })]),
-      ]
-    }
+    if (wipesLun) plan.risk = 'destroys'
+    return run(job, plan)
   },
 })
+
+/** Adding the same storage again is not an error. @throws Refused `storage-taken`, `storage-differs` */
+function answerForExisting(
+  { say }: WithWords<'there'>,
+  existing: StorageConfig,
+  { id, type, params }: Pick<NewStorage, 'id' | 'type' | 'params'>,
+): Plan {
+  const values = { id: existing.storage, type: existing.type }
+  const isSameStorage = existing.storage === id && hasSameData(existing, { type, options: params })
+  if (!isSameStorage) throw new Refused('storage-taken', values)
+
+  const differences = listDifferences(existing, params)
+  if (differences.length > 0) throw new Refused('storage-differs', { ...values, differs: differences.join(' ') })
+  return answer({ title: say('there', values), state: 'ok' })
+}
+
+function warnOfLimits(
+  { say }: WithWords<'wiped' | 'notShared' | 'local' | 'some' | 'thick' | 'twin' | 'multipath'>,
+  { id, type, params, allowedNodes, isOnAllNodes, sameDataAs, lun }: NewStorage,
+): string[] {
+  const warnings: string[] = []
+  if (lun?.holds === 'unproved') warnings.push(say('wiped'))
+
+  const isShared = sharingOf(type) === 'always' || params.shared === true
+  if (!isShared && canHoldDisks(type)) warnings.push(type === 'lvm' ? say('notShared') : say('local', { id }))
+  if (!isOnAllNodes) warnings.push(say('some', { nodes: allowedNodes.map(({ name }) => name).join(', ') }))
+
+  if (type === 'lvm') warnings.push(say('thick'))
+  if (sameDataAs.length > 0) warnings.push(say('twin', { other: sameDataAs.join(', ') }))
+  if (type === 'iscsi') warnings.push(say('multipath'))
+  return warnings
+}
+
+async function warnOfMissingRedundancy(
+  { proxmox, say, services, asker, signal }: WithWords<'redundancy'>,
+  { id, type, params, allowedNodes, lun }: NewStorage,
+): Promise<string[]> {
+  if (lun) return []
+
+  const options = Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]))
+  const section = { storage: id, type, content: [], shared: params.shared === true, disabled: false, options }
+  const risks = await redundancyRisks(proxmox, [section], allowedNodes, signal)
+  const knownRisks = risks.filter(({ code }) => code !== 'unlooked')
+  const warnings = knownRisks.map((risk) => describeRisk(risk, services.words[asker.language]))
+
+  // Only ZFS reports its redundancy. Below LVM and directories there may be a RAID that Proxmox cannot see.
+  const isReported = type === 'zfspool' && knownRisks.length === risks.length
+  const checkLine = findRedundancyCheck(type, params)
+  if (!isReported && checkLine !== undefined) warnings.push(say('redundancy', { look: checkLine }))
+  return warnings
+}
+
+/** The shell command that shows whether the disks are redundant. Only the types on disks of the node have one. */
+function findRedundancyCheck(type: StorageType, params: StorageParams): string | undefined {
+  switch (type) {
+    case 'dir':
+      return 'lsblk'
+    case 'lvm':
+    case 'lvmthin':
+      return `pvs -S vg_name=${params.vgname}`
+    case 'zfspool':
+      return `zpool status ${params.pool}`
+    default:
+      return undefined
+  }
+}

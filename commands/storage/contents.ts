@@ -3,12 +3,12 @@ import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import type { Volume } from '../../src/proxmox/port.ts'
 
-const mostRows = 60
+const maxRows = 60
 
 /** Lists the volumes of one or all storages. */
 export default defineCommand({
@@ -73,41 +73,49 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const { labels } = services.words[asker.language]
     const { storages, nodes } = await proxmox.resources({ signal })
-    const node = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
-    const here = seenNow(storages, nodes).filter((storage) => node === undefined || storage.node === node)
-    const name = args.storage === undefined ? undefined : findStorage(here, args.storage, cluster).storage
     const { content } = args
-    const wanted = here
-      .filter(({ storage }) => name === undefined || storage === name)
-      .filter((storage) => content === undefined || storage.content.includes(content))
-    const { volumes, unread } = await readVolumes(services.volumes(cluster), wanted, { content, signal })
-    const [error] = unread.values()
-    if (name !== undefined && volumes.length === 0 && error !== undefined) throw error
-    const found = volumes.sort(
-      (a, b) => rank(a.volume) - rank(b.volume) || a.volume.volid.localeCompare(b.volume.volid),
-    )
-    const shown = found.slice(0, mostRows)
-    const text = [
-      ...(found.length === 0 && unread.size === 0 ? [say('empty')] : []),
-      ...(found.length > shown.length ? [say('more', { shown: shown.length, count: found.length })] : []),
-      ...(unread.size > 0 ? [say('unread', { storages: [...unread.keys()].join(', ') })] : []),
-    ].join('\n')
-    const columns = [say('volume'), labels.content, labels.size, 'VMID', labels.node]
-    const rows = shown.map(({ storage, volume: { volid, content, size, vmid } }) => [
-      ...[volid, content, formatSize(size), vmid === undefined ? '' : String(vmid)],
+
+    const nodeName = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
+    let selected = seenNow(storages, nodes).filter(({ node }) => nodeName === undefined || node === nodeName)
+    const storageName = args.storage === undefined ? undefined : findStorage(selected, args.storage, cluster).storage
+    if (storageName !== undefined) selected = selected.filter(({ storage }) => storage === storageName)
+    if (content !== undefined) selected = selected.filter((storage) => storage.content.includes(content))
+
+    const { volumes, unread } = await readVolumes(services.volumes(cluster), selected, { content, signal })
+    const [readError] = unread.values()
+    const isNamedStorageUnread = storageName !== undefined && volumes.length === 0 && readError !== undefined
+    if (isNamedStorageUnread) throw readError
+
+    const shown = volumes.toSorted((a, b) => compareVolumes(a.volume, b.volume)).slice(0, maxRows)
+    const rows = shown.map(({ storage, volume }) => [
+      volume.volid,
+      volume.content,
+      formatSize(volume.size),
+      volume.vmid?.toString() ?? '',
       storage.shared ? '' : storage.node,
     ])
-    return answer({
-      title: say('title', { storage: name ?? say('all'), count: found.length }),
+
+    const notes: string[] = []
+    if (volumes.length === 0 && unread.size === 0) notes.push(say('empty'))
+    if (volumes.length > shown.length) notes.push(say('more', { shown: shown.length, count: volumes.length }))
+    if (unread.size > 0) notes.push(say('unread', { storages: [...unread.keys()].join(', ') }))
+
+    const card: Answer = {
+      title: say('title', { storage: storageName ?? say('all'), count: volumes.length }),
       state: unread.size > 0 ? 'warning' : 'info',
-      ...(text === '' ? {} : { text }),
-      ...(rows.length === 0 ? {} : { table: { columns, rows } }),
-    })
+    }
+    if (notes.length > 0) card.text = notes.join('\n')
+    if (rows.length > 0)
+      card.table = { columns: [say('volume'), labels.content, labels.size, 'VMID', labels.node], rows }
+    return answer(card)
   },
 })
 
-/** Sorts by content type: what people look for most comes first. */
-function rank({ content }: Volume): number {
-  const i = (volumeTypes as readonly string[]).indexOf(content)
-  return i < 0 ? volumeTypes.length : i
+/** The content types that people look for most come first. */
+const compareVolumes = (a: Volume, b: Volume): number =>
+  rankContent(a.content) - rankContent(b.content) || a.volid.localeCompare(b.volid)
+
+function rankContent(content: string): number {
+  const index = (volumeTypes as readonly string[]).indexOf(content)
+  return index < 0 ? volumeTypes.length : index
 }

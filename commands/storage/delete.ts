@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { refuseUsedVolume } from '../../src/cluster/storage/storage-users.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
@@ -9,10 +10,11 @@ import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { closestMatches } from '../../src/core/parsing/closest-matches.ts'
 import { shellLine } from '../../src/core/shell.ts'
+import type { Volume } from '../../src/proxmox/port.ts'
 import storageDelete from '../../workers/storage/storage-delete.ts'
 
 /** Content types that cannot be downloaded again. */
-const precious = new Set(['images', 'rootdir', 'backup'])
+const irreplaceableContent = new Set(['images', 'rootdir', 'backup'])
 
 /** Deletes one volume from a storage, unless a guest uses it. */
 export default defineCommand({
@@ -90,59 +92,86 @@ export default defineCommand({
     { say: 'storage delete old.iso', refuses: 'bad-volume' },
     { say: 'storage delete NASAccess:iso/nothing-of-the-kind', refuses: 'no-volume' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan(context) {
+    const { args, proxmox, say, services, asker, signal } = context
     const { labels } = services.words[asker.language]
-    const [, given = '', rest = ''] = /^([^:\s]+):(\S+)$/.exec(args.volume.trim()) ?? []
-    if (rest === '') throw new Refused('bad-volume', { given: args.volume.slice(0, 80) })
-    const [config, { nodes, storages }] = await Promise.all([
-      proxmox.storageConfig({ signal }),
-      proxmox.resources({ signal }),
-    ])
-    const { storage } = findStorage(config, given, cluster)
-    const onlyNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
-    const here = seenNow(storages, nodes)
-      .filter((one) => one.storage === storage && one.status === 'available')
-      .filter(({ node }) => onlyNode === undefined || node === onlyNode)
-    const { volumes, unread } = await readVolumes(services.volumes(cluster), here, { signal })
-    const [error] = unread.values()
-    if (error !== undefined) throw error
-    const volid = `${storage}:${rest}`
-    const found = volumes.filter(({ volume }) => volume.volid === volid)
-    const [first] = found
-    if (!first) {
-      const volids = volumes.map(({ volume }) => volume.volid)
-      const close = closestMatches(volid, volids)
-      if (close.length > 0) throw new Refused('no-volume-near', { volid, storage, near: close.join(', ') })
-      throw new Refused('no-volume', { volid, storage })
-    }
-    const { volume } = first
-    const { node } = first.storage
-    if (found.length > 1) {
-      const names = found.map((one) => one.storage.node).join(', ')
-      throw new Refused('which-node', { storage, volid, nodes: names, first: node })
-    }
+    const { volume, name, storage, node } = await locateVolume(context)
+    const { volid, vmid, content, size } = volume
+
     const unprotect = volume.protected
-    if (unprotect && !args.unprotect) throw new Refused('volume-protected', { storage, volume: rest })
-    const isDisk = volume.content === 'images' || volume.content === 'rootdir'
-    await refuseUsedVolume(proxmox, { volid, vmid: isDisk ? volume.vmid : undefined }, signal)
-    const plan = run(storageDelete.job({ node, storage, volid, vmid: volume.vmid, isDisk, unprotect }), {
-      title: say('title', { volid, size: formatSize(volume.size) }),
+    if (unprotect && !args.unprotect) throw new Refused('volume-protected', { storage, volume: name })
+    const isDisk = content === 'images' || content === 'rootdir'
+    await refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }, signal)
+
+    const warnings = [say('forGood')]
+    const shell: string[] = []
+    if (unprotect) {
+      warnings.push(say('protected'))
+      shell.push(shellLine`pvesh set /nodes/${node}/storage/${storage}/content/${volid} --protected 0`)
+    }
+    shell.push(shellLine`pvesm free ${volid}   # ${node}`)
+
+    const plan: PlanDetails = {
+      title: say('title', { volid, size: formatSize(size) }),
       node,
       shows: [
-        { name: labels.content, value: volume.content },
-        { name: labels.size, value: formatSize(volume.size) },
+        { name: labels.content, value: content },
+        { name: labels.size, value: formatSize(size) },
         { name: labels.node, value: node },
       ],
-      warnings: [say('forGood'), ...(unprotect ? [say('protected')] : [])],
-      explain: {
-        shell: [
-          ...(unprotect ? [shellLine`pvesh set /nodes/${node}/storage/${storage}/content/${volid} --protected 0`] : []),
-          shellLine`pvesm free ${volid}   # ${node}`,
-        ],
-        clicks: [say('clickMenu', { storage, node, name: rest })],
-      },
-      state: { volid, size: volume.size, node },
-    })
-    return precious.has(volume.content) && plan.kind === 'run' ? { ...plan, risk: 'destroys' } : plan
+      warnings,
+      explain: { shell, clicks: [say('clickMenu', { storage, node, name })] },
+      state: { volid, size, node },
+    }
+    if (irreplaceableContent.has(content)) plan.risk = 'destroys'
+    return run(storageDelete.job({ node, storage, volid, vmid, isDisk, unprotect }), plan)
   },
 })
+
+interface LocatedVolume {
+  volume: Volume
+  /** The part of its ID after the storage: `iso/old.iso`. */
+  name: string
+  storage: string
+  node: string
+}
+
+/** @throws Refused `bad-volume`, `no-volume`, `no-volume-near`, `which-node` */
+async function locateVolume(
+  context: WithWords<never, { volume: string; node?: string | undefined }>,
+): Promise<LocatedVolume> {
+  const { args, proxmox, cluster, services, signal } = context
+  const [, typedStorage = '', name = ''] = /^([^:\s]+):(\S+)$/.exec(args.volume.trim()) ?? []
+  if (name === '') throw new Refused('bad-volume', { given: args.volume.slice(0, 80) })
+
+  const [sections, { nodes, storages }] = await Promise.all([
+    proxmox.storageConfig({ signal }),
+    proxmox.resources({ signal }),
+  ])
+  const { storage } = findStorage(sections, typedStorage, cluster)
+  const nodeName = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
+  const readable = seenNow(storages, nodes)
+    .filter((entry) => entry.storage === storage && entry.status === 'available')
+    .filter(({ node }) => nodeName === undefined || node === nodeName)
+
+  const { volumes, unread } = await readVolumes(services.volumes(cluster), readable, { signal })
+  const [readError] = unread.values()
+  if (readError !== undefined) throw readError
+
+  const volid = `${storage}:${name}`
+  const matches = volumes.filter(({ volume }) => volume.volid === volid)
+  const [match] = matches
+  if (!match) {
+    const existingVolids = volumes.map(({ volume }) => volume.volid)
+    const similar = closestMatches(volid, existingVolids)
+    if (similar.length > 0) throw new Refused('no-volume-near', { volid, storage, near: similar.join(', ') })
+    throw new Refused('no-volume', { volid, storage })
+  }
+
+  const { node } = match.storage
+  if (matches.length > 1) {
+    const nodeNames = matches.map(({ storage }) => storage.node).join(', ')
+    throw new Refused('which-node', { storage, volid, nodes: nodeNames, first: node })
+  }
+  return { volume: match.volume, name, storage, node }
+}

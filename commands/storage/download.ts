@@ -1,5 +1,13 @@
 import { z } from 'zod'
-import { contentOf, downloadLine, nameIn, parseAddress, parseChecksum } from '../../src/cluster/storage/download.ts'
+import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import {
+  type Checksum,
+  contentOf,
+  downloadLine,
+  nameIn,
+  parseAddress,
+  parseChecksum,
+} from '../../src/cluster/storage/download.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { arg, formatSize } from '../../src/core/args.ts'
 import { defineCommand, run } from '../../src/core/command.ts'
@@ -135,41 +143,49 @@ export default defineCommand({
     { say: 'storage download https://example.com/a.iso checksum:abc', refuses: 'bad-checksum' },
     { say: 'storage download https://example.com/a.iso storage:Storage', refuses: 'not-taken' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
     const { labels } = services.words[asker.language]
     const { storages, nodes } = await proxmox.resources({ signal })
-    const onlyNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
+    const namedNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
+    const onlineNode = nodes.find(({ status }) => status === 'online')?.name
+
+    // What is not a URL is taken as the name of a container template.
     const url = args.url.trim()
     const address = parseAddress(url)
-    const name = address ? nameIn(address, args.name) : await templateNamed(url)
+    const name = address ? nameIn(address, args.name) : await requireTemplate(context, url, namedNode ?? onlineNode)
     const content = address ? contentOf(name) : 'vztmpl'
     if (!content) throw new Refused('what-content', { name, url })
-    const checksum = args.checksum === undefined ? undefined : parseChecksum(args.checksum)
-    if (args.checksum !== undefined && !checksum) {
-      throw new Refused('bad-checksum', { length: args.checksum.length, url })
-    }
-    const possible = seenNow(storages, nodes)
-      .filter((one) => one.status === 'available' && one.content.includes(content))
-      .filter(({ node }) => onlyNode === undefined || node === onlyNode)
-      .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
-    const { storage, node, total, used = 0 } = chooseStorage(possible, { storage: args.storage, content, url })
+    const checksum = args.checksum === undefined ? undefined : requireChecksum(args.checksum, url)
+
+    const candidates = seenNow(storages, nodes)
+      .filter((storage) => storage.status === 'available' && storage.content.includes(content))
+      .filter(({ node }) => namedNode === undefined || node === namedNode)
+      .sort(compareSharedFirst)
+    const { storage, node, total, used = 0 } = chooseStorage(candidates, { storage: args.storage, content, url })
     const volid = `${storage}:${content}/${name}`
     if (await findVolume(proxmox, node, volid)) throw new Refused('file-there', { volid, storage })
+
+    const shows = [
+      { name: say('file'), value: volid },
+      { name: 'URL', value: address ? url : 'download.proxmox.com' },
+      { name: labels.node, value: node },
+    ]
+    if (total !== undefined) shows.push({ name: say('free'), value: formatSize(total - used) })
+    if (checksum) shows.push({ name: say('sum'), value: `${checksum.algorithm} ${checksum.sum}` })
+
+    const warnings: string[] = []
+    if (address && !checksum) {
+      warnings.push(say('noSum'))
+      if (address.protocol === 'http:') warnings.push(say('plain'))
+    }
+
     const from = address ? { url } : { template: name }
     return run(storageDownload.job({ node, storage, content, name, checksum, from }), {
       title: say('title', { name, storage }),
       node,
-      shows: [
-        { name: say('file'), value: volid },
-        { name: 'URL', value: address ? url : 'download.proxmox.com' },
-        { name: labels.node, value: node },
-        ...(total === undefined ? [] : [{ name: say('free'), value: formatSize(total - used) }]),
-        ...(checksum ? [{ name: say('sum'), value: `${checksum.algorithm} ${checksum.sum}` }] : []),
-      ],
-      warnings: [
-        ...(address && !checksum ? [say('noSum')] : []),
-        ...(address?.protocol === 'http:' && !checksum ? [say('plain')] : []),
-      ],
+      shows,
+      warnings,
       explain: {
         shell: [
           address
@@ -183,29 +199,46 @@ export default defineCommand({
       },
       state: { volid },
     })
-
-    /** The template with this name, for what is not a URL. */
-    async function templateNamed(text: string): Promise<string> {
-      const node = onlyNode ?? nodes.find(({ status }) => status === 'online')?.name
-      if (/[:/\s]/.test(text) || node === undefined) throw new Refused('bad-url', { given: text.slice(0, 80) })
-      const names = (await proxmox.appliances(node, { signal })).map(({ template }) => template)
-      if (names.includes(text)) return text
-      const close = closestMatches(text, names)
-      throw new Refused('bad-url', { given: close.length > 0 ? `${text} (${close.join(', ')}?)` : text.slice(0, 80) })
-    }
   },
 })
 
-/** The storage that was named, or the first possible one. */
+/** Returns the name if Proxmox offers such a container template. @throws Refused `bad-url` */
+async function requireTemplate(
+  { proxmox, signal }: WithWords<never>,
+  name: string,
+  node: string | undefined,
+): Promise<string> {
+  const looksLikeUrl = /[:/\s]/.test(name)
+  if (looksLikeUrl || node === undefined) throw new Refused('bad-url', { given: name.slice(0, 80) })
+
+  const offered = (await proxmox.appliances(node, { signal })).map(({ template }) => template)
+  if (offered.includes(name)) return name
+
+  const similar = closestMatches(name, offered)
+  throw new Refused('bad-url', { given: similar.length > 0 ? `${name} (${similar.join(', ')}?)` : name.slice(0, 80) })
+}
+
+function requireChecksum(text: string, url: string): Checksum {
+  const checksum = parseChecksum(text)
+  if (!checksum) throw new Refused('bad-checksum', { length: text.length, url })
+  return checksum
+}
+
+const compareSharedFirst = (a: StorageOnNode, b: StorageOnNode): number =>
+  Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage)
+
+/** The storage that was named, or the first candidate. */
 function chooseStorage(
-  possible: readonly StorageOnNode[],
+  candidates: readonly StorageOnNode[],
   { storage, content, url }: { storage: string | undefined; content: string; url: string },
 ): StorageOnNode {
-  const [first] = possible
+  const [first] = candidates
   if (!first) throw new Refused('no-taker', { content })
   if (storage === undefined) return first
-  const found = possible.find((one) => one.storage.toLowerCase() === storage.toLowerCase())
-  if (found) return found
-  const storages = [...new Set(possible.map((one) => one.storage))].join(', ')
+
+  const named = candidates.find((candidate) => candidate.storage.toLowerCase() === storage.toLowerCase())
+  if (named) return named
+
+  const storages = [...new Set(candidates.map((candidate) => candidate.storage))].join(', ')
   throw new Refused('not-taken', { storage, content, storages, first: first.storage, url })
 }

@@ -1,10 +1,11 @@
 import { z } from 'zod'
+import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { describeRisk, storageRisks } from '../../src/cluster/storage/storage-risks.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { arg } from '../../src/core/args.ts'
 import { nearlyFullPercent, usageCell } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
@@ -56,72 +57,76 @@ export default defineCommand({
     { say: 'storage list node:pve1', answers: true },
     { say: 'storage list node:pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { labels, say: shared } = services.words[asker.language]
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
+    const words = services.words[asker.language]
+    const { labels } = words
     const [site, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
-    const { storages: available, nodes } = site
-    const storages = seenNow(available, nodes)
-    const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name
-    const groups = grouped(storages.filter((storage) => node === undefined || storage.node === node))
-    const unread = groups.filter((group) => group.some((storage) => !isRead(storage)))
-    const names = [...new Set(unread.map(([first]) => first!.storage))]
-    const risks = await storageRisks(proxmox, site, sections, signal)
-    const warnings = [
-      ...(names.length > 0 ? [say('text', { storages: names.join(', ') })] : []),
-      ...risks.map((risk) => describeRisk(risk, services.words[asker.language])),
-    ]
-    const rows = groups.map((group) => {
-      const [first] = group as [StorageOnNode, ...StorageOnNode[]]
-      const read = group.find(isRead)
-      const nodeNames = group.map((one) => (isRead(one) ? one.node : say('cannotRead', { node: one.node })))
-      return [
-        first.storage,
-        first.type,
-        first.content.join(', '),
-        first.shared ? shared.yes : shared.no,
-        read ? fullness(read) : ({ text: shared.unknown, tone: 'unknown' } satisfies Cell),
-        nodeNames.join(', '),
-      ]
-    })
 
-    const [fullest] = groups
-      .flat()
-      .filter(isRead)
-      .map((storage) => ({ storage: storageLabel(storage), percent: fullness(storage).percent ?? 0 }))
-      .sort((a, b) => b.percent - a.percent)
+    const nodeName = args.node === undefined ? undefined : findAnyNode(site.nodes, args.node, cluster).name
+    const entries = seenNow(site.storages, site.nodes)
+      .filter(({ node }) => nodeName === undefined || node === nodeName)
+      .sort((a, b) => a.storage.localeCompare(b.storage) || a.node.localeCompare(b.node))
+    const groups = groupSharedStorages(entries)
+    const unreadNames = listDistinctNames(entries.filter((entry) => !hasUsage(entry)))
+
+    const warnings: string[] = []
+    if (unreadNames.length > 0) warnings.push(say('text', { storages: unreadNames.join(', ') }))
+    for (const risk of await storageRisks(proxmox, site, sections, signal)) warnings.push(describeRisk(risk, words))
+
+    const fullest = findFullest(groups.flat())
     const isNearlyFull = fullest !== undefined && fullest.percent >= nearlyFullPercent
     const verdicts: string[] = []
     if (isNearlyFull) verdicts.push(say('full', fullest))
-    if (names.length > 0) verdicts.push(say('unknown', { count: names.length }))
+    if (unreadNames.length > 0) verdicts.push(say('unknown', { count: unreadNames.length }))
     if (fullest && verdicts.length === 0) verdicts.push(say('fine', fullest))
-    const title = say('title', { cluster, count: new Set(groups.map(([first]) => first!.storage)).size })
 
-    return answer({
+    const title = say('title', { cluster, count: listDistinctNames(entries).length })
+    const card: Answer = {
       title: verdicts.length === 0 ? title : `${title}: ${verdicts.join(', ')}`,
       state: warnings.length > 0 || isNearlyFull ? 'warning' : 'info',
-      ...(warnings.length > 0 ? { text: warnings.join('\n') } : {}),
-      table: tableOf([labels.storage, labels.type, labels.content, say('shared'), labels.used, say('nodes')], rows, [
-        labels.storage,
-        labels.used,
-        say('nodes'),
-      ]),
-    })
+    }
+    if (warnings.length > 0) card.text = warnings.join('\n')
+
+    const columns = [labels.storage, labels.type, labels.content, say('shared'), labels.used, say('nodes')]
+    const leadingColumns = [labels.storage, labels.used, say('nodes')]
+    const rows = groups.map((group) => buildRow(context, group))
+    card.table = tableOf(columns, rows, leadingColumns)
+    return answer(card)
   },
 })
 
-/** iSCSI targets report no size. */
-const fullness = ({ used, total }: StorageOnNode): Cell => (total === 0 ? { text: '–' } : usageCell(used!, total!))
-
-const isRead = ({ status, used, total }: StorageOnNode) =>
-  status === 'available' && used !== undefined && total !== undefined
-
-/** Groups the entries of a shared storage; a local storage is a separate one on each node. */
-function grouped(storages: readonly StorageOnNode[]): StorageOnNode[][] {
+/** Proxmox lists a storage once for each node. The entries of a shared storage form a group; a local one stays alone. */
+function groupSharedStorages(entries: readonly StorageOnNode[]): StorageOnNode[][] {
   const groups = new Map<string, StorageOnNode[]>()
-  const sorted = storages.toSorted((a, b) => a.storage.localeCompare(b.storage) || a.node.localeCompare(b.node))
-  for (const storage of sorted) {
-    const key = storageLabel(storage)
-    groups.set(key, [...(groups.get(key) ?? []), storage])
+  for (const entry of entries) {
+    const label = storageLabel(entry)
+    groups.set(label, [...(groups.get(label) ?? []), entry])
   }
   return [...groups.values()]
 }
+
+function buildRow({ say, services, asker }: WithWords<'cannotRead'>, group: StorageOnNode[]): (string | Cell)[] {
+  const { yes, no, unknown } = services.words[asker.language].say
+  const { storage, type, content, shared } = group[0]!
+
+  const withUsage = group.find(hasUsage)
+  const usage: Cell = withUsage ? describeUsage(withUsage) : { text: unknown, tone: 'unknown' }
+  const nodeNames = group.map((entry) => (hasUsage(entry) ? entry.node : say('cannotRead', { node: entry.node })))
+  return [storage, type, content.join(', '), shared ? yes : no, usage, nodeNames.join(', ')]
+}
+
+function findFullest(entries: readonly StorageOnNode[]): { storage: string; percent: number } | undefined {
+  const usages = entries
+    .filter(hasUsage)
+    .map((entry) => ({ storage: storageLabel(entry), percent: describeUsage(entry).percent ?? 0 }))
+  return usages.sort((a, b) => b.percent - a.percent)[0]
+}
+
+const listDistinctNames = (entries: readonly StorageOnNode[]) => [...new Set(entries.map(({ storage }) => storage))]
+
+const hasUsage = ({ status, used, total }: StorageOnNode) =>
+  status === 'available' && used !== undefined && total !== undefined
+
+/** iSCSI targets report no size. */
+const describeUsage = ({ used, total }: StorageOnNode): Cell => (total === 0 ? { text: '–' } : usageCell(used!, total!))

@@ -59,15 +59,22 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, say, signal }) {
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
-    const { storage: id, type, options, content, nodes: only, shared } = findStorage(sections, args.storage, cluster)
-    const above = sections.find((one) => isOnLunOf(id, one))
-    if (above) throw new Refused('is-base', { storage: id, used: above.storage })
+    const section = findStorage(sections, args.storage, cluster)
+    const { storage: id, type, options } = section
+
+    const dependent = sections.find((other) => isOnLunOf(id, other))
+    if (dependent) throw new Refused('is-base', { storage: id, used: dependent.storage })
     await refuseUsedStorage(proxmox, id, { signal })
-    const params = { ...options, content: content.join(','), ...(only ? { nodes: only.join(',') } : {}), shared }
+
+    const content = section.content.join(',')
+    const params: Record<string, string | boolean> = { ...options, content }
+    if (section.nodes) params.nodes = section.nodes.join(',')
+    params.shared = section.shared
+
     return run(storageRemove.job({ id, type, params }), {
       title: say('title', { storage: id }),
       node: someNode({ nodes }),
-      shows: Object.entries({ type, content: params.content, ...options }).map(([name, value]) => ({ name, value })),
+      shows: Object.entries({ type, content, ...options }).map(([name, value]) => ({ name, value })),
       warnings: [say('stays')],
       explain: { shell: [`pvesm remove ${id}`], clicks: [say('clickMenu', { storage: id })] },
       state: params,

@@ -3,10 +3,10 @@ import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { readReach } from '../../src/cluster/storage/storage-reach.ts'
 import { describeRisk, risksOf } from '../../src/cluster/storage/storage-risks.ts'
-import { listByNode, readUsers, usersText } from '../../src/cluster/storage/storage-users.ts'
+import { describeUsers, listByNode, readUsers } from '../../src/cluster/storage/storage-users.ts'
 import { arg } from '../../src/core/args.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { reads } from '../../src/core/needs.ts'
 
 /** Options that are of no interest to people. */
@@ -62,29 +62,35 @@ export default defineCommand({
     const [site, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
     const section = findStorage(sections, args.storage, cluster)
     const { storage, type } = section
+
     const [reach, { users, unread }, risks] = await Promise.all([
       readReach(proxmox, section, { nodes: site.nodes, words }),
       readUsers(proxmox, section, signal),
       risksOf(proxmox, site, section, signal),
     ])
-    const warnings = [
-      ...(section.disabled ? [say('offText', { storage })] : reach.warnings),
-      ...risks.filter(({ code }) => code !== 'unreached').map((risk) => describeRisk(risk, words)),
-    ]
+
+    const warnings = section.disabled ? [say('offText', { storage })] : [...reach.warnings]
+    for (const risk of risks) {
+      if (risk.code !== 'unreached') warnings.push(describeRisk(risk, words))
+    }
     if (unread.length > 0) warnings.push(say('unread', { guests: listByNode(unread) }))
-    return answer({
+
+    const optionFields = Object.entries(section.options)
+      .filter(([name]) => !hiddenOptions.has(name))
+      .map(([name, value]) => asDetail({ name, value }))
+
+    const card: Answer = {
       title: say('title', { storage, type, nodes: reach.summary }),
       state: warnings.length > 0 ? 'warning' : 'info',
-      ...(warnings.length > 0 ? { text: warnings.join('\n') } : {}),
-      fields: [
-        ...reach.fields,
-        asDetail({ name: words.labels.content, value: section.content.join(', ') }),
-        asDetail({ name: say('shared'), value: section.shared ? words.say.yes : words.say.no }),
-        ...Object.entries(section.options)
-          .filter(([name]) => !hiddenOptions.has(name))
-          .map(([name, value]) => asDetail({ name, value })),
-        { name: say('users'), value: usersText(users) || say(unread.length > 0 ? 'nobodyKnown' : 'nobody') },
-      ],
-    })
+    }
+    if (warnings.length > 0) card.text = warnings.join('\n')
+    card.fields = [
+      ...reach.fields,
+      asDetail({ name: words.labels.content, value: section.content.join(', ') }),
+      asDetail({ name: say('shared'), value: section.shared ? words.say.yes : words.say.no }),
+      ...optionFields,
+      { name: say('users'), value: describeUsers(users) || say(unread.length > 0 ? 'nobodyKnown' : 'nobody') },
+    ]
+    return answer(card)
   },
 })

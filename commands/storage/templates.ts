@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { readVolumes, storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { arg } from '../../src/core/args.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
 import { reads } from '../../src/core/needs.ts'
 
-const mostRows = 60
+const maxRows = 60
 
 /** Lists the container templates that Proxmox offers, and the storages that already have them. */
 export default defineCommand({
@@ -62,32 +62,32 @@ export default defineCommand({
         ? nodes.find(({ status }) => status === 'online')?.name
         : findNode(nodes, args.node, cluster).name
     if (node === undefined) throw new Refused('no-online-node', { cluster })
-    const forTemplates = seenNow(storages, nodes).filter(({ content }) => content.includes('vztmpl'))
-    const [all, { volumes, unread }] = await Promise.all([
+
+    const templateStorages = seenNow(storages, nodes).filter(({ content }) => content.includes('vztmpl'))
+    const [offered, { volumes, unread }] = await Promise.all([
       proxmox.appliances(node, { signal }),
-      readVolumes(proxmox, forTemplates, { content: 'vztmpl', signal }),
+      readVolumes(proxmox, templateStorages, { content: 'vztmpl', signal }),
     ])
+
     const search = args.search?.toLowerCase() ?? ''
-    const found = all
+    const matches = offered
       .filter(({ template, headline }) => `${template} ${headline}`.toLowerCase().includes(search))
       .sort((a, b) => a.template.localeCompare(b.template))
-    const shown = found.slice(0, mostRows)
-    const [first] = shown
-    const text = [
-      first ? say('text', { first: first.template }) : say('none', { search: args.search ?? '' }),
-      ...(found.length > shown.length ? [say('more', { shown: shown.length, count: found.length })] : []),
-      ...(unread.size > 0 ? [say('partly')] : []),
-    ].join('\n')
+    const shown = matches.slice(0, maxRows)
+
     const rows = shown.map(({ template, headline }) => {
       const copies = volumes.filter(({ volume }) => volume.volid.endsWith(`/${template}`))
-      const places = copies.map(({ storage }) => storageLabel(storage)).sort()
-      return [template, headline, places.join(', ')]
+      const downloadedTo = copies.map(({ storage }) => storageLabel(storage)).sort()
+      return [template, headline, downloadedTo.join(', ')]
     })
-    const columns = [say('template'), say('about'), say('here')]
-    return answer({
-      title: say('title', { count: found.length }),
-      text,
-      ...(rows.length === 0 ? {} : { table: { columns, rows } }),
-    })
+
+    const [first] = shown
+    const notes = [first ? say('text', { first: first.template }) : say('none', { search: args.search ?? '' })]
+    if (matches.length > shown.length) notes.push(say('more', { shown: shown.length, count: matches.length }))
+    if (unread.size > 0) notes.push(say('partly'))
+
+    const card: Answer = { title: say('title', { count: matches.length }), text: notes.join('\n') }
+    if (rows.length > 0) card.table = { columns: [say('template'), say('about'), say('here')], rows }
+    return answer(card)
   },
 })

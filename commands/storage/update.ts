@@ -1,7 +1,8 @@
 import { z } from 'zod'
+import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
 import { readHa, someNode } from '../../src/cluster/guests/ha-state.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
-import { changedSettings } from '../../src/cluster/storage/storage-compare.ts'
+import { type ChangedSettings, changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { sharingOf } from '../../src/cluster/storage/storage-features.ts'
 import { parseSettings } from '../../src/cluster/storage/storage-params.ts'
 import { describeRisk, risksOf } from '../../src/cluster/storage/storage-risks.ts'
@@ -10,6 +11,7 @@ import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { StorageConfig } from '../../src/proxmox/port.ts'
 import storageUpdate from '../../workers/storage/storage-update.ts'
 
 /** Changes the settings of a storage. The plan shows each value before and after. */
@@ -98,55 +100,47 @@ export default defineCommand({
     { say: 'storage update local-lvm disabled:true', refuses: 'storage-used' },
     { say: 'storage update NASAcess disabled:true', refuses: 'no-storage-near' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan(context) {
+    const { args, proxmox, cluster, say, services, asker, signal } = context
     const words = services.words[asker.language]
     const [sections, site] = await Promise.all([proxmox.storageConfig({ signal }), readHa(proxmox, signal)])
     const current = findStorage(sections, args.storage, cluster)
     const { storage, type } = current
+
     const { shared, disabled } = args
     const wanted = { ...parseSettings(args, site.nodes, cluster), shared, disabled }
     if (Object.values(wanted).every((value) => value === undefined)) throw new Refused('nothing-given', { storage })
-    if (shared !== undefined && sharingOf(type) !== 'possible') {
-      throw new Refused('shared-by-type', { type })
+    if (shared !== undefined && sharingOf(type) !== 'possible') throw new Refused('shared-by-type', { type })
+
+    const changed = changedSettings(current, wanted)
+    if (Object.keys(changed).length === 0) return answer({ title: say('same', { storage }), state: 'ok' })
+    await refuseUsedStorage(proxmox, storage, { changes: changed, signal })
+
+    const warnings: string[] = []
+    if (changed.shared === true) warnings.push(say('sharedOnly'))
+    if (changed.shared === false) warnings.push(say('sharedNoMore'))
+
+    const mayRestrictHa = Array.isArray(changed.nodes) || changed.shared === false
+    if (mayRestrictHa) {
+      const updated = { ...current, shared: changed.shared ?? current.shared }
+      if (changed.nodes) updated.nodes = changed.nodes
+      for (const risk of await risksOf(proxmox, site, updated, signal)) {
+        if (risk.code === 'limited' || risk.code === 'local') warnings.push(describeRisk(risk, words))
+      }
     }
-    const set = changedSettings(current, wanted)
-    if (Object.keys(set).length === 0) {
-      return answer({ title: say('same', { storage }), state: 'ok' })
-    }
-    await refuseUsedStorage(proxmox, storage, { changes: set, signal })
-    const future = { ...current, shared: set.shared ?? current.shared, ...(set.nodes ? { nodes: set.nodes } : {}) }
-    const risks = set.nodes || set.shared === false ? await risksOf(proxmox, site, future, signal) : []
-    const yesNo = (value: boolean) => (value ? words.say.yes : words.say.no)
-    const listed = (names: readonly string[] | null | undefined) => names?.join(', ') || say('all')
-    /** Each changed setting before and after, with its option of `pvesm set`. */
-    const changes = [
-      ...(set.content
-        ? [row('content', listed(current.content), listed(set.content), `--content ${set.content.join(',')}`)]
-        : []),
-      ...(set.nodes ? [row('nodes', listed(current.nodes), listed(set.nodes), `--nodes ${set.nodes.join(',')}`)] : []),
-      ...(set.nodes === null ? [row('nodes', listed(current.nodes), say('all'), '--delete nodes')] : []),
-      ...(set.shared === undefined
-        ? []
-        : [row('shared', yesNo(current.shared), yesNo(set.shared), `--shared ${Number(set.shared)}`)]),
-      ...(set.disabled === undefined
-        ? []
-        : [row('disable', yesNo(current.disabled), yesNo(set.disabled), `--disable ${Number(set.disabled)}`)]),
-    ]
+
+    const changes = describeChanges(context, current, changed)
     const node = someNode(site)
-    return run(storageUpdate.job({ storage, set, digest: current.digest, node }), {
+    return run(storageUpdate.job({ storage, set: changed, digest: current.digest, node }), {
       title: say('title', { storage, type }),
       node,
-      shows: changes.map(({ name, was, becomes }) => ({ name, value: `${was} → ${becomes}` })),
-      warnings: [
-        ...(set.shared === true ? [say('sharedOnly')] : []),
-        ...(set.shared === false ? [say('sharedNoMore')] : []),
-        ...risks.filter(({ code }) => code === 'limited' || code === 'local').map((risk) => describeRisk(risk, words)),
-      ],
+      shows: changes.map(({ name, before, after }) => ({ name, value: `${before} → ${after}` })),
+      warnings,
       explain: {
         shell: [`pvesm set ${storage} ${changes.map(({ option }) => option).join(' ')}`],
         clicks: [
           say('clickMenu', { storage }),
-          say('clickSet', { fields: changes.map(({ name, becomes }) => `${name} ${becomes}`).join('; ') }),
+          say('clickSet', { fields: changes.map(({ name, after }) => `${name} ${after}`).join('; ') }),
         ],
       },
       state: current,
@@ -154,4 +148,39 @@ export default defineCommand({
   },
 })
 
-const row = (name: string, was: string, becomes: string, option: string) => ({ name, was, becomes, option })
+interface DescribedChange {
+  name: string
+  before: string
+  after: string
+  /** The option of `pvesm set` that makes the change. */
+  option: string
+}
+
+function describeChanges(
+  { say, services, asker }: WithWords<'all'>,
+  current: StorageConfig,
+  { content, nodes, shared, disabled }: ChangedSettings,
+): DescribedChange[] {
+  const { yes, no } = services.words[asker.language].say
+  const describeSwitch = (isOn: boolean) => (isOn ? yes : no)
+  const describeList = (names: readonly string[] | null | undefined) => names?.join(', ') || say('all')
+
+  const changes: DescribedChange[] = []
+  if (content !== undefined) {
+    const option = `--content ${content.join(',')}`
+    changes.push({ name: 'content', before: describeList(current.content), after: describeList(content), option })
+  }
+  if (nodes !== undefined) {
+    const option = nodes === null ? '--delete nodes' : `--nodes ${nodes.join(',')}`
+    changes.push({ name: 'nodes', before: describeList(current.nodes), after: describeList(nodes), option })
+  }
+  if (shared !== undefined) {
+    const option = `--shared ${Number(shared)}`
+    changes.push({ name: 'shared', before: describeSwitch(current.shared), after: describeSwitch(shared), option })
+  }
+  if (disabled !== undefined) {
+    const option = `--disable ${Number(disabled)}`
+    changes.push({ name: 'disable', before: describeSwitch(current.disabled), after: describeSwitch(disabled), option })
+  }
+  return changes
+}

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { refuseUsedVolume } from '../../src/cluster/storage/storage-users.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -18,7 +19,7 @@ export default defineWorker({
   }),
   needs: [reads.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
   // One at a time: the Proxmox task names only the storage and the guest, not the volume.
-  locks: ({ storage, vmid }) => [`volumes:${storage}`, ...(vmid === undefined ? [] : [`guest:${vmid}`])],
+  locks: ({ storage, vmid }) => [`volumes:${storage}`, ...lockGuest({ vmid })],
   text: {
     en: {
       steps: {
@@ -56,6 +57,7 @@ export default defineWorker({
   async run({ payload, proxmox, step, change, effect, follow }) {
     const { node, storage, volid, vmid, isDisk } = payload
     await step('users', () => refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }))
+
     if (payload.unprotect) {
       await change('unprotect', {
         call: `PUT /nodes/${node}/storage/${storage}/content`,
@@ -64,6 +66,7 @@ export default defineWorker({
         send: () => proxmox.unprotectVolume(node, storage, volid),
       })
     }
+
     const upid = await effect('delete', {
       node,
       types: ['imgdel'],
@@ -71,6 +74,7 @@ export default defineWorker({
       send: () => proxmox.deleteVolume(node, volid),
     })
     await follow('delete', upid)
+
     return step('check', async () => {
       if (await findVolume(proxmox, node, volid)) throw new Refused('volume-still-there', { volid, storage })
       return { values: { volid } }

@@ -3,7 +3,7 @@ import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { formatSize } from '../../src/core/args.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { reads } from '../../src/core/needs.ts'
-import { defineWorker, type TaskEffect } from '../../src/core/worker.ts'
+import { defineWorker, type Outcome, type TaskEffect } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 
 const Download = z.object({
@@ -85,30 +85,35 @@ export default defineWorker({
   async run({ payload, proxmox, step, effect, follow, shows, words, say }) {
     const { node, storage, content, name, checksum, from } = payload
     const volid = `${storage}:${content}/${name}`
+
     await step('look', async () => {
       if (!('url' in from)) return
       const { mime, size } = await proxmox.urlFacts(node, from.url)
       if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw new Refused('is-html', { mime })
       if (size === undefined) return
       await shows([{ name: words.labels.size, value: formatSize(size) }])
+
       const { storages } = await proxmox.resources()
-      const room = storages.find((one) => one.storage === storage && one.node === node)
-      const free = room?.total === undefined ? undefined : room.total - (room.used ?? 0)
-      if (free !== undefined && free < size) {
-        throw new Refused('too-big', { size: formatSize(size), free: formatSize(free), storage })
+      const target = storages.find((entry) => entry.storage === storage && entry.node === node)
+      const freeBytes = target?.total === undefined ? undefined : target.total - (target.used ?? 0)
+      if (freeBytes !== undefined && freeBytes < size) {
+        throw new Refused('too-big', { size: formatSize(size), free: formatSize(freeBytes), storage })
       }
     })
+
     const upid = await effect('fetch', downloadEffect(proxmox, payload))
     await follow('fetch', upid)
+
     return step('check', async () => {
       const found = await findVolume(proxmox, node, volid)
       if (!found) throw new Refused('not-there-after', { what: volid })
-      const isProved = checksum !== undefined || 'template' in from
-      return {
-        values: { volid, size: formatSize(found.size) },
-        ...(checksum ? { fields: [{ name: say('verified'), value: checksum.algorithm }] } : {}),
-        warnings: isProved ? [] : [say('unverified')],
-      }
+
+      const outcome: Outcome = { values: { volid, size: formatSize(found.size) } }
+      if (checksum) outcome.fields = [{ name: say('verified'), value: checksum.algorithm }]
+      // Proxmox verifies a template by the checksum in its own list.
+      const isVerified = checksum !== undefined || 'template' in from
+      outcome.warnings = isVerified ? [] : [say('unverified')]
+      return outcome
     })
   },
   async leftovers({ payload: { node, storage, content, name }, proxmox }) {

@@ -22,6 +22,9 @@ export type WithWords<Word extends string, Args = unknown> = Omit<PlanContext<Ar
   say: (key: Word, values?: Values) => string
 }
 
+/** What a plan says about its job: the card, the same by hand, and its risk. */
+export type PlanDetails = Parameters<typeof run>[1]
+
 /** Reads the guest that a command is about to change. @throws Refused if it is locked, and as `readGuest` */
 export async function readUnlockedGuest(
   { proxmox, cluster, signal }: WithWords<never>,
@@ -50,19 +53,21 @@ export function runOnGuest(
   { values, shows = [], warnings = [], shell, risk, isCumulative }: GuestPlan,
 ): Plan {
   const { vmid, name, node } = facts.guest
-  const all = { guest: guestTitle(facts.guest), ...values }
-  const select = fill(services.words[asker.language].guests.clickSelect, { vmid, name, node })
-  return run(job, {
-    title: say('title', all),
-    running: say('running', all),
+  const placeholders = { guest: guestTitle(facts.guest), ...values }
+  const clickSelect = fill(services.words[asker.language].guests.clickSelect, { vmid, name, node })
+
+  const plan: PlanDetails = {
+    title: say('title', placeholders),
+    running: say('running', placeholders),
     node,
     shows,
     warnings,
-    explain: { shell: [`${shell}   # ${node}`], clicks: [select, say('click', all)] },
+    explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, say('click', placeholders)] },
     state: decidedOn(facts),
     isCumulative,
-    ...(risk && { risk }),
-  })
+  }
+  if (risk) plan.risk = risk
+  return run(job, plan)
 }
 
 /** Proxmox allows two guests with one name, but it is rarely intended: a plan with this warning needs a confirmation. */

@@ -1,7 +1,7 @@
 import { Refused } from '../../core/errors.ts'
 import { closestMatches } from '../../core/parsing/closest-matches.ts'
 import type { Proxmox, StorageConfig } from '../../proxmox/port.ts'
-import { differencesOf, hasSameData } from './storage-compare.ts'
+import { hasSameData, listDifferences } from './storage-compare.ts'
 import type { StorageParams } from './storage-params.ts'
 
 /**
@@ -39,6 +39,6 @@ export async function isStorageThere(
 ): Promise<boolean> {
   const found = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
   if (!found) return false
-  if (hasSameData(found, { type, options: params }) && differencesOf(found, params).length === 0) return true
+  if (hasSameData(found, { type, options: params }) && listDifferences(found, params).length === 0) return true
   throw new Refused('storage-other', { id, type: found.type })
 }

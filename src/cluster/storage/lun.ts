@@ -23,37 +23,48 @@ export async function lookAtLun(
   { base, vg, node, signal }: { base: string; vg: string; node: string; signal?: AbortSignal },
 ): Promise<Lun> {
   const options = signal === undefined ? {} : { signal }
-  const array = base.slice(0, base.indexOf(':'))
+  const baseStorage = base.slice(0, base.indexOf(':'))
   const sections = await proxmox.storageConfig(options)
-  if (sections.find(({ storage }) => storage === array)?.type !== 'iscsi') {
-    throw new Refused('no-such-base', { base, array })
+  if (sections.find(({ storage }) => storage === baseStorage)?.type !== 'iscsi') {
+    throw new Refused('no-such-base', { base, array: baseStorage })
   }
-  const user = sections.find((section) => section.options.base === base)
-  if (user) throw new Refused('lun-in-use', { base, storage: user.storage })
+
+  const storageOnLun = sections.find((section) => section.options.base === base)
+  if (storageOnLun) throw new Refused('lun-in-use', { base, storage: storageOnLun.storage })
+
   const [luns, groups] = await Promise.all([
-    proxmox.storageContents(node, array, undefined, options),
+    proxmox.storageContents(node, baseStorage, undefined, options),
     proxmox.volumeGroups(node, options),
   ])
   const lun = luns.find(({ volid }) => volid === base)
   if (!lun) {
-    const all = luns.map(({ volid, size }) => `${volid} (${formatSize(size)})`).join(', ')
-    throw new Refused('no-such-lun', { base, array, luns: all || '-' })
+    const available = luns.map(({ volid, size }) => `${volid} (${formatSize(size)})`).join(', ')
+    throw new Refused('no-such-lun', { base, array: baseStorage, luns: available || '-' })
   }
-  return { volid: base, size: lun.size, holds: contentsOf(lun, luns, groups, vg) }
+  return { volid: base, size: lun.size, holds: identifyContents(lun, luns, groups, vg) }
 }
 
 /** Proxmox does not say on which LUN a volume group is, so it is recognized by its size. */
-function contentsOf(lun: Volume, luns: readonly Volume[], groups: readonly VolumeGroup[], vg: string): Lun['holds'] {
-  const couldBeOnIt = ({ disks }: VolumeGroup) => {
-    const rest = lun.size - (disks[0]?.size ?? 0)
-    return disks.length === 1 && rest >= 0 && rest <= reservedBytes
+function identifyContents(
+  lun: Volume,
+  luns: readonly Volume[],
+  groups: readonly VolumeGroup[],
+  vg: string,
+): Lun['holds'] {
+  const fitsLun = ({ disks }: VolumeGroup) => {
+    const spareBytes = lun.size - (disks[0]?.size ?? 0)
+    return disks.length === 1 && spareBytes >= 0 && spareBytes <= reservedBytes
   }
   const hasUniqueSize = luns.filter(({ size }) => Math.abs(size - lun.size) <= reservedBytes).length === 1
-  const named = groups.find(({ name }) => name === vg)
-  if (named && couldBeOnIt(named) && hasUniqueSize) return 'ours'
   const values = { base: lun.volid, size: formatSize(lun.size), vg }
-  if (named) throw new Refused('vg-elsewhere', values)
-  const other = groups.find(couldBeOnIt)
-  if (other) throw new Refused('lun-of-another', { ...values, other: other.name })
+
+  const namedGroup = groups.find(({ name }) => name === vg)
+  if (namedGroup) {
+    if (fitsLun(namedGroup) && hasUniqueSize) return 'ours'
+    throw new Refused('vg-elsewhere', values)
+  }
+
+  const otherGroup = groups.find(fitsLun)
+  if (otherGroup) throw new Refused('lun-of-another', { ...values, other: otherGroup.name })
   return 'unproved'
 }

@@ -1,46 +1,59 @@
 import { dataKeys, type StorageParams, type StorageSettings } from './storage-params.ts'
 
-interface Data {
+interface StorageLocation {
   type: string
-  /** Keys as Proxmox names them. */
+  /** The keys are those of the Proxmox API. */
   options: StorageParams
 }
 
 /** Whether two storages have the same data: a file deleted on one is gone on both. */
-export const hasSameData = (a: Data, b: Data): boolean =>
-  a.type === b.type && (dataKeys(a.type) ?? Object.keys(a.options)).every((key) => a.options[key] === b.options[key])
+export function hasSameData(a: StorageLocation, b: StorageLocation): boolean {
+  if (a.type !== b.type) return false
 
-/** The names of a storage and of all others with the same data. */
-export function namesOfData(sections: readonly (Data & { storage: string })[], storage: string): string[] {
-  const own = sections.find((one) => one.storage === storage)
-  const others = sections.filter((one) => own && one !== own && hasSameData(one, own))
-  return [storage, ...others.map((one) => one.storage)]
+  const locatingKeys = dataKeys(a.type) ?? Object.keys(a.options)
+  return locatingKeys.every((key) => a.options[key] === b.options[key])
+}
+
+/** The name of a storage, followed by the names of all others with the same data. */
+export function listNamesWithSameData(
+  sections: readonly (StorageLocation & { storage: string })[],
+  name: string,
+): string[] {
+  const section = sections.find(({ storage }) => storage === name)
+  if (!section) return [name]
+
+  const others = sections.filter((other) => other !== section && hasSameData(other, section))
+  return [name, ...others.map(({ storage }) => storage)]
 }
 
 interface CurrentSettings {
   content: readonly string[]
-  /** Absent: all nodes. */
+  /** A storage without this list is on all nodes. */
   nodes?: readonly string[]
   shared: boolean
   disabled: boolean
 }
 
-/** Only the settings that differ from the current ones. */
-export function changedSettings(
-  current: CurrentSettings,
-  { content, nodes, shared, disabled }: StorageSettings,
-): { [K in keyof StorageSettings]: Exclude<StorageSettings[K], undefined> } {
-  const sorted = (list: readonly string[] | null | undefined) => [...(list ?? [])].sort().join(',')
-  return {
-    ...(content === undefined || sorted(content) === sorted(current.content) ? {} : { content }),
-    ...(nodes === undefined || sorted(nodes) === sorted(current.nodes) ? {} : { nodes }),
-    ...(shared === undefined || shared === current.shared ? {} : { shared }),
-    ...(disabled === undefined || disabled === current.disabled ? {} : { disabled }),
-  }
+/** Has a key only for each setting that changes. */
+export type ChangedSettings = { [Name in keyof StorageSettings]: Exclude<StorageSettings[Name], undefined> }
+
+/** The wanted settings that differ from the current ones. */
+export function changedSettings(current: CurrentSettings, wanted: StorageSettings): ChangedSettings {
+  const { content, nodes, shared, disabled } = wanted
+
+  const changed: ChangedSettings = {}
+  if (content !== undefined && !hasSameItems(content, current.content)) changed.content = content
+  if (nodes !== undefined && !hasSameItems(nodes ?? [], current.nodes ?? [])) changed.nodes = nodes
+  if (shared !== undefined && shared !== current.shared) changed.shared = shared
+  if (disabled !== undefined && disabled !== current.disabled) changed.disabled = disabled
+  return changed
 }
 
+const hasSameItems = (a: readonly string[], b: readonly string[]): boolean =>
+  a.toSorted().join(',') === b.toSorted().join(',')
+
 /** The settings of an existing storage that differ from these parameters, as `storage update` takes them: `nodes:pve1`. */
-export function differencesOf(current: CurrentSettings, { content, nodes, shared }: StorageParams): string[] {
+export function listDifferences(current: CurrentSettings, { content, nodes, shared }: StorageParams): string[] {
   const wanted = {
     content: String(content).split(','),
     nodes: nodes === undefined ? null : String(nodes).split(','),

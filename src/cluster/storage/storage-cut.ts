@@ -1,5 +1,5 @@
 import type { Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
-import { namesOfData } from './storage-compare.ts'
+import { listNamesWithSameData } from './storage-compare.ts'
 import { readState } from './storage-reach.ts'
 import { isOnLunOf } from './storage-users.ts'
 
@@ -16,9 +16,9 @@ export interface StorageCut {
 
 /** A storage, others with the same data, and those on a LUN of one of them. */
 export function goneWith(sections: readonly StorageConfig[], storage: string): string[] {
-  const same = namesOfData(sections, storage)
-  const above = sections.filter((one) => same.some((array) => isOnLunOf(array, one)))
-  return [...new Set([...same, ...above.flatMap((one) => goneWith(sections, one.storage))])]
+  const withSameData = listNamesWithSameData(sections, storage)
+  const onTheirLuns = sections.filter((section) => withSameData.some((name) => isOnLunOf(name, section)))
+  return [...new Set([...withSameData, ...onTheirLuns.flatMap((section) => goneWith(sections, section.storage))])]
 }
 
 /** Asks each node that may use the storage whether it can. */
@@ -27,11 +27,11 @@ export async function readCut(
   storage: string,
   { sections, nodes }: { sections: readonly StorageConfig[]; nodes: readonly Pick<Node, 'name' | 'status'>[] },
 ): Promise<StorageCut> {
-  const section = sections.find((one) => one.storage === storage)
+  const section = sections.find((candidate) => candidate.storage === storage)
   const isAllowed = (node: string) => section && !section.disabled && (section.nodes?.includes(node) ?? true)
-  const asked = nodes.filter(({ name, status }) => status === 'online' && isAllowed(name))
+  const allowedNodes = nodes.filter(({ name, status }) => status === 'online' && isAllowed(name))
   const answers = await Promise.all(
-    asked.map(async ({ name }) => ((await readState(proxmox, name, storage)).active ? [name] : [])),
+    allowedNodes.map(async ({ name }) => ((await readState(proxmox, name, storage)).active ? [name] : [])),
   )
   return { storage, gone: goneWith(sections, storage), shared: section?.shared ?? false, reachedBy: answers.flat() }
 }

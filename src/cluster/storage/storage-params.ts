@@ -24,8 +24,8 @@ export const volumeTypes = ['iso', 'vztmpl', 'import', 'backup', 'snippets', 'im
 /** What a storage can be for. `none`: for nothing itself, such as an iSCSI target whose LUNs carry volume groups. */
 export const contentTypes = [...volumeTypes, 'none'] as const
 
-/** Arguments for some types only → parameter of the Proxmox API. */
-const names = {
+/** The parameter of the Proxmox API for each argument that only some types have. */
+const apiNames = {
   server: 'server',
   export: 'export',
   share: 'share',
@@ -44,45 +44,45 @@ const names = {
   monhost: 'monhost',
   fsname: 'fs-name',
 } as const
-export type StorageArg = keyof typeof names
+export type StorageArg = keyof typeof apiNames
 type StorageArgs = Readonly<Partial<Record<StorageArg, string | undefined>>>
 
 /** Makes the same schema for each of these arguments. */
 export const forEachStorageArg = <T>(make: () => T): Record<StorageArg, T> =>
-  Object.fromEntries(Object.keys(names).map((name) => [name, make()])) as Record<StorageArg, T>
+  Object.fromEntries(Object.keys(apiNames).map((name) => [name, make()])) as Record<StorageArg, T>
 
 interface TypeArgs {
   required: readonly StorageArg[]
-  may: readonly StorageArg[]
+  optional: readonly StorageArg[]
   /** Default content types. */
   content: string
 }
 
 const types: Readonly<Record<StorageType, TypeArgs>> = {
-  nfs: { required: ['server', 'export'], may: [], content: 'iso,vztmpl,backup' },
-  cifs: { required: ['server', 'share'], may: ['username', 'domain'], content: 'iso,vztmpl,backup' },
-  iscsi: { required: ['portal', 'target'], may: [], content: 'none' },
-  lvm: { required: ['vg'], may: ['base'], content: 'images,rootdir' },
-  lvmthin: { required: ['vg', 'thinpool'], may: [], content: 'images,rootdir' },
-  zfspool: { required: ['pool'], may: [], content: 'images,rootdir' },
-  dir: { required: ['path'], may: [], content: 'iso,vztmpl,backup' },
-  rbd: { required: ['pool'], may: ['monhost', 'username', 'namespace'], content: 'images,rootdir' },
-  cephfs: { required: [], may: ['monhost', 'username', 'fsname'], content: 'iso,vztmpl,backup' },
-  pbs: { required: ['server', 'datastore', 'username'], may: ['namespace', 'fingerprint'], content: 'backup' },
+  nfs: { required: ['server', 'export'], optional: [], content: 'iso,vztmpl,backup' },
+  cifs: { required: ['server', 'share'], optional: ['username', 'domain'], content: 'iso,vztmpl,backup' },
+  iscsi: { required: ['portal', 'target'], optional: [], content: 'none' },
+  lvm: { required: ['vg'], optional: ['base'], content: 'images,rootdir' },
+  lvmthin: { required: ['vg', 'thinpool'], optional: [], content: 'images,rootdir' },
+  zfspool: { required: ['pool'], optional: [], content: 'images,rootdir' },
+  dir: { required: ['path'], optional: [], content: 'iso,vztmpl,backup' },
+  rbd: { required: ['pool'], optional: ['monhost', 'username', 'namespace'], content: 'images,rootdir' },
+  cephfs: { required: [], optional: ['monhost', 'username', 'fsname'], content: 'iso,vztmpl,backup' },
+  pbs: { required: ['server', 'datastore', 'username'], optional: ['namespace', 'fingerprint'], content: 'backup' },
 }
 
 const isType = (type: string | undefined): type is StorageType => type !== undefined && Object.hasOwn(types, type)
-const argsOf = (type: StorageType): StorageArg[] => [...types[type].required, ...types[type].may]
+const listArgs = (type: StorageType): StorageArg[] => [...types[type].required, ...types[type].optional]
 
 /** The arguments that a type requires and those that it does not support. */
 export function dependentStorageArgs(type: string | undefined): {
   required: StorageArg[]
   hidden: (StorageArg | 'wipe')[]
 } {
-  const found = type?.trim().toLowerCase()
-  if (!isType(found)) return { required: [], hidden: [] }
-  const hidden = (Object.keys(names) as StorageArg[]).filter((name) => !argsOf(found).includes(name))
-  return { required: [...types[found].required], hidden: found === 'lvm' ? hidden : [...hidden, 'wipe'] }
+  const typeName = type?.trim().toLowerCase()
+  if (!isType(typeName)) return { required: [], hidden: [] }
+  const hidden = (Object.keys(apiNames) as StorageArg[]).filter((name) => !listArgs(typeName).includes(name))
+  return { required: [...types[typeName].required], hidden: typeName === 'lvm' ? hidden : [...hidden, 'wipe'] }
 }
 
 /** Parameters of `POST /storage`, without the secret. */
@@ -105,15 +105,16 @@ export function parseSettings(
   nodes: readonly { name: string }[],
   cluster: string,
 ): { content: string[] | undefined; nodes: string[] | null | undefined } {
-  const listed = (text: string) => [...new Set(text.split(/[,;\s]+/).filter(Boolean))]
-  const content = typed.content === undefined ? undefined : listed(typed.content.toLowerCase())
+  const splitList = (text: string) => [...new Set(text.split(/[,;\s]+/).filter(Boolean))]
+  const content = typed.content === undefined ? undefined : splitList(typed.content.toLowerCase())
   const known: readonly string[] = contentTypes
-  if (content && (content.length === 0 || content.some((one) => !known.includes(one)))) {
+  if (content && (content.length === 0 || content.some((type) => !known.includes(type)))) {
     throw new Refused('unknown-content', { given: typed.content, contents: known.join(', ') })
   }
+
   if (typed.nodes === undefined) return { content, nodes: undefined }
   if (typed.nodes.trim().toLowerCase() === 'all') return { content, nodes: null }
-  return { content, nodes: listed(typed.nodes).map((name) => findAnyNode(nodes, name, cluster).name) }
+  return { content, nodes: splitList(typed.nodes).map((name) => findAnyNode(nodes, name, cluster).name) }
 }
 
 /** The parameters for these arguments. */
@@ -121,22 +122,22 @@ export function storageParams(
   type: StorageType,
   { content, nodes, shared, ...args }: StorageArgs & StorageSettings,
 ): StorageParams {
-  return {
-    ...dataParams(type, args),
-    content: content?.join(',') ?? types[type].content,
-    ...(nodes ? { nodes: nodes.join(',') } : {}),
-    // All nodes see the same LUN.
-    ...(sharingOf(type) === 'possible' ? { shared: shared ?? args.base !== undefined } : {}),
-  }
+  const params: Record<string, string | boolean> = dataParams(type, args)
+  params.content = content?.join(',') ?? types[type].content
+  if (nodes) params.nodes = nodes.join(',')
+
+  // A volume group on a LUN is shared by default, since all nodes see the same LUN.
+  if (sharingOf(type) === 'possible') params.shared = shared ?? args.base !== undefined
+  return params
 }
 
 /** The parameters that say which data a storage has. */
 export const dataParams = (type: StorageType, args: StorageArgs): Record<string, string> =>
-  Object.fromEntries(argsOf(type).flatMap((name) => (args[name] === undefined ? [] : [[names[name], args[name]]])))
+  Object.fromEntries(listArgs(type).flatMap((name) => (args[name] === undefined ? [] : [[apiNames[name], args[name]]])))
 
 /** Their names in the Proxmox API; undefined for an unknown type. */
 export const dataKeys = (type: string): string[] | undefined =>
-  isType(type) ? argsOf(type).map((name) => names[name]) : undefined
+  isType(type) ? listArgs(type).map((name) => apiNames[name]) : undefined
 
 /** The `pvesm` command that adds a storage. */
 export const addLine = (type: string, id: string, params: StorageParams): string =>
@@ -150,9 +151,9 @@ export function storageArgs(
   type: string,
   options: Readonly<Record<string, string>>,
 ): ({ type: StorageType } & StorageArgs) | undefined {
-  if (!isType(type) || types[type].required.some((name) => options[names[name]] === undefined)) return undefined
-  const given = argsOf(type).filter((name) => options[names[name]] !== undefined)
-  return { type, ...(Object.fromEntries(given.map((name) => [name, options[names[name]]])) as StorageArgs) }
+  if (!isType(type) || types[type].required.some((name) => options[apiNames[name]] === undefined)) return undefined
+  const given = listArgs(type).filter((name) => options[apiNames[name]] !== undefined)
+  return { type, ...(Object.fromEntries(given.map((name) => [name, options[apiNames[name]]])) as StorageArgs) }
 }
 
 export type StorageSecret = 'password' | 'keyring'

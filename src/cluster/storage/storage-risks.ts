@@ -1,11 +1,11 @@
 import { fill, type Values } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
-import type { Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
+import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'
 import { type HaSite, sidOf } from '../guests/ha-state.ts'
 import { allowedNodesIn } from '../ha/affinity.ts'
 import { findStartBlockers, isLocalStorage } from '../ha/prediction/start-blockers.ts'
-import { readStartFacts } from '../ha/prediction/start-facts.ts'
+import { readStartFacts, type StartFacts } from '../ha/prediction/start-facts.ts'
 import { readConfigs, withoutOfflineNodes } from './storage-users.ts'
 
 /** A problem that HA or a disk failure would cause. */
@@ -31,7 +31,7 @@ export async function storageRisks(
   sections: readonly StorageConfig[],
   signal: AbortSignal,
 ): Promise<StorageRisk[]> {
-  const risks = [haRisks(proxmox, site, sections, signal), redundancyRisks(proxmox, sections, site.nodes, signal)]
+  const risks = [readHaRisks(proxmox, site, sections, signal), redundancyRisks(proxmox, sections, site.nodes, signal)]
   return (await Promise.all(risks)).flat()
 }
 
@@ -44,42 +44,51 @@ interface MissingDisk extends Pick<StorageRisk, 'code' | 'storage'> {
   node: string
 }
 
-async function haRisks(proxmox: Proxmox, site: HaSite, sections: readonly StorageConfig[], signal: AbortSignal) {
+async function readHaRisks(proxmox: Proxmox, site: HaSite, sections: readonly StorageConfig[], signal: AbortSignal) {
   const managed = site.guests.filter((guest) => site.managed.some(({ sid }) => sid === sidOf(guest)))
   if (managed.length === 0) return []
-  const configs = await readConfigs(proxmox, withoutOfflineNodes(managed, site.nodes), signal)
-  const current = await readStartFacts(
-    proxmox,
-    configs.map(({ config }) => config),
-    signal,
-  )
+
+  const guests = await readConfigs(proxmox, withoutOfflineNodes(managed, site.nodes), signal)
+  const configs = guests.map(({ config }) => config)
   // The sections may have a change that is only planned.
-  const facts = { ...current, storages: [...sections] }
-  const allowedNodes = allowedNodesIn(site)
-  const missing = configs.flatMap(({ guest, config }): MissingDisk[] => {
-    const targets = allowedNodes(sidOf(guest)).filter((node) => node !== guest.node)
-    const about = { guest: `${guest.name} (${guest.vmid})`, node: guest.node }
-    const inUse = storagesInUse(config)
-    const byConfig = findStartBlockers(guest, config, facts, targets).filter(({ values }) =>
-      inUse.some(({ key }) => key === values.key),
-    )
-    const storages = new Set(inUse.map(({ storage }) => storage))
-    for (const { values } of byConfig) storages.delete(values.storage)
-    return [
-      ...byConfig.map(({ code, values: { storage, nodes } }): MissingDisk => {
-        if (code === 'ha-no-replica' || code === 'ha-start-unknown')
-          return { code: 'unreplicated', storage, nodes, ...about }
-        if (code !== 'ha-storage' && isLocalStorage(storage, facts))
-          return { code: 'local', storage, nodes: '', ...about }
-        return { code: 'limited', storage, nodes, ...about }
-      }),
-      ...[...storages].flatMap((storage): MissingDisk[] => {
-        const nodes = unreachedOn(storage, targets, site)
-        return nodes.length > 0 ? [{ code: 'unreached', storage, nodes: nodes.join(', '), ...about }] : []
-      }),
-    ]
+  const facts = { ...(await readStartFacts(proxmox, configs, signal)), storages: [...sections] }
+
+  const listAllowedNodes = allowedNodesIn(site)
+  const missingDisks = guests.flatMap(({ guest, config }) => {
+    const targets = listAllowedNodes(sidOf(guest)).filter((node) => node !== guest.node)
+    return findMissingDisks(guest, config, { targets, facts, site })
   })
-  return mergeGuests(missing)
+  return mergeGuests(missingDisks)
+}
+
+/** The disks of a guest that are missing on some of the `targets`: by the configuration, or because a storage is down. */
+function findMissingDisks(
+  guest: Guest,
+  config: GuestConfig,
+  { targets, facts, site }: { targets: string[]; facts: StartFacts; site: HaSite },
+): MissingDisk[] {
+  const owner = { guest: `${guest.name} (${guest.vmid})`, node: guest.node }
+  const drives = storagesInUse(config)
+  const blockers = findStartBlockers(guest, config, facts, targets).filter(({ values }) =>
+    drives.some(({ key }) => key === values.key),
+  )
+
+  const missingDisks = blockers.map(({ code, values: { storage, nodes } }): MissingDisk => {
+    const lacksReplica = code === 'ha-no-replica' || code === 'ha-start-unknown'
+    if (lacksReplica) return { code: 'unreplicated', storage, nodes, ...owner }
+
+    const isLocal = code !== 'ha-storage' && isLocalStorage(storage, facts)
+    if (isLocal) return { code: 'local', storage, nodes: '', ...owner }
+    return { code: 'limited', storage, nodes, ...owner }
+  })
+
+  const otherStorages = new Set(drives.map(({ storage }) => storage))
+  for (const { values } of blockers) otherStorages.delete(values.storage)
+  for (const storage of otherStorages) {
+    const nodes = unreachedOn(storage, targets, site)
+    if (nodes.length > 0) missingDisks.push({ code: 'unreached', storage, nodes: nodes.join(', '), ...owner })
+  }
+  return missingDisks
 }
 
 /** Those of the nodes that are online and cannot use the storage now. */
@@ -90,7 +99,7 @@ export function unreachedOn(
 ): string[] {
   const online = site.nodes.filter(({ name, status }) => status === 'online' && nodes.includes(name))
   return site.storages
-    .filter((one) => one.storage === storage && one.status !== 'available')
+    .filter((entry) => entry.storage === storage && entry.status !== 'available')
     .map(({ node }) => node)
     .filter((node) => online.some(({ name }) => name === node))
 }
@@ -98,15 +107,17 @@ export function unreachedOn(
 /** One risk for all guests with the same problem on the same storage. */
 function mergeGuests(missing: readonly MissingDisk[]): StorageRisk[] {
   const groups = new Map<string, MissingDisk[]>()
-  for (const one of missing) {
-    const key = `${one.code} ${one.storage} ${one.nodes}`
-    groups.set(key, [...(groups.get(key) ?? []), one])
+  for (const disk of missing) {
+    const key = `${disk.code} ${disk.storage} ${disk.nodes}`
+    groups.set(key, [...(groups.get(key) ?? []), disk])
   }
-  const listed = (names: string[]) => [...new Set(names)].sort().join(', ')
-  return [...groups.values()].map((all) => {
-    const { code, storage, nodes } = all[0]!
-    const guests = listed(all.map(({ guest }) => guest))
-    return { code, storage, values: { storage, nodes, guests, node: listed(all.map(({ node }) => node)) } }
+
+  const joinDistinct = (names: string[]) => [...new Set(names)].sort().join(', ')
+  return [...groups.values()].map((disks) => {
+    const { code, storage, nodes } = disks[0]!
+    const guests = joinDistinct(disks.map(({ guest }) => guest))
+    const currentNodes = joinDistinct(disks.map(({ node }) => node))
+    return { code, storage, values: { storage, nodes, guests, node: currentNodes } }
   })
 }
 
@@ -133,27 +144,31 @@ async function readDiskRisks(
   node: string,
   signal: AbortSignal,
 ): Promise<StorageRisk[]> {
-  const risk = (code: StorageRisk['code'], values: Values): StorageRisk => {
-    return { code, storage, values: { storage, node, ...values } }
-  }
+  const createRisk = (code: StorageRisk['code'], values: Values): StorageRisk => ({
+    code,
+    storage,
+    values: { storage, node, ...values },
+  })
+
+  const risks: StorageRisk[] = []
   try {
     if (type === 'zfspool' && options.pool !== undefined) {
       const [pool = ''] = options.pool.split('/')
       const { state, vdevs } = await proxmox.zfsPool(node, pool, { signal })
-      const hasSingleDisk = vdevs.some(({ isDisk }) => isDisk)
-      return [
-        ...(hasSingleDisk ? [risk(vdevs.length === 1 ? 'single' : 'striped', { pool, count: vdevs.length })] : []),
-        ...(state === 'ONLINE' ? [] : [risk('degraded', { pool, state })]),
-      ]
+      const hasBareDisk = vdevs.some(({ isDisk }) => isDisk)
+      if (hasBareDisk) risks.push(createRisk(vdevs.length === 1 ? 'single' : 'striped', { pool, count: vdevs.length }))
+      if (state !== 'ONLINE') risks.push(createRisk('degraded', { pool, state }))
     }
+
     if (type === 'lvm' || type === 'lvmthin') {
       const vg = options.vgname ?? ''
-      const disks = (await proxmox.volumeGroups(node, { signal })).find(({ name }) => name === vg)?.disks ?? []
-      const devices = disks.map(({ device }) => device).join(', ')
-      return disks.length > 1 ? [risk('spanned', { vg, count: disks.length, disks: devices })] : []
+      const groups = await proxmox.volumeGroups(node, { signal })
+      const devices = groups.find(({ name }) => name === vg)?.disks.map(({ device }) => device) ?? []
+      if (devices.length > 1)
+        risks.push(createRisk('spanned', { vg, count: devices.length, disks: devices.join(', ') }))
     }
-    return []
+    return risks
   } catch {
-    return [risk('unlooked', { nodes: node })]
+    return [createRisk('unlooked', { nodes: node })]
   }
 }

@@ -10,44 +10,65 @@ interface PlannedStorage {
   node: string
 }
 
-/** How to find out whether something exists before it becomes a storage. */
-interface Rule {
+/** A check that something exists, such as an NFS export, before it becomes a storage. */
+interface ExistenceCheck {
   scan: Scan
-  /** Where to scan. Absent: the node itself. */
-  at?: (params: StorageParams) => StorageParams
-  /** The parameter with the name that must exist. */
-  name: string
-  /** The refusal if it does not. */
-  code: string
+  /** The parameters of a scan that looks elsewhere than at the node itself. */
+  scanParams?: (params: StorageParams) => StorageParams
+  /** The parameter of the storage that the scan must list. */
+  param: string
+  refusal: string
 }
 
-const volumeGroup: Rule = { scan: 'lvm', name: 'vgname', code: 'no-group' }
-const thinPool: Rule = {
-  ...{ scan: 'lvmthin', name: 'thinpool', code: 'no-thin-pool' },
-  at: ({ vgname = '' }) => ({ vg: vgname }),
+const volumeGroupCheck: ExistenceCheck = { scan: 'lvm', param: 'vgname', refusal: 'no-group' }
+const zfsPoolCheck: ExistenceCheck = { scan: 'zfs', param: 'pool', refusal: 'no-pool' }
+const thinPoolCheck: ExistenceCheck = {
+  scan: 'lvmthin',
+  scanParams: ({ vgname = '' }) => ({ vg: vgname }),
+  param: 'thinpool',
+  refusal: 'no-thin-pool',
 }
-const share: Rule = { scan: 'cifs', at: ({ server = '' }) => ({ server }), name: 'share', code: 'no-share' }
+const exportCheck: ExistenceCheck = {
+  scan: 'nfs',
+  scanParams: ({ server = '' }) => ({ server }),
+  param: 'export',
+  refusal: 'no-export',
+}
+const shareCheck: ExistenceCheck = {
+  scan: 'cifs',
+  scanParams: ({ server = '' }) => ({ server }),
+  param: 'share',
+  refusal: 'no-share',
+}
+const targetCheck: ExistenceCheck = {
+  scan: 'iscsi',
+  scanParams: ({ portal = '' }) => ({ portal }),
+  param: 'target',
+  refusal: 'no-target',
+}
 
-const rules: Readonly<Record<string, readonly Rule[]>> = {
-  nfs: [{ scan: 'nfs', at: ({ server = '' }) => ({ server }), name: 'export', code: 'no-export' }],
-  iscsi: [{ scan: 'iscsi', at: ({ portal = '' }) => ({ portal }), name: 'target', code: 'no-target' }],
-  lvm: [volumeGroup],
-  lvmthin: [volumeGroup, thinPool],
-  zfspool: [{ scan: 'zfs', name: 'pool', code: 'no-pool' }],
+const checksByType: Readonly<Record<string, readonly ExistenceCheck[]>> = {
+  nfs: [exportCheck],
+  iscsi: [targetCheck],
+  lvm: [volumeGroupCheck],
+  lvmthin: [volumeGroupCheck, thinPoolCheck],
+  zfspool: [zfsPoolCheck],
 }
 
 type Scans = Pick<ProxmoxWriter, 'scanStorage'>
 
 /**
  * Refuses a name that the server or node does not have, and lists those that exist. If the server does not answer,
- * Proxmox's own error is shown instead. The volume group of a new LUN does not exist yet.
- * @throws Refused with the code of a rule
+ * Proxmox's own error is shown instead.
+ * @throws Refused with the code of a check
  */
 export async function refuseMissing(proxmox: Scans, planned: PlannedStorage): Promise<void> {
+  // The volume group on a new LUN does not exist yet.
   if (planned.params.base !== undefined) return
-  for (const rule of rules[planned.type] ?? []) {
-    const missing = await findMissing(proxmox, rule, planned)
-    if (missing) throw missing
+
+  for (const check of checksByType[planned.type] ?? []) {
+    const refusal = await findRefusal(proxmox, check, planned)
+    if (refusal) throw refusal
   }
 }
 
@@ -56,18 +77,32 @@ export async function refuseMissing(proxmox: Scans, planned: PlannedStorage): Pr
  * does not run earlier. It never sends the password, since nodes write it into their access log.
  */
 export const findMissingShare = async (proxmox: Scans, planned: PlannedStorage): Promise<Refused | undefined> =>
-  planned.type === 'cifs' ? findMissing(proxmox, share, planned) : undefined
+  planned.type === 'cifs' ? findRefusal(proxmox, shareCheck, planned) : undefined
 
-async function findMissing(proxmox: Scans, rule: Rule, { id, node, params }: PlannedStorage) {
-  const { scan, at, name, code } = rule
-  const available = await proxmox.scanStorage(node, scan, at?.(params)).catch(() => undefined)
-  const wanted = String(params[name])
-  if (!available || available.includes(wanted) || (scan === 'cifs' && available.length === 0)) return undefined
-  // NFS can also mount a directory below an export, and the root of all exports.
-  const isBelow = (path: string) => wanted.startsWith(path.replace(/\/?$/, '/'))
-  if (scan === 'nfs' && (wanted === '/' || available.some(isBelow))) return undefined
-  return new Refused(code, {
-    ...{ id, wanted, server: String(params.server ?? params.portal ?? node), vg: String(params.vgname) },
-    ...{ there: available.join(', ') || '-', first: available[0] ?? 'NAME' },
+async function findRefusal(
+  proxmox: Scans,
+  { scan, scanParams, param, refusal }: ExistenceCheck,
+  { id, node, params }: PlannedStorage,
+): Promise<Refused | undefined> {
+  const available = await proxmox.scanStorage(node, scan, scanParams?.(params)).catch(() => undefined)
+  const wanted = String(params[param])
+  if (!available || mayExist(scan, wanted, available)) return undefined
+
+  return new Refused(refusal, {
+    id,
+    wanted,
+    server: String(params.server ?? params.portal ?? node),
+    vg: String(params.vgname),
+    there: available.join(', ') || '-',
+    first: available[0] ?? 'NAME',
   })
+}
+
+function mayExist(scan: Scan, wanted: string, available: readonly string[]): boolean {
+  if (available.includes(wanted)) return true
+  if (scan === 'cifs') return available.length === 0
+  if (scan !== 'nfs') return false
+
+  // NFS can also mount a directory below an export, and the root of all exports.
+  return wanted === '/' || available.some((path) => wanted.startsWith(path.replace(/\/?$/, '/')))
 }

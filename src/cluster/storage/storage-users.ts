@@ -4,11 +4,11 @@ import { readResources } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { PveError } from '../../proxmox/errors.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
-import { sourceOf } from '../guests/config/drives.ts'
+import { type Drive, sourceOf } from '../guests/config/drives.ts'
 import { storageOfVolume } from '../guests/config/grammar.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 import { guestTitle } from '../guests/guest.ts'
-import { namesOfData } from './storage-compare.ts'
+import { listNamesWithSameData } from './storage-compare.ts'
 import type { StorageSettings } from './storage-params.ts'
 
 /** A drive of a guest that uses a storage. `disk`: its disk is there; `cdrom`: an image from there is in it. */
@@ -61,8 +61,8 @@ interface AllConfigs {
   unread: Guest[]
 }
 
-const mostReadAttempts = 3
-const listCatchesUpMs = 1000
+const maxReadAttempts = 3
+const retryDelayMs = 1000
 
 /** Starts again if a guest was deleted or migrated after it was listed, since only a new list says which of the two. */
 async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Promise<AllConfigs> {
@@ -71,8 +71,8 @@ async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Promise<A
       return await readListedConfigs(proxmox, signal)
     } catch (error) {
       const hasLeftNode = error instanceof PveError && /^Configuration file .* does not exist/.test(error.text)
-      if (!hasLeftNode || attemptCount === mostReadAttempts) throw error
-      await delay(listCatchesUpMs)
+      if (!hasLeftNode || attemptCount === maxReadAttempts) throw error
+      await delay(retryDelayMs)
     }
   }
 }
@@ -91,11 +91,9 @@ export async function readUsers(
   signal?: AbortSignal,
 ): Promise<{ users: StorageUser[]; unread: Guest[] }> {
   const { configs, unread } = await readAllConfigs(proxmox, signal)
-  const users = configs.flatMap(({ guest, config }) =>
-    parseConfig(config)
-      .drives.filter((drive) => drive.kind !== 'unused' && 'storage' in drive && drive.storage === section.storage)
-      .map(({ key, kind }) => userOf(withConfiguredName(guest, config), key, kind === 'cdrom')),
-  )
+  const isOnStorage = (drive: Drive) =>
+    drive.kind !== 'unused' && 'storage' in drive && drive.storage === section.storage
+  const users = listUsers(configs, isOnStorage)
   return { users, unread: unread.filter(({ node }) => isAllowedOn(section, node)) }
 }
 
@@ -103,12 +101,12 @@ const isAllowedOn = ({ nodes }: StorageConfig, node: string): boolean => nodes?.
 
 /** `pve3: VM 103, CT 107 (dns)` */
 export function listByNode(guests: readonly Guest[]): string {
-  const titlesOn = (name: string): string =>
+  const listTitlesOn = (name: string): string =>
     guests
       .filter(({ node }) => node === name)
       .map(guestTitle)
       .join(', ')
-  return [...new Set(guests.map(({ node }) => node))].map((node) => `${node}: ${titlesOn(node)}`).join('; ')
+  return [...new Set(guests.map(({ node }) => node))].map((node) => `${node}: ${listTitlesOn(node)}`).join('; ')
 }
 
 /** @throws Refused `guests-unread`, because nothing proves that these guests can do without `what` */
@@ -117,23 +115,33 @@ function refuseUnread(unread: readonly Guest[], what: string): void {
   if (first) throw new Refused('guests-unread', { what, guests: listByNode(unread), node: first.node })
 }
 
-/** The guest list lags behind the configuration, so it calls a new guest "VM 100". */
-function withConfiguredName(guest: Guest, config: Readonly<Record<string, unknown>>): Guest {
-  return { ...guest, name: String(config.name ?? config.hostname ?? guest.name) }
+function listUsers(configs: readonly ConfiguredGuest[], isWanted: (drive: Drive) => boolean): StorageUser[] {
+  return configs.flatMap(({ guest, config }) => {
+    // The guest list lags behind the configuration, so it calls a new guest "VM 100".
+    const name = String(config.name ?? config.hostname ?? guest.name)
+    const drives = parseConfig(config).drives.filter(isWanted)
+    return drives.map(
+      ({ key, kind }): StorageUser => ({
+        vmid: guest.vmid,
+        name,
+        node: guest.node,
+        drive: key,
+        kind: kind === 'cdrom' ? 'cdrom' : 'disk',
+      }),
+    )
+  })
 }
 
-const userOf = ({ vmid, name, node }: Guest, drive: string, isCdrom: boolean): StorageUser => ({
-  ...{ vmid, name, node, drive },
-  kind: isCdrom ? 'cdrom' : 'disk',
-})
-
-/** Content types without which a guest cannot start. */
-const needs: Readonly<Record<StorageUser['kind'], readonly string[]>> = { cdrom: ['iso'], disk: ['images', 'rootdir'] }
+/** The content types without which a guest with such a drive cannot start. */
+const requiredContent: Readonly<Record<StorageUser['kind'], readonly string[]>> = {
+  cdrom: ['iso'],
+  disk: ['images', 'rootdir'],
+}
 
 /**
  * Refuses to take a storage away from guests that use it, since they could not start any more. Proxmox does not check this.
  * Guests on a LUN of it count too.
- * @param changes the new settings; absent: the storage is removed
+ * @param changes the new settings; by default the storage is lost entirely, as when it is removed
  * @throws Refused `storage-used`, `guests-unread`
  */
 export async function refuseUsedStorage(
@@ -143,24 +151,36 @@ export async function refuseUsedStorage(
 ): Promise<void> {
   const { content, nodes, disabled } = changes
   if (!content && !nodes && !disabled) return
+
   const sections = await proxmox.storageConfig(signal === undefined ? {} : { signal })
-  for (const section of sections.filter((one) => one.storage === storage || isOnLunOf(storage, one))) {
-    const isItself = section.storage === storage
-    const lost = isItself && content ? section.content.filter((one) => !content.includes(one)) : []
-    const isAffected = (kind: StorageUser['kind'], node: string): boolean =>
-      disabled || nodes?.includes(node) === false || lost.some((one) => needs[kind].includes(one))
-    const { users, unread } = await readUsers(proxmox, section, signal)
-    const affected = users.filter(({ kind, node }) => isAffected(kind, node))
-    if (affected.length > 0)
-      throw new Refused('storage-used', { storage: section.storage, guests: usersText(affected) })
-    const usableKinds = (['disk', 'cdrom'] as const).filter((kind) =>
-      needs[kind].some((one) => section.content.includes(one)),
-    )
-    refuseUnread(
-      unread.filter(({ node }) => usableKinds.some((kind) => isAffected(kind, node))),
-      section.storage,
-    )
+  for (const section of sections) {
+    if (section.storage === storage) await refuseAffectedGuests(proxmox, section, changes, signal)
+    else if (isOnLunOf(storage, section)) await refuseAffectedGuests(proxmox, section, { nodes, disabled }, signal)
   }
+}
+
+async function refuseAffectedGuests(
+  proxmox: Proxmox,
+  section: StorageConfig,
+  { content, nodes, disabled }: StorageSettings,
+  signal?: AbortSignal,
+): Promise<void> {
+  const lostContent = content ? section.content.filter((type) => !content.includes(type)) : []
+  const isAffected = (kind: StorageUser['kind'], node: string): boolean =>
+    disabled || nodes?.includes(node) === false || lostContent.some((type) => requiredContent[kind].includes(type))
+
+  const { users, unread } = await readUsers(proxmox, section, signal)
+  const affected = users.filter(({ kind, node }) => isAffected(kind, node))
+  if (affected.length > 0) {
+    throw new Refused('storage-used', { storage: section.storage, guests: describeUsers(affected) })
+  }
+
+  // A guest that cannot be read may have any kind of drive that the storage supports.
+  const supportedKinds = (['disk', 'cdrom'] as const).filter((kind) =>
+    requiredContent[kind].some((type) => section.content.includes(type)),
+  )
+  const possiblyAffected = unread.filter(({ node }) => supportedKinds.some((kind) => isAffected(kind, node)))
+  refuseUnread(possiblyAffected, section.storage)
 }
 
 /** Whether this storage is a volume group on a LUN of the iSCSI storage `array`. */
@@ -183,27 +203,29 @@ export async function refuseUsedVolume(
     readAllConfigs(proxmox, signal),
     proxmox.storageConfig(options),
   ])
+
   const colon = volid.indexOf(':')
-  const volids = namesOfData(sections, volid.slice(0, colon)).map((storage) => storage + volid.slice(colon))
-  const users = configs.flatMap(({ guest, config }) =>
-    parseConfig(config)
-      .drives.filter((drive) => volids.includes(sourceOf(drive)))
-      .map(({ key, kind }) => userOf(withConfiguredName(guest, config), key, kind === 'cdrom')),
-  )
+  const volids = listNamesWithSameData(sections, volid.slice(0, colon)).map((storage) => storage + volid.slice(colon))
+  const users = listUsers(configs, (drive) => volids.includes(sourceOf(drive)))
+
   const owner = guests.find((guest) => guest.vmid === vmid) ?? users.find(({ kind }) => kind === 'disk')
   if (owner) {
-    const drive = users.find((one) => one.vmid === owner.vmid)?.drive
+    const drive = users.find((user) => user.vmid === owner.vmid)?.drive
     const { name, node } = owner
     throw new Refused('volume-of-guest', { volid, name, node, vmid: owner.vmid, drive: drive ? ` (${drive})` : '' })
   }
-  const [first] = users
-  if (first) throw new Refused('volume-used', { volid, guests: usersText(users), ...first })
-  const names = volids.map(storageOfVolume)
-  const canReachVolume = ({ node }: Guest): boolean =>
-    sections.some((one) => names.includes(one.storage) && one.shared && isAllowedOn(one, node))
+
+  const [firstUser] = users
+  if (firstUser) throw new Refused('volume-used', { volid, guests: describeUsers(users), ...firstUser })
+
   // No drive can hold a backup or a container template.
-  if (!/:(?:backup|vztmpl)\//.test(volid)) refuseUnread(unread.filter(canReachVolume), volid)
+  if (/:(?:backup|vztmpl)\//.test(volid)) return
+
+  const storageNames = volids.map(storageOfVolume)
+  const sharedSections = sections.filter(({ storage, shared }) => shared && storageNames.includes(storage))
+  const canReachVolume = ({ node }: Guest): boolean => sharedSections.some((section) => isAllowedOn(section, node))
+  refuseUnread(unread.filter(canReachVolume), volid)
 }
 
-export const usersText = (users: readonly StorageUser[]): string =>
+export const describeUsers = (users: readonly StorageUser[]): string =>
   users.map(({ name, vmid, drive }) => `${name} (${vmid}) ${drive}`).join(', ')
