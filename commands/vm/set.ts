@@ -1,8 +1,15 @@
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../src/cluster/guests/config-change.ts'
-import { changesGuest, readUnlockedGuest, warnOfNamesakes } from '../../src/cluster/guests/guest-command.ts'
-import { settingArgs, settingChanges } from '../../src/cluster/guests/settings.ts'
+import { limitToKeys } from '../../src/cluster/guests/config-needs.ts'
+import type { GuestFacts } from '../../src/cluster/guests/guest.ts'
+import {
+  changesGuest,
+  readUnlockedGuest,
+  type WithWords,
+  warnOfNamesakes,
+} from '../../src/cluster/guests/guest-command.ts'
+import { planSettingChanges, type Settings, settingArgs, settingKeys } from '../../src/cluster/guests/settings.ts'
 import { arg, MiB } from '../../src/core/args.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
@@ -12,6 +19,7 @@ import guestConfig from '../../workers/guests/guest-config.ts'
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['cambiar', 'configurar'] },
+  workers: [limitToKeys(guestConfig, settingKeys)],
   args: z.object({ guest: arg.guest(), ...settingArgs }),
   positionals: ['guest'],
   mainArguments: ['cores', 'memory', 'name', 'onboot'],
@@ -136,25 +144,14 @@ export default defineCommand({
     { say: 'ct set dns1 agent:true', refuses: 'not-for-containers' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
-    const words = services.words[asker.language]
+    const { args, say } = context
     const facts = await readUnlockedGuest(context, args.guest)
-    const { guest, config, state } = facts
-    const { memoryMiB, cloudInit } = parseConfig(config)
-    const changes = (await settingChanges(context, facts, args)).map(({ setting, ...change }) => ({
-      ...change,
-      label: say(setting),
-    }))
+
+    const settingChanges = await planSettingChanges(context, facts, args)
+    const changes = settingChanges.map(({ setting, ...change }) => ({ ...change, label: say(setting) }))
     if (changes.length === 0) throw new Refused('nothing-to-change')
-    const others = facts.guests.filter(({ vmid }) => vmid !== guest.vmid)
-    const losesMemory =
-      guest.kind === 'lxc' && state.status !== 'stopped' && (args.memory ?? Infinity) < memoryMiB * MiB
-    const changesCloudInit = (args.name ?? args.user ?? args.key) !== undefined && cloudInit !== undefined
-    const warnings = [
-      ...(changesCloudInit ? [words.guests.newHostKeys] : []),
-      ...(args.name === undefined ? [] : warnOfNamesakes(others, args.name, words)),
-      ...(losesMemory ? [say('lessMemory')] : []),
-    ]
+
+    const warnings = collectWarnings(context, facts)
     const needsConfirmation = warnings.length > 0 || args.protection === false
     return planConfigChanges(context, facts, guestConfig, {
       changes,
@@ -163,3 +160,26 @@ export default defineCommand({
     })
   },
 })
+
+function collectWarnings(
+  { args, say, services, asker }: WithWords<'lessMemory', Settings>,
+  { guest, guests, config, state }: GuestFacts,
+): string[] {
+  const words = services.words[asker.language]
+  const { memoryMiB, cloudInit } = parseConfig(config)
+  const warnings: string[] = []
+
+  const changesCloudInitData = [args.name, args.user, args.key].some((value) => value !== undefined)
+  if (cloudInit !== undefined && changesCloudInitData) warnings.push(words.guests.newHostKeys)
+
+  if (args.name !== undefined) {
+    const otherGuests = guests.filter(({ vmid }) => vmid !== guest.vmid)
+    warnings.push(...warnOfNamesakes(otherGuests, args.name, words))
+  }
+
+  const isRunningContainer = guest.kind === 'lxc' && state.status !== 'stopped'
+  const losesMemory = args.memory !== undefined && args.memory < memoryMiB * MiB
+  if (isRunningContainer && losesMemory) warnings.push(say('lessMemory'))
+
+  return warnings
+}

@@ -35,14 +35,28 @@ export function isForRoot({ worker, payload }: JobRequest): boolean {
 }
 
 /** Whether a worker's jobs change access rights, for which there is a separate token. */
-export const isForAccess = ({ needs }: Pick<Worker, 'needs'>): boolean => needs?.some(ofAccess) ?? false
+export const isForAccess = ({ needs }: Pick<Worker, 'needs'>): boolean => needs?.some(needsAccessToken) ?? false
 
-const ofAccess = (need: Need): boolean => 'path' in need && need.token === 'access'
+const needsAccessToken = (need: Need): boolean => 'path' in need && need.token === 'access'
+
+interface NarrowedWorker extends Pick<Worker, 'needs'> {
+  narrows: Pick<Worker, 'needs'>
+}
+
+/** An entry for a command's `workers`: its jobs use only a part of what the worker can do, and need only this. */
+export const narrowWorker = (worker: Pick<Worker, 'needs'>, needs: readonly Need[]): NarrowedWorker => ({
+  narrows: worker,
+  needs,
+})
 
 /** The workers that run a command's jobs, according to `workers` and its examples. */
 export function workersOf({ command }: Entry, catalogue: Catalogue): Pick<Worker, 'needs'>[] {
-  const names = new Set(command.examples.flatMap(({ plans }) => plans ?? []))
-  return [...(command.workers ?? []), ...[...names].flatMap((name) => catalogue.worker(name) ?? [])]
+  const declared = command.workers ?? []
+  const narrowed = new Set(declared.flatMap((worker) => ('narrows' in worker ? [worker.narrows] : [])))
+
+  const namesInExamples = new Set(command.examples.flatMap(({ plans }) => plans ?? []))
+  const inExamples = [...namesInExamples].flatMap((name) => catalogue.worker(name) ?? [])
+  return [...declared, ...inExamples.filter((worker) => !narrowed.has(worker))]
 }
 
 export type TokenKind = 'read' | 'act' | 'access'
@@ -50,11 +64,11 @@ export type TokenKind = 'read' | 'act' | 'access'
 /** What a command needs of each token: the reading one for its plan, the acting one for its jobs, one for access. */
 export function needsOf(entry: Entry, catalogue: Catalogue): Record<TokenKind, readonly Need[]> {
   const workers = workersOf(entry, catalogue)
-  const asked = workers.flatMap(({ needs }) => needs ?? [])
+  const jobNeeds = workers.flatMap(({ needs }) => needs ?? [])
   return {
     read: entry.command.needs ?? [],
-    act: workers.length === 0 ? [] : [...everyJob, ...asked.filter((need) => !ofAccess(need))],
-    access: asked.filter(ofAccess),
+    act: workers.length === 0 ? [] : [...everyJob, ...jobNeeds.filter((need) => !needsAccessToken(need))],
+    access: jobNeeds.filter(needsAccessToken),
   }
 }
 

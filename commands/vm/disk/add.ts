@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { printOptions } from '../../../src/cluster/guests/config/grammar.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-needs.ts'
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { chooseDiskSlot } from '../../../src/cluster/guests/disks/disk-slot.ts'
 import { readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
@@ -15,6 +16,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['agregar'] },
+  workers: [limitToKeys(guestConfig, dataDiskKeys)],
   args: z.object({
     guest: arg.guest(),
     size: arg.disk(),
@@ -69,6 +71,7 @@ export default defineCommand({
   async plan(context) {
     const { args, proxmox, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
+
     const { kind, node } = facts.guest
     const { systemDisk } = parseConfig(facts.config)
     const storage = chooseStorage(facts.storages, node, {
@@ -76,15 +79,19 @@ export default defineCommand({
       storage: args.storage ?? args.size.storage ?? systemDisk?.storage,
       disk: args.size,
     })
+
     const { key, options } = chooseDiskSlot(facts, args)
     const sizeGiB = Math.ceil(args.size.bytes / GiB)
     const { version } = await proxmox.capabilities({ signal })
     if (kind === 'qemu' && prefersQcow2(key, storage.type, version)) options.format = 'qcow2'
+
     const value = printOptions({ '': `${storage.storage}:${sizeGiB}`, ...options })
     const after = [storage.storage, formatSize(sizeGiB * GiB), options.mp].filter(Boolean).join(', ')
+    const { warnings = [], risk } = await readFailoverRisk(context, facts, { key, value })
     return planConfigChanges(context, facts, guestConfig, {
       changes: [{ key, value, isNewDevice: true, label: key, before: '-', after }],
-      ...(await readFailoverRisk(context, facts, { key, value })),
+      warnings,
+      risk,
     })
   },
 })

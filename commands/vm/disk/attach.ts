@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { printOptions } from '../../../src/cluster/guests/config/grammar.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { type ConfigChange, planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-needs.ts'
 import { chooseDiskSlot, diskBuses } from '../../../src/cluster/guests/disks/disk-slot.ts'
 import { findUnusedDisk, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
 import type { GuestFacts } from '../../../src/cluster/guests/guest.ts'
@@ -14,6 +15,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['conectar'] },
+  workers: [limitToKeys(guestConfig, [...dataDiskKeys, 'boot'])],
   args: z.object({
     guest: arg.guest(),
     disk: arg.device().optional(),

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { sourceOf } from '../../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-needs.ts'
 import { readOwnership } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findDisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
@@ -16,6 +17,7 @@ export default defineCommand({
   ...changesGuest,
   aliases: { es: ['desconectar'] },
   risk: 'endangers',
+  workers: [limitToKeys(guestConfig, [...dataDiskKeys, 'efidisk', 'tpmstate'])],
   args: z.object({ guest: arg.guest(), disk: arg.device() }),
   positionals: ['guest', 'disk'],
   text: {
@@ -79,18 +81,23 @@ export default defineCommand({
     const { guest, config, state, tool } = facts
     const { vmid } = guest
     const { isProtected, bootOrder } = parseConfig(config)
+
     const drive = findDisk(facts, args.disk)
     const { key, kind } = drive
     if (key === 'rootfs') throw new Refused('is-root-disk', { vmid })
     if (kind === 'unused' || kind === 'cloud-init') throw new Refused('not-detachable', { vmid, disk: key })
     if (isProtected) throw new Refused('guest-protected', { vmid })
+
     const becomesUnused = 'volid' in drive && (await readOwnership(context, guest, drive)) === 'own'
     const warnings: string[] = []
     if (kind === 'efi' || kind === 'tpm') warnings.push(say('firmware'))
     else if (state.status !== 'stopped') warnings.push(say('inUse'))
     if (bootOrder.includes(key)) warnings.push(say('boots'))
-    if ('path' in drive)
-      warnings.push(say('rootOnly', { line: `${tool} set ${vmid} ${shellOptions({ [key]: config[key] })}` }))
+    if ('path' in drive) {
+      const attachAgainLine = `${tool} set ${vmid} ${shellOptions({ [key]: config[key] })}`
+      warnings.push(say('rootOnly', { line: attachAgainLine }))
+    }
+
     return planConfigChanges(context, facts, guestConfig, {
       values: { disk: key },
       changes: [{ key, label: key, before: sourceOf(drive), after: say(becomesUnused ? 'unused' : 'removed') }],

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { freeSlot, planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { limitToKeys } from '../../../src/cluster/guests/config-needs.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { defaultBridge, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../../src/cluster/guests/texts.ts'
@@ -11,6 +12,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['agregar'] },
+  workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), ...nicArgs }),
   positionals: ['guest', 'bridge'],
   text: {

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { limitToKeys } from '../../../src/cluster/guests/config-needs.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { describeNic, findNic, nicsOf } from '../../../src/cluster/guests/network.ts'
 import { arg } from '../../../src/core/args.ts'
@@ -11,6 +12,7 @@ export default defineCommand({
   ...changesGuest,
   aliases: { es: ['quitar'] },
   risk: 'endangers',
+  workers: [limitToKeys(guestConfig, ['net'])],
   args: z.object({ guest: arg.guest(), nic: arg.device().optional() }),
   positionals: ['guest', 'nic'],
   text: {

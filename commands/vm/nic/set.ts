@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
+import { limitToKeys } from '../../../src/cluster/guests/config-needs.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { findNic, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../../src/cluster/guests/texts.ts'
@@ -12,6 +13,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['cambiar'] },
+  workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), nic: arg.device().optional(), ...nicArgs, connected: arg.boolean().optional() }),
   positionals: ['guest', 'nic'],
   text: {
@@ -63,13 +65,17 @@ export default defineCommand({
     const { args, proxmox, say, services, asker } = context
     const { guest, nic: given, ...settings } = args
     if (Object.keys(settings).length === 0) throw new Refused('nothing-to-change')
+
     const facts = await readUnlockedGuest(context, guest)
     const nic = findNic(facts, given)
     await requireBridge(proxmox, facts.guest.node, args.bridge)
+
+    const mayLoseConnection = facts.state.status !== 'stopped'
     return planConfigChanges(context, facts, guestConfig, {
       values: { nic },
       changes: nicChanges(facts, nic, settings, services.words[asker.language]),
-      ...(facts.state.status !== 'stopped' && { risk: 'endangers', warnings: [say('interrupts')] }),
+      warnings: mayLoseConnection ? [say('interrupts')] : [],
+      risk: mayLoseConnection ? 'endangers' : undefined,
     })
   },
 })

@@ -3,9 +3,11 @@ import type { z } from 'zod'
 import { arg, formatSize, MiB, parseSize } from '../../core/args.ts'
 import { Refused } from '../../core/errors.ts'
 import { parseBoolean } from '../../core/parsing/values/boolean.ts'
+import type { Words } from '../../core/ports.ts'
 import { isOn, parseList, parseOptions, printOptions } from './config/grammar.ts'
 import { parseConfig } from './config/parse.ts'
 import type { ConfigChange } from './config-change.ts'
+import type { ConfigKey } from './config-needs.ts'
 import { isLargeEnough } from './create/choose-node.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './create/cloud-init.ts'
 import { type GuestFacts, nameKey } from './guest.ts'
@@ -27,109 +29,154 @@ export const settingArgs = {
   user: arg.word().optional(),
   key: arg.text().optional(),
 }
-type Settings = z.output<z.ZodObject<typeof settingArgs>>
+export type Settings = z.output<z.ZodObject<typeof settingArgs>>
 type SettingChange = Omit<ConfigChange, 'label'> & { setting: keyof Settings }
 
-const vmOnly = ['balloon', 'boot', 'agent', 'cpu', 'user', 'key'] as const
+/** The keys of the configuration that these arguments change. */
+export const settingKeys = [
+  'cores',
+  'memory',
+  'balloon',
+  'name',
+  'hostname',
+  'tags',
+  'onboot',
+  'boot',
+  'agent',
+  'cpu',
+  'protection',
+  'ciuser',
+  'sshkeys',
+] as const satisfies readonly ConfigKey[]
 
-const splitList = (list: string) => [...new Set(parseList(list.toLowerCase()))]
+/** How a setting is stored in the configuration, and how a card shows it. */
+interface SettingFormat<Typed> {
+  key: (typeof settingKeys)[number]
+  toStored(typed: Typed): string | number | undefined
+  /** By default the card shows the stored value. */
+  describe?(stored: string | undefined): string | undefined
+}
+type SettingFormats = { [Name in keyof Required<Settings>]: SettingFormat<NonNullable<Settings[Name]>> }
+
+const vmOnlySettings = ['balloon', 'boot', 'agent', 'cpu', 'user', 'key'] as const
+
+const parseBootDevices = (list: string) => [...new Set(parseList(list.toLowerCase()))]
 
 /**
  * The change of the configuration for each setting that was given. Other options in the same key stay, such as CPU flags.
  * @throws Refused if the guest cannot have a setting, or could not start with it
  */
-export async function settingChanges(
+export async function planSettingChanges(
   { proxmox, signal, services, asker }: WithWords<never>,
   facts: GuestFacts,
   settings: Settings,
 ): Promise<SettingChange[]> {
-  const { say } = services.words[asker.language]
-  refuseUnfit(facts, settings)
-  const { config, guest } = facts
-  const changes: SettingChange[] = []
-  const yesOrNo = (value: string | undefined) => (isOn(value) ? say.yes : say.no)
-  const size = (mib: string | undefined) =>
-    mib === undefined ? '-' : mib === '0' ? 'off' : formatSize(Number(mib) * MiB)
-  const withOption = (key: string, mainKey: string, value: string | number) =>
-    printOptions({ ...parseOptions(config[key], mainKey), [mainKey]: value }, mainKey)
+  refuseUnsupportedSettings(facts, settings)
+  refuseUnusableSizes(facts, settings)
+  refuseUnknownBootDevice(facts, settings)
 
-  /** `print` makes the value for Proxmox of what was typed, and `show` the text for the card of such a value. */
-  function add<S extends keyof Settings>(
-    setting: S,
-    print: (typed: NonNullable<Settings[S]>) => string | number | undefined,
-    show: (value: string | undefined) => string | undefined = (value) => value,
-    key: string = setting,
-  ): void {
-    const typed = settings[setting]
-    if (typed === undefined) return
-    const value = print(typed)?.toString()
-    changes.push({ setting, key, value, before: show(config[key]) || '-', after: show(value) || '-' })
-  }
-
-  // By default a container may use all cores.
-  add('cores', String, (cores) => cores ?? (guest.kind === 'qemu' ? '1' : undefined))
-  add(
-    'memory',
-    (bytes) => Math.floor(bytes / MiB),
-    (memory = '') => formatSize(parseConfig({ memory }).memoryMiB * MiB),
-  )
-  add('balloon', balloonMiB, size)
-  add('name', String, undefined, nameKey(guest.kind))
   const storedTags = await formatTags(proxmox, settings.tags, signal)
-  add(
-    'tags',
-    () => storedTags,
-    (tags) => parseList(tags).join(', '),
-  )
-  add('onboot', Number, yesOrNo)
-  add(
-    'boot',
-    (devices) => `order=${splitList(devices).join(';')}`,
-    (boot = '') => parseConfig({ boot }).bootOrder.join(', '),
-  )
-  add(
-    'agent',
-    (isEnabled) => withOption('agent', 'enabled', Number(isEnabled)),
-    (agent) => yesOrNo(parseOptions(agent, 'enabled').enabled),
-  )
-  add(
-    'cpu',
-    (type) => withOption('cpu', 'cputype', type),
-    (cpu = '') => parseConfig({ cpu }).cpuType,
-  )
-  add('protection', Number, yesOrNo)
-  add('user', String, undefined, 'ciuser')
-  add(
-    'key',
-    (keys) => encodeURIComponent(parseSshKeys(keys)),
-    (keys = '') => describeSshKeys(decodeUrlText(keys)),
-    'sshkeys',
-  )
+  const formats = createFormats(facts, storedTags, services.words[asker.language])
+
+  const changes: SettingChange[] = []
+  for (const setting of Object.keys(formats) as (keyof Settings)[]) {
+    const typed = settings[setting]
+    if (typed === undefined) continue
+
+    const { key, toStored, describe = (stored) => stored }: SettingFormat<typeof typed> = formats[setting]
+    const value = toStored(typed)?.toString()
+    changes.push({ setting, key, value, before: describe(facts.config[key]) || '-', after: describe(value) || '-' })
+  }
   return changes
 }
 
-/** 0 switches ballooning off. @throws Refused `bad-argument` */
-function balloonMiB(typed: string): number {
+/** The card lists the changes in this order. */
+function createFormats({ config, guest }: GuestFacts, storedTags: string | undefined, { say }: Words): SettingFormats {
+  const describeSwitch = (stored: string | undefined) => (isOn(stored) ? say.yes : say.no)
+  const replaceMainOption = (key: string, mainKey: string, value: string | number) =>
+    printOptions({ ...parseOptions(config[key], mainKey), [mainKey]: value }, mainKey)
+
+  return {
+    cores: {
+      key: 'cores',
+      toStored: String,
+      // By default a VM has one core, and a container may use all.
+      describe: (cores) => cores ?? (guest.kind === 'qemu' ? '1' : undefined),
+    },
+    memory: {
+      key: 'memory',
+      toStored: (bytes) => Math.floor(bytes / MiB),
+      describe: (memory = '') => formatSize(parseConfig({ memory }).memoryMiB * MiB),
+    },
+    balloon: { key: 'balloon', toStored: parseBalloonMiB, describe: describeBalloon },
+    name: { key: nameKey(guest.kind), toStored: String },
+    tags: { key: 'tags', toStored: () => storedTags, describe: (tags) => parseList(tags).join(', ') },
+    onboot: { key: 'onboot', toStored: Number, describe: describeSwitch },
+    boot: {
+      key: 'boot',
+      toStored: (devices) => `order=${parseBootDevices(devices).join(';')}`,
+      describe: (boot = '') => parseConfig({ boot }).bootOrder.join(', '),
+    },
+    agent: {
+      key: 'agent',
+      toStored: (isEnabled) => replaceMainOption('agent', 'enabled', Number(isEnabled)),
+      describe: (agent) => describeSwitch(parseOptions(agent, 'enabled').enabled),
+    },
+    cpu: {
+      key: 'cpu',
+      toStored: (type) => replaceMainOption('cpu', 'cputype', type),
+      describe: (cpu = '') => parseConfig({ cpu }).cpuType,
+    },
+    protection: { key: 'protection', toStored: Number, describe: describeSwitch },
+    user: { key: 'ciuser', toStored: String },
+    key: {
+      key: 'sshkeys',
+      toStored: (keys) => encodeURIComponent(parseSshKeys(keys)),
+      describe: (keys = '') => describeSshKeys(decodeUrlText(keys)),
+    },
+  }
+}
+
+function describeBalloon(storedMiB: string | undefined): string {
+  if (storedMiB === undefined) return '-'
+  return storedMiB === '0' ? 'off' : formatSize(Number(storedMiB) * MiB)
+}
+
+/** A value of 0 switches ballooning off. @throws Refused `bad-argument` */
+function parseBalloonMiB(typed: string): number {
   const bytes = parseBoolean(typed) === false ? 0 : parseSize(typed, 'M')
   if (bytes === undefined) throw new Refused('bad-argument', { arg: 'balloon', given: typed, kind: 'size' })
   return Math.floor(bytes / MiB)
 }
 
-function refuseUnfit(facts: GuestFacts, settings: Settings): void {
-  const { guest, config, nodes } = facts
-  const { vmid, node } = guest
-  const { sockets, memoryMiB, drives, nics } = parseConfig(config)
-  const { cores = 0, memory, balloon = config.balloon ?? '0', boot = '' } = settings
-  const misplaced = guest.kind === 'lxc' && vmOnly.find((name) => settings[name] !== undefined)
-  if (misplaced) throw new Refused('not-for-containers', { arg: misplaced })
-  if (settings.user !== undefined || settings.key !== undefined) requireCloudInit(facts)
-  if (memory !== undefined && memory < 16 * MiB) throw new Refused('too-little-memory')
-  const host = nodes.find(({ name }) => name === node)!
-  if (!isLargeEnough(host, { cores: cores * sockets, memoryBytes: memory ?? 0 })) {
-    throw new Refused('larger-than-node', { node, cores: host.cpus, memoryBytes: host.maxMemory })
+function refuseUnsupportedSettings(facts: GuestFacts, settings: Settings): void {
+  if (facts.guest.kind === 'lxc') {
+    const vmOnlySetting = vmOnlySettings.find((name) => settings[name] !== undefined)
+    if (vmOnlySetting) throw new Refused('not-for-containers', { arg: vmOnlySetting })
   }
-  if (balloonMiB(balloon) * MiB > (memory ?? memoryMiB * MiB)) throw new Refused('balloon-too-large', { vmid })
-  const devices = [...drives.filter(({ kind }) => kind !== 'unused'), ...nics].map(({ key }) => key)
-  const given = splitList(boot).find((device) => !devices.includes(device))
-  if (given !== undefined) throw new Refused('unknown-boot-device', { given, devices: devices.join(', '), vmid })
+  if (settings.user !== undefined || settings.key !== undefined) requireCloudInit(facts)
+}
+
+function refuseUnusableSizes({ guest, config, nodes }: GuestFacts, { cores = 0, memory, balloon }: Settings): void {
+  if (memory !== undefined && memory < 16 * MiB) throw new Refused('too-little-memory')
+
+  const { sockets, memoryMiB } = parseConfig(config)
+  const node = nodes.find(({ name }) => name === guest.node)!
+  if (!isLargeEnough(node, { cores: cores * sockets, memoryBytes: memory ?? 0 })) {
+    throw new Refused('larger-than-node', { node: guest.node, cores: node.cpus, memoryBytes: node.maxMemory })
+  }
+
+  const balloonBytes = parseBalloonMiB(balloon ?? config.balloon ?? '0') * MiB
+  const memoryBytes = memory ?? memoryMiB * MiB
+  if (balloonBytes > memoryBytes) throw new Refused('balloon-too-large', { vmid: guest.vmid })
+}
+
+function refuseUnknownBootDevice({ guest, config }: GuestFacts, { boot = '' }: Settings): void {
+  const { drives, nics } = parseConfig(config)
+  const attachedDrives = drives.filter(({ kind }) => kind !== 'unused')
+  const devices = [...attachedDrives, ...nics].map(({ key }) => key)
+
+  const unknownDevice = parseBootDevices(boot).find((device) => !devices.includes(device))
+  if (unknownDevice === undefined) return
+  throw new Refused('unknown-boot-device', { given: unknownDevice, devices: devices.join(', '), vmid: guest.vmid })
 }

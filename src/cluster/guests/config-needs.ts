@@ -1,0 +1,54 @@
+/** The privileges that Proxmox requires to set or remove each key of a guest's configuration. */
+import { type Need, narrowWorker } from '../../core/needs.ts'
+import type { Worker } from '../../core/worker.ts'
+import { diskNeeds } from './guest-job.ts'
+
+const onGuest = (privilege: string): Need => ({ path: '/vms/{vmid}', privileges: [privilege] })
+
+/** Numbered keys are listed without their number: `net` stands for `net0`, `net1` and so on. */
+export const needsByKey = {
+  cores: [onGuest('VM.Config.CPU')],
+  cpu: [onGuest('VM.Config.CPU')],
+  memory: [onGuest('VM.Config.Memory')],
+  balloon: [onGuest('VM.Config.Memory')],
+
+  name: [onGuest('VM.Config.Options')],
+  tags: [onGuest('VM.Config.Options')],
+  onboot: [onGuest('VM.Config.Options')],
+  agent: [onGuest('VM.Config.Options')],
+  protection: [onGuest('VM.Config.Options')],
+  // qemu-server counts the boot order among the disk options, and the simulator among the general ones.
+  boot: [onGuest('VM.Config.Disk'), onGuest('VM.Config.Options')],
+
+  ciuser: [onGuest('VM.Config.Cloudinit')],
+  sshkeys: [onGuest('VM.Config.Cloudinit')],
+
+  // The name of a container is a network setting for Proxmox.
+  hostname: [onGuest('VM.Config.Network')],
+  ipconfig: [onGuest('VM.Config.Network')],
+  // Proxmox also checks the bridge of a card that is removed.
+  net: [onGuest('VM.Config.Network'), { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 }],
+
+  scsi: diskNeeds,
+  virtio: diskNeeds,
+  sata: diskNeeds,
+  ide: diskNeeds,
+  mp: diskNeeds,
+  efidisk: diskNeeds,
+  tpmstate: diskNeeds,
+} satisfies Record<string, readonly Need[]>
+
+export type ConfigKey = keyof typeof needsByKey
+
+/** The keys of a VM's data disks and of a container's mount points. */
+export const dataDiskKeys: readonly ConfigKey[] = ['scsi', 'virtio', 'sata', 'ide', 'mp']
+
+/**
+ * An entry for the `workers` of a command that changes only these keys. Without it, the command is said to need the
+ * privileges for all keys.
+ * @param worker `guest-config`
+ */
+export function limitToKeys(worker: Pick<Worker, 'needs'>, keys: readonly ConfigKey[]): Pick<Worker, 'needs'> {
+  const needs = keys.flatMap((key): readonly Need[] => needsByKey[key])
+  return narrowWorker(worker, needs)
+}
