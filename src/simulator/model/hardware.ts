@@ -16,9 +16,9 @@ export interface Hardware {
   disks: DiskDevice[]
   /** Disks that were taken out and can be put back. */
   pulledDisks?: DiskDevice[]
-  /** Absent: x86_64. */
+  /** Default: `x86_64`. */
   machine?: string
-  /** Whether VT-d or AMD-Vi is on. Absent: it is. */
+  /** Whether VT-d or AMD-Vi is on. Default: true. */
   iommu?: boolean
 }
 

@@ -10,7 +10,7 @@ export interface StorageEntry {
   type: string
   content: string[]
   shared: boolean
-  /** Absent: on every node. */
+  /** The nodes that have the storage. Without this list, all have it. */
   nodes?: string[] | undefined
   disable: boolean
   /** Further keys as in storage.cfg: path, vgname, thinpool, server, export… */
@@ -18,10 +18,6 @@ export interface StorageEntry {
 }
 
 export interface Volume {
-  /** A backup of a VM that cannot be restored. The error is not recorded. */
-  isCorrupt?: boolean
-  /** The volume of a container grows, but resize2fs fails. */
-  failsFilesystemResize?: boolean
   /** Without the storage's name: `vm-100-disk-0`, `iso/debian-12.iso`, `100/vm-100-disk-0.qcow2`. */
   name: string
   content: 'images' | 'rootdir' | 'iso' | 'vztmpl' | 'backup' | 'snippets' | 'import'
@@ -36,10 +32,15 @@ export interface Volume {
   protected?: boolean
   /** Of a backup that its Proxmox Backup Server has verified. */
   verification?: 'ok' | 'failed'
-  /** What is on a LUN. Absent: nothing. */
+  /** What is on a LUN that is not empty. */
   holds?: { vg?: string; filesystem?: string }
   /** Of a backup: the guest's configuration as vzdump saved it. */
   archived?: ConfigKeys
+
+  /** Makes the restore of this VM backup fail. No recording has that error. */
+  isCorrupt?: boolean
+  /** Makes resize2fs fail after this volume of a container has grown. */
+  failsFilesystemResize?: boolean
 }
 
 /** A `stalled` pool has too few copies or is paused: Proxmox shows its storage as active, but all access hangs. */
@@ -51,7 +52,7 @@ export interface Backing {
   /** Bytes that are used by other things than the volumes. */
   baseUsed: number
   volumes: Volume[]
-  /** How its usage has grown in the past, as its statistics show. Absent: not at all. */
+  /** How fast its usage has grown in the past, as its statistics show. Default: 0. */
   growthBytesPerDay?: number
   /** Only a pool of the cluster's own Ceph has one. */
   condition?: PoolCondition
@@ -61,7 +62,7 @@ export interface Backing {
   failsEfiDisks?: boolean
   /** Nodes that cannot reach it. */
   lostBy?: Set<string>
-  /** Login of a CIFS or backup server. Absent: none is needed. */
+  /** The login that a CIFS or backup server requires, if any. */
   login?: { username: string; password: string }
 }
 
@@ -92,7 +93,7 @@ export interface ZfsDevice {
   state: string
 }
 
-/** The key of a shared storage in `SimCluster.shared`. Undefined for a local one. */
+/** The key of a shared storage in `SimCluster.shared`. A local storage has none. */
 export function backingKey(entry: StorageEntry): string | undefined {
   const { type, options } = entry
   if (type === 'nfs') return `nfs:${options.server}:${options.export}`
@@ -105,16 +106,19 @@ export function backingKey(entry: StorageEntry): string | undefined {
   return undefined
 }
 
-/** Undefined if the node has no such disk, or cannot reach the storage server. */
+/** The disk space behind a storage, if the node has that disk or can reach that storage server. */
 export function backingOf(sim: SimCluster, node: SimNode, entry: StorageEntry): Backing | undefined {
+  // A volume group on a LUN is lost together with the storage server.
+  const lun = entry.options.base
+  const lunStorage = lun === undefined ? undefined : viewOf(node).storages.get(String(lun).split(':')[0]!)
+  if (lunStorage && lunStorage !== entry && !backingOf(sim, node, lunStorage)) return undefined
+
   const key = backingKey(entry)
   const backing = key === undefined ? node.local.get(entry.storage) : sim.shared.get(key)
-  const lun = entry.options.base
-  const array = lun === undefined ? undefined : viewOf(node).storages.get(String(lun).split(':')[0]!)
-  // A volume group on a LUN is lost together with the storage server.
-  if (array && array !== entry && !backingOf(sim, node, array)) return undefined
-  if (backing?.condition === 'no-quorum') return undefined
-  return backing?.unreachable || backing?.lostBy?.has(node.name) ? undefined : backing
+  if (!backing) return undefined
+
+  const isUnreachable = backing.unreachable || backing.lostBy?.has(node.name)
+  return isUnreachable || backing.condition === 'no-quorum' ? undefined : backing
 }
 
 /** Used bytes. */

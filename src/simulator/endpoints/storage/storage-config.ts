@@ -12,15 +12,23 @@ import { awaitStorageFigures } from '../../stats.ts'
 import { activate, findStorage, folderOn, logIn, newFolder, splitVolid } from './storage-access.ts'
 import { isFixed, isShared, takesProperty, typeFacts, volumePath } from './storage-types.ts'
 
+export const routes: Routes = {
+  'GET /storage': list,
+  'POST /storage': create,
+  'GET /storage/{storage}': read,
+  'PUT /storage/{storage}': update,
+  'DELETE /storage/{storage}': remove,
+}
+
+/** Parameters that do not go into the `options` of a storage. */
 const NOT_OPTIONS = new Set(['storage', 'type', 'content', 'shared', 'nodes', 'disable', 'digest', 'delete', 'node'])
 
 /** Digest of storage.cfg. After the installation the file is empty, and the storage `local` has a priority. */
 function storageDigest(config: ClusterConfig): string {
-  const untouched = [...config.storages.values()].every((entry) => entry.options.priority !== undefined)
-  if (untouched) return sha1Hex('')
-  return sha1Hex(
-    JSON.stringify([...config.storages.values()].map((entry) => [entry, Object.entries(entry.options).sort()])),
-  )
+  const entries = [...config.storages.values()]
+  const isFileEmpty = entries.every((entry) => entry.options.priority !== undefined)
+  if (isFileEmpty) return sha1Hex('')
+  return sha1Hex(JSON.stringify(entries.map((entry) => [entry, Object.entries(entry.options).sort()])))
 }
 
 const show = (config: ClusterConfig, entry: StorageEntry) => ({
@@ -45,15 +53,19 @@ function list(ctx: Context): Json {
 export const maySeeStorage = (ctx: Context, storage: string) =>
   ctx.can(`/storage/${storage}`, 'Datastore.Audit') || ctx.can(`/storage/${storage}`, 'Datastore.AllocateSpace')
 
-const read = (ctx: Context): Json => show(ctx.config, findStorage(ctx.config, ctx.str('storage')))
+function read(ctx: Context): Json {
+  return show(ctx.config, findStorage(ctx.config, ctx.str('storage')))
+}
 
 async function create(ctx: Context): Promise<Json> {
-  const entry = newEntry(ctx)
+  const entry = parseEntry(ctx)
   await withCfsLock(ctx, 'file-storage_cfg', 'create storage failed: ', () => {
     const { storages } = ctx.config
     if (storages.has(entry.storage)) throw fail(`storage ID '${entry.storage}' already defined`)
+
     prepareDisk(ctx, entry)
     if (storageOnNode(entry, ctx.node.name)) logIn(entry, activate(ctx, entry), ctx.optStr('password'))
+
     storages.set(entry.storage, entry)
     awaitStorageFigures(ctx.sim, nodesWith(ctx, entry), entry.storage)
     const local = storages.get('local')
@@ -65,15 +77,17 @@ async function create(ctx: Context): Promise<Json> {
 const nodesWith = (ctx: Context, entry: StorageEntry): SimNode[] =>
   clusterNodes(ctx.sim, ctx.node).filter((node) => storageOnNode(entry, node.name))
 
-function newEntry(ctx: Context): StorageEntry {
+function parseEntry(ctx: Context): StorageEntry {
   const { params } = ctx
   const type = ctx.str('type')
   const facts = typeFacts(type)
-  const odd = Object.keys(params).find((name) => !NOT_OPTIONS.has(name) && !takesProperty(type, name))
-  if (odd !== undefined) throw fail(`unexpected property '${odd}'`)
+
+  const unsupported = Object.keys(params).find((name) => !NOT_OPTIONS.has(name) && !takesProperty(type, name))
+  if (unsupported !== undefined) throw fail(`unexpected property '${unsupported}'`)
   const missing = facts.required.find((name) => params[name] === undefined)
   if (missing !== undefined) throw fail(`missing value for required option '${missing}'`)
-  const content = params.content === undefined ? facts.defaultContent : contentList(type, params.content)
+
+  const content = params.content === undefined ? facts.defaultContent : parseContent(type, params.content)
   return {
     storage: ctx.str('storage'),
     type,
@@ -92,11 +106,11 @@ const optionsIn = (params: Params): StorageEntry['options'] =>
       .map(([name, value]) => [name, Array.isArray(value) ? value.join(',') : value]),
   )
 
-function contentList(type: string, value: unknown): string[] {
-  const wanted = splitList(String(value))
-  const odd = wanted.find((content) => !typeFacts(type).contents.includes(content))
-  if (odd !== undefined) throw fail(`storage does not support content type '${odd}'`)
-  return wanted
+function parseContent(type: string, value: unknown): string[] {
+  const contents = splitList(String(value))
+  const unsupported = contents.find((content) => !typeFacts(type).contents.includes(content))
+  if (unsupported !== undefined) throw fail(`storage does not support content type '${unsupported}'`)
+  return contents
 }
 
 /**
@@ -106,24 +120,29 @@ function contentList(type: string, value: unknown): string[] {
 function prepareDisk(ctx: Context, entry: StorageEntry) {
   const nodes = nodesWith(ctx, entry).filter(isRunning)
   const key = backingKey(entry)
+
   if (entry.type === 'dir' || entry.type === 'btrfs') {
     const [first] = nodes
     if (key === undefined) for (const node of nodes) newFolder(node, entry)
     else if (first && !ctx.sim.shared.has(key)) ctx.sim.shared.set(key, folderOn(first))
     return
   }
+
   if (entry.type === 'lvm' && entry.options.base !== undefined) return makeVolumeGroup(ctx, entry)
   if (key !== undefined) return
-  const other = [...ctx.config.storages.values()].find((one) => isSameDisk(one, entry))
+
+  const storageOnSameDisk = [...ctx.config.storages.values()].find((other) => isSameDisk(other, entry))
   for (const node of nodes) {
-    const backing = (other && node.local.get(other.storage)) ?? poolFor(node, entry)
+    const backing = (storageOnSameDisk && node.local.get(storageOnSameDisk.storage)) ?? findPoolBacking(node, entry)
     if (backing) node.local.set(entry.storage, backing)
   }
 }
 
-function poolFor({ pools = [] }: SimNode, { type, options }: StorageEntry): Backing | undefined {
+function findPoolBacking({ pools = [] }: SimNode, { type, options }: StorageEntry): Backing | undefined {
   const name = type === 'lvmthin' ? `${options.vgname}/${options.thinpool}` : String(options.pool)
-  const pool = pools.find((one) => one.kind === type && (one.name === name || one.datasets?.includes(name)))
+  const pool = pools.find(
+    (candidate) => candidate.kind === type && (candidate.name === name || candidate.datasets?.includes(name)),
+  )
   return pool && { total: pool.total, baseUsed: 0, volumes: [] }
 }
 
@@ -137,9 +156,11 @@ function makeVolumeGroup(ctx: Context, entry: StorageEntry) {
   const device = volumePath(array, lun)
   const disk = activate(ctx, array).volumes.find((volume) => volume.name === lun)
   if (!disk) throw fail(`device '${device}' does not exist`)
+
   const vg = String(entry.options.vgname)
   if (disk.holds?.vg === vg) return
   if (disk.holds?.vg !== undefined) throw fail(`device '${device}' is already used by volume group '${disk.holds.vg}'`)
+
   // Proxmox clears the first sector before it calls LVM.
   disk.holds = {}
   if (ctx.sim.shared.has(key)) {
@@ -154,17 +175,14 @@ function update(ctx: Context): Promise<Json> {
   return withCfsLock(ctx, 'file-storage_cfg', 'update storage failed: ', () => {
     const entry = findStorage(ctx.config, storage)
     checkDigest(ctx, storageDigest(ctx.config))
+
     const { type } = entry
     const options = optionsIn(ctx.params)
-    for (const [name, value] of Object.entries(options)) {
-      if (!takesProperty(type, name)) throw fail(`unexpected property '${name}'`)
-      if (isFixed(type, name) && entry.options[name] !== value) {
-        throw fail(`can't change value of fixed parameter '${name}'`)
-      }
-    }
-    const dropped = ctx.list('delete')
-    checkDropped(entry, dropped)
-    const content = ctx.params.content === undefined ? undefined : contentList(type, ctx.params.content)
+    checkChangeable(entry, options)
+    const deletedNames = ctx.list('delete')
+    checkDeletable(entry, deletedNames)
+    const content = ctx.params.content === undefined ? undefined : parseContent(type, ctx.params.content)
+
     const nodesBefore = nodesWith(ctx, entry)
     Object.assign(entry.options, options)
     if (content) entry.content = content
@@ -172,22 +190,33 @@ function update(ctx: Context): Promise<Json> {
     if (ctx.params.nodes !== undefined && storage !== 'local') entry.nodes = ctx.list('nodes')
     if (ctx.params.shared !== undefined) entry.shared = ctx.flag('shared')
     if (ctx.params.disable !== undefined) entry.disable = ctx.flag('disable')
-    for (const name of dropped) drop(entry, name)
+    for (const name of deletedNames) deleteProperty(entry, name)
+
     const addedNodes = nodesWith(ctx, entry).filter((node) => !nodesBefore.includes(node))
     awaitStorageFigures(ctx.sim, addedNodes, storage)
     return { storage, type }
   })
 }
 
-function checkDropped({ type }: StorageEntry, names: string[]) {
-  for (const name of names) {
-    if (!NOT_OPTIONS.has(name) && !takesProperty(type, name)) throw badParams({ delete: `unknown option '${name}'` })
-    if (isFixed(type, name) || name === 'type')
-      throw badParams({ delete: `unable to delete required option '${name}'` })
+function checkChangeable(entry: StorageEntry, options: StorageEntry['options']) {
+  for (const [name, value] of Object.entries(options)) {
+    if (!takesProperty(entry.type, name)) throw fail(`unexpected property '${name}'`)
+    if (isFixed(entry.type, name) && entry.options[name] !== value) {
+      throw fail(`can't change value of fixed parameter '${name}'`)
+    }
   }
 }
 
-function drop(entry: StorageEntry, name: string) {
+function checkDeletable({ type }: StorageEntry, names: string[]) {
+  for (const name of names) {
+    if (!NOT_OPTIONS.has(name) && !takesProperty(type, name)) throw badParams({ delete: `unknown option '${name}'` })
+    if (isFixed(type, name) || name === 'type') {
+      throw badParams({ delete: `unable to delete required option '${name}'` })
+    }
+  }
+}
+
+function deleteProperty(entry: StorageEntry, name: string) {
   if (name === 'nodes') delete entry.nodes
   else if (name === 'disable') entry.disable = false
   else if (name === 'shared') entry.shared = false
@@ -199,18 +228,12 @@ function remove(ctx: Context) {
   const storage = ctx.str('storage')
   return withCfsLock(ctx, 'file-storage_cfg', 'delete storage failed: ', () => {
     findStorage(ctx.config, storage)
-    if ([...ctx.config.storages.values()].some((other) => String(other.options.base ?? '').startsWith(`${storage}:`))) {
-      throw fail(`can't remove storage - storage is used as base of another storage`)
-    }
+    const isBase = [...ctx.config.storages.values()].some(({ options }) =>
+      String(options.base ?? '').startsWith(`${storage}:`),
+    )
+    if (isBase) throw fail(`can't remove storage - storage is used as base of another storage`)
+
     ctx.config.storages.delete(storage)
     for (const pool of ctx.config.access.pools.values()) pool.storages.delete(storage)
   })
-}
-
-export const routes: Routes = {
-  'GET /storage': list,
-  'POST /storage': create,
-  'GET /storage/{storage}': read,
-  'PUT /storage/{storage}': update,
-  'DELETE /storage/{storage}': remove,
 }

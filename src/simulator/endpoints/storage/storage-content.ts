@@ -24,12 +24,14 @@ async function list(ctx: Context): Promise<Json> {
   const content = ctx.optStr('content')
   const vmid = ctx.optNum('vmid')
   if (backingOf(ctx.sim, ctx.node, entry)?.condition === 'stalled') await ctx.worker.sleep(PROXY_TIMEOUT_SECONDS)
-  return activate(ctx, entry)
-    .volumes.filter((volume) => (content === undefined ? isListed(entry, volume) : volume.content === content))
+
+  const { volumes } = activate(ctx, entry)
+  return volumes
+    .filter((volume) => (content === undefined ? isListed(entry, volume) : volume.content === content))
     .filter((volume) => vmid === undefined || volume.vmid === vmid)
     .filter((volume) => volume.content !== 'backup' || canSeeBackup(ctx, entry, volume))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map((volume) => show(entry, volume))
+    .map((volume) => showVolume(entry, volume))
 }
 
 /** An auditor gets a list without backups, and no error. */
@@ -40,19 +42,26 @@ const canSeeBackup = (ctx: Context, { storage }: StorageEntry, { vmid }: Volume)
 const isListed = (entry: StorageEntry, { content }: Volume) =>
   entry.content.includes(content) || (layoutOf(entry) === 'iscsi' && content === 'images')
 
-function show(entry: StorageEntry, volume: Volume) {
+function showVolume(entry: StorageEntry, volume: Volume) {
   const { name, content, format, size, vmid, ctime, notes, parent } = volume
   const isImageFile = (content === 'images' || content === 'rootdir') && layoutOf(entry) === 'file'
+
+  const row: Record<string, Json | undefined> = { volid: `${entry.storage}:${name}`, content, format, size, vmid }
+  row.ctime = layoutOf(entry) === 'iscsi' ? undefined : ctime
+  if (isImageFile) {
+    row.used = volume.used ?? size
+    row.parent = parent === undefined ? null : `../${ownName(parent)}`
+  }
   return {
-    ...{ volid: `${entry.storage}:${name}`, content, format, size, vmid },
-    ctime: layoutOf(entry) === 'iscsi' ? undefined : ctime,
-    ...(isImageFile && { used: volume.used ?? size, parent: parent === undefined ? null : `../${ownName(parent)}` }),
-    subtype: content === 'backup' ? (/^backup\/(?:vzdump-lxc|ct\/)/.test(name) ? 'lxc' : 'qemu') : undefined,
+    ...row,
+    subtype: content === 'backup' ? guestTypeOfBackup(name) : undefined,
     notes: notes?.split('\n')[0],
     protected: volume.protected ? 1 : undefined,
     verification: volume.verification && { state: volume.verification },
   }
 }
+
+const guestTypeOfBackup = (name: string) => (/^backup\/(?:vzdump-lxc|ct\/)/.test(name) ? 'lxc' : 'qemu')
 
 interface Target extends VolumeName {
   entry: StorageEntry
@@ -61,11 +70,12 @@ interface Target extends VolumeName {
 }
 
 /** The volume in the path, which may be an id or a name on this storage. It need not exist. */
-function targetOf(ctx: Context): Target {
+function readTarget(ctx: Context): Target {
   const entry = storageHere(ctx, ctx.str('storage'))
   activate(ctx, entry)
-  const given = ctx.str('volume')
-  const volid = /^[^/]+:/.test(given) ? given : `${entry.storage}:${given}`
+
+  const volumeParam = ctx.str('volume')
+  const volid = /^[^/]+:/.test(volumeParam) ? volumeParam : `${entry.storage}:${volumeParam}`
   const [storage, name] = splitVolid(volid)
   if (storage !== entry.storage) throw badParams({ storage: `storage ID missmatch (${storage} != ${entry.storage})` })
   return { entry, name, volid, ...parseVolumeName(entry, name) }
@@ -79,47 +89,55 @@ function checkAccess(ctx: Context, { entry, vmid, content }: Target) {
 }
 
 function read(ctx: Context): Json {
-  const target = targetOf(ctx)
+  const target = readTarget(ctx)
   checkAccess(ctx, target)
   const volume = findVolume(ctx, target.volid)?.volume
   if (!volume) throw fail(`volume_size_info on '${target.volid}' failed - no format`)
+
   const { format, size, notes, used = size } = volume
   const isBackup = volume.content === 'backup'
   return {
     path: volumePath(target.entry, target.name),
-    ...{ format: isBackup ? 'raw' : format, size, used, notes },
+    format: isBackup ? 'raw' : format,
+    size,
+    used,
+    notes,
     protected: isBackup ? bit(volume.protected ?? false) : undefined,
   }
 }
 
-const UNITS: Record<string, number> = { '': KIB, M: MIB, G: GIB }
+const BYTES_PER_UNIT: Record<string, number> = { '': KIB, M: MIB, G: GIB }
 
 async function create(ctx: Context): Promise<Json> {
   const entry = storageHere(ctx, ctx.str('storage'))
   const vmid = ctx.optNum('vmid') ?? 0
-  const stem = ctx.str('filename')
+  const filename = ctx.str('filename')
   const [, digits = '0', unit = ''] = /^(\d+)([MG]?)$/.exec(ctx.str('size')) ?? []
-  const [, suffix] = /\.(raw|qcow2|vmdk)$/.exec(stem) ?? []
+
+  const [, suffix] = /\.(raw|qcow2|vmdk)$/.exec(filename) ?? []
   const format = ctx.optStr('format') ?? suffix
   if (suffix !== undefined && suffix !== format) {
     throw badParams({ format: `different storage formats (${format} != ${suffix})` })
   }
-  if (!new RegExp(`^(vm|base|subvol)-${vmid}-`).test(stem)) {
-    throw fail(`illegal name '${stem}' - should be 'vm-${vmid}-*'`)
+  if (!new RegExp(`^(vm|base|subvol)-${vmid}-`).test(filename)) {
+    throw fail(`illegal name '${filename}' - should be 'vm-${vmid}-*'`)
   }
-  const name = layoutOf(entry) === 'file' ? `${vmid}/${stem}` : stem
-  const size = Number(digits) * (UNITS[unit] ?? KIB)
-  return (await createVolume(ctx, ctx.worker, { entry, vmid, size, format, name })).volid
+
+  const name = layoutOf(entry) === 'file' ? `${vmid}/${filename}` : filename
+  const size = Number(digits) * (BYTES_PER_UNIT[unit] ?? KIB)
+  const { volid } = await createVolume(ctx, ctx.worker, { entry, vmid, size, format, name })
+  return volid
 }
 
 async function remove(ctx: Context): Promise<Json> {
-  const target = targetOf(ctx)
+  const target = readTarget(ctx)
   const { entry, vmid, content } = target
   if (content === 'backup') checkAccess(ctx, target)
   else ctx.check(`/storage/${entry.storage}`, 'Datastore.Allocate')
+
   const id = vmid === undefined ? entry.storage : `${vmid}@${entry.storage}`
   const upid = ctx.task('imgdel', id, (task) => removeVolume(ctx, task, target))
-  return (await hasEnded(ctx, upid)) ? null : upid
+  return (await endsWithinDelay(ctx, upid)) ? null : upid
 }
 
 async function removeVolume(ctx: Context, task: TaskHandle, target: Target) {
@@ -141,14 +159,15 @@ function reportMissing({ entry, name, content }: Target, task: TaskHandle) {
   if (layout === 'file' && content === 'images') return task.log(`disk image '${path}' does not exist`)
   if (layout === 'file') throw fail(`unlink '${path}' failed - No such file or directory`)
   if (layout === 'zfs') throw fail(`zfs error: cannot open '${entry.options.pool}/${name}': dataset does not exist`)
+
   const lv = `${entry.options.vgname}/${name}`
   throw fail(`lvremove '${lv}' error:   Failed to find logical volume "${lv}"`)
 }
 
 /** With `delay` the call waits that long for the task. If it ends in time, the answer is null instead of a UPID. */
-async function hasEnded(ctx: Context, upid: string): Promise<boolean> {
-  const until = ctx.now + (ctx.optNum('delay') ?? 0)
-  while (ctx.sim.clock.now() < until) {
+async function endsWithinDelay(ctx: Context, upid: string): Promise<boolean> {
+  const deadline = ctx.now + (ctx.optNum('delay') ?? 0)
+  while (ctx.sim.clock.now() < deadline) {
     const record = findTask(ctx.node, upid)
     if (record?.exitstatus === 'OK') return true
     if (record?.exitstatus !== undefined) throw fail(record.exitstatus)
@@ -158,13 +177,14 @@ async function hasEnded(ctx: Context, upid: string): Promise<boolean> {
 }
 
 function updateAttributes(ctx: Context): null {
-  const target = targetOf(ctx)
+  const target = readTarget(ctx)
   checkAccess(ctx, target)
   const volume = findVolume(ctx, target.volid)?.volume
   if (!volume) throw fail(`volume '${target.volid}' does not exist`)
   if (target.content !== 'backup') {
     throw fail(`attribute 'notes' is not supported for volume of type '${target.content}'`)
   }
+
   volume.notes = (ctx.optStr('notes') ?? volume.notes) || undefined
   if (ctx.params.protected !== undefined) volume.protected = ctx.flag('protected')
   return null

@@ -13,10 +13,17 @@ import { activate, storageHere } from './storage-access.ts'
 import { layoutOf, parseVolumeName, volumePath } from './storage-types.ts'
 import { freeOn } from './storage-volumes.ts'
 
+export const routes: Routes = {
+  'GET /nodes/{node}/query-url-metadata': urlMetadata,
+  'POST /nodes/{node}/storage/{storage}/download-url': download,
+  'POST /nodes/{node}/storage/{storage}/upload': upload,
+}
+
 /** A line of wget's `--progress=dot:giga`: 32 dots of one MiB. */
-const LINE = 32 * MIB
+const BYTES_PER_LOG_LINE = 32 * MIB
 const BYTES_PER_SECOND = 110 * MIB
 
+/** A file that a download or an upload is about to write. */
 export interface Incoming {
   entry: StorageEntry
   backing: Backing
@@ -24,7 +31,7 @@ export interface Incoming {
   path: string
 }
 
-function incoming(ctx: Context): Incoming {
+function readIncomingFile(ctx: Context): Incoming {
   return incomingFile(ctx, ctx.str('content'), ctx.optStr('filename') ?? ctx.upload?.filename ?? '')
 }
 
@@ -36,13 +43,14 @@ export function incomingFile(ctx: Context, content: string, filename: string): I
   if (!entry.content.includes(content)) {
     throw badParams({ storage: `storage '${storage}' does not support '${content}' content` })
   }
-  const name = `${content}/${normalized(filename)}`
+
+  const name = `${content}/${normalizeFilename(filename)}`
   checkExtension(entry, name)
   return { entry, backing: activate(ctx, entry), name, path: volumePath(entry, name) }
 }
 
 /** Without the path that some browsers send, and with `_` for characters that are not allowed. */
-const normalized = (filename: string) => filename.replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
+const normalizeFilename = (filename: string) => filename.replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
 
 function checkExtension(entry: StorageEntry, name: string) {
   try {
@@ -56,117 +64,137 @@ function checkExtension(entry: StorageEntry, name: string) {
 
 function download(ctx: Context): Json {
   const { storage, content } = storageHere(ctx, ctx.str('storage'))
-  if (!content.includes(ctx.str('content')))
+  if (!content.includes(ctx.str('content'))) {
     throw fail(`storage '${storage}' is not configured for content-type '${ctx.str('content')}'`)
-  const file = incoming(ctx)
+  }
+
+  const file = readIncomingFile(ctx)
   const url = ctx.str('url')
-  if (!file.backing.volumes.some((volume) => volume.name === file.name))
-    return startDownload(ctx, file, url, ctx.optStr('checksum'))
-  return ctx.task('download', taskIdOf(file), async (task) => {
+  const exists = file.backing.volumes.some((volume) => volume.name === file.name)
+  if (!exists) return startDownload(ctx, file, url, ctx.optStr('checksum'))
+
+  return ctx.task('download', fileName(file), async (task) => {
     task.log(`downloading ${url} to ${file.path}`)
     throw fail(`refusing to override existing file '${file.path}'`)
   })
 }
 
-const taskIdOf = ({ name }: Incoming): string => name.slice(name.indexOf('/') + 1)
+const fileName = ({ name }: Incoming): string => name.slice(name.indexOf('/') + 1)
 
 /** The task that downloads a file. It replaces an existing one. */
 export function startDownload(ctx: Context, file: Incoming, url: string, checksum: string | undefined): Json {
-  return ctx.task('download', taskIdOf(file), async (task) => {
+  return ctx.task('download', fileName(file), async (task) => {
     task.log(`downloading ${url} to ${file.path}`)
-    const size = sizeOf(url)
+    const size = sizeOfDownload(url)
+
     await fetchFile(ctx, task, file, url, size)
-    if (checksum !== undefined) await compare(task, checksum)
+    if (checksum !== undefined) await verifyChecksum(task, checksum)
     if (file.name.endsWith('.qcow2') && url.includes('notimage')) {
       throw fail(
         `failed to verify file: qemu-img: Could not open '${temporaryPath(file, task)}': Image is not in qcow2 format`,
       )
     }
-    store(ctx, file, size)
+
+    storeFile(ctx, file, size)
     task.log(`download of '${url}' to '${file.path}' finished`)
   })
 }
 
-const temporaryPath = ({ path }: Incoming, { upid }: TaskHandle): string =>
-  `${path}.tmp_dwnl.${Number.parseInt(upid.split(':')[2] ?? '0', 16)}`
+/** The name ends with the process id of the task. */
+function temporaryPath({ path }: Incoming, { upid }: TaskHandle): string {
+  const pid = Number.parseInt(upid.split(':')[2] ?? '0', 16)
+  return `${path}.tmp_dwnl.${pid}`
+}
 
 /** 64 MiB to about 2 GiB. */
-const sizeOf = (url: string) => 64 * MIB + (Number.parseInt(sha1Hex(url).slice(0, 8), 16) % (2 * 1024 * MIB))
+const sizeOfDownload = (url: string) => 64 * MIB + (Number.parseInt(sha1Hex(url).slice(0, 8), 16) % (2 * 1024 * MIB))
 
+/** Logs what wget would print. */
 async function fetchFile(ctx: Context, task: TaskHandle, file: Incoming, url: string, size: number) {
   const { hostname, port, protocol, pathname } = new URL(url)
-  const at = port === '' ? (protocol === 'https:' ? '443' : '80') : port
-  const stamp = () => logTime(task.node, ctx.sim.clock.now())
-  task.log(`--${stamp()}--  ${url}`)
+  const defaultPort = protocol === 'https:' ? '443' : '80'
+  const endpointPort = port || defaultPort
+  const timestamp = () => logTime(task.node, ctx.sim.clock.now())
+
+  task.log(`--${timestamp()}--  ${url}`)
   await task.sleep(0.4)
+
   if (hostname.endsWith('.invalid')) {
     task.log(`Resolving ${hostname} (${hostname})... failed: Name or service not known.`)
     task.log(`wget: unable to resolve host address '${hostname}'`)
     throw fail('download failed: exit code 4')
   }
   if (/^(127\.|localhost$)/.test(hostname)) {
-    task.log(`Connecting to ${hostname}:${at}... failed: Connection refused.`)
+    task.log(`Connecting to ${hostname}:${endpointPort}... failed: Connection refused.`)
     throw fail('download failed: exit code 4')
   }
-  task.log(`Connecting to ${hostname} (${hostname})|:${at}... connected.`)
+
+  task.log(`Connecting to ${hostname} (${hostname})|:${endpointPort}... connected.`)
   if (pathname.includes('404')) {
     task.log('HTTP request sent, awaiting response... 404 Not Found')
-    task.log(`${stamp()} ERROR 404: Not Found.`)
+    task.log(`${timestamp()} ERROR 404: Not Found.`)
     throw fail('download failed: exit code 8')
   }
+
   task.log('HTTP request sent, awaiting response... 200 OK')
   task.log(`Length: ${size} (${Math.round(size / MIB)}M) [application/octet-stream]`)
-  const temporary = temporaryPath(file, task)
-  task.log(`Saving to: '${temporary}'`)
+
+  const tempPath = temporaryPath(file, task)
+  task.log(`Saving to: '${tempPath}'`)
   await receive(task, file, size)
-  task.log(`${stamp()} (${Math.round(BYTES_PER_SECOND / 1e6)} MB/s) - '${temporary}' saved [${size}/${size}]`)
+  task.log(`${timestamp()} (${Math.round(BYTES_PER_SECOND / 1e6)} MB/s) - '${tempPath}' saved [${size}/${size}]`)
 }
 
 async function receive(task: TaskHandle, { backing }: Incoming, size: number) {
-  for (let done = 0; done < size; done += LINE) {
-    const part = Math.min(LINE, size - done)
-    await task.sleep(part / BYTES_PER_SECOND)
-    if (freeOn(backing) < done + part) {
+  for (let receivedBytes = 0; receivedBytes < size; receivedBytes += BYTES_PER_LOG_LINE) {
+    const chunkBytes = Math.min(BYTES_PER_LOG_LINE, size - receivedBytes)
+    await task.sleep(chunkBytes / BYTES_PER_SECOND)
+    if (freeOn(backing) < receivedBytes + chunkBytes) {
       task.log('Cannot write: No space left on device')
       throw fail('download failed: exit code 3')
     }
-    const percent = Math.floor(((done + part) / size) * 100)
-    const left = Math.round((size - done - part) / BYTES_PER_SECOND)
-    const offset = `${Math.round(done / 1024)}K`.padStart(6)
-    task.log(`${offset} ........ ........ ........ ........ ${String(percent).padStart(2)}%  110M ${left}s`)
+
+    const percent = Math.floor(((receivedBytes + chunkBytes) / size) * 100)
+    const secondsLeft = Math.round((size - receivedBytes - chunkBytes) / BYTES_PER_SECOND)
+    const offset = `${Math.round(receivedBytes / 1024)}K`.padStart(6)
+    task.log(`${offset} ........ ........ ........ ........ ${String(percent).padStart(2)}%  110M ${secondsLeft}s`)
     task.progress(percent)
   }
 }
 
-async function compare(task: TaskHandle, expected: string) {
+async function verifyChecksum(task: TaskHandle, expected: string) {
   await task.sleep(1)
-  if (!/^(.)\1*$/.test(expected)) return task.log('calculating checksum...OK, checksum verified')
+  const isOneRepeatedDigit = /^(.)\1*$/.test(expected)
+  if (!isOneRepeatedDigit) return task.log('calculating checksum...OK, checksum verified')
   throw fail(`checksum mismatch: got '${sha1Hex(expected)}' != expect '${expected}'`)
 }
 
-function store(ctx: Context, { entry, backing, name }: Incoming, size: number) {
+function storeFile(ctx: Context, { entry, backing, name }: Incoming, size: number) {
   const { content, format } = parseVolumeName(entry, name)
   const ctime = Math.floor(ctx.sim.clock.now())
   backing.volumes = [...backing.volumes.filter((old) => old.name !== name), { name, content, format, size, ctime }]
 }
 
 function upload(ctx: Context): Json {
-  const file = incoming(ctx)
-  const temporary = ctx.optStr('tmpfilename') ?? `/var/tmp/pveupload-${ctx.sim.random.hex(32)}`
+  const file = readIncomingFile(ctx)
+  const tempPath = ctx.optStr('tmpfilename') ?? `/var/tmp/pveupload-${ctx.sim.random.hex(32)}`
   const size = ctx.upload?.size ?? 0
   const checksum = ctx.optStr('checksum')
+
   return ctx.task('imgcopy', '', async (task) => {
-    task.log(`starting file import from: ${temporary}`)
-    if (checksum !== undefined) await compare(task, checksum)
+    task.log(`starting file import from: ${tempPath}`)
+    if (checksum !== undefined) await verifyChecksum(task, checksum)
+
     task.log(`target node: ${task.node.name}`)
     task.log(`target file: ${file.path}`)
     task.log(`file size is: ${size}`)
-    task.log(`command: cp -- ${temporary} ${file.path}`)
+    task.log(`command: cp -- ${tempPath} ${file.path}`)
     await task.sleep(0.2 + size / (4 * BYTES_PER_SECOND))
     if (freeOn(file.backing) < size) {
       throw fail(`import failed: cp: error writing '${file.path}': No space left on device`)
     }
-    store(ctx, file, size)
+
+    storeFile(ctx, file, size)
     task.log('finished file import successfully')
   })
 }
@@ -177,14 +205,9 @@ function urlMetadata(ctx: Context): Json {
   const { hostname, pathname } = new URL(url)
   if (hostname.endsWith('.invalid')) throw fail(`Can't connect to ${hostname}:443 (Name or service not known)`)
   if (pathname.includes('404')) throw fail(`invalid server response: '404 Not Found'`)
+
   const isPage = /\.html?$|\/$/.test(pathname) || pathname.includes('page')
   const filename = pathname.split('/').at(-1) ?? ''
   if (isPage) return { filename, mimetype: 'text/html', size: 18_423 }
-  return { filename, mimetype: 'application/octet-stream', size: sizeOf(url) }
-}
-
-export const routes: Routes = {
-  'GET /nodes/{node}/query-url-metadata': urlMetadata,
-  'POST /nodes/{node}/storage/{storage}/download-url': download,
-  'POST /nodes/{node}/storage/{storage}/upload': upload,
+  return { filename, mimetype: 'application/octet-stream', size: sizeOfDownload(url) }
 }

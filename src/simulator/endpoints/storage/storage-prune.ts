@@ -6,25 +6,35 @@ import { logTime } from '../../tasks.ts'
 import { activate, storageHere } from './storage-access.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/storage/{storage}/prunebackups': (ctx) =>
-    markBackups(ctx).map(({ volume, type, mark }) => ({
-      volid: `${ctx.str('storage')}:${volume.name}`,
-      ...{ ctime: volume.ctime, vmid: volume.vmid, type, mark },
-    })),
-  'DELETE /nodes/{node}/storage/{storage}/prunebackups'(ctx) {
-    const { vmid } = ctx.params
-    const storage = ctx.str('storage')
-    if (vmid === undefined) ctx.check(`/storage/${storage}`, 'Datastore.Allocate')
-    else {
-      ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
-      ctx.check(`/vms/${vmid}`, 'VM.Backup')
-    }
-    return ctx.task('prunebackups', vmid === undefined ? storage : `${vmid}@${storage}`, () => {
-      const removed = new Set(markBackups(ctx).flatMap(({ volume, mark }) => (mark === 'remove' ? volume : [])))
-      const backing = activate(ctx, storageHere(ctx, storage))
-      backing.volumes = backing.volumes.filter((volume) => !removed.has(volume))
-    })
-  },
+  'GET /nodes/{node}/storage/{storage}/prunebackups': preview,
+  'DELETE /nodes/{node}/storage/{storage}/prunebackups': prune,
+}
+
+function preview(ctx: Context) {
+  return markBackups(ctx).map(({ volume, type, mark }) => ({
+    volid: `${ctx.str('storage')}:${volume.name}`,
+    ctime: volume.ctime,
+    vmid: volume.vmid,
+    type,
+    mark,
+  }))
+}
+
+function prune(ctx: Context) {
+  const { vmid } = ctx.params
+  const storage = ctx.str('storage')
+  if (vmid === undefined) {
+    ctx.check(`/storage/${storage}`, 'Datastore.Allocate')
+  } else {
+    ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
+    ctx.check(`/vms/${vmid}`, 'VM.Backup')
+  }
+
+  return ctx.task('prunebackups', vmid === undefined ? storage : `${vmid}@${storage}`, () => {
+    const removed = new Set(markBackups(ctx).flatMap(({ volume, mark }) => (mark === 'remove' ? volume : [])))
+    const backing = activate(ctx, storageHere(ctx, storage))
+    backing.volumes = backing.volumes.filter((volume) => !removed.has(volume))
+  })
 }
 
 interface MarkedBackup {
@@ -46,34 +56,44 @@ const PERIODS: Record<string, (time: string) => string> = {
 function markBackups(ctx: Context): MarkedBackup[] {
   const entry = storageHere(ctx, ctx.str('storage'))
   const options = parseProperties(ctx.optStr('prune-backups') ?? String(entry.options['prune-backups'] ?? 'keep-all=1'))
-  const backups = activate(ctx, entry)
-    .volumes.flatMap((volume): MarkedBackup[] => {
-      const [, type] = /^backup\/vzdump-(qemu|lxc)-/.exec(volume.name) ?? []
-      if (type === undefined || (ctx.params.vmid ?? volume.vmid) !== volume.vmid) return []
-      if ((ctx.params.type ?? type) !== type) return []
-      return [{ volume, type, ...(volume.protected && { mark: 'protected' }) }]
-    })
-    .sort((a, b) => b.volume.ctime - a.volume.ctime)
+  const backups = selectBackups(ctx, activate(ctx, entry).volumes)
+
   const vmids = new Set(backups.map(({ volume }) => volume.vmid))
   for (const vmid of vmids) {
-    const own = backups.filter(({ volume, mark }) => volume.vmid === vmid && mark === undefined)
+    const guestBackups = backups.filter(({ volume, mark }) => volume.vmid === vmid && mark === undefined)
     for (const [option, period] of Object.entries(PERIODS)) {
-      keepNewest(own, Number(options[option] ?? 0), ({ volume }) => period(logTime(ctx.node, volume.ctime)))
+      keepNewest(guestBackups, Number(options[option] ?? 0), ({ volume }) => period(logTime(ctx.node, volume.ctime)))
     }
-    for (const backup of own) backup.mark ??= options['keep-all'] === '1' ? 'keep' : 'remove'
+    for (const backup of guestBackups) backup.mark ??= options['keep-all'] === '1' ? 'keep' : 'remove'
   }
   return backups
+}
+
+/** The backups of the requested guest and type, newest first. */
+function selectBackups({ params }: Context, volumes: Volume[]): MarkedBackup[] {
+  const backups: MarkedBackup[] = []
+  for (const volume of volumes) {
+    const [, type] = /^backup\/vzdump-(qemu|lxc)-/.exec(volume.name) ?? []
+    if (type === undefined) continue
+    if (params.vmid !== undefined && params.vmid !== volume.vmid) continue
+    if (params.type !== undefined && params.type !== type) continue
+
+    const backup: MarkedBackup = { volume, type }
+    if (volume.protected) backup.mark = 'protected'
+    backups.push(backup)
+  }
+  return backups.sort((a, b) => b.volume.ctime - a.volume.ctime)
 }
 
 /** Keeps the newest backup of each of the last `count` periods that have none yet. */
 function keepNewest(backups: MarkedBackup[], count: number, periodOf: (backup: MarkedBackup) => string) {
   const covered = new Set(backups.filter(({ mark }) => mark === 'keep').map(periodOf))
-  let left = count
+  let remaining = count
   for (const backup of backups) {
-    if (left === 0) return
+    if (remaining === 0) return
     if (backup.mark !== undefined || covered.has(periodOf(backup))) continue
     covered.add(periodOf(backup))
     backup.mark = 'keep'
-    left--
+    remaining -= 1
   }
 }

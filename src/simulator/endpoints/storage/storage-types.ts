@@ -14,77 +14,89 @@ interface TypeFacts {
   defaultContent: string[]
   required: string[]
   optional: string[]
-  shared?: true
+  /** Every storage of this type is shared, whatever storage.cfg says. */
+  shared?: true | undefined
 }
 
 const FILE_CONTENTS = ['images', 'rootdir', 'vztmpl', 'iso', 'backup', 'snippets', 'import', 'none']
 const GUEST_CONTENTS = ['images', 'rootdir', 'none']
-const EVERYWHERE = ['nodes', 'disable', 'content', 'bwlimit']
+const COMMON_OPTIONS = ['nodes', 'disable', 'content', 'bwlimit']
 const FILE_OPTIONS = [
-  ...['format', 'mkdir', 'create-base-path', 'create-subdirs', 'content-dirs', 'prune-backups', 'maxfiles'],
-  ...['max-protected-backups', 'preallocation', 'snapshot-as-volume-chain'],
+  'format',
+  'mkdir',
+  'create-base-path',
+  'create-subdirs',
+  'content-dirs',
+  'prune-backups',
+  'maxfiles',
+  'max-protected-backups',
+  'preallocation',
+  'snapshot-as-volume-chain',
 ]
 
-const file = (o: { required: string[]; optional?: string[]; shared?: true }): TypeFacts => ({
+type Properties = Pick<TypeFacts, 'required' | 'optional' | 'shared'>
+
+const fileType = ({ required, optional, shared }: Properties): TypeFacts => ({
   layout: 'file',
   contents: FILE_CONTENTS,
   defaultContent: ['images', 'rootdir'],
-  required: o.required,
-  optional: [...FILE_OPTIONS, ...(o.optional ?? [])],
-  ...(o.shared ? { shared: true } : {}),
+  required,
+  optional: [...FILE_OPTIONS, ...optional],
+  shared,
 })
 
-const block = (layout: Layout, required: string[], optional: string[], shared?: true): TypeFacts => ({
+const blockType = (layout: Layout, properties: Properties): TypeFacts => ({
   layout,
   contents: GUEST_CONTENTS,
   defaultContent: ['images', 'rootdir'],
-  required,
-  optional,
-  ...(shared ? { shared } : {}),
+  ...properties,
 })
 
 /** For the types that hold no containers unless `content` says so. */
 const withImagesOnly = (facts: TypeFacts): TypeFacts => ({ ...facts, defaultContent: ['images'] })
 
-const MOUNT = ['path', 'options']
-const CEPH = ['pool', 'monhost', 'username', 'keyring', 'krbd', 'namespace', 'data-pool']
+const MOUNT_OPTIONS = ['path', 'options']
+const CEPH_OPTIONS = ['pool', 'monhost', 'username', 'keyring', 'krbd', 'namespace', 'data-pool']
 
 const ISCSI: TypeFacts = {
-  ...block('iscsi', ['portal', 'target'], [], true),
+  ...blockType('iscsi', { required: ['portal', 'target'], optional: [], shared: true }),
   contents: ['images', 'none'],
   defaultContent: ['images'],
 }
 
 const TYPES: Record<string, TypeFacts> = {
-  dir: file({ required: ['path'], optional: ['shared', 'is_mountpoint'] }),
-  btrfs: file({ required: ['path'], optional: ['is_mountpoint', 'nocow'] }),
-  nfs: withImagesOnly(file({ required: ['server', 'export'], optional: MOUNT, shared: true })),
+  dir: fileType({ required: ['path'], optional: ['shared', 'is_mountpoint'] }),
+  btrfs: fileType({ required: ['path'], optional: ['is_mountpoint', 'nocow'] }),
+  nfs: withImagesOnly(fileType({ required: ['server', 'export'], optional: MOUNT_OPTIONS, shared: true })),
   cifs: withImagesOnly(
-    file({
+    fileType({
       required: ['server', 'share'],
-      optional: [...MOUNT, 'subdir', 'username', 'password', 'domain', 'smbversion'],
+      optional: [...MOUNT_OPTIONS, 'subdir', 'username', 'password', 'domain', 'smbversion'],
       shared: true,
     }),
   ),
   cephfs: {
-    ...file({ required: [], optional: ['path', 'monhost', 'username', 'fuse', 'fs-name', 'subdir', 'keyring'] }),
+    ...fileType({ required: [], optional: ['path', 'monhost', 'username', 'fuse', 'fs-name', 'subdir', 'keyring'] }),
     contents: ['vztmpl', 'iso', 'backup', 'snippets', 'import', 'none'],
     defaultContent: ['backup'],
     shared: true,
   },
   lvm: withImagesOnly(
-    block(
-      'lvm',
-      ['vgname'],
-      ['base', 'shared', 'saferemove', 'saferemove_throughput', 'tagged_only', 'snapshot-as-volume-chain'],
-    ),
+    blockType('lvm', {
+      required: ['vgname'],
+      optional: ['base', 'shared', 'saferemove', 'saferemove_throughput', 'tagged_only', 'snapshot-as-volume-chain'],
+    }),
   ),
-  lvmthin: block('lvmthin', ['thinpool', 'vgname'], []),
-  zfspool: block('zfs', ['pool'], ['blocksize', 'sparse', 'mountpoint']),
+  lvmthin: blockType('lvmthin', { required: ['thinpool', 'vgname'], optional: [] }),
+  zfspool: blockType('zfs', { required: ['pool'], optional: ['blocksize', 'sparse', 'mountpoint'] }),
   zfs: withImagesOnly(
-    block('zfs', ['iscsiprovider', 'portal', 'pool', 'target', 'blocksize'], ['sparse', 'nowritecache'], true),
+    blockType('zfs', {
+      required: ['iscsiprovider', 'portal', 'pool', 'target', 'blocksize'],
+      optional: ['sparse', 'nowritecache'],
+      shared: true,
+    }),
   ),
-  rbd: withImagesOnly(block('rbd', [], CEPH, true)),
+  rbd: withImagesOnly(blockType('rbd', { required: [], optional: CEPH_OPTIONS, shared: true })),
   iscsi: ISCSI,
   iscsidirect: ISCSI,
   pbs: {
@@ -93,8 +105,16 @@ const TYPES: Record<string, TypeFacts> = {
     defaultContent: ['backup'],
     required: ['server', 'datastore'],
     optional: [
-      ...['username', 'password', 'fingerprint', 'namespace', 'port', 'encryption-key', 'master-pubkey'],
-      ...['prune-backups', 'max-protected-backups', 'maxfiles'],
+      'username',
+      'password',
+      'fingerprint',
+      'namespace',
+      'port',
+      'encryption-key',
+      'master-pubkey',
+      'prune-backups',
+      'max-protected-backups',
+      'maxfiles',
     ],
     shared: true,
   },
@@ -119,7 +139,7 @@ export const isShared = (entry: StorageEntry) => entry.shared || typeFacts(entry
 
 /** Whether a storage of this type can have the property. */
 export const takesProperty = (type: string, name: string) =>
-  EVERYWHERE.includes(name) || typeFacts(type).required.includes(name) || typeFacts(type).optional.includes(name)
+  COMMON_OPTIONS.includes(name) || typeFacts(type).required.includes(name) || typeFacts(type).optional.includes(name)
 
 /** Whether the property cannot be changed later. */
 export const isFixed = (type: string, name: string) =>
@@ -152,16 +172,20 @@ export const mountPoint = (entry: StorageEntry) => String(entry.options.path ?? 
 /** The path of a volume, as in `pvesm path`. */
 export function volumePath(entry: StorageEntry, name: string): string {
   const layout = layoutOf(entry)
-  const own = ownName(name)
+  const image = ownName(name)
+
   if (layout === 'file') {
     const [, folder = '', rest = ''] = /^([a-z]+)\/(.+)$/.exec(name) ?? []
-    const under = FILE_FOLDERS[folder]
-    return under === undefined ? `${mountPoint(entry)}/images/${own}` : `${mountPoint(entry)}/${under}/${rest}`
+    const directory = FILE_FOLDERS[folder]
+    return directory === undefined
+      ? `${mountPoint(entry)}/images/${image}`
+      : `${mountPoint(entry)}/${directory}/${rest}`
   }
-  if (layout === 'zfs') return `/dev/zvol/${entry.options.pool}/${own}`
-  if (layout === 'rbd') return `rbd:${entry.options.pool ?? 'rbd'}/${own}`
+
+  if (layout === 'zfs') return `/dev/zvol/${entry.options.pool}/${image}`
+  if (layout === 'rbd') return `rbd:${entry.options.pool ?? 'rbd'}/${image}`
   if (layout === 'iscsi') return `/dev/disk/by-id/${name.replace(/^\d+\.\d+\.\d+\./, '')}`
-  return `/dev/${entry.options.vgname}/${own}`
+  return `/dev/${entry.options.vgname}/${image}`
 }
 
 /** The name of a linked clone without its base: `102/base-102-disk-0.qcow2/112/vm-112-disk-0.qcow2`. */
@@ -180,24 +204,25 @@ export interface VolumeName {
   vmid?: number
 }
 
-const LABELS: Partial<Record<Layout, string>> = { file: 'directory', lvmthin: 'lvm', esxi: 'esxi' }
+const LAYOUT_NAMES_IN_ERRORS: Partial<Record<Layout, string>> = { file: 'directory', lvmthin: 'lvm', esxi: 'esxi' }
 
 /** Throws `unable to parse directory volume name 'abc'`. */
 export function parseVolumeName(entry: StorageEntry, name: string): VolumeName {
   const layout = layoutOf(entry)
   const parsed = layout === 'file' ? parseFileName(name) : parseBlockName(layout, name)
-  if (!parsed) throw fail(`unable to parse ${LABELS[layout] ?? layout} volume name '${name}'`)
+  if (!parsed) throw fail(`unable to parse ${LAYOUT_NAMES_IN_ERRORS[layout] ?? layout} volume name '${name}'`)
   return parsed
 }
 
 function parseFileName(name: string): VolumeName | undefined {
-  const [, image, format] = /^(?:\d+\/[^/]+\/)?(\d+)\/[^/]+\.(raw|qcow2|vmdk|subvol)$/.exec(name) ?? []
-  if (image !== undefined && format !== undefined) return { content: 'images', format, vmid: Number(image) }
+  const [, ownerId, format] = /^(?:\d+\/[^/]+\/)?(\d+)\/[^/]+\.(raw|qcow2|vmdk|subvol)$/.exec(name) ?? []
+  if (ownerId !== undefined && format !== undefined) return { content: 'images', format, vmid: Number(ownerId) }
+
   const [, folder, file = ''] = /^(iso|vztmpl|backup|snippets|import)\/([^/]+)$/.exec(name) ?? []
   if (folder === 'iso') return /\.(iso|img)$/i.test(file) ? { content: 'iso', format: 'iso' } : undefined
   if (folder === 'vztmpl') {
-    const [, zip] = /\.tar\.(gz|xz|zst|bz2)$/i.exec(file) ?? []
-    return zip === undefined ? undefined : { content: 'vztmpl', format: `t${zip.toLowerCase()}` }
+    const [, compression] = /\.tar\.(gz|xz|zst|bz2)$/i.exec(file) ?? []
+    return compression === undefined ? undefined : { content: 'vztmpl', format: `t${compression.toLowerCase()}` }
   }
   if (folder === 'snippets') return { content: 'snippets', format: 'snippet' }
   if (folder === 'import') {
@@ -205,23 +230,27 @@ function parseFileName(name: string): VolumeName | undefined {
     return kind === undefined ? undefined : { content: 'import', format: kind.toLowerCase() }
   }
   if (folder !== 'backup') return undefined
-  const [, vmid, zip] = /^vzdump-(?:qemu|lxc)-(\d+)-.+?\.((?:vma|tar)(?:\.(?:gz|lzo|zst))?|tgz)$/.exec(file) ?? []
-  return zip === undefined ? undefined : { content: 'backup', format: zip, vmid: Number(vmid) }
+
+  const [, vmid, archiveFormat] =
+    /^vzdump-(?:qemu|lxc)-(\d+)-.+?\.((?:vma|tar)(?:\.(?:gz|lzo|zst))?|tgz)$/.exec(file) ?? []
+  return archiveFormat === undefined ? undefined : { content: 'backup', format: archiveFormat, vmid: Number(vmid) }
 }
 
 function parseBlockName(layout: Layout, name: string): VolumeName | undefined {
   if (layout === 'iscsi') {
     return /^\d+\.\d+\.\d+\.\S+$/.test(name) ? { content: 'images', format: 'raw' } : undefined
   }
+
   if (layout === 'pbs') {
     const [, vmid] = /^backup\/(?:vm|ct|host)\/(\d+)\/.+$/.exec(name) ?? []
     return vmid === undefined ? undefined : { content: 'backup', format: 'pbs-vm', vmid: Number(vmid) }
   }
+
   const [, kind, vmid] = /^(?:base-\d+-[^\s/]+\/)?(vm|base|subvol|basevol)-(\d+)-[^\s/]+$/.exec(name) ?? []
   if (kind === undefined) return undefined
-  const container = kind === 'subvol' || kind === 'basevol'
-  const format = container ? 'subvol' : name.endsWith('.qcow2') ? 'qcow2' : 'raw'
-  return { content: container ? 'rootdir' : 'images', format, vmid: Number(vmid) }
+
+  if (kind === 'subvol' || kind === 'basevol') return { content: 'rootdir', format: 'subvol', vmid: Number(vmid) }
+  return { content: 'images', format: name.endsWith('.qcow2') ? 'qcow2' : 'raw', vmid: Number(vmid) }
 }
 
 export type Feature = 'snapshot' | 'clone' | 'copy' | 'template' | 'resize' | 'rename'
@@ -236,11 +265,15 @@ export function hasFeature(
   const layout = layoutOf(entry)
   const isBase = /(?:^|\/)base(?:vol)?-[^/]+$/.test(volume.name)
   if (layout === 'iscsi') return feature === 'copy' && !isBase
-  const canSnapshot = layout === 'file' ? volume.format === 'qcow2' : layout !== 'lvm' || volume.format === 'qcow2'
+
+  const needsQcow2ForSnapshots = layout === 'file' || layout === 'lvm'
+  const canSnapshot = !needsQcow2ForSnapshots || volume.format === 'qcow2'
+
   if (snapname !== undefined) {
     if (feature === 'clone') return layout === 'lvmthin' || layout === 'rbd'
     return canSnapshot && (feature !== 'copy' || layout !== 'zfs')
   }
+
   if (feature === 'copy') return true
   if (feature === 'clone') return isBase && layout !== 'lvm'
   if (isBase) return false

@@ -11,9 +11,9 @@ import type { Worker } from '../../tasks.ts'
 import { activate, type FoundVolume, findVolume, withStorageLock } from './storage-access.ts'
 import { baseName, imageFormats, layoutOf, ownName, parseVolumeName, volumePath } from './storage-types.ts'
 
-const EXTENT = 4 * MIB
-/** ext4's longest file. */
-const LONGEST_FILE = 16 * 1024 * GIB - 4096
+const EXTENT_BYTES = 4 * MIB
+/** The largest file that ext4 allows. */
+const MAX_FILE_BYTES = 16 * 1024 * GIB - 4096
 
 type Log = (line: string) => void
 
@@ -22,24 +22,24 @@ interface NewVolume {
   vmid: number
   /** Bytes. */
   size: number
-  /** The storage's default format where absent. */
+  /** Default: the default format of the storage. */
   format?: string | undefined
-  /** The next free `vm-VMID-disk-N` where absent. */
-  name?: string
+  /** Default: the next free `vm-VMID-disk-N`. */
+  name?: string | undefined
   content?: Volume['content']
 }
 
-/** Creates a volume with the storage's lock. Its id is added to `made` before this returns. */
+/** Creates a volume with the storage's lock. Its id is added to `createdVolids`, so that the caller can clean up. */
 export async function createVolume(
   place: NodeContext,
   worker: Worker,
-  o: NewVolume,
-  made: string[] = [],
+  request: NewVolume,
+  createdVolids: string[] = [],
 ): Promise<FoundVolume> {
-  const volume = await withStorageLock(place, o.entry, worker, () => allocate(place, o, worker.log))
-  const volid = `${o.entry.storage}:${volume.name}`
-  made.push(volid)
-  return { entry: o.entry, backing: activate(place, o.entry), volume, volid }
+  const volume = await withStorageLock(place, request.entry, worker, () => allocate(place, request, worker.log))
+  const volid = `${request.entry.storage}:${volume.name}`
+  createdVolids.push(volid)
+  return { entry: request.entry, backing: activate(place, request.entry), volume, volid }
 }
 
 /** Deletes a volume with the storage's lock; nothing happens if it does not exist. */
@@ -61,30 +61,35 @@ export function discardVolumes(place: NodeContext, volids: string[], log: Log) {
 }
 
 /** Throws the error of the tool that creates the volume. */
-function allocate(place: NodeContext, o: NewVolume, log: Log): Volume {
-  const backing = activate(place, o.entry)
-  const format = o.format ?? imageFormats(o.entry)[0] ?? 'raw'
-  const layout = layoutOf(o.entry)
+function allocate(place: NodeContext, request: NewVolume, log: Log): Volume {
+  const backing = activate(place, request.entry)
+  const format = request.format ?? imageFormats(request.entry)[0] ?? 'raw'
+  const layout = layoutOf(request.entry)
   if (layout === 'iscsi') throw fail(`can't allocate space in iscsi storage`)
-  if (!imageFormats(o.entry).includes(format)) throw fail(`unsupported format '${format}'`)
-  const name = o.name ?? freeName(backing, o.entry, o.vmid, format)
-  if (backing.volumes.some((volume) => volume.name === name)) throw fail(existsError(o.entry, name))
-  const size = layout === 'file' ? o.size : Math.ceil(o.size / EXTENT) * EXTENT
-  if (layout === 'file') logFormat(o.entry, name, format, size, log)
-  checkSpace(o.entry, backing, name, size)
+  if (!imageFormats(request.entry).includes(format)) throw fail(`unsupported format '${format}'`)
+
+  const name = request.name ?? nextFreeName(backing, request.entry, request.vmid, format)
+  if (backing.volumes.some((volume) => volume.name === name)) throw fail(existsError(request.entry, name))
+
+  const size = layout === 'file' ? request.size : Math.ceil(request.size / EXTENT_BYTES) * EXTENT_BYTES
+  if (layout === 'file') logFormat(request.entry, name, format, size, log)
+  checkSpace(request.entry, backing, name, size)
   if (layout === 'lvm' || layout === 'lvmthin') log(`  Logical volume "${baseName(name)}" created.`)
+
   const volume: Volume = {
     name,
-    content: o.content ?? 'images',
+    content: request.content ?? 'images',
     format,
     size,
-    vmid: o.vmid,
+    vmid: request.vmid,
     ctime: Math.floor(place.sim.clock.now()),
-    ...(isThin(o.entry) ? { used: format === 'qcow2' ? 327_680 + Math.floor(size / 16_384) : 0 } : {}),
   }
+  if (isThin(request.entry)) volume.used = format === 'qcow2' ? qcow2MetadataBytes(size) : 0
   backing.volumes.push(volume)
   return volume
 }
+
+const qcow2MetadataBytes = (size: number) => 327_680 + Math.floor(size / 16_384)
 
 function existsError(entry: StorageEntry, name: string): string {
   const vg = entry.options.vgname
@@ -100,63 +105,74 @@ export const isThin = (entry: StorageEntry) => {
 
 export const freeOn = (backing: Backing) => Math.max(0, backing.total - usedOn(backing))
 
-const QCOW2 = (size: string, backing = '') =>
-  backing === ''
-    ? `fmt=qcow2 cluster_size=65536 extended_l2=off preallocation=metadata compression_type=zlib size=${size} lazy_refcounts=off refcount_bits=16`
-    : `fmt=qcow2 cluster_size=131072 extended_l2=on preallocation=metadata compression_type=zlib size=${size} backing_file=${backing} backing_fmt=qcow2 lazy_refcounts=off refcount_bits=16`
+const describeQcow2 = (size: string) =>
+  `fmt=qcow2 cluster_size=65536 extended_l2=off preallocation=metadata compression_type=zlib size=${size} lazy_refcounts=off refcount_bits=16`
 
+const describeLinkedQcow2 = (size: number, backingFile: string) =>
+  `fmt=qcow2 cluster_size=131072 extended_l2=on preallocation=metadata compression_type=zlib size=${size} backing_file=${backingFile} backing_fmt=qcow2 lazy_refcounts=off refcount_bits=16`
+
+/** Logs the line of `qemu-img create`. */
 function logFormat(entry: StorageEntry, name: string, format: string, size: number, log: Log) {
+  // A number would be printed with an exponent if it is very large.
   const digits = BigInt(size).toString()
-  const rest =
-    format === 'qcow2' ? QCOW2(digits) : `fmt=${format} size=${digits}${format === 'raw' ? ' preallocation=off' : ''}`
-  if (format !== 'subvol') log(`Formatting '${volumePath(entry, name)}', ${rest}`)
+  if (format === 'subvol') return
+
+  let options = format === 'qcow2' ? describeQcow2(digits) : `fmt=${format} size=${digits}`
+  if (format === 'raw') options += ' preallocation=off'
+  log(`Formatting '${volumePath(entry, name)}', ${options}`)
 }
 
 function checkSpace(entry: StorageEntry, backing: Backing, name: string, size: number) {
   const layout = layoutOf(entry)
   const free = freeOn(backing)
   const vg = String(entry.options.vgname)
-  if (layout === 'file' && size > LONGEST_FILE) {
-    const format = parseVolumeName(entry, name).format
+
+  if (layout === 'file' && size > MAX_FILE_BYTES) {
+    const { format } = parseVolumeName(entry, name)
+    const hint = format === 'qcow2' ? ' (try using a larger cluster size)' : ''
     throw fail(
       `unable to create image: qemu-img: ${volumePath(entry, name)}: ` +
-        `The image size is too large for file format '${format}'${format === 'qcow2' ? ' (try using a larger cluster size)' : ''}`,
+        `The image size is too large for file format '${format}'${hint}`,
     )
   }
+
   if (layout === 'file' && free < MIB) {
     throw fail(
       `unable to create image: qemu-img: ${volumePath(entry, name)}: Could not write metadata: No space left on device`,
     )
   }
+
   if (layout === 'lvm' && size > free) {
     throw fail(
       `lvcreate '${vg}/${name}' error:   Volume group "${vg}" has insufficient free space ` +
-        `(${Math.floor(free / EXTENT)} extents): ${Math.ceil(size / EXTENT)} required.`,
+        `(${Math.floor(free / EXTENT_BYTES)} extents): ${Math.ceil(size / EXTENT_BYTES)} required.`,
     )
   }
+
   if (layout === 'lvmthin' && free === 0) {
     throw fail(
       `lvcreate '${vg}/${name}' error:   Cannot create new thin volume, ` +
         `free space in thin pool ${vg}/${entry.options.thinpool} reached threshold.`,
     )
   }
+
   if (layout === 'zfs' && size > free && !isThin(entry)) {
     throw fail(`zfs error: cannot create '${entry.options.pool}/${name}': out of space`)
   }
-  if (layout === 'rbd' && free === 0)
+
+  if (layout === 'rbd' && free === 0) {
     throw fail(`rbd create '${name}' error: rbd: create error: (28) No space left on device`)
+  }
 }
 
-function freeName(backing: Backing, entry: StorageEntry, vmid: number, format: string): string {
+function nextFreeName(backing: Backing, entry: StorageEntry, vmid: number, format: string): string {
+  const diskName = new RegExp(`^(?:vm|base|subvol|basevol)-${vmid}-disk-(\\d+)`)
+  const usedNumbers = new Set(backing.volumes.map(({ name }) => diskName.exec(baseName(name))?.[1]))
+  let number = 0
+  while (usedNumbers.has(String(number))) number += 1
+
   const kind = format === 'subvol' ? 'subvol' : 'vm'
-  const taken = new Set(
-    backing.volumes.map(
-      ({ name }) => new RegExp(`^(?:vm|base|subvol|basevol)-${vmid}-disk-(\\d+)`).exec(baseName(name))?.[1],
-    ),
-  )
-  let n = 0
-  while (taken.has(String(n))) n++
-  return imageName(entry, vmid, `${kind}-${vmid}-disk-${n}`, format)
+  return imageName(entry, vmid, `${kind}-${vmid}-disk-${number}`, format)
 }
 
 /** The volume's full name for an image called `stem` on this type of storage. */
@@ -178,33 +194,38 @@ export function freeVolume({ backing, entry, volume, volid }: FoundVolume, log: 
 
 /** Gives the volume the next free name of another guest. */
 export function renameVolume({ entry, backing, volume }: FoundVolume, vmid: number) {
-  volume.name = freeName(backing, entry, vmid, volume.format)
+  volume.name = nextFreeName(backing, entry, vmid, volume.format)
   volume.vmid = vmid
 }
 
 export function resizeVolume({ entry, backing, volume }: FoundVolume, size: number, log: Log) {
   const layout = layoutOf(entry)
-  if (layout === 'file' && size > LONGEST_FILE) {
+  if (layout === 'file' && size > MAX_FILE_BYTES) {
     log('qemu-img: Could not resize file: File too large')
     const options = `'--preallocation=${volume.format === 'qcow2' ? 'metadata' : 'off'}' -f ${volume.format}`
     const command = `/usr/bin/qemu-img resize ${options} ${volumePath(entry, volume.name)} ${size}`
     throw fail(`command '${command}' failed: exit code 1`)
   }
-  const more = size - volume.size
+
+  const addedBytes = size - volume.size
   const lv = `${entry.options.vgname}/${baseName(volume.name)}`
-  if (!isThin(entry) && more > freeOn(backing)) {
-    if (layout !== 'lvm')
+  if (!isThin(entry) && addedBytes > freeOn(backing)) {
+    if (layout !== 'lvm') {
       throw fail(`zfs error: cannot set property for '${entry.options.pool}/${volume.name}': out of space`)
+    }
     throw fail(`command '/sbin/lvextend -L ${Math.ceil(size / 1024)}k /dev/${lv}' failed: exit code 5`)
   }
+
   if (layout === 'file') log('Image resized.')
   if (layout === 'lvm' || layout === 'lvmthin') {
-    const gib = (bytes: number) => `${(bytes / GIB).toFixed(2)} GiB (${Math.ceil(bytes / EXTENT)} extents)`
-    log(`  Size of logical volume ${lv} changed from ${gib(volume.size)} to ${gib(size)}.`)
+    const describeSize = (bytes: number) =>
+      `${(bytes / GIB).toFixed(2)} GiB (${Math.ceil(bytes / EXTENT_BYTES)} extents)`
+    log(`  Size of logical volume ${lv} changed from ${describeSize(volume.size)} to ${describeSize(size)}.`)
     log(`  Logical volume ${lv} successfully resized.`)
   }
   if (layout === 'rbd') log('Resizing image: 100% complete...done.')
-  volume.size = layout === 'file' ? size : Math.ceil(size / EXTENT) * EXTENT
+
+  volume.size = layout === 'file' ? size : Math.ceil(size / EXTENT_BYTES) * EXTENT_BYTES
 }
 
 /** Turns a volume into the base of linked clones; returns its new name. */
@@ -219,16 +240,18 @@ export function makeBase({ entry, volume }: FoundVolume): string {
 export function linkVolume(place: NodeContext, found: FoundVolume, vmid: number, log: Log): Volume {
   const { entry, backing, volume } = found
   const layout = layoutOf(entry)
-  const own = freeName(backing, entry, vmid, layout === 'file' ? 'qcow2' : volume.format)
+  const cloneName = nextFreeName(backing, entry, vmid, layout === 'file' ? 'qcow2' : volume.format)
   const base = ownName(volume.name)
+
   if (layout === 'file') {
-    log(`clone ${base}: images, ${baseName(own)}, ${vmid} to ${baseName(own)} (base=../${base})`)
-    log(`Formatting '${volumePath(entry, own)}', ${QCOW2(String(volume.size), `../${base}`)}`)
+    log(`clone ${base}: images, ${baseName(cloneName)}, ${vmid} to ${baseName(cloneName)} (base=../${base})`)
+    log(`Formatting '${volumePath(entry, cloneName)}', ${describeLinkedQcow2(volume.size, `../${base}`)}`)
   } else if (layout === 'lvmthin') {
-    log(`  Logical volume "${own}" created.`)
+    log(`  Logical volume "${cloneName}" created.`)
   }
+
   const clone: Volume = {
-    name: layout === 'lvmthin' ? own : `${base}/${own}`,
+    name: layout === 'lvmthin' ? cloneName : `${base}/${cloneName}`,
     content: volume.content,
     format: layout === 'file' ? 'qcow2' : volume.format,
     size: volume.size,
