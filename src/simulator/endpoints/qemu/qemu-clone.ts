@@ -37,32 +37,34 @@ import { checkPool } from './qemu-rights.ts'
 
 export const routes: Routes = { 'POST /nodes/{node}/qemu/{vmid}/clone': clone }
 
-/** From the call until the new configuration exists. */
+/** The time from the call until the new configuration exists. */
 const RACE_SECONDS = 0.3
 
-interface Plan {
+interface CloneRequest {
   newid: number
   full: boolean
   snapname: string | undefined
-  /** Undefined: this node. */
+  /** Set only if the clone goes to another node. */
   target: string | undefined
 }
 
 function clone(ctx: Context): Json {
   const pool = ctx.optStr('pool')
   checkPool(ctx, pool)
-  const plan = planOf(ctx)
-  checkTarget(ctx, plan)
+  const request = readRequest(ctx)
+  checkTarget(ctx, request)
   checkQuorum(ctx)
+
   const guest = requireGuest(ctx, ctx.vmid)
   checkLock(guest)
-  checkSource(ctx, guest, plan)
+  checkSource(ctx, guest, request)
+
   return ctx.task('qmclone', ctx.vmid, (task) =>
-    withGuestLock(ctx, ctx.vmid, task, () => run(ctx, task, plan, pool), { shared: true }),
+    withGuestLock(ctx, ctx.vmid, task, () => runClone(ctx, task, request, pool), { shared: true }),
   )
 }
 
-function planOf(ctx: Context): Plan {
+function readRequest(ctx: Context): CloneRequest {
   const isTemplate = ctx.config.guests.get(ctx.vmid)?.template ?? false
   const target = ctx.optStr('target')
   return {
@@ -73,36 +75,39 @@ function planOf(ctx: Context): Plan {
   }
 }
 
-function checkTarget(ctx: Context, { target }: Plan) {
+function checkTarget(ctx: Context, { target }: CloneRequest) {
   const members = ctx.config.corosync?.nodes.map(({ name }) => name) ?? [ctx.node.name]
   if (target !== undefined && !members.includes(target)) throw fail(`no such cluster node '${target}'`)
+
   const storage = ctx.optStr('storage')
   if (storage === undefined) return
   ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
   const entry = storageOn(ctx.config, storage, ctx.node.name)
   if (!entry.content.includes('images')) throw badParams({ storage: `storage '${storage}' does not support vm images` })
+
   if (target === undefined) return
   storageOn(ctx.config, storage, target)
   if (!isShared(entry)) throw fail(`can't clone to non-shared storage '${storage}'`)
 }
 
-function checkSource(ctx: Context, guest: GuestConfig, { full, snapname, target, newid }: Plan) {
+function checkSource(ctx: Context, guest: GuestConfig, { full, snapname, target, newid }: CloneRequest) {
   const keys = sourceKeys(guest, snapname)
-  const notForLinked = ['storage', 'format'].find((name) => ctx.params[name] !== undefined)
-  if (!full && notForLinked) throw fail(`parameter '${notForLinked}' not allowed for linked clones`)
+  const fullCloneParam = ['storage', 'format'].find((name) => ctx.params[name] !== undefined)
+  if (!full && fullCloneParam) throw fail(`parameter '${fullCloneParam}' not allowed for linked clones`)
   if (target !== undefined && !isSharedWith(ctx, keys, target)) {
     throw fail(`can't clone VM to node '${target}' (VM uses local storage)`)
   }
-  checkFree(ctx, newid)
-  if (full && snapname === undefined && keys.tpmstate0 !== undefined && ctx.node.processes.has(guest.vmid)) {
-    throw fail('cannot clone TPM state while VM is running')
-  }
+
+  checkVmidFree(ctx, newid)
+  const copiesRunningVm = full && snapname === undefined && ctx.node.processes.has(guest.vmid)
+  if (copiesRunningVm && keys.tpmstate0 !== undefined) throw fail('cannot clone TPM state while VM is running')
+
   for (const { key, drive } of disksOf(keys)) {
     if (isCloudinit(drive)) continue
     const { entry, volume } = requireVolume(ctx, drive.file)
     if (hasFeature(entry, volume, full ? 'copy' : 'clone', snapname)) continue
-    const what = snapname === undefined ? `drive '${key}'` : `a snapshot of '${drive.file}' (${key})`
-    throw fail(`${full ? 'Full' : 'Linked'} clone feature is not supported for ${what}`)
+    const source = snapname === undefined ? `drive '${key}'` : `a snapshot of '${drive.file}' (${key})`
+    throw fail(`${full ? 'Full' : 'Linked'} clone feature is not supported for ${source}`)
   }
 }
 
@@ -117,23 +122,27 @@ const isSharedWith = (ctx: Context, keys: ConfigKeys, target: string) =>
     return isShared(entry) && storageOnNode(entry, target)
   })
 
-function checkFree(ctx: Context, newid: number) {
+function checkVmidFree(ctx: Context, newid: number) {
   if (ctx.config.guests.has(newid)) throw fail(`unable to create VM ${newid}: config file already exists`)
 }
 
-async function run(ctx: Context, task: TaskHandle, plan: Plan, pool: string | undefined) {
-  const { newid, target } = plan
+async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, pool: string | undefined) {
+  const { newid, target } = request
   await task.sleep(RACE_SECONDS)
-  checkFree(ctx, newid)
+  checkVmidFree(ctx, newid)
   checkWritable(ctx, ctx.vmid)
+
   const source = findGuest(ctx, ctx.vmid)
-  const keys = sourceKeys(source, plan.snapname)
-  addGuest(ctx, newid, newKeys(ctx, source, keys), 'clone')
+  const keys = sourceKeys(source, request.snapname)
+  addGuest(ctx, newid, buildCloneKeys(ctx, source, keys), 'clone')
   task.log(`creating a clone of VM ${ctx.vmid} with ID ${newid}`)
-  const made: string[] = []
+
+  const createdVolids: string[] = []
   try {
     for (const disk of drivesOf(keys)) {
-      const value = isDisk(disk.drive) ? await cloneOne(ctx, task, plan, disk, made) : printDrive(disk.drive)
+      const value = isDisk(disk.drive)
+        ? await cloneDrive(ctx, task, request, disk, createdVolids)
+        : printDrive(disk.drive)
       editGuest(ctx, newid, (guest) => {
         guest.keys[disk.key] = value
       })
@@ -145,34 +154,41 @@ async function run(ctx: Context, task: TaskHandle, plan: Plan, pool: string | un
     })
   } catch (error) {
     if (canCleanUp(task)) {
-      discardVolumes(ctx, made, task.log)
+      discardVolumes(ctx, createdVolids, task.log)
       forgetGuest(ctx, newid)
     }
     throw fail(`clone failed: ${(error as Error).message}`)
   }
+
   if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(newid)
 }
 
-function cloneOne(ctx: Context, task: TaskHandle, { full, newid, snapname }: Plan, disk: DriveEntry, made: string[]) {
+function cloneDrive(
+  ctx: Context,
+  task: TaskHandle,
+  { full, newid, snapname }: CloneRequest,
+  disk: DriveEntry,
+  createdVolids: string[],
+) {
   const running = ctx.node.processes.has(ctx.vmid) && snapname === undefined
-  const to = { vmid: newid, storage: ctx.optStr('storage'), format: ctx.optStr('format') }
-  return cloneDisk(ctx, task, { disk, full, running, ...to }, made)
+  const destination = { vmid: newid, storage: ctx.optStr('storage'), format: ctx.optStr('format') }
+  return cloneDisk(ctx, task, { disk, full, running, ...destination }, createdVolids)
 }
 
 /** The source's keys without its disks, with new MAC addresses and ids. `meta` keeps the creation time of the source. */
-function newKeys(ctx: Context, source: GuestConfig, keys: ConfigKeys): ConfigKeys {
+function buildCloneKeys(ctx: Context, source: GuestConfig, keys: ConfigKeys): ConfigKeys {
   const copied = Object.fromEntries(
     Object.entries(keys).filter(([key]) => !isUnusedKey(key) && !isDriveKey(key) && key !== 'vmstate'),
   )
+
   const { smbios1, vmgenid } = identityKeys(ctx.sim)
   const description = ctx.optStr('description') ?? keys.description
-  return {
-    ...withNewMacs(ctx, copied),
-    name: ctx.optStr('name') ?? `Copy-of-VM-${source.keys.name ?? source.vmid}`,
-    ...(description !== undefined && { description }),
-    smbios1: [smbios1, ...otherSmbiosFields(keys.smbios1)].join(','),
-    ...(keys.vmgenid !== undefined && { vmgenid }),
-  }
+  const cloneKeys = withNewMacs(ctx, copied)
+  cloneKeys.name = ctx.optStr('name') ?? `Copy-of-VM-${source.keys.name ?? source.vmid}`
+  if (description !== undefined) cloneKeys.description = description
+  cloneKeys.smbios1 = [smbios1, ...otherSmbiosFields(keys.smbios1)].join(',')
+  if (keys.vmgenid !== undefined) cloneKeys.vmgenid = vmgenid
+  return cloneKeys
 }
 
 /** The fields other than the UUID. */

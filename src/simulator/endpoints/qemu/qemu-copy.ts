@@ -21,30 +21,45 @@ interface DiskCopy {
   running: boolean
 }
 
-/** Returns the copy's value for the configuration. Adds the new volume to `made`. */
-export async function cloneDisk(place: NodeContext, task: TaskHandle, o: DiskCopy, made: string[]): Promise<string> {
-  const { disk, full, vmid } = o
+/** Returns the copy's value for the configuration. Adds the new volume to `createdVolids`. */
+export async function cloneDisk(
+  place: NodeContext,
+  task: TaskHandle,
+  copy: DiskCopy,
+  createdVolids: string[],
+): Promise<string> {
+  const { disk, full, vmid } = copy
   const source = requireVolume(place, disk.drive.file)
   task.log(`create ${full ? 'full' : 'linked'} clone of drive ${disk.key} (${disk.drive.file})`)
-  if (isCloudinit(disk.drive)) return copyCloudinit(place, task, o, source, made)
-  if (full) return copyFull(place, task, o, source, made)
+
+  if (isCloudinit(disk.drive)) return copyCloudinit(place, task, copy, source, createdVolids)
+  if (full) return copyFull(place, task, copy, source, createdVolids)
+
   await task.sleep(0.4)
   const volume = await withStorageLock(place, source.entry, task, () => linkVolume(place, source, vmid, task.log))
   const volid = `${source.entry.storage}:${volume.name}`
-  made.push(volid)
+  createdVolids.push(volid)
   return driveValue(volid, volume.size, disk.drive)
 }
 
-async function copyFull(place: NodeContext, task: TaskHandle, o: DiskCopy, source: FoundVolume, made: string[]) {
-  const entry = storageHere(place, o.storage ?? source.entry.storage)
-  const isAlwaysRaw = o.disk.key === 'tpmstate0' && !isPve9(place.sim)
-  const format = isAlwaysRaw ? 'raw' : supportedFormat(entry, o.format ?? source.volume.format)
+async function copyFull(
+  place: NodeContext,
+  task: TaskHandle,
+  copy: DiskCopy,
+  source: FoundVolume,
+  createdVolids: string[],
+) {
+  const entry = storageHere(place, copy.storage ?? source.entry.storage)
+  const isAlwaysRaw = copy.disk.key === 'tpmstate0' && !isPve9(place.sim)
+  const format = isAlwaysRaw ? 'raw' : supportedFormat(entry, copy.format ?? source.volume.format)
+
   const { size } = source.volume
-  const target = await createVolume(place, task, { entry, vmid: o.vmid, size, format }, made)
+  const target = await createVolume(place, task, { entry, vmid: copy.vmid, size, format }, createdVolids)
   task.log(`allocated target volume '${target.volid}'`)
-  if (o.running) await mirror(place, task, o, source, target)
+
+  if (copy.running) await mirror(place, task, copy, source, target)
   else await convert(task, source, target)
-  return driveValue(target.volid, target.volume.size, o.disk.drive)
+  return driveValue(target.volid, target.volume.size, copy.disk.drive)
 }
 
 /** The format, or the default one of the storage if it does not support it. */
@@ -55,9 +70,9 @@ async function convert(task: TaskHandle, source: FoundVolume, target: FoundVolum
   try {
     await copyDisk(task, source, target, transferred)
   } catch (error) {
-    const why = isInterrupted(task) ? 'interrupted by signal' : 'exit code 1'
+    const reason = isInterrupted(task) ? 'interrupted by signal' : 'exit code 1'
     if (!task.signal.aborted) task.log((error as Error).message)
-    throw fail(`copy failed: command '${convertCommand(source, target)}' failed: ${why}`)
+    throw fail(`copy failed: command '${convertCommand(source, target)}' failed: ${reason}`)
   }
 }
 
@@ -78,27 +93,33 @@ export function mirrorProgress(key: string, done: number, total: number, elapsed
 }
 
 /** A VM then uses the copy of its own disk. The copy for another VM is left as it is. */
-async function mirror(place: NodeContext, task: TaskHandle, o: DiskCopy, source: FoundVolume, target: FoundVolume) {
-  const { key } = o.disk
+async function mirror(place: NodeContext, task: TaskHandle, copy: DiskCopy, source: FoundVolume, target: FoundVolume) {
+  const { key } = copy.disk
   const job = `drive-${key}`
   task.log(`drive mirror is starting for ${job}`)
-  const cancel = () => {
+  const logCancellation = () => {
     task.log(`${job}: Cancelling block job`)
     task.log(`${job}: Done.`)
   }
+
   try {
     await copyDisk(task, source, target, (done, total, elapsed) => mirrorProgress(key, done, total, elapsed))
   } catch (error) {
-    cancel()
+    logCancellation()
     if (isInterrupted(task)) throw fail('mirroring error: interrupted by signal')
     throw fail(`block job (mirror) error: ${job}: ${(error as Error).message.replace(/^qemu-img: /, '')}`)
   }
+
   task.log(`all 'mirror' jobs are ready`)
-  if (source.volume.vmid === o.vmid) return logMirrorEnd(task, key)
-  const isFrozen = hasAgent(place.node.processes.get(Number(source.volume.vmid))?.keys ?? {})
-  if (isFrozen) task.log(`issuing guest agent 'guest-fsfreeze-freeze' command`)
-  cancel()
-  if (isFrozen) task.log(`issuing guest agent 'guest-fsfreeze-thaw' command`)
+  const isOwnDisk = source.volume.vmid === copy.vmid
+  if (isOwnDisk) return logMirrorEnd(task, key)
+
+  const sourceProcess = place.node.processes.get(Number(source.volume.vmid))
+  const freezesFilesystems = hasAgent(sourceProcess?.keys ?? {})
+
+  if (freezesFilesystems) task.log(`issuing guest agent 'guest-fsfreeze-freeze' command`)
+  logCancellation()
+  if (freezesFilesystems) task.log(`issuing guest agent 'guest-fsfreeze-thaw' command`)
 }
 
 export function logMirrorEnd(task: TaskHandle, key: string) {
@@ -107,12 +128,19 @@ export function logMirrorEnd(task: TaskHandle, key: string) {
   task.log(`drive-${key}: mirror-job finished`)
 }
 
-async function copyCloudinit(place: NodeContext, task: TaskHandle, o: DiskCopy, source: FoundVolume, made: string[]) {
-  const entry = storageHere(place, o.storage ?? source.entry.storage)
+async function copyCloudinit(
+  place: NodeContext,
+  task: TaskHandle,
+  copy: DiskCopy,
+  source: FoundVolume,
+  createdVolids: string[],
+) {
+  const entry = storageHere(place, copy.storage ?? source.entry.storage)
   const format = supportedFormat(entry, source.volume.format) ?? 'raw'
-  const name = imageName(entry, o.vmid, `vm-${o.vmid}-cloudinit`, format)
+  const name = imageName(entry, copy.vmid, `vm-${copy.vmid}-cloudinit`, format)
+
   const { size } = source.volume
-  const { volid } = await createVolume(place, task, { entry, vmid: o.vmid, size, format, name }, made)
+  const { volid } = await createVolume(place, task, { entry, vmid: copy.vmid, size, format, name }, createdVolids)
   task.log(`allocated target volume '${volid}'`)
-  return driveValue(volid, size, o.disk.drive)
+  return driveValue(volid, size, copy.disk.drive)
 }

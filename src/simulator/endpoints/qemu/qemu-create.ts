@@ -24,20 +24,24 @@ function create(ctx: Context): Json {
   checkPool(ctx, pool)
   checkAllocate(ctx, pool)
   if (ctx.params.archive !== undefined) return restore(ctx)
+
   const keys = configKeysIn(ctx)
   checkKeys(ctx, vmid, keys, pool)
   checkDrives(ctx, vmid, keys)
   checkBridges(ctx, keys)
+
   checkQuorum(ctx)
-  const other = ctx.config.guests.get(vmid)
-  if (other) throw fail(`unable to create VM ${vmid} - VM ${vmid} already exists on node '${other.node}'`)
+  const existing = ctx.config.guests.get(vmid)
+  if (existing) throw fail(`unable to create VM ${vmid} - VM ${vmid} already exists on node '${existing.node}'`)
   addGuest(ctx, vmid, keys.description === undefined ? {} : { description: keys.description }, 'create')
-  const start = ctx.flag('start')
+
+  const shouldStart = ctx.flag('start')
   return ctx.task('qmcreate', vmid, async (task) => {
-    await fill(ctx, task, keys)
+    await createDisks(ctx, task, keys)
     if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(vmid)
-    if (ctx.flag('ha-managed')) addToHa(ctx, start ? 'started' : 'stopped')
-    if (!start) return
+    if (ctx.flag('ha-managed')) addToHa(ctx, shouldStart ? 'started' : 'stopped')
+
+    if (!shouldStart) return
     task.log('Execute autostart')
     startInTask(ctx, task, vmid)
   })
@@ -58,33 +62,32 @@ function checkAllocate(ctx: Context, pool: string | undefined) {
 }
 
 /** Creates the disks and completes the configuration. After an error nothing of the VM is left. */
-async function fill(ctx: Context, task: TaskHandle, keys: ConfigKeys) {
+async function createDisks(ctx: Context, task: TaskHandle, keys: ConfigKeys) {
   const { vmid } = ctx
-  const made: MadeDrives = { keys: {}, volids: [] }
+  const created: MadeDrives = { keys: {}, volids: [] }
   try {
     await withGuestLock(ctx, vmid, task, async () => {
       await task.sleep(0.4)
-      await makeDrives(ctx, vmid, keys, task, made)
+      await makeDrives(ctx, vmid, keys, task, created)
       await task.sleep(0.4)
       editGuest(ctx, vmid, (guest) => {
         const { template, ...rest } = keys
-        guest.keys = complete(ctx, { ...rest, ...made.keys })
+        guest.keys = addGeneratedKeys(ctx, { ...rest, ...created.keys })
         guest.template = template === 1
         delete guest.lock
       })
     })
   } catch (error) {
     if (canCleanUp(task)) {
-      discardVolumes(ctx, made.volids, task.log)
+      discardVolumes(ctx, created.volids, task.log)
       forgetGuest(ctx, vmid)
     }
     throw fail(`unable to create VM ${vmid} - ${(error as Error).message}`)
   }
 }
 
-/** Adds the keys that Proxmox generates. */
-function complete(ctx: Context, given: ConfigKeys): ConfigKeys {
-  const keys: ConfigKeys = { ...identityKeys(ctx.sim), ...given }
+function addGeneratedKeys(ctx: Context, requestedKeys: ConfigKeys): ConfigKeys {
+  const keys: ConfigKeys = { ...identityKeys(ctx.sim), ...requestedKeys }
   if (keys.vmgenid === '0') delete keys.vmgenid
   pinWindowsMachine(ctx, keys)
   return { ...keys, boot: keys.boot ?? defaultBoot(keys) }

@@ -28,7 +28,7 @@ export const routes: Routes = {
   'POST /nodes/{node}/qemu/{vmid}/move_disk': move,
 }
 
-function driveOf(guest: GuestConfig, key: string): Drive {
+function requireDrive(guest: GuestConfig, key: string): Drive {
   const value = guest.keys[key]
   if (value === undefined) throw fail(`disk '${key}' does not exist`)
   return parseDrive(String(value))
@@ -55,14 +55,17 @@ async function grow(ctx: Context, worker: Worker) {
   const guest = findGuest(ctx, ctx.vmid)
   checkGuestDigest(ctx, guest)
   if (!ctx.flag('skiplock')) checkLock(guest)
+
   const key = ctx.str('disk')
-  const drive = driveOf(guest, key)
+  const drive = requireDrive(guest, key)
   if (isCdrom(drive)) throw fail(`you can't resize a cdrom`)
   const found = requireVolume(ctx, drive.file)
   const { volume } = found
-  const requested = ctx.str('size')
-  const size = parseSize(requested.replace(/^\+/, '')) + (requested.startsWith('+') ? volume.size : 0)
+
+  const sizeParam = ctx.str('size')
+  const size = parseSize(sizeParam.replace(/^\+/, '')) + (sizeParam.startsWith('+') ? volume.size : 0)
   if (size < volume.size) throw fail('shrinking disks is not supported')
+
   if (size > volume.size) {
     // QEMU resizes the disk of a running VM, without a log line.
     resizeVolume(found, size, ctx.node.processes.has(guest.vmid) ? () => {} : worker.log)
@@ -76,76 +79,92 @@ function move(ctx: Context): Json {
   const key = ctx.str('disk')
   const storage = ctx.optStr('storage')
   if (ctx.params['target-vmid'] !== undefined) return reassign(ctx, guest, key)
+
   if (storage === undefined) {
     const text = `both 'storage' and 'target-vmid' missing, either needs to be set`
     throw badParams({ storage: text, 'target-vmid': text })
   }
+
   ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
   checkGuestDigest(ctx, guest)
   checkLock(guest)
-  const drive = driveOf(guest, key)
-  if (!isVolume(drive)) throw fail(`disk '${key}' has no associated volume`)
-  if (isCdrom(drive) && !isCloudinit(drive)) throw fail(`you can't move a cdrom`)
-  if (key === 'tpmstate0' && ctx.node.processes.has(ctx.vmid)) throw fail('cannot move TPM state while VM is running')
-  const { format } = requireVolume(ctx, drive.file).volume
-  if (splitVolid(drive.file)[0] === storage && (ctx.optStr('format') ?? format) === format) {
-    throw fail(`you can't move to the same storage with same format`)
-  }
-  if (
-    guest.snapshots.some(({ keys }) => disksOf(keys).some((disk) => disk.drive.file === drive.file)) &&
-    ctx.flag('delete')
-  ) {
-    throw fail(`you can't move a disk with snapshots and delete the source`)
-  }
+
+  checkMovable(ctx, guest, key, storage)
+
   storageHere(ctx, storage)
   return ctx.task('qmmove', ctx.vmid, (task) =>
     withGuestLock(ctx, guest.vmid, task, () => moveDisk(ctx, task, key, storage)),
   )
 }
 
+function checkMovable(ctx: Context, guest: GuestConfig, key: string, storage: string) {
+  const drive = requireDrive(guest, key)
+  if (!isVolume(drive)) throw fail(`disk '${key}' has no associated volume`)
+  if (isCdrom(drive) && !isCloudinit(drive)) throw fail(`you can't move a cdrom`)
+  if (key === 'tpmstate0' && ctx.node.processes.has(ctx.vmid)) throw fail('cannot move TPM state while VM is running')
+
+  const { format } = requireVolume(ctx, drive.file).volume
+  const keepsStorage = splitVolid(drive.file)[0] === storage
+  const keepsFormat = (ctx.optStr('format') ?? format) === format
+  if (keepsStorage && keepsFormat) throw fail(`you can't move to the same storage with same format`)
+
+  const isInSnapshot = guest.snapshots.some(({ keys }) => disksOf(keys).some((disk) => disk.drive.file === drive.file))
+  if (isInSnapshot && ctx.flag('delete')) throw fail(`you can't move a disk with snapshots and delete the source`)
+}
+
 async function moveDisk(ctx: Context, task: TaskHandle, key: string, storage: string) {
-  const drive = driveOf(findGuest(ctx, ctx.vmid), key)
-  const [current] = splitVolid(drive.file)
-  task.log(`copying volume '${drive.file}' from current storage '${current}' to target storage '${storage}'`)
-  const made: string[] = []
+  const drive = requireDrive(findGuest(ctx, ctx.vmid), key)
+  const [sourceStorage] = splitVolid(drive.file)
+  task.log(`copying volume '${drive.file}' from current storage '${sourceStorage}' to target storage '${storage}'`)
+
+  const createdVolids: string[] = []
   try {
     const running = ctx.node.processes.has(ctx.vmid) && !isUnusedKey(key)
     const copy = { disk: { key, drive }, full: true, vmid: ctx.vmid, storage, format: ctx.optStr('format'), running }
-    const value = await cloneDisk(ctx, task, copy, made)
+    const value = await cloneDisk(ctx, task, copy, createdVolids)
     setDrive(ctx, key, isUnusedKey(key) ? parseDrive(value).file : value)
   } catch (error) {
-    if (canCleanUp(task)) discardVolumes(ctx, made, task.log)
+    if (canCleanUp(task)) discardVolumes(ctx, createdVolids, task.log)
     throw fail(`storage migration failed: ${(error as Error).message}`)
   }
-  if (ctx.flag('delete')) {
-    task.log(`removing source volume '${drive.file}' after successful copy`)
-    const { backing, volume } = requireVolume(ctx, drive.file)
-    // The task still ends with OK, and the source is in no configuration any more.
-    if (backing.volumes.some(({ parent }) => parent === volume.name))
-      return task.log(`base volume '${volume.name}' is still in use by linked clones`)
-    return deleteVolume(ctx, task, drive.file)
-  }
-  const unused = editGuest(ctx, ctx.vmid, (guest) => addUnused(guest, drive.file))
-  task.log(`adding source volume '${drive.file}' as '${unused}' to config`)
+
+  if (ctx.flag('delete')) return deleteSource(ctx, task, drive.file)
+  const unusedKey = editGuest(ctx, ctx.vmid, (guest) => addUnused(guest, drive.file))
+  task.log(`adding source volume '${drive.file}' as '${unusedKey}' to config`)
+}
+
+function deleteSource(ctx: Context, task: TaskHandle, volid: string) {
+  task.log(`removing source volume '${volid}' after successful copy`)
+  const { backing, volume } = requireVolume(ctx, volid)
+
+  // With linked clones the task still ends with OK, and the source is in no configuration any more.
+  const hasLinkedClones = backing.volumes.some(({ parent }) => parent === volume.name)
+  if (hasLinkedClones) return task.log(`base volume '${volume.name}' is still in use by linked clones`)
+  return deleteVolume(ctx, task, volid)
 }
 
 /** The parameter `target-vmid`: gives the disk to another VM of the same node. */
 function reassign(ctx: Context, guest: GuestConfig, key: string): Json {
   const target = Number(ctx.params['target-vmid'])
   const targetKey = ctx.optStr('target-disk') ?? key
-  const other = ctx.config.guests.get(target)
-  if (!other) throw fail(`could not find target VM ${target}`)
-  if (other.node !== guest.node) throw fail(`Both VMs need to be on the same node (${guest.node} != ${other.node})`)
+  const targetGuest = ctx.config.guests.get(target)
+  if (!targetGuest) throw fail(`could not find target VM ${target}`)
+  if (targetGuest.node !== guest.node) {
+    throw fail(`Both VMs need to be on the same node (${guest.node} != ${targetGuest.node})`)
+  }
   ctx.check(`/vms/${target}`, 'VM.Config.Disk')
-  driveOf(guest, key)
+  requireDrive(guest, key)
+
   return ctx.task('qmmove', `${ctx.vmid}-${key}>${target}-${targetKey}`, (task) =>
     withGuestLock(ctx, ctx.vmid, task, () => {
       task.log(`reassign disk '${key}' from VM '${ctx.vmid}' as '${targetKey}' to VM '${target}'`)
       task.log(`removing disk '${key}' from VM '${ctx.vmid}' config`)
-      const drive = driveOf(findGuest(ctx, ctx.vmid), key)
+
+      const drive = requireDrive(findGuest(ctx, ctx.vmid), key)
       const found = requireVolume(ctx, drive.file)
       renameVolume(found, target)
       const value = printDrive({ ...drive, file: `${found.entry.storage}:${found.volume.name}` })
+
       task.log(`update VM ${target}: -${targetKey} ${value}`)
       editGuest(ctx, ctx.vmid, ({ keys }) => delete keys[key])
       editGuest(ctx, target, ({ keys }) => {

@@ -3,35 +3,38 @@ import { isNetKey } from '../../model/drives.ts'
 import { type GuestConfig, guestsOn, hasAgent, sidOf } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import { isPve9 } from '../../model.ts'
-import { bit, type Context, type Json, type Routes } from '../../router.ts'
+import type { Context, Json, Routes } from '../../router.ts'
 import { MIB } from '../../sizes.ts'
 import { localGuestFigures, noise } from '../../stats.ts'
 import { findGuest } from '../guests/guest-configs.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/qemu': list,
-  'GET /nodes/{node}/qemu/{vmid}/status/current': current,
+  'GET /nodes/{node}/qemu/{vmid}/status/current': currentStatus,
   'GET /nodes/{node}/qemu/{vmid}/firewall/rules': () => [],
 }
 
 function list(ctx: Context): Json {
   return guestsOn(ctx.config, ctx.node)
     .filter(({ type, vmid }) => type === 'qemu' && ctx.can(`/vms/${vmid}`, 'VM.Audit'))
-    .map((guest) => ({ ...show(ctx, guest), qmpstatus: ctx.flag('full') ? qmpStatus(ctx, guest) : undefined }))
+    .map((guest) => ({ ...showVm(ctx, guest), qmpstatus: ctx.flag('full') ? qmpStatus(ctx, guest) : undefined }))
 }
 
 const qmpStatus = ({ node }: Context, { vmid }: GuestConfig) => node.processes.get(vmid)?.qmpstatus ?? 'stopped'
 
 /** The keys that the list and `status/current` have in common. */
-function show(ctx: Context, guest: GuestConfig) {
+function showVm(ctx: Context, guest: GuestConfig) {
   const { maxcpu, memhost, diskread, diskwrite, ...figures } = localGuestFigures(ctx.sim, ctx.node, guest)
   const process = ctx.node.processes.get(guest.vmid)
+  const versionFigures = isPve9(ctx.sim) ? { memhost } : { diskread, diskwrite }
+  const pressureFigures = isPve9(ctx.sim) && process ? pressure(ctx, guest.vmid) : {}
+
   return {
     vmid: guest.vmid,
     ...figures,
     cpus: Math.min(maxcpu, ctx.node.hardware.cpus),
-    ...(isPve9(ctx.sim) ? { memhost } : { diskread, diskwrite }),
-    ...(isPve9(ctx.sim) && process && pressure(ctx, guest.vmid)),
+    ...versionFigures,
+    ...pressureFigures,
     ...balloonFigures(guest),
     pid: process?.pid,
     tags: guest.keys.tags,
@@ -52,20 +55,20 @@ function pressure(ctx: Context, vmid: number) {
   return { ...cpu, pressureiosome: 0, pressureiofull: 0, pressurememorysome: 0, pressurememoryfull: 0 }
 }
 
-function current(ctx: Context): Json {
+function currentStatus(ctx: Context): Json {
   const guest = findGuest(ctx, ctx.vmid)
   const isRunning = ctx.node.processes.has(guest.vmid)
   return {
-    ...show(ctx, guest),
+    ...showVm(ctx, guest),
     qmpstatus: qmpStatus(ctx, guest),
     ha: haStatus(ctx, guest),
     agent: hasAgent(guest.keys) ? 1 : undefined,
     serial: guest.keys.serial0 === undefined ? undefined : 1,
-    nics: isRunning && ctx.sim.pve.version !== '7.2' ? nics(ctx, guest) : undefined,
+    nics: isRunning && ctx.sim.pve.version !== '7.2' ? showNics(ctx, guest) : undefined,
   }
 }
 
-/** Also of containers. */
+/** The HA status of a VM or container. */
 export function haStatus({ config }: Context, guest: GuestConfig): Json {
   const sid = sidOf(guest)
   if (!isHaManaged(config, sid)) return { managed: 0 }
@@ -74,13 +77,15 @@ export function haStatus({ config }: Context, guest: GuestConfig): Json {
   return { managed: 1, group: keys?.group, state: state ?? keys?.state ?? 'queued' }
 }
 
-function nics(ctx: Context, guest: GuestConfig): Json {
+function showNics(ctx: Context, guest: GuestConfig): Json {
   const { netin, netout } = localGuestFigures(ctx.sim, ctx.node, guest)
-  const nets = Object.keys(guest.keys).filter(isNetKey)
-  return Object.fromEntries(
-    nets.map((key, i) => [
-      `tap${guest.vmid}i${key.slice(3)}`,
-      { netin: netin * bit(i === 0), netout: netout * bit(i === 0) },
-    ]),
-  )
+  const netKeys = Object.keys(guest.keys).filter(isNetKey)
+
+  // All traffic is counted on the first card.
+  const trafficByDevice: Record<string, Json> = {}
+  for (const [index, key] of netKeys.entries()) {
+    const device = `tap${guest.vmid}i${key.slice('net'.length)}`
+    trafficByDevice[device] = index === 0 ? { netin, netout } : { netin: 0, netout: 0 }
+  }
+  return trafficByDevice
 }

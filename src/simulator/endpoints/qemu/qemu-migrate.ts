@@ -22,32 +22,38 @@ export const routes: Routes = {
 
 function preconditions(ctx: Context): Json {
   const guest = findGuest(ctx, ctx.vmid)
-  const running = ctx.node.processes.has(guest.vmid)
+  const isRunning = ctx.node.processes.has(guest.vmid)
   const { dependent, blockingOn } = haLimits(ctx, 'qemu')
-  const obstacles = otherNodes(ctx).map(
-    (node) =>
-      [
-        node,
-        { unavailable_storages: missingStorages(ctx, guest, node), 'blocking-ha-resources': blockingOn(node) },
-      ] as const,
-  )
-  const is9 = isPve9(ctx.sim)
-  const hasNone = (found: object) => Object.values(found).every((value) => value === undefined)
-  return {
-    running: bit(running),
+  const answer: Record<string, Json | undefined> = {
+    running: bit(isRunning),
     local_disks: localDisks(ctx, guest),
     local_resources: localDevices(guest),
-    ...((is9 || !running) && {
-      allowed_nodes: obstacles.filter(([, found]) => hasNone(found)).map(([name]) => name),
-      not_allowed_nodes: Object.fromEntries(obstacles.filter(([, found]) => is9 || !hasNone(found))),
-    }),
-    ...(ctx.sim.pve.version !== '7.2' && {
-      'mapped-resources': mappedDevicesOf(guest).map(({ key }) => key),
-      'mapped-resource-info': {},
-    }),
-    'has-dbus-vmstate': is9 ? 1 : undefined,
-    'dependent-ha-resources': dependent,
   }
+
+  if (isPve9(ctx.sim) || !isRunning) {
+    const allowedNodes: string[] = []
+    const obstaclesByNode: Record<string, Json> = {}
+    for (const node of otherNodes(ctx)) {
+      const obstacles = {
+        unavailable_storages: missingStorages(ctx, guest, node),
+        'blocking-ha-resources': blockingOn(node),
+      }
+      const isAllowed = Object.values(obstacles).every((obstacle) => obstacle === undefined)
+      if (isAllowed) allowedNodes.push(node)
+      // Proxmox VE 9 also lists the allowed nodes here, each with an empty object.
+      if (!isAllowed || isPve9(ctx.sim)) obstaclesByNode[node] = obstacles
+    }
+    answer.allowed_nodes = allowedNodes
+    answer.not_allowed_nodes = obstaclesByNode
+  }
+
+  if (ctx.sim.pve.version !== '7.2') {
+    answer['mapped-resources'] = mappedDevicesOf(guest).map(({ key }) => key)
+    answer['mapped-resource-info'] = {}
+  }
+  answer['has-dbus-vmstate'] = isPve9(ctx.sim) ? 1 : undefined
+  answer['dependent-ha-resources'] = dependent
+  return answer
 }
 
 function missingStorages({ config }: Context, { keys }: GuestConfig, node: string) {
@@ -64,12 +70,13 @@ const storagesIn = (keys: ConfigKeys) => {
   return [...new Set(volumes.map(({ drive }) => splitVolid(drive.file)[0]))]
 }
 
-/** Also CD-ROM images and unused disks. `cdrom` is the node's own drive. */
+/** Includes CD-ROM images and unused disks. The file `cdrom` is the physical drive of the node. */
 function localDisks(ctx: Context, guest: GuestConfig): Json[] {
   return volumesOf(guest).flatMap(({ key, drive, pending }) => {
     const isPhysical = drive.file === 'cdrom'
     if (!isPhysical && !isVolume(drive)) return []
     if (isVolume(drive) && isShared(findStorage(ctx.config, splitVolid(drive.file)[0]))) return []
+
     const isUnused = isUnusedKey(key)
     return {
       volid: drive.file,
@@ -81,7 +88,9 @@ function localDisks(ctx: Context, guest: GuestConfig): Json[] {
       is_cloudinit: bit(isCloudinit(drive)),
       is_tpmstate: bit(key === 'tpmstate0'),
       referenced_in_pending: pending ? 1 : undefined,
-      ...{ is_vmstate: 0, shared: 0, replicate: 1 },
+      is_vmstate: 0,
+      shared: 0,
+      replicate: 1,
     }
   })
 }
@@ -90,13 +99,17 @@ function migrate(ctx: Context): Json {
   const { vmid } = ctx
   const target = targetOf(ctx)
   checkRootOnly(ctx, 'force', 'migration_type', 'migration_network')
+
   const guest = findGuest(ctx, vmid)
   checkLock(guest)
   if (ctx.node.processes.has(vmid) && !ctx.flag('online')) throw fail(`can't migrate running VM without --online`)
+
   const mapping = storageMap(ctx.optStr('targetstorage'))
   for (const storage of storagesIn(guest.keys)) storageOn(ctx.config, mapping(storage), target.name)
+
   const sid = haSid(ctx)
   if (sid !== undefined) return haMigrate(ctx, sid, target.name)
+
   const withLocalDisks = ctx.flag('with-local-disks')
   return ctx.task('qmigrate', vmid, migrateWorker(ctx, vmid, target, { withLocalDisks, mapping }))
 }

@@ -45,18 +45,19 @@ import { launch } from './qemu-process.ts'
 
 /** Migrates a VM, live if it runs. After an error it is on its node as before. */
 export const migrateWorker =
-  (place: NodeContext, vmid: number, target: SimNode, o: MigrationOptions = {}): TaskRun =>
+  (place: NodeContext, vmid: number, target: SimNode, options: MigrationOptions = {}): TaskRun =>
   (task) =>
     withMigrationLock(place, vmid, task, () => {
       checkLock(findGuest(place, vmid))
-      return run(newMigration(place, vmid, target, task, o))
+      return runPhases(newMigration(place, vmid, target, task, options))
     })
 
-async function run(migration: Migration) {
+async function runPhases(migration: Migration) {
   const { place, vmid, running, log } = migration
   if (running && isPve9(place.sim)) {
     log('conntrack state migration not supported or disabled, active connections might get dropped')
   }
+
   await connect(migration, { type: 'qemu', vmid })
   const disks = await prepare(migration)
   try {
@@ -77,31 +78,36 @@ async function prepare(migration: Migration): Promise<LocalDisk[]> {
       edited.lock = 'migrate'
       return edited
     })
+
     const devices = localDevices(guest)
     if (devices.length > 0) throw fail(`can't migrate VM which uses local devices: ${devices.join(', ')}`)
     checkMappedDevices(migration, guest)
+
     disks.push(...findLocalDisks(migration, guest))
-    const copied = disks.filter((disk) => !isMirrored(migration, disk))
-    if (copied.length > 0) log('copying local disk images')
-    await copyOffline(migration, copied)
+    const offlineDisks = disks.filter((disk) => !isMirrored(migration, disk))
+    if (offlineDisks.length > 0) log('copying local disk images')
+    await copyOffline(migration, offlineDisks)
     return disks
   } catch (error) {
     if (!canCleanUp(task)) throw error
-    const why = isInterrupted(task) ? 'interrupted by signal' : (error as Error).message
-    log(`ERROR: ${why}`)
+
+    const reason = isInterrupted(task) ? 'interrupted by signal' : (error as Error).message
+    log(`ERROR: ${reason}`)
     log('aborting phase 1 - cleanup resources')
     deleteCopies(migration, disks)
     unlock(place, vmid)
-    throw aborted(migration, why)
+    throw aborted(migration, reason)
   }
 }
 
 function checkMappedDevices({ place, target, running }: Migration, guest: GuestConfig): void {
   const missing = unmappedDevicesOn(place.node.config, guest, target.name).map(({ key }) => key)
   if (missing.length > 0) throw fail(`can't migrate to '${target.name}': missing mapped devices ${missing.join(', ')}`)
+
   const mapped = mappedDevicesOf(guest).map(({ key }) => key)
-  if (running && mapped.length > 0)
+  if (running && mapped.length > 0) {
     throw fail(`can't migrate running VM which uses mapped devices: ${mapped.join(', ')}`)
+  }
 }
 
 /** Keys of USB and PCI devices that exist on this node only. */
@@ -114,11 +120,10 @@ const isMirrored = ({ running }: Migration, { key, volid }: LocalDisk) =>
 
 /** The drives, those of pending changes included, and the unused volumes. */
 export function volumesOf({ keys, pending }: GuestConfig): (DriveEntry & { pending: boolean })[] {
-  const changed = Object.fromEntries(Object.entries(pending).filter(([, value]) => value !== null)) as ConfigKeys
-  return [
-    ...[...drivesOf(keys), ...unusedOf(keys)].map((entry) => ({ ...entry, pending: false })),
-    ...drivesOf(changed).map((entry) => ({ ...entry, pending: true })),
-  ].sort((a, b) => (a.drive.file < b.drive.file ? -1 : 1))
+  const pendingKeys = Object.fromEntries(Object.entries(pending).filter(([, value]) => value !== null)) as ConfigKeys
+  const currentVolumes = [...drivesOf(keys), ...unusedOf(keys)].map((entry) => ({ ...entry, pending: false }))
+  const pendingVolumes = drivesOf(pendingKeys).map((entry) => ({ ...entry, pending: true }))
+  return [...currentVolumes, ...pendingVolumes].sort((a, b) => (a.drive.file < b.drive.file ? -1 : 1))
 }
 
 /** Disks that only this node has. Logs all problems before it throws. */
@@ -127,6 +132,7 @@ function findLocalDisks(migration: Migration, guest: GuestConfig): LocalDisk[] {
   const disks: LocalDisk[] = []
   const problems: string[] = []
   const replicated = replicatedVolumes(place.node.config, guest, migration.target.name)
+
   for (const { key, drive, pending } of volumesOf(guest)) {
     const volid = drive.file
     if (volid === 'cdrom') problems.push(`can't migrate local cdrom drive`)
@@ -134,38 +140,54 @@ function findLocalDisks(migration: Migration, guest: GuestConfig): LocalDisk[] {
     if (isPath(drive)) problems.push(`can't migrate local disk '${volid}': local file/device`)
     if (!isVolume(drive) || disks.some((disk) => disk.volid === volid)) continue
     if (isShared(findStorage(place.node.config, splitVolid(volid)[0]))) continue
-    if (replicated.includes(volid) && (migration.withLocalDisks || !isMirrored(migration, { key, volid }))) {
+
+    const disk = { key, volid }
+    const canUseReplica = replicated.includes(volid) && (migration.withLocalDisks || !isMirrored(migration, disk))
+    if (canUseReplica) {
       log(`found local, replicated disk '${volid}' (attached)`)
       continue
     }
-    log(`found local disk '${volid}' (${pending ? 'pending change' : isUnusedKey(key) ? 'unused' : 'attached'})`)
-    const disk = { key, volid }
-    const isImage = isCdrom(drive) && !isCloudinit(drive)
-    const problem = isImage ? 'local cdrom image' : isMirrored(migration, disk) && mirrorProblem(migration, guest)
+
+    log(`found local disk '${volid}' (${describeUse({ key, pending })})`)
+    const problem = findDiskProblem(migration, guest, { key, drive })
     if (problem) problems.push(`can't migrate local disk '${volid}': ${problem}`)
     else disks.push(disk)
   }
+
   for (const problem of problems) log(problem)
   if (problems.length > 0) throw fail(`Problem found while scanning volumes - can't migrate VM - check log`)
   return disks
 }
 
-function mirrorProblem({ withLocalDisks }: Migration, { snapshots }: GuestConfig): string | undefined {
-  if (!withLocalDisks) return `can't live migrate attached local disks without with-local-disks option`
-  return snapshots.length > 0 ? 'online storage migration not possible if snapshot exists' : undefined
+function describeUse({ key, pending }: { key: string; pending: boolean }): string {
+  if (pending) return 'pending change'
+  return isUnusedKey(key) ? 'unused' : 'attached'
+}
+
+/** The reason, in Proxmox's words, why a local disk cannot be migrated. */
+function findDiskProblem(migration: Migration, guest: GuestConfig, { key, drive }: DriveEntry): string | undefined {
+  if (isCdrom(drive) && !isCloudinit(drive)) return 'local cdrom image'
+  if (!isMirrored(migration, { key, volid: drive.file })) return undefined
+
+  if (!migration.withLocalDisks) return `can't live migrate attached local disks without with-local-disks option`
+  if (guest.snapshots.length > 0) return 'online storage migration not possible if snapshot exists'
+  return undefined
 }
 
 /** Phase 2: starts the VM on the target, copies disks, then memory. */
 async function migrateLive(migration: Migration, disks: LocalDisk[]) {
   const mirrored = disks.filter((disk) => isMirrored(migration, disk))
   const { place, vmid, target, log, sleep } = migration
+
   log(`starting VM ${vmid} on remote node '${target.name}'`)
   await sleep(2)
   await createMirrors(migration, mirrored)
+
   log('start remote tunnel')
   await sleep(0.8)
   log('ssh tunnel ver 1')
   if (mirrored.length > 0) await mirrorOnline(migration, mirrored)
+
   log(`starting online/live migration on unix:/run/qemu-server/${vmid}.migrate`)
   log('set migration capabilities')
   log('migration downtime limit: 100 ms')
@@ -173,6 +195,7 @@ async function migrateLive(migration: Migration, disks: LocalDisk[]) {
   log(`migration cachesize: ${2 ** Math.ceil(Math.log2(maxmem / 10 / MIB))}.0 MiB`)
   log('set migration parameters')
   log(`start migrate command to unix:/run/qemu-server/${vmid}.migrate`)
+
   await copyMemory(migration)
   if (mirrored.length > 0) endMirrors(migration, mirrored)
 }
@@ -182,16 +205,23 @@ async function copyMemory(migration: Migration) {
   const { mem, maxmem } = guestFigures(place.sim, place.node, findGuest(place, vmid))
   const total = Math.max(mem, 3 * MIB)
   const seconds = Math.max(1, total / BYTES_PER_SECOND)
+
   await waitInSteps(migration, seconds, (done) => {
     if (done === 1) return
     log(`migration active, transferred ${renderBytes(total * done)} of ${renderBytes(maxmem)} VM-state, 112.0 MiB/s`)
   })
+
   // QEMU writes all open changes to the disk before it switches to the target.
-  const process = () => place.node.processes.get(vmid)
-  for (let vm = process(); vm && isBlockedByStorage(place, vm); vm = process()) await migration.sleep(1)
+  while (isVmBlockedByStorage(migration)) await migration.sleep(1)
+
   log(`average migration speed: ${renderBytes(total / seconds)}/s - downtime ${5 + (vmid % 60)} ms`)
   log(`migration completed, transferred ${renderBytes(total)} VM-state`)
   log('migration status: completed')
+}
+
+function isVmBlockedByStorage({ place, vmid }: Migration): boolean {
+  const process = place.node.processes.get(vmid)
+  return process !== undefined && isBlockedByStorage(place, process)
 }
 
 /** Phase 3: moves the configuration file to the target, which then runs the VM. */
@@ -199,6 +229,7 @@ async function moveConfig(migration: Migration, disks: LocalDisk[]) {
   const { place, vmid, target, running } = migration
   await migration.sleep(running ? 0.2 : 1.2)
   const paused = place.node.processes.get(vmid)?.qmpstatus === 'paused'
+
   useCopies(migration, disks)
   editGuest(place, vmid, (guest) => {
     keepReportedFigures(place, guest)
@@ -218,13 +249,16 @@ async function finish(migration: Migration, disks: LocalDisk[]) {
   log(`migration finished successfully (${duration()})`)
 }
 
+/** Undoes a migration that failed after phase 1, and returns the error with which the task ends. */
 function cleanUp(migration: Migration, disks: LocalDisk[], error: Error): Error {
   const { place, vmid, running, log, task, duration } = migration
   if (!canCleanUp(task)) return error
-  const why = isInterrupted(task) ? 'interrupted by signal' : error.message
-  log(running ? `ERROR: online migrate failure - ${why}` : `ERROR: ${why}`)
+
+  const reason = isInterrupted(task) ? 'interrupted by signal' : error.message
+  log(running ? `ERROR: online migrate failure - ${reason}` : `ERROR: ${reason}`)
   log('aborting phase 2 - cleanup resources')
   if (running) log('migrate_cancel')
+
   deleteCopies(migration, disks)
   unlock(place, vmid)
   log(`ERROR: migration finished with problems (${duration()})`)

@@ -26,26 +26,28 @@ export const routes: Routes = {
   'POST /nodes/{node}/qemu/{vmid}/status/resume': resume,
 }
 
-/** Seconds: Proxmox's default for shutdown and reboot. */
-const SHUTDOWN_TIMEOUT = 60
+/** Proxmox's default for shutdown and reboot. */
+const SHUTDOWN_TIMEOUT_SECONDS = 60
 
-interface Options {
+interface WorkerOptions {
   skipLock?: boolean
 }
 
 /** What a `qmstart` task does. The HA daemons use it too. */
 export const startWorker =
-  (place: NodeContext, vmid: number, o: Options = {}): TaskRun =>
+  (place: NodeContext, vmid: number, options: WorkerOptions = {}): TaskRun =>
   (task) =>
     withGuestLock(place, vmid, task, async () => {
       const guest = findGuest(place, vmid)
       if (guest.template) throw fail(`you can't start a vm if it's a template`)
       const isSuspended = guest.lock === 'suspended'
-      if (!o.skipLock && !isSuspended) checkLock(guest)
+      if (!options.skipLock && !isSuspended) checkLock(guest)
       if (place.node.processes.has(vmid)) throw fail(`VM ${vmid} already running`)
+
       // Changes are still pending if the node lost its power.
       if (!isSuspended) applyPending(place, guest)
       checkStartable(place, guest, task)
+
       await task.sleep(isSuspended ? 3 : 1.8)
       if (isSuspended) resumeFromDisk(place, vmid, task)
       launch(place, findGuest(place, vmid))
@@ -54,6 +56,7 @@ export const startWorker =
 function start(ctx: Context): Json {
   checkRootOnly(ctx, 'skiplock', 'stateuri', 'migratedfrom', 'migration_type', 'migration_network', 'targetstorage')
   checkQuorum(ctx)
+
   const sid = haSid(ctx)
   if (sid !== undefined) return haStart(ctx, sid)
   return ctx.task('qmstart', ctx.vmid, startWorker(ctx, ctx.vmid, { skipLock: ctx.flag('skiplock') }))
@@ -70,12 +73,13 @@ export function startInTask({ sim, auth }: Context, { node }: TaskHandle, vmid: 
 
 /** What a `qmstop` task does. It succeeds if the VM is already stopped. */
 export const stopWorker =
-  (place: NodeContext, vmid: number, o: Options = {}): TaskRun =>
+  (place: NodeContext, vmid: number, options: WorkerOptions = {}): TaskRun =>
   (task) =>
     withGuestLock(place, vmid, task, async () => {
       const guest = requireGuest(place, vmid)
       if (!place.node.processes.has(vmid)) return
-      if (!o.skipLock) checkLock(guest)
+      if (!options.skipLock) checkLock(guest)
+
       await task.sleep(0.8)
       kill(place, vmid)
     })
@@ -86,6 +90,7 @@ function stop(ctx: Context): Json {
   const sid = haSid(ctx)
   if (overrules && sid !== undefined) throw fail('cannot overrule shutdown tasks of HA-managed guests')
   if (sid !== undefined) return haStop(ctx, sid, 0)
+
   const overruled = overrules ? abortShutdowns(ctx) : []
   const run = stopWorker(ctx, ctx.vmid, { skipLock: ctx.flag('skiplock') })
   return ctx.task('qmstop', ctx.vmid, (task) => {
@@ -107,17 +112,18 @@ export const shutdownWorker =
   (
     place: NodeContext,
     vmid: number,
-    o: Options & { timeoutSeconds?: number | undefined; force?: boolean } = {},
+    options: WorkerOptions & { timeoutSeconds?: number | undefined; force?: boolean } = {},
   ): TaskRun =>
   (task) =>
     withGuestLock(place, vmid, task, async () => {
       const guest = requireGuest(place, vmid)
       if (!place.node.processes.has(vmid)) return
-      if (!o.skipLock) checkLock(guest)
+      if (!options.skipLock) checkLock(guest)
+
       try {
-        await powerDown(place, vmid, task, o.timeoutSeconds ?? SHUTDOWN_TIMEOUT)
+        await powerDown(place, vmid, task, options.timeoutSeconds ?? SHUTDOWN_TIMEOUT_SECONDS)
       } catch (error) {
-        if (!o.force || task.signal.aborted) throw error
+        if (!options.force || task.signal.aborted) throw error
         task.log('VM still running - terminating now with SIGTERM')
         await task.sleep(0.5)
         kill(place, vmid)
@@ -127,12 +133,15 @@ export const shutdownWorker =
 function shutdown(ctx: Context): Json {
   const { vmid } = ctx
   checkRootOnly(ctx, 'skiplock', 'keepActive')
+
   const isPaused = ctx.node.processes.get(vmid)?.qmpstatus === 'paused'
   const force = ctx.flag('forceStop')
   if (isPaused && !force) throw fail('VM is paused - cannot shutdown')
+
   const timeoutSeconds = ctx.optNum('timeout')
   const sid = haSid(ctx)
-  if (sid !== undefined) return haStop(ctx, sid, timeoutSeconds ?? SHUTDOWN_TIMEOUT)
+  if (sid !== undefined) return haStop(ctx, sid, timeoutSeconds ?? SHUTDOWN_TIMEOUT_SECONDS)
+
   const skipLock = ctx.flag('skiplock')
   const run = isPaused
     ? stopWorker(ctx, vmid, { skipLock })
@@ -144,10 +153,11 @@ function shutdown(ctx: Context): Json {
 function reboot(ctx: Context): Json {
   const { vmid } = ctx
   if (requireRunning(ctx, vmid).qmpstatus === 'paused') throw fail('VM is paused - cannot shutdown')
+
   return ctx.task('qmreboot', vmid, (task) =>
     withGuestLock(ctx, vmid, task, async () => {
       checkLock(findGuest(ctx, vmid))
-      await powerDown(ctx, vmid, task, ctx.optNum('timeout') ?? SHUTDOWN_TIMEOUT)
+      await powerDown(ctx, vmid, task, ctx.optNum('timeout') ?? SHUTDOWN_TIMEOUT_SECONDS)
       ctx.sim.clock.after(1.5, () => {
         const guest = lookUp(ctx, vmid)
         if (isRunning(ctx.node) && guest && !ctx.node.processes.has(vmid)) launch(ctx, guest)
@@ -175,12 +185,14 @@ function reset(ctx: Context): Json {
 function suspend(ctx: Context): Json {
   checkRootOnly(ctx, 'skiplock')
   requireRunning(ctx, ctx.vmid)
+
   if (!ctx.flag('todisk')) {
     return withRunningVm(ctx, 'qmpause', async (task) => {
       await task.sleep(0.1)
       requireRunning(ctx, ctx.vmid).qmpstatus = 'paused'
     })
   }
+
   if (haSid(ctx) !== undefined) throw fail(`Cannot suspend HA managed VM to disk`)
   return withRunningVm(ctx, 'qmsuspend', (task) => suspendToDisk(ctx, ctx.vmid, task))
 }
@@ -190,6 +202,7 @@ function resume(ctx: Context): Json {
   if (requireGuest(ctx, ctx.vmid).lock === 'suspended') {
     return ctx.task('qmresume', ctx.vmid, startWorker(ctx, ctx.vmid))
   }
+
   requireRunning(ctx, ctx.vmid)
   return withRunningVm(ctx, 'qmresume', async (task) => {
     await task.sleep(0.1)

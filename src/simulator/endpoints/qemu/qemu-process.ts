@@ -18,14 +18,14 @@ import { hasTag, lookUp } from '../guests/guest-configs.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { activate, findVolume, requireVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
 
-/** Undefined: it does not react to ACPI requests. */
+/** How long the VM takes to shut down after an ACPI request, if it reacts at all. */
 function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
   if (Number(keys.acpi ?? 1) === 0 || hasTag(keys, 'no-acpi')) return undefined
   return 5 + ((vmid * 7) % 11)
 }
 
 /** Creates the process. */
-export function launch(place: NodeContext, guest: GuestConfig, o: { paused?: boolean } = {}) {
+export function launch(place: NodeContext, guest: GuestConfig, options: { paused?: boolean } = {}) {
   const { sim, node } = place
   keepReportedFigures(place, guest)
   node.processes.set(guest.vmid, {
@@ -33,7 +33,7 @@ export function launch(place: NodeContext, guest: GuestConfig, o: { paused?: boo
     type: guest.type,
     pid: takePid(node),
     startedAt: sim.clock.now(),
-    qmpstatus: o.paused ? 'paused' : 'running',
+    qmpstatus: options.paused ? 'paused' : 'running',
     keys: { ...guest.keys },
     shutdownSeconds: shutdownSeconds(guest.vmid, guest.keys),
   })
@@ -52,41 +52,39 @@ export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pic
   const { keys } = guest
   const { hardware } = place.node
   if (coresOf(keys) > hardware.cpus) throw fail(`MAX ${hardware.cpus} vcpus allowed per VM on this node`)
+
   for (const { drive } of drivesOf(keys)) {
     if (isCloudinit(drive)) provideCloudinit(place, guest.vmid, drive.file)
     if (isVolume(drive)) requireVolume(place, drive.file)
   }
+
   const [unmapped] = unmappedDevicesOn(place.node.config, guest, place.node.name)
   if (unmapped) throw fail(`${unmapped.type.toUpperCase()} device mapping not found for '${unmapped.id}'`)
+
   if (drivesOf(keys).some(({ drive }) => isCloudinit(drive))) task.log('generating cloud-init ISO')
-  const efi = keys.bios === 'ovmf'
-  if (efi && keys.efidisk0 === undefined) task.warn('no efidisk configured! Using temporary efivars disk.')
-  const physical = drivesOf(keys).find(({ drive }) => drive.file === 'cdrom')
-  if (physical) {
+  const lacksEfiDisk = keys.bios === 'ovmf' && keys.efidisk0 === undefined
+  if (lacksEfiDisk) task.warn('no efidisk configured! Using temporary efivars disk.')
+
+  const physicalCdrom = drivesOf(keys).find(({ drive }) => drive.file === 'cdrom')
+  if (physicalCdrom) {
     task.warn('no physical CD-ROM available, ignoring')
-    exit(
-      task,
-      `-blockdev {"driver":"host_cdrom","filename":"","node-name":"drive-${physical.key}"}: The 'host_cdrom' block driver requires a file name`,
-    )
+    const option = `-blockdev {"driver":"host_cdrom","filename":"","node-name":"drive-${physicalCdrom.key}"}`
+    failInQemu(task, `${option}: The 'host_cdrom' block driver requires a file name`)
   }
-  if (memoryOf(keys) > hardware.memory) exit(task, `cannot set up guest memory 'pc.ram': Cannot allocate memory`)
+
+  if (memoryOf(keys) > hardware.memory) failInQemu(task, `cannot set up guest memory 'pc.ram': Cannot allocate memory`)
   checkNets(place, guest, task)
 }
 
 /** A start creates the cloud-init volume on a node that does not have it. */
 function provideCloudinit(place: NodeContext, vmid: number, volid: string): void {
   if (findVolume(place, volid)) return
+
   const [storage, name] = splitVolid(volid)
   const format = name.endsWith('.qcow2') ? 'qcow2' : 'raw'
   const ctime = Math.floor(place.sim.clock.now())
-  activate(place, storageHere(place, storage)).volumes.push({
-    name,
-    vmid,
-    content: 'images',
-    format,
-    size: 4 * MIB,
-    ctime,
-  })
+  const backing = activate(place, storageHere(place, storage))
+  backing.volumes.push({ name, vmid, content: 'images', format, size: 4 * MIB, ctime })
 }
 
 function checkNets(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>) {
@@ -94,8 +92,9 @@ function checkNets(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle
   for (const [key, value] of Object.entries(guest.keys)) {
     const bridge = isNetKey(key) ? parseNet(String(value)).options.bridge : undefined
     if (bridge === undefined || bridges.includes(bridge)) continue
+
     task.log(`bridge '${bridge}' does not exist`)
-    exit(
+    failInQemu(
       task,
       `-netdev type=tap,id=${key},ifname=tap${guest.vmid}i${key.slice(3)},script=/usr/libexec/qemu-server/pve-bridge: ` +
         'network script /usr/libexec/qemu-server/pve-bridge failed with status 512',
@@ -103,7 +102,7 @@ function checkNets(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle
   }
 }
 
-function exit(task: Pick<TaskHandle, 'log'>, error: string): never {
+function failInQemu(task: Pick<TaskHandle, 'log'>, error: string): never {
   task.log(`kvm: ${error}`)
   throw fail('start failed: QEMU exited with code 1')
 }
@@ -112,13 +111,17 @@ function exit(task: Pick<TaskHandle, 'log'>, error: string): never {
 export async function powerDown(place: NodeContext, vmid: number, worker: Worker, timeoutSeconds: number) {
   const process = place.node.processes.get(vmid)
   if (!process) return
+
   const reacts = process.qmpstatus === 'running' && !isBlockedByStorage(place, process)
-  const needed = reacts ? process.shutdownSeconds : undefined
-  const until = place.sim.clock.now() + Math.min(needed ?? timeoutSeconds, timeoutSeconds)
-  while (place.sim.clock.now() < until && place.node.processes.get(vmid) === process) {
-    await worker.sleep(Math.min(1, until - place.sim.clock.now()))
+  const neededSeconds = reacts ? process.shutdownSeconds : undefined
+  const deadline = place.sim.clock.now() + Math.min(neededSeconds ?? timeoutSeconds, timeoutSeconds)
+  while (place.sim.clock.now() < deadline && place.node.processes.get(vmid) === process) {
+    await worker.sleep(Math.min(1, deadline - place.sim.clock.now()))
   }
+
   if (place.node.processes.get(vmid) !== process) return
-  if (needed === undefined || needed > timeoutSeconds) throw fail('VM quit/powerdown failed - got timeout')
+  if (neededSeconds === undefined || neededSeconds > timeoutSeconds) {
+    throw fail('VM quit/powerdown failed - got timeout')
+  }
   kill(place, vmid)
 }

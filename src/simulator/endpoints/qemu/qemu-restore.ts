@@ -21,31 +21,38 @@ export function restore(ctx: Context): Json {
   const { vmid } = ctx
   const archive = ctx.str('archive')
   ctx.checkAny(`/storage/${splitVolid(archive)[0]}`, 'Datastore.Audit', 'Datastore.AllocateSpace')
-  const target = ctx.optStr('storage')
-  if (target !== undefined) ctx.check(`/storage/${target}`, 'Datastore.AllocateSpace')
+  const targetStorage = ctx.optStr('storage')
+  if (targetStorage !== undefined) ctx.check(`/storage/${targetStorage}`, 'Datastore.AllocateSpace')
   checkQuorum(ctx)
+
   const backup = requireVolume(ctx, archive)
   const { content, archived } = backup.volume
   if (content !== 'backup' || archived === undefined) throw badParams({ archive: 'not a VM backup archive' })
-  const overwritten = reserve(ctx)
-  const start = ctx.flag('start')
+
+  const overwritten = reserveVmid(ctx)
+  const shouldStart = ctx.flag('start')
   return ctx.task('qmrestore', vmid, async (task) => {
     await withGuestLock(ctx, vmid, task, () => extract(ctx, task, backup, archived, overwritten))
-    if (start) startInTask(ctx, task, vmid)
+    if (shouldStart) startInTask(ctx, task, vmid)
   })
 }
 
-/** Returns the configuration that is overwritten, which needs `force` and a stopped VM. */
-function reserve(ctx: Context): ConfigKeys | undefined {
+/** Locks the VMID for the restore. Returns the configuration to overwrite, if any: that needs `force` and a stopped VM. */
+function reserveVmid(ctx: Context): ConfigKeys | undefined {
   const { vmid } = ctx
-  const other = ctx.config.guests.get(vmid)
-  if (!other) return void addGuest(ctx, vmid, {}, 'create')
-  const refuse = (why: string) => fail(`unable to restore VM ${vmid} - ${why}`)
-  if (!ctx.flag('force') || !lookUp(ctx, vmid)) throw refuse(`VM ${vmid} already exists on node '${other.node}'`)
-  checkLock(other)
+  const existing = ctx.config.guests.get(vmid)
+  if (!existing) {
+    addGuest(ctx, vmid, {}, 'create')
+    return undefined
+  }
+
+  const refuse = (reason: string) => fail(`unable to restore VM ${vmid} - ${reason}`)
+  if (!ctx.flag('force') || !lookUp(ctx, vmid)) throw refuse(`VM ${vmid} already exists on node '${existing.node}'`)
+  checkLock(existing)
   if (ctx.node.processes.has(vmid)) throw refuse('vm is running')
-  other.lock = 'create'
-  return other.keys
+
+  existing.lock = 'create'
+  return existing.keys
 }
 
 async function extract(
@@ -56,39 +63,49 @@ async function extract(
   overwritten: ConfigKeys | undefined,
 ) {
   const { vmid } = ctx
-  const made: string[] = []
+  const createdVolids: string[] = []
   const path = volumePath(entry, volume.name)
+
   try {
     if (volume.name.includes('vzdump-lxc-')) {
       throw fail(`ERROR: file '${path}' does not look like a QemuServer vzdump backup`)
     }
     const devices = Object.entries(archived).filter(([key]) => /^(?:usb|hostpci)\d+$/.test(key))
     checkKeys(ctx, vmid, Object.fromEntries(devices))
-    task.log(commandLine(entry, volume.name))
+
+    task.log(describeRestoreCommand(entry, volume.name))
     const disks = disksOf(archived).filter(({ drive }) => !isCloudinit(drive))
     for (const [i, { key, drive }] of disks.entries()) {
       task.log(`DEV: dev_id=${i + 1} size: ${sizeOfDrive(drive)} devname: drive-${key}`)
     }
+
     const keys: ConfigKeys = { ...archived }
-    for (const disk of disks) keys[disk.key] = await createDisk(ctx, task, disk, made)
+    for (const disk of disks) keys[disk.key] = await createDisk(ctx, task, disk, createdVolids)
     if (volume.isCorrupt) {
       task.log('vma: restore failed - wrong vma extent header chechsum')
       throw fail(`command 'set -o pipefail && zstd -q -d -c ${path} | vma extract -v -' failed: exit code 133`)
     }
-    await readArchive(
-      task,
-      disks.reduce((sum, { drive }) => sum + sizeOfDrive(drive), 0),
-      volume.size,
-    )
+    const totalBytes = disks.reduce((sum, { drive }) => sum + sizeOfDrive(drive), 0)
+    await readArchive(task, totalBytes, volume.size)
+
     task.log('rescan volumes...')
-    const old = disksOf(overwritten ?? {}).flatMap(({ drive }) => ownVolume(ctx, vmid, drive.file) ?? [])
-    discardVolumes(ctx, old, task.log)
+    const replacedVolids = disksOf(overwritten ?? {}).flatMap(({ drive }) => ownVolume(ctx, vmid, drive.file) ?? [])
+    discardVolumes(ctx, replacedVolids, task.log)
+
     // A backup does not contain the cloud-init drive: it is generated again.
     for (const { key, drive } of disksOf(archived).filter((disk) => isCloudinit(disk.drive))) {
-      keys[key] = await makeCloudinit(ctx, vmid, ctx.optStr('storage') ?? splitVolid(drive.file)[0], task, made)
+      keys[key] = await makeCloudinit(
+        ctx,
+        vmid,
+        ctx.optStr('storage') ?? splitVolid(drive.file)[0],
+        task,
+        createdVolids,
+      )
     }
+
     editGuest(ctx, vmid, (guest) => {
-      guest.keys = { ...(ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys), ...configKeysIn(ctx) }
+      const restoredKeys = ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys
+      guest.keys = { ...restoredKeys, ...configKeysIn(ctx) }
       guest.pending = {}
       guest.snapshots = []
       delete guest.lock
@@ -99,15 +116,15 @@ async function extract(
         'error before or during data restore, some or all disks were not completely restored. ' +
           `VM ${vmid} state is NOT cleaned up.`,
       )
-      discardVolumes(ctx, made, task.log)
+      discardVolumes(ctx, createdVolids, task.log)
       unlock(ctx, vmid)
     }
     throw error
   }
 }
 
-/** The line of the log that names the backup. That for a backup server is not recorded. */
-function commandLine(entry: FoundVolume['entry'], name: string): string {
+/** The line of the log that names the backup. No recording has the line for a backup server. */
+function describeRestoreCommand(entry: FoundVolume['entry'], name: string): string {
   if (entry.type === 'pbs') {
     const repository = `${entry.options.server}:${entry.options.datastore}`
     return `restore proxmox backup image: /usr/bin/pbs-restore --repository ${repository} ${name.replace('backup/', '')}`
@@ -115,33 +132,29 @@ function commandLine(entry: FoundVolume['entry'], name: string): string {
   return `restore vma archive: zstd -q -d -c ${volumePath(entry, name)} | vma extract -v -r /var/tmp/vzdumptmp.fifo - /var/tmp/vzdumptmp`
 }
 
-async function createDisk(ctx: Context, task: TaskHandle, { key, drive }: DriveEntry, made: string[]) {
+async function createDisk(ctx: Context, task: TaskHandle, { key, drive }: DriveEntry, createdVolids: string[]) {
   const entry = storageHere(ctx, ctx.optStr('storage') ?? splitVolid(drive.file)[0])
   const format = supportedFormat(entry, /\.(qcow2|vmdk)$/.exec(drive.file)?.[1] ?? 'raw')
-  const { volid, volume } = await createVolume(
-    ctx,
-    task,
-    { entry, vmid: ctx.vmid, size: sizeOfDrive(drive), format },
-    made,
-  )
+  const newVolume = { entry, vmid: ctx.vmid, size: sizeOfDrive(drive), format }
+  const { volid, volume } = await createVolume(ctx, task, newVolume, createdVolids)
+
   task.log(`new volume ID is '${volid}'`)
   task.log(`map 'drive-${key}' to '${volumePath(entry, volume.name)}' (write zeros = 0)`)
   return driveValue(volid, volume.size, drive)
 }
 
-async function readArchive(task: TaskHandle, total: number, size: number) {
-  await waitInSteps(
-    task,
-    Math.max(1, copySeconds(total)),
-    (done, elapsed) => {
-      const read = Math.floor(total * done)
-      task.log(`progress ${Math.round(done * 100)}% (read ${read} bytes, duration ${Math.floor(elapsed)} sec)`)
-    },
-    0.01,
-  )
-  const sparse = Math.max(0, total - size)
-  const percent = total === 0 ? 0 : Math.round((sparse / total) * 1000) / 10
-  task.log(`total bytes read ${total}, sparse bytes ${sparse} (${percent}%)`)
+async function readArchive(task: TaskHandle, totalBytes: number, archiveBytes: number) {
+  const logProgress = (share: number, elapsedSeconds: number) => {
+    const readBytes = Math.floor(totalBytes * share)
+    task.log(
+      `progress ${Math.round(share * 100)}% (read ${readBytes} bytes, duration ${Math.floor(elapsedSeconds)} sec)`,
+    )
+  }
+  await waitInSteps(task, Math.max(1, copySeconds(totalBytes)), logProgress, 0.01)
+
+  const sparseBytes = Math.max(0, totalBytes - archiveBytes)
+  const sparsePercent = totalBytes === 0 ? 0 : Math.round((sparseBytes / totalBytes) * 1000) / 10
+  task.log(`total bytes read ${totalBytes}, sparse bytes ${sparseBytes} (${sparsePercent}%)`)
 }
 
 /** The parameter `unique`: new MAC addresses and ids. */

@@ -17,7 +17,7 @@ import { newCloudinit, newDisk } from '../guests/guest-values.ts'
 import { findStorage, splitVolid } from '../storage/storage-access.ts'
 import { parseVolumeName } from '../storage/storage-types.ts'
 
-const KEYS: Record<string, string> = {
+const KEYS_BY_PRIVILEGE: Record<string, string> = {
   'VM.Config.CPU': 'cores cpu cpulimit cpuunits numa smp sockets vcpus affinity',
   'VM.Config.Memory': 'memory balloon shares hugepages keephugepages allow-ksm',
   'VM.Config.HWType':
@@ -28,8 +28,8 @@ const KEYS: Record<string, string> = {
   'VM.Config.Cloudinit': 'cicustom cipassword citype ciupgrade ciuser nameserver searchdomain sshkeys',
 }
 
-const PRIVILEGES = new Map(
-  Object.entries(KEYS).flatMap(([priv, keys]) => keys.split(' ').map((key) => [key, priv] as const)),
+const PRIVILEGE_BY_KEY = new Map(
+  Object.entries(KEYS_BY_PRIVILEGE).flatMap(([priv, keys]) => keys.split(' ').map((key) => [key, priv] as const)),
 )
 
 /** Throws if the caller is not root@pam and uses one of these parameters. */
@@ -38,38 +38,37 @@ export function checkRootOnly(ctx: Context, ...names: string[]) {
   if (name !== undefined && !ctx.isRoot) throw badParams({ [name]: 'Only root may use this option.' })
 }
 
-/** Throws for the first key that the caller may not change. `pool`: where a new VM will be. */
+/** Throws for the first key that the caller may not change. `pool` is the pool that a new VM will be in. */
 export function checkKeys(ctx: Context, vmid: number, keys: ConfigKeys, pool?: string) {
   if (ctx.isRoot) return
   for (const [key, value] of Object.entries(keys)) {
     const privs = privilegesFor(key, String(value))
-    if (!privs) throw fail(rootOnlyText(key))
-    if (pool === undefined || !privs.some((priv) => ctx.can(`/pool/${pool}`, priv))) {
-      ctx.checkAny(`/vms/${vmid}`, ...privs)
-    }
+    if (privs === 'root-only') throw fail(rootOnlyText(key))
+
+    const isAllowedByPool = pool !== undefined && privs.some((priv) => ctx.can(`/pool/${pool}`, priv))
+    if (!isAllowedByPool) ctx.checkAny(`/vms/${vmid}`, ...privs)
   }
 }
 
-/** One of these is enough. Undefined: only root@pam may change the key. */
-function privilegesFor(key: string, value: string): string[] | undefined {
+/** The privileges of which one is enough to change the key. */
+function privilegesFor(key: string, value: string): string[] | 'root-only' {
   if (isDriveKey(key)) return [isCdrom(parseDrive(value)) ? 'VM.Config.CDROM' : 'VM.Config.Disk']
   if (isUnusedKey(key)) return ['VM.Config.Disk']
   if (/^numa\d+$/.test(key)) return ['VM.Config.HWType']
   if (isNetKey(key) || /^ipconfig\d+$/.test(key)) return ['VM.Config.Network']
   if (/^serial\d+$/.test(key) && (value === 'socket' || value === '')) return ['VM.Config.HWType']
   if (/^(usb|hostpci)\d+$/.test(key) && /(^|,)(mapping=|host=spice|spice)/.test(value)) return ['VM.Config.HWType']
-  const priv = PRIVILEGES.get(key)
+
+  const priv = PRIVILEGE_BY_KEY.get(key)
   if (priv === 'VM.Config.Cloudinit') return [priv, 'VM.Config.Network']
-  return priv === undefined ? undefined : [priv]
+  return priv === undefined ? 'root-only' : [priv]
 }
 
 function rootOnlyText(key: string): string {
-  const devices = /^(serial|usb)\d+$/.test(key)
-    ? ' for real devices'
-    : /^hostpci/.test(key)
-      ? ' for non-mapped devices'
-      : ''
-  return `only root can set '${key}' config${devices}`
+  const text = `only root can set '${key}' config`
+  if (/^(serial|usb)\d+$/.test(key)) return `${text} for real devices`
+  if (key.startsWith('hostpci')) return `${text} for non-mapped devices`
+  return text
 }
 
 /** Checks the storages and volumes that drives name, and whether the caller may use them. */
@@ -78,6 +77,7 @@ export function checkDrives(ctx: Context, vmid: number, keys: ConfigKeys) {
     const drive = parseDrive(String(value))
     if (!isDriveKey(key) || isEmptyCdrom(drive)) continue
     if (newCloudinit(drive) !== undefined) checkOnlyCloudinit(ctx, vmid, key)
+
     const storage = newDisk(drive)?.storage ?? newCloudinit(drive)
     if (storage !== undefined) {
       checkNewDisk(ctx, storage)
@@ -85,14 +85,19 @@ export function checkDrives(ctx: Context, vmid: number, keys: ConfigKeys) {
       if (source === undefined) continue
       checkVolume(ctx, vmid, source)
       checkImport(ctx, key, source, newDisk(drive)?.gib)
-    } else if (!drive.file.startsWith('/')) checkVolume(ctx, vmid, drive.file)
-    else if (!ctx.isRoot) throw fail(`Only root can pass arbitrary filesystem paths.`)
+    } else if (!drive.file.startsWith('/')) {
+      checkVolume(ctx, vmid, drive.file)
+    } else if (!ctx.isRoot) {
+      throw fail(`Only root can pass arbitrary filesystem paths.`)
+    }
   }
 }
 
 function checkImport({ config }: Context, key: string, source: string, sizeGiB: number | undefined): void {
-  if (sizeGiB !== 0)
+  if (sizeGiB !== 0) {
     throw badParams({ [key]: `'import-from' requires special syntax - use <storage ID>:0,import-from=<source>` })
+  }
+
   const [storage, name] = splitVolid(source)
   const { content } = parseVolumeName(findStorage(config, storage), name)
   if (content === 'images' || content === 'import') return

@@ -1,7 +1,7 @@
 /** Saves a VM's memory to a volume: for hibernation, which keeps the lock `suspended`, and for snapshots. */
 import { fail } from '../../fault.ts'
 import { disksOf, isNetKey } from '../../model/drives.ts'
-import type { GuestConfig } from '../../model/guests.ts'
+import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import type { NodeContext } from '../../model.ts'
 import { MIB, renderBytes } from '../../sizes.ts'
 import { localGuestFigures, memoryOf } from '../../stats.ts'
@@ -13,32 +13,29 @@ import { copySeconds } from '../storage/storage-copy.ts'
 import { createVolume, discardVolumes, freeVolume, imageName } from '../storage/storage-volumes.ts'
 import { kill } from './qemu-process.ts'
 
-/** Returns the id of the new volume. `stem`: its name without an ending. */
+/** Returns the id of the new volume. `stem` is its name without an extension. */
 export async function saveMemory(place: NodeContext, guest: GuestConfig, stem: string, task: TaskHandle) {
   const storage = stateStorage(guest)
   const entry = storageHere(place, storage)
-  const used = localGuestFigures(place.sim, place.node, guest).mem
+  const usedBytes = localGuestFigures(place.sim, place.node, guest).mem
   const size = 2 * memoryOf(guest.keys) + 500 * MIB
   const name = imageName(entry, guest.vmid, stem, 'raw')
   const isSnapshot = !stem.includes('-state-suspend-')
-  const made: string[] = []
-  const { volume, volid } = await createVolume(
-    place,
-    task,
-    { entry, vmid: guest.vmid, size, format: 'raw', name },
-    made,
-  )
+
+  const { volume, volid } = await createVolume(place, task, { entry, vmid: guest.vmid, size, format: 'raw', name })
   if (isSnapshot) task.log(`saving VM state and RAM using storage '${storage}'`)
-  const seconds = Math.max(1, copySeconds(used))
+
+  const seconds = Math.max(1, copySeconds(usedBytes))
   try {
     await task.sleep(seconds)
   } catch (error) {
-    discardVolumes(place, made, task.log)
+    discardVolumes(place, [volid], task.log)
     throw error
   }
-  if (volume.used !== undefined) volume.used = used
-  const done = `completed saving the VM state in ${Math.round(seconds)}s, saved ${renderBytes(used, 2)}`
-  task.log(isSnapshot ? done : 'State saved, quitting')
+
+  if (volume.used !== undefined) volume.used = usedBytes
+  const summary = `completed saving the VM state in ${Math.round(seconds)}s, saved ${renderBytes(usedBytes, 2)}`
+  task.log(isSnapshot ? summary : 'State saved, quitting')
   return volid
 }
 
@@ -54,6 +51,7 @@ export async function suspendToDisk(place: NodeContext, vmid: number, task: Task
   editGuest(place, vmid, (guest) => {
     guest.lock = 'suspending'
   })
+
   try {
     const date = new Date(place.sim.clock.now() * 1000).toISOString().slice(0, 10)
     const volid = await saveMemory(place, findGuest(place, vmid), `vm-${vmid}-state-suspend-${date}`, task)
@@ -68,31 +66,39 @@ export async function suspendToDisk(place: NodeContext, vmid: number, task: Task
   }
 }
 
-const netsOf = ({ keys }: GuestConfig) => Object.keys(keys).filter(isNetKey)
+const listNetKeys = ({ keys }: GuestConfig) => Object.keys(keys).filter(isNetKey)
 
 /** What QEMU needs to load the memory again. */
 export const runningKeys = ({ sim }: NodeContext, guest: GuestConfig) => ({
   runningmachine: `pc-i440fx-${QEMU_VERSIONS[sim.pve.version].replace(/\.\d+$/, '')}+pve0`,
   runningcpu: String(guest.keys.cpu ?? 'kvm64'),
-  'running-nets-host-mtu': netsOf(guest)
+  'running-nets-host-mtu': listNetKeys(guest)
     .map((key) => `${key}=0`)
     .join(','),
 })
 
 export function resumeLog(guest: GuestConfig, task: TaskHandle) {
-  for (const key of netsOf(guest)) task.log(`netdev ${key}: not adding 'host_mtu' parameter for migration compat`)
+  for (const key of listNetKeys(guest)) task.log(`netdev ${key}: not adding 'host_mtu' parameter for migration compat`)
 }
+
+/** The keys that describe saved memory, in the configuration of a suspended VM or in a snapshot. */
+const SAVED_STATE_KEYS = ['vmstate', 'runningmachine', 'runningcpu', 'running-nets-host-mtu']
+
+export const withoutSavedState = (keys: ConfigKeys): ConfigKeys =>
+  Object.fromEntries(Object.entries(keys).filter(([key]) => !SAVED_STATE_KEYS.includes(key)))
 
 /** The first part of the start of a suspended VM. */
 export function resumeFromDisk(place: NodeContext, vmid: number, task: TaskHandle) {
   editGuest(place, vmid, (guest) => {
     task.log('Resuming suspended VM')
     resumeLog(guest, task)
-    const { vmstate, runningmachine: _, runningcpu: __, 'running-nets-host-mtu': ___, ...keys } = guest.keys
+
+    const { vmstate } = guest.keys
     task.log(`activating and using '${vmstate}' as vmstate`)
-    const found = findVolume(place, String(vmstate))
-    if (found) freeVolume(found, task.log)
-    guest.keys = keys
+    const stateVolume = findVolume(place, String(vmstate))
+    if (stateVolume) freeVolume(stateVolume, task.log)
+
+    guest.keys = withoutSavedState(guest.keys)
     delete guest.lock
     task.log('Resumed VM, removing state')
   })

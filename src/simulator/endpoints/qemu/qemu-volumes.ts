@@ -61,24 +61,27 @@ async function makeDisk(
   worker: Worker,
   volids: string[],
 ): Promise<string> {
-  const wanted = newDisk({ file, options })!
-  const entry = storageHere(place, wanted.storage)
-  const { format: givenFormat, 'import-from': source, size: _, ...kept } = options
+  const requested = newDisk({ file, options })!
+  const entry = storageHere(place, requested.storage)
+  const { format: requestedFormat, 'import-from': source, size: _, ...keptOptions } = options
   const imported = source === undefined ? undefined : requireSource(place, source)
+
   // An imported image keeps its format where the storage supports it.
-  const format = givenFormat ?? imageFormats(entry).find((one) => one === imported?.format)
-  const isState = /^(efidisk|tpmstate)/.test(key)
-  const size = isState ? STATE_DISK_SIZE : (imported?.size ?? Math.ceil(wanted.gib * MIB) * KIB)
+  const format = requestedFormat ?? imageFormats(entry).find((supported) => supported === imported?.format)
+  const isStateDisk = /^(efidisk|tpmstate)/.test(key)
+  const size = isStateDisk ? STATE_DISK_SIZE : (imported?.size ?? Math.ceil(requested.gib * MIB) * KIB)
   const { volume, volid, backing } = await createVolume(place, worker, { entry, vmid, size, format }, volids)
+
   if (key === 'efidisk0' && backing.failsEfiDisks) {
     // Proxmox learns the name of an EFI disk only once it is filled, so it does not remove this one (`create_efidisk` in OVMF.pm).
     volids.splice(volids.indexOf(volid), 1)
     const command = 'virt-fw-vars --input /usr/share/pve-edk2-firmware/OVMF_VARS_4M.ms.fd --print --verbose'
     throw fail(`command '${command}' failed: exit code 1`)
   }
+
   await worker.sleep(imported ? copySeconds(size) : 0.5)
   if (imported) volume.used = imported.size
-  return driveValue(volid, volume.size, { options: kept })
+  return driveValue(volid, volume.size, { options: keptOptions })
 }
 
 function requireSource(place: NodeContext, volid: string): Volume {
