@@ -26,11 +26,11 @@ import type { Watchdog } from './watchdog.ts'
 export interface ClusterLocks {
   /** The locks of the node's cluster. */
   of(node: SimNode): Locks
-  /** When the node joined its cluster; undefined if it was always in it. */
+  /** When the node joined its cluster, unless it has been a member from the start. */
   watchedSince(node: SimNode): number | undefined
 }
 
-interface Parts {
+interface NodeParts {
   sim: SimCluster
   node: SimNode
   locks: ClusterLocks
@@ -41,53 +41,55 @@ interface Parts {
 const MANAGER_LOCK = 'ha_manager_lock'
 const agentLock = (node: string) => `ha_agent_${node}_lock`
 
-const vmidOf = (sid: string) => Number(sid.split(':')[1])
+const parseVmid = (sid: string) => Number(sid.split(':')[1])
 
-export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Parts): HaEnvironment {
-  let uids = 0
+export function createNodeEnvironment({ sim, node, locks, watchdog, power }: NodeParts): HaEnvironment {
+  let uidCount = 0
   const now = () => Math.floor(sim.clock.now())
   const quorate = () => power.isOn && isRunning(node) && isQuorate(sim, node)
-  const take = (name: string) =>
+  const takeLock = (name: string) =>
     quorate() && locks.of(node).take(name, node.name, sim.clock.now(), locks.watchedSince(node))
-  const release = (name: string) => quorate() && locks.of(node).release(name, node.name)
-  const find = (sid: string) => viewOf(node).guests.get(vmidOf(sid))
+  const releaseLock = (name: string) => quorate() && locks.of(node).release(name, node.name)
+  const findGuest = (sid: string) => viewOf(node).guests.get(parseVmid(sid))
 
   return {
     node: node.name,
     now,
     config: () => viewOf(node).ha,
-    settings: () => settingsOf(viewOf(node)),
+    settings: () => readSettings(viewOf(node)),
     quorate,
     members: () => new Map(clusterNodes(sim, node).map((other) => [other.name, seesOnline(node, other)])),
-    takeManagerLock: () => take(MANAGER_LOCK),
-    releaseManagerLock: () => void release(MANAGER_LOCK),
-    takeAgentLock: (name) => take(agentLock(name)),
-    releaseAgentLock: () => void release(agentLock(node.name)),
+    takeManagerLock: () => takeLock(MANAGER_LOCK),
+    releaseManagerLock: () => void releaseLock(MANAGER_LOCK),
+    takeAgentLock: (name) => takeLock(agentLock(name)),
+    releaseAgentLock: () => void releaseLock(agentLock(node.name)),
     touchWatchdog: (daemon) => watchdog.touch(daemon),
     closeWatchdog: (daemon) => watchdog.close(daemon),
     guest(sid) {
-      const guest = find(sid)
-      return guest && { node: guest.node, type: guest.type, ...(guest.lock === undefined ? {} : { lock: guest.lock }) }
+      const guest = findGuest(sid)
+      if (!guest) return undefined
+
+      const summary = { node: guest.node, type: guest.type }
+      return guest.lock === undefined ? summary : { ...summary, lock: guest.lock }
     },
     steal(sid, target) {
-      const guest = find(sid)
+      const guest = findGuest(sid)
       if (guest) moveGuest(sim, viewOf(node), guest, target)
     },
-    unlock: (sid) => void delete find(sid)?.lock,
-    isRunning: (sid) => node.processes.has(vmidOf(sid)),
-    act: async (sid, action) => (power.isOn ? runTask(sim, node, vmidOf(sid), action) : false),
+    unlock: (sid) => void delete findGuest(sid)?.lock,
+    isRunning: (sid) => node.processes.has(parseVmid(sid)),
+    act: async (sid, action) => (power.isOn ? runTask(sim, node, parseVmid(sid), action) : false),
     notify: (what, name) => emit(sim, { kind: 'fencing', node, fenced: name, acknowledged: what === 'fenced' }),
     log: (_level, text) => writeSyslog(node, sim.clock.now(), text),
     uid() {
-      uids += 1
-      return Buffer.from(sha1Hex(`${node.name} ${sim.clock.now()} ${uids}`), 'hex')
-        .toString('base64')
-        .slice(0, 22)
+      uidCount += 1
+      const hash = sha1Hex(`${node.name} ${sim.clock.now()} ${uidCount}`)
+      return Buffer.from(hash, 'hex').toString('base64').slice(0, 22)
     },
   }
 }
 
-function settingsOf({ options, guests }: ReturnType<typeof viewOf>): HaSettings {
+function readSettings({ options, guests }: ReturnType<typeof viewOf>): HaSettings {
   const policy = /shutdown_policy=(\w+)/.exec(String(options.ha ?? ''))?.[1] as ShutdownPolicy | undefined
   const crs = String(options.crs ?? '')
   const settings: HaSettings = {
@@ -108,7 +110,9 @@ function settingsOf({ options, guests }: ReturnType<typeof viewOf>): HaSettings 
 function runTask(sim: SimCluster, node: SimNode, vmid: number, action: GuestAction): Promise<boolean> {
   const guest = viewOf(node).guests.get(vmid)
   if (!guest) return Promise.resolve(false)
-  const [type, run] = taskFor({ sim, node }, vmid, guest.type === 'lxc', action)
+
+  const makeTask = guest.type === 'lxc' ? containerTask : vmTask
+  const [type, run] = makeTask({ sim, node }, vmid, action)
   return new Promise((resolve) => {
     startTask(sim, node, { type, id: String(vmid), user: 'root@pam', tag: 'pve-ha-lrm' }, async (task) => {
       try {
@@ -122,8 +126,7 @@ function runTask(sim: SimCluster, node: SimNode, vmid: number, action: GuestActi
   })
 }
 
-function taskFor(place: NodeContext, vmid: number, isCt: boolean, action: GuestAction): [type: string, run: TaskRun] {
-  if (isCt) return containerTask(place, vmid, action)
+function vmTask(place: NodeContext, vmid: number, action: GuestAction): [type: string, run: TaskRun] {
   if (action.do === 'start') return ['qmstart', startWorker(place, vmid)]
   if (action.do === 'migrate') {
     return ['qmigrate', migrateWorker(place, vmid, nodeByName(place.sim, action.target)!, { withLocalDisks: true })]
@@ -141,7 +144,7 @@ function containerTask(place: NodeContext, vmid: number, action: GuestAction): [
   }
   const { timeoutSeconds } = action
   if (timeoutSeconds === 0) return ['vzstop', containerStop(place, vmid)]
-  return ['vzshutdown', containerShutdown(place, vmid, timeoutSeconds, true)]
+  return ['vzshutdown', containerShutdown(place, vmid, { timeoutSeconds, force: true })]
 }
 
 const KEPT_LINES = 1000

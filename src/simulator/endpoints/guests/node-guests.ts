@@ -34,7 +34,7 @@ function stopAll(ctx: Context): Json {
       task.log(`Stopping ${guestName(guest)} (timeout = ${timeoutSeconds} seconds)`)
       const run =
         guest.type === 'lxc'
-          ? containerShutdown(ctx, guest.vmid, timeoutSeconds, force)
+          ? containerShutdown(ctx, guest.vmid, { timeoutSeconds, force })
           : shutdownWorker(ctx, guest.vmid, { timeoutSeconds, force })
       return runChild(ctx, task, guest, 'shutdown', run)
     })

@@ -25,23 +25,26 @@ function clone(ctx: Context): Json {
   checkPool(ctx, pool)
   if (storage !== undefined) checkContainerStorage(ctx, storage)
   checkQuorum(ctx)
+
   const guest = findGuest(ctx, vmid, 'lxc')
   checkLock(guest)
-  const other = ctx.config.guests.get(newid)
-  if (other) throw fail(`${guestName(other)} already exists on node '${other.node}'`)
+  const existing = ctx.config.guests.get(newid)
+  if (existing) throw fail(`${guestName(existing)} already exists on node '${existing.node}'`)
+
   const snapname = ctx.optStr('snapname')
   const keys = snapname === undefined ? guest.keys : findSnapshot(guest, snapname).keys
   const isFull = ctx.params.full === undefined ? !guest.template : ctx.flag('full')
-  checkMounts(keys)
-  if (!isFull) checkLinks(ctx, keys)
+  checkNoBindMounts(keys)
+  if (!isFull) checkLinkable(ctx, keys)
+
   const cloneVolume = isFull ? copyMount : linkMount
   return ctx.task('vzclone', vmid, async (task) => {
-    await withGuestLock(ctx, vmid, task, () => copy(ctx, task, guest, keys, newid, cloneVolume), { shared: true })
+    await withGuestLock(ctx, vmid, task, () => runClone(ctx, task, guest, keys, newid, cloneVolume), { shared: true })
     if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(newid)
   })
 }
 
-async function copy(
+async function runClone(
   ctx: Context,
   task: TaskHandle,
   { vmid }: GuestConfig,
@@ -51,14 +54,16 @@ async function copy(
 ) {
   addGuest(ctx, newid, withNewMacs(ctx, keys), 'create', 'lxc')
   task.log(`creating a clone of container ${vmid} with ID ${newid}`)
-  const made: string[] = []
+
+  const createdVolids: string[] = []
   try {
     for (const mount of disksOf(keys)) {
-      const value = await cloneVolume(ctx, task, mount, newid, made)
+      const value = await cloneVolume(ctx, task, mount, newid, createdVolids)
       editGuest(ctx, newid, (guest) => {
         guest.keys[mount.key] = value
       })
     }
+
     editGuest(ctx, newid, (guest) => {
       guest.keys.hostname = ctx.optStr('hostname') ?? `Copy-of-CT-${keys.hostname ?? vmid}`
       guest.keys.description = ctx.optStr('description') ?? guest.keys.description ?? ''
@@ -68,48 +73,57 @@ async function copy(
     })
   } catch (error) {
     if (canCleanUp(task)) {
-      discardVolumes(ctx, made, task.log)
+      discardVolumes(ctx, createdVolids, task.log)
       forgetGuest(ctx, newid)
     }
     throw fail(`clone failed: ${(error as Error).message}`)
   }
 }
 
-function checkMounts(keys: ConfigKeys): void {
+function checkNoBindMounts(keys: ConfigKeys): void {
   const bindKey = Object.keys(keys).find((key) => isMountKey(key) && parseDrive(String(keys[key])).file.startsWith('/'))
   if (bindKey) throw fail(`unable to clone mountpoint '${bindKey}' (type bind)`)
 }
 
 /** A linked clone of an image file would be a qcow2 image, which a container cannot use. */
-function checkLinks(ctx: Context, keys: ConfigKeys): void {
+function checkLinkable(ctx: Context, keys: ConfigKeys): void {
   for (const { drive } of disksOf(keys)) {
     const { entry, volume } = requireVolume(ctx, drive.file)
     const isImageFile = layoutOf(entry) === 'file' && entry.type !== 'btrfs'
-    if (isImageFile || !hasFeature(entry, volume, 'clone'))
+    if (isImageFile || !hasFeature(entry, volume, 'clone')) {
       throw fail(`Linked clone feature for '${drive.file}' is not available`)
+    }
   }
 }
 
-/** Returns the value for the configuration of the clone, and adds the new volume to `made`. */
-type CloneVolume = (ctx: Context, task: TaskHandle, mount: DriveEntry, newid: number, made: string[]) => Promise<string>
+/** Returns the value for the configuration of the clone, and adds the new volume to `createdVolids`. */
+type CloneVolume = (
+  ctx: Context,
+  task: TaskHandle,
+  mount: DriveEntry,
+  newid: number,
+  createdVolids: string[],
+) => Promise<string>
 
-const copyMount: CloneVolume = async (ctx, task, { key, drive }, newid, made) => {
+const copyMount: CloneVolume = async (ctx, task, { key, drive }, newid, createdVolids) => {
   task.log(`create full clone of mountpoint ${key} (${drive.file})`)
   const source = requireVolume(ctx, drive.file)
   const entry = storageHere(ctx, ctx.optStr('storage') ?? source.entry.storage)
   const { size, content } = source.volume
   const format = supportedFormat(entry, source.volume.format)
-  const { volid } = await createVolume(ctx, task, { entry, vmid: newid, size, format, content }, made)
+
+  const { volid } = await createVolume(ctx, task, { entry, vmid: newid, size, format, content }, createdVolids)
   await task.sleep(1 + copySeconds(size))
   return driveValue(volid, size, drive)
 }
 
-const linkMount: CloneVolume = async (ctx, task, { key, drive }, newid, made) => {
+const linkMount: CloneVolume = async (ctx, task, { key, drive }, newid, createdVolids) => {
   task.log(`create linked clone of mountpoint ${key} (${drive.file})`)
   await task.sleep(0.4)
+
   const source = requireVolume(ctx, drive.file)
   const volume = linkVolume(ctx, source, newid, task.log)
   const volid = `${source.entry.storage}:${volume.name}`
-  made.push(volid)
+  createdVolids.push(volid)
   return driveValue(volid, volume.size, drive)
 }

@@ -31,44 +31,50 @@ export const routes: Routes = {
   'POST /nodes/{node}/lxc/{vmid}/move_volume': move,
 }
 
-const READ_ONLY = ['unprivileged', 'arch', 'ostype']
+const READ_ONLY_KEYS = ['unprivileged', 'arch', 'ostype']
 
 async function update(ctx: Context) {
   const keys = configKeysIn(ctx, 'lxc')
   const remove = ctx.list('delete')
   const revert = ctx.list('revert')
   if (Object.keys(keys).length + remove.length + revert.length === 0) throw fail('no options specified')
-  const unknown = remove.find((key) => !isConfigKey(ctx.sim, key, 'lxc'))
-  if (unknown !== undefined) throw badParams({ delete: `unknown option '${unknown}'` })
-  const readOnly = READ_ONLY.find((key) => keys[key] !== undefined || remove.includes(key))
-  if (readOnly !== undefined) throw fail(`unable to modify read-only option: '${readOnly}'`)
+
+  const unknownKey = remove.find((key) => !isConfigKey(ctx.sim, key, 'lxc'))
+  if (unknownKey !== undefined) throw badParams({ delete: `unknown option '${unknownKey}'` })
+  const readOnlyKey = READ_ONLY_KEYS.find((key) => keys[key] !== undefined || remove.includes(key))
+  if (readOnlyKey !== undefined) throw fail(`unable to modify read-only option: '${readOnlyKey}'`)
   checkRootOnly(ctx, keys)
+
   await withGuestLock(ctx, ctx.vmid, ctx.worker, async () => {
     const guest = findGuest(ctx, ctx.vmid, 'lxc')
     checkDigest(ctx, guestDigest(guest))
     checkLock(guest)
     for (const key of remove.filter(isUnusedKey)) checkProtection(guest, `can't remove CT ${ctx.vmid} drive '${key}'`)
-    const made: MadeDrives = { keys: {}, volids: [] }
+
+    const created: MadeDrives = { keys: {}, volids: [] }
     try {
-      await makeMounts(ctx, ctx.vmid, keys, ctx.worker, made)
+      await makeMounts(ctx, ctx.vmid, keys, ctx.worker, created)
     } catch (error) {
-      discardVolumes(ctx, made.volids, ctx.worker.log)
+      discardVolumes(ctx, created.volids, ctx.worker.log)
       throw error
     }
-    await changeConfig(ctx, ctx.vmid, { keys: { ...keys, ...made.keys }, remove, revert, force: false }, ctx.worker)
+
+    await changeConfig(ctx, ctx.vmid, { keys: { ...keys, ...created.keys }, remove, revert, force: false }, ctx.worker)
   })
 }
 
-/** Directories of the node, and features that weaken the isolation. */
+/** Only root may mount directories of the node, or set features that weaken the isolation. */
 function checkRootOnly({ isRoot }: Context, keys: Record<string, string | number>) {
   if (isRoot) return
+
   const isBindMount = ([key, value]: [string, unknown]) => isMountKey(key) && String(value).startsWith('/')
   if (Object.entries(keys).some(isBindMount)) throw forbidden('mount point type bind is only allowed for root@pam')
-  if (keys.features === undefined || /^nesting=[01]$/.test(String(keys.features))) return
-  throw forbidden('changing feature flags (except nesting) is only allowed for root@pam')
+
+  const changesOtherFeatures = keys.features !== undefined && !/^nesting=[01]$/.test(String(keys.features))
+  if (changesOtherFeatures) throw forbidden('changing feature flags (except nesting) is only allowed for root@pam')
 }
 
-function mountOf({ keys }: GuestConfig, key: string): Drive {
+function requireMount({ keys }: GuestConfig, key: string): Drive {
   if (keys[key] !== undefined) return parseDrive(String(keys[key]))
   const missing = 'property is missing and it is not optional'
   throw new PveFault(500, 'format error', { errors: { mp: missing, volume: missing } })
@@ -76,57 +82,65 @@ function mountOf({ keys }: GuestConfig, key: string): Drive {
 
 function resize(ctx: Context): Json {
   const key = ctx.str('disk')
-  mountOf(findGuest(ctx, ctx.vmid, 'lxc'), key)
+  requireMount(findGuest(ctx, ctx.vmid, 'lxc'), key)
   return ctx.task('resize', ctx.vmid, (task) => withGuestLock(ctx, ctx.vmid, task, () => grow(ctx, task, key)))
 }
 
 function grow(ctx: Context, task: TaskHandle, key: string) {
   const guest = findGuest(ctx, ctx.vmid, 'lxc')
   checkLock(guest)
+
   const mount = parseDrive(String(guest.keys[key]))
   const found = requireVolume(ctx, mount.file)
   const { volume } = found
   if (volume.format === 'subvol' && found.entry.type !== 'zfspool') throw fail(`can't resize this image format`)
-  const requested = ctx.str('size')
-  const size = parseSize(requested.replace(/^\+/, '')) + (requested.startsWith('+') ? volume.size : 0)
+
+  const sizeParam = ctx.str('size')
+  const size = parseSize(sizeParam.replace(/^\+/, '')) + (sizeParam.startsWith('+') ? volume.size : 0)
   if (size < volume.size) throw fail('unable to shrink disk size')
+
   resizeVolume(found, size, task.log)
   editGuest(ctx, ctx.vmid, ({ keys }) => {
     keys[key] = driveValue(mount.file, volume.size, mount)
   })
-  if (!volume.failsFilesystemResize) return
-  // The task still ends with OK.
+
+  if (volume.failsFilesystemResize) logFilesystemError(task)
+}
+
+/** The task still ends with OK. */
+function logFilesystemError(task: TaskHandle) {
   const command = `unshare -m -- sh -c 'mount --make-rprivate / && mount /dev/loop1 /tmp && resize2fs /dev/loop1'`
   task.log('resize2fs: Permission denied to resize filesystem')
   task.log(`Failed to update the container's filesystem: command '${command}' failed: exit code 1`)
 }
 
-/** Also to the same storage. Recorded in test/recordings/operations/ct.jsonl.gz. */
+/** The target may be the storage that the volume is on. Recorded in test/recordings/operations/ct.jsonl.gz. */
 function move(ctx: Context): Json {
   const { vmid } = ctx
-  const [key, storage] = [ctx.str('volume'), ctx.str('storage')]
+  const key = ctx.str('volume')
+  const storage = ctx.str('storage')
   const guest = findGuest(ctx, vmid, 'lxc')
   ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
   checkDigest(ctx, guestDigest(guest))
   checkLock(guest)
   if (ctx.node.processes.has(vmid)) throw fail('cannot move volumes of a running container')
-  const mount = mountOf(guest, key)
-  if (isUnusedKey(key))
+
+  const mount = requireMount(guest, key)
+  if (isUnusedKey(key)) {
     throw fail(`cannot move volume '${key}', only configured volumes can be moved to another storage`)
+  }
+
   return ctx.task('move_volume', vmid, async (task) => {
     if (!findStorage(ctx.config, storage).content.includes('rootdir')) {
       throw fail(`content type 'rootdir' is not available or configured on storage '${storage}'`)
     }
-    const made: MadeDrives = { keys: {}, volids: [] }
-    await makeMounts(
-      ctx,
-      vmid,
-      { [key]: printDrive({ ...mount, file: `${storage}:${sizeOfDrive(mount) / GIB}` }) },
-      task,
-      made,
-    )
+
+    const created: MadeDrives = { keys: {}, volids: [] }
+    const newMount = printDrive({ ...mount, file: `${storage}:${sizeOfDrive(mount) / GIB}` })
+    await makeMounts(ctx, vmid, { [key]: newMount }, task, created)
     await task.sleep(copySeconds(sizeOfDrive(mount)))
-    editGuest(ctx, vmid, ({ keys }) => Object.assign(keys, made.keys))
+
+    editGuest(ctx, vmid, ({ keys }) => Object.assign(keys, created.keys))
     if (ctx.flag('delete')) discardVolumes(ctx, [mount.file], task.log)
     else editGuest(ctx, vmid, (edited) => addUnused(edited, mount.file))
   })

@@ -21,77 +21,100 @@ import { archivePath, checkContainerStorage, makeMounts } from './lxc-volumes.ts
 
 export const routes: Routes = { 'POST /nodes/{node}/lxc': create }
 
+/** The size that the log gives for every archive. */
+const ARCHIVE_BYTES = 2 ** 21
+
 function create(ctx: Context): Json {
   const { vmid } = ctx
   const pool = ctx.optStr('pool')
   checkPool(ctx, pool)
-  if (!ctx.can(`/vms/${vmid}`, 'VM.Allocate') && !(pool && ctx.can(`/pool/${pool}`, 'VM.Allocate'))) throw forbidden('')
+  const canAllocate = ctx.can(`/vms/${vmid}`, 'VM.Allocate') || (pool && ctx.can(`/pool/${pool}`, 'VM.Allocate'))
+  if (!canAllocate) throw forbidden('')
   checkQuorum(ctx)
-  const other = ctx.config.guests.get(vmid)
+
+  const existing = ctx.config.guests.get(vmid)
   const overwrites = ctx.flag('restore') && ctx.flag('force') && lookUp(ctx, vmid)?.type === 'lxc'
-  if (other && !overwrites) throw fail(`${guestName(other)} already exists on node '${other.node}'`)
+  if (existing && !overwrites) throw fail(`${guestName(existing)} already exists on node '${existing.node}'`)
   if (ctx.node.processes.has(vmid)) throw fail(`can't overwrite running container`)
+
   const storage = ctx.optStr('storage') ?? 'local'
   checkContainerStorage(ctx, storage)
-  const given = configKeysIn(ctx, 'lxc')
-  const hasMounts = Object.keys(given).some(isMountKey)
-  if (hasMounts && given.rootfs === undefined) throw fail(`mount points configured, but 'rootfs' not set - aborting`)
-  if (!other) addGuest(ctx, vmid, { hostname: given.hostname ?? `CT${vmid}` }, 'create', 'lxc')
-  const start = ctx.flag('start')
+  const requestedKeys = configKeysIn(ctx, 'lxc')
+  const hasMounts = Object.keys(requestedKeys).some(isMountKey)
+  if (hasMounts && requestedKeys.rootfs === undefined) {
+    throw fail(`mount points configured, but 'rootfs' not set - aborting`)
+  }
+
+  if (!existing) addGuest(ctx, vmid, { hostname: requestedKeys.hostname ?? `CT${vmid}` }, 'create', 'lxc')
+  const shouldStart = ctx.flag('start')
   return ctx.task(ctx.flag('restore') ? 'vzrestore' : 'vzcreate', vmid, async (task) => {
-    await withGuestLock(ctx, vmid, task, () => fill(ctx, task, storage, given, other?.keys))
+    await withGuestLock(ctx, vmid, task, () => installContainer(ctx, task, storage, requestedKeys, existing?.keys))
     if (pool !== undefined) ctx.config.access.pools.get(pool)?.vmids.add(vmid)
-    if (start) startInTask(ctx, task, vmid)
+    if (shouldStart) startInTask(ctx, task, vmid)
   })
 }
 
 /** Creates the volumes and extracts the archive. After an error nothing of a new container is left. */
-async function fill(ctx: Context, task: TaskHandle, storage: string, given: ConfigKeys, old: ConfigKeys | undefined) {
+async function installContainer(
+  ctx: Context,
+  task: TaskHandle,
+  storage: string,
+  requestedKeys: ConfigKeys,
+  overwrittenKeys: ConfigKeys | undefined,
+) {
   const { vmid } = ctx
   const archive = ctx.str('ostemplate')
-  const made: MadeDrives = { keys: {}, volids: [] }
+  const isRestore = ctx.flag('restore')
+  const created: MadeDrives = { keys: {}, volids: [] }
+
   try {
-    const keys = ctx.flag('restore')
-      ? { ...archivedKeys(ctx, task, archive, storage, given), ...given }
-      : { ...defaultKeys(ctx, archive, storage), ...given }
-    await makeMounts(ctx, vmid, keys, task, made)
-    if (ctx.flag('restore')) task.log(`restoring '${archive}' now..`)
-    await extract(task, archivePath(ctx, archive), 2 ** 21)
-    task.log(
-      ctx.flag('restore') ? 'merging backed-up and given configuration..' : 'Detected container architecture: amd64',
-    )
-    if (!ctx.isRoot) dropLxcLines(task, keys)
-    discardVolumes(
-      ctx,
-      disksOf(old ?? {}).map(({ drive }) => drive.file),
-      task.log,
-    )
+    const keys = isRestore
+      ? { ...archivedKeys(ctx, task, archive, storage, requestedKeys), ...requestedKeys }
+      : { ...defaultKeys(ctx, archive, storage), ...requestedKeys }
+    await makeMounts(ctx, vmid, keys, task, created)
+
+    if (isRestore) task.log(`restoring '${archive}' now..`)
+    await extract(task, archivePath(ctx, archive), ARCHIVE_BYTES)
+    task.log(isRestore ? 'merging backed-up and given configuration..' : 'Detected container architecture: amd64')
+    if (!ctx.isRoot) dropRawLxcOptions(task, keys)
+
+    const replacedVolids = disksOf(overwrittenKeys ?? {}).map(({ drive }) => drive.file)
+    discardVolumes(ctx, replacedVolids, task.log)
     editGuest(ctx, vmid, (guest) => {
-      guest.keys = { ...keys, ...made.keys }
+      guest.keys = { ...keys, ...created.keys }
       guest.pending = {}
       guest.snapshots = []
       delete guest.lock
     })
   } catch (error) {
     if (canCleanUp(task)) {
-      discardVolumes(ctx, made.volids, task.log)
-      if (old === undefined) forgetGuest(ctx, vmid)
+      discardVolumes(ctx, created.volids, task.log)
+      if (overwrittenKeys === undefined) forgetGuest(ctx, vmid)
     }
-    throw fail(`unable to ${ctx.flag('restore') ? 'restore' : 'create'} CT ${vmid} - ${(error as Error).message}`)
+    throw fail(`unable to ${isRestore ? 'restore' : 'create'} CT ${vmid} - ${(error as Error).message}`)
   }
 }
 
 const defaultKeys = ({ vmid }: Context, template: string, storage: string): ConfigKeys => ({
-  ...{ arch: 'amd64', ostype: /vztmpl\/([a-z]+)/.exec(template)?.[1] ?? 'unmanaged' },
-  ...{ hostname: `CT${vmid}`, rootfs: `${storage}:4` },
+  arch: 'amd64',
+  ostype: /vztmpl\/([a-z]+)/.exec(template)?.[1] ?? 'unmanaged',
+  hostname: `CT${vmid}`,
+  rootfs: `${storage}:4`,
 })
 
 /** The configuration in a backup. Unless the caller gives other volumes, those in the backup are created again. */
-function archivedKeys(ctx: Context, task: TaskHandle, archive: string, storage: string, given: ConfigKeys): ConfigKeys {
+function archivedKeys(
+  ctx: Context,
+  task: TaskHandle,
+  archive: string,
+  storage: string,
+  requestedKeys: ConfigKeys,
+): ConfigKeys {
   task.log(`recovering backed-up configuration from '${archive}'`)
   const { archived = {} } = requireVolume(ctx, archive).volume
+
   const others = Object.entries(archived).filter(([key]) => !isMountKey(key) && !isUnusedKey(key))
-  const mounts = Object.keys(given).some(isMountKey) ? [] : archivedMounts(ctx, archived, storage)
+  const mounts = Object.keys(requestedKeys).some(isMountKey) ? [] : archivedMounts(ctx, archived, storage)
   const keys = Object.fromEntries([...others, ...mounts])
   return ctx.flag('unique') ? withNewMacs(ctx, keys) : keys
 }
@@ -102,19 +125,23 @@ function archivedMounts(ctx: Context, archived: ConfigKeys, storage: string): [s
     .filter(isMountKey)
     .map((key) => {
       const { file, options } = parseDrive(String(archived[key]))
-      if (!file.startsWith('/'))
-        return [key, printDrive({ options, file: `${storage}:${sizeOfDrive({ file, options }) / GIB}` })]
+      const isHostPath = file.startsWith('/')
+      if (!isHostPath) {
+        const sizeGib = sizeOfDrive({ file, options }) / GIB
+        return [key, printDrive({ options, file: `${storage}:${sizeGib}` })]
+      }
+
       const type = file.startsWith('/dev/') ? 'device' : 'bind'
       if (!ctx.isRoot) throw fail(`restoring '${key}' to ${type} mount is only possible for root`)
       return [key, String(archived[key])]
     })
 }
 
-function dropLxcLines(task: TaskHandle, keys: ConfigKeys): void {
+function dropRawLxcOptions(task: TaskHandle, keys: ConfigKeys): void {
   if (keys.lxc === undefined) return
-  const rule = '-'.repeat(32)
+  const separator = '-'.repeat(32)
   task.warn('skipping custom lxc options, restore manually as root:')
-  task.log([rule, keys.lxc, rule].join('\n'))
+  task.log([separator, keys.lxc, separator].join('\n'))
   delete keys.lxc
 }
 

@@ -36,13 +36,14 @@ export const routes: Routes = {
 function preconditions(ctx: Context): Json {
   findGuest(ctx, ctx.vmid, 'lxc')
   const { dependent, blockingOn } = haLimits(ctx, 'lxc')
-  const others = otherNodes(ctx)
-  const blocked = others.filter((node) => blockingOn(node))
+  const targets = otherNodes(ctx)
+  const blockedTargets = targets.filter((node) => blockingOn(node))
+
   return {
     running: bit(ctx.node.processes.has(ctx.vmid)),
-    'allowed-nodes': others.filter((node) => !blocked.includes(node)),
+    'allowed-nodes': targets.filter((node) => !blockedTargets.includes(node)),
     'not-allowed-nodes': Object.fromEntries(
-      blocked.map((node) => [node, { 'blocking-ha-resources': blockingOn(node) }]),
+      blockedTargets.map((node) => [node, { 'blocking-ha-resources': blockingOn(node) }]),
     ),
     'dependent-ha-resources': dependent,
   }
@@ -52,12 +53,15 @@ function migrate(ctx: Context): Json {
   const { vmid } = ctx
   const target = targetOf(ctx)
   checkLock(findGuest(ctx, vmid, 'lxc'))
+
   const restart = ctx.flag('restart')
   if (ctx.node.processes.has(vmid) && !ctx.flag('online') && !restart) {
     throw fail(`can't migrate running container without --online or --restart`)
   }
+
   const sid = haSid(ctx)
   if (sid !== undefined) return haMigrate(ctx, sid, target.name)
+
   const mapping = storageMap(ctx.optStr('target-storage'))
   const shutdownSeconds = restart ? (ctx.optNum('timeout') ?? 180) : undefined
   return ctx.task('vzmigrate', vmid, containerMigration(ctx, vmid, target, { mapping, shutdownSeconds }))
@@ -69,25 +73,26 @@ export const containerMigration =
     place: NodeContext,
     vmid: number,
     target: SimNode,
-    { shutdownSeconds, ...o }: MigrationOptions & { shutdownSeconds?: number | undefined } = {},
+    { shutdownSeconds, ...options }: MigrationOptions & { shutdownSeconds?: number | undefined } = {},
   ): TaskRun =>
   (task) =>
     withMigrationLock(place, vmid, task, async () => {
       checkLock(findGuest(place, vmid, 'lxc'))
-      const migration = newMigration(place, vmid, target, task, o)
+      const migration = newMigration(place, vmid, target, task, options)
       if (migration.running && shutdownSeconds === undefined) {
         throw aborted(migration, 'lxc live migration is currently not implemented')
       }
-      const bound = mountsOf(findGuest(place, vmid, 'lxc').keys).find(
-        ({ drive }) => isPath(drive) && !isMarkedShared(drive),
-      )
-      if (bound) throw aborted(migration, `cannot migrate local bind mount point '${bound.key}'`)
+
+      const mounts = mountsOf(findGuest(place, vmid, 'lxc').keys)
+      const localBindMount = mounts.find(({ drive }) => isPath(drive) && !isMarkedShared(drive))
+      if (localBindMount) throw aborted(migration, `cannot migrate local bind mount point '${localBindMount.key}'`)
+
       await connect(migration, { type: 'lxc', vmid })
-      await run(migration, shutdownSeconds)
+      await moveContainer(migration, shutdownSeconds)
       migration.log(`migration finished successfully (${migration.duration()})`)
     })
 
-async function run(migration: Migration, shutdownSeconds = 0) {
+async function moveContainer(migration: Migration, shutdownSeconds = 0) {
   const { place, vmid, target, running, task, log } = migration
   const disks: LocalDisk[] = []
   try {
@@ -95,9 +100,11 @@ async function run(migration: Migration, shutdownSeconds = 0) {
       log(`shutdown CT ${vmid}`)
       await powerDown(place, vmid, task, shutdownSeconds)
     }
+
     editGuest(place, vmid, (guest) => {
       guest.lock = 'migrate'
     })
+
     disks.push(...findLocalVolumes(migration))
     await copyOffline(migration, disks)
     log(
@@ -105,6 +112,7 @@ async function run(migration: Migration, shutdownSeconds = 0) {
         `-o 'UserKnownHostsFile=/etc/pve/nodes/${target.name}/ssh_known_hosts' -o 'GlobalKnownHostsFile=none' ` +
         `root@${target.ip} pvesr set-state ${vmid} \\''{}'\\'`,
     )
+
     await migration.sleep(1)
     useCopies(migration, disks)
     editGuest(place, vmid, (guest) => {
@@ -117,9 +125,11 @@ async function run(migration: Migration, shutdownSeconds = 0) {
     unlock(place, vmid)
     throw aborted(migration, (error as Error).message)
   }
+
   log('start final cleanup')
   deleteSources(migration, disks)
   await task.sleep(1)
+
   if (!running) return
   log('start container on target node')
   launch({ sim: place.sim, node: target }, findGuest({ node: target }, vmid, 'lxc'))
@@ -128,12 +138,12 @@ async function run(migration: Migration, shutdownSeconds = 0) {
 function findLocalVolumes({ place, vmid, target, log }: Migration): LocalDisk[] {
   const guest = findGuest(place, vmid, 'lxc')
   const replicated = replicatedVolumes(place.node.config, guest, target.name)
-  return [...disksOf(guest.keys), ...unusedOf(guest.keys)]
+
+  const disks = [...disksOf(guest.keys), ...unusedOf(guest.keys)]
     .filter(({ drive }) => !replicated.includes(drive.file))
     .map(({ key, drive }) => ({ key, volid: drive.file }))
     .filter(({ volid }) => !isShared(findStorage(place.node.config, splitVolid(volid)[0])))
-    .map((disk) => {
-      log(`found local volume '${disk.volid}' (in current VM config)`)
-      return disk
-    })
+
+  for (const { volid } of disks) log(`found local volume '${volid}' (in current VM config)`)
+  return disks
 }

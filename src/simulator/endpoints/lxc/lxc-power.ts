@@ -14,16 +14,13 @@ import { activate, requireVolume, storageHere } from '../storage/storage-access.
 
 export const routes: Routes = {
   'POST /nodes/{node}/lxc/{vmid}/status/start': start,
-  'POST /nodes/{node}/lxc/{vmid}/status/stop': (ctx) => {
-    const sid = requireRunning(ctx)
-    return sid === undefined ? ctx.task('vzstop', ctx.vmid, containerStop(ctx, ctx.vmid)) : haStop(ctx, sid, 0)
-  },
+  'POST /nodes/{node}/lxc/{vmid}/status/stop': stop,
   'POST /nodes/{node}/lxc/{vmid}/status/shutdown': shutdown,
   'POST /nodes/{node}/lxc/{vmid}/status/reboot': reboot,
 }
 
-/** Seconds: Proxmox's default for shutdown and reboot. */
-const SHUTDOWN_TIMEOUT = 60
+/** Proxmox's default for shutdown and reboot. */
+const SHUTDOWN_TIMEOUT_SECONDS = 60
 
 /** What a `vzstart` task does. The HA daemons use it too. */
 export const containerStart =
@@ -33,9 +30,11 @@ export const containerStart =
       const guest = findGuest(place, vmid, 'lxc')
       if (guest.template) throw fail(`you can't start a CT if it's a template`)
       checkLock(guest)
+
       applyPending(place, guest)
       for (const storage of storagesOf(guest.keys)) activate(place, storageHere(place, storage))
       for (const { drive } of disksOf(guest.keys)) requireVolume(place, drive.file)
+
       await task.sleep(2)
       launch(place, guest)
     })
@@ -47,11 +46,16 @@ function start(ctx: Context) {
   return sid === undefined ? ctx.task('vzstart', ctx.vmid, containerStart(ctx, ctx.vmid)) : haStart(ctx, sid)
 }
 
-/** Returns the id with which HA manages the container. */
-function requireRunning(ctx: Context): string | undefined {
+function checkRunning(ctx: Context) {
   findGuest(ctx, ctx.vmid, 'lxc')
   if (!ctx.node.processes.has(ctx.vmid)) throw fail(`CT ${ctx.vmid} not running`)
-  return haSid(ctx)
+}
+
+function stop(ctx: Context) {
+  checkRunning(ctx)
+  const sid = haSid(ctx)
+  if (sid !== undefined) return haStop(ctx, sid, 0)
+  return ctx.task('vzstop', ctx.vmid, containerStop(ctx, ctx.vmid))
 }
 
 export const containerStop =
@@ -62,9 +66,14 @@ export const containerStop =
       kill(place, vmid)
     })
 
-/** With `force` it kills a container that does not shut down in time. */
+interface ShutdownOptions {
+  timeoutSeconds?: number | undefined
+  /** Kills a container that does not shut down in time. */
+  force?: boolean
+}
+
 export const containerShutdown =
-  (place: NodeContext, vmid: number, timeoutSeconds = SHUTDOWN_TIMEOUT, force = false): TaskRun =>
+  (place: NodeContext, vmid: number, { timeoutSeconds = SHUTDOWN_TIMEOUT_SECONDS, force }: ShutdownOptions): TaskRun =>
   (task) =>
     withGuestLock(place, vmid, task, async () => {
       try {
@@ -76,16 +85,20 @@ export const containerShutdown =
     })
 
 function shutdown(ctx: Context) {
-  const sid = requireRunning(ctx)
-  const timeout = ctx.optNum('timeout')
-  if (sid !== undefined) return haStop(ctx, sid, timeout ?? SHUTDOWN_TIMEOUT)
-  return ctx.task('vzshutdown', ctx.vmid, containerShutdown(ctx, ctx.vmid, timeout, ctx.flag('forceStop')))
+  checkRunning(ctx)
+  const timeoutSeconds = ctx.optNum('timeout')
+  const sid = haSid(ctx)
+  if (sid !== undefined) return haStop(ctx, sid, timeoutSeconds ?? SHUTDOWN_TIMEOUT_SECONDS)
+
+  const run = containerShutdown(ctx, ctx.vmid, { timeoutSeconds, force: ctx.flag('forceStop') })
+  return ctx.task('vzshutdown', ctx.vmid, run)
 }
 
 function reboot(ctx: Context) {
-  requireRunning(ctx)
+  checkRunning(ctx)
   return ctx.task('vzreboot', ctx.vmid, async (task) => {
-    await containerShutdown(ctx, ctx.vmid, ctx.optNum('timeout'))(task)
+    const shutDown = containerShutdown(ctx, ctx.vmid, { timeoutSeconds: ctx.optNum('timeout') })
+    await shutDown(task)
     launch(ctx, findGuest(ctx, ctx.vmid, 'lxc'))
   })
 }

@@ -27,17 +27,20 @@ export async function makeMounts(place: NodeContext, vmid: number, keys: ConfigK
       made.keys[key] = String(keys[key])
       continue
     }
-    const wanted = newDisk(mount)
-    if (!wanted) {
+
+    const requested = newDisk(mount)
+    if (!requested) {
       made.keys[key] = driveValue(mount.file, requireVolume(place, mount.file).volume.size, mount)
       continue
     }
-    const entry = storageHere(place, wanted.storage)
+
+    const entry = storageHere(place, requested.storage)
     // Size 0 stands for a directory without a limit.
-    const format = wanted.gib === 0 || layoutOf(entry) === 'zfs' ? 'subvol' : 'raw'
-    const size = Math.ceil(wanted.gib * MIB) * KIB
-    const o = { entry, vmid, size, format, content: 'rootdir' as const }
-    const { volid, volume } = await createVolume(place, worker, o, made.volids)
+    const format = requested.gib === 0 || layoutOf(entry) === 'zfs' ? 'subvol' : 'raw'
+    const size = Math.ceil(requested.gib * MIB) * KIB
+
+    const newVolume = { entry, vmid, size, format, content: 'rootdir' as const }
+    const { volid, volume } = await createVolume(place, worker, newVolume, made.volids)
     if (format === 'raw') worker.log(`Creating filesystem with ${size / 4096} 4k blocks and ${size / 16_384} inodes`)
     made.keys[key] = driveValue(volid, volume.size, mount)
   }

@@ -14,15 +14,15 @@ export const routes: Routes = {
   'GET /nodes/{node}/lxc': (ctx) =>
     guestsOn(ctx.config, ctx.node)
       .filter(({ type, vmid }) => type === 'lxc' && ctx.can(`/vms/${vmid}`, 'VM.Audit'))
-      .map((guest) => show(ctx, guest)),
-  'GET /nodes/{node}/lxc/{vmid}/interfaces': interfaces,
+      .map((guest) => showContainer(ctx, guest)),
+  'GET /nodes/{node}/lxc/{vmid}/interfaces': listInterfaces,
   'GET /nodes/{node}/lxc/{vmid}/status/current'(ctx) {
     const guest = findGuest(ctx, ctx.vmid, 'lxc')
-    return { ...show(ctx, guest), ha: haStatus(ctx, guest) }
+    return { ...showContainer(ctx, guest), ha: haStatus(ctx, guest) }
   },
 }
 
-function show(ctx: Context, guest: GuestConfig) {
+function showContainer(ctx: Context, guest: GuestConfig) {
   const { maxcpu, memhost: _, ...figures } = localGuestFigures(ctx.sim, ctx.node, guest)
   return {
     vmid: guest.vmid,
@@ -38,31 +38,43 @@ function show(ctx: Context, guest: GuestConfig) {
   }
 }
 
-const address = (cidr: string, type: 'inet' | 'inet6') => {
-  const [ip = '', prefix = ''] = cidr.split('/')
-  return { 'ip-address': ip, 'ip-address-type': type, prefix }
+/** The addresses are in CIDR notation. */
+interface ContainerInterface {
+  name: string
+  hwaddr: string
+  inet: string | undefined
+  inet6: string | undefined
 }
 
-/** The loopback interface, and the network cards with their addresses. */
-function interfaces(ctx: Context): Json {
+const LOOPBACK: ContainerInterface = { name: 'lo', inet: '127.0.0.1/8', inet6: '::1/128', hwaddr: '00:00:00:00:00:00' }
+
+function listInterfaces(ctx: Context): Json {
   const { keys } = findGuest(ctx, ctx.vmid, 'lxc')
-  const loopback = { name: 'lo', inet: '127.0.0.1/8', inet6: '::1/128' }
-  const nets = Object.keys(keys)
-    .filter(isNetKey)
-    .map((key) => parseProperties(String(keys[key])))
-  const cards = nets.map(({ name, hwaddr = '', ip, ip6 }, i) => ({
-    ...{ name: name!, hwaddr: hwaddr.toLowerCase() },
-    ...{
-      inet: ip === 'dhcp' ? dhcpAddress(ctx, i) : ip?.includes('/') ? ip : undefined,
-      inet6: ip6?.includes('/') ? ip6 : undefined,
-    },
-  }))
-  return [{ ...loopback, hwaddr: '00:00:00:00:00:00' }, ...cards].map((card) => ({
-    ...card,
-    'hardware-address': card.hwaddr,
-    'ip-addresses': [
-      ...(card.inet === undefined ? [] : [address(card.inet, 'inet')]),
-      ...(card.inet6 === undefined ? [] : [address(card.inet6, 'inet6')]),
-    ],
-  }))
+  const netKeys = Object.keys(keys).filter(isNetKey)
+
+  const cards = netKeys.map((key, index): ContainerInterface => {
+    const { name, hwaddr = '', ip, ip6 } = parseProperties(String(keys[key]))
+    return {
+      name: name!,
+      hwaddr: hwaddr.toLowerCase(),
+      inet: ip === 'dhcp' ? dhcpAddress(ctx, index) : staticAddress(ip),
+      inet6: staticAddress(ip6),
+    }
+  })
+  return [LOOPBACK, ...cards].map(showInterface)
+}
+
+/** The setting may also be a keyword such as `manual`. */
+const staticAddress = (setting: string | undefined) => (setting?.includes('/') ? setting : undefined)
+
+function showInterface(card: ContainerInterface): Json {
+  const addresses: Json[] = []
+  if (card.inet !== undefined) addresses.push(showAddress(card.inet, 'inet'))
+  if (card.inet6 !== undefined) addresses.push(showAddress(card.inet6, 'inet6'))
+  return { ...card, 'hardware-address': card.hwaddr, 'ip-addresses': addresses }
+}
+
+function showAddress(cidr: string, type: 'inet' | 'inet6'): Json {
+  const [ip = '', prefix = ''] = cidr.split('/')
+  return { 'ip-address': ip, 'ip-address-type': type, prefix }
 }
