@@ -10,78 +10,108 @@ import type { Context, Routes } from '../../router.ts'
 import { findGuest } from './guest-configs.ts'
 import { isCloudinitKey } from './guest-update.ts'
 
-const SHOWN = ['citype', 'ciuser', 'cipassword', 'sshkeys', 'nameserver', 'searchdomain']
+const SHOWN_KEYS = ['citype', 'ciuser', 'cipassword', 'sshkeys', 'nameserver', 'searchdomain']
 
 export const routes: Routes = {
-  'GET /nodes/{node}/qemu/{vmid}/cloudinit'(ctx) {
-    const { keys } = findGuest(ctx, ctx.vmid)
-    const written = ctx.node.processes.get(ctx.vmid)?.keys ?? keys
-    return SHOWN.filter((key) => keys[key] !== undefined || written[key] !== undefined).map((key) => ({
-      ...{ key, value: written[key] },
-      pending: written[key] === keys[key] ? undefined : keys[key],
-    }))
-  },
-  'PUT /nodes/{node}/qemu/{vmid}/cloudinit'(ctx) {
-    const { keys } = findGuest(ctx, ctx.vmid)
-    const process = ctx.node.processes.get(ctx.vmid)
-    if (!process) return
-    const others = Object.entries(process.keys).filter(([key]) => !isCloudinitKey(key))
-    process.keys = Object.fromEntries([...others, ...Object.entries(keys).filter(([key]) => isCloudinitKey(key))])
-  },
-  'GET /nodes/{node}/qemu/{vmid}/cloudinit/dump'(ctx) {
-    const { keys } = findGuest(ctx, ctx.vmid)
-    if (ctx.str('type') === 'user') return userData(ctx, keys)
-    if (ctx.str('type') === 'network') return networkData(keys)
-    return `instance-id: ${sha1Hex(userData(ctx, keys) + networkData(keys))}\n`
-  },
+  'GET /nodes/{node}/qemu/{vmid}/cloudinit': listSettings,
+  'PUT /nodes/{node}/qemu/{vmid}/cloudinit': regenerateDrive,
+  'GET /nodes/{node}/qemu/{vmid}/cloudinit/dump': dump,
 }
 
-function userData({ vmid }: Context, keys: ConfigKeys): string {
+function listSettings(ctx: Context) {
+  const configured = findGuest(ctx, ctx.vmid).keys
+  const onDrive = ctx.node.processes.get(ctx.vmid)?.keys ?? configured
+
+  const usedKeys = SHOWN_KEYS.filter((key) => configured[key] !== undefined || onDrive[key] !== undefined)
+  return usedKeys.map((key) => ({
+    key,
+    value: onDrive[key],
+    pending: onDrive[key] === configured[key] ? undefined : configured[key],
+  }))
+}
+
+function regenerateDrive(ctx: Context) {
+  const { keys } = findGuest(ctx, ctx.vmid)
+  const process = ctx.node.processes.get(ctx.vmid)
+  if (!process) return
+
+  const otherSettings = Object.entries(process.keys).filter(([key]) => !isCloudinitKey(key))
+  const cloudinitSettings = Object.entries(keys).filter(([key]) => isCloudinitKey(key))
+  process.keys = Object.fromEntries([...otherSettings, ...cloudinitSettings])
+}
+
+function dump(ctx: Context): string {
+  const { keys } = findGuest(ctx, ctx.vmid)
+  const type = ctx.str('type')
+  if (type === 'user') return renderUserData(ctx.vmid, keys)
+  if (type === 'network') return renderNetworkData(keys)
+
+  const instanceId = sha1Hex(renderUserData(ctx.vmid, keys) + renderNetworkData(keys))
+  return `instance-id: ${instanceId}\n`
+}
+
+function renderUserData(vmid: number, keys: ConfigKeys): string {
   const { name = `VM${vmid}`, searchdomain, ciuser, cipassword, sshkeys, ciupgrade } = keys
+  const fqdn = searchdomain === undefined ? name : `${name}.${searchdomain}`
   const publicKeys = decodeURIComponent(String(sshkeys ?? '')).trim()
-  return [
-    ...['#cloud-config', `hostname: ${name}`, 'manage_etc_hosts: true'],
-    `fqdn: ${name}${searchdomain === undefined ? '' : `.${searchdomain}`}`,
-    ...(ciuser === undefined ? [] : [`user: ${ciuser}`]),
-    ...(cipassword === undefined ? [] : [`password: ${cipassword}`]),
-    ...(publicKeys === '' ? [] : ['ssh_authorized_keys:', ...publicKeys.split('\n').map((key) => `  - ${key}`)]),
-    ...['chpasswd:', '  expire: False', 'users:', '  - default'],
-    ...(ciupgrade === 0 ? [] : ['package_upgrade: true']),
-    '',
-  ].join('\n')
+
+  const lines = ['#cloud-config', `hostname: ${name}`, 'manage_etc_hosts: true', `fqdn: ${fqdn}`]
+  if (ciuser !== undefined) lines.push(`user: ${ciuser}`)
+  if (cipassword !== undefined) lines.push(`password: ${cipassword}`)
+  if (publicKeys !== '') {
+    lines.push('ssh_authorized_keys:')
+    for (const publicKey of publicKeys.split('\n')) lines.push(`  - ${publicKey}`)
+  }
+  lines.push('chpasswd:', '  expire: False', 'users:', '  - default')
+  if (ciupgrade !== 0) lines.push('package_upgrade: true')
+
+  return `${lines.join('\n')}\n`
 }
 
-function networkData(keys: ConfigKeys): string {
-  const cards = Object.keys(keys)
-    .filter(isNetKey)
-    .flatMap((key) => {
-      const index = key.slice(3)
-      const { ip, gw } = parseProperties(String(keys[`ipconfig${index}`] ?? ''))
-      return [
-        ...['    - type: physical', `      name: eth${index}`],
-        ...[`      mac_address: '${parseNet(String(keys[key])).mac?.toLowerCase()}'`, '      subnets:'],
-        ...subnet(ip, gw),
-      ]
-    })
-  const servers = String(keys.nameserver ?? '').split(' ')
-  return [
-    ...['version: 1', 'config:', ...cards],
-    ...(keys.nameserver === undefined
-      ? []
-      : ['    - type: nameserver', '      address:', ...servers.map((server) => `      - '${server}'`)]),
-    ...(keys.searchdomain === undefined ? [] : ['      search:', `      - '${keys.searchdomain}'`]),
-    '',
-  ].join('\n')
+function renderNetworkData(keys: ConfigKeys): string {
+  const lines = ['version: 1', 'config:']
+  for (const netKey of Object.keys(keys).filter(isNetKey)) lines.push(...renderInterface(keys, netKey))
+
+  if (keys.nameserver !== undefined) {
+    lines.push('    - type: nameserver', '      address:')
+    for (const server of String(keys.nameserver).split(' ')) lines.push(`      - '${server}'`)
+  }
+  if (keys.searchdomain !== undefined) lines.push('      search:', `      - '${keys.searchdomain}'`)
+
+  return `${lines.join('\n')}\n`
 }
 
-function subnet(cidr: string | undefined, gateway: string | undefined): string[] {
-  const [address, prefix] = cidr?.split('/') ?? []
-  if (prefix === undefined) return cidr === 'dhcp' ? ['      - type: dhcp4'] : []
+/** The network card `netN` gets its address from the key `ipconfigN`. */
+function renderInterface(keys: ConfigKeys, netKey: string): string[] {
+  const index = netKey.slice('net'.length)
+  const { ip, gw } = parseProperties(String(keys[`ipconfig${index}`] ?? ''))
+  const { mac } = parseNet(String(keys[netKey]))
+
   return [
-    ...['      - type: static', `        address: '${address}'`, `        netmask: '${netmask(Number(prefix))}'`],
-    ...(gateway === undefined ? [] : [`        gateway: '${gateway}'`]),
+    '    - type: physical',
+    `      name: eth${index}`,
+    `      mac_address: '${mac?.toLowerCase()}'`,
+    '      subnets:',
+    ...renderSubnet(ip, gw),
   ]
 }
 
-const netmask = (prefix: number) =>
-  [0, 8, 16, 24].map((start) => 256 - 2 ** (8 - Math.min(8, Math.max(0, prefix - start)))).join('.')
+function renderSubnet(cidr: string | undefined, gateway: string | undefined): string[] {
+  if (cidr === 'dhcp') return ['      - type: dhcp4']
+  const [address, prefixLength] = cidr?.split('/') ?? []
+  if (prefixLength === undefined) return []
+
+  const netmask = toNetmask(Number(prefixLength))
+  const lines = ['      - type: static', `        address: '${address}'`, `        netmask: '${netmask}'`]
+  if (gateway !== undefined) lines.push(`        gateway: '${gateway}'`)
+  return lines
+}
+
+/** `20` → `255.255.240.0` */
+function toNetmask(prefixLength: number): string {
+  const octets = [0, 8, 16, 24].map((firstBit) => {
+    const networkBits = Math.min(8, Math.max(0, prefixLength - firstBit))
+    return 256 - 2 ** (8 - networkBits)
+  })
+  return octets.join('.')
+}

@@ -15,20 +15,27 @@ import { exec, execStatus, readFile, writeFile } from './guest-programs.ts'
 
 type Command = (ctx: Context, process: GuestProcess) => Json
 
-const BLOCK = 128 * MIB
+const MEMORY_BLOCK_BYTES = 128 * MIB
 
 const READ_COMMANDS: Record<string, Command> = {
   'get-fsinfo': () => [],
   'get-host-name': (_, { keys }) => ({ 'host-name': keys.name ?? 'localhost' }),
-  'get-memory-block-info': () => ({ size: BLOCK }),
+  'get-memory-block-info': () => ({ size: MEMORY_BLOCK_BYTES }),
   'get-memory-blocks': (_, { keys }) =>
-    Array.from({ length: Math.ceil(memoryOf(keys) / BLOCK) }, (_item, i) => ({
-      ...{ 'phys-index': i, online: true, 'can-offline': true },
+    Array.from({ length: Math.ceil(memoryOf(keys) / MEMORY_BLOCK_BYTES) }, (_item, i) => ({
+      'phys-index': i,
+      online: true,
+      'can-offline': true,
     })),
   'get-osinfo': () => ({
-    ...{ id: 'debian', name: 'Debian GNU/Linux', 'pretty-name': 'Debian GNU/Linux 13 (trixie)' },
-    ...{ version: '13 (trixie)', 'version-id': '13', machine: 'x86_64' },
-    ...{ 'kernel-release': '6.12.48+deb13-amd64', 'kernel-version': '#1 SMP PREEMPT_DYNAMIC Debian 6.12.48-1' },
+    id: 'debian',
+    name: 'Debian GNU/Linux',
+    'pretty-name': 'Debian GNU/Linux 13 (trixie)',
+    version: '13 (trixie)',
+    'version-id': '13',
+    machine: 'x86_64',
+    'kernel-release': '6.12.48+deb13-amd64',
+    'kernel-version': '#1 SMP PREEMPT_DYNAMIC Debian 6.12.48-1',
   }),
   'get-time': ({ now }) => Math.round(now * 1e9),
   'get-timezone': () => ({ zone: 'UTC', offset: 0 }),
@@ -37,8 +44,10 @@ const READ_COMMANDS: Record<string, Command> = {
     Array.from({ length: coresOf(keys) }, (_item, i) => ({ 'logical-id': i, online: true, 'can-offline': i > 0 })),
   info: () => ({
     version: '10.0.2',
-    supported_commands: Object.keys({ ...READ_COMMANDS, ...WRITE_COMMANDS }).map((name) => ({
-      ...{ name: `guest-${name}`, enabled: true, 'success-response': !/^(shutdown|suspend)/.test(name) },
+    supported_commands: Object.keys(ALL_COMMANDS).map((name) => ({
+      name: `guest-${name}`,
+      enabled: true,
+      'success-response': !/^(shutdown|suspend)/.test(name),
     })),
   }),
   'network-get-interfaces': showInterfaces,
@@ -49,44 +58,41 @@ const WRITE_COMMANDS: Record<string, Command> = {
   'fsfreeze-status': () => 'thawed',
   'fsfreeze-thaw': () => 0,
   fstrim: () => ({ paths: [] }),
-  ...Object.fromEntries(
-    ['ping', 'set-user-password', 'shutdown', 'suspend-disk', 'suspend-hybrid', 'suspend-ram'].map((name) => [
-      name,
-      () => ({}),
-    ]),
-  ),
+  ping: () => ({}),
+  'set-user-password': () => ({}),
+  shutdown: () => ({}),
+  'suspend-disk': () => ({}),
+  'suspend-hybrid': () => ({}),
+  'suspend-ram': () => ({}),
 }
 
-const agentPath = '/nodes/{node}/qemu/{vmid}/agent'
+const ALL_COMMANDS: Record<string, Command> = { ...READ_COMMANDS, ...WRITE_COMMANDS }
 
-const routesOf = (method: string, commands: Record<string, Command>): Routes =>
+const AGENT_PATH = '/nodes/{node}/qemu/{vmid}/agent'
+
+const makeRoutes = (method: string, commands: Record<string, Command>): Routes =>
   Object.fromEntries(
     Object.entries(commands).map(([name, command]) => [
-      `${method} ${agentPath}/${name}`,
+      `${method} ${AGENT_PATH}/${name}`,
       async (ctx: Context) => ({ result: command(ctx, await requireAgent(ctx)) }),
     ]),
   )
 
 export const routes: Routes = {
-  [`GET ${agentPath}`]: () =>
-    [
-      ...Object.keys(READ_COMMANDS),
-      ...Object.keys(WRITE_COMMANDS),
-      'exec',
-      'exec-status',
-      'file-read',
-      'file-write',
-    ].map((name) => ({ name })),
-  async [`POST ${agentPath}`](ctx) {
-    const command = { ...READ_COMMANDS, ...WRITE_COMMANDS }[ctx.str('command')]!
+  [`GET ${AGENT_PATH}`]() {
+    const names = [...Object.keys(ALL_COMMANDS), 'exec', 'exec-status', 'file-read', 'file-write']
+    return names.map((name) => ({ name }))
+  },
+  async [`POST ${AGENT_PATH}`](ctx) {
+    const command = ALL_COMMANDS[ctx.str('command')]!
     return { result: command(ctx, await requireAgent(ctx)) }
   },
-  ...routesOf('GET', READ_COMMANDS),
-  ...routesOf('POST', WRITE_COMMANDS),
-  [`POST ${agentPath}/exec`]: async (ctx) => exec(ctx, await requireAgent(ctx)),
-  [`GET ${agentPath}/exec-status`]: async (ctx) => execStatus(ctx, await requireAgent(ctx)),
-  [`GET ${agentPath}/file-read`]: async (ctx) => readFile(ctx, await requireAgent(ctx)),
-  [`POST ${agentPath}/file-write`]: async (ctx) => writeFile(ctx, await requireAgent(ctx)),
+  ...makeRoutes('GET', READ_COMMANDS),
+  ...makeRoutes('POST', WRITE_COMMANDS),
+  [`POST ${AGENT_PATH}/exec`]: async (ctx) => exec(ctx, await requireAgent(ctx)),
+  [`GET ${AGENT_PATH}/exec-status`]: async (ctx) => execStatus(ctx, await requireAgent(ctx)),
+  [`GET ${AGENT_PATH}/file-read`]: async (ctx) => readFile(ctx, await requireAgent(ctx)),
+  [`POST ${AGENT_PATH}/file-write`]: async (ctx) => writeFile(ctx, await requireAgent(ctx)),
 }
 
 const BOOT_SECONDS = 8
@@ -97,8 +103,11 @@ async function requireAgent(ctx: Context): Promise<GuestProcess> {
   if (!hasAgent(keys)) throw fail('No QEMU guest agent configured')
   const process = ctx.node.processes.get(vmid)
   if (!process) throw fail(`VM ${vmid} is not running`)
-  const isThere = process.shutdownSeconds !== undefined && ctx.now - process.startedAt > BOOT_SECONDS
-  if (isThere && process.qmpstatus === 'running' && !isBlockedByStorage(ctx, process)) return process
+
+  const hasOperatingSystem = process.shutdownSeconds !== undefined
+  const hasBooted = hasOperatingSystem && ctx.now - process.startedAt > BOOT_SECONDS
+  if (hasBooted && process.qmpstatus === 'running' && !isBlockedByStorage(ctx, process)) return process
+
   await ctx.sim.clock.pause(3)
   throw fail('QEMU guest agent is not running')
 }
@@ -115,13 +124,23 @@ function showInterfaces(ctx: Context, { vmid, keys }: GuestProcess): Json {
     .map((key, i) => {
       const mac = (parseNet(String(keys[key])).mac ?? '').toLowerCase()
       const { ip } = parseProperties(String(keys[`ipconfig${key.slice(3)}`] ?? ''))
-      const addresses = [ip?.includes('/') ? ip : dhcpAddress(ctx, i), `${linkLocal(mac)}/64`]
-      return showInterface(`eth${i}`, mac, addresses, i === 0 ? netin : 0, i === 0 ? netout : 0)
+      const addresses = [ip?.includes('/') ? ip : dhcpAddress(ctx, i), `${linkLocalAddress(mac)}/64`]
+      const traffic = i === 0 ? { received: netin, sent: netout } : NO_TRAFFIC
+      return showInterface(`eth${i}`, mac, addresses, traffic)
     })
-  return [showInterface('lo', '00:00:00:00:00:00', ['127.0.0.1/8', '::1/128'], 0, 0), ...cards]
+
+  const loopback = showInterface('lo', '00:00:00:00:00:00', ['127.0.0.1/8', '::1/128'], NO_TRAFFIC)
+  return [loopback, ...cards]
 }
 
-const showInterface = (name: string, mac: string, addresses: string[], received: number, sent: number): Json => ({
+const NO_TRAFFIC = { received: 0, sent: 0 }
+
+const showInterface = (
+  name: string,
+  mac: string,
+  addresses: string[],
+  { received, sent }: typeof NO_TRAFFIC,
+): Json => ({
   name,
   'hardware-address': mac,
   'ip-addresses': addresses.map((cidr) => {
@@ -129,13 +148,19 @@ const showInterface = (name: string, mac: string, addresses: string[], received:
     return { 'ip-address': ip, 'ip-address-type': ip.includes(':') ? 'ipv6' : 'ipv4', prefix: Number(prefix) }
   }),
   statistics: {
-    ...{ 'rx-bytes': received, 'rx-packets': Math.ceil(received / 200), 'rx-errs': 0, 'rx-dropped': 0 },
-    ...{ 'tx-bytes': sent, 'tx-packets': Math.ceil(sent / 200), 'tx-errs': 0, 'tx-dropped': 0 },
+    'rx-bytes': received,
+    'rx-packets': Math.ceil(received / 200),
+    'rx-errs': 0,
+    'rx-dropped': 0,
+    'tx-bytes': sent,
+    'tx-packets': Math.ceil(sent / 200),
+    'tx-errs': 0,
+    'tx-dropped': 0,
   },
 })
 
 /** `bc:24:11:37:f2:c5` → `fe80::be24:11ff:fe37:f2c5` */
-function linkLocal(mac: string) {
+function linkLocalAddress(mac: string) {
   const [a = 0, b = 0, c = 0, d = 0, e = 0, f = 0] = mac.split(':').map((byte) => Number.parseInt(byte, 16))
   const groups = [((a ^ 2) << 8) | b, (c << 8) | 0xff, 0xfe00 | d, (e << 8) | f]
   return `fe80::${groups.map((group) => group.toString(16)).join(':')}`

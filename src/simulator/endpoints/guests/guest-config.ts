@@ -6,24 +6,28 @@ import { withPending } from './guest-update.ts'
 import { shownKeys } from './guest-values.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/qemu/{vmid}/config': (ctx) => config(ctx, 'qemu'),
-  'GET /nodes/{node}/lxc/{vmid}/config': (ctx) => config(ctx, 'lxc'),
-  'GET /nodes/{node}/qemu/{vmid}/pending': (ctx) => pending(ctx, 'qemu'),
-  'GET /nodes/{node}/lxc/{vmid}/pending': (ctx) => pending(ctx, 'lxc'),
+  'GET /nodes/{node}/qemu/{vmid}/config': (ctx) => showConfig(ctx, 'qemu'),
+  'GET /nodes/{node}/lxc/{vmid}/config': (ctx) => showConfig(ctx, 'lxc'),
+  'GET /nodes/{node}/qemu/{vmid}/pending': (ctx) => listPending(ctx, 'qemu'),
+  'GET /nodes/{node}/lxc/{vmid}/pending': (ctx) => listPending(ctx, 'lxc'),
 }
 
-function config(ctx: Context, type: GuestType): Json {
+function showConfig(ctx: Context, type: GuestType): Json {
   const guest = findGuest(ctx, ctx.vmid, type)
   const snapname = ctx.optStr('snapshot')
   if (snapname !== undefined) {
     return { ...showSnapshot(ctx, findSnapshot(guest, snapname)), digest: guestDigest(guest) }
   }
-  return { ...shownKeys(ctx.sim, ctx.flag('current') ? guest.keys : withPending(guest)), ...otherKeys(guest) }
+
+  const keys = ctx.flag('current') ? guest.keys : withPending(guest)
+  return { ...shownKeys(ctx.sim, keys), ...otherKeys(guest) }
 }
 
 export const showSnapshot = ({ sim }: Context, { keys, description, snaptime, parent }: GuestSnapshot) => ({
   ...shownKeys(sim, keys),
-  ...{ description, snaptime, parent },
+  description,
+  snaptime,
+  parent,
 })
 
 /** Keys of the answer that are not in `GuestConfig.keys`. */
@@ -39,13 +43,15 @@ const otherKeys = (guest: GuestConfig) => ({
     .map((line) => line.split(/: (.*)/, 2)),
 })
 
-function pending(ctx: Context, type: GuestType): Json {
+function listPending(ctx: Context, type: GuestType): Json {
   const guest = findGuest(ctx, ctx.vmid, type)
   const values: Record<string, Json | undefined> = { ...shownKeys(ctx.sim, guest.keys), ...otherKeys(guest) }
+
   return Object.keys({ ...values, ...guest.pending })
     .filter((key) => values[key] !== undefined || guest.pending[key] !== undefined)
     .map((key) => {
-      const next = guest.pending[key]
-      return { key, value: values[key], ...(next === null ? { delete: 1 } : { pending: next }) }
+      const pending = guest.pending[key]
+      if (pending === null) return { key, value: values[key], delete: 1 }
+      return { key, value: values[key], pending }
     })
 }

@@ -12,7 +12,7 @@ const FOLDERS = { qemu: 'qemu-server', lxc: 'lxc' }
 
 const configPath = (node: string, type: GuestType, vmid: number) => `nodes/${node}/${FOLDERS[type]}/${vmid}.conf`
 
-/** Undefined if the guest is not on this node. */
+/** The configuration of a guest, if the guest is on this node. */
 export function lookUp({ node }: Pick<NodeContext, 'node'>, vmid: number): GuestConfig | undefined {
   const guest = viewOf(node).guests.get(vmid)
   return guest?.node === node.name ? guest : undefined
@@ -28,8 +28,9 @@ export function findGuest(place: Pick<NodeContext, 'node'>, vmid: number, type: 
 /** Like `findGuest`, with the text of the calls that need to know whether the VM runs. */
 export function requireGuest(place: NodeContext, vmid: number): GuestConfig {
   const guest = lookUp(place, vmid)
-  if (guest?.type !== 'qemu')
+  if (guest?.type !== 'qemu') {
     throw fail(`unable to find configuration file for VM ${vmid} on node '${place.node.name}'`)
+  }
   return guest
 }
 
@@ -68,9 +69,11 @@ export function checkWritable(place: NodeContext, vmid: number) {
 export function editGuest<T>(place: NodeContext, vmid: number, change: (guest: GuestConfig) => T): T {
   const guest = findGuest(place, vmid, lookUp(place, vmid)?.type)
   checkWritable(place, vmid)
+
   const now = place.sim.clock.now()
   const nameBefore = currentName(guest)
   const oldName = reportedName(guest, now)
+
   const result = change(guest)
   if (currentName(guest) !== nameBefore) guest.renamed = { oldName, at: now }
   return result
@@ -102,7 +105,7 @@ export function findSnapshot(guest: GuestConfig, name: string): GuestSnapshot {
 
 const sorted = (keys: Record<string, unknown>) => Object.entries(keys).sort(([a], [b]) => (a < b ? -1 : 1))
 
-/** Of the whole configuration file. */
+/** The digest of the whole configuration file. */
 export const guestDigest = (guest: GuestConfig) =>
   sha1Hex(
     JSON.stringify([
@@ -124,7 +127,12 @@ export function addGuest(
   type: GuestType = 'qemu',
 ) {
   node.config.guests.set(vmid, {
-    ...{ vmid, type, node: node.name, keys, lock, template: false },
+    vmid,
+    type,
+    node: node.name,
+    keys,
+    lock,
+    template: false,
     createdAt: sim.clock.now(),
     pending: {},
     snapshots: [],

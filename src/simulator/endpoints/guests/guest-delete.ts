@@ -23,12 +23,13 @@ export const routes: Routes = {
 
 function remove(ctx: Context, type: GuestType): Json {
   checkRootOnly(ctx, 'skiplock')
-  check(ctx, type)
+  requireRemovable(ctx, type)
+
   const taskType = type === 'lxc' ? 'vzdestroy' : 'qmdestroy'
   return ctx.task(taskType, ctx.vmid, (task) => withGuestLock(ctx, ctx.vmid, task, () => destroy(ctx, type, task)))
 }
 
-function check(ctx: Context, type: GuestType): GuestConfig {
+function requireRemovable(ctx: Context, type: GuestType): GuestConfig {
   const { vmid } = ctx
   const guest = findGuest(ctx, vmid, type)
   const name = guestName(guest)
@@ -36,20 +37,25 @@ function check(ctx: Context, type: GuestType): GuestConfig {
   if (!ctx.flag('purge') && isHaManaged(ctx.config, sidOf(guest))) {
     throw fail(`unable to remove ${name} - used in HA resources and purge parameter not set.`)
   }
-  if (!ctx.node.processes.has(vmid)) return guest
-  throw fail(
-    type === 'lxc' ? `unable to destroy ${name} - container is running` : `${name} is running - destroy failed`,
-  )
+
+  if (ctx.node.processes.has(vmid)) {
+    throw fail(
+      type === 'lxc' ? `unable to destroy ${name} - container is running` : `${name} is running - destroy failed`,
+    )
+  }
+  return guest
 }
 
 async function destroy(ctx: Context, type: GuestType, task: TaskHandle) {
   const { vmid } = ctx
-  const guest = check(ctx, type)
+  const guest = requireRemovable(ctx, type)
   if (!ctx.flag('skiplock')) checkLock(guest)
   checkLinkedClones(ctx, guest)
-  for (const volid of volumesOf(ctx, guest)) await deleteVolume(ctx, task, volid)
+
+  for (const volid of listOwnVolumes(ctx, guest)) await deleteVolume(ctx, task, volid)
   if (ctx.flag('destroy-unreferenced-disks')) await deleteUnreferenced(ctx, task)
   await task.sleep(0.9)
+
   checkWritable(ctx, vmid)
   if (ctx.flag('purge')) purge(ctx, guest, task)
   forgetGuest(ctx, vmid)
@@ -66,7 +72,7 @@ function checkLinkedClones(ctx: Context, guest: GuestConfig) {
 }
 
 /** Disks, unused disks and saved memory. */
-function volumesOf(ctx: Context, { vmid, keys, snapshots }: GuestConfig): string[] {
+function listOwnVolumes(ctx: Context, { vmid, keys, snapshots }: GuestConfig): string[] {
   const disks = [...disksOf(keys), ...unusedOf(keys)].map(({ drive }) => drive.file)
   const states = [keys, ...snapshots.map((snapshot) => snapshot.keys)].flatMap(({ vmstate }) => vmstate ?? [])
   return [...new Set([...disks, ...states.map(String)])].flatMap((volid) => ownVolume(ctx, vmid, volid) ?? [])
@@ -77,8 +83,8 @@ async function deleteUnreferenced(ctx: Context, task: TaskHandle) {
   for (const entry of ctx.config.storages.values()) {
     if (!storageOnNode(entry, ctx.node.name) || !entry.content.includes('images')) continue
     const { volumes } = activate(ctx, entry)
-    const own = volumes.filter(({ vmid, content }) => vmid === ctx.vmid && content === 'images')
-    for (const { name } of own) await deleteVolume(ctx, task, `${entry.storage}:${name}`)
+    const guestVolumes = volumes.filter(({ vmid, content }) => vmid === ctx.vmid && content === 'images')
+    for (const { name } of guestVolumes) await deleteVolume(ctx, task, `${entry.storage}:${name}`)
   }
 }
 
@@ -86,11 +92,13 @@ async function deleteUnreferenced(ctx: Context, task: TaskHandle) {
 function purge({ config, vmid }: Context, guest: GuestConfig, task: TaskHandle) {
   const name = guestName(guest)
   task.log(`purging ${name} from related configurations..`)
+
   for (const job of config.backupJobs.values()) {
     const others = splitList(job.vmid).filter((id) => id !== String(vmid))
     if (job.vmid !== undefined) job.vmid = others.join(',')
   }
   for (const [id, job] of config.replication ?? []) if (job.guest === vmid) config.replication?.delete(id)
+
   if (!config.ha.resources.delete(sidOf(guest))) return
   dropFromRules(config.ha, sidOf(guest))
   task.log(`NOTE: removed ${name} from HA resource configuration.`)

@@ -9,6 +9,14 @@ import type { Worker } from '../../tasks.ts'
 const WAIT_SECONDS = 10
 const POLL_SECONDS = 0.25
 
+interface LockRequest {
+  path: string
+  /** Several tasks can hold a lock together if all of them ask for a shared one. */
+  shared: boolean
+}
+
+type Release = () => void
+
 /** Waits up to ten seconds for the lock, and logs that it waits. */
 export async function withGuestLock<T>(
   place: Pick<NodeContext, 'node'>,
@@ -17,7 +25,7 @@ export async function withGuestLock<T>(
   run: () => Promise<T> | T,
   { shared = false }: { shared?: boolean } = {},
 ): Promise<T> {
-  return withLock(place.node, `/var/lock/qemu-server/lock-${vmid}.conf`, worker, run, shared)
+  return withLock(place.node, { path: `/var/lock/qemu-server/lock-${vmid}.conf`, shared }, worker, run)
 }
 
 /** A second migration of the same guest waits for this lock. For other tasks the guest has the `lock` in its configuration. */
@@ -26,16 +34,10 @@ export const withMigrationLock = <T>(
   vmid: number,
   worker: Worker,
   run: () => Promise<T>,
-) => withLock(place.node, `/var/lock/pve-manager/pve-migrate-${vmid}`, worker, run, false)
+) => withLock(place.node, { path: `/var/lock/pve-manager/pve-migrate-${vmid}`, shared: false }, worker, run)
 
-async function withLock<T>(
-  node: SimNode,
-  path: string,
-  worker: Worker,
-  run: () => Promise<T> | T,
-  shared: boolean,
-): Promise<T> {
-  const release = await acquire(node, path, worker, shared)
+async function withLock<T>(node: SimNode, request: LockRequest, worker: Worker, run: () => Promise<T> | T): Promise<T> {
+  const release = await acquire(node, request, worker)
   try {
     return await run()
   } finally {
@@ -43,29 +45,32 @@ async function withLock<T>(
   }
 }
 
-async function acquire(node: SimNode, path: string, worker: Worker, shared: boolean) {
-  const release = tryLock(node, path, shared)
-  if (release) return release
+async function acquire(node: SimNode, request: LockRequest, worker: Worker): Promise<Release> {
+  if (isAvailable(node, request)) return takeLock(node, request)
+
   worker.log('trying to acquire lock...')
-  for (let waited = 0; waited < WAIT_SECONDS; waited += POLL_SECONDS) {
+  for (let waitedSeconds = 0; waitedSeconds < WAIT_SECONDS; waitedSeconds += POLL_SECONDS) {
     await worker.sleep(POLL_SECONDS)
-    const later = tryLock(node, path, shared)
-    if (!later) continue
+    if (!isAvailable(node, request)) continue
+
     worker.log(' OK')
-    return later
+    return takeLock(node, request)
   }
-  throw fail(`can't lock file '${path}' - got timeout`)
+  throw fail(`can't lock file '${request.path}' - got timeout`)
 }
 
-/** Returns the function that releases the lock; undefined if another task holds it. */
-function tryLock(node: SimNode, path: string, shared: boolean): (() => void) | undefined {
+function isAvailable(node: SimNode, { path, shared }: LockRequest): boolean {
+  const lock = node.guestLocks?.get(path)
+  return lock === undefined || (shared && lock.shared)
+}
+
+function takeLock(node: SimNode, { path, shared }: LockRequest): Release {
   node.guestLocks ??= new Map()
   const locks = node.guestLocks
-  const held = locks.get(path)
-  if (held && !(shared && held.shared)) return undefined
-  const lock = held ?? { shared, holders: 0 }
+  const lock = locks.get(path) ?? { shared, holders: 0 }
   lock.holders += 1
   locks.set(path, lock)
+
   return () => {
     lock.holders -= 1
     if (lock.holders === 0 && locks.get(path) === lock) locks.delete(path)

@@ -8,7 +8,7 @@ import { bit, type Context, type Json, type Routes } from '../../router.ts'
 import type { TaskHandle } from '../../tasks.ts'
 import { startInTask } from '../qemu/qemu-power.ts'
 import { kill, launch } from '../qemu/qemu-process.ts'
-import { resumeLog, runningKeys, saveMemory } from '../qemu/qemu-suspend.ts'
+import { resumeLog, runningKeys, saveMemory, withoutSavedState } from '../qemu/qemu-suspend.ts'
 import { findVolume, requireVolume } from '../storage/storage-access.ts'
 import { deleteVolume } from '../storage/storage-volumes.ts'
 import { showSnapshot } from './guest-config.ts'
@@ -16,32 +16,35 @@ import { checkLock, editGuest, findGuest, findSnapshot, guestDigest, whileLocked
 import { withGuestLock } from './guest-locks.ts'
 import { areSupported } from './guest-template.ts'
 
-type Run = (ctx: Context, guest: GuestConfig, task: TaskHandle) => Promise<void>
+type SnapshotAction = (ctx: Context, guest: GuestConfig, task: TaskHandle) => Promise<void>
 
 const routesFor = (type: GuestType): Routes => {
   const path = `/nodes/{node}/${type}/{vmid}/snapshot`
   const prefix = type === 'lxc' ? 'vz' : 'qm'
+
   // Only the beginning needs the file lock. Then the key `lock` protects the configuration.
-  const taskFor = (name: string, run: Run) => (ctx: Context) =>
+  const taskFor = (name: string, run: SnapshotAction) => (ctx: Context) =>
     ctx.task(prefix + name, ctx.vmid, async (task) => {
       const guest = await withGuestLock(ctx, ctx.vmid, task, () => findGuest(ctx, ctx.vmid, type))
       await run(ctx, guest, task)
     })
-  const snapshotOf = (ctx: Context) => findSnapshot(findGuest(ctx, ctx.vmid, type), ctx.str('snapname'))
+
+  const requestedSnapshot = (ctx: Context) => findSnapshot(findGuest(ctx, ctx.vmid, type), ctx.str('snapname'))
+
   return {
     [`GET ${path}`]: (ctx) => list(ctx, findGuest(ctx, ctx.vmid, type)),
     [`POST ${path}`](ctx) {
       const name = ctx.str('snapname')
-      if (name !== 'current' && name !== 'pending') return taskFor('snapshot', take)(ctx)
-      throw fail(`unable to use snapshot name '${name}' (reserved name)`)
+      if (name === 'current' || name === 'pending') throw fail(`unable to use snapshot name '${name}' (reserved name)`)
+      return taskFor('snapshot', take)(ctx)
     },
     [`DELETE ${path}/{snapname}`]: taskFor('delsnapshot', remove),
     [`POST ${path}/{snapname}/rollback`]: taskFor('rollback', rollback),
-    [`GET ${path}/{snapname}/config`]: (ctx) => showSnapshot(ctx, snapshotOf(ctx)),
+    [`GET ${path}/{snapname}/config`]: (ctx) => showSnapshot(ctx, requestedSnapshot(ctx)),
     [`PUT ${path}/{snapname}/config`]: (ctx) =>
       withGuestLock(ctx, ctx.vmid, ctx.worker, () => {
         checkLock(findGuest(ctx, ctx.vmid, type))
-        const snapshot = snapshotOf(ctx)
+        const snapshot = requestedSnapshot(ctx)
         snapshot.description = ctx.optStr('description') ?? snapshot.description
       }),
   }
@@ -51,9 +54,14 @@ export const routes: Routes = { ...routesFor('qemu'), ...routesFor('lxc') }
 
 function list(ctx: Context, guest: GuestConfig): Json {
   const snapshots = guest.snapshots.map(({ name, description = '', snaptime, vmstate, parent, snapstate }) => ({
-    ...{ name, description, snaptime, parent, snapstate },
+    name,
+    description,
+    snaptime,
+    parent,
+    snapstate,
     vmstate: guest.type === 'qemu' ? bit(vmstate) : undefined,
   }))
+
   const current = {
     name: 'current',
     description: 'You are here!',
@@ -71,13 +79,19 @@ async function take(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   checkLock(guest)
   if (guest.snapshots.some((snapshot) => snapshot.name === name)) throw fail(`snapshot name '${name}' already used`)
   if (!areSupported(ctx, guest.keys, 'snapshot')) throw fail('snapshot feature is not available')
+
   const isRunning = ctx.node.processes.has(vmid) && guest.type === 'qemu'
   const vmstate = isRunning && ctx.flag('vmstate')
   const snapshot: GuestSnapshot = {
-    ...{ name, description: ctx.optStr('description'), parent: guest.parent, vmstate, snapstate: 'prepare' },
+    name,
+    description: ctx.optStr('description'),
+    parent: guest.parent,
+    vmstate,
+    snapstate: 'prepare',
     snaptime: Math.floor(ctx.sim.clock.now()),
     keys: { ...guest.keys },
   }
+
   await whileLocked(ctx, vmid, 'snapshot', async () => {
     editGuest(ctx, vmid, ({ snapshots }) => snapshots.push(snapshot))
     try {
@@ -85,11 +99,13 @@ async function take(ctx: Context, guest: GuestConfig, task: TaskHandle) {
         const volid = await saveMemory(ctx, guest, `vm-${vmid}-state-${name}`, task)
         Object.assign(snapshot.keys, { vmstate: volid, ...runningKeys(ctx, guest) })
       }
+
       for (const { key, drive } of disksOf(guest.keys)) {
         if (guest.type === 'qemu') task.log(`snapshotting 'drive-${key}' (${drive.file})`)
         if (isRunning) task.log('internal qemu snapshot')
         await task.sleep(0.3)
       }
+
       editGuest(ctx, vmid, (edited) => {
         delete snapshot.snapstate
         edited.parent = name
@@ -108,6 +124,7 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   const snapshot = findSnapshot(guest, ctx.str('snapname'))
   checkLock(guest)
   checkNewest(ctx, guest, snapshot)
+
   await whileLocked(ctx, vmid, 'rollback', async () => {
     kill(ctx, vmid)
     await task.sleep(0.5)
@@ -115,19 +132,23 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
       await task.sleep(0.3)
       requireVolume(ctx, drive.file).volume.size = sizeOfDrive(drive)
     }
+
     editGuest(ctx, vmid, (edited) => {
-      const { vmstate: _, runningmachine: __, runningcpu: ___, 'running-nets-host-mtu': ____, ...keys } = snapshot.keys
-      const { description } = edited.keys
-      edited.keys = { ...keys, ...(description !== undefined && { description }) }
-      if (keys.vmgenid !== undefined) edited.keys.vmgenid = ctx.sim.random.uuid()
+      const keys = withoutSavedState(snapshot.keys)
+      if (edited.keys.description !== undefined) keys.description = edited.keys.description
+      if (keys.vmgenid !== undefined) keys.vmgenid = ctx.sim.random.uuid()
+      edited.keys = keys
       edited.pending = {}
       edited.parent = snapshot.name
     })
   })
+
   if (snapshot.vmstate) {
     resumeLog(guest, task)
     launch(ctx, guest)
-  } else if (ctx.flag('start')) startInTask(ctx, task, vmid)
+  } else if (ctx.flag('start')) {
+    startInTask(ctx, task, vmid)
+  }
 }
 
 /** ZFS can only go back to the newest snapshot of a disk. */

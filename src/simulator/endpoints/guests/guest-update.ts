@@ -12,6 +12,7 @@ import { ownVolume } from '../qemu/qemu-volumes.ts'
 import { deleteVolume } from '../storage/storage-volumes.ts'
 import { checkProtection, editGuest, lookUp } from './guest-configs.ts'
 
+/** The pending value of a key. With `null` the key is to be removed. */
 type Value = string | number | null
 
 export interface ConfigChange {
@@ -24,20 +25,30 @@ export interface ConfigChange {
 
 /** The new volumes of `keys` must exist. */
 export async function changeConfig(place: NodeContext, vmid: number, change: ConfigChange, worker: Worker) {
-  const removed = editGuest(place, vmid, (guest) => {
-    const known = change.remove.filter(
-      (key) => isSet(guest, key) || void worker.log(`cannot delete '${key}' - not set in current configuration!`),
-    )
-    const volids = known.map((key) => parseDrive(String(guest.keys[key])).file)
-    for (const key of change.revert) revert(place, guest, key)
-    for (const key of known) removeKey(guest, key)
-    for (const [key, value] of Object.entries(change.keys)) setKey(place, guest, key, value)
-    applyPending(place, guest)
-    return known.flatMap((key, i) => (isUnusedKey(key) || (change.force && isVolumeKey(key)) ? volids[i]! : []))
-  })
+  const volidsToDelete = editGuest(place, vmid, (guest) => recordChange(place, guest, change, worker))
+
   const guest = lookUp(place, vmid)
-  for (const volid of removed) if (guest) await deleteUnused(place, guest, volid, worker)
-  if (guest) await checkBridges(place, guest, worker)
+  if (!guest) return
+  for (const volid of volidsToDelete) await deleteUnused(place, guest, volid, worker)
+  await checkBridges(place, guest, worker)
+}
+
+/** Returns the volumes that are to be deleted. */
+function recordChange(place: NodeContext, guest: GuestConfig, change: ConfigChange, worker: Worker): string[] {
+  const removedKeys: string[] = []
+  for (const key of change.remove) {
+    if (isSet(guest, key)) removedKeys.push(key)
+    else worker.log(`cannot delete '${key}' - not set in current configuration!`)
+  }
+  const volidsToDelete = removedKeys
+    .filter((key) => isUnusedKey(key) || (change.force && isVolumeKey(key)))
+    .map((key) => parseDrive(String(guest.keys[key])).file)
+
+  for (const key of change.revert) revert(place, guest, key)
+  for (const key of removedKeys) removeKey(guest, key)
+  for (const [key, value] of Object.entries(change.keys)) setKey(place, guest, key, value)
+  applyPending(place, guest)
+  return volidsToDelete
 }
 
 const isVolumeKey = (key: string) => isDriveKey(key) || isMountKey(key)
@@ -64,8 +75,10 @@ function removeKey(guest: GuestConfig, key: string) {
   if (key === 'lock') return void delete guest.lock
   if (isUnusedKey(key)) return
   if (isVolumeKey(key)) checkProtection(guest, `can't unlink used disk '${parseDrive(String(guest.keys[key])).file}'`)
+
   const order = bootOrder(guest)
   if (order.includes(key)) guest.pending.boot = printBootOrder(order.filter((device) => device !== key))
+
   if (guest.keys[key] === undefined) delete guest.pending[key]
   else guest.pending[key] = null
 }
@@ -86,17 +99,32 @@ const printBootOrder = (devices: string[]) => (devices.length === 0 ? ' ' : `ord
 async function deleteUnused(place: NodeContext, guest: GuestConfig, volid: string, worker: Worker) {
   const key = Object.keys(guest.keys).find((name) => isUnusedKey(name) && guest.keys[name] === volid)
   if (key === undefined) return
+
   if (guest.snapshots.some(({ keys }) => disksOf(keys).some(({ drive }) => drive.file === volid))) {
     throw fail(`unable to delete '${volid}' - volume is still in use (snapshot?)`)
   }
+
   if (ownVolume(place, guest.vmid, volid) !== undefined) await deleteVolume(place, worker, volid)
   delete guest.keys[key]
 }
 
 /** These keys take effect at once in a running VM. */
 const LIVE_IN_VM = new Set([
-  ...['name', 'description', 'tags', 'onboot', 'startup', 'protection', 'shares', 'hookscript', 'vmstatestorage'],
-  ...['migrate_downtime', 'migrate_speed', 'affinity', 'autostart', 'cpulimit', 'cpuunits'],
+  'name',
+  'description',
+  'tags',
+  'onboot',
+  'startup',
+  'protection',
+  'shares',
+  'hookscript',
+  'vmstatestorage',
+  'migrate_downtime',
+  'migrate_speed',
+  'affinity',
+  'autostart',
+  'cpulimit',
+  'cpuunits',
 ])
 
 /** What the cloud-init drive tells the system of a VM. */
@@ -119,6 +147,7 @@ const HOTPLUG_DEFAULT = 'network,disk,usb'
 function isLive({ type, keys }: GuestConfig, key: string, value: Value): boolean {
   if (type === 'lxc') return !PENDING_IN_CONTAINER.has(key)
   if (LIVE_IN_VM.has(key) || isCloudinitKey(key)) return true
+
   const setting = String(keys.hotplug ?? '1')
   const hotplug = splitList(setting === '1' ? HOTPLUG_DEFAULT : setting)
   if (isNetKey(key)) return hotplug.includes('network')
@@ -135,9 +164,12 @@ function isLive({ type, keys }: GuestConfig, key: string, value: Value): boolean
 export function applyPending(place: NodeContext, guest: GuestConfig) {
   const process = place.node.processes.get(guest.vmid)
   for (const [key, value] of Object.entries(guest.pending)) {
-    if (guest.keys[key] !== value && process && (!isLive(guest, key, value) || !hasBridge(place, key, value))) continue
+    const changesRunningGuest = process !== undefined && guest.keys[key] !== value
+    if (changesRunningGuest && !(isLive(guest, key, value) && hasBridge(place, key, value))) continue
+
     delete guest.pending[key]
     applyChange(place, guest, key, value)
+
     if (!process || (guest.type === 'qemu' && isCloudinitKey(key))) continue
     if (value === null) delete process.keys[key]
     else process.keys[key] = value
@@ -146,35 +178,38 @@ export function applyPending(place: NodeContext, guest: GuestConfig) {
 
 /** A removed or replaced disk becomes `unusedN`. */
 function applyChange(place: NodeContext, guest: GuestConfig, key: string, value: Value) {
-  const old = guest.keys[key]
+  const oldValue = guest.keys[key]
   if (value === null) delete guest.keys[key]
   else guest.keys[key] = value
-  if (isVolumeKey(key) && old !== undefined) keepDisk(place, guest, String(old), value)
+  if (isVolumeKey(key) && oldValue !== undefined) keepDisk(place, guest, String(oldValue), value)
 }
 
-function keepDisk(place: NodeContext, guest: GuestConfig, old: string, next: Value | undefined) {
-  const volid = ownVolume(place, guest.vmid, old)
-  const isSame = parseDrive(String(next ?? '')).file === parseDrive(old).file
+function keepDisk(place: NodeContext, guest: GuestConfig, oldValue: string, next: Value | undefined) {
+  const volid = ownVolume(place, guest.vmid, oldValue)
+  const isSame = parseDrive(String(next ?? '')).file === parseDrive(oldValue).file
   if (volid !== undefined && !isSame && !volid.includes('cloudinit')) addUnused(guest, volid)
 }
 
 /** Returns the new key. */
 export function addUnused(guest: GuestConfig, volid: string): string {
   let n = 0
-  while ((guest.keys[`unused${n}`] ?? volid) !== volid) n++
+  while ((guest.keys[`unused${n}`] ?? volid) !== volid) n += 1
   guest.keys[`unused${n}`] = volid
   return `unused${n}`
 }
 
-const hasBridge = ({ node }: NodeContext, key: string, value: Value) =>
-  !isNetKey(key) ||
-  value === null ||
-  node.interfaces.some(({ iface }) => iface === (/\bbridge=([^,]+)/.exec(String(value))?.[1] ?? iface))
+/** Whether the node has the bridge that a network card names. Every other change passes. */
+function hasBridge({ node }: NodeContext, key: string, value: Value): boolean {
+  if (!isNetKey(key) || value === null) return true
+  const bridge = /\bbridge=([^,]+)/.exec(String(value))?.[1]
+  return node.interfaces.some(({ iface }) => bridge === undefined || iface === bridge)
+}
 
 /** A running VM cannot get a network card on a bridge that does not exist. The change stays pending. */
 async function checkBridges(place: NodeContext, { vmid, type, pending }: GuestConfig, worker: Worker) {
   const key = Object.keys(pending).find((name) => type === 'qemu' && !hasBridge(place, name, pending[name] ?? null))
   if (key === undefined) return
+
   await worker.sleep(3)
   const script = 'network script /usr/libexec/qemu-server/pve-bridge-hotplug failed with status 512'
   throw badParams({ [key]: `hotplug problem - VM ${vmid} qmp command 'netdev_add' failed - ${script}\n` })

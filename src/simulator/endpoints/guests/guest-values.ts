@@ -11,22 +11,41 @@ import { CPU_VENDORS } from '../nodes/hardware.ts'
 
 /** Parameters of create and update that are no configuration keys. */
 const NOT_KEYS = new Set([
-  ...['node', 'vmid', 'digest', 'delete', 'revert', 'force', 'skiplock', 'background_delay', 'pool', 'start'],
-  ...['archive', 'storage', 'unique', 'bwlimit', 'live-restore', 'import-working-storage', 'ha-managed'],
-  ...['ostemplate', 'restore', 'password', 'ssh-public-keys', 'ignore-unpack-errors'],
+  'node',
+  'vmid',
+  'digest',
+  'delete',
+  'revert',
+  'force',
+  'skiplock',
+  'background_delay',
+  'pool',
+  'start',
+  'archive',
+  'storage',
+  'unique',
+  'bwlimit',
+  'live-restore',
+  'import-working-storage',
+  'ha-managed',
+  'ostemplate',
+  'restore',
+  'password',
+  'ssh-public-keys',
+  'ignore-unpack-errors',
 ])
 
-const schemaOf = ({ pve }: SimCluster, type: GuestType) =>
+const configSchema = ({ pve }: SimCluster, type: GuestType) =>
   loadSchema(pve.version).endpoints[`/nodes/{node}/${type}/{vmid}/config`]?.PUT?.params ?? {}
 
 /** Whether Proxmox knows the key, so that a call can delete it. */
 export const isConfigKey = (sim: SimCluster, key: string, type: GuestType = 'qemu') =>
-  !NOT_KEYS.has(key) && findFacts(schemaOf(sim, type), key) !== undefined
+  !NOT_KEYS.has(key) && findFacts(configSchema(sim, type), key) !== undefined
 
 /** The configuration keys among the parameters, with the values that Proxmox stores. */
 export function configKeysIn(ctx: Context, type: GuestType = 'qemu'): ConfigKeys {
-  const { cdrom, ...given } = ctx.params
-  const params = cdrom === undefined ? given : { ...given, ide2: `${cdrom},media=cdrom` }
+  const { cdrom, ...otherParams } = ctx.params
+  const params = cdrom === undefined ? otherParams : { ...otherParams, ide2: `${cdrom},media=cdrom` }
   const keys = Object.entries(params).filter(([name]) => !NOT_KEYS.has(name))
   return Object.fromEntries(
     keys.map(([name, value]) => [name, storedValue(ctx, type, name, Array.isArray(value) ? value.join(',') : value)]),
@@ -41,8 +60,11 @@ function storedTags({ node }: NodeContext, tags: string): string {
 
 /** Integers and booleans are stored as numbers; fractions and all else as text. */
 function storedValue(place: NodeContext, type: GuestType, key: string, value: string | number): string | number {
-  if (typeof value === 'number')
-    return findFacts(schemaOf(place.sim, type), key)?.type === 'number' ? String(value) : value
+  if (typeof value === 'number') {
+    const allowsFractions = findFacts(configSchema(place.sim, type), key)?.type === 'number'
+    return allowsFractions ? String(value) : value
+  }
+
   if (key === 'tags') return storedTags(place, value)
   if (key === 'description') return value.trimEnd()
   if (key === 'cpu') checkCpu(value)
@@ -63,20 +85,20 @@ function checkCpu(value: string) {
 
 function checkPublicKeys(encoded: string) {
   const lines = decodeURIComponent(encoded).trim().split('\n')
-  if (!lines.every((line) => /^(ssh|ecdsa|sk)-\S+ [\w+/=]{20}/.test(line)))
-    throw fail('SSH public key validation error')
+  const isPublicKey = (line: string) => /^(ssh|ecdsa|sk)-\S+ [\w+/=]{20}/.test(line)
+  if (!lines.every(isPublicKey)) throw fail('SSH public key validation error')
 }
 
 /** Adds a MAC address if there is none, or replaces the one that there is. */
-function withMac(place: NodeContext, value: string, o: { renew?: boolean } = {}): string {
+function withMac(place: NodeContext, value: string, options: { renew?: boolean } = {}): string {
   const net = parseNet(value)
-  return printNet({ ...net, mac: (o.renew ? undefined : net.mac)?.toUpperCase() ?? newMac(place) })
+  return printNet({ ...net, mac: (options.renew ? undefined : net.mac)?.toUpperCase() ?? newMac(place) })
 }
 
 /** `name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:01,type=veth` */
-function containerNet(place: NodeContext, value: string, o: { renew?: boolean } = {}): string {
+function containerNet(place: NodeContext, value: string, options: { renew?: boolean } = {}): string {
   const { name, hwaddr, ...rest } = parseProperties(value)
-  const mac = (o.renew ? undefined : hwaddr)?.toUpperCase() ?? newMac(place)
+  const mac = (options.renew ? undefined : hwaddr)?.toUpperCase() ?? newMac(place)
   return printProperties(`name=${name}`, { ...rest, hwaddr: mac, type: 'veth' })
 }
 

@@ -23,16 +23,19 @@ const onTarget = ({ place, target }: Migration): NodeContext => ({ sim: place.si
 
 /** Creates the volume on the target, with the same name if it is free there. */
 async function createCopy(migration: Migration, disk: LocalDisk, log = migration.log): Promise<FoundVolume> {
-  const there = onTarget(migration)
-  const { volume, entry: from } = requireVolume(migration.place, disk.volid)
-  const entry = storageHere(there, migration.mapping(from.storage))
+  const targetPlace = onTarget(migration)
+  const { volume, entry: sourceStorage } = requireVolume(migration.place, disk.volid)
+  const entry = storageHere(targetPlace, migration.mapping(sourceStorage.storage))
   const { size, used = size, content } = volume
   const format = supportedFormat(entry, volume.format) ?? 'raw'
+
   const name = imageName(entry, migration.vmid, baseName(volume.name).replace(/\.\w+$/, ''), format)
-  const isFree = !findVolume(there, `${entry.storage}:${name}`)
+  const isFree = !findVolume(targetPlace, `${entry.storage}:${name}`)
   if (!isFree) log(`file '${volumePath(entry, name)}' already exists - importing with a different name`)
-  const wanted = { entry, vmid: migration.vmid, size, format, content, ...(isFree && { name }) }
-  disk.copy = await createVolume(there, { log, sleep: migration.sleep }, wanted)
+
+  const request = { entry, vmid: migration.vmid, size, format, content, name: isFree ? name : undefined }
+  disk.copy = await createVolume(targetPlace, { log, sleep: migration.sleep }, request)
+
   if (disk.copy.volume.used !== undefined) disk.copy.volume.used = used
   return disk.copy
 }
@@ -52,14 +55,11 @@ export async function copyOffline(migration: Migration, disks: LocalDisk[]) {
 
 async function copyWithDd(migration: Migration, size: number) {
   const seconds = size / BYTES_PER_SECOND
-  await waitInSteps(
-    migration,
-    seconds,
-    (done, elapsed) => {
-      if (done < 1) migration.log(ddProgress(Math.floor(size * done), elapsed))
-    },
-    3,
-  )
+  const logProgress = (share: number, elapsedSeconds: number) => {
+    if (share < 1) migration.log(ddProgress(Math.floor(size * share), elapsedSeconds))
+  }
+  await waitInSteps(migration, seconds, logProgress, 3)
+
   const blocks = Math.floor(size / 65_536)
   migration.log(`${blocks}+0 records in`)
   migration.log(`${blocks}+0 records out`)
@@ -67,10 +67,11 @@ async function copyWithDd(migration: Migration, size: number) {
 }
 
 const ddProgress = (bytes: number, seconds: number) =>
-  `${bytes} bytes (${decimal(bytes)}, ${renderBytes(bytes, 0)}) copied, ${seconds.toFixed(0)} s, ` +
+  `${bytes} bytes (${inDecimalUnits(bytes)}, ${renderBytes(bytes, 0)}) copied, ${seconds.toFixed(0)} s, ` +
   `${(bytes / Math.max(seconds, 0.01) / 1e6).toFixed(1)} MB/s`
 
-const decimal = (bytes: number) => (bytes < 1e9 ? `${Math.round(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`)
+const inDecimalUnits = (bytes: number) =>
+  bytes < 1e9 ? `${Math.round(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`
 
 /** The volumes are created when QEMU starts on the target. */
 export async function createMirrors(migration: Migration, disks: LocalDisk[]) {
@@ -116,16 +117,14 @@ export function useCopies({ place, vmid, running }: Migration, disks: LocalDisk[
   })
 }
 
-/** After an error: from the target. */
+/** Removes the copies from the target after an error. */
 export function deleteCopies(migration: Migration, disks: LocalDisk[]) {
   const copies = disks.flatMap(({ copy }) => copy?.volid ?? [])
   discardVolumes(onTarget(migration), copies, migration.log)
 }
 
-/** After the migration: from the old node. */
-export const deleteSources = ({ place, log }: Migration, disks: LocalDisk[]) =>
-  discardVolumes(
-    place,
-    disks.map(({ volid }) => volid),
-    log,
-  )
+/** Removes the originals from the old node after the migration. */
+export function deleteSources({ place, log }: Migration, disks: LocalDisk[]) {
+  const volids = disks.map(({ volid }) => volid)
+  discardVolumes(place, volids, log)
+}

@@ -31,21 +31,27 @@ export interface Migration extends Required<MigrationOptions> {
 
 /** A parameter like `targetstorage`: one storage for all disks, or pairs `from:to`. Without it, or with `1`, the storages stay the same. */
 export function storageMap(text: string | undefined): StorageMap {
-  const pairs = text === undefined || text === '1' ? [] : text.split(',').map((pair) => pair.split(':'))
-  const all = pairs.find((pair) => pair.length === 1)?.[0]
-  return (storage) => pairs.find(([from, to]) => from === storage && to !== undefined)?.[1] ?? all ?? storage
+  if (text === undefined || text === '1') return (storage) => storage
+
+  const pairs = text.split(',').map((pair) => pair.split(':'))
+  const defaultTarget = pairs.find((pair) => pair.length === 1)?.[0]
+  return (storage) => {
+    const mappedTarget = pairs.find(([from, to]) => from === storage && to !== undefined)?.[1]
+    return mappedTarget ?? defaultTarget ?? storage
+  }
 }
 
-const membersOf = ({ config }: Context) => (config.corosync?.nodes ?? []).map(({ name }) => name)
+const listMembers = ({ config }: Context) => (config.corosync?.nodes ?? []).map(({ name }) => name)
 
-export const otherNodes = (ctx: Context) => membersOf(ctx).filter((name) => name !== ctx.node.name)
+export const otherNodes = (ctx: Context) => listMembers(ctx).filter((name) => name !== ctx.node.name)
 
 /** The node of the parameter `target`. */
 export function targetOf(ctx: Context): SimNode {
   const target = ctx.str('target')
   checkQuorum(ctx)
   if (target === ctx.node.name) throw badParams({ target: 'target is local node.' })
-  const node = membersOf(ctx).includes(target) ? nodeByName(ctx.sim, target) : undefined
+
+  const node = listMembers(ctx).includes(target) ? nodeByName(ctx.sim, target) : undefined
   if (!node) throw fail(`no such cluster node '${target}'`)
   return node
 }
@@ -55,11 +61,13 @@ export function haLimits({ config, vmid }: Context, type: GuestType) {
   const rules = readRules(config.ha)
   const sid = sidOf({ type, vmid })
   const dependent = rules.together(sid)
-  const nodeOf = (other: string) => config.guests.get(Number(other.split(':')[1]))?.node
+
+  const findNodeOfService = (other: string) => config.guests.get(Number(other.split(':')[1]))?.node
   const blockingOn = (node: string) => {
-    const blocking = rules.apart(sid).filter((other) => nodeOf(other) === node)
+    const blocking = rules.apart(sid).filter((other) => findNodeOfService(other) === node)
     return blocking.length > 0 ? blocking.map((other) => ({ sid: other, cause: 'resource-affinity' })) : undefined
   }
+
   return { dependent: dependent.length > 0 ? dependent : undefined, blockingOn }
 }
 
@@ -73,7 +81,12 @@ export function newMigration(
   const { clock } = place.sim
   const startedAt = clock.now()
   return {
-    ...{ place, vmid, target, task, withLocalDisks, mapping },
+    place,
+    vmid,
+    target,
+    task,
+    withLocalDisks,
+    mapping,
     running: place.node.processes.has(vmid),
     log: (line) => task.log(`${logTime(place.node, clock.now())} ${line}`),
     progress: task.progress,
@@ -86,8 +99,8 @@ export function newMigration(
 }
 
 /** Logs the reason and returns the task's error. */
-export function aborted({ log, duration }: Migration, why: string) {
-  log(`ERROR: migration aborted (${duration()}): ${why}`)
+export function aborted({ log, duration }: Migration, reason: string) {
+  log(`ERROR: migration aborted (${duration()}): ${reason}`)
   return fail('migration aborted')
 }
 
@@ -100,6 +113,7 @@ export async function connect(migration: Migration, guest: { type: GuestType; vm
     log(`ssh: connect to host ${target.ip} port 22: No route to host`)
     throw aborted(migration, `Can't connect to destination address using public key`)
   }
+
   await task.sleep(1)
   log(`starting migration of ${guestName(guest)} to node '${target.name}' (${target.ip})`)
 }
