@@ -1,4 +1,4 @@
-/** The queue `crm_commands`: requests of the API and of ha-manager, which the CRM reads once a round. */
+/** The queue `crm_commands`: requests of the API and of ha-manager, which the cluster resource manager reads once a round. */
 import type { HaManagerStatus } from '../model/ha.ts'
 import { isDisarmed, startArming, startDisarming } from './disarm.ts'
 import type { Round } from './service-states.ts'
@@ -10,29 +10,45 @@ export function readCommands(round: Round) {
 
 function execute(round: Round, command: string) {
   const [verb = '', first = '', second = ''] = command.trim().split(/\s+/)
-  if (verb === 'migrate' || verb === 'relocate') return requestMove(round, verb, first, second)
-  if (verb === 'stop') return requestStop(round, command, first, second)
-  if (verb === 'node-maintenance') return setMaintenance(round, command, first === 'enable', second)
-  if (verb === 'enable-node-maintenance' || verb === 'disable-node-maintenance') {
-    return setMaintenance(round, command, verb.startsWith('enable'), first)
+
+  switch (verb) {
+    case 'migrate':
+    case 'relocate':
+      return requestMove(round, verb, first, second)
+    case 'stop':
+      return requestStop(round, command, first, second)
+    case 'node-maintenance':
+      return setMaintenance(round, command, { node: second, enable: first === 'enable' })
+    case 'enable-node-maintenance':
+      return setMaintenance(round, command, { node: first, enable: true })
+    case 'disable-node-maintenance':
+      return setMaintenance(round, command, { node: first, enable: false })
+    case 'disarm-ha':
+      return startDisarming(round, first === 'ignore' ? 'ignore' : 'freeze')
+    case 'arm-ha':
+      return startArming(round)
+    default:
+      return round.env.log('err', `unable to parse command: ${command}`)
   }
-  if (verb === 'disarm-ha') return startDisarming(round, first === 'ignore' ? 'ignore' : 'freeze')
-  if (verb === 'arm-ha') return startArming(round)
-  round.env.log('err', `unable to parse command: ${command}`)
 }
 
 /** Also moves the services that a rule keeps together with this one. */
 function requestMove({ nodes, services, rules, env }: Round, verb: string, sid: string, target: string) {
-  const refuse = (why: string) => env.log('err', `crm command error - ${why}: ${verb} ${sid} ${target}`)
+  const refuse = (reason: string) => env.log('err', `crm command error - ${reason}: ${verb} ${sid} ${target}`)
   const service = services[sid]
   if (!service) return refuse('no such service')
   if (!nodes.isOnline(target)) return refuse('node not online')
   if (service.node === target) return env.log('info', `ignore crm command - service already on target node: ${sid}`)
-  const avoided = rules.apart(sid).find((other) => [services[other]?.node, services[other]?.target].includes(target))
-  if (avoided !== undefined) return refuse(`service '${avoided}' on node '${target}' in negative affinity with it`)
-  for (const each of [sid, ...rules.together(sid)]) {
-    const other = services[each]
-    if (other && other.node !== target) other.cmd = [verb, target]
+
+  const isOnTarget = (otherSid: string) => services[otherSid]?.node === target || services[otherSid]?.target === target
+  const conflictingSid = rules.apart(sid).find(isOnTarget)
+  if (conflictingSid !== undefined) {
+    return refuse(`service '${conflictingSid}' on node '${target}' in negative affinity with it`)
+  }
+
+  for (const movedSid of [sid, ...rules.together(sid)]) {
+    const movedService = services[movedSid]
+    if (movedService && movedService.node !== target) movedService.cmd = [verb, target]
   }
 }
 
@@ -42,15 +58,17 @@ function requestStop({ services, env }: Round, command: string, sid: string, tim
   else env.log('err', `crm command error - no such service: ${command}`)
 }
 
-function setMaintenance(round: Round, command: string, enable: boolean, node: string) {
+function setMaintenance(round: Round, command: string, { node, enable }: { node: string; enable: boolean }) {
   const { manager } = round.config
   if (enable && isDisarmed(manager)) {
     return round.env.log('warning', `ignoring maintenance command while disarmed: ${command}`)
   }
+
   const state = round.nodes.state(node)
   if (state !== 'online' && state !== 'maintenance') {
     return round.env.log('err', `crm command error - node not online: ${command}`)
   }
+
   const request = manager.node_request?.[node] ?? {}
   if (enable) request.maintenance = 1
   else delete request.maintenance

@@ -12,6 +12,11 @@ import { createWatchdog } from './watchdog.ts'
 /** Seconds between rounds. */
 const INTERVALS = { crm: 10, crmWithoutQuorum: 5, lrm: 10, lrmIdle: 5 }
 
+const DAEMON_BY_UNIT = new Map<string, 'crm' | 'lrm'>([
+  ['pve-ha-crm', 'crm'],
+  ['pve-ha-lrm', 'lrm'],
+])
+
 export interface HaStack {
   /** Resolves when the LRM has stopped or frozen the services of a node that shuts down, and both daemons have ended. */
   leave(node: SimNode, how: 'shutdown' | 'reboot'): Promise<void>
@@ -40,7 +45,9 @@ export function runHa(sim: SimCluster): HaStack {
     if (!isRunning(node)) {
       daemons.get(node)?.kill()
       daemons.delete(node)
-    } else if (!daemons.has(node)) daemons.set(node, startDaemons(sim, node, locks))
+    } else if (!daemons.has(node)) {
+      daemons.set(node, startDaemons(sim, node, locks))
+    }
   }
 
   sim.listeners.add((event: SimEvent) => {
@@ -48,14 +55,15 @@ export function runHa(sim: SimCluster): HaStack {
     if (event.kind === 'power') update(event.node)
   })
   for (const node of sim.nodes) update(node)
+
   return {
     async leave(node, how) {
       await daemons.get(node)?.lrm.stop(how)
       await daemons.get(node)?.crm.stop(how)
     },
     async control(node, unit, verb) {
-      const { crm, lrm } = daemons.get(node) ?? {}
-      const daemon = unit === 'pve-ha-crm' ? crm : unit === 'pve-ha-lrm' ? lrm : undefined
+      const daemonName = DAEMON_BY_UNIT.get(unit)
+      const daemon = daemonName && daemons.get(node)?.[daemonName]
       if (verb !== 'start') await daemon?.stop('restart')
       if (verb !== 'stop') daemon?.start()
     },
@@ -68,9 +76,9 @@ function clusterLocks(): ClusterLocks & { joined(node: SimNode, now: number): vo
   const joinedAt = new WeakMap<SimNode, number>()
   return {
     of({ config }) {
-      const found = locks.get(config) ?? createLocks()
-      locks.set(config, found)
-      return found
+      const locksOfCluster = locks.get(config) ?? createLocks()
+      locks.set(config, locksOfCluster)
+      return locksOfCluster
     },
     watchedSince: (node) => joinedAt.get(node),
     joined: (node, now) => void joinedAt.set(node, now),

@@ -1,10 +1,10 @@
-/** The states of the nodes in the CRM's status: `online`, `maintenance`, `unknown`, `fence`, `gone`. */
+/** The states of the nodes in the status of the HA manager: `online`, `maintenance`, `unknown`, `fence`, `gone`. */
 import type { HaEnvironment } from './environment.ts'
 
-/** Seconds that a node may be offline before its services are fenced. */
-const FENCE_DELAY = 60
-/** Seconds after which a node that left the cluster is removed from the status. */
-const REMOVE_AFTER = 3600
+/** How long a node may be offline before its services are fenced. */
+const FENCE_DELAY_SECONDS = 60
+/** How long a node that left the cluster stays in the status. */
+const REMOVE_AFTER_SECONDS = 3600
 
 export interface NodeStatus {
   state(node: string): string | undefined
@@ -13,9 +13,9 @@ export interface NodeStatus {
   online(): string[]
   /** Offline for longer than the fence delay. */
   isLost(node: string): boolean
-  /** `modes`: the last modes of the nodes' LRMs. */
+  /** `members` says whether each node is online, and `modes` has the last mode of its local resource manager. */
   update(members: Map<string, boolean>, modes: Map<string, string>): void
-  /** True when the node's agent lock could be taken, so that the node is certainly dead. */
+  /** Returns whether the node's agent lock could be taken, so that the node is certainly dead. */
   fence(node: string): boolean
 }
 
@@ -25,7 +25,7 @@ export function createNodeStatus(env: HaEnvironment): NodeStatus {
   const states = () => env.config().manager.node_status
   const state = (node: string) => states()[node]
 
-  function set(node: string, to: string) {
+  function setState(node: string, to: string) {
     const from = state(node) ?? 'unknown'
     if (from !== to) env.log('info', `node '${node}': state changed from '${from}' => '${to}'`)
     states()[node] = to
@@ -35,19 +35,24 @@ export function createNodeStatus(env: HaEnvironment): NodeStatus {
     lastOnline.set(node, env.now())
     const current = state(node)
     if (current === 'fence') return
-    if (current === undefined || current === 'unknown' || current === 'gone') set(node, 'online')
-    if (state(node) === 'online' && mode === 'maintenance') set(node, 'maintenance')
-    else if (state(node) === 'maintenance' && mode !== 'maintenance') set(node, 'online')
+
+    if (current === undefined || current === 'unknown' || current === 'gone') setState(node, 'online')
+    if (state(node) === 'online' && mode === 'maintenance') setState(node, 'maintenance')
+    else if (state(node) === 'maintenance' && mode !== 'maintenance') setState(node, 'online')
   }
 
-  function updateOffline(node: string, mode: string | undefined, isMember: boolean) {
+  function updateOffline(node: string, mode: string | undefined) {
     const current = state(node)
-    if (current === 'online' || (current === 'maintenance' && mode !== 'maintenance')) set(node, 'unknown')
-    if (isMember) return
-    if (state(node) === 'unknown') set(node, 'gone')
+    if (current === 'online' || (current === 'maintenance' && mode !== 'maintenance')) setState(node, 'unknown')
+  }
+
+  function updateFormerMember(node: string, mode: string | undefined) {
+    updateOffline(node, mode)
+    if (state(node) === 'unknown') setState(node, 'gone')
+
     const since = lastOnline.get(node)
     if (since === undefined) lastOnline.set(node, env.now())
-    else if (state(node) === 'gone' && env.now() - since > REMOVE_AFTER) delete states()[node]
+    else if (state(node) === 'gone' && env.now() - since > REMOVE_AFTER_SECONDS) delete states()[node]
   }
 
   return {
@@ -59,27 +64,31 @@ export function createNodeStatus(env: HaEnvironment): NodeStatus {
         .sort(),
     isLost(node) {
       if (state(node) === 'online') return false
+
       const since = lastOnline.get(node)
-      if (since !== undefined) return env.now() - since >= FENCE_DELAY
+      if (since !== undefined) return env.now() - since >= FENCE_DELAY_SECONDS
       lastOnline.set(node, env.now())
       return false
     },
     update(members, modes) {
       for (const [node, isOnline] of members) {
         if (isOnline) updateOnline(node, modes.get(node))
-        else if (state(node) !== undefined) updateOffline(node, modes.get(node), true)
+        else if (state(node) !== undefined) updateOffline(node, modes.get(node))
         else states()[node] = 'unknown'
       }
-      for (const node of Object.keys(states())) if (!members.has(node)) updateOffline(node, modes.get(node), false)
+
+      const formerMembers = Object.keys(states()).filter((node) => !members.has(node))
+      for (const node of formerMembers) updateFormerMember(node, modes.get(node))
     },
     fence(node) {
       if (state(node) !== 'fence') {
-        set(node, 'fence')
+        setState(node, 'fence')
         env.notify('fence', node)
       }
+
       if (!env.takeAgentLock(node)) return false
       env.log('info', `fencing: acknowledged - got agent lock for node '${node}'`)
-      set(node, 'unknown')
+      setState(node, 'unknown')
       env.notify('fenced', node)
       return true
     },

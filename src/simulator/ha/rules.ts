@@ -13,7 +13,7 @@ export interface NodeAffinity {
 }
 
 export interface Rules {
-  /** Undefined: any node. */
+  /** A service without a node affinity may run on any node. */
   affinity(sid: string): NodeAffinity | undefined
   /** The services that must be on the same node, and those that must not. */
   together(sid: string): string[]
@@ -28,22 +28,26 @@ interface ResourceAffinity {
 export function readRules(config: HaConfig): Rules {
   const faults = ruleFaults(config.rules.values(), Object.keys(config.manager.node_status).length)
   const rules = [...config.rules.values()].filter(({ rule, keys }) => !isOn(keys.disable) && !faults.has(rule))
+
   const affinities = new Map<string, NodeAffinity>()
   for (const [group, keys] of config.groups) addGroup(affinities, config, group, keys)
   for (const { type, keys } of rules) {
     if (type !== 'node-affinity') continue
-    for (const sid of splitList(keys.resources))
+    for (const sid of splitList(keys.resources)) {
       affinities.set(sid, { nodes: parseNodes(keys.nodes), strict: isOn(keys.strict) })
+    }
   }
-  const positive = connected(resourceRules(rules, 'positive')).map(merged)
+
+  const positive = connected(resourceRules(rules, 'positive')).map(mergeRules)
   const negative = resourceRules(rules, 'negative')
   for (const { resources } of positive) shareAffinity(affinities, resources)
-  const together = (sid: string) => others(positive, sid)
+
+  const together = (sid: string) => findPartners(positive, sid)
   return {
     affinity: (sid) => affinities.get(sid),
     together,
     apart(sid) {
-      const avoided = [sid, ...together(sid)].flatMap((one) => others(negative, one))
+      const avoided = [sid, ...together(sid)].flatMap((member) => findPartners(negative, member))
       return [...new Set(avoided.flatMap((other) => [other, ...together(other)]))].sort()
     },
   }
@@ -61,7 +65,7 @@ const resourceRules = (rules: HaRule[], affinity: 'positive' | 'negative'): Reso
     .filter(({ type, keys }) => type === 'resource-affinity' && keys.affinity === affinity)
     .map(({ keys }) => ({ resources: new Set(splitList(keys.resources)) }))
 
-const merged = (group: ResourceAffinity[]): ResourceAffinity => ({
+const mergeRules = (group: ResourceAffinity[]): ResourceAffinity => ({
   resources: new Set(group.flatMap(({ resources }) => [...resources])),
 })
 
@@ -71,7 +75,8 @@ function shareAffinity(affinities: Map<string, NodeAffinity>, resources: Set<str
   if (affinity) for (const sid of resources) affinities.set(sid, affinity)
 }
 
-function others(of: ResourceAffinity[], sid: string): string[] {
-  const found = of.filter(({ resources }) => resources.has(sid)).flatMap(({ resources }) => [...resources])
-  return [...new Set(found)].filter((other) => other !== sid).sort()
+/** The other services that share one of these rules with `sid`. */
+function findPartners(rules: ResourceAffinity[], sid: string): string[] {
+  const members = rules.filter(({ resources }) => resources.has(sid)).flatMap(({ resources }) => [...resources])
+  return [...new Set(members)].filter((other) => other !== sid).sort()
 }

@@ -5,7 +5,7 @@ import type { NodeAffinity, Rules } from './rules.ts'
 export type Services = Record<string, HaService>
 
 /** The nodes that run a service; while it moves, the source and the target. */
-function nodesOf({ state, node, target }: HaService): string[] {
+function occupiedNodes({ state, node, target }: HaService): string[] {
   if (state === 'stopped' || state === 'request_start') return []
   if (state === 'migrate' || state === 'relocate') return target === undefined ? [node] : [node, target]
   if (state === 'request_start_balance') return target === undefined ? [node] : [target]
@@ -16,7 +16,7 @@ function nodesOf({ state, node, target }: HaService): string[] {
 function countServices(services: Services, nodes: string[]): Map<string, number> {
   const counts = new Map(nodes.map((node) => [node, 0]))
   for (const service of Object.values(services)) {
-    for (const node of nodesOf(service)) if (counts.has(node)) counts.set(node, (counts.get(node) ?? 0) + 1)
+    for (const node of occupiedNodes(service)) if (counts.has(node)) counts.set(node, (counts.get(node) ?? 0) + 1)
   }
   return counts
 }
@@ -24,23 +24,25 @@ function countServices(services: Services, nodes: string[]): Map<string, number>
 /** The allowed online nodes in groups of descending priority. If the rule is not strict, the last group has the other nodes. */
 function nodesByPriority(affinity: NodeAffinity | undefined, online: string[]): string[][] {
   if (!affinity) return [online]
-  const named = online.filter((node) => affinity.nodes.has(node))
-  if (named.length === 0) return affinity.strict ? [] : [online]
+  const listedNodes = online.filter((node) => affinity.nodes.has(node))
+  if (listedNodes.length === 0) return affinity.strict ? [] : [online]
+
   const priority = (node: string) => affinity.nodes.get(node) ?? 0
-  const priorities = [...new Set(named.map(priority))].sort((a, b) => b - a)
-  const groups = priorities.map((level) => named.filter((node) => priority(node) === level))
+  const priorities = [...new Set(listedNodes.map(priority))].sort((a, b) => b - a)
+  const groups = priorities.map((level) => listedNodes.filter((node) => priority(node) === level))
+
   const others = online.filter((node) => !affinity.nodes.has(node))
   return affinity.strict || others.length === 0 ? groups : [...groups, others]
 }
 
 /** How many of these services each online node will run when all moves are finished. */
 function countPlanned(sids: string[], services: Services, online: string[]): Map<string, number> {
-  const found = new Map<string, number>()
+  const counts = new Map<string, number>()
   for (const sid of sids) {
     const node = services[sid]?.target ?? services[sid]?.node
-    if (node !== undefined && online.includes(node)) found.set(node, (found.get(node) ?? 0) + 1)
+    if (node !== undefined && online.includes(node)) counts.set(node, (counts.get(node) ?? 0) + 1)
   }
-  return found
+  return counts
 }
 
 /** The nodes of these services, and the targets of those that move. */
@@ -66,36 +68,41 @@ export interface Choice {
   loadOf?: ((node: string) => number) | undefined
 }
 
-/** Undefined: there is no such node. */
-export function selectNode(o: Choice): string | undefined {
-  const current = o.services[o.sid]?.node ?? ''
-  const stays = !o.tryNext && !o.rebalance
-  const apart = nodesAndTargets(o.rules.apart(o.sid), o.services)
-  const groups = nodesByPriority(o.rules.affinity(o.sid), o.online).map((nodes) =>
-    nodes.filter((node) => !apart.has(node)),
+/** The node on which the service should run, if any is allowed. */
+export function selectNode(choice: Choice): string | undefined {
+  const { sid, services, rules, online, before } = choice
+  const current = services[sid]?.node ?? ''
+  const prefersCurrent = !choice.tryNext && !choice.rebalance
+
+  const forbiddenNodes = nodesAndTargets(rules.apart(sid), services)
+  const groups = nodesByPriority(rules.affinity(sid), online).map((nodes) =>
+    nodes.filter((node) => !forbiddenNodes.has(node)),
   )
-  if (stays && !o.failback && withCompanions(o, groups.flat()).includes(current)) return current
-  const best = withCompanions(o, groups.find((nodes) => nodes.length > 0) ?? [])
-  if (!stays) return leastUsed(o, best)
-  if (o.before !== undefined && best.includes(o.before)) return o.before
-  return best.includes(current) ? current : leastUsed(o, best)
+
+  const ignoresPriorities = prefersCurrent && !choice.failback
+  if (ignoresPriorities && withCompanions(choice, groups.flat()).includes(current)) return current
+
+  const bestNodes = withCompanions(choice, groups.find((nodes) => nodes.length > 0) ?? [])
+  if (!prefersCurrent) return leastUsed(choice, bestNodes)
+  if (before !== undefined && bestNodes.includes(before)) return before
+  return bestNodes.includes(current) ? current : leastUsed(choice, bestNodes)
 }
 
 /** The node where most services are that a rule keeps together with this one; all nodes if there is none. */
-function withCompanions(o: Choice, nodes: string[]): string[] {
-  const open = nodes.filter((node) => !o.tried?.includes(node))
-  const preferred = majority(countPlanned(o.rules.together(o.sid), o.services, open))
+function withCompanions(choice: Choice, nodes: string[]): string[] {
+  const untriedNodes = nodes.filter((node) => !choice.tried?.includes(node))
+  const preferred = majority(countPlanned(choice.rules.together(choice.sid), choice.services, untriedNodes))
   return preferred === undefined ? nodes : [preferred]
 }
 
 /** The node with the highest count; the first by name if there are several. */
 const majority = (counts: Map<string, number>) =>
-  [...counts].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1))[0]?.[0]
+  [...counts].sort(([nodeA, countA], [nodeB, countB]) => countB - countA || (nodeA < nodeB ? -1 : 1))[0]?.[0]
 
-function leastUsed(o: Choice, nodes: string[]): string | undefined {
-  const counts = countServices(o.services, o.online)
-  const { loadOf = (node) => counts.get(node) ?? 0 } = o
+function leastUsed(choice: Choice, nodes: string[]): string | undefined {
+  const counts = countServices(choice.services, choice.online)
+  const { loadOf = (node) => counts.get(node) ?? 0 } = choice
   const byLoad = [...nodes].sort((a, b) => loadOf(a) - loadOf(b) || (a < b ? -1 : 1))
-  if (!o.tryNext) return byLoad[0]
-  return byLoad.find((node) => !o.tried?.includes(node))
+  if (!choice.tryNext) return byLoad[0]
+  return byLoad.find((node) => !choice.tried?.includes(node))
 }

@@ -1,6 +1,6 @@
 /**
- * The states of a service and the transitions between them, which the CRM checks once a round, and again within the round
- * until no state changes:
+ * The states of an HA service and the transitions between them. The cluster resource manager (CRM) checks them once a round,
+ * and again within the round until no state changes. The local resource manager (LRM) of a node carries out each state.
  *
  *     (new) → request_start → started ⇄ migrate, relocate        started → error → (disabled) → stopped
  *     (new) → request_stop → stopped → request_start             any, if its node is lost → fence → recovery → started
@@ -33,29 +33,26 @@ export const requestedState = (resource: HaResource | undefined) => {
   return state === 'enabled' ? 'started' : state
 }
 
-const limit = (resource: HaResource | undefined, key: 'max_restart' | 'max_relocate') =>
-  Number(resource?.keys[key] ?? 1)
-
-/** These keys stay when the state changes. */
-const KEPT = ['failed_nodes', 'maintenance_node'] as const
-
 /** Changes the state of a service. The new uid makes results for the old state invalid. */
 export function enter(round: Round, sid: string, state: string, extra: Partial<HaService> = {}) {
-  const old = round.services[sid]
-  const kept = Object.fromEntries(KEPT.flatMap((key) => (old?.[key] === undefined ? [] : [[key, old[key]]])))
-  const service: HaService = { state, node: old?.node ?? '', uid: round.env.uid(), ...kept, ...extra }
+  const previous = round.services[sid]
+  const service: HaService = { state, node: previous?.node ?? '', uid: round.env.uid() }
+  if (previous?.failed_nodes !== undefined) service.failed_nodes = previous.failed_nodes
+  if (previous?.maintenance_node !== undefined) service.maintenance_node = previous.maintenance_node
+  Object.assign(service, extra)
   round.services[sid] = service
-  const places = service.target === undefined ? '' : ` (node = ${service.node}, target = ${service.target})`
-  round.env.log('info', `service '${sid}': state changed from '${old?.state ?? 'none'}' to '${state}'${places}`)
+
+  const move = service.target === undefined ? '' : ` (node = ${service.node}, target = ${service.target})`
+  round.env.log('info', `service '${sid}': state changed from '${previous?.state ?? 'none'}' to '${state}'${move}`)
 }
 
 /** The exit code of the present request; undefined until the LRM has finished it. */
-const resultOf = (round: Round, service: HaService) => round.results.get(service.uid)
+const findExitCode = (round: Round, service: HaService) => round.results.get(service.uid)
 
 const resume = (round: Round, sid: string, resource: HaResource | undefined, extra: Partial<HaService> = {}) =>
   enter(round, sid, requestedState(resource) === 'started' ? 'started' : 'request_stop', extra)
 
-function findNode(round: Round, sid: string, resource: HaResource | undefined, o: Partial<Choice> = {}) {
+function findNode(round: Round, sid: string, resource: HaResource | undefined, choice: Partial<Choice> = {}) {
   const { services, rules } = round
   const { loadOf } = round.settings
   return selectNode({
@@ -65,7 +62,7 @@ function findNode(round: Round, sid: string, resource: HaResource | undefined, o
     loadOf,
     online: round.nodes.online(),
     failback: failsBack(round, resource),
-    ...o,
+    ...choice,
   })
 }
 
@@ -75,8 +72,8 @@ function failsBack({ config }: Round, resource: HaResource | undefined) {
   return Number(resource?.keys.failback ?? 1) !== 0
 }
 
-/** True if the node is offline, so that the service has to wait. Fences the service if the node is lost. */
-function isNodeOffline(round: Round, sid: string, service: HaService): boolean {
+/** Returns whether the service has to wait because its node is offline. Fences the service if the node is lost. */
+function waitForOfflineNode(round: Round, sid: string, service: HaService): boolean {
   const { nodes } = round
   const state = nodes.state(service.node)
   if (state === 'online' || state === 'maintenance') return false
@@ -84,11 +81,12 @@ function isNodeOffline(round: Round, sid: string, service: HaService): boolean {
   return true
 }
 
-/** Executes a requested `migrate` or `relocate`. False if there is none, or none that is possible. */
+/** Executes a requested `migrate` or `relocate`, and returns whether the service is moving now. */
 function executeMove(round: Round, sid: string, service: HaService): boolean {
   const [command, target] = service.cmd ?? []
   if ((command !== 'migrate' && command !== 'relocate') || typeof target !== 'string') return false
   delete service.cmd
+
   if (!round.nodes.isOnline(target)) {
     round.env.log('err', `ignore service '${sid}' ${command} request - node '${target}' not online`)
     return false
@@ -101,6 +99,7 @@ function executeMove(round: Round, sid: string, service: HaService): boolean {
 function executeStop(round: Round, sid: string, service: HaService): boolean {
   const [command, timeout] = service.cmd ?? []
   if (command !== 'stop') return false
+
   enter(round, sid, 'request_stop', timeout === undefined ? {} : { timeout })
   const resource = round.config.resources.get(sid)
   if (resource && requestedState(resource) === 'started') resource.keys.state = 'stopped'
@@ -108,15 +107,16 @@ function executeStop(round: Round, sid: string, service: HaService): boolean {
 }
 
 const requestStop: Transition = (round, sid, service) => {
-  if (isNodeLost(round, sid, service)) return
-  const result = resultOf(round, service)
+  if (fenceIfNodeLost(round, sid, service)) return
+
+  const result = findExitCode(round, service)
   if (result === undefined) return
   if (result === RESULT.success) enter(round, sid, 'stopped')
   else enterError(round, sid, `service '${sid}' stop failed (exit code ${result})`)
 }
 
-/** Fences the service if its node is lost. A node that is offline for a short time may still finish the request. */
-function isNodeLost(round: Round, sid: string, service: HaService): boolean {
+/** Returns whether the service was fenced. A node that is offline for a short time may still finish the request. */
+function fenceIfNodeLost(round: Round, sid: string, service: HaService): boolean {
   if (!round.nodes.isLost(service.node)) return false
   enter(round, sid, 'fence')
   return true
@@ -137,101 +137,130 @@ const requestStart: Transition = (round, sid, service, resource) => {
 
 /** For migrate, relocate and the move before a first start. */
 const moving: Transition = (round, sid, service, resource) => {
-  if (isNodeLost(round, sid, service)) return
-  const result = resultOf(round, service)
+  if (fenceIfNodeLost(round, sid, service)) return
+
+  const result = findExitCode(round, service)
   if (result === undefined) return
-  if (result === RESULT.wrongNode)
+  if (result === RESULT.wrongNode) {
     return enterError(round, sid, `service '${sid}' - migration failed: service is on wrong node`)
+  }
+
   const hasMoved = result === RESULT.success && service.target !== undefined
   if (!hasMoved) round.env.log('err', `service '${sid}' - migration failed (exit code ${result})`)
   resume(round, sid, resource, hasMoved && service.target ? { node: service.target } : {})
 }
 
 const stopped: Transition = (round, sid, service, resource) => {
-  if (requestedState(resource) !== 'disabled' && isNodeOffline(round, sid, service)) return
+  if (requestedState(resource) !== 'disabled' && waitForOfflineNode(round, sid, service)) return
   if (executeMove(round, sid, service)) return
+
   delete service.cmd
   if (requestedState(resource) === 'started') enter(round, sid, 'request_start')
 }
 
 const started: Transition = (round, sid, service, resource) => {
-  if (isNodeOffline(round, sid, service)) return
+  if (waitForOfflineNode(round, sid, service)) return
   if (requestedState(resource) !== 'started') return enter(round, sid, 'request_stop')
   if (executeMove(round, sid, service) || executeStop(round, sid, service)) return
-  const result = resultOf(round, service)
-  const hasFailed = result !== undefined && readStartResult(round, sid, service, resource, result)
-  if (round.services[sid]?.state !== 'started') return
-  const target = otherNode(round, sid, service, resource, hasFailed)
-  if (target !== undefined) return moveTo(round, sid, target, hasFailed)
-  if (isNodeLost(round, sid, service)) return
-  if (hasFailed) round.env.log('warning', `service '${sid}': all nodes tried, retry start on current node`)
-  if (result !== undefined) service.uid = round.env.uid()
+
+  const result = findExitCode(round, service)
+  const outcome = result === undefined ? 'pending' : recordStartResult(round, sid, service, resource, result)
+  if (outcome === 'error') return
+
+  const target = chooseOtherNode(round, sid, service, resource, outcome)
+  if (target !== undefined) return moveTo(round, sid, target, outcome)
+  if (fenceIfNodeLost(round, sid, service)) return
+
+  if (outcome === 'try-other-node') {
+    round.env.log('warning', `service '${sid}': all nodes tried, retry start on current node`)
+  }
+  if (outcome !== 'pending') service.uid = round.env.uid()
 }
 
-/** True if another node should start the service. */
-function readStartResult(
+/** What came of the last request to the LRM to start a service. With `error` the service has entered that state. */
+type StartOutcome = 'pending' | 'running' | 'try-other-node' | 'error'
+
+function recordStartResult(
   round: Round,
   sid: string,
   service: HaService,
   resource: HaResource | undefined,
   result: number,
-) {
+): StartOutcome {
   if (result === RESULT.success) {
     delete service.failed_nodes
     service.running = 1
-    return false
+    return 'running'
   }
   if (result === RESULT.wrongNode) {
     enterError(round, sid, `service '${sid}' is on the wrong node`)
-    return false
+    return 'error'
   }
+
   service.failed_nodes = [...(service.failed_nodes ?? []), service.node]
-  if (service.failed_nodes.length <= limit(resource, 'max_relocate')) return true
+  const maxRelocations = Number(resource?.keys.max_relocate ?? 1)
+  if (service.failed_nodes.length <= maxRelocations) return 'try-other-node'
+
   enterError(round, sid, `service '${sid}' start failed and exceeded the number of relocations`)
-  return false
+  return 'error'
 }
 
-/** Where a started service should be; undefined: where it is. Stores the node that it leaves because of maintenance. */
-function otherNode(
+/** The node to which a started service should move, if any. Remembers a node that it leaves because of maintenance. */
+function chooseOtherNode(
   round: Round,
   sid: string,
   service: HaService,
   resource: HaResource | undefined,
-  hasFailed: boolean,
+  outcome: StartOutcome,
 ) {
   const { nodes } = round
   if (nodes.state(service.node) === 'maintenance') service.maintenance_node ??= service.node
-  const before = service.maintenance_node
-  const tries = hasFailed ? { tryNext: true, tried: service.failed_nodes ?? [] } : {}
-  const target = findNode(round, sid, resource, { ...tries, before })
-  const next = target ?? service.node
-  if (next === before && nodes.isOnline(next)) delete service.maintenance_node
+  const maintenanceNode = service.maintenance_node
+
+  const retry = outcome === 'try-other-node' ? { tryNext: true, tried: service.failed_nodes ?? [] } : {}
+  const target = findNode(round, sid, resource, { ...retry, before: maintenanceNode })
+
+  const nextNode = target ?? service.node
+  if (nextNode === maintenanceNode && nodes.isOnline(nextNode)) delete service.maintenance_node
   return target === service.node ? undefined : target
 }
 
-/** Containers cannot be migrated live, so they are relocated. */
-function moveTo(round: Round, sid: string, target: string, hasFailed: boolean) {
-  const state = hasFailed || round.env.guest(sid)?.type === 'lxc' ? 'relocate' : 'migrate'
-  round.env.log('info', `${hasFailed ? 'relocate' : 'migrate'} service '${sid}' to node '${target}'`)
-  enter(round, sid, state, { target })
+function moveTo(round: Round, sid: string, target: string, outcome: StartOutcome) {
+  const verb = outcome === 'try-other-node' ? 'relocate' : 'migrate'
+  round.env.log('info', `${verb} service '${sid}' to node '${target}'`)
+
+  // Containers cannot be migrated live, so they are relocated.
+  const isContainer = round.env.guest(sid)?.type === 'lxc'
+  enter(round, sid, isContainer ? 'relocate' : verb, { target })
 }
 
 /** Locks of tasks that ended with the node. */
-const STALE_LOCKS = new Set(
-  'backup mounted migrate clone rollback snapshot snapshot-delete suspending suspended'.split(' '),
-)
+const STALE_LOCKS = new Set([
+  'backup',
+  'mounted',
+  'migrate',
+  'clone',
+  'rollback',
+  'snapshot',
+  'snapshot-delete',
+  'suspending',
+  'suspended',
+])
 
 const recovery: Transition = (round, sid, service, resource) => {
   if (requestedState(resource) === 'disabled') return enter(round, sid, 'stopped')
   const { env } = round
   const target = findNode(round, sid, resource, { rebalance: true, before: service.maintenance_node })
+
   if (target === undefined) {
     env.log('err', `recovering service '${sid}' from fenced node '${service.node}' failed, no recovery node found`)
     return
   }
+
   env.log('info', `recover service '${sid}' from fenced node '${service.node}' to node '${target}'`)
   if (STALE_LOCKS.has(env.guest(sid)?.lock ?? '')) env.unlock(sid)
   if (target !== service.node) env.steal(sid, target)
+
   if (service.maintenance_node === target) delete service.maintenance_node
   resume(round, sid, resource, { node: target })
 }
@@ -264,12 +293,13 @@ const TRANSITIONS: Record<string, Transition> = {
 /** States that change to `freeze` while the node restarts or HA is disarmed. */
 export const FREEZABLE = new Set(['started', 'stopped', 'request_stop', 'request_start'])
 
-/** True if the state has changed. */
+/** Runs the transition of the service's state, and returns whether the state has changed. */
 export function processService(round: Round, sid: string): boolean {
   const service = round.services[sid]
   if (!service) return false
   const { state } = service
   TRANSITIONS[state]?.(round, sid, service, round.config.resources.get(sid))
+
   const current = round.services[sid]
   if (current && FREEZABLE.has(current.state) && round.modes.get(current.node) === 'restart') {
     enter(round, sid, 'freeze')

@@ -6,28 +6,35 @@ import { isPve9, isQuorate } from '../../model.ts'
 import { bit, type Context, type Json, type Routes } from '../../router.ts'
 
 export const routes: Routes = {
-  'GET /cluster/ha': ({ sim }) =>
-    ['status', 'resources', 'groups', ...(isPve9(sim) ? ['rules'] : [])].map((id) => ({ id })),
-  'GET /cluster/ha/status': ({ sim }) =>
-    ['current', 'manager_status', ...(isPve9(sim) ? ['disarm-ha', 'arm-ha'] : [])].map((name) => ({ name })),
-  'GET /cluster/ha/status/current': current,
+  'GET /cluster/ha'({ sim }) {
+    const ids = ['status', 'resources', 'groups']
+    if (isPve9(sim)) ids.push('rules')
+    return ids.map((id) => ({ id }))
+  },
+  'GET /cluster/ha/status'({ sim }) {
+    const names = ['current', 'manager_status']
+    if (isPve9(sim)) names.push('disarm-ha', 'arm-ha')
+    return names.map((name) => ({ name }))
+  },
+  'GET /cluster/ha/status/current': currentStatus,
   'GET /cluster/ha/status/manager_status': managerStatus,
 }
 
-/** Seconds after which the timestamp of a CRM or LRM is too old. */
-const STALE = 30
-/** Seconds that its clock may be ahead. */
-const DRIFT = 2
+/** The age at which the timestamp of the cluster resource manager (CRM) or of a local one (LRM) is too old. */
+const STALE_AFTER_SECONDS = 30
+/** How far the clock of such a manager may be ahead. */
+const MAX_DRIFT_SECONDS = 2
 
-function current(ctx: Context) {
+function currentStatus(ctx: Context) {
   const { manager } = ctx.config.ha
   const entries: Json[] = [quorumEntry(ctx)]
   if (manager.master_node !== undefined && manager.timestamp !== undefined) entries.push(masterEntry(ctx))
   if (isPve9(ctx.sim)) entries.push(fencingEntry(ctx))
   for (const node of Object.keys(manager.node_status).sort()) entries.push(lrmEntry(ctx, node))
-  const known = Object.keys(manager.service_status ?? {}).sort()
-  const queued = [...ctx.config.ha.resources.keys()].filter((sid) => !known.includes(sid)).sort()
-  for (const sid of [...known, ...queued]) entries.push(serviceEntry(ctx, sid))
+
+  const managedSids = Object.keys(manager.service_status ?? {}).sort()
+  const queuedSids = [...ctx.config.ha.resources.keys()].filter((sid) => !managedSids.includes(sid)).sort()
+  for (const sid of [...managedSids, ...queuedSids]) entries.push(serviceEntry(ctx, sid))
   return entries
 }
 
@@ -38,39 +45,43 @@ function quorumEntry(ctx: Context) {
 }
 
 const isFresh = (ctx: Context, timestamp: number | undefined) =>
-  timestamp !== undefined && ctx.now - timestamp <= STALE && timestamp - ctx.now <= DRIFT
+  timestamp !== undefined && ctx.now - timestamp <= STALE_AFTER_SECONDS && timestamp - ctx.now <= MAX_DRIFT_SECONDS
 
 /** Older releases cannot disarm HA. */
-const disarmOf = ({ sim, config }: Context) => (isPve9(sim) ? config.ha.manager.disarm : undefined)
+const findDisarmState = ({ sim, config }: Context) => (isPve9(sim) ? config.ha.manager.disarm : undefined)
 
 function masterEntry(ctx: Context) {
   const { manager, resources } = ctx.config.ha
   const { master_node: node = '', timestamp = 0 } = manager
-  const disarm = disarmOf(ctx)
-  const idle = isQuorate(ctx.sim, ctx.node) && resources.size === 0
-  const extra = disarm ? ` - ${disarm.state}, resource mode: ${disarm.mode}` : ''
-  const status = `${node} (${age(ctx, timestamp, idle ? 'idle' : undefined)}, ${localtime(timestamp)})${extra}`
+  const disarm = findDisarmState(ctx)
+
+  const isIdle = isQuorate(ctx.sim, ctx.node) && resources.size === 0
+  const state = describeAge(ctx, timestamp, { fresh: 'active', stale: isIdle ? 'idle' : STALE_TEXT })
+  const disarmNote = disarm ? ` - ${disarm.state}, resource mode: ${disarm.mode}` : ''
+  const status = `${node} (${state}, ${localtime(timestamp)})${disarmNote}`
   return { id: 'master', type: 'master', node, status, timestamp }
 }
 
-function age(ctx: Context, timestamp: number, whenStale = 'old timestamp - dead?', fresh = 'active') {
-  if (timestamp - ctx.now > DRIFT) return 'detected time drift!'
-  return ctx.now - timestamp > STALE ? whenStale : fresh
+const STALE_TEXT = 'old timestamp - dead?'
+
+function describeAge(ctx: Context, timestamp: number, texts: { fresh: string; stale: string }) {
+  if (timestamp - ctx.now > MAX_DRIFT_SECONDS) return 'detected time drift!'
+  return ctx.now - timestamp > STALE_AFTER_SECONDS ? texts.stale : texts.fresh
 }
 
 /** As Perl prints a local time: `Sun Nov 22 21:18:12 2026`. */
 export function localtime(seconds: number) {
-  const [, day, date = '', month, year, time] = /^(\w+), (\d+) (\w+) (\d+) ([\d:]+)/.exec(
-    new Date(seconds * 1000).toUTCString(),
-  ) ?? ['', '', '', '', '', '']
+  const utc = new Date(seconds * 1000).toUTCString()
+  const [, day = '', date = '', month = '', year = '', time = ''] = /^(\w+), (\d+) (\w+) (\d+) ([\d:]+)/.exec(utc) ?? []
   return `${day} ${month} ${String(Number(date)).padStart(2)} ${time} ${year}`
 }
 
 function fencingEntry(ctx: Context) {
   const { manager } = ctx.config.ha
-  const disarm = disarmOf(ctx)
+  const disarm = findDisarmState(ctx)
   const node = manager.master_node ?? ctx.node.name
   const base = { id: 'fencing', type: 'fencing', node }
+
   if (disarm) {
     const watchdog = disarm.state === 'disarmed' ? 'released' : 'active'
     const status = `${disarm.state}, resource mode: ${disarm.mode} (CRM watchdog ${watchdog})`
@@ -86,6 +97,7 @@ function lrmEntry(ctx: Context, node: string) {
   const lrm = ctx.config.ha.lrm.get(node)
   const base = { id: `lrm:${node}`, type: 'lrm', node }
   if (!lrm?.timestamp) return { ...base, status: `${node} (unable to read lrm status)` }
+
   const watchdog = isPve9(ctx.sim) ? `, watchdog ${lrmWatchdog(ctx, lrm)}` : ''
   const status = `${node} (${lrmState(ctx, lrm, node)}${watchdog}, ${localtime(lrm.timestamp)})`
   return { ...base, status, timestamp: lrm.timestamp }
@@ -94,15 +106,16 @@ function lrmEntry(ctx: Context, node: string) {
 function lrmState(ctx: Context, lrm: HaLrmStatus, node: string) {
   const hidesAge = lrm.mode === 'maintenance' || (lrm.mode === 'disarm' && isPve9(ctx.sim))
   if (hidesAge) return `${lrm.mode} mode`
-  if (lrm.mode !== 'active') return age(ctx, lrm.timestamp, undefined, `${lrm.mode} mode`)
-  const idle = lrm.state === 'wait_for_agent_lock' && !hasServices(ctx, node)
-  return age(ctx, lrm.timestamp, undefined, idle ? 'idle' : lrm.state)
+  if (lrm.mode !== 'active') return describeAge(ctx, lrm.timestamp, { fresh: `${lrm.mode} mode`, stale: STALE_TEXT })
+
+  const isIdle = lrm.state === 'wait_for_agent_lock' && !hasServices(ctx, node)
+  return describeAge(ctx, lrm.timestamp, { fresh: isIdle ? 'idle' : lrm.state, stale: STALE_TEXT })
 }
 
 function lrmWatchdog(ctx: Context, lrm: HaLrmStatus) {
   if (lrm.mode === 'disarm') return 'released'
-  const holds = lrm.state === 'active' || lrm.state === 'maintenance'
-  return holds && isFresh(ctx, lrm.timestamp) ? 'active' : 'standby'
+  const hasLock = lrm.state === 'active' || lrm.state === 'maintenance'
+  return hasLock && isFresh(ctx, lrm.timestamp) ? 'active' : 'standby'
 }
 
 function hasServices({ sim, config }: Context, node: string) {
@@ -118,7 +131,8 @@ function serviceEntry(ctx: Context, sid: string) {
   const vmid = Number(sid.split(':')[1])
   const node = service?.node ?? guests.get(vmid)?.node
   const state = verboseState(ctx, sid, resource, service)
-  return {
+
+  const entry = {
     id: `service:${sid}`,
     type: 'service',
     sid,
@@ -126,8 +140,8 @@ function serviceEntry(ctx: Context, sid: string) {
     state,
     status: `${sid} (${node ?? '---'}, ${state})`,
     crm_state: service?.state,
-    ...(resource ? resourceDefaults(ctx, resource) : {}),
   }
+  return resource ? { ...entry, ...resourceDefaults(ctx, resource) } : entry
 }
 
 function resourceDefaults(ctx: Context, resource: HaResource) {
@@ -145,16 +159,18 @@ function resourceDefaults(ctx: Context, resource: HaResource) {
 /** The state in the web interface. The first rule that matches wins. */
 function verboseState(ctx: Context, sid: string, resource: HaResource | undefined, service: HaService | undefined) {
   if (!resource) return 'deleting'
-  const asked = requestedState(resource)
-  if (asked === 'ignored') return 'ignored'
+  const requested = requestedState(resource)
+  if (requested === 'ignored') return 'ignored'
+
   if (!ctx.config.guests.has(Number(sid.split(':')[1]))) return 'not found'
   if (!service) return 'queued'
-  if (disarmOf(ctx)?.mode === 'ignore') return 'ignore'
-  if (service.state === 'stopped' && asked === 'started') return 'starting'
-  if (service.state === 'stopped' && asked === 'disabled') return 'disabled'
+  if (findDisarmState(ctx)?.mode === 'ignore') return 'ignore'
+
+  if (service.state === 'stopped' && requested === 'started') return 'starting'
+  if (service.state === 'stopped' && requested === 'disabled') return 'disabled'
   if (service.state === 'started' && service.running !== 1) return 'starting'
-  if (service.state === 'started' && (asked === 'stopped' || asked === 'disabled')) return 'stopping'
-  if (service.state === 'error' && asked === 'disabled') return 'clearing error flag'
+  if (service.state === 'started' && (requested === 'stopped' || requested === 'disabled')) return 'stopping'
+  if (service.state === 'error' && requested === 'disabled') return 'clearing error flag'
   return service.state
 }
 

@@ -23,31 +23,35 @@ export const routes: Routes = {
 }
 
 const OPTIONS: Options = {
-  ...{ state: 'optional', group: 'optional', max_restart: 'optional', max_relocate: 'optional' },
-  ...{ failback: 'optional', comment: 'optional' },
+  state: 'optional',
+  group: 'optional',
+  max_restart: 'optional',
+  max_relocate: 'optional',
+  failback: 'optional',
+  comment: 'optional',
 }
 
 /** Since 9.0 groups are rules, unless some have not been migrated yet. */
 export const hasOnlyRules = ({ sim, config }: Context) => isPve9(sim) && config.ha.groups.size === 0
 
-const resourcesOf = (ctx: Context) => ctx.config.ha.resources
-
 function findResource(ctx: Context) {
   const { sid } = sidParam(ctx)
-  return requireEntry(resourcesOf(ctx), sid, `no such resource '${sid}'`)
+  return requireEntry(ctx.config.ha.resources, sid, `no such resource '${sid}'`)
 }
 
-const show = (ctx: Context, { sid, type, keys }: HaResource) => ({
+const showResource = (ctx: Context, { sid, type, keys }: HaResource) => ({
   ...keys,
   group: hasOnlyRules(ctx) ? undefined : keys.group,
-  ...{ sid, type, digest: resourcesDigest(ctx.config) },
+  sid,
+  type,
+  digest: resourcesDigest(ctx.config),
 })
 
 function list(ctx: Context) {
   const type = ctx.optStr('type')
-  return [...resourcesOf(ctx).values()]
+  return [...ctx.config.ha.resources.values()]
     .filter((resource) => type === undefined || resource.type === type)
-    .map((resource) => ({ ...show(ctx, resource), errors: missingGroup(ctx, resource) }))
+    .map((resource) => ({ ...showResource(ctx, resource), errors: missingGroup(ctx, resource) }))
 }
 
 function missingGroup(ctx: Context, { keys: { group } }: HaResource) {
@@ -56,25 +60,28 @@ function missingGroup(ctx: Context, { keys: { group } }: HaResource) {
 }
 
 function read(ctx: Context) {
-  return show(ctx, findResource(ctx))
+  return showResource(ctx, findResource(ctx))
 }
 
 function create(ctx: Context) {
   checkQuorum(ctx)
-  const resource = newResource(ctx)
+  const resource = readNewResource(ctx)
+
   return withHaLock(ctx, 'create resource failed: ', () => {
-    if (resourcesOf(ctx).has(resource.sid)) throw fail(`resource ID '${resource.sid}' already defined`)
-    resourcesOf(ctx).set(resource.sid, resource)
+    const { resources } = ctx.config.ha
+    if (resources.has(resource.sid)) throw fail(`resource ID '${resource.sid}' already defined`)
+    resources.set(resource.sid, resource)
   })
 }
 
 /** Templates are accepted; the CRM finds out later that they cannot start. */
-function newResource(ctx: Context): HaResource {
+function readNewResource(ctx: Context): HaResource {
   const { sid, type, name } = sidParam(ctx)
   if ((ctx.optStr('type') ?? type) !== type) throw fail('types does not match')
   if (hasOnlyRules(ctx)) checkGroup(ctx)
   if (type !== 'vm' && type !== 'ct') throw fail(`unknown section type '${type}'`)
   if (!/^[1-9]\d+$/.test(name)) throw fail('invalid VMID')
+
   const guest = requireEntry(ctx.config.guests, Number(name), `resource '${sid}' does not exist in cluster`)
   if (guest.type !== (type === 'vm' ? 'qemu' : 'lxc')) {
     throw fail(`resource '${sid}' - guest with ID ${name} is not a ${type === 'vm' ? 'virtual machine' : 'container'}`)
@@ -93,6 +100,7 @@ function update(ctx: Context) {
   const { sid } = sidParam(ctx)
   checkGroup(ctx)
   checkNotInError(ctx, sid)
+
   return withHaLock(ctx, 'update resources config failed: ', () => {
     checkDigest(ctx, resourcesDigest(ctx.config))
     const resource = findResource(ctx)
@@ -109,9 +117,10 @@ function checkNotInError(ctx: Context, sid: string) {
 
 function remove(ctx: Context) {
   const { sid } = sidParam(ctx)
-  requireEntry(resourcesOf(ctx), sid, `cannot delete service '${sid}', not HA managed!`)
+  requireEntry(ctx.config.ha.resources, sid, `cannot delete service '${sid}', not HA managed!`)
+
   return withHaLock(ctx, 'delete resource failed: ', () => {
-    resourcesOf(ctx).delete(sid)
+    ctx.config.ha.resources.delete(sid)
     if ((ctx.optNum('purge') ?? 1) === 1) dropFromRules(ctx.config.ha, sid)
   })
 }
@@ -124,6 +133,7 @@ async function requestMove(ctx: Context, command: 'migrate' | 'relocate'): Promi
   const { sid } = sidParam(ctx)
   if (!isHaManaged(ctx.config, sid)) throw fail(`resource '${sid}' is not HA managed`)
   checkNotInError(ctx, sid)
+
   const node = ctx.str('node')
   const answer = isPve9(ctx.sim) ? { sid, 'requested-node': node, ...affectedResources(ctx, sid, node) } : null
   await sendCommand(ctx, `${command} ${sid} ${node}`)
@@ -134,15 +144,17 @@ async function requestMove(ctx: Context, command: 'migrate' | 'relocate'): Promi
 function affectedResources({ config: { ha } }: Context, sid: string, node: string) {
   const services = ha.manager.service_status ?? {}
   const rules = readRules(ha)
-  const moving = rules.together(sid).filter((other) => services[other])
+  const comigrated = rules.together(sid).filter((other) => services[other])
+
   const isOnNode = (other: string) => {
     const service = services[other]
     return service?.node === node && (service.target === undefined || service.target === node)
   }
   const isOnline = ha.manager.node_status[node] === 'online'
   const blocking = isOnline ? rules.apart(sid).filter(isOnNode) : []
+
   return {
-    'comigrated-resources': moving.length > 0 ? moving : undefined,
+    'comigrated-resources': comigrated.length > 0 ? comigrated : undefined,
     'blocking-resources':
       blocking.length > 0 ? blocking.map((other) => ({ sid: other, cause: 'resource-affinity' })) : undefined,
   }
