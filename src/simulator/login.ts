@@ -9,10 +9,9 @@ import type { ClusterConfig, NodeContext, SimNode } from './model.ts'
 import { isPve9, viewOf } from './model.ts'
 import { type Auth, isValid } from './permissions.ts'
 
-/** Seconds. */
-const TICKET_LIFE = 7200
-/** Seconds that the clock of the node that made a ticket may be ahead. */
-const CLOCK_SKEW = 300
+const TICKET_LIFETIME_SECONDS = 7200
+/** How far the clock of the node that made a ticket may be ahead. */
+const CLOCK_SKEW_SECONDS = 300
 
 const hexTime = (now: number) => Math.floor(now).toString(16).toUpperCase().padStart(8, '0')
 
@@ -21,15 +20,15 @@ function sign(config: ClusterConfig, text: string) {
 }
 
 function isSigned(config: ClusterConfig, text: string, signature: string) {
-  const wanted = Buffer.from(sign(config, text))
-  const given = Buffer.from(signature)
-  return wanted.length === given.length && timingSafeEqual(wanted, given)
+  const expected = Buffer.from(sign(config, text))
+  const actual = Buffer.from(signature)
+  return expected.length === actual.length && timingSafeEqual(expected, actual)
 }
 
 function isFresh(config: ClusterConfig, hex: string, now: number) {
   const time = Number.parseInt(hex, 16)
   const age = now - time
-  return age > -CLOCK_SKEW && age < TICKET_LIFE && time > config.ticketKeySince - CLOCK_SKEW
+  return age > -CLOCK_SKEW_SECONDS && age < TICKET_LIFETIME_SECONDS && time > config.ticketKeySince - CLOCK_SKEW_SECONDS
 }
 
 export function makeTicket(config: ClusterConfig, userid: string, now: number): string {
@@ -37,7 +36,7 @@ export function makeTicket(config: ClusterConfig, userid: string, now: number): 
   return `${plain}::${sign(config, plain)}`
 }
 
-/** The user of a ticket. Undefined if it is forged, too old or of another cluster, or if the user is disabled. */
+/** The user of a ticket, unless it is forged, too old or of another cluster, or the user is disabled. */
 export function userOfTicket(config: ClusterConfig, ticket: string, now: number): string | undefined {
   const [, plain = '', userid = '', hex = '', signature = ''] = /^(PVE:(\S+):([0-9A-F]{8}))::(\S+)$/.exec(ticket) ?? []
   if (!isSigned(config, plain, signature) || !isFresh(config, hex, now)) return undefined
@@ -67,8 +66,8 @@ function isCsrfToken(config: ClusterConfig, userid: string, token: string, now: 
 
 /** Passwords of the realm pam are on the node, the others in the cluster's configuration. */
 export function isPassword(node: SimNode, user: User, password: string): boolean {
-  const wanted = user.userid.endsWith('@pam') ? node.shadow.get(user.userid) : user.password
-  return wanted !== undefined && wanted === password
+  const expected = user.userid.endsWith('@pam') ? node.shadow.get(user.userid) : user.password
+  return expected !== undefined && expected === password
 }
 
 export interface Credentials {
@@ -81,25 +80,28 @@ export interface Credentials {
 const unauthorised = (reason: string) => new PveFault(401, reason, { bare: true })
 
 /** Throws 401. */
-export function authenticate({ sim, node }: NodeContext, method: string, given: Credentials): Auth {
+export function authenticate({ sim, node }: NodeContext, method: string, credentials: Credentials): Auth {
   const config = viewOf(node)
   const now = sim.clock.now()
+
   // Since 9.1.5 the text does not say what is wrong with the login.
   const refuse = (text: string) => unauthorised(isPve9(sim) ? 'Authentication failed!' : text)
   if (node.restarting) throw unauthorised('Authentication failed!')
-  const token = tokenFrom(given.authorization)
+
+  const token = tokenFrom(credentials.authorization)
   if (token !== undefined) return authenticateToken(config, token, now, refuse)
-  const ticket = ticketFrom(given.cookie)
+
+  const ticket = ticketFrom(credentials.cookie)
   if (ticket === undefined) throw unauthorised('No ticket')
   const userid = userOfTicket(config, ticket, now)
   if (userid === undefined) throw refuse('permission denied - invalid PVE ticket')
-  if (method !== 'GET' && !isCsrfToken(config, userid, given.csrf ?? '', now)) {
+  if (method !== 'GET' && !isCsrfToken(config, userid, credentials.csrf ?? '', now)) {
     throw unauthorised('Permission denied - invalid csrf token')
   }
   return { userid }
 }
 
-/** Proxmox also accepts a space instead of the first `=`. Undefined for other schemes. */
+/** The token in an Authorization header. Proxmox also accepts a space instead of the first `=`. */
 export function tokenFrom(authorization: string | undefined): string | undefined {
   return /^PVEAPIToken[= ](.*)$/.exec(authorization ?? '')?.[1]
 }
@@ -121,10 +123,13 @@ function authenticateToken(
   refuse: (text: string) => PveFault,
 ): Auth {
   const [, userid = '', tokenid = '', secret = ''] = /^([^!]+)!([^=]+)=(.+)$/.exec(value) ?? []
+
   const user = config.access.users.get(userid)
   if (!user) throw refuse(`no such user ('${userid}')`)
-  if (!isValid(user, now))
+  if (!isValid(user, now)) {
     throw refuse(user.enable ? `user '${userid}' access expired` : `user '${userid}' is disabled`)
+  }
+
   const token = user.tokens.get(tokenid)
   if (!token) throw refuse(`no such token '${tokenid}' for user '${userid}'`)
   if (!isValid(token, now)) throw refuse(`user '${userid}', token '${tokenid}' access expired`)

@@ -33,8 +33,8 @@ export function normalizePath(path: string): string | undefined {
 /** One of these privileges allows to change the ACL of a path. */
 export function privilegesToModify(path: string): string[] {
   const [, area = ''] = /^\/(storage|vms|pool)\/./.exec(path) ?? []
-  const own = { storage: 'Datastore.Allocate', vms: 'VM.Allocate', pool: 'Pool.Allocate' }[area]
-  return ['Permissions.Modify', ...(own ? [own] : [])]
+  const areaPrivilege = { storage: 'Datastore.Allocate', vms: 'VM.Allocate', pool: 'Pool.Allocate' }[area]
+  return areaPrivilege ? ['Permissions.Modify', areaPrivilege] : ['Permissions.Modify']
 }
 
 /** `/vms/100` → `/`, `/vms`, `/vms/100`. */
@@ -53,9 +53,9 @@ interface Subject {
   groups: string[]
 }
 
-function rolesFrom(entries: AclEntry[], isLast: boolean): RoleMap {
-  const roles: RoleMap = new Map()
-  for (const entry of entries) if (isLast || entry.propagate) roles.set(entry.roleid, entry.propagate)
+/** The role NoAccess cancels all others. */
+function toRoleMap(entries: AclEntry[]): RoleMap {
+  const roles: RoleMap = new Map(entries.map((entry) => [entry.roleid, entry.propagate]))
   return roles.has('NoAccess') ? new Map([['NoAccess', true]]) : roles
 }
 
@@ -63,11 +63,12 @@ function rolesFrom(entries: AclEntry[], isLast: boolean): RoleMap {
 function rolesOn(config: ClusterConfig, path: string, { type, id, groups }: Subject): RoleMap {
   let roles: RoleMap = new Map()
   for (const parent of withParents(path)) {
-    const entries = config.access.acl.filter((entry) => entry.path === parent)
-    const own = entries.filter((entry) => entry.type === type && entry.ugid === id)
-    const viaGroups = entries.filter((entry) => entry.type === 'group' && groups.includes(entry.ugid))
-    const found = [own, viaGroups].map((part) => rolesFrom(part, parent === path)).find((map) => map.size > 0)
-    if (found) roles = found
+    const entries = config.access.acl.filter((entry) => entry.path === parent && (parent === path || entry.propagate))
+    const directEntries = entries.filter((entry) => entry.type === type && entry.ugid === id)
+    const groupEntries = entries.filter((entry) => entry.type === 'group' && groups.includes(entry.ugid))
+
+    if (directEntries.length > 0) roles = toRoleMap(directEntries)
+    else if (groupEntries.length > 0) roles = toRoleMap(groupEntries)
   }
   return roles
 }
@@ -77,15 +78,16 @@ function poolPath(config: ClusterConfig, path: string): string | undefined {
   const [, kind, id = ''] = /^\/(vms|storage)\/([^/]+)$/.exec(path) ?? []
   if (kind === undefined) return undefined
   const pools = [...config.access.pools.values()]
-  const pool = pools.find((one) => (kind === 'vms' ? one.vmids.has(Number(id)) : one.storages.has(id)))
+  const pool = pools.find(({ vmids, storages }) => (kind === 'vms' ? vmids.has(Number(id)) : storages.has(id)))
   return pool && `/pool/${pool.poolid}`
 }
 
-function privilegesOf(config: ClusterConfig, path: string, subject: Subject): Privileges {
+function subjectPrivileges(config: ClusterConfig, path: string, subject: Subject): Privileges {
   let roles = rolesOn(config, path, subject)
   const pool = poolPath(config, path)
-  const viaPool: RoleMap = pool === undefined ? new Map() : rolesOn(config, pool, subject)
-  if (viaPool.size > 0) roles = new Map([...(roles.has('NoAccess') ? [] : roles), ...viaPool])
+  const poolRoles: RoleMap = pool === undefined ? new Map() : rolesOn(config, pool, subject)
+  if (poolRoles.size > 0) roles = roles.has('NoAccess') ? poolRoles : new Map([...roles, ...poolRoles])
+
   const privileges: Privileges = new Map()
   for (const [role, propagate] of roles) {
     for (const priv of config.access.roles.get(role) ?? []) {
@@ -96,7 +98,7 @@ function privilegesOf(config: ClusterConfig, path: string, subject: Subject): Pr
 }
 
 function userPrivileges(config: ClusterConfig, { userid, groups }: User, path: string): Privileges {
-  if (userid !== ROOT) return privilegesOf(config, path, { type: 'user', id: userid, groups })
+  if (userid !== ROOT) return subjectPrivileges(config, path, { type: 'user', id: userid, groups })
   return new Map([...(config.access.roles.get('Administrator') ?? [])].map((priv) => [priv, true]))
 }
 
@@ -104,27 +106,32 @@ function userPrivileges(config: ClusterConfig, { userid, groups }: User, path: s
 export function privilegesOn(config: ClusterConfig, auth: Auth, now: number, path: string): Privileges {
   const user = config.access.users.get(auth.userid)
   if (path === '' || !user || !isValid(user, now)) return new Map()
+
   const ofUser = userPrivileges(config, user, path)
   if (auth.tokenid === undefined) return ofUser
+
   const token = user.tokens.get(auth.tokenid)
   if (!token) return new Map()
   if (!token.privsep) return ofUser
-  const ofToken = privilegesOf(config, path, { type: 'token', id: authId(auth), groups: [] })
-  return new Map(
-    [...ofToken].flatMap(([priv, propagate]) => {
-      const forUser = ofUser.get(priv)
-      return forUser === undefined ? [] : [[priv, propagate && forUser]]
-    }),
-  )
+
+  // A token with separated privileges has only those that its user has too.
+  const ofToken = subjectPrivileges(config, path, { type: 'token', id: authId(auth), groups: [] })
+  const common: Privileges = new Map()
+  for (const [priv, propagatesForToken] of ofToken) {
+    const propagatesForUser = ofUser.get(priv)
+    if (propagatesForUser !== undefined) common.set(priv, propagatesForToken && propagatesForUser)
+  }
+  return common
 }
 
-export const isValid = (o: { expire: number; enable?: boolean }, now: number) =>
-  o.enable !== false && (o.expire === 0 || o.expire > now)
+/** Whether a user or token is enabled and has not expired. */
+export const isValid = ({ expire, enable }: { expire: number; enable?: boolean }, now: number) =>
+  enable !== false && (expire === 0 || expire > now)
 
 /** True if the caller has all the privileges on the path. */
 export function hasPrivileges(config: ClusterConfig, auth: Auth, now: number, path: string, privs: string[]): boolean {
-  const held = privilegesOn(config, auth, now, path)
-  return privs.every((priv) => held.has(priv))
+  const granted = privilegesOn(config, auth, now, path)
+  return privs.every((priv) => granted.has(priv))
 }
 
 /** Throws 403 `Permission check failed (PATH, PRIV)`. */
@@ -134,12 +141,12 @@ export function authorise(
   now: number,
   path: string,
   privs: string[],
-  o: { any?: boolean } = {},
+  options: { any?: boolean } = {},
 ) {
-  const held = privilegesOn(config, auth, now, path)
-  const missing = privs.filter((priv) => !held.has(priv))
-  if (o.any && missing.length === privs.length) throw forbidden(`${path}, ${privs.join('|')}`)
-  if (!o.any && missing.length > 0) throw forbidden(`${path}, ${missing[0]}`)
+  const granted = privilegesOn(config, auth, now, path)
+  const missing = privs.filter((priv) => !granted.has(priv))
+  if (options.any && missing.length === privs.length) throw forbidden(`${path}, ${privs.join('|')}`)
+  if (!options.any && missing.length > 0) throw forbidden(`${path}, ${missing[0]}`)
 }
 
 type RawParams = Record<string, unknown>
@@ -164,15 +171,30 @@ interface CheckScope {
   params: RawParams
 }
 
-function runCheck(scope: CheckScope, [kind, ...rest]: readonly unknown[]): void {
-  if (kind === 'and') for (const part of rest) runCheck(scope, part as unknown[])
-  else if (kind === 'or') {
-    if (!rest.some((part) => passes(scope, part as unknown[]))) throw forbidden('')
-  } else if (kind === 'perm') checkPath(scope, rest)
-  else if (kind === 'perm-modify') checkAclPath(scope, fillIn(String(rest[0]), scope.params))
-  else if (kind === 'userid-param') checkUserParam(scope, String(rest[0]))
-  else if (kind === 'userid-group') checkUserGroups(scope, rest[0] as string[], optionsOf(rest.slice(1)))
-  else throw forbidden('')
+/** The schema writes a check as a list of its kind and its arguments, such as `['perm', '/vms/{vmid}', ['VM.Audit']]`. */
+function runCheck(scope: CheckScope, [kind, ...args]: readonly unknown[]): void {
+  switch (kind) {
+    case 'and':
+      for (const check of args) runCheck(scope, check as unknown[])
+      break
+    case 'or':
+      if (!args.some((check) => passes(scope, check as unknown[]))) throw forbidden('')
+      break
+    case 'perm':
+      checkPath(scope, args)
+      break
+    case 'perm-modify':
+      checkAclPath(scope, resolvePath(String(args[0]), scope.params))
+      break
+    case 'userid-param':
+      checkUserParam(scope, String(args[0]))
+      break
+    case 'userid-group':
+      checkUserGroups(scope, args[0] as string[], parseOptionPairs(args.slice(1)))
+      break
+    default:
+      throw forbidden('')
+  }
 }
 
 function passes(scope: CheckScope, check: unknown[]): boolean {
@@ -184,16 +206,17 @@ function passes(scope: CheckScope, check: unknown[]): boolean {
   }
 }
 
-const optionsOf = (pairs: unknown[]): Record<string, unknown> =>
+/** `['any', 1]` → `{ any: 1 }` */
+const parseOptionPairs = (pairs: unknown[]): Record<string, unknown> =>
   Object.fromEntries(pairs.flatMap((key, i) => (i % 2 === 0 ? [[String(key), pairs[i + 1]]] : [])))
 
-const fillIn = (template: string, params: RawParams) =>
+const resolvePath = (template: string, params: RawParams) =>
   normalizePath(template.replace(/\{(\w+)\}/g, (_, name: string) => String(params[name] ?? ''))) ?? ''
 
 function checkPath({ config, auth, now, params }: CheckScope, [template, privs, ...pairs]: unknown[]) {
-  const options = optionsOf(pairs)
+  const options = parseOptionPairs(pairs)
   if (options.require_param !== undefined && params[String(options.require_param)] === undefined) throw forbidden('')
-  authorise(config, auth, now, fillIn(String(template), params), privs as string[], { any: options.any === 1 })
+  authorise(config, auth, now, resolvePath(String(template), params), privs as string[], { any: options.any === 1 })
 }
 
 function checkAclPath({ config, auth, now }: CheckScope, path: string) {
@@ -201,31 +224,34 @@ function checkAclPath({ config, auth, now }: CheckScope, path: string) {
   authorise(config, auth, now, path, privilegesToModify(path), { any: true })
 }
 
-function checkUserParam({ config, auth, now, params }: CheckScope, what: string) {
+function checkUserParam({ config, auth, now, params }: CheckScope, requirement: string) {
   const userid = String(params.userid ?? '')
-  if (what === 'self') {
+  if (requirement === 'self') {
     if (userid !== authId(auth)) throw forbidden('')
     return
   }
+
   const realm = /@([^@]+)$/.exec(userid)?.[1]
   if (realm === undefined) {
     throw badParams({ userid: `invalid format - value '${userid}' does not look like a valid user name\n` })
   }
-  authorise(config, auth, now, `/access/realm/${realm}`, [what])
+  authorise(config, auth, now, `/access/realm/${realm}`, [requirement])
 }
 
 /** Passes with one of `privs` on all groups, or on a group that the user in `userid` is in or will be in. */
-function checkUserGroups({ config, auth, now, params }: CheckScope, privs: string[], o: Record<string, unknown>) {
-  const holdsOn = (path: string) => privs.some((priv) => hasPrivileges(config, auth, now, path, [priv]))
-  if (holdsOn('/access/groups')) return
-  const allowed = [...config.access.groups.keys()].filter((group) => holdsOn(`/access/groups/${group}`))
-  if (o.groups_param !== undefined) {
-    const wanted = splitList(params.groups)
-    if (wanted.length === 0) throw forbidden(`/access/groups, ${privs.join(', ')}`)
-    const missing = wanted.find((group) => !allowed.includes(group))
+function checkUserGroups({ config, auth, now, params }: CheckScope, privs: string[], options: Record<string, unknown>) {
+  const hasAnyOn = (path: string) => privs.some((priv) => hasPrivileges(config, auth, now, path, [priv]))
+  if (hasAnyOn('/access/groups')) return
+
+  const allowedGroups = [...config.access.groups.keys()].filter((group) => hasAnyOn(`/access/groups/${group}`))
+  if (options.groups_param !== undefined) {
+    const requestedGroups = splitList(params.groups)
+    if (requestedGroups.length === 0) throw forbidden(`/access/groups, ${privs.join(', ')}`)
+    const missing = requestedGroups.find((group) => !allowedGroups.includes(group))
     if (missing !== undefined) throw forbidden(`/access/groups/${missing}, ${privs.join(', ')}`)
   }
-  if (o.groups_param === 'create') return
+
+  if (options.groups_param === 'create') return
   const groups = config.access.users.get(String(params.userid ?? ''))?.groups ?? []
-  if (!groups.some((group) => allowed.includes(group))) throw forbidden('')
+  if (!groups.some((group) => allowedGroups.includes(group))) throw forbidden('')
 }

@@ -8,8 +8,16 @@ const GUEST_AGENT = ['Audit', 'FileRead', 'FileSystemMgmt', 'FileWrite', 'Unrest
   (part) => `VM.GuestAgent.${part}`,
 )
 const VM = [
-  ...['VM.Allocate', 'VM.Audit', 'VM.Backup', 'VM.Clone', 'VM.Console', 'VM.Migrate', 'VM.PowerMgmt', 'VM.Replicate'],
-  ...['VM.Snapshot', 'VM.Snapshot.Rollback'],
+  'VM.Allocate',
+  'VM.Audit',
+  'VM.Backup',
+  'VM.Clone',
+  'VM.Console',
+  'VM.Migrate',
+  'VM.PowerMgmt',
+  'VM.Replicate',
+  'VM.Snapshot',
+  'VM.Snapshot.Rollback',
   ...VM_CONFIG,
   ...GUEST_AGENT,
 ]
@@ -25,8 +33,13 @@ const ADMIN = [...DATASTORE, ...USER, ...MAPPING_USE, ...POOL, ...SDN, ...SYS_RE
 
 /** Only the role Administrator has these. */
 const ADMINISTRATOR_ONLY = [
-  ...['Mapping.Modify', 'Permissions.Modify', 'Realm.Allocate'],
-  ...['Sys.AccessNetwork', 'Sys.Incoming', 'Sys.Modify', 'Sys.PowerMgmt'],
+  'Mapping.Modify',
+  'Permissions.Modify',
+  'Realm.Allocate',
+  'Sys.AccessNetwork',
+  'Sys.Incoming',
+  'Sys.Modify',
+  'Sys.PowerMgmt',
 ]
 
 export const BUILT_IN_ROLES: Readonly<Record<string, readonly string[]>> = {
@@ -34,7 +47,13 @@ export const BUILT_IN_ROLES: Readonly<Record<string, readonly string[]>> = {
   NoAccess: [],
   PVEAdmin: ADMIN,
   PVEAuditor: [
-    ...['Datastore.Audit', 'Mapping.Audit', 'Pool.Audit', 'SDN.Audit', 'Sys.Audit', 'VM.Audit', 'VM.GuestAgent.Audit'],
+    'Datastore.Audit',
+    'Mapping.Audit',
+    'Pool.Audit',
+    'SDN.Audit',
+    'Sys.Audit',
+    'VM.Audit',
+    'VM.GuestAgent.Audit',
   ],
   PVEDatastoreAdmin: DATASTORE,
   PVEDatastoreUser: ['Datastore.AllocateSpace', 'Datastore.Audit'],
@@ -49,7 +68,12 @@ export const BUILT_IN_ROLES: Readonly<Record<string, readonly string[]>> = {
   PVEUserAdmin: USER,
   PVEVMAdmin: VM,
   PVEVMUser: [
-    ...['VM.Audit', 'VM.Backup', 'VM.Config.CDROM', 'VM.Config.Cloudinit', 'VM.Console', 'VM.PowerMgmt'],
+    'VM.Audit',
+    'VM.Backup',
+    'VM.Config.CDROM',
+    'VM.Config.Cloudinit',
+    'VM.Console',
+    'VM.PowerMgmt',
     ...GUEST_AGENT.filter((priv) => priv !== 'VM.GuestAgent.Unrestricted'),
   ],
 }
@@ -69,6 +93,7 @@ const ROLES_WITH_MONITOR = ['Administrator', 'PVEAdmin', 'PVEVMAdmin']
 export function builtInRolesOf(version: SchemaVersion): Map<string, Set<string>> {
   const roles = new Map(Object.entries(BUILT_IN_ROLES).map(([role, privileges]) => [role, new Set(privileges)]))
   if (version === '9.2') return roles
+
   for (const [role, privileges] of roles) {
     for (const privilege of UNKNOWN_PRIVILEGES[version]) privileges.delete(privilege)
     if (ROLES_WITH_MONITOR.includes(role)) privileges.add('VM.Monitor')

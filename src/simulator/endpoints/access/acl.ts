@@ -1,7 +1,14 @@
 /** Permissions (ACL), roles and groups. */
 import { badParams, fail } from '../../fault.ts'
 import { type AclEntry, removeGroup, removeGroupAcl } from '../../model/access.ts'
-import { type Auth, authId, normalizePath, privilegesOn, privilegesToModify } from '../../permissions.ts'
+import {
+  type Auth,
+  authId,
+  normalizePath,
+  type Privileges,
+  privilegesOn,
+  privilegesToModify,
+} from '../../permissions.ts'
 import { BUILT_IN_ROLES } from '../../roles.ts'
 import { bit, type Context, type Routes, requireEntry, withCfsLock } from '../../router.ts'
 import { USER_LOCK } from './users.ts'
@@ -34,33 +41,42 @@ const ACL_PATH =
 
 function updateAcl(ctx: Context) {
   const path = normalizePath(ctx.str('path'))
-  const remove = ctx.flag('delete')
-  if (path === undefined || (!remove && !ACL_PATH.test(path))) {
+  const isRemoval = ctx.flag('delete')
+  if (path === undefined || (!isRemoval && !ACL_PATH.test(path))) {
     throw badParams({ path: `invalid ACL path '${ctx.str('path')}'` })
   }
+
   const subjects = { group: ctx.list('groups'), user: ctx.list('users'), token: ctx.list('tokens') }
   if (Object.values(subjects).flat().length === 0) {
     const text = "either 'users', 'groups' or 'tokens' is required."
     throw badParams({ users: text, groups: text, tokens: text })
   }
+
   const propagate = (ctx.optNum('propagate') ?? 1) === 1
   return withCfsLock(ctx, USER_LOCK, 'ACL update failed: ', () => {
     for (const roleid of ctx.list('roles')) {
       requireRole(ctx, roleid)
       for (const type of ['group', 'user', 'token'] as const) {
-        for (const ugid of subjects[type]) changeEntry(ctx, { path, type, ugid, roleid, propagate }, remove)
+        for (const ugid of subjects[type]) {
+          const entry = { path, type, ugid, roleid, propagate }
+          if (isRemoval) removeEntry(ctx, entry)
+          else setEntry(ctx, entry)
+        }
       }
     }
   })
 }
 
-function changeEntry(ctx: Context, entry: AclEntry, remove: boolean) {
-  const { access } = ctx.config
-  if (!remove) checkSubject(ctx, entry)
+function setEntry(ctx: Context, entry: AclEntry) {
+  checkSubject(ctx, entry)
+  removeEntry(ctx, entry)
+  ctx.config.access.acl.push(entry)
+}
+
+function removeEntry({ config: { access } }: Context, entry: AclEntry) {
   const isSame = (other: AclEntry) =>
     (['path', 'type', 'ugid', 'roleid'] as const).every((field) => other[field] === entry[field])
   access.acl = access.acl.filter((other) => !isSame(other))
-  if (!remove) access.acl.push(entry)
 }
 
 /** Throws unless the group, user or token exists. */
@@ -84,22 +100,27 @@ function permissions(ctx: Context) {
     ctx.check('/access', 'Sys.Audit')
     checkSubject(ctx, { type: tokenid === undefined ? 'user' : 'token', ugid: userid })
   }
-  const path = ctx.optStr('path')
-  const held = (path === undefined ? allPaths(ctx) : [path]).map(
-    (one) => [one, privilegesOn(ctx.config, auth, ctx.now, one)] as const,
-  )
+
+  const requestedPath = ctx.optStr('path')
+  const paths = requestedPath === undefined ? allPaths(ctx) : [requestedPath]
+
+  const grants = paths.map((path) => ({ path, privileges: privilegesOn(ctx.config, auth, ctx.now, path) }))
   return Object.fromEntries(
-    held
-      .filter(([, privs]) => privs.size > 0)
-      .map(([one, privs]) => [one, Object.fromEntries([...privs].map(([priv, propagate]) => [priv, bit(propagate)]))]),
+    grants
+      .filter(({ privileges }) => privileges.size > 0)
+      .map(({ path, privileges }) => [path, showPrivileges(privileges)]),
   )
+}
+
+function showPrivileges(privileges: Privileges) {
+  return Object.fromEntries([...privileges].map(([priv, propagate]) => [priv, bit(propagate)]))
 }
 
 function allPaths(ctx: Context) {
   const { acl, pools } = ctx.config.access
   const members = [...pools.values()].flatMap(({ vmids, storages }) => [
-    ...[...vmids].map((vmid) => `/vms/${vmid}`),
-    ...[...storages].map((storage) => `/storage/${storage}`),
+    ...Array.from(vmids, (vmid) => `/vms/${vmid}`),
+    ...Array.from(storages, (storage) => `/storage/${storage}`),
   ])
   return [...new Set([...TOP_PATHS, ...acl.map((entry) => entry.path), ...members])]
 }
@@ -160,7 +181,7 @@ function deleteRole(ctx: Context) {
   })
 }
 
-const membersOf = (ctx: Context, groupid: string) =>
+const listMembers = (ctx: Context, groupid: string) =>
   [...ctx.config.access.users.values()].filter((user) => user.groups.includes(groupid)).map((user) => user.userid)
 
 function requireGroup(ctx: Context) {
@@ -172,12 +193,12 @@ function listGroups(ctx: Context) {
   const maySee = (path: string) => ['User.Modify', 'Sys.Audit', 'Group.Allocate'].some((priv) => ctx.can(path, priv))
   return [...ctx.config.access.groups.values()]
     .filter(({ groupid }) => maySee('/access/groups') || maySee(`/access/groups/${groupid}`))
-    .map((group) => ({ ...group, users: membersOf(ctx, group.groupid).sort().join(',') }))
+    .map((group) => ({ ...group, users: listMembers(ctx, group.groupid).sort().join(',') }))
 }
 
 function readGroup(ctx: Context) {
   const { groupid, comment } = requireGroup(ctx)
-  return { comment, members: membersOf(ctx, groupid) }
+  return { comment, members: listMembers(ctx, groupid) }
 }
 
 function createGroup(ctx: Context) {

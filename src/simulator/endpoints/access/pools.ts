@@ -23,9 +23,9 @@ function findPool(ctx: Context): Pool {
 }
 
 function list(ctx: Context): Json {
-  const wanted = ctx.optStr('poolid')
-  if (wanted !== undefined) {
-    ctx.check(`/pool/${wanted}`, 'Pool.Audit')
+  const requestedId = ctx.optStr('poolid')
+  if (requestedId !== undefined) {
+    ctx.check(`/pool/${requestedId}`, 'Pool.Audit')
     return [read(ctx)]
   }
   return [...ctx.config.access.pools.values()]
@@ -42,15 +42,17 @@ function members(ctx: Context, pool: Pool): Json[] {
   const type = ctx.optStr('type')
   const guests = [...pool.vmids].flatMap((vmid) => {
     const guest = ctx.config.guests.get(vmid)
-    if (!guest || (type !== undefined && type !== guest.type) || !ctx.can(`/vms/${vmid}`, 'VM.Audit')) return []
+    if (!guest || !ctx.can(`/vms/${vmid}`, 'VM.Audit')) return []
+    if (type !== undefined && type !== guest.type) return []
     return [{ ...guestEntry(ctx, guest), pool: undefined, hastate: undefined, tags: undefined }]
   })
   if (type !== undefined && type !== 'storage') return guests
+
   const storages = [...pool.storages].flatMap((storage) => {
     const entry = ctx.config.storages.get(storage)
     if (!entry || !ctx.can(`/storage/${storage}`, 'Datastore.Audit')) return []
-    const other = storageOnNode(entry, ctx.node.name) ? undefined : nodeByName(ctx.sim, entry.nodes?.[0] ?? '')
-    return [storageEntry(ctx, entry, other ?? ctx.node)]
+    const otherNode = storageOnNode(entry, ctx.node.name) ? undefined : nodeByName(ctx.sim, entry.nodes?.[0] ?? '')
+    return [storageEntry(ctx, entry, otherNode ?? ctx.node)]
   })
   return [...guests, ...storages]
 }
@@ -60,6 +62,7 @@ function create(ctx: Context) {
   return withCfsLock(ctx, USER_LOCK, 'create pool failed: ', () => {
     const { pools } = ctx.config.access
     if (pools.has(poolid)) throw fail(`pool '${poolid}' already exists`)
+
     const parent = poolid.split('/').slice(0, -1).join('/')
     if (parent !== '' && !pools.has(parent)) throw fail(`parent '${parent}' of pool '${poolid}' does not exist`)
     pools.set(poolid, { poolid, comment: ctx.optStr('comment'), vmids: new Set(), storages: new Set() })
@@ -81,12 +84,14 @@ function changeGuest(ctx: Context, pool: Pool, vmid: number) {
     if (!pool.vmids.delete(vmid)) throw fail(`VM ${vmid} is not a pool member`)
     return
   }
+
   if (pool.vmids.has(vmid)) throw fail(`VM ${vmid} is already a pool member`)
-  const other = [...ctx.config.access.pools.values()].find((one) => one.vmids.has(vmid))
-  if (other && !ctx.flag('allow-move')) {
-    throw fail(`VM ${vmid} belongs already to pool '${other.poolid}' and 'allow-move' is not set`)
+  const currentPool = [...ctx.config.access.pools.values()].find(({ vmids }) => vmids.has(vmid))
+  if (currentPool && !ctx.flag('allow-move')) {
+    throw fail(`VM ${vmid} belongs already to pool '${currentPool.poolid}' and 'allow-move' is not set`)
   }
-  other?.vmids.delete(vmid)
+
+  currentPool?.vmids.delete(vmid)
   pool.vmids.add(vmid)
 }
 
@@ -96,6 +101,7 @@ function changeStorage(ctx: Context, pool: Pool, storage: string) {
     if (!pool.storages.delete(storage)) throw fail(`Storage '${storage}' is not a pool member`)
     return
   }
+
   if (pool.storages.has(storage)) throw fail(`Storage '${storage}' is already a pool member`)
   pool.storages.add(storage)
 }
@@ -104,13 +110,15 @@ function remove(ctx: Context) {
   return withCfsLock(ctx, USER_LOCK, 'delete pool failed: ', () => {
     const pool = findPool(ctx)
     const { poolid } = pool
-    const child = [...ctx.config.access.pools.keys()].find((one) => one.startsWith(`${poolid}/`))
+    const child = [...ctx.config.access.pools.keys()].find((id) => id.startsWith(`${poolid}/`))
     if (child !== undefined) throw fail(`pool '${poolid}' is not empty (contains pool '${child}')`)
+
     // A pool may name guests and storages that do not exist.
-    const vmid = [...pool.vmids].find((one) => ctx.config.guests.has(one))
+    const vmid = [...pool.vmids].find((id) => ctx.config.guests.has(id))
     if (vmid !== undefined) throw fail(`pool '${poolid}' is not empty (contains VM ${vmid})`)
-    const storage = [...pool.storages].find((one) => ctx.config.storages.has(one))
+    const storage = [...pool.storages].find((id) => ctx.config.storages.has(id))
     if (storage !== undefined) throw fail(`pool '${poolid}' is not empty (contains storage '${storage}')`)
+
     ctx.config.access.pools.delete(poolid)
     ctx.config.access.acl = ctx.config.access.acl.filter((entry) => entry.path !== `/pool/${poolid}`)
   })

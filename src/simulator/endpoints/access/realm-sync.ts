@@ -21,7 +21,6 @@ export const routes: Routes = {
   'POST /access/domains/{realm}/sync': sync,
 }
 
-/** Simulated seconds. */
 const READ_SECONDS = 2
 
 /** Throws if no server of the realm answers, or if it does not accept the realm's account. */
@@ -29,11 +28,15 @@ export function readDirectory(sim: SimCluster, { options, password }: Realm): Di
   const servers = [options.server1, options.server2].flatMap((server) => sim.directories.get(String(server)) ?? [])
   const directory = servers.find(({ unreachable }) => !unreachable)
   if (!directory) throw fail(`unable to connect to LDAP server '${options.server1}'`)
-  const known = directory.binds.get(String(options.bind_dn ?? ''))
-  if (directory.binds.size > 0 && (known === undefined || known !== password)) throw fail('Invalid credentials')
+
+  const expectedPassword = directory.binds.get(String(options.bind_dn ?? ''))
+  if (directory.binds.size > 0 && (expectedPassword === undefined || expectedPassword !== password)) {
+    throw fail('Invalid credentials')
+  }
   return directory
 }
 
+/** What a sync removes for a user or group that the directory no longer has. */
 type Vanished = 'entry' | 'acl' | 'properties'
 
 interface SyncOptions {
@@ -51,63 +54,78 @@ function sync(ctx: Context) {
   if (realm.type !== 'ldap' && realm.type !== 'ad') {
     throw fail(`Cannot sync realm type '${realm.type}'! Only LDAP/AD realms can be synced.`)
   }
-  const dry = ctx.flag('dry-run')
-  const options = optionsOf(ctx, realm)
-  const what = options.scope === 'both' ? 'users and groups' : options.scope
-  return ctx.task(dry ? 'auth-realm-sync-test' : 'auth-realm-sync', name, async (task) => {
-    task.log(`${dry ? '(dry test run) ' : ''}starting sync for realm ${name}`)
+
+  const isDryRun = ctx.flag('dry-run')
+  const options = readSyncOptions(ctx, realm)
+  const subjects = options.scope === 'both' ? 'users and groups' : options.scope
+
+  return ctx.task(isDryRun ? 'auth-realm-sync-test' : 'auth-realm-sync', name, async (task) => {
+    task.log(`${isDryRun ? '(dry test run) ' : ''}starting sync for realm ${name}`)
     await task.sleep(READ_SECONDS)
     const directory = readDirectory(ctx.sim, realm)
-    await withCfsLock(ctx, USER_LOCK, `syncing ${what} failed: `, () => {
-      task.log(`got data from server, updating ${what}`)
-      const access = dry ? copyOf(ctx.config.access) : ctx.config.access
+
+    await withCfsLock(ctx, USER_LOCK, `syncing ${subjects} failed: `, () => {
+      task.log(`got data from server, updating ${subjects}`)
+      const access = isDryRun ? copyAccessConfig(ctx.config.access) : ctx.config.access
       if (options.scope !== 'groups') syncUsers(task, access, name, directory, options)
       if (options.scope !== 'users') syncGroups(task, access, name, directory, options)
-      if (dry) task.log('\nNOTE: Dry test run, changes were NOT written to the configuration.')
-      else task.log(`successfully updated ${what} configuration`)
+
+      if (isDryRun) task.log('\nNOTE: Dry test run, changes were NOT written to the configuration.')
+      else task.log(`successfully updated ${subjects} configuration`)
     })
   })
 }
 
 /** Parameters that are absent have the realm's defaults. */
-function optionsOf(ctx: Context, { options }: Realm): SyncOptions {
-  const defaults = Object.fromEntries(
-    String(options['sync-defaults-options'] ?? '')
-      .split(',')
-      .map((pair) => pair.split('=') as [string, string]),
-  ) as Record<string, string | undefined>
-  const text = (key: string) => ctx.optStr(key) ?? defaults[key]
-  const scope = text('scope')
+function readSyncOptions(ctx: Context, { options }: Realm): SyncOptions {
+  const pairs = String(options['sync-defaults-options'] ?? '').split(',')
+  const defaults: Record<string, string | undefined> = Object.fromEntries(pairs.map((pair) => pair.split('=')))
+  const readOption = (key: string) => ctx.optStr(key) ?? defaults[key]
+
+  const scope = readOption('scope')
   if (scope === undefined) {
     throw badParams({ scope: 'Not passed as parameter and not defined in realm default sync options.' })
   }
-  const older = [...(text('full') === '1' ? ['entry', 'properties'] : []), ...(text('purge') === '1' ? ['acl'] : [])]
-  const vanished = text('remove-vanished') ?? (older.length > 0 ? older.join(';') : undefined)
+
+  // The options `full` and `purge` are older than `remove-vanished`.
+  const legacyRemovals: Vanished[] = []
+  if (readOption('full') === '1') legacyRemovals.push('entry', 'properties')
+  if (readOption('purge') === '1') legacyRemovals.push('acl')
+  const vanished = readOption('remove-vanished') ?? (legacyRemovals.length > 0 ? legacyRemovals.join(';') : undefined)
+
   const enable = (ctx.optNum('enable-new') ?? Number(defaults['enable-new'] ?? 1)) === 1
   return { scope, vanished, remove: new Set((vanished ?? '').split(';') as Vanished[]), enable }
 }
 
-const copyOf = ({ users, groups, acl, ...same }: AccessConfig): AccessConfig => ({
-  ...same,
+const copyAccessConfig = ({ users, groups, acl, ...unchanged }: AccessConfig): AccessConfig => ({
+  ...unchanged,
   users: new Map([...users].map(([id, user]) => [id, { ...user }])),
   groups: new Map(groups),
   acl: [...acl],
 })
 
-interface Kind {
+/** What differs between the sync of users and that of groups. */
+interface EntrySync {
   name: 'user' | 'group'
-  /** Ids of the realm in user.cfg, and those that the directory has. */
+  /** The ids of the realm in user.cfg. */
   existing: string[]
+  /** The ids that the directory has. */
   wanted: string[]
   write(id: string): void
   remove(id: string): void
   removeAcl(id: string): void
 }
 
-function syncEntries(task: TaskHandle, { vanished, remove }: SyncOptions, { name, existing, wanted, ...change }: Kind) {
+function syncEntries(
+  task: TaskHandle,
+  { vanished, remove }: SyncOptions,
+  { name, existing, wanted, ...change }: EntrySync,
+) {
   task.log(`syncing ${name}s${vanished === undefined ? '' : ` (remove-vanished opts: ${vanished})`}`)
   if (remove.has('entry')) task.log(`deleting outdated existing ${name}s first`)
-  for (const id of existing.filter((one) => !wanted.includes(one)).sort()) {
+
+  const vanishedIds = existing.filter((id) => !wanted.includes(id))
+  for (const id of vanishedIds.sort()) {
     if (remove.has('entry')) {
       task.log(`remove ${name} '${id}'`)
       change.remove(id)
@@ -117,26 +135,27 @@ function syncEntries(task: TaskHandle, { vanished, remove }: SyncOptions, { name
       change.removeAcl(id)
     }
   }
+
+  const verbForExisting = remove.has('properties') ? 'overwriting' : 'updating'
   for (const id of wanted.sort()) {
-    const doing = !existing.includes(id) ? 'adding' : remove.has('properties') ? 'overwriting' : 'updating'
-    task.log(`${doing} ${name} '${id}'`)
+    task.log(`${existing.includes(id) ? verbForExisting : 'adding'} ${name} '${id}'`)
     change.write(id)
   }
 }
 
 function syncUsers(task: TaskHandle, access: AccessConfig, realm: string, directory: Directory, options: SyncOptions) {
-  const found = new Map(directory.users.map((user) => [`${user.name}@${realm}`, user]))
+  const directoryUsers = new Map(directory.users.map((user) => [`${user.name}@${realm}`, user]))
   syncEntries(task, options, {
     name: 'user',
     existing: [...access.users.keys()].filter((userid) => userid.endsWith(`@${realm}`)),
-    wanted: [...found.keys()],
+    wanted: [...directoryUsers.keys()],
     write(userid) {
-      const { name: _, groups: __, ...personal } = found.get(userid)!
-      const old = access.users.get(userid)
-      const fresh: User = { userid, enable: options.enable, expire: 0, groups: [], tokens: new Map() }
-      const { enable, groups, tokens } = old ?? fresh
-      const kept = old && !options.remove.has('properties') ? old : fresh
-      access.users.set(userid, { ...kept, ...personal, enable, groups, tokens })
+      const { name: _, groups: __, ...personal } = directoryUsers.get(userid)!
+      const existingUser = access.users.get(userid)
+      const newUser: User = { userid, enable: options.enable, expire: 0, groups: [], tokens: new Map() }
+      const { enable, groups, tokens } = existingUser ?? newUser
+      const base = existingUser && !options.remove.has('properties') ? existingUser : newUser
+      access.users.set(userid, { ...base, ...personal, enable, groups, tokens })
     },
     remove: (userid) => void access.users.delete(userid),
     removeAcl: (userid) => removeUserAcl(access, userid),
@@ -153,10 +172,11 @@ function syncGroups(task: TaskHandle, access: AccessConfig, realm: string, direc
     remove: (groupid) => removeGroup(access, groupid),
     removeAcl: (groupid) => removeGroupAcl(access, groupid),
   })
+
   for (const user of directory.users) {
-    const known = access.users.get(`${user.name}@${realm}`)
-    if (!known) continue
-    const own = known.groups.filter((group) => !group.endsWith(`-${realm}`))
-    known.groups = [...own, ...user.groups.map((group) => `${group}-${realm}`)]
+    const syncedUser = access.users.get(`${user.name}@${realm}`)
+    if (!syncedUser) continue
+    const localGroups = syncedUser.groups.filter((group) => !group.endsWith(`-${realm}`))
+    syncedUser.groups = [...localGroups, ...user.groups.map((group) => `${group}-${realm}`)]
   }
 }

@@ -10,7 +10,7 @@ import { bit, type Context, type Json, type Routes, requireEntry, withCfsLock } 
 export const routes: Routes = {
   'GET /access/users': listUsers,
   'POST /access/users': createUser,
-  'GET /access/users/{userid}': (ctx) => describe(findUser(ctx)),
+  'GET /access/users/{userid}': (ctx) => showUser(findUser(ctx)),
   'PUT /access/users/{userid}': updateUser,
   'DELETE /access/users/{userid}': deleteUser,
   'GET /access/users/{userid}/token': (ctx) => tokenList(findUser(ctx)),
@@ -35,15 +35,15 @@ function findToken(ctx: Context): Token {
   return requireEntry(tokens, tokenid, `no such token '${tokenid}' for user '${userid}'`)
 }
 
-const PERSONAL = ['comment', 'email', 'firstname', 'lastname', 'keys'] as const
+const PERSONAL_KEYS = ['comment', 'email', 'firstname', 'lastname', 'keys'] as const
 
-const personal = (user: User) => Object.fromEntries(PERSONAL.map((key) => [key, user[key]]))
+const personalDetails = (user: User) => Object.fromEntries(PERSONAL_KEYS.map((key) => [key, user[key]]))
 
 function listUsers(ctx: Context) {
-  const full = ctx.flag('full')
+  const isFull = ctx.flag('full')
   const enabled = ctx.optNum('enabled')
   return [...ctx.config.access.users.values()]
-    .filter((user) => user.userid === authId(ctx.auth) || maySee(ctx, user))
+    .filter((user) => user.userid === authId(ctx.auth) || canSeeUser(ctx, user))
     .filter((user) => enabled === undefined || bit(user.enable) === enabled)
     .sort((a, b) => (a.userid < b.userid ? -1 : 1))
     .map((user) => ({
@@ -51,16 +51,16 @@ function listUsers(ctx: Context) {
       enable: bit(user.enable),
       expire: user.expire,
       'realm-type': realmType(ctx.config, user),
-      ...personal(user),
-      groups: full ? user.groups.join(',') : undefined,
-      tokens: full ? tokensOrNull(user, tokenList(user)) : undefined,
+      ...personalDetails(user),
+      groups: isFull ? user.groups.join(',') : undefined,
+      tokens: isFull ? tokensOrNull(user, tokenList(user)) : undefined,
     }))
 }
 
 const secondFactors = ({ tfa }: User) =>
   tfa ? [{ id: 'totp:1', type: 'totp', description: '', created: 1_700_000_000, enable: 1 }] : []
 
-function maySee(ctx: Context, user: User) {
+function canSeeUser(ctx: Context, user: User) {
   const paths = ['/access/groups', ...user.groups.map((group) => `/access/groups/${group}`)]
   return paths.some((path) => ctx.can(path, 'User.Modify') || ctx.can(path, 'Sys.Audit'))
 }
@@ -68,12 +68,12 @@ function maySee(ctx: Context, user: User) {
 const realmType = (config: ClusterConfig, user: User) =>
   config.access.realms.get(user.userid.split('@').at(-1) ?? '')?.type
 
-function describe(user: User) {
+function showUser(user: User) {
   const tokens = Object.fromEntries([...user.tokens.values()].map((token) => [token.tokenid, tokenInfo(token)]))
   return {
     enable: bit(user.enable),
     expire: user.expire,
-    ...personal(user),
+    ...personalDetails(user),
     groups: user.groups,
     tokens: tokensOrNull(user, tokens),
   }
@@ -92,12 +92,15 @@ function createUser(ctx: Context) {
   return withCfsLock(ctx, USER_LOCK, 'create user failed: ', () => {
     const { users, realms } = ctx.config.access
     if (users.has(userid)) throw fail(`user '${userid}' already exists`)
+
     const realm = userid.split('@').at(-1) ?? ''
     const password = ctx.optStr('password')
     if (password !== undefined && !realms.has(realm)) throw fail(`authentication domain '${realm}' does not exist`)
+
     const user: User = { userid, enable: true, expire: 0, email: '', groups: [], tokens: new Map() }
-    applyPersonal(ctx, user)
-    setGroups(ctx, user, false)
+    applyUserParams(ctx, user)
+    setGroups(ctx, user, 'replace')
+
     if (password !== undefined && realm === 'pam') ctx.node.shadow.set(userid, password)
     else if (password !== undefined) user.password = password
     users.set(userid, user)
@@ -107,13 +110,13 @@ function createUser(ctx: Context) {
 function updateUser(ctx: Context) {
   return withCfsLock(ctx, USER_LOCK, 'update user failed: ', () => {
     const user = findUser(ctx)
-    applyPersonal(ctx, user)
-    setGroups(ctx, user, ctx.flag('append'))
+    applyUserParams(ctx, user)
+    setGroups(ctx, user, ctx.flag('append') ? 'append' : 'replace')
   })
 }
 
-function applyPersonal(ctx: Context, user: User) {
-  for (const key of PERSONAL) {
+function applyUserParams(ctx: Context, user: User) {
+  for (const key of PERSONAL_KEYS) {
     const value = ctx.optStr(key)
     if (value !== undefined) user[key] = value
   }
@@ -121,13 +124,16 @@ function applyPersonal(ctx: Context, user: User) {
   user.expire = ctx.optNum('expire') ?? user.expire
 }
 
-function setGroups(ctx: Context, user: User, append: boolean) {
+function setGroups(ctx: Context, user: User, mode: 'append' | 'replace') {
   const text = ctx.optStr('groups')
   if (text === undefined) return
+
   const groups = splitList(text)
   const missing = groups.find((group) => !ctx.config.access.groups.has(group))
   if (missing !== undefined) throw fail(`no such group '${missing}'`)
-  user.groups = [...new Set([...(append ? user.groups : []), ...groups])]
+
+  const keptGroups = mode === 'append' ? user.groups : []
+  user.groups = [...new Set([...keptGroups, ...groups])]
 }
 
 function deleteUser(ctx: Context) {
@@ -141,30 +147,35 @@ async function createToken(ctx: Context) {
   const user = findUser(ctx)
   const tokenid = ctx.str('tokenid')
   if (user.tokens.has(tokenid)) throw badParams({ tokenid: 'Token already exists.' })
-  const given = ctx.optNum('privsep')
+
+  const privsep = ctx.optNum('privsep')
   const expire = ctx.optNum('expire')
   const comment = ctx.optStr('comment')
   const secret = ctx.sim.random.uuid()
   await withCfsLock(ctx, USER_LOCK, 'generating token failed: ', () => {
-    user.tokens.set(tokenid, { tokenid, secret, privsep: (given ?? 1) === 1, expire: expire ?? 0, comment })
+    user.tokens.set(tokenid, { tokenid, secret, privsep: (privsep ?? 1) === 1, expire: expire ?? 0, comment })
   })
+
   return {
     'full-tokenid': `${user.userid}!${tokenid}`,
     value: secret,
-    // As text if it was sent, as a number if it is the default.
-    info: { privsep: given?.toString() ?? 1, expire: expire?.toString(), comment },
+    // Proxmox returns a value that was sent as text, and a default as a number.
+    info: { privsep: privsep?.toString() ?? 1, expire: expire?.toString(), comment },
   }
 }
 
 async function updateToken(ctx: Context) {
   const token = findToken(ctx)
-  const dropped = ctx.list('delete')
-  const [expire, privsep] = [ctx.optNum('expire'), ctx.optNum('privsep')]
+  const deletedNames = ctx.list('delete')
+  const expire = ctx.optNum('expire')
+  const privsep = ctx.optNum('privsep')
+
   await withCfsLock(ctx, USER_LOCK, 'updating token info failed: ', () => {
-    token.comment = dropped.includes('comment') ? undefined : (ctx.optStr('comment') ?? token.comment)
-    token.expire = dropped.includes('expire') ? 0 : (expire ?? token.expire)
-    token.privsep = dropped.includes('privsep') || (privsep ?? bit(token.privsep)) === 1
+    token.comment = deletedNames.includes('comment') ? undefined : (ctx.optStr('comment') ?? token.comment)
+    token.expire = deletedNames.includes('expire') ? 0 : (expire ?? token.expire)
+    token.privsep = deletedNames.includes('privsep') || (privsep ?? bit(token.privsep)) === 1
   })
+
   // Proxmox returns as text what was sent.
   const info = tokenInfo(token)
   return { ...info, expire: expire?.toString() ?? info.expire, privsep: privsep?.toString() ?? info.privsep }
@@ -175,6 +186,7 @@ function deleteToken(ctx: Context) {
     const { tokenid } = findToken(ctx)
     const user = findUser(ctx)
     user.tokens.delete(tokenid)
+
     const ugid = `${user.userid}!${tokenid}`
     const { access } = ctx.config
     access.acl = access.acl.filter((entry) => entry.type !== 'token' || entry.ugid !== ugid)
