@@ -23,39 +23,60 @@ const OPTIONS: [key: string, option: string][] = [
 ]
 
 export function renderInterfaces(interfaces: readonly NetworkInterface[]): string {
-  return `${HEADER}\n${interfaces.map(stanza).join('\n')}`
+  return `${HEADER}\n${interfaces.map(renderStanza).join('\n')}`
 }
 
-function stanza(iface: NetworkInterface): string {
-  const lines = [
-    ...(Number(iface.autostart ?? 0) === 1 ? [`auto ${iface.iface}`] : []),
-    `iface ${iface.iface} inet ${iface.method}`,
-    ...(iface.cidr === undefined ? [] : [`\taddress ${iface.cidr}`]),
-    ...(iface.type === 'bridge' ? [`\tbridge-ports ${iface.bridge_ports || 'none'}`] : []),
-    ...OPTIONS.flatMap(([key, option]) => (iface[key] === undefined ? [] : [`\t${option} ${iface[key]}`])),
-    ...(Number(iface.bridge_vlan_aware ?? 0) === 1 ? ['\tbridge-vlan-aware yes'] : []),
-    ...(iface.comments === undefined ? [] : [`#${String(iface.comments).trim()}`]),
-  ]
+function renderStanza(iface: NetworkInterface): string {
+  const lines: string[] = []
+  if (Number(iface.autostart ?? 0) === 1) lines.push(`auto ${iface.iface}`)
+  lines.push(`iface ${iface.iface} inet ${iface.method}`)
+
+  if (iface.cidr !== undefined) lines.push(`\taddress ${iface.cidr}`)
+  if (iface.type === 'bridge') lines.push(`\tbridge-ports ${iface.bridge_ports || 'none'}`)
+  for (const [key, option] of OPTIONS) {
+    if (iface[key] !== undefined) lines.push(`\t${option} ${iface[key]}`)
+  }
+  if (Number(iface.bridge_vlan_aware ?? 0) === 1) lines.push('\tbridge-vlan-aware yes')
+
+  if (iface.comments !== undefined) lines.push(`#${String(iface.comments).trim()}`)
   return `${lines.join('\n')}\n`
 }
 
-/** Removed and added lines, as `diff -U0` prints them, by longest common subsequence. */
+/** The removed and added lines, as `diff -U0` prints them. */
 export function lineDiff(before: string, after: string): string {
-  const [a, b] = [before.split('\n'), after.split('\n')]
-  const common = a.map(() => b.map(() => 0))
-  const at = (i: number, j: number) => common[i]?.[j] ?? 0
-  for (let i = a.length - 1; i >= 0; i -= 1) {
-    for (let j = b.length - 1; j >= 0; j -= 1) {
-      common[i]![j] = a[i] === b[j] ? 1 + at(i + 1, j + 1) : Math.max(at(i + 1, j), at(i, j + 1))
-    }
-  }
-  const lines: string[] = []
-  for (let i = 0, j = 0; i < a.length || j < b.length; ) {
-    if (i < a.length && j < b.length && a[i] === b[j]) {
+  const oldLines = before.split('\n')
+  const newLines = after.split('\n')
+  const commonLength = measureCommonSubsequences(oldLines, newLines)
+
+  const changes: string[] = []
+  let i = 0
+  let j = 0
+  while (i < oldLines.length || j < newLines.length) {
+    const isRemovalBest = i < oldLines.length && commonLength(i + 1, j) >= commonLength(i, j + 1)
+    if (oldLines[i] === newLines[j]) {
       i += 1
       j += 1
-    } else if (j >= b.length || (i < a.length && at(i + 1, j) >= at(i, j + 1))) lines.push(`-${a[i++]}`)
-    else lines.push(`+${b[j++]}`)
+    } else if (isRemovalBest || j >= newLines.length) {
+      changes.push(`-${oldLines[i]}`)
+      i += 1
+    } else {
+      changes.push(`+${newLines[j]}`)
+      j += 1
+    }
   }
-  return `${lines.join('\n')}\n`
+  return `${changes.join('\n')}\n`
+}
+
+/** Returns a lookup for the length of the longest common subsequence of `oldLines.slice(i)` and `newLines.slice(j)`. */
+function measureCommonSubsequences(oldLines: string[], newLines: string[]) {
+  const lengths = oldLines.map(() => newLines.map(() => 0))
+  const lengthAt = (i: number, j: number) => lengths[i]?.[j] ?? 0
+
+  for (let i = oldLines.length - 1; i >= 0; i -= 1) {
+    for (let j = newLines.length - 1; j >= 0; j -= 1) {
+      const isSameLine = oldLines[i] === newLines[j]
+      lengths[i]![j] = isSameLine ? 1 + lengthAt(i + 1, j + 1) : Math.max(lengthAt(i + 1, j), lengthAt(i, j + 1))
+    }
+  }
+  return lengthAt
 }

@@ -7,16 +7,16 @@ import { bit, type Context, type Json, type Params, type Routes, withCfsLock } f
 
 export const routes: Routes = {
   'GET /cluster/backup': (ctx) =>
-    [...ctx.config.backupJobs.keys()].map((id) => ({ ...show(ctx, id), 'next-run': nextRun(ctx.now) })),
-  'POST /cluster/backup': (ctx) => change(ctx, () => create(ctx)),
-  'GET /cluster/backup/{id}': (ctx) => show(ctx, ctx.str('id')),
-  'PUT /cluster/backup/{id}': (ctx) => change(ctx, () => update(ctx)),
+    [...ctx.config.backupJobs.keys()].map((id) => ({ ...showJob(ctx, id), 'next-run': nextRun(ctx.now) })),
+  'POST /cluster/backup': (ctx) => changeJobs(ctx, () => create(ctx)),
+  'GET /cluster/backup/{id}': (ctx) => showJob(ctx, ctx.str('id')),
+  'PUT /cluster/backup/{id}': (ctx) => changeJobs(ctx, () => update(ctx)),
   'DELETE /cluster/backup/{id}': (ctx) =>
-    change(ctx, () => {
+    changeJobs(ctx, () => {
       if (!ctx.config.backupJobs.delete(ctx.str('id'))) throw noSuchJob(ctx)
     }),
   'GET /cluster/backup/{id}/included_volumes'(ctx) {
-    const job = jobOf(ctx)
+    const job = requireJob(ctx)
     return { children: [...ctx.config.guests.values()].filter((guest) => covers(ctx, job, guest)).map(showVolumes) }
   },
   'GET /cluster/backup-info/not-backed-up'(ctx) {
@@ -31,49 +31,52 @@ type Job = Record<string, string | number>
 
 const noSuchJob = (ctx: Context) => badParams({ id: `No such job '${ctx.str('id')}'` })
 
-function jobOf(ctx: Context): Job {
+function requireJob(ctx: Context): Job {
   const job = ctx.config.backupJobs.get(ctx.str('id'))
   if (!job) throw noSuchJob(ctx)
   return job
 }
 
-const show = (ctx: Context, id: string) => {
-  const { 'prune-backups': prune, ...job } = ctx.config.backupJobs.get(id) ?? jobOf(ctx)
+const showJob = (ctx: Context, id: string) => {
+  const { 'prune-backups': prune, ...job } = ctx.config.backupJobs.get(id) ?? requireJob(ctx)
   return { id, type: 'vzdump', ...job, 'prune-backups': prune && parseProperties(String(prune)) }
 }
 
 /** Schedules are not evaluated: every job's next run is at the next full hour. */
 const nextRun = (now: number) => (Math.floor(now / 3600) + 1) * 3600
 
-function change(ctx: Context, apply: () => void) {
+function changeJobs(ctx: Context, apply: () => void) {
   const pool = ctx.optStr('pool')
   if (pool !== undefined && !ctx.config.access.pools.has(pool)) throw forbidden(`pool '${pool}' does not exist`)
   return withCfsLock(ctx, 'file-jobs_cfg', '', apply)
 }
 
-function keysIn({ params }: Context): Job {
-  const { id: _, delete: __, starttime, dow, ...given } = params as Params & Job
+function readJobKeys({ params }: Context): Job {
+  const { id: _, delete: __, starttime, dow, ...keys } = params as Params & Job
   const schedule = starttime === undefined ? {} : { schedule: [dow, starttime].filter(Boolean).join(' ') }
-  return { ...given, ...schedule }
+  return { ...keys, ...schedule }
 }
 
 function create(ctx: Context) {
   const { config } = ctx
   const id = ctx.optStr('id') ?? `backup-${ctx.sim.random.uuid().slice(0, 13)}`
-  const job = { enabled: 1, ...keysIn(ctx) }
+  const job = { enabled: 1, ...readJobKeys(ctx) }
   checkSelection(job)
+
   if (config.backupJobs.has(id)) throw fail(`Job '${id}' already exists`)
   config.backupJobs.set(id, job)
 }
 
 function update(ctx: Context) {
   const id = ctx.str('id')
-  const keys = keysIn(ctx)
+  const keys = readJobKeys(ctx)
   const remove = ctx.list('delete')
   if (Object.keys(keys).length + remove.length === 0) throw fail('no options specified')
-  const old = ctx.config.backupJobs.get(id)
-  if (!old) throw fail('no such vzdump job')
-  const job = { ...old, ...keys }
+
+  const existing = ctx.config.backupJobs.get(id)
+  if (!existing) throw fail('no such vzdump job')
+
+  const job = { ...existing, ...keys }
   for (const key of remove) delete job[key]
   checkSelection(job)
   ctx.config.backupJobs.set(id, job)
@@ -93,16 +96,22 @@ function covers({ config }: Context, { all, vmid, pool, exclude }: Job, guest: G
 function showVolumes(guest: GuestConfig): Json {
   const { vmid, type, keys } = guest
   const children = volumesForBackup(guest).map(({ key, drive, included, reason }) => ({
-    ...{ id: `${vmid}:${key}`, name: drive.file, included: bit(included), reason, leaf: 1 },
+    id: `${vmid}:${key}`,
+    name: drive.file,
+    included: bit(included),
+    reason,
+    leaf: 1,
   }))
   return { id: vmid, type, name: keys.name ?? keys.hostname, children, leaf: bit(children.length === 0) }
 }
 
+interface BackupVolume extends DriveEntry {
+  included: boolean
+  reason: string
+}
+
 /** The volumes of a guest, and whether and why backups contain them. */
-export function volumesForBackup({
-  type,
-  keys,
-}: Pick<GuestConfig, 'type' | 'keys'>): (DriveEntry & { included: boolean; reason: string })[] {
+export function volumesForBackup({ type, keys }: Pick<GuestConfig, 'type' | 'keys'>): BackupVolume[] {
   return disksOf(keys).map((disk) => {
     const { backup } = disk.drive.options
     if (type === 'qemu') return { ...disk, included: backup !== '0', reason: `backup=${backup === '0' ? 'no' : 'yes'}` }

@@ -18,14 +18,16 @@ export const backUpGuest = (ctx: Context, task: TaskHandle, { vmid, type }: Gues
   withGuestLock(ctx, vmid, task, async () => {
     const guest = findGuest(ctx, vmid, type)
     const mode = ctx.optStr('mode') ?? 'snapshot'
-    const running = ctx.node.processes.has(vmid)
-    task.log(`INFO: status = ${running ? 'running' : 'stopped'}`)
+    const isRunning = ctx.node.processes.has(vmid)
+
+    task.log(`INFO: status = ${isRunning ? 'running' : 'stopped'}`)
     checkLock(guest)
-    task.log(`INFO: backup mode: ${running ? mode : 'stop'}`)
+    task.log(`INFO: backup mode: ${isRunning ? mode : 'stop'}`)
     task.log('INFO: ionice priority: 7')
+
     const volumes = type === 'lxc' ? selectMounts(ctx, task, guest) : selectDisks(ctx, task, guest)
     await whileLocked(ctx, vmid, 'backup', async () => {
-      if (running && mode === 'stop') await restart(ctx, task, guest)
+      if (isRunning && mode === 'stop') await restart(ctx, task, guest)
       await writeArchive(ctx, task, guest, storage, volumes)
     })
   })
@@ -51,7 +53,7 @@ function selectMounts(ctx: Context, task: TaskHandle, guest: GuestConfig): Volum
   })
 }
 
-/** Mode `stop`: the guest is stopped, and started again before its volumes are read. */
+/** In the mode `stop` the guest is stopped, and started again before its volumes are read. */
 async function restart(ctx: Context, task: TaskHandle, { vmid, type }: GuestConfig) {
   task.log('INFO: stopping virtual guest')
   await task.sleep(5)
@@ -60,30 +62,40 @@ async function restart(ctx: Context, task: TaskHandle, { vmid, type }: GuestConf
   task.log('INFO: resume VM')
 }
 
-const SUFFIXES: Record<string, string> = { zstd: '.zst', gzip: '.gz', '1': '.lzo', lzo: '.lzo' }
+const SUFFIX_BY_COMPRESSION: Record<string, string> = { zstd: '.zst', gzip: '.gz', '1': '.lzo', lzo: '.lzo' }
 
 async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, storage: string, volumes: Volume[]) {
   const entry = storageHere(ctx, storage)
   const backing = activate(ctx, entry)
-  const written = volumes.reduce((sum, { size, used = size }) => sum + used, 0)
-  const suffix = SUFFIXES[ctx.optStr('compress') ?? ''] ?? ''
+
+  const usedBytes = volumes.reduce((sum, { size, used = size }) => sum + used, 0)
+  const suffix = SUFFIX_BY_COMPRESSION[ctx.optStr('compress') ?? ''] ?? ''
   const { name, format } = entry.type === 'pbs' ? nameOnServer(ctx, guest) : nameOfFile(ctx, guest, suffix)
-  const size = Math.max(MIB, Math.round(written * (suffix === '' ? 1 : 0.45)))
+  const size = Math.max(MIB, Math.round(usedBytes * (suffix === '' ? 1 : 0.45)))
   const archive: Volume = {
-    ...{ name, content: 'backup', format, size, vmid: guest.vmid, notes: notesFor(ctx, guest) },
+    name,
+    content: 'backup',
+    format,
+    size,
+    vmid: guest.vmid,
+    notes: renderNotes(ctx, guest),
     ctime: Math.floor(ctx.sim.clock.now()),
     archived: { ...guest.keys },
     protected: ctx.flag('protected'),
   }
+
   task.log(`INFO: creating vzdump archive '${volumePath(entry, name)}'`)
   const checkSpace = () => {
     if (size > freeOn(backing)) throw fail('vma_queue_write: write error - Broken pipe')
   }
   checkSpace()
-  await (guest.type === 'lxc' ? readFiles(task, written) : readDisks(ctx, task, volumes, written))
+  if (guest.type === 'lxc') await readFiles(task, usedBytes)
+  else await readDisks(ctx, task, volumes, usedBytes)
   // Something else may have filled the storage meanwhile.
   checkSpace()
-  task.log(`INFO: archive file size: ${size < GIB ? `${Math.floor(size / MIB)}MB` : `${(size / GIB).toFixed(2)}GB`}`)
+
+  const sizeText = size < GIB ? `${Math.floor(size / MIB)}MB` : `${(size / GIB).toFixed(2)}GB`
+  task.log(`INFO: archive file size: ${sizeText}`)
   backing.volumes.push(archive)
   if (archive.notes !== undefined) task.log('INFO: adding notes to backup')
   if (archive.protected) task.log('INFO: marking backup as protected')
@@ -95,23 +107,22 @@ function nameOfFile({ node, sim }: Context, { type, vmid }: GuestConfig, suffix:
   return { name: `backup/vzdump-${type}-${vmid}-${time}.${format}`, format }
 }
 
-/** On a Proxmox Backup Server. Not recorded. */
+/** The name on a Proxmox Backup Server. No recording shows it. */
 function nameOnServer({ sim }: Context, { type, vmid }: GuestConfig) {
   const group = type === 'lxc' ? 'ct' : 'vm'
   const time = new Date(sim.clock.now() * 1000).toISOString().replace(/\.\d+/, '')
   return { name: `backup/${group}/${vmid}/${time}`, format: `pbs-${group}` }
 }
 
-function notesFor(ctx: Context, { keys, vmid }: GuestConfig) {
+function renderNotes(ctx: Context, { keys, vmid }: GuestConfig) {
   const values: Record<string, unknown> = {
     guestname: keys.name ?? keys.hostname ?? '',
     vmid,
     node: ctx.node.name,
     cluster: ctx.config.corosync?.name ?? 'standalone node',
   }
-  return ctx
-    .optStr('notes-template')
-    ?.replaceAll(/\{\{(\w+)\}\}/g, (text, name: string) => String(values[name] ?? text))
+  const template = ctx.optStr('notes-template')
+  return template?.replaceAll(/\{\{(\w+)\}\}/g, (placeholder, name: string) => String(values[name] ?? placeholder))
 }
 
 async function readFiles(task: TaskHandle, bytes: number) {
@@ -119,23 +130,22 @@ async function readFiles(task: TaskHandle, bytes: number) {
   task.log(`INFO: Total bytes written: ${bytes} (${renderBytes(bytes).replace(' ', '')}, 140MiB/s)`)
 }
 
-async function readDisks(ctx: Context, task: TaskHandle, volumes: Volume[], written: number) {
-  const total = volumes.reduce((sum, { size }) => sum + size, 0)
-  const seconds = Math.max(1, copySeconds(total))
-  const speed = `${renderBytes(total / seconds)}/s`
+async function readDisks(ctx: Context, task: TaskHandle, volumes: Volume[], usedBytes: number) {
+  const totalBytes = volumes.reduce((sum, { size }) => sum + size, 0)
+  const seconds = Math.max(1, copySeconds(totalBytes))
+  const speed = `${renderBytes(totalBytes / seconds)}/s`
+
+  const logProgress = (share: number, elapsedSeconds: number) => {
+    const percent = String(Math.floor(share * 100)).padStart(3)
+    const amount = `${renderBytes(totalBytes * share)} of ${renderBytes(totalBytes)}`
+    task.log(`INFO: ${percent}% (${amount}) in ${Math.round(elapsedSeconds)}s, read: ${speed}, write: ${speed}`)
+  }
   task.log(`INFO: started backup task '${ctx.sim.random.uuid()}'`)
-  await waitInSteps(
-    task,
-    seconds,
-    (done, elapsed) => {
-      const percent = String(Math.floor(done * 100)).padStart(3)
-      const amount = `${renderBytes(total * done)} of ${renderBytes(total)}`
-      task.log(`INFO: ${percent}% (${amount}) in ${Math.round(elapsed)}s, read: ${speed}, write: ${speed}`)
-    },
-    3,
-  )
-  task.log(`INFO: transferred ${(total / GIB).toFixed(2)} GiB in ${Math.round(seconds)} seconds`)
-  const zero = total - written
-  if (zero <= 0) return
-  task.log(`INFO: backup is sparse: ${renderBytes(zero, 2)} (${Math.round((zero / total) * 100)}%) total zero data`)
+  await waitInSteps(task, seconds, logProgress, 3)
+
+  task.log(`INFO: transferred ${(totalBytes / GIB).toFixed(2)} GiB in ${Math.round(seconds)} seconds`)
+  const zeroBytes = totalBytes - usedBytes
+  if (zeroBytes <= 0) return
+  const zeroPercent = Math.round((zeroBytes / totalBytes) * 100)
+  task.log(`INFO: backup is sparse: ${renderBytes(zeroBytes, 2)} (${zeroPercent}%) total zero data`)
 }

@@ -12,9 +12,24 @@ import { backUpGuest } from './vzdump-guest.ts'
 export const routes: Routes = {
   'POST /nodes/{node}/vzdump': backup,
   'GET /nodes/{node}/vzdump/defaults': ({ params }) => ({
-    ...{ storage: params.storage, dumpdir: '/var/lib/vz/dump', mode: 'snapshot', compress: '0', zstd: 1, pigz: 0 },
-    ...{ all: 0, stop: 0, stopwait: 10, lockwait: 180, ionice: 7, bwlimit: 0, quiet: 0, stdexcludes: 1 },
-    ...{ remove: 1, 'prune-backups': 'keep-all=1', mailnotification: 'always', 'notification-mode': 'auto' },
+    storage: params.storage,
+    dumpdir: '/var/lib/vz/dump',
+    mode: 'snapshot',
+    compress: '0',
+    zstd: 1,
+    pigz: 0,
+    all: 0,
+    stop: 0,
+    stopwait: 10,
+    lockwait: 180,
+    ionice: 7,
+    bwlimit: 0,
+    quiet: 0,
+    stdexcludes: 1,
+    remove: 1,
+    'prune-backups': 'keep-all=1',
+    mailnotification: 'always',
+    'notification-mode': 'auto',
     fleecing: { enabled: 0 },
     performance: { 'max-workers': 16, 'pbs-entries-max': 1_048_576 },
   }),
@@ -28,42 +43,52 @@ function extractConfig(ctx: Context): string {
     ctx.check(`/storage/${entry.storage}`, 'Datastore.AllocateSpace')
     ctx.check(`/vms/${volume.vmid}`, 'VM.Backup')
   }
+
   const { description, lxc, ...keys } = volume.archived ?? {}
-  const linesOf = (text: string | number | undefined): string[] => text?.toString().trimEnd().split('\n') ?? []
-  const comments = linesOf(description).map((line) => `#${line.replace(/[^ -~]+|[%:]/g, encodeURIComponent)}`)
+  const splitLines = (text: string | number | undefined): string[] => text?.toString().trimEnd().split('\n') ?? []
+  const comments = splitLines(description).map((line) => `#${line.replace(/[^ -~]+|[%:]/g, encodeURIComponent)}`)
   const settings = Object.keys(keys)
     .sort()
     .map((key) => `${key}: ${keys[key]}`)
-  return [...comments, ...settings, ...linesOf(lxc)].map((line) => `${line}\n`).join('')
+  return [...comments, ...settings, ...splitLines(lxc)].map((line) => `${line}\n`).join('')
 }
 
 function backup(ctx: Context): Json {
   const { config, node } = ctx
   const storage = ctx.optStr('storage')
   if (storage !== undefined) ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
-  const asked = vmidsIn(ctx)
-  for (const vmid of asked) ctx.check(`/vms/${vmid}`, 'VM.Backup')
-  const vmids = asked.filter((vmid) => (config.guests.get(vmid)?.node ?? node.name) === node.name)
+  const requestedVmids = readVmids(ctx)
+  for (const vmid of requestedVmids) ctx.check(`/vms/${vmid}`, 'VM.Backup')
+
+  const vmids = requestedVmids.filter((vmid) => (config.guests.get(vmid)?.node ?? node.name) === node.name)
   if (vmids.length === 0 && !ctx.flag('all')) return 'OK'
-  return ctx.task('vzdump', vmids.length === 1 ? vmids[0]! : '', (task) => run(ctx, task, vmids, storage ?? 'local'))
+
+  const taskId = vmids.length === 1 ? vmids[0]! : ''
+  return ctx.task('vzdump', taskId, (task) => runJob(ctx, task, vmids, storage ?? 'local'))
 }
 
-function vmidsIn(ctx: Context): number[] {
+function readVmids(ctx: Context): number[] {
   if (ctx.params.vmid !== undefined) return ctx.list('vmid').map(Number)
+
   const pool = ctx.optStr('pool')
-  const here = guestsOn(ctx.config, ctx.node).map(({ vmid }) => vmid)
-  if (pool !== undefined) return here.filter((vmid) => ctx.config.access.pools.get(pool)?.vmids.has(vmid))
-  if (ctx.flag('all')) return here.filter((vmid) => !ctx.list('exclude').includes(String(vmid)))
+  const localVmids = guestsOn(ctx.config, ctx.node).map(({ vmid }) => vmid)
+  if (pool !== undefined) return localVmids.filter((vmid) => ctx.config.access.pools.get(pool)?.vmids.has(vmid))
+  if (ctx.flag('all')) return localVmids.filter((vmid) => !ctx.list('exclude').includes(String(vmid)))
   throw fail('you need to specify a VM ID')
 }
 
-async function run(ctx: Context, task: TaskHandle, vmids: number[], storage: string) {
+async function runJob(ctx: Context, task: TaskHandle, vmids: number[], storage: string) {
   checkStorage(ctx, storage)
-  task.log(`INFO: starting new backup job: vzdump ${vmids.join(' ')} ${optionsOf(ctx)}`)
-  let failures = 0
-  for (const vmid of vmids) if (!(await backUp(ctx, task, vmid, storage))) failures += 1
-  task.log(`INFO: Backup job finished ${failures > 0 ? 'with errors' : 'successfully'}`)
-  if (failures > 0) throw fail('job errors')
+  task.log(`INFO: starting new backup job: vzdump ${vmids.join(' ')} ${renderOptions(ctx)}`)
+
+  let hasErrors = false
+  for (const vmid of vmids) {
+    const outcome = await tryBackUp(ctx, task, vmid, storage)
+    if (outcome === 'failed') hasErrors = true
+  }
+
+  task.log(`INFO: Backup job finished ${hasErrors ? 'with errors' : 'successfully'}`)
+  if (hasErrors) throw fail('job errors')
 }
 
 function checkStorage(ctx: Context, storage: string) {
@@ -71,37 +96,40 @@ function checkStorage(ctx: Context, storage: string) {
   try {
     activate(ctx, storageHere(ctx, storage))
   } catch (error) {
-    const why = (error as Error).message
-    throw fail(`could not activate storage '${storage}': ${why}\n${noInformation}: ${why}`)
+    const reason = (error as Error).message
+    throw fail(`could not activate storage '${storage}': ${reason}\n${noInformation}: ${reason}`)
   }
+
   if (storageHere(ctx, storage).content.includes('backup')) return
   throw fail(`${noInformation}: can't use storage '${storage}' for backups - wrong content type`)
 }
 
 /** The parameters as options of the command line. */
-const optionsOf = ({ params }: Context) =>
+const renderOptions = ({ params }: Context) =>
   Object.entries(params)
     .filter(([name]) => name !== 'vmid')
     .map(([name, value]) => `--${name} ${/^[\w./:,=-]+$/.test(String(value)) ? value : `'${value}'`}`)
     .join(' ')
 
-/** False after an error, which is in the log. */
-async function backUp(ctx: Context, task: TaskHandle, vmid: number, storage: string): Promise<boolean> {
+/** An error is only logged, unless the whole task was stopped. */
+async function tryBackUp(ctx: Context, task: TaskHandle, vmid: number, storage: string): Promise<'saved' | 'failed'> {
   const now = () => ctx.sim.clock.now()
   const startedAt = now()
+
   try {
     const guest = ctx.config.guests.get(vmid)
     if (guest?.node !== ctx.node.name) throw fail(`unable to find VM '${vmid}'`)
+
     task.log(`INFO: Starting Backup of VM ${vmid} (${guest.type})`)
     task.log(`INFO: Backup started at ${logTime(ctx.node, startedAt)}`)
     await backUpGuest(ctx, task, guest, storage)
     task.log(`INFO: Finished Backup of VM ${vmid} (${formatDuration(now() - startedAt)})`)
     task.log(`INFO: Backup finished at ${logTime(ctx.node, now())}`)
-    return true
+    return 'saved'
   } catch (error) {
     if (task.signal.aborted) throw error
     task.log(`ERROR: Backup of VM ${vmid} failed - ${(error as Error).message}`)
     task.log(`INFO: Failed at ${logTime(ctx.node, now())}`)
-    return false
+    return 'failed'
   }
 }

@@ -56,17 +56,18 @@ function appliance(template: string, os: string, headline: string, description: 
   const [name = '', version = ''] = template.split('_')
   const section = name.startsWith('proxmox-mail') ? 'mail' : 'system'
   return {
-    ...{
-      template,
-      package: name,
-      version: version.replace(/(-\d+)\.\d+$/, '$1'),
-      os,
-      section,
-      headline,
-      description,
-      infopage,
-    },
-    ...{ type: 'lxc', architecture: 'amd64', source: SOURCE, location: `${SOURCE}/${section}/${template}` },
+    template,
+    package: name,
+    version: version.replace(/(-\d+)\.\d+$/, '$1'),
+    os,
+    section,
+    headline,
+    description,
+    infopage,
+    type: 'lxc',
+    architecture: 'amd64',
+    source: SOURCE,
+    location: `${SOURCE}/${section}/${template}`,
     maintainer: 'Proxmox Support Team <support@proxmox.com>',
     md5sum: checksum('md5', template),
     sha512sum: checksum('sha512', template),
@@ -77,7 +78,8 @@ function list() {
   const standard = STANDARD.trim()
     .split('\n')
     .map((row) => appliance(...(row.split('|') as Parameters<typeof appliance>)))
-  return [...IMAGES.trim().split('\n').map(image), ...standard]
+  const images = IMAGES.trim().split('\n').map(image)
+  return [...images, ...standard]
 }
 
 function download(ctx: Context): Json {

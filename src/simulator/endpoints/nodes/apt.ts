@@ -94,8 +94,10 @@ function refresh(ctx: Context) {
   })
 }
 
-/** Package, version, section, title. Proxmox's own packages have the version of the release. */
-const PACKAGES = [
+type PackageRow = [name: string, version: string, section: string, title: string]
+
+/** Proxmox's own packages have no version here: theirs is that of the release. */
+const PACKAGES: PackageRow[] = [
   ['proxmox-ve', '', 'admin', 'Proxmox Virtual Environment'],
   ['pve-manager', '', 'admin', 'Proxmox Virtual Environment Management Tools'],
   ['corosync', '3.1.9-2+deb13u1', 'admin', 'cluster engine daemon and utilities'],
@@ -104,21 +106,27 @@ const PACKAGES = [
   ['lxcfs', '6.0.4-1+deb13u1', 'admin', 'FUSE based filesystem for LXC'],
   ['smartmontools', '7.4-3', 'utils', 'control and monitor storage systems using S.M.A.R.T.'],
   ['swtpm', '0.7.1-1.5', 'misc', 'Libtpms-based TPM emulator'],
-] as const
+]
 
 function packages({ sim, node }: Context) {
-  const updated = new Map(node.updatedPackages?.map((one) => [one.name, one]))
+  const updated = new Map(node.updatedPackages?.map((update) => [update.name, update]))
   const kernels = [...updated.keys()].filter((name) => name.includes('-kernel-'))
-  const ceph = node.cephPackages
-    ? [['ceph', `${node.cephPackages.version}-pve1`, 'admin', 'distributed storage and file system'] as const]
-    : []
-  const rows = [...PACKAGES, ...ceph, ...kernels.map((name) => [name, '', 'admin', 'Proxmox Kernel Image'] as const)]
+
+  const rows = [...PACKAGES]
+  if (node.cephPackages) {
+    rows.push(['ceph', `${node.cephPackages.version}-pve1`, 'admin', 'distributed storage and file system'])
+  }
+  for (const kernel of kernels) rows.push([kernel, '', 'admin', 'Proxmox Kernel Image'])
+
   return rows.map(([name, version, section, title]) => {
     const installed = updated.get(name) ?? { version: version || sim.pve.full, state: 'Installed' }
     return {
       ...packageEntry(name, title),
-      ...{ Version: installed.version, OldVersion: installed.version, Section: section },
-      ...{ CurrentState: installed.state, Origin: version === '' || name === 'ceph' ? 'Proxmox' : 'Debian' },
+      Version: installed.version,
+      OldVersion: installed.version,
+      Section: section,
+      CurrentState: installed.state,
+      Origin: version === '' || name === 'ceph' ? 'Proxmox' : 'Debian',
     }
   })
 }

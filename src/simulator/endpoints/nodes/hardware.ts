@@ -21,7 +21,12 @@ const PCI_DEVICES = [
 
 function pciDevices({ node }: Context) {
   return PCI_DEVICES.map(([id, kind, device, name], i) => ({
-    ...{ id, class: kind, device, device_name: name, vendor: '0x8086', vendor_name: 'Intel Corporation' },
+    id,
+    class: kind,
+    device,
+    device_name: name,
+    vendor: '0x8086',
+    vendor_name: 'Intel Corporation',
     iommugroup: (node.hardware.iommu ?? true) ? 20 + i : -1,
   }))
 }
@@ -31,8 +36,9 @@ function certificates({ config, node }: Context): ReturnType<typeof showCertific
     showCertificate('pve-root-ca.pem', config.authority),
     showCertificate('pve-ssl.pem', node.certificate),
   ]
-  if (node.proxyCertificate)
+  if (node.proxyCertificate) {
     listed.push(showCertificate('pveproxy-ssl.pem', { ...node.certificate, ...node.proxyCertificate }))
+  }
   return listed
 }
 
@@ -40,7 +46,12 @@ function showCertificate(filename: string, { pem, fingerprint, sans, notBefore, 
   const { subject, issuer } = new X509Certificate(pem)
   const withSlashes = (name: string) => `/${name.trim().split('\n').join('/')}`
   return {
-    ...{ filename, fingerprint, pem, san: sans, notbefore: notBefore, notafter: notAfter },
+    filename,
+    fingerprint,
+    pem,
+    san: sans,
+    notbefore: notBefore,
+    notafter: notAfter,
     subject: withSlashes(subject),
     issuer: withSlashes(issuer),
     'public-key-type': 'id-ecPublicKey',
@@ -63,7 +74,9 @@ export const CPU_VENDORS = new Map(
 
 function cpuModels() {
   return [...CPU_VENDORS].map(([name, vendor]) => ({
-    ...{ name, vendor, custom: 0 },
+    name,
+    vendor,
+    custom: 0,
     abstract: name.startsWith('x86-64-') ? 1 : undefined,
   }))
 }

@@ -24,14 +24,14 @@ function list(ctx: Context) {
     .filter((iface) => type === undefined || matches(iface, type))
     .filter((iface) => !isBridge(iface) || mayUse(ctx, iface.iface))
     .map((iface) => ({ ...iface }))
-  return pending ? new Reply(shown, { changes: changesOf(interfaces, pending) }) : shown
+  return pending ? new Reply(shown, { changes: renderChanges(interfaces, pending) }) : shown
 }
 
-const changesOf = (now: NetworkInterface[], next: NetworkInterface[]) =>
+const renderChanges = (current: NetworkInterface[], next: NetworkInterface[]) =>
   [
     '--- /etc/network/interfaces',
     '+++ /etc/network/interfaces.new',
-    lineDiff(renderInterfaces(now), renderInterfaces(next)),
+    lineDiff(renderInterfaces(current), renderInterfaces(next)),
   ].join('\n')
 
 function matches(iface: NetworkInterface, type: string) {
@@ -62,12 +62,13 @@ function create(ctx: Context) {
   const all = allInterfaces(ctx)
   if (all.some(({ iface }) => iface === ctx.str('iface'))) throw badParams({ iface: 'interface already exists' })
   checkConflicts(ctx)
-  const priority = 1 + Math.max(2, ...all.map((one) => Number(one.priority)))
+
+  const priority = 1 + Math.max(2, ...all.map((other) => Number(other.priority)))
   const defaults = ctx.str('type') === 'bridge' ? { bridge_ports: '', bridge_stp: 'off', bridge_fd: '0' } : {}
-  ctx.node.pendingInterfaces = [...all, withoutUndefined({ ...defaults, ...interfaceFrom(ctx), priority })]
+  ctx.node.pendingInterfaces = [...all, withoutUndefined({ ...defaults, ...readInterface(ctx), priority })]
 }
 
-const portsOf = (iface: Record<string, unknown>): string[] =>
+const listPorts = (iface: Record<string, unknown>): string[] =>
   [iface.bridge_ports, iface.slaves].flatMap((ports) => splitList(String(ports ?? '')))
 
 /** A node has one default gateway, and a port belongs to one bridge or bond. */
@@ -79,8 +80,8 @@ function checkConflicts(ctx: Context): void {
   }
 
   const parameter = ctx.params.bridge_ports ? 'bridge_ports' : 'slaves'
-  for (const port of portsOf(ctx.params)) {
-    const owner = others.find((other) => portsOf(other).includes(port))
+  for (const port of listPorts(ctx.params)) {
+    const owner = others.find((other) => listPorts(other).includes(port))
     if (owner) throw badParams({ [parameter]: `${port} is already used on interface '${owner.iface}'.` })
   }
 }
@@ -89,30 +90,46 @@ function checkConflicts(ctx: Context): void {
 function update(ctx: Context) {
   const before = findInterface(ctx)
   checkConflicts(ctx)
+
   const kept = Object.fromEntries(Object.entries(before).filter(([key]) => !ctx.list('delete').includes(key)))
   const { address: _, netmask: __, ...rest } = kept
   const cidr = ctx.optStr('cidr') ?? kept.cidr?.toString()
+
   const { active, priority } = before
-  const changed = withoutUndefined({ ...rest, ...interfaceFrom(ctx), ...addressOf(cidr), active, priority })
+  const changed = withoutUndefined({ ...rest, ...readInterface(ctx), ...splitCidr(cidr), active, priority })
   for (const flag of ['autostart', 'bridge_vlan_aware']) if (ctx.optNum(flag) === 0) delete changed[flag]
-  ctx.node.pendingInterfaces = allInterfaces(ctx).map((one) => (one === before ? changed : one))
+
+  ctx.node.pendingInterfaces = allInterfaces(ctx).map((iface) => (iface === before ? changed : iface))
 }
 
 const withoutUndefined = (fields: Record<string, unknown>) =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as NetworkInterface
 
 function remove(ctx: Context) {
-  const gone = findInterface(ctx)
-  ctx.node.pendingInterfaces = allInterfaces(ctx).filter((one) => one !== gone)
+  const removed = findInterface(ctx)
+  ctx.node.pendingInterfaces = allInterfaces(ctx).filter((iface) => iface !== removed)
 }
 
-const COPIED = [
-  ...['bond-primary', 'bond_mode', 'bond_xmit_hash_policy', 'bridge_ports', 'bridge_vids', 'gateway', 'mtu', 'slaves'],
-  ...['vlan-id', 'vlan-raw-device', 'ovs_ports', 'ovs_bridge', 'ovs_options', 'ovs_tag', 'ovs_bonds'],
+const COPIED_PARAMS = [
+  'bond-primary',
+  'bond_mode',
+  'bond_xmit_hash_policy',
+  'bridge_ports',
+  'bridge_vids',
+  'gateway',
+  'mtu',
+  'slaves',
+  'vlan-id',
+  'vlan-raw-device',
+  'ovs_ports',
+  'ovs_bridge',
+  'ovs_options',
+  'ovs_tag',
+  'ovs_bonds',
 ]
 
 /** The parameters of a call as the list shows them. */
-function interfaceFrom(ctx: Context): NetworkInterface {
+function readInterface(ctx: Context): NetworkInterface {
   const type = ctx.str('type')
   const cidr = ctx.optStr('cidr')
   const comments = ctx.optStr('comments')
@@ -123,14 +140,14 @@ function interfaceFrom(ctx: Context): NetworkInterface {
     method6: 'manual',
     families: ['inet'],
     autostart: ctx.flag('autostart') ? 1 : undefined,
-    ...addressOf(cidr),
+    ...splitCidr(cidr),
     bridge_vlan_aware: ctx.flag('bridge_vlan_aware') ? 1 : undefined,
     comments: comments && `${comments}\n`,
-    ...Object.fromEntries(COPIED.map((key) => [key, ctx.optStr(key)])),
+    ...Object.fromEntries(COPIED_PARAMS.map((key) => [key, ctx.optStr(key)])),
   })
 }
 
-function addressOf(cidr: string | undefined) {
+function splitCidr(cidr: string | undefined) {
   if (cidr === undefined) return {}
   const [address, netmask] = cidr.split('/') as [string, string]
   return { cidr, address, netmask }
@@ -141,7 +158,7 @@ function apply(ctx: Context) {
     await task.sleep(2)
     const { node } = ctx
     if (!node.pendingInterfaces) return
-    node.interfaces = node.pendingInterfaces.map((one) => ({ ...one, active: 1 }))
+    node.interfaces = node.pendingInterfaces.map((iface) => ({ ...iface, active: 1 }))
     delete node.pendingInterfaces
   })
 }

@@ -46,6 +46,7 @@ function status({ sim, node, now }: Context) {
   const { cpuModel, cpuVendor, cpuFlags, mhz, cores, cpus, sockets, machine } = node.hardware
   const { cpu, mem, maxmem, disk, maxdisk, uptime } = nodeFigures(sim, node)
   const release = runningKernel(sim, node)
+
   return {
     uptime,
     cpu,
@@ -57,7 +58,14 @@ function status({ sim, node, now }: Context) {
     ksm: { shared: 0 },
     rootfs: { total: maxdisk, used: disk, avail: maxdisk - disk, free: maxdisk - disk },
     cpuinfo: {
-      ...{ model: cpuModel, vendor: cpuVendor, mhz, flags: cpuFlags, cores, cpus, sockets, user_hz: 100 },
+      model: cpuModel,
+      vendor: cpuVendor,
+      mhz,
+      flags: cpuFlags,
+      cores,
+      cpus,
+      sockets,
+      user_hz: 100,
       hvm: /\b(svm|vmx)\b/.test(cpuFlags) ? '1' : '',
       family: cpuVendor === 'AuthenticAMD' ? '25' : '6',
     },
@@ -81,9 +89,11 @@ function configure(ctx: Context) {
 function wake({ sim, config, entry, params }: Context) {
   const name = String(params.node)
   if (name === entry.name) throw badParams({ node: `'${name}' is local node, cannot wake my self!` })
+
   const node = config.corosync?.nodes.some((member) => member.name === name) ? nodeByName(sim, name) : undefined
   if (!node) throw fail(`no such cluster node '${name}'`)
   if (!node.wakeonlan) throw fail(`No wake on LAN MAC address defined for '${name}'!`)
+
   powerOn(sim, node)
   return /(?:[\da-f]{2}:){5}[\da-f]{2}/i.exec(node.wakeonlan)?.[0] ?? node.wakeonlan
 }
