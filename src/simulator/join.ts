@@ -17,10 +17,9 @@ import { forgetExpectedVotes } from './paste.ts'
 import { makeNodeCertificate } from './pki.ts'
 import type { TaskHandle } from './tasks.ts'
 
-/** Seconds. */
-const TIMES = {
+const STEP_SECONDS = {
   keys: 1,
-  /** Of pmxcfs and corosync. */
+  /** The restart of pmxcfs and corosync. */
   restart: 2,
   login: 1.2,
   request: 0.4,
@@ -35,11 +34,11 @@ export const LINK_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7] as const
 /** The parameters `link0` to `link7` that were given, by their number. */
 export type Links = ReadonlyMap<number, string>
 
-/** `10.0.0.1` or `address=10.0.0.1,priority=5`. */
-const addressOf = (link: string): string => /(?:^|,)(?:address=)?([^,=]+)/.exec(link)?.[1] ?? link
+/** A link is written as `10.0.0.1` or as `address=10.0.0.1,priority=5`. */
+const parseLinkAddress = (link: string): string => /(?:^|,)(?:address=)?([^,=]+)/.exec(link)?.[1] ?? link
 
-const ringsOf = (links: Links): Rings =>
-  Object.fromEntries([...links].map(([number, link]) => [`ring${number}`, addressOf(link)]))
+const toRings = (links: Links): Rings =>
+  Object.fromEntries([...links].map(([number, link]) => [`ring${number}`, parseLinkAddress(link)]))
 
 export const linkNumbersOf = (entry: Rings | undefined) =>
   LINK_NUMBERS.filter((number) => entry?.[`ring${number}`] !== undefined)
@@ -49,22 +48,24 @@ export async function createCluster(
   sim: SimCluster,
   node: SimNode,
   task: TaskHandle,
-  o: { links: Links; name: string; nodeid: number; votes: number },
+  request: { links: Links; name: string; nodeid: number; votes: number },
 ) {
   task.log('Corosync Cluster Engine Authentication key generator.')
   task.log('Gathering 2048 bits for key from /dev/urandom.')
   task.log('Writing corosync key to /etc/corosync/authkey.')
-  await task.sleep(TIMES.keys)
+  await task.sleep(STEP_SECONDS.keys)
+
   // Link 0 has a default only if no link is given at all.
-  const rings = o.links.size > 0 ? ringsOf(o.links) : { ring0: node.ip }
-  const member = { name: node.name, nodeid: o.nodeid, votes: o.votes, ...rings }
-  node.config.corosync = { name: o.name, version: 1, nodes: [member] }
-  node.nodeid = o.nodeid
+  const rings = request.links.size > 0 ? toRings(request.links) : { ring0: node.ip }
+  const member = { name: node.name, nodeid: request.nodeid, votes: request.votes, ...rings }
+  node.config.corosync = { name: request.name, version: 1, nodes: [member] }
+  node.nodeid = request.nodeid
+
   task.log('Writing corosync config to /etc/pve/corosync.conf')
   task.log('Restart corosync and cluster filesystem')
   node.restarting = true
   try {
-    await task.sleep(TIMES.restart)
+    await task.sleep(STEP_SECONDS.restart)
   } finally {
     delete node.restarting
   }
@@ -72,22 +73,24 @@ export async function createCluster(
 }
 
 /** The reasons why a node cannot join a cluster, as lines of the task log. */
-function joinErrors(node: SimNode, links: Links): string[] {
-  const own = node.interfaces.map(({ address }) => String(address ?? ''))
-  const notOwn = [...links].filter(([, link]) => !own.includes(addressOf(link)))
-  return [
-    ...(node.config.corosync
-      ? [
-          "* authentication key '/etc/corosync/authkey' already exists",
-          "* cluster config '/etc/pve/corosync.conf' already exists",
-        ]
-      : []),
-    ...(node.config.guests.size > 0 ? ['* this host already contains virtual guests'] : []),
-    ...(node.config.corosync ? ['* corosync is already running, is this node already in a cluster?!'] : []),
-    ...notOwn.map(
-      ([number, link]) => `* link${number}: cannot use IP '${addressOf(link)}', not found on local node!\n`,
-    ),
-  ]
+function findJoinErrors(node: SimNode, links: Links): string[] {
+  const isInCluster = node.config.corosync !== undefined
+  const errors: string[] = []
+
+  if (isInCluster) {
+    errors.push("* authentication key '/etc/corosync/authkey' already exists")
+    errors.push("* cluster config '/etc/pve/corosync.conf' already exists")
+  }
+  if (node.config.guests.size > 0) errors.push('* this host already contains virtual guests')
+  if (isInCluster) errors.push('* corosync is already running, is this node already in a cluster?!')
+
+  const localAddresses = node.interfaces.map(({ address }) => String(address ?? ''))
+  for (const [number, link] of links) {
+    const address = parseLinkAddress(link)
+    if (localAddresses.includes(address)) continue
+    errors.push(`* link${number}: cannot use IP '${address}', not found on local node!\n`)
+  }
+  return errors
 }
 
 interface JoinRequest {
@@ -100,47 +103,60 @@ interface JoinRequest {
 }
 
 /** The task of `POST /cluster/config/join` on the joining node. */
-export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHandle, o: JoinRequest) {
-  const found = joinErrors(node, o.links)
-  if (found.length > 0) {
+export async function joinCluster(sim: SimCluster, node: SimNode, task: TaskHandle, request: JoinRequest) {
+  const errors = findJoinErrors(node, request.links)
+  if (errors.length > 0) {
     task.log('detected the following error(s):')
-    task.log(found.join('\n'))
+    task.log(errors.join('\n'))
     throw fail('Check if node may join a cluster failed!')
   }
-  const member = await login(sim, node, task, o)
+
+  const member = await login(sim, node, task, request)
   task.log('check cluster join API version')
-  if (o.links.size === 0) {
+  if (request.links.size === 0) {
     task.log(`No cluster network links passed explicitly, fallback to local node IP '${node.ip}'`)
   }
+
   task.log('Request addition of this node')
-  await task.sleep(TIMES.request)
+  await task.sleep(STEP_SECONDS.request)
   try {
-    addMember(sim, member, { name: node.name, nodeid: o.nodeid, votes: o.votes, links: o.links, fallbackIp: node.ip })
+    addMember(sim, member, {
+      name: node.name,
+      nodeid: request.nodeid,
+      votes: request.votes,
+      links: request.links,
+      fallbackIp: node.ip,
+    })
   } catch (error) {
     if (!(error instanceof PveFault)) throw error
     task.log(`An error occurred on the cluster node: ${error.message.trim()}`)
     throw fail('Cluster join aborted!')
   }
+
   task.log('Join request OK, finishing setup locally')
   task.log('stopping pve-cluster service')
-  await task.sleep(TIMES.stop)
+  await task.sleep(STEP_SECONDS.stop)
   await replaceConfig(sim, node, member, task)
 }
 
-async function login(sim: SimCluster, node: SimNode, task: TaskHandle, o: JoinRequest): Promise<SimNode> {
-  task.log(`Establishing API connection with host '${o.hostname}'`)
-  await task.sleep(TIMES.login)
-  const member = sim.nodes.find((other) => other.ip === o.hostname || other.name === o.hostname)
+/** Logs in to the cluster as root, and returns the member that answered. */
+async function login(sim: SimCluster, node: SimNode, task: TaskHandle, request: JoinRequest): Promise<SimNode> {
+  task.log(`Establishing API connection with host '${request.hostname}'`)
+  await task.sleep(STEP_SECONDS.login)
+
+  const member = sim.nodes.find((other) => other.ip === request.hostname || other.name === request.hostname)
   if (!member || !reaches(node, member)) {
     await task.sleep(3)
-    throw fail(`500 Can't connect to ${o.hostname}:8006 (No route to host)`)
+    throw fail(`500 Can't connect to ${request.hostname}:8006 (No route to host)`)
   }
+
   const { fingerprint } = member.certificate
-  if (fingerprint !== o.fingerprint.toUpperCase()) throw fail(`fingerprint '${fingerprint}' not verified, abort!`)
-  if (member.shadow.get('root@pam') !== o.password) throw fail('401 authentication failure')
+  if (fingerprint !== request.fingerprint.toUpperCase()) throw fail(`fingerprint '${fingerprint}' not verified, abort!`)
+  if (member.shadow.get('root@pam') !== request.password) throw fail('401 authentication failure')
   if (member.config.access.users.get('root@pam')?.tfa) {
     throw fail('TFA-enabled login currently works only with a TTY.')
   }
+
   task.log('Login succeeded.')
   return member
 }
@@ -150,13 +166,13 @@ interface NewMember {
   nodeid: number | undefined
   votes: number
   links: Links
-  /** `new_node_ip`. */
+  /** The parameter `new_node_ip`. */
   fallbackIp: string | undefined
 }
 
 /** A new node must have exactly the links of the cluster. Without any, its own address serves for a single link. */
 function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name' | 'links' | 'fallbackIp'>): Rings {
-  const addresses = [...node.links.values()].map(addressOf)
+  const addresses = [...node.links.values()].map(parseLinkAddress)
   for (const other of nodes.filter(({ name }) => name !== node.name)) {
     for (const number of linkNumbersOf(other)) {
       const address = other[`ring${number}`]!
@@ -165,23 +181,23 @@ function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name
     }
   }
 
-  const numbers = linkNumbersOf(nodes[0])
+  const clusterLinks = linkNumbersOf(nodes[0])
   if (node.links.size === 0) {
     if (!node.fallbackIp) throw fail('no links and no fallback ip (new_node_ip) given, cannot join cluster')
-    if (numbers.length === 1) return { [`ring${numbers[0]}`]: node.fallbackIp }
+    if (clusterLinks.length === 1) return { [`ring${clusterLinks[0]}`]: node.fallbackIp }
     throw fail(
       'no links given but multiple links found on other nodes, fallback only supported on single-link clusters',
     )
   }
 
   for (const number of LINK_NUMBERS) {
-    if (numbers.includes(number) === node.links.has(number)) continue
+    if (clusterLinks.includes(number) === node.links.has(number)) continue
     const problem = node.links.has(number)
       ? "specified for new node doesn't exist in cluster config"
       : "exists in cluster config but wasn't specified for new node"
     throw fail(`corosync: link ${number} ${problem}`)
   }
-  return ringsOf(node.links)
+  return toRings(node.links)
 }
 
 /** Writes the new member into the cluster's corosync.conf, as `POST /cluster/config/nodes/{node}` does. */
@@ -189,18 +205,26 @@ export function addMember(sim: SimCluster, member: SimNode, { links, fallbackIp,
   const { corosync } = member.config
   if (!corosync) throw fail('unable to add node: no cluster configured on this host')
   if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')
+
   const rings = chooseRings(corosync.nodes, { name: entry.name, links, fallbackIp })
   if (corosync.nodes.some(({ name }) => name === entry.name)) {
     throw fail(`can't add existing node '${entry.name}'`)
   }
-  const used = corosync.nodes.find(({ nodeid }) => nodeid === entry.nodeid)
-  if (used) throw fail(`can't add node '${entry.name}', nodeid ${entry.nodeid} is taken by '${used.name}'`)
-  const ids = corosync.nodes.map(({ nodeid }) => nodeid)
-  let nodeid = 1
-  while (ids.includes(nodeid)) nodeid += 1
-  corosync.nodes.push({ ...entry, ...rings, nodeid: entry.nodeid ?? nodeid })
+  const nodeWithSameId = corosync.nodes.find(({ nodeid }) => nodeid === entry.nodeid)
+  if (nodeWithSameId) {
+    throw fail(`can't add node '${entry.name}', nodeid ${entry.nodeid} is taken by '${nodeWithSameId.name}'`)
+  }
+
+  corosync.nodes.push({ ...entry, ...rings, nodeid: entry.nodeid ?? lowestFreeNodeId(corosync.nodes) })
   corosync.version += 1
   forgetExpectedVotes(sim, member)
+}
+
+function lowestFreeNodeId(nodes: readonly CorosyncNode[]): number {
+  const usedIds = new Set(nodes.map(({ nodeid }) => nodeid))
+  let nodeid = 1
+  while (usedIds.has(nodeid)) nodeid += 1
+  return nodeid
 }
 
 /** The joining node gets the cluster's /etc/pve and a certificate of the cluster. Its own users, tokens and storages are gone. */
@@ -212,27 +236,31 @@ async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, ta
   node.restarting = true
   node.config = member.config
   node.unreportedSince = sim.clock.now()
+
   try {
-    await task.sleep(TIMES.quorum)
+    await task.sleep(STEP_SECONDS.quorum)
     while (!wouldBeQuorate(sim, member, node)) await task.sleep(1)
   } finally {
     delete node.restarting
   }
+
   node.member = true
   node.isolated = false
   // Proxmox makes the certificate only once the node has its vote (`finish_join` in PVE/Cluster/Setup.pm).
   node.lacksCertificate = true
   emit(sim, { kind: 'membership', node })
+
   task.log('waiting for quorum...OK')
   task.log('(re)generate node files')
   task.log('generate new node certificate')
   if (node.failsJoin) {
     delete node.failsJoin
-    // This text is not recorded. That the certificate is missing afterwards is.
+    // No recording has this text, but one shows that the certificate is missing afterwards.
     throw fail(`unable to generate pve ssl certificate for node '${node.name}'`)
   }
+
   task.log('merge authorized SSH keys')
-  await task.sleep(TIMES.certificate)
+  await task.sleep(STEP_SECONDS.certificate)
   await renewCertificate(node)
   task.log('generated new node certificate, restart pveproxy and pvedaemon services')
   task.log(`successfully added node '${node.name}' to cluster.`)
@@ -245,22 +273,26 @@ export async function renewCertificate(node: SimNode) {
   delete node.lacksCertificate
 }
 
-/** With the vote of the new node. */
-function wouldBeQuorate(sim: SimCluster, member: SimNode, node: SimNode): boolean {
-  const nodes = member.config.corosync!.nodes
-  const votes = nodes.reduce((sum, { votes }) => sum + votes, 0)
-  const here = nodes.filter(({ name }) => name === node.name || nodeByName(sim, name)?.member)
-  return reaches(node, member) && here.reduce((sum, { votes }) => sum + votes, 0) >= Math.floor(votes / 2) + 1
+/** Whether the cluster has a quorum once the vote of the joining node counts. */
+function wouldBeQuorate(sim: SimCluster, member: SimNode, joiningNode: SimNode): boolean {
+  if (!reaches(joiningNode, member)) return false
+
+  const { nodes } = member.config.corosync!
+  const presentNodes = nodes.filter(({ name }) => name === joiningNode.name || nodeByName(sim, name)?.member)
+  return countVotes(presentNodes) >= Math.floor(countVotes(nodes) / 2) + 1
 }
 
+const countVotes = (nodes: readonly CorosyncNode[]) => nodes.reduce((sum, { votes }) => sum + votes, 0)
+
 /** `DELETE /cluster/config/nodes/{node}`. The removed node keeps a copy of /etc/pve and has no quorum. */
-export function removeMember(sim: SimCluster, by: SimNode, name: string) {
-  const { corosync } = by.config
+export function removeMember(sim: SimCluster, member: SimNode, name: string) {
+  const { corosync } = member.config
   if (!corosync?.nodes.some((entry) => entry.name === name)) {
     throw fail(`Node/IP: ${name} is not a known host of the cluster.`)
   }
-  if (name === by.name) throw fail('Cannot delete myself from cluster!')
-  if (!isQuorate(sim, by)) throw fail('cluster not ready - no quorum?')
+  if (name === member.name) throw fail('Cannot delete myself from cluster!')
+  if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')
+
   const removed = nodeByName(sim, name)
   if (removed) {
     removed.config = structuredClone(removed.frozen ?? removed.config)
@@ -268,8 +300,9 @@ export function removeMember(sim: SimCluster, by: SimNode, name: string) {
     removed.member = false
     removed.isolated = true
   }
+
   corosync.nodes = corosync.nodes.filter((entry) => entry.name !== name)
   corosync.version += 1
-  forgetExpectedVotes(sim, by)
+  forgetExpectedVotes(sim, member)
   if (removed) emit(sim, { kind: 'membership', node: removed })
 }

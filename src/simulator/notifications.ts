@@ -55,6 +55,7 @@ async function notify(sim: SimCluster, event: SimEvent & { kind: 'fencing' }): P
   const notification = fencingNotification(event, Math.floor(sim.clock.now()))
   const matching = [...notifications.matchers.values()].filter((matcher) => matches(matcher, notification))
   const names = new Set(matching.flatMap(({ targets }) => targets))
+
   for (const name of names) {
     const target = notifications.webhooks.get(name)
     if (!target || target.disable) continue
@@ -78,22 +79,22 @@ const fencingNotification = (
 
 export function matches({ disable, mode, invert, severities, fields }: Matcher, notification: Notification): boolean {
   if (disable) return false
-  const rules = [
-    ...(severities.length > 0 ? [severities.includes(notification.severity)] : []),
-    ...fields.map((rule) => matchesField(rule, notification)),
-  ]
-  const isMatch = rules.length === 0 || (mode === 'all' ? rules.every(Boolean) : rules.some(Boolean))
+
+  const results = fields.map((rule) => matchesField(rule, notification))
+  if (severities.length > 0) results.push(severities.includes(notification.severity))
+
+  const isMatch = results.length === 0 || (mode === 'all' ? results.every(Boolean) : results.some(Boolean))
   return isMatch !== invert
 }
 
 function matchesField(rule: string, { fields }: Notification): boolean {
-  const [, how, field = '', wanted = ''] = /^(exact|regex):([^=]+)=(.*)$/s.exec(rule) ?? []
+  const [, operator, field = '', pattern = ''] = /^(exact|regex):([^=]+)=(.*)$/s.exec(rule) ?? []
   const value = fields[field]
   if (value === undefined) return false
-  return how === 'exact' ? wanted.split(',').includes(value) : new RegExp(wanted).test(value)
+  return operator === 'exact' ? pattern.split(',').includes(value) : new RegExp(pattern).test(value)
 }
 
-const timeoutMs = 10_000
+const TIMEOUT_MS = 10_000
 
 /**
  * Calls a target and returns the error, if there is one. Only Quorum's own hook on this machine can be called, so that
@@ -102,15 +103,17 @@ const timeoutMs = 10_000
 export async function send(target: WebhookTarget, notification: Notification): Promise<string | undefined> {
   const url = URL.canParse(target.url) ? new URL(target.url) : undefined
   if (!url || !isLoopback(url.hostname) || !/^\/hooks\/proxmox(\/|$)/.test(url.pathname)) return 'no route to host'
+
   const fill = (text: string) => fillTemplate(text, { ...notification, secrets: target.secrets })
   const headers = Object.entries(target.headers).map(([name, value]): [string, string] => [name, fill(value)])
+
   try {
     const answer = await fetch(url, {
       method: target.method.toUpperCase(),
       headers,
-      ...(target.method === 'get' ? {} : { body: fill(target.body) }),
+      body: target.method === 'get' ? null : fill(target.body),
       redirect: 'manual',
-      signal: AbortSignal.timeout(timeoutMs),
+      signal: AbortSignal.timeout(TIMEOUT_MS),
     })
     return answer.ok ? undefined : `HTTP status ${answer.status}`
   } catch (error) {
@@ -125,14 +128,14 @@ const isLoopback = (host: string) =>
 function fillTemplate(template: string, values: object): string {
   return template.replaceAll(
     /\{\{\s*(?:(escape|url-encode|json)\s+)?([\w.-]+)\s*\}\}/g,
-    (_, how: string, path: string) => {
+    (_, helper: string, path: string) => {
       const value = path
         .split('.')
-        .reduce<unknown>((at, key) => (at as Record<string, unknown> | undefined)?.[key], values)
-      if (how === 'json') return JSON.stringify(value ?? null)
+        .reduce<unknown>((parent, key) => (parent as Record<string, unknown> | undefined)?.[key], values)
+      if (helper === 'json') return JSON.stringify(value ?? null)
       const text = value === undefined ? '' : String(value)
-      if (how === 'escape') return JSON.stringify(text).slice(1, -1)
-      return how === 'url-encode' ? encodeURIComponent(text) : text
+      if (helper === 'escape') return JSON.stringify(text).slice(1, -1)
+      return helper === 'url-encode' ? encodeURIComponent(text) : text
     },
   )
 }

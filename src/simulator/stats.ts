@@ -47,7 +47,7 @@ export function nodeFigures(sim: SimCluster, node: SimNode, now = sim.clock.now(
 const rootUsed = (node: SimNode) =>
   (node.local.get('local')?.volumes ?? []).reduce((sum, volume) => sum + volume.size, node.hardware.rootUsed)
 
-interface GuestFigures {
+type GuestFigures = {
   status: string
   name: string
   uptime: number

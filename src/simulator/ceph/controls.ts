@@ -12,9 +12,10 @@ function update(sim: SimCluster, { config }: SimNode): void {
 /** The disk keeps its data. The first disk holds the system, whose loss is not simulated. */
 export function pullDisk(sim: SimCluster, node: SimNode, devpath: string): void {
   const { hardware } = node
-  const disk = hardware.disks.slice(1).find((one) => one.devpath === devpath)
+  const disk = hardware.disks.slice(1).find((candidate) => candidate.devpath === devpath)
   if (!disk) throw new RangeError(`${node.name} has no data disk ${devpath}.`)
-  hardware.disks = hardware.disks.filter((one) => one !== disk)
+
+  hardware.disks = hardware.disks.filter((candidate) => candidate !== disk)
   hardware.pulledDisks = [...(hardware.pulledDisks ?? []), disk]
   update(sim, node)
 }
@@ -22,8 +23,9 @@ export function pullDisk(sim: SimCluster, node: SimNode, devpath: string): void 
 /** Puts back the disk that was last pulled from there. Its OSD starts again. */
 export function reinsertDisk(sim: SimCluster, node: SimNode, devpath: string): void {
   const { pulledDisks = [] } = node.hardware
-  const disk = pulledDisks.findLast((one) => one.devpath === devpath)
+  const disk = pulledDisks.findLast((candidate) => candidate.devpath === devpath)
   if (!disk) throw new RangeError(`No disk ${devpath} was pulled from ${node.name}.`)
+
   attach(node, disk)
   pulledDisks.splice(pulledDisks.indexOf(disk), 1)
   update(sim, node)
@@ -37,8 +39,9 @@ export function insertDisk(sim: SimCluster, node: SimNode, devpath: string): Dis
 }
 
 function attach({ name, hardware }: SimNode, disk: DiskDevice): void {
-  if (hardware.disks.some(({ devpath }) => devpath === disk.devpath))
+  if (hardware.disks.some(({ devpath }) => devpath === disk.devpath)) {
     throw new RangeError(`${name} has no free slot ${disk.devpath}.`)
+  }
   hardware.disks.push(disk)
 }
 
@@ -47,6 +50,7 @@ export function fillPool(sim: SimCluster, poolName: string, usedRatio: number): 
   for (const node of sim.nodes) {
     const backing = node.config.ceph?.pools.find(({ name }) => name === poolName)?.backing
     if (!backing) continue
+
     backing.baseUsed = 0
     update(sim, node)
     backing.baseUsed = Math.max(0, Math.ceil(usedRatio * backing.total) - usedOn(backing))

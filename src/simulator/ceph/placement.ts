@@ -21,7 +21,7 @@ export function missingCopyCount(pool: CephPool, group: PlacementGroup): number 
 export const misplacedCopyCount = (group: PlacementGroup): number =>
   actingOsds(group).filter((osd) => !group.targets.includes(osd)).length
 
-/** The OSD that gets the next copy; undefined if none that is up needs one. */
+/** The OSD that gets the next copy, if one that is up needs one. */
 export function nextReceiver(group: PlacementGroup): Osd | undefined {
   const needsCopy = (osd: Osd): boolean => osd.isUp && !group.holders.includes(osd)
   return group.outdated.find(needsCopy) ?? group.targets.find(needsCopy)
@@ -34,10 +34,12 @@ export function placeGroups(ceph: Ceph): void {
   ])
   if (key === ceph.placementKey) return
   ceph.placementKey = key
+
   for (const pool of ceph.pools) {
     const domainOf = (osd: Osd): string | undefined => failureDomainOf(ruleOf(pool), osd)
     const domains = [...new Set(ceph.osds.flatMap((osd) => domainOf(osd) ?? []))].sort()
     const osdsByDomain = domains.map((domain) => ceph.osds.filter((osd) => domainOf(osd) === domain && isIn(osd)))
+
     for (const [index, group] of pool.groups.entries()) {
       group.targets = chooseTargets(osdsByDomain, pool, index)
       peer(pool, group)
@@ -72,11 +74,13 @@ export function peer(pool: CephPool, group: PlacementGroup): void {
     group.isCreated = group.holders.length > 0
   }
   if (!isActive(pool, group)) return
+
   group.outdated.push(...group.holders.filter(({ isUp }) => !isUp))
   const acting = actingOsds(group)
   const placed = acting.filter((osd) => group.targets.includes(osd))
   const misplaced = acting.filter((osd) => !placed.some(({ node }) => node === osd.node))
   group.holders = [...placed, ...misplaced].slice(0, pool.size)
+
   if (placed.length === pool.size) group.outdated = []
   group.outdated = group.outdated.filter(
     (osd) => group.targets.includes(osd) || !placed.some(({ node }) => node === osd.node),

@@ -34,6 +34,7 @@ function status(ctx: Context): Json {
     online: bit(seesOnline(ctx.node, node)),
   }))
   if (!corosync) return members
+
   const { name, version, nodes } = corosync
   const quorate = bit(isQuorate(ctx.sim, ctx.node) && !hasQuorumByLoweredVotes(ctx))
   return [{ id: 'cluster', type: 'cluster', name, version, nodes: nodes.length, quorate }, ...members]
@@ -48,8 +49,9 @@ function hasQuorumByLoweredVotes({ sim, node }: Context): boolean {
 const DEFAULT_LOG_LINES = 50
 
 function log(ctx: Context) {
-  const all = ctx.can('/', 'Sys.Syslog')
-  const lines = ctx.config.log.filter((line) => all || line.user === authId(ctx.auth))
+  const canSeeAll = ctx.can('/', 'Sys.Syslog')
+  const lines = ctx.config.log.filter((line) => canSeeAll || line.user === authId(ctx.auth))
+
   const newestFirst = lines.toReversed().sort((a, b) => b.time - a.time)
   return newestFirst.slice(0, ctx.optNum('max') ?? DEFAULT_LOG_LINES).map((line) => ({
     ...line,
@@ -63,12 +65,12 @@ const BROADCAST_TASKS = 25
 
 function tasks(ctx: Context) {
   return clusterNodes(ctx.sim, ctx.node).flatMap((node) => {
-    const all = ctx.can(`/nodes/${node.name}`, 'Sys.Audit')
+    const canSeeAll = ctx.can(`/nodes/${node.name}`, 'Sys.Audit')
     const lastKnown = seesOnline(ctx.node, node) ? undefined : ctx.config.lastTasks.get(node.name)
     return (lastKnown ?? node.tasks)
       .slice(-BROADCAST_TASKS)
       .toReversed()
-      .filter((task) => all || (task.endtime === undefined ? taskOwner(task) : task.user) === authId(ctx.auth))
+      .filter((task) => canSeeAll || (task.endtime === undefined ? taskOwner(task) : task.user) === authId(ctx.auth))
       .map((task) => {
         const { upid, type, id, user, tokenid, starttime } = task
         const base = { upid, type, id, user, tokenid, starttime, node: task.node }
@@ -80,11 +82,12 @@ function tasks(ctx: Context) {
 
 function nextId(ctx: Context) {
   const { guests, options } = ctx.config
-  const wanted = ctx.optNum('vmid')
-  if (wanted !== undefined) {
-    if (guests.has(wanted)) throw badParams({ vmid: `VM ${wanted} already exists` })
-    return String(wanted)
+  const requestedVmid = ctx.optNum('vmid')
+  if (requestedVmid !== undefined) {
+    if (guests.has(requestedVmid)) throw badParams({ vmid: `VM ${requestedVmid} already exists` })
+    return String(requestedVmid)
   }
+
   const range = parseProperties(String(options['next-id'] ?? ''))
   const lower = Number(range.lower ?? 100)
   const upper = Number(range.upper ?? 1_000_000)
@@ -92,10 +95,20 @@ function nextId(ctx: Context) {
   throw fail(`unable to get any free VMID in range [${lower}, ${upper - 1}]`)
 }
 
-/** Options that the API returns as objects, and the key that may be left out. */
+/** The options that the API returns as objects, each with the key that may be left out of its text. */
 const STRUCTURED: Record<string, string> = {
-  ...{ bwlimit: '', crs: '', ha: '', location: '', migration: 'type', 'next-id': '', notify: '', replication: '' },
-  ...{ 'tag-style': '', u2f: '', 'user-tag-access': '', webauthn: '' },
+  bwlimit: '',
+  crs: '',
+  ha: '',
+  location: '',
+  migration: 'type',
+  'next-id': '',
+  notify: '',
+  replication: '',
+  'tag-style': '',
+  u2f: '',
+  'user-tag-access': '',
+  webauthn: '',
 }
 
 /** The web interface needs these for every user. */
@@ -104,22 +117,21 @@ const OPEN_OPTIONS = new Set(['consent-text', 'console', 'tag-style', 'user-tag-
 function readOptions(ctx: Context): Json {
   const mayAudit = ctx.can('/', 'Sys.Audit')
   const options = Object.entries(ctx.config.options).filter(([key]) => mayAudit || OPEN_OPTIONS.has(key))
+
   const shown = options.map(([key, value]) => {
     const defaultKey = STRUCTURED[key]
     return [key, defaultKey === undefined ? value : parseProperties(String(value), defaultKey)]
   })
+
   const tags = [...ctx.config.guests.values()].flatMap((guest) => splitList(guest.keys.tags))
-  return {
-    ...(mayAudit ? { mac_prefix: 'BC:24:11', description: '' } : {}),
-    ...Object.fromEntries(shown),
-    'allowed-tags': [...new Set(tags)].sort(),
-  }
+  const defaults = mayAudit ? { mac_prefix: 'BC:24:11', description: '' } : {}
+  return { ...defaults, ...Object.fromEntries(shown), 'allowed-tags': [...new Set(tags)].sort() }
 }
 
 function writeOptions(ctx: Context) {
-  const { delete: _, ...given } = ctx.params
+  const { delete: _, ...options } = ctx.params
   return withCfsLock(ctx, 'file-datacenter_cfg', '', () => {
     for (const key of ctx.list('delete')) delete ctx.config.options[key]
-    for (const key of Object.keys(given)) ctx.config.options[key] = ctx.optStr(key) ?? ''
+    for (const key of Object.keys(options)) ctx.config.options[key] = ctx.optStr(key) ?? ''
   })
 }

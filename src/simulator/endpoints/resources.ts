@@ -7,24 +7,25 @@ import { guestFigures, hasFigures, hasStatistics, hasStorageFigures, nodeFigures
 import { isShared } from './storage/storage-types.ts'
 
 export const routes: Routes = {
-  'GET /cluster/resources': resources,
+  'GET /cluster/resources': listResources,
   'GET /nodes': (ctx) =>
     clusterNodes(ctx.sim, ctx.node).map((node) =>
       showNode(ctx, node, { ssl_fingerprint: node.certificate.fingerprint }),
     ),
 }
 
-function resources(ctx: Context): Json {
+function listResources(ctx: Context): Json {
   const type = ctx.optStr('type')
-  const wants = (kind: string) => type === undefined || type === kind
+  const isRequested = (kind: string) => type === undefined || type === kind
   const members = clusterNodes(ctx.sim, ctx.node)
-  return [
-    ...(type === undefined ? pools(ctx) : []),
-    ...(wants('vm') ? guests(ctx) : []),
-    ...(wants('node') ? members.map((node) => nodeResource(ctx, node)) : []),
-    ...(wants('storage') ? storages(ctx, members) : []),
-    ...(wants(isPve9(ctx.sim) ? 'network' : 'sdn') ? zones(ctx, members) : []),
-  ]
+
+  const sections: Json[][] = []
+  if (type === undefined) sections.push(listPools(ctx))
+  if (isRequested('vm')) sections.push(listGuests(ctx))
+  if (isRequested('node')) sections.push(members.map((node) => nodeResource(ctx, node)))
+  if (isRequested('storage')) sections.push(listStorages(ctx, members))
+  if (isRequested(isPve9(ctx.sim) ? 'network' : 'sdn')) sections.push(listZones(ctx, members))
+  return sections.flat()
 }
 
 const nodeResource = (ctx: Context, node: SimNode) => ({
@@ -34,25 +35,25 @@ const nodeResource = (ctx: Context, node: SimNode) => ({
 })
 
 /** Without Sys.Audit there are no figures; before pvestatd has run there is no status either. */
-function showNode(ctx: Context, node: SimNode, more: Record<string, Json> = {}) {
-  const base = { id: `node/${node.name}`, node: node.name, type: 'node', ...more }
+function showNode(ctx: Context, node: SimNode, extraFields: Record<string, Json> = {}) {
+  const base = { id: `node/${node.name}`, node: node.name, type: 'node', ...extraFields }
   const isOnline = seesOnline(ctx.node, node)
   if (!hasStatistics(ctx.node, node, ctx.now)) return { ...base, status: isOnline ? 'unknown' : 'offline' }
-  const { maxcpu, maxmem, maxdisk, ...live } = nodeFigures(ctx.sim, node)
-  return {
-    ...base,
-    level: '',
-    status: isOnline ? 'online' : 'offline',
-    ...(ctx.can(`/nodes/${node.name}`, 'Sys.Audit') && { maxcpu, maxmem, maxdisk, ...(isOnline && live) }),
-  }
+
+  const summary = { ...base, level: '', status: isOnline ? 'online' : 'offline' }
+  if (!ctx.can(`/nodes/${node.name}`, 'Sys.Audit')) return summary
+
+  const { maxcpu, maxmem, maxdisk, ...usage } = nodeFigures(ctx.sim, node)
+  const withCapacity = { ...summary, maxcpu, maxmem, maxdisk }
+  return isOnline ? { ...withCapacity, ...usage } : withCapacity
 }
 
-const pools = (ctx: Context) =>
+const listPools = (ctx: Context) =>
   [...ctx.config.access.pools.values()]
     .filter(({ poolid }) => ctx.can(`/pool/${poolid}`, 'Pool.Audit'))
     .map(({ poolid }) => ({ id: `/pool/${poolid}`, pool: poolid, type: 'pool' }))
 
-const guests = (ctx: Context) =>
+const listGuests = (ctx: Context) =>
   [...ctx.config.guests.values()]
     .filter((guest) => ctx.can(`/vms/${guest.vmid}`, 'VM.Audit'))
     .sort((a, b) => a.vmid - b.vmid)
@@ -64,10 +65,12 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
   const pool = [...ctx.config.access.pools.values()].find(({ vmids }) => vmids.has(vmid))
   const base = { id: `${type}/${vmid}`, type, vmid, node, lock, tags: keys.tags, pool: pool?.poolid }
   const hastate = haState(ctx, guest)
+
   const host = nodeByName(ctx.sim, node)
-  if (!host || !hasStatistics(ctx.node, host, ctx.now) || !hasFigures(guest, ctx.now))
-    return { ...base, hastate, status: 'unknown' }
-  // Not spread: for 10,000 guests that takes several times as long.
+  const isReported = host !== undefined && hasStatistics(ctx.node, host, ctx.now) && hasFigures(guest, ctx.now)
+  if (!isReported) return { ...base, hastate, status: 'unknown' }
+
+  // A spread instead of Object.assign takes several times as long for 10,000 guests.
   return Object.assign(base, guestFigures(ctx.sim, ctx.node, guest), {
     hastate,
     template: bit(template),
@@ -82,7 +85,7 @@ function haState({ config }: Context, guest: GuestConfig) {
   return config.ha.manager.service_status?.[sid]?.state ?? (resource && String(resource.keys.state ?? 'started'))
 }
 
-const storages = (ctx: Context, members: SimNode[]) =>
+const listStorages = (ctx: Context, members: SimNode[]) =>
   [...ctx.config.storages.values()]
     .filter(({ storage }) => ctx.can(`/storage/${storage}`, 'Datastore.Audit'))
     .flatMap((entry) =>
@@ -94,8 +97,13 @@ export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
   const { storage, type, content } = entry
   const isReported = hasStatistics(ctx.node, node, ctx.now) && hasStorageFigures(node, storage, ctx.now)
   const backing = isReported ? backingOf(ctx.sim, node, entry) : undefined
+
   return {
-    ...{ id: `storage/${node.name}/${storage}`, type: 'storage', storage, node: node.name, plugintype: type },
+    id: `storage/${node.name}/${storage}`,
+    type: 'storage',
+    storage,
+    node: node.name,
+    plugintype: type,
     content: content.join(','),
     shared: bit(isShared(entry)),
     status: backing ? 'available' : 'unknown',
@@ -106,19 +114,13 @@ export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
 }
 
 /** Every installation has the zone `localnetwork`. */
-function zones(ctx: Context, members: SimNode[]): Json[] {
+function listZones(ctx: Context, members: SimNode[]): Json[] {
   const zone = 'localnetwork'
   if (!ctx.can(`/sdn/zones/${zone}`, 'SDN.Audit')) return []
-  return members.map(({ name: node }) =>
-    isPve9(ctx.sim)
-      ? {
-          id: `network/${node}/zone/${zone}`,
-          type: 'network',
-          node,
-          status: 'ok',
-          network: zone,
-          'network-type': 'zone',
-        }
-      : { id: `sdn/${node}/${zone}`, type: 'sdn', node, status: 'ok', sdn: zone },
-  )
+
+  return members.map(({ name: node }) => {
+    if (!isPve9(ctx.sim)) return { id: `sdn/${node}/${zone}`, type: 'sdn', node, status: 'ok', sdn: zone }
+    const id = `network/${node}/zone/${zone}`
+    return { id, type: 'network', node, status: 'ok', network: zone, 'network-type': 'zone' }
+  })
 }

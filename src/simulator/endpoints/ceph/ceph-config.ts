@@ -11,12 +11,13 @@ export const routes: Routes = {
   'GET /cluster/ceph/flags': listFlags,
   'PUT /cluster/ceph/flags': setFlags,
   'GET /cluster/ceph/flags/{flag}': async (ctx) => bit((await connect(ctx)).flags.has(ctx.str('flag'))),
-  'PUT /cluster/ceph/flags/{flag}': (ctx) => setFlag(ctx, ctx.str('flag'), ctx.flag('value')),
+  'PUT /cluster/ceph/flags/{flag}': (ctx) => changeFlag(ctx, ctx.str('flag'), ctx.flag('value') ? 'set' : 'unset'),
 }
 
 /** A second call keeps the sizes and overwrites the networks. */
 function init(ctx: Context): Promise<void> {
   if (!ctx.node.cephPackages) throw fail("Ceph Nautilus required - please run 'pveceph install'")
+
   return withCfsLock(ctx, 'file-ceph_conf', '', () => {
     const { config } = ctx.node
     config.ceph ??= {
@@ -25,6 +26,7 @@ function init(ctx: Context): Promise<void> {
       defaultMinSize: ctx.optNum('min_size') ?? 2,
     }
     runCeph(ctx.sim)
+
     const network = ctx.optStr('network')
     if (network === undefined) return
     config.ceph.publicNetwork = network
@@ -78,9 +80,9 @@ async function listFlags(ctx: Context): Promise<Json> {
   return FLAGS.map((name) => ({ name, value: bit(flags.has(name)) }))
 }
 
-async function setFlag(ctx: Context, flag: string, value: boolean): Promise<void> {
+async function changeFlag(ctx: Context, flag: string, action: 'set' | 'unset'): Promise<void> {
   const ceph = await connect(ctx)
-  if (value) ceph.flags.add(flag)
+  if (action === 'set') ceph.flags.add(flag)
   else ceph.flags.delete(flag)
   updateCeph(ctx.sim, ceph)
 }
@@ -89,9 +91,11 @@ function setFlags(ctx: Context): string {
   configuredCeph(ctx)
   return ctx.task('cephsetflags', '', async (task) => {
     const { flags } = await connect(ctx)
-    for (const flag of FLAGS.filter((name) => name in ctx.params && ctx.flag(name) !== flags.has(name))) {
-      task.log(`${ctx.flag(flag) ? 'set' : 'unset'} ${flag}`)
-      await setFlag(ctx, flag, ctx.flag(flag))
+    const changedFlags = FLAGS.filter((name) => name in ctx.params && ctx.flag(name) !== flags.has(name))
+    for (const flag of changedFlags) {
+      const action = ctx.flag(flag) ? 'set' : 'unset'
+      task.log(`${action} ${flag}`)
+      await changeFlag(ctx, flag, action)
     }
   })
 }
