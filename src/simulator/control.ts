@@ -37,36 +37,43 @@ const MonitorChange = z.strictObject({ network: z.enum(['cut', 'up']) })
 const PoolChange = z.strictObject({ usedRatio: z.number().min(0).max(1) })
 const Reset = z.strictObject({ scenario: z.enum(SCENARIOS) })
 
-/** Every POST answers with the new state. `base`: path of the routes. */
+/** Every POST answers with the new state. */
 export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners'>, base = '/api/lab') {
   const app = new Hono().basePath(base)
   const { cluster } = sim
+
   app.get('/', (c) => c.json(labState(cluster)))
+
   app.post('/nodes/:name', async (c) => {
-    const change = await read(c, NodeChange)
+    const change = await readBody(c, NodeChange)
     if ('error' in change) return c.json(change, 400)
     const node = nodeByName(cluster, c.req.param('name'))
     if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+
     if (change.body.power === 'off') cutPower(cluster, node)
     if (change.body.power === 'on') powerOn(cluster, node)
     if (change.body.network === 'cut') cutNetwork(cluster, node)
     if (change.body.network === 'up') healNetwork(cluster, node)
     return c.json(labState(cluster))
   })
+
   app.post('/nodes/:name/updates', async (c) => {
-    const change = await read(c, UpdatesChange)
+    const change = await readBody(c, UpdatesChange)
     if ('error' in change) return c.json(change, 400)
     const node = nodeByName(cluster, c.req.param('name'))
     if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+
     if (change.body.action === 'publish') publishUpdates(cluster, node, change.body.fault)
     else repairPackages(node)
     return c.json(labState(cluster))
   })
+
   app.post('/nodes/:name/paste', async (c) => {
-    const pasted = await read(c, PastedLine)
+    const pasted = await readBody(c, PastedLine)
     if ('error' in pasted) return c.json(pasted, 400)
     const node = nodeByName(cluster, c.req.param('name'))
     if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+
     try {
       pasteLine(cluster, node, pasted.body.line)
     } catch (error) {
@@ -76,34 +83,39 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
     }
     return c.json(labState(cluster))
   })
+
   // A TCP port that answers while the guest runs, to measure its downtime.
   app.get('/guests/:vmid/probe', async (c) => {
     const port = await sim.listeners.of(Number(c.req.param('vmid')))
-    return port === undefined
-      ? c.json(unknownGuest(c.req.param('vmid')), 404)
-      : c.json({ tcp: { host: '127.0.0.1', port } })
+    if (port === undefined) return c.json(unknownGuest(c.req.param('vmid')), 404)
+    return c.json({ tcp: { host: '127.0.0.1', port } })
   })
+
   app.post('/storages/:name', async (c) => {
-    const change = await read(c, StorageChange)
+    const change = await readBody(c, StorageChange)
     if ('error' in change) return c.json(change, 400)
     const { network, node } = change.body
-    const backings = backingsOf(cluster, c.req.param('name'))
+    const backings = findBackings(cluster, c.req.param('name'))
     if (backings.length === 0) return c.json(unknownStorage(c.req.param('name'), cluster), 404)
-    for (const backing of backings) setReachable(backing, network === 'up', node)
+
+    for (const backing of backings) setStorageNetwork(backing, network, node)
     return c.json(labState(cluster))
   })
+
   app.post('/clock', async (c) => {
-    const change = await read(c, ClockChange)
+    const change = await readBody(c, ClockChange)
     if ('error' in change) return c.json(change, 400)
     cluster.clock.setSpeed(change.body.speed)
     return c.json(labState(cluster))
   })
+
   app.post('/reset', async (c) => {
-    const change = await read(c, Reset)
+    const change = await readBody(c, Reset)
     if ('error' in change) return c.json(change, 400)
     await sim.reset(change.body.scenario)
     return c.json(labState(cluster))
   })
+
   app.route('/', cephRoutes(cluster))
   return app
 }
@@ -114,39 +126,37 @@ function cephRoutes(cluster: SimCluster): Hono {
   const app = new Hono()
   app.onError((error, c) => {
     if (!(error instanceof RangeError)) throw error
-    return c.json(
-      {
-        error: {
-          code: 'not-found',
-          says: error.message,
-          hint: 'In the chat, `ceph plan` lists the disks and `ceph status` the pools.',
-        },
-      },
-      404,
-    )
+    const hint = 'In the chat, `ceph plan` lists the disks and `ceph status` the pools.'
+    return c.json({ error: { code: 'not-found', says: error.message, hint } }, 404)
   })
+
   app.post('/nodes/:name/disks', async (c) => {
-    const change = await read(c, DiskChange)
+    const change = await readBody(c, DiskChange)
     if ('error' in change) return c.json(change, 400)
     const node = nodeByName(cluster, c.req.param('name'))
     if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+
     DISK_ACTIONS[change.body.action](cluster, node, change.body.disk)
     return c.json(labState(cluster))
   })
+
   app.post('/ceph/monitors/:name', async (c) => {
-    const change = await read(c, MonitorChange)
+    const change = await readBody(c, MonitorChange)
     if ('error' in change) return c.json(change, 400)
     const node = nodeByName(cluster, c.req.param('name'))
     if (!node) return c.json(unknownNode(c.req.param('name'), cluster), 404)
+
     setMonitorBlocked(cluster, node, change.body.network === 'cut')
     return c.json(labState(cluster))
   })
+
   app.post('/ceph/pools/:name', async (c) => {
-    const change = await read(c, PoolChange)
+    const change = await readBody(c, PoolChange)
     if ('error' in change) return c.json(change, 400)
     fillPool(cluster, c.req.param('name'), change.body.usedRatio)
     return c.json(labState(cluster))
   })
+
   return app
 }
 
@@ -154,7 +164,7 @@ interface ApiError {
   error: { code: string; says: string; hint: string }
 }
 
-async function read<T>(c: Context, schema: z.ZodType<T>): Promise<{ body: T } | ApiError> {
+async function readBody<T>(c: Context, schema: z.ZodType<T>): Promise<{ body: T } | ApiError> {
   if (!/^application\/json(;|$)/i.test(c.req.header('content-type') ?? '')) {
     return malformed('The body is not application/json.', schema)
   }
@@ -192,7 +202,7 @@ function unknownNode(name: string, { nodes }: SimCluster): ApiError {
 }
 
 /** The shared disk space behind the storage with this name, or whose key in `SimCluster.shared` begins with it. */
-function backingsOf(sim: SimCluster, name: string): Backing[] {
+function findBackings(sim: SimCluster, name: string): Backing[] {
   const keys = new Set<string>()
   for (const { config } of sim.nodes) {
     const entry = config.storages.get(name)
@@ -202,13 +212,15 @@ function backingsOf(sim: SimCluster, name: string): Backing[] {
   return [...sim.shared].flatMap(([key, backing]) => (keys.has(key) || key.startsWith(`${name}:`) ? [backing] : []))
 }
 
-/** `node`: only for this node. */
-function setReachable(backing: Backing, isReachable: boolean, node: string | undefined) {
+/** Changes the network between a storage and one node, or without `node` all nodes. */
+function setStorageNetwork(backing: Backing, network: 'up' | 'cut', node: string | undefined) {
+  const isReachable = network === 'up'
   if (node === undefined) {
     backing.unreachable = !isReachable
     if (isReachable) delete backing.lostBy
     return
   }
+
   const lostBy = new Set(backing.lostBy)
   if (isReachable) lostBy.delete(node)
   else lostBy.add(node)
@@ -223,25 +235,28 @@ export interface ControlServer {
 /** Listens on loopback and checks the `Host` header, so that no web page of another origin can switch nodes off. */
 export async function serveControl(sim: RunningSim, port: number): Promise<ControlServer> {
   const app = new Hono()
-  let own = ''
+  let url = ''
   app.use(async (c, next) => {
     const origin = c.req.header('origin')
     const host = (c.req.header('host') ?? '').replace(/^localhost:/, '127.0.0.1:')
-    if (`http://${host}` === own && (origin === undefined || origin.replace('//localhost:', '//127.0.0.1:') === own)) {
-      return next()
-    }
-    const hint = `Call ${own}/api/lab from this machine.`
+    const isOwnHost = `http://${host}` === url
+    const isOwnOrigin = origin === undefined || origin.replace('//localhost:', '//127.0.0.1:') === url
+    if (isOwnHost && isOwnOrigin) return next()
+
+    const hint = `Call ${url}/api/lab from this machine.`
     return c.json({ error: { code: 'foreign-origin', says: 'This address is not for other sites.', hint } }, 403)
   })
   app.route('/', labRoutes(sim))
+
   const server = createAdaptorServer({ fetch: app.fetch }) as Server
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
     server.listen(port, '127.0.0.1', resolve)
   })
-  own = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+
+  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   return {
-    url: own,
+    url,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve())

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net'
 import { isBlockedByStorage } from './model/storages.ts'
 import { isRunning, type SimCluster } from './model.ts'
 
-/** From the start of QEMU until the services of the guest answer. */
-const bootSeconds = 3
-const checkIntervalMs = 50
+/** The time from the start of QEMU until the services of the guest answer. */
+const BOOT_SECONDS = 3
+const CHECK_INTERVAL_MS = 50
 
 interface Listener {
   vmid: number
@@ -24,38 +24,48 @@ export class GuestListeners {
     this.#sim = sim
   }
 
-  /** The port of a guest; undefined if there is no such guest. */
+  /** The port of a guest, if that guest exists. */
   async of(vmid: number): Promise<number | undefined> {
-    const known = this.#all.get(vmid)
-    if (known) return known.port
+    const existing = this.#all.get(vmid)
+    if (existing) return existing.port
     if (!this.#sim.nodes.some(({ config }) => config.guests.has(vmid))) return undefined
+
     const server = createServer((_, response) => response.end(`${vmid}\n`))
     server.on('error', () => {})
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+
     const listener = { vmid, port: (server.address() as AddressInfo).port, server, isOpen: true }
     this.#all.set(vmid, listener)
     this.#update(listener)
+
     this.#timer ??= setInterval(() => {
-      for (const each of this.#all.values()) this.#update(each)
-    }, checkIntervalMs).unref()
+      for (const other of this.#all.values()) this.#update(other)
+    }, CHECK_INTERVAL_MS).unref()
     return listener.port
   }
 
   #update(listener: Listener): void {
     const isUp = this.#isUp(listener.vmid)
     if (isUp === listener.isOpen) return
+
     listener.isOpen = isUp
-    if (isUp) return void listener.server.listen(listener.port, '127.0.0.1')
-    listener.server.close()
-    listener.server.closeAllConnections()
+    if (isUp) {
+      listener.server.listen(listener.port, '127.0.0.1')
+    } else {
+      listener.server.close()
+      listener.server.closeAllConnections()
+    }
   }
 
   #isUp(vmid: number): boolean {
     const { nodes, clock } = this.#sim
     return nodes.some((node) => {
       const process = node.processes.get(vmid)
-      if (!process || !isRunning(node) || node.network !== 'up' || process.qmpstatus !== 'running') return false
-      return clock.now() >= process.startedAt + bootSeconds && !isBlockedByStorage({ sim: this.#sim, node }, process)
+      const isNodeReachable = isRunning(node) && node.network === 'up'
+      if (!isNodeReachable || process?.qmpstatus !== 'running') return false
+
+      const hasBooted = clock.now() >= process.startedAt + BOOT_SECONDS
+      return hasBooted && !isBlockedByStorage({ sim: this.#sim, node }, process)
     })
   }
 

@@ -10,10 +10,30 @@ export interface LabState {
   /** Whether a node can still change the cluster. Single nodes always can. */
   quorate: boolean
   nodes: { name: string; power: string; network: string; online: boolean; votes: number }[]
-  guests: { sid: string; vmid: number; name: string; type: string; node: string; status: string; ha?: string }[]
+  guests: GuestState[]
   storages: { storage: string; type: string; shared: boolean; nodes: string[] }[]
-  /** Newest first. `status`: `running` or the exit status. */
-  tasks: { upid: string; status: string; percent?: number }[]
+  /** Newest first. */
+  tasks: TaskState[]
+}
+
+interface GuestState {
+  /** The id in HA, such as `vm:100`. */
+  sid: string
+  vmid: number
+  name: string
+  type: string
+  node: string
+  /** `stopped`, `paused`, `running`, or `still` for a guest that is blocked because it cannot reach a disk. */
+  status: string
+  /** The state in HA, if HA manages the guest. */
+  ha?: string
+}
+
+interface TaskState {
+  upid: string
+  /** `running`, or the exit status. */
+  status: string
+  percent?: number
 }
 
 const SHOWN_TASKS = 25
@@ -41,15 +61,24 @@ export function labState(sim: SimCluster): LabState {
   }
 }
 
-function guestState(sim: SimCluster, config: ClusterConfig, guest: GuestConfig): LabState['guests'][number] {
+function guestState(sim: SimCluster, config: ClusterConfig, guest: GuestConfig): GuestState {
   const { vmid, type, node, keys } = guest
   const sid = sidOf(guest)
-  const process = processOf(sim, guest)
-  const ha = config.ha.manager.service_status?.[sid]?.state
-  const isBlocked = process !== undefined && isBlockedByStorage({ sim, node: nodeByName(sim, node)! }, process)
-  const status = !process ? 'stopped' : process.qmpstatus === 'paused' ? 'paused' : isBlocked ? 'still' : 'running'
   const name = String(keys.name ?? keys.hostname ?? vmid)
-  return { sid, vmid, name, type, node, status, ...(ha === undefined ? {} : { ha }) }
+  const state: GuestState = { sid, vmid, name, type, node, status: guestStatus(sim, guest) }
+
+  const haState = config.ha.manager.service_status?.[sid]?.state
+  if (haState !== undefined) state.ha = haState
+  return state
+}
+
+function guestStatus(sim: SimCluster, guest: GuestConfig): string {
+  const process = processOf(sim, guest)
+  if (!process) return 'stopped'
+  if (process.qmpstatus === 'paused') return 'paused'
+
+  const node = nodeByName(sim, guest.node)!
+  return isBlockedByStorage({ sim, node }, process) ? 'still' : 'running'
 }
 
 function storageStates(sim: SimCluster, config: ClusterConfig): LabState['storages'] {
@@ -67,8 +96,8 @@ const isReachable = (sim: SimCluster, node: SimNode, entry: StorageEntry) =>
 
 const newestFirst = (a: TaskRecord, b: TaskRecord) => b.starttime - a.starttime || b.pid - a.pid
 
-const taskState = ({ upid, exitstatus, percent }: TaskRecord): LabState['tasks'][number] => ({
-  upid,
-  status: exitstatus ?? 'running',
-  ...(percent === undefined ? {} : { percent }),
-})
+function taskState({ upid, exitstatus, percent }: TaskRecord): TaskState {
+  const state: TaskState = { upid, status: exitstatus ?? 'running' }
+  if (percent !== undefined) state.percent = percent
+  return state
+}

@@ -148,7 +148,10 @@ export interface SimNode {
   dns: Record<string, string>
   /** MAC address for wake-on-LAN, from node.cfg. */
   wakeonlan?: string
-  /** Whether Proxmox's repositories are enabled, by handle: `enterprise`, `ceph-squid-no-subscription`. Absent: as installed. */
+  /**
+   * Whether each repository of Proxmox is enabled, by a handle such as `enterprise` or `ceph-squid-no-subscription`.
+   * Without this record they are as installed.
+   */
   repositories?: Partial<Record<string, boolean>>
   /** Absent before `pveceph install`. */
   cephPackages?: CephPackages
@@ -157,7 +160,7 @@ export interface SimNode {
   updates?: PackageUpdate[]
   /** Oldest first. */
   updatedPackages?: UpdatedPackage[]
-  /** Absent: the kernel of the installation. */
+  /** Set once the node has booted another kernel than that of the installation. */
   bootedKernel?: string | undefined
   isAptRunning?: boolean
   /** Seconds that its clock is ahead. */
@@ -249,6 +252,7 @@ export function seesOnline(viewer: SimNode, other: SimNode): boolean {
 export function isQuorate(sim: SimCluster, node: SimNode): boolean {
   const corosync = viewOf(node).corosync
   if (!corosync) return true
+
   let votes = 0
   let expected = 0
   for (const entry of corosync.nodes) {
@@ -256,11 +260,13 @@ export function isQuorate(sim: SimCluster, node: SimNode): boolean {
     const other = nodeByName(sim, entry.name)
     if (other && seesOnline(node, other)) votes += entry.votes
   }
+
   if (corosync.qdevice) {
     const deviceVotes = corosync.nodes.length % 2 === 0 ? 1 : corosync.nodes.length - 1
     expected += deviceVotes
     if (corosync.qdevice.isConnected && !node.isolated) votes += deviceVotes
   }
+
   if (node.expectedVotes !== undefined) expected = Math.max(node.expectedVotes, votes)
   return votes >= Math.floor(expected / 2) + 1
 }
@@ -282,11 +288,16 @@ export function takePid(node: SimNode): number {
 
 /** Every installation sends all notifications to root by mail. */
 const defaultMatcher: Matcher = {
-  ...{ name: 'default-matcher', disable: false, mode: 'all', invert: false },
-  ...{ severities: [], fields: [], targets: ['mail-to-root'] },
+  name: 'default-matcher',
+  disable: false,
+  mode: 'all',
+  invert: false,
+  severities: [],
+  fields: [],
+  targets: ['mail-to-root'],
 }
 
-export function emptyConfig(o: { ticketKey: string; now: number; authority: NodeCertificate }): ClusterConfig {
+export function emptyConfig(initial: { ticketKey: string; now: number; authority: NodeCertificate }): ClusterConfig {
   return {
     storages: new Map(),
     guests: new Map(),
@@ -298,15 +309,17 @@ export function emptyConfig(o: { ticketKey: string; now: number; authority: Node
     notifications: { webhooks: new Map(), matchers: new Map([[defaultMatcher.name, defaultMatcher]]) },
     lastSeen: new Map(),
     lastTasks: new Map(),
-    authority: o.authority,
-    ticketKey: o.ticketKey,
-    ticketKeySince: o.now,
+    authority: initial.authority,
+    ticketKey: initial.ticketKey,
+    ticketKeySince: initial.now,
   }
 }
 
+const KEPT_LOG_LINES = 500
+
 /** Adds a line to the cluster log, newest last; pmxcfs forgets old ones by size. */
 export function logToCluster(config: ClusterConfig, entry: Omit<ClusterLogEntry, 'uid'>) {
-  const mine = config.log.filter((line) => line.node === entry.node)
-  config.log.push({ uid: (mine.at(-1)?.uid ?? 0) + 1, ...entry })
-  if (config.log.length > 500) config.log.shift()
+  const lastUid = config.log.findLast((line) => line.node === entry.node)?.uid ?? 0
+  config.log.push({ uid: lastUid + 1, ...entry })
+  if (config.log.length > KEPT_LOG_LINES) config.log.shift()
 }

@@ -11,8 +11,7 @@ import { clusterNodes, emit, isRunning, viewOf } from './model.ts'
 import { rememberGuests, rememberNode, rememberTasks } from './stats.ts'
 import { killTasks, startTask } from './tasks.ts'
 
-/** Seconds. */
-const CORE_SECONDS = {
+const SECONDS = {
   /** Until the other nodes show a lost node as offline: corosync's token and consensus timeouts. */
   token: 7,
   /** From power on until the API answers, and until corosync has joined. */
@@ -32,11 +31,12 @@ export function cutPower(sim: SimCluster, node: SimNode) {
   noticeLater(sim, node)
 }
 
-function switchOff(sim: SimCluster, node: SimNode, by: 'shutdown' | 'cut') {
-  if (node.network === 'up' && by === 'cut' && node.power !== 'stopping') rememberGuests(sim, node)
+function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
+  if (node.network === 'up' && cause === 'cut' && node.power !== 'stopping') rememberGuests(sim, node)
   if (node.network === 'up') rememberTasks(node)
+
   node.power = 'off'
-  node.offBy = by
+  node.offBy = cause
   node.processes.clear()
   endAbandonedDpkg(node)
   killTasks(sim, node)
@@ -51,38 +51,41 @@ export function resetNode(sim: SimCluster, node: SimNode) {
 
 /** Corosync on all nodes notices the loss only after its timeouts. */
 function noticeLater(sim: SimCluster, node: SimNode) {
-  sim.clock.after(CORE_SECONDS.token, () => updateMembership(sim, node))
+  sim.clock.after(SECONDS.token, () => updateMembership(sim, node))
 }
 
 /** Decides which nodes corosync counts as online: those that run and have a network. */
 function updateMembership(sim: SimCluster, node: SimNode) {
-  const joined = isRunning(node) && node.network === 'up'
-  const alone = isRunning(node) && node.network === 'cut' && node.config.corosync !== undefined
-  if (joined === node.member && alone === node.isolated) return
-  node.member = joined
-  node.isolated = alone
-  if (joined) delete node.frozen
+  const isMember = isRunning(node) && node.network === 'up'
+  const isIsolated = isRunning(node) && node.network === 'cut' && node.config.corosync !== undefined
+  if (isMember === node.member && isIsolated === node.isolated) return
+
+  node.member = isMember
+  node.isolated = isIsolated
+  if (isMember) delete node.frozen
   emit(sim, { kind: 'membership', node })
 }
 
 export function powerOn(sim: SimCluster, node: SimNode) {
   if (node.power !== 'off') return
+
   node.power = 'booting'
   delete node.offBy
   node.bootedAt = sim.clock.now()
   node.services.clear()
   bootNewestKernel(node)
   emit(sim, { kind: 'power', node })
+
   const { bootedAt } = node
   const isStill = (power: string) => node.power === power && node.bootedAt === bootedAt
-  sim.clock.after(CORE_SECONDS.boot, () => {
+  sim.clock.after(SECONDS.boot, () => {
     if (!isStill('booting')) return
     node.power = 'on'
     if (node.config.corosync && node.network === 'cut') freeze(sim, node)
     node.isolated = node.config.corosync !== undefined
     emit(sim, { kind: 'power', node })
   })
-  sim.clock.after(CORE_SECONDS.join, () => {
+  sim.clock.after(SECONDS.join, () => {
     if (isStill('on')) updateMembership(sim, node)
   })
 }
@@ -90,6 +93,7 @@ export function powerOn(sim: SimCluster, node: SimNode) {
 export function cutNetwork(sim: SimCluster, node: SimNode) {
   if (node.network === 'cut') return
   rememberNode(sim, node)
+
   node.network = 'cut'
   if (isRunning(node) && node.config.corosync) freeze(sim, node)
   emit(sim, { kind: 'network', node })
@@ -99,6 +103,7 @@ export function cutNetwork(sim: SimCluster, node: SimNode) {
 /** Without quorum pmxcfs goes on showing its last data. */
 function freeze(sim: SimCluster, node: SimNode) {
   if (node.frozen) return
+
   const frozen = structuredClone(node.config)
   for (const other of clusterNodes(sim, node)) if (other !== node) rememberNode(sim, other, frozen)
   frozen.lastSeen = new Map([...frozen.lastSeen].filter(([, seen]) => seen.node !== node.name))
@@ -109,22 +114,25 @@ export function healNetwork(sim: SimCluster, node: SimNode) {
   if (node.network === 'up') return
   node.network = 'up'
   emit(sim, { kind: 'network', node })
-  sim.clock.after(CORE_SECONDS.join - CORE_SECONDS.boot, () => updateMembership(sim, node))
+  sim.clock.after(SECONDS.join - SECONDS.boot, () => updateMembership(sim, node))
 }
 
 /** A shutdown or reboot by Proxmox: guests are shut down first, or stopped after their time limit. */
 export function shutDown(sim: SimCluster, node: SimNode, command: 'shutdown' | 'reboot') {
   if (node.power !== 'on') return
+
   node.power = 'stopping'
   // pvestatd ends first, so the other nodes keep its last data.
   if (node.network === 'up') rememberGuests(sim, node)
   emit(sim, { kind: 'power', node })
+
   const { bootedAt } = node
-  const since = sim.clock.now()
-  const ours = [...node.processes.values()].filter((guest) => !isHaManaged(viewOf(node), sidOf(guest)))
-  const left = sim.ha?.leave(node, command)
-  void Promise.all([stopAll(sim, node, ours), left]).then(() => {
-    const end = Math.max(sim.clock.now() + 1, since + CORE_SECONDS.halt)
+  const startedAt = sim.clock.now()
+  const guestsWithoutHa = [...node.processes.values()].filter((guest) => !isHaManaged(viewOf(node), sidOf(guest)))
+  const haStopped = sim.ha?.leave(node, command)
+
+  void Promise.all([stopAll(sim, node, guestsWithoutHa), haStopped]).then(() => {
+    const end = Math.max(sim.clock.now() + 1, startedAt + SECONDS.halt)
     sim.clock.at(end, () => {
       if (node.bootedAt === bootedAt) halt(sim, node, command)
     })
@@ -150,7 +158,7 @@ async function stopGuest(sim: SimCluster, node: SimNode, guest: GuestProcess) {
   await new Promise<void>((resolve) => {
     startTask(sim, node, { type, id: String(guest.vmid), user: 'root@pam' }, async (task) => {
       try {
-        await task.sleep(Math.min(guest.shutdownSeconds ?? CORE_SECONDS.guestStop, CORE_SECONDS.guestStop))
+        await task.sleep(Math.min(guest.shutdownSeconds ?? SECONDS.guestStop, SECONDS.guestStop))
         node.processes.delete(guest.vmid)
       } finally {
         resolve()
@@ -163,5 +171,5 @@ function halt(sim: SimCluster, node: SimNode, command: 'shutdown' | 'reboot') {
   if (node.power !== 'stopping') return
   switchOff(sim, node, 'shutdown')
   updateMembership(sim, node)
-  if (command === 'reboot') sim.clock.after(CORE_SECONDS.reboot - CORE_SECONDS.boot, () => powerOn(sim, node))
+  if (command === 'reboot') sim.clock.after(SECONDS.reboot - SECONDS.boot, () => powerOn(sim, node))
 }

@@ -28,9 +28,9 @@ export interface ScenarioSetup {
   hosts: HostAddress[]
   /** The nodes belong to no cluster, so each has its own certificate authority. */
   alone?: boolean
-  /** Replaces the contents of `sim`. `identities`: those of `hosts`, in the same order. */
+  /** Replaces the contents of `sim`. The `identities` are those of `hosts`, in the same order. */
   fill(sim: SimCluster, identities: HostIdentity[], secrets: Secrets): void
-  /** `stopped`: HA does not run, and its status stays as it was filled in. */
+  /** With `stopped`, HA does not run, and its status stays as it was filled in. */
   ha?: 'stopped'
 }
 
@@ -53,7 +53,7 @@ export function setupOf(scenario: Scenario, ips: readonly string[] = []): Scenar
 
 const isClustered = (scenario: Scenario): boolean => ['cluster', 'odd', 'ceph'].includes(scenario)
 
-const HOUR = 3600
+const HOUR_SECONDS = 3600
 
 export interface Secrets {
   rootPassword: string
@@ -73,16 +73,21 @@ function populate(
   secrets: Secrets,
 ) {
   sim.nodes = hosts.map((host, i) => {
-    const uptime = (40 - 7 * i) * HOUR + sim.random.int(HOUR)
+    const uptime = (40 - 7 * i) * HOUR_SECONDS + sim.random.int(HOUR_SECONDS)
     return makeHost(sim, { ...host, ...identities[i]!, uptime, rootPassword: secrets.rootPassword })
   })
   introduceHosts(sim.nodes)
   for (const node of sim.nodes) fillLocal(sim, node)
+
   if (isClustered(scenario)) formCluster(sim.nodes, 'pvecluster')
-  for (const node of isClustered(scenario) ? sim.nodes.slice(0, 1) : sim.nodes) addBot(node.config, secrets)
+  // The nodes of a cluster share one configuration.
+  const nodesWithOwnConfig = isClustered(scenario) ? sim.nodes.slice(0, 1) : sim.nodes
+  for (const node of nodesWithOwnConfig) addBot(node.config, secrets)
+
   connectShared(sim)
   sim.directories.set('dc1.lab.test', activeDirectory())
   if (isClustered(scenario)) addStoragesAndTemplate(sim)
+
   if (scenario === 'odd') addOddStates(sim)
   if (scenario === 'ceph') {
     addCeph(sim)
@@ -92,16 +97,20 @@ function populate(
 
 /** The user `quorum@pve`: the token `bot` has all its privileges, the token `read` is an auditor. */
 function addBot({ access }: ClusterConfig, secrets: Secrets) {
-  const token = (tokenid: string, secret: string, privsep: boolean) =>
-    [tokenid, { tokenid, secret, privsep, expire: 0 }] as const
+  const botToken = { tokenid: 'bot', secret: secrets.bot, privsep: false, expire: 0 }
+  const readToken = { tokenid: 'read', secret: secrets.read, privsep: true, expire: 0 }
   access.users.set('quorum@pve', {
     userid: 'quorum@pve',
     enable: true,
     expire: 0,
     comment: 'Quorum',
     groups: [],
-    tokens: new Map([token('bot', secrets.bot, false), token('read', secrets.read, true)]),
+    tokens: new Map([
+      ['bot', botToken],
+      ['read', readToken],
+    ]),
   })
+
   access.acl.push(
     { path: '/', type: 'user', ugid: 'quorum@pve', roleid: 'Administrator', propagate: true },
     { path: '/', type: 'token', ugid: 'quorum@pve!read', roleid: 'PVEAuditor', propagate: true },
@@ -113,27 +122,34 @@ function addBot({ access }: ClusterConfig, secrets: Secrets) {
 function addAccessBot(access: ClusterConfig['access'], secrets: Secrets) {
   const userid = 'quorum-access@pve'
   const token = { tokenid: 'access', secret: secrets.access, privsep: false, expire: 0 }
-  const more = { enable: true, expire: 0, comment: 'Quorum, access alone', groups: [] }
-  access.users.set(userid, { userid, ...more, tokens: new Map([['access', token]]) })
-  const own = ['Permissions.Modify', 'Realm.Allocate', 'Realm.AllocateUser', 'Sys.Audit', 'User.Modify']
-  access.roles.set('QuorumAccess', new Set(own))
+  access.users.set(userid, {
+    userid,
+    enable: true,
+    expire: 0,
+    comment: 'Quorum, access alone',
+    groups: [],
+    tokens: new Map([['access', token]]),
+  })
+
+  const privileges = ['Permissions.Modify', 'Realm.Allocate', 'Realm.AllocateUser', 'Sys.Audit', 'User.Modify']
+  access.roles.set('QuorumAccess', new Set(privileges))
   access.acl.push({ path: '/', type: 'user', ugid: userid, roleid: 'QuorumAccess', propagate: true })
 }
 
-const file = (sim: SimCluster, content: Volume['content'], name: string, size: number): Volume => ({
+const makeFile = (sim: SimCluster, content: Volume['content'], name: string, size: number): Volume => ({
   name: `${content}/${name}`,
   content,
   format: content === 'iso' ? 'iso' : `t${name.split('.').at(-1)}`,
   size,
-  ctime: Math.floor(sim.clock.now()) - 30 * 24 * HOUR,
+  ctime: Math.floor(sim.clock.now()) - 30 * 24 * HOUR_SECONDS,
 })
 
 function fillLocal(sim: SimCluster, node: SimNode) {
   node.local
     .get('local')
     ?.volumes.push(
-      file(sim, 'iso', 'alpine-virt-3.22.iso', 65_011_712),
-      file(sim, 'vztmpl', 'debian-12-standard_12.12-1_amd64.tar.zst', 124_345_116),
+      makeFile(sim, 'iso', 'alpine-virt-3.22.iso', 65_011_712),
+      makeFile(sim, 'vztmpl', 'debian-12-standard_12.12-1_amd64.tar.zst', 124_345_116),
     )
 }
 
@@ -159,25 +175,30 @@ export const ARRAY: StorageEntry = {
 function connectShared(sim: SimCluster) {
   const nas: Backing = { total: 8192 * GIB, baseUsed: 410 * GIB, volumes: [] }
   nas.volumes.push(
-    file(sim, 'iso', 'debian-12.iso', 659_554_304),
-    file(sim, 'iso', 'ubuntu-24.04.iso', 2_773_874_688),
-    file(sim, 'iso', 'Win11.iso', 5_819_484_160),
-    file(sim, 'iso', 'virtio-win.iso', 753_094_656),
-    file(sim, 'vztmpl', 'ubuntu-24.04-standard_24.04-2_amd64.tar.zst', 141_589_318),
+    makeFile(sim, 'iso', 'debian-12.iso', 659_554_304),
+    makeFile(sim, 'iso', 'ubuntu-24.04.iso', 2_773_874_688),
+    makeFile(sim, 'iso', 'Win11.iso', 5_819_484_160),
+    makeFile(sim, 'iso', 'virtio-win.iso', 753_094_656),
+    makeFile(sim, 'vztmpl', 'ubuntu-24.04-standard_24.04-2_amd64.tar.zst', 141_589_318),
   )
+
   sim.shared.set('nfs:172.16.1.20:/volume1/NASAccess', nas)
   sim.shared.set('lvm:vg_array', { total: 10_240 * GIB, baseUsed: 0, volumes: [] })
+
   sim.shared.set('iscsi:172.16.1.30:iqn.2001-05.com.example:array.lun0', {
     total: 14_336 * GIB,
     baseUsed: 0,
-    volumes: [lun(sim, 0, 10_240 * GIB, { vg: 'vg_array' }), lun(sim, 1, 4096 * GIB, { filesystem: 'ext4' })],
+    volumes: [makeLun(sim, 0, 10_240 * GIB, { vg: 'vg_array' }), makeLun(sim, 1, 4096 * GIB, { filesystem: 'ext4' })],
   })
 }
 
 /** An Active Directory with some accounts, which `cn=reader` can read. */
 function activeDirectory(): Directory {
   const person = (name: string, firstname: string, lastname: string, ...groups: string[]) => ({
-    ...{ name, firstname, lastname, email: `${name}@lab.test` },
+    name,
+    firstname,
+    lastname,
+    email: `${name}@lab.test`,
     groups,
   })
   return {
@@ -193,7 +214,7 @@ function activeDirectory(): Directory {
 }
 
 /** Named as Proxmox names LUNs. */
-const lun = (sim: SimCluster, number: number, size: number, holds: NonNullable<Volume['holds']>): Volume => ({
+const makeLun = (sim: SimCluster, number: number, size: number, holds: NonNullable<Volume['holds']>): Volume => ({
   name: `0.0.${number}.scsi-36001405c0ffee00000000000000000${number}`,
   content: 'images',
   format: 'raw',
@@ -208,7 +229,8 @@ function addStoragesAndTemplate(sim: SimCluster) {
   if (!first) return
   const { config } = first
   for (const entry of [NAS, ARRAY]) config.storages.set(entry.storage, structuredClone(entry))
-  const ctime = Math.floor(sim.clock.now()) - 20 * 24 * HOUR
+
+  const ctime = Math.floor(sim.clock.now()) - 20 * 24 * HOUR_SECONDS
   first.local.get('local-lvm')?.volumes.push({
     name: 'base-9000-disk-0',
     content: 'images',
@@ -218,6 +240,7 @@ function addStoragesAndTemplate(sim: SimCluster) {
     vmid: 9000,
     ctime,
   })
+
   config.guests.set(9000, {
     vmid: 9000,
     type: 'qemu',

@@ -37,7 +37,7 @@ interface TaskSpec extends Pick<UpidParts, 'type' | 'user' | 'tokenid'> {
   tag?: string
 }
 
-/** What functions need that log and take time, whether in a task or in the call itself. */
+/** Lets a function log and take time, whether it runs in a task or in the call itself. */
 export interface Worker {
   log(line: string): void
   /** Simulated seconds. */
@@ -70,6 +70,7 @@ export function startTask(sim: SimCluster, node: SimNode, spec: TaskSpec, run: T
   const record = newRecord(sim, node, spec)
   node.tasks.push(record)
   forgetOldTasks(node)
+
   logTask(sim, node, record, `starting task ${record.upid}`)
   emit(sim, { kind: 'task', node, task: record })
   void execute(sim, node, record, run)
@@ -82,9 +83,17 @@ function newRecord(sim: SimCluster, node: SimNode, { type, id = '', user, tokeni
   const pstart = Math.floor((now - node.bootedAt) * 100)
   const starttime = Math.floor(now)
   const owner = taskOwner({ user, tokenid })
+
   return {
     upid: `UPID:${node.name}:${hex8(pid)}:${hex8(pstart)}:${hex8(starttime)}:${type}:${id}:${owner}:`,
-    ...{ node: node.name, pid, pstart, starttime, type, id, user, tokenid },
+    node: node.name,
+    pid,
+    pstart,
+    starttime,
+    type,
+    id,
+    user,
+    tokenid,
     lines: [],
     warnings: 0,
     tag: tag ?? 'pvedaemon',
@@ -108,6 +117,7 @@ async function execute(sim: SimCluster, node: SimNode, record: TaskRecord, run: 
     },
     sleep: (seconds) => sim.clock.sleep(seconds, signal),
   }
+
   try {
     await run(handle)
     finishTask(sim, node, record, record.warnings === 0 ? 'OK' : `WARNINGS: ${record.warnings}`)
@@ -118,9 +128,11 @@ async function execute(sim: SimCluster, node: SimNode, record: TaskRecord, run: 
 
 function finishTask(sim: SimCluster, node: SimNode, record: TaskRecord, exit: string) {
   if (record.endtime !== undefined) return
+
   record.endtime = Math.floor(sim.clock.now())
   record.exitstatus = exit.trimEnd().replaceAll('\n', ' ')
   record.lines.push(hasFailed(record) ? `TASK ERROR: ${record.exitstatus}` : `TASK ${record.exitstatus}`)
+
   logTask(sim, node, record, `end task ${record.upid} ${record.exitstatus}`, hasFailed(record) ? 3 : 6)
   emit(sim, { kind: 'task', node, task: record })
 }
@@ -164,10 +176,10 @@ export function findTask(node: SimNode, upid: string): TaskRecord | undefined {
 const UPID =
   /^UPID:([a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?):([0-9A-Fa-f]{8}):([0-9A-Fa-f]{8,9}):([0-9A-Fa-f]{8}):([^:\s]+):([^:\s]*):([^:\s]+):$/
 
-/** Undefined if the text is not a UPID. */
 export function parseUpid(upid: string): UpidParts | undefined {
   const [, node, pid, pstart, starttime, type, id, owner] = UPID.exec(upid) ?? []
   if (!node || !pid || !pstart || !starttime || !type || id === undefined || !owner) return undefined
+
   const [user = '', tokenid] = owner.split('!')
   return {
     node,

@@ -9,7 +9,7 @@ interface NewGuest {
   vmid: number
   name: string
   node: string
-  /** `ha`: it runs, and HA manages it. */
+  /** With `ha` the guest runs, and HA manages it. */
   state: 'stopped' | 'running' | 'ha' | 'template'
   /** With `rootfs` it is a container. */
   keys: ConfigKeys
@@ -19,6 +19,7 @@ interface NewGuest {
 export function addGuest(sim: SimCluster, { vmid, name, node, state, keys }: NewGuest): GuestConfig {
   const place = { sim, node: nodeByName(sim, node)! }
   const { guests, ha } = place.node.config
+
   const type = keys.rootfs === undefined ? 'qemu' : 'lxc'
   const defaults: ConfigKeys =
     type === 'qemu'
@@ -33,11 +34,14 @@ export function addGuest(sim: SimCluster, { vmid, name, node, state, keys }: New
     snapshots: [],
     keys: { ...defaults, ...keys },
   }
+
   guests.set(vmid, guest)
   addVolumes(place, guest)
+
   if (state === 'running' || state === 'ha') launch(place, guest)
   // The guests of a scenario were started long ago.
   delete guest.reported
+
   const sid = sidOf(guest)
   if (state === 'ha') ha.resources.set(sid, { sid, type: type === 'qemu' ? 'vm' : 'ct', keys: { state: 'started' } })
   return guest
@@ -48,6 +52,7 @@ function addVolumes(place: NodeContext, { vmid, type, keys }: GuestConfig): void
     const [storage, name] = splitVolid(drive.file)
     const { volumes } = activate(place, storageHere(place, storage))
     if (volumes.some((volume) => volume.name === name)) continue
+
     volumes.push({
       name,
       vmid,

@@ -14,15 +14,20 @@ export function addOddBackups(sim: SimCluster): void {
   const proxy = addContainer(sim, 323, 'proxy', {})
   const sensors = addVm(sim, 324, 'sensors', { usb0: 'host=10c4:ea60' })
   const ledger = addVm(sim, 325, 'ledger', {})
-  const beforePayroll = { ...payroll, keys: { ...payroll.keys, hostname: 'payroll-old', net0: containerNic(999) } }
+
+  const formerPayroll = { ...payroll, keys: { ...payroll.keys, hostname: 'payroll-old', net0: containerNic(999) } }
   const volumes: Volume[] = [
-    ...[tunnel, gallery, sensors, beforePayroll].map((guest) => backupOf(sim, guest, 1)),
-    backupOf(sim, { ...ledger, vmid: proxy.vmid }, 1),
-    { ...backupOf(sim, ledger, 3), verification: 'ok' },
-    { ...backupOf(sim, ledger, 2), verification: 'failed', isCorrupt: true },
+    makeBackup(sim, tunnel, 1),
+    makeBackup(sim, gallery, 1),
+    makeBackup(sim, sensors, 1),
+    makeBackup(sim, formerPayroll, 1),
+    makeBackup(sim, { ...ledger, vmid: proxy.vmid }, 1),
+    { ...makeBackup(sim, ledger, 3), verification: 'ok' },
+    { ...makeBackup(sim, ledger, 2), verification: 'failed', isCorrupt: true },
     // The server lists a backup that is still being written with this size.
-    { ...backupOf(sim, ledger, 1), size: 1 },
+    { ...makeBackup(sim, ledger, 1), size: 1 },
   ]
+
   // The snapshot that it was rolled back to has been deleted, so the VM has a snapshot and no parent.
   ledger.snapshots.push({
     name: 'second',
@@ -30,6 +35,7 @@ export function addOddBackups(sim: SimCluster): void {
     vmstate: false,
     keys: { ...ledger.keys },
   })
+
   const options = { server: '172.16.1.40', datastore: 'store1' }
   sim.shared.set(`pbs:${options.server}:${options.datastore}`, { total: 1024 * GIB, baseUsed: 0, volumes })
   sim.nodes[0]!.config.storages.set('pbs', {
@@ -42,21 +48,21 @@ export function addOddBackups(sim: SimCluster): void {
   })
 }
 
-const macOf = (vmid: number): string => `BC:24:11:00:0${Math.floor(vmid / 100)}:${vmid % 100}`
-const containerNic = (vmid: number): string => `name=eth0,bridge=vmbr0,hwaddr=${macOf(vmid)},type=veth`
-const diskOf = (vmid: number): string => `local-lvm:vm-${vmid}-disk-0,size=1G`
+const macAddress = (vmid: number): string => `BC:24:11:00:0${Math.floor(vmid / 100)}:${vmid % 100}`
+const containerNic = (vmid: number): string => `name=eth0,bridge=vmbr0,hwaddr=${macAddress(vmid)},type=veth`
+const diskValue = (vmid: number): string => `local-lvm:vm-${vmid}-disk-0,size=1G`
 
-function addContainer(sim: SimCluster, vmid: number, name: string, more: ConfigKeys): GuestConfig {
-  const keys = { rootfs: diskOf(vmid), net0: containerNic(vmid), ...more }
+function addContainer(sim: SimCluster, vmid: number, name: string, extraKeys: ConfigKeys): GuestConfig {
+  const keys = { rootfs: diskValue(vmid), net0: containerNic(vmid), ...extraKeys }
   return addGuest(sim, { vmid, name, node: 'pve1', state: 'stopped', keys })
 }
 
-function addVm(sim: SimCluster, vmid: number, name: string, more: ConfigKeys): GuestConfig {
-  const keys = { scsi0: diskOf(vmid), net0: `virtio=${macOf(vmid)},bridge=vmbr0`, ...more }
+function addVm(sim: SimCluster, vmid: number, name: string, extraKeys: ConfigKeys): GuestConfig {
+  const keys = { scsi0: diskValue(vmid), net0: `virtio=${macAddress(vmid)},bridge=vmbr0`, ...extraKeys }
   return addGuest(sim, { vmid, name, node: 'pve1', state: 'stopped', keys })
 }
 
-function backupOf(sim: SimCluster, { type, vmid, keys }: GuestConfig, ageDays: number): Volume {
+function makeBackup(sim: SimCluster, { type, vmid, keys }: GuestConfig, ageDays: number): Volume {
   const ctime = Math.floor(sim.clock.now()) - ageDays * DAY_SECONDS
   const group = type === 'lxc' ? 'ct' : 'vm'
   const name = `backup/${group}/${vmid}/${new Date(ctime * 1000).toISOString().replace('.000', '')}`

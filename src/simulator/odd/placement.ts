@@ -6,6 +6,7 @@ import { addGuest } from './add-guest.ts'
 
 export function addReplicatedGuests(sim: SimCluster): void {
   const { config } = sim.nodes[0]!
+
   config.storages.set('tank', {
     storage: 'tank',
     type: 'zfspool',
@@ -14,11 +15,13 @@ export function addReplicatedGuests(sim: SimCluster): void {
     disable: false,
     options: { pool: 'tank' },
   })
+
   for (const node of sim.nodes) {
     const vdevs = [{ name: 'mirror-0', state: 'ONLINE', disks: ['/dev/sdc', '/dev/sdd'] }]
     node.pools = [...(node.pools ?? []), { kind: 'zfspool', name: 'tank', total: 2048 * GIB, vdevs }]
     node.local.set('tank', { total: 2048 * GIB, baseUsed: 0, volumes: [] })
   }
+
   const node = 'pve1'
   const guests = [
     addGuest(sim, { vmid: 300, name: 'replicated', node, state: 'ha', keys: { scsi0: 'tank:vm-300-disk-0,size=8G' } }),
@@ -44,16 +47,20 @@ export function addReplicatedGuests(sim: SimCluster): void {
       keys: { rootfs: 'tank:subvol-303-disk-0,size=8G' },
     }),
   ]
+
   config.replication = new Map([['303-0', { guest: 303, target: 'pve3' }]])
   for (const guest of [300, 301, 302]) {
-    config.replication.set(`${guest}-0`, { guest, target: 'pve2' }).set(`${guest}-1`, { guest, target: 'pve3' })
+    config.replication.set(`${guest}-0`, { guest, target: 'pve2' })
+    config.replication.set(`${guest}-1`, { guest, target: 'pve3' })
   }
+
   for (const guest of guests) syncReplicas(sim, config, guest)
 }
 
 export function addGuestsWithNodeResources(sim: SimCluster): void {
   const first = sim.nodes[0]!
   const node = first.name
+
   addGuest(sim, {
     vmid: 304,
     name: 'local-cloudinit',
@@ -86,6 +93,7 @@ export function addGuestsWithNodeResources(sim: SimCluster): void {
     state: 'running',
     keys: { scsi0: 'Storage:vm-307-disk-0,size=8G', usb0: 'host=spice,usb3=1', agent: 'enabled=true', tags: 'Prod' },
   })
+
   first.interfaces.push({ iface: 'vmbr7', type: 'bridge', active: 1, autostart: 1 })
   addGuest(sim, {
     vmid: 316,
@@ -94,13 +102,16 @@ export function addGuestsWithNodeResources(sim: SimCluster): void {
     state: 'ha',
     keys: { scsi0: 'Storage:vm-316-disk-0,size=8G', net0: 'virtio=BC:24:11:00:03:16,bridge=vmbr7' },
   })
+
   // Mappings and the tag style came with later versions.
   if (sim.pve.version === '7.2') return
+
   first.config.options['tag-style'] = 'case-sensitive=1'
   first.config.mappings = [
     { type: 'usb', id: 'zigbee', map: ['id=10c4:ea60,node=pve1'] },
     { type: 'pci', id: 'gpu', map: ['pve1', 'pve2'].map((name) => `id=10de:1eb8,node=${name},path=0000:01:00.0`) },
   ]
+
   addGuest(sim, {
     vmid: 308,
     name: 'mapped-usb',

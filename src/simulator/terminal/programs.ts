@@ -17,9 +17,11 @@ const APT_PID = 1452
 export async function runUpgrade(tty: Console): Promise<void> {
   tty.print('Starting system upgrade: apt-get dist-upgrade\n')
   await distUpgrade(tty)
+
   const leftCount = tty.node.updates?.length ?? 0
   if (leftCount === 0) tty.print('\nYour System is up-to-date\n\n')
   else tty.print(`\nSystem not fully up to date (found ${leftCount} new packages)\n\n`)
+
   tty.print('starting shell\n')
   await runShell(tty)
 }
@@ -52,6 +54,7 @@ export async function runCephInstall(tty: Console, options: readonly string[]): 
   if (!(await confirm(tty, '0 upgraded, 8 newly installed, 0 to remove'))) {
     return tty.print('apt failed during ceph installation (256)\n')
   }
+
   await work(tty, CONFIGURE_SECONDS)
   installCeph(tty.node, release)
   tty.print(
@@ -65,6 +68,7 @@ export async function runShell(tty: Console): Promise<void> {
     tty.print(`\u001b[?2004hroot@${tty.node.name}:~# `)
     const line = await tty.readLine()
     if (line === 'exit') return tty.print('logout\n')
+
     let exitCode = 0
     for (const list of line.split(/; (?!do |done)/)) {
       for (const command of list.split(' && ')) {
@@ -78,6 +82,7 @@ export async function runShell(tty: Console): Promise<void> {
 async function runCommand(tty: Console, command: string): Promise<number> {
   const { sim, node } = tty
   if (command.startsWith('echo ')) return exitWith(tty, 0, command.slice('echo '.length))
+
   switch (command) {
     case 'apt-get dist-upgrade':
     case 'apt-get -f dist-upgrade':
@@ -94,8 +99,9 @@ async function runCommand(tty: Console, command: string): Promise<number> {
     case 'LC_ALL=C apt-get -qq check':
       return checkLock(tty)
     case 'dpkg --audit':
-      for (const { name } of unconfiguredPackages(node))
+      for (const { name } of unconfiguredPackages(node)) {
         tty.print(`The following packages are only half configured:\n ${name}\n`)
+      }
       return 0
     case `pvesh create /nodes/${node.name}/apt/update`:
       startTask(sim, node, { type: 'aptupdate', user: 'root@pam' }, (task) => task.log('starting apt-get update'))
@@ -110,14 +116,13 @@ function exitWith(tty: Console, exitCode: number, line: string): number {
   return exitCode
 }
 
+/** Returns the exit code: 0 if no other apt runs. */
 function checkLock(tty: Console): number {
   if (!tty.node.isAptRunning) return 0
   tty.print(`E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process ${APT_PID} (apt-get)\n`)
-  return exitWith(
-    tty,
-    100,
-    'E: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another process using it?',
-  )
+  const error =
+    'E: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another process using it?'
+  return exitWith(tty, 100, error)
 }
 
 async function confirm(tty: Console, summary: string): Promise<boolean> {
@@ -130,17 +135,21 @@ async function confirm(tty: Console, summary: string): Promise<boolean> {
 async function distUpgrade(tty: Console): Promise<number> {
   const { node } = tty
   if (node.isAptRunning) return checkLock(tty)
+
   const keptBack = (node.updates ?? []).filter(({ fault }) => fault === 'kept-back')
   const updates = (node.updates ?? []).filter(({ fault }) => fault !== 'kept-back')
+
   tty.print('\rReading package lists... 0%\r\rReading package lists... Done\r\n')
   if (keptBack.length > 0) {
     tty.print(`The following packages have been kept back:\n  ${keptBack.map(({ name }) => name).join(' ')}\n`)
   }
   if (updates.length === 0) return configurePackages(tty)
+
   const removeCount = updates.filter(({ fault }) => fault === 'removes').length
   if (removeCount > 0) tty.print('The following packages will be REMOVED:\n  proxmox-ve\n')
   tty.print(`The following packages will be upgraded:\n  ${updates.map(({ name }) => name).join(' ')}\n`)
   if (!(await confirm(tty, `${updates.length} upgraded, 0 newly installed, ${removeCount} to remove`))) return 1
+
   // A package leaves the list of updates when it is unpacked, long before it works.
   node.updates = keptBack
   node.updatedPackages ??= []
@@ -155,6 +164,7 @@ async function configurePackages(tty: Console): Promise<number> {
   } finally {
     tty.node.isAptRunning = unconfiguredPackages(tty.node).some(({ isAbandoned }) => isAbandoned)
   }
+
   if (unconfiguredPackages(tty.node).length === 0) return 0
   return exitWith(tty, 100, 'E: Sub-process /usr/bin/dpkg returned an error code (1)')
 }
@@ -170,6 +180,7 @@ async function configurePackage(tty: Console, unpacked: UpdatedPackage): Promise
       throw error
     })
   }
+
   unpacked.state = 'HalfConfigured'
   await work(tty, CONFIGURE_SECONDS)
   if (fault === 'fails') tty.print(`dpkg: error processing package ${name} (--configure):\n`)
