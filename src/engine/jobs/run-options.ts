@@ -16,6 +16,8 @@ export interface RunPorts {
   runs: Runs
   /** How long a silent process keeps its jobs. @default takeover.lockDuration */
   takeoverMs?: number | undefined
+  /** For tests on a fast simulator: how much more often a job reads what it waits for. Time limits stay. @default 1 */
+  tempo?: number | undefined
   audit: WriteAudit
   outbox: Outbox
   expectations: Expectations
