@@ -1,57 +1,27 @@
-import { randomBytes } from 'node:crypto'
-import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { copyFile, mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type Audit, openAudit } from '../../../src/app/audit.ts'
+import type { Audit } from '../../../src/app/audit.ts'
 import { keepArchive } from '../../../src/engine/audit/daily.ts'
-import { until } from '../../fixtures/test-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 
-const dayMs = 24 * 3600_000
-const now = Date.UTC(2026, 8, 20)
-/** What is older goes to the files. */
-const before = now - 30 * dayMs
+import { until } from '../../until.ts'
+import { createTrail, dayMs, expectChangedBytesToBeFound, move, now, readHead } from './archive-fixture.ts'
+
 let testRedis: TestRedis
-let folder: string
 
 beforeAll(async () => {
   testRedis = await TestRedis.start()
-  folder = await mkdtemp(join(tmpdir(), 'quorum-archive-'))
 })
 
-afterAll(async () => {
-  await testRedis.close()
-  await rm(folder, { recursive: true, force: true })
-})
+afterAll(() => testRedis.close())
 
-/** An installation whose trail has an entry every ten days, the newest from today. */
-async function installation({ entries = 12 } = {}) {
-  const { redis, prefix } = testRedis.newKeyspace()
-  const key = randomBytes(32)
-  const host = (name: string) => {
-    const dataDir = join(folder, prefix, name)
-    const files = join(dataDir, `audit-${prefix}`)
-    return { ...openAudit({ redis: testRedis.connection(), prefix, key, dataDir }), files }
-  }
-  const main = host('main')
-  const stream = `${prefix}:audit`
-  for (let i = 1; i <= entries; i++) await main.log.append({ kind: 'asked', who: 'web:ana', line: `entry ${i}` })
-  const rows = await redis.xrange(stream, '-', '+')
-  await redis.del(stream)
-  for (const [i, [, fields]] of rows.entries()) {
-    await redis.xadd(stream, `${now - (entries - 1 - i) * 10 * dayMs}-0`, ...fields)
-  }
-  return { redis, stream, main, host }
-}
-
-const move = ({ trail }: Audit) => trail.moveToFiles({ before, most: 1000 })
 const lines = async ({ trail }: Audit) => (await trail.list(() => true, 1000)).map(({ record }) => record?.line)
 const numbered = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => `entry ${from + i}`)
 
 test('old entries move to a file for each month, and the trail reads as before', async () => {
-  const { redis, stream, main } = await installation()
+  const { redis, stream, main } = await createTrail(testRedis)
   const whole = await main.trail.verify()
   await move(main)
   expect(await redis.xlen(stream)).toBe(4)
@@ -65,7 +35,7 @@ test('old entries move to a file for each month, and the trail reads as before',
 })
 
 test('a filtered list finds entries in old files, also modified ones', async () => {
-  const { main } = await installation()
+  const { main } = await createTrail(testRedis)
   await move(main)
   await rewrite(join(main.files, '2026-07.1.gz'), (text) => text.replace('entry 5', 'entry 0'))
   const found = await main.trail.list(({ line }) => line === 'entry 2', 10)
@@ -81,8 +51,8 @@ async function rewrite(file: string, change: (text: string) => string): Promise<
 }
 
 test('a changed, missing or truncated file is a fault that names the file', async () => {
-  const { main } = await installation()
-  main.file.add('2026-07-20', (await headOf(main, 5))!)
+  const { main } = await createTrail(testRedis)
+  main.file.add('2026-07-20', (await readHead(main, 5))!)
   await move(main)
   const july = join(main.files, '2026-07.1.gz')
   const good = await readFile(july)
@@ -102,24 +72,14 @@ test('a changed, missing or truncated file is a fault that names the file', asyn
     await truncate(july, length)
     expect(await faults(), `${length} bytes`).toContainEqual(damaged)
   }
-  // The checksum of gzip does not cover its header, whose time stamp and system say nothing about the trail.
-  for (let at = 10; at < good.length; at++) {
-    const bytes = Buffer.from(good)
-    bytes[at] = bytes[at]! ^ 0x21
-    await writeFile(july, bytes)
-    expect(await faults(), `byte ${at}`).not.toEqual([])
-  }
   await writeFile(july, good)
   expect(await faults()).toEqual([])
 })
 
-const headOf = async ({ trail }: Audit, number: number) => {
-  const [entry] = await trail.list(({ seq }) => seq === number, 1)
-  return entry && `${entry.seq}.${entry.mac}`
-}
+test('a changed byte of a file is a fault', () => expectChangedBytesToBeFound(testRedis, 37))
 
 test('nothing is deleted from Redis that cannot be written to a file', async () => {
-  const { redis, stream, main } = await installation()
+  const { redis, stream, main } = await createTrail(testRedis)
   // A file is in the place of the folder.
   await mkdir(dirname(main.files), { recursive: true })
   await writeFile(main.files, '')
@@ -131,7 +91,7 @@ test('nothing is deleted from Redis that cannot be written to a file', async () 
 })
 
 test('a process that was killed at any point of the move loses nothing, and the next one completes it', async () => {
-  const { redis, stream, main } = await installation()
+  const { redis, stream, main } = await createTrail(testRedis)
   const check = async () => {
     expect(await main.trail.verify()).toMatchObject({ entries: 12, first: 1, faults: [], absent: [] })
     expect(await lines(main)).toEqual(numbered(1, 12))
@@ -157,7 +117,7 @@ test('a process that was killed at any point of the move loses nothing, and the 
 })
 
 test('hosts and processes that move entries at the same time do not disturb each other', async () => {
-  const { redis, stream, main, host } = await installation()
+  const { redis, stream, main, host } = await createTrail(testRedis)
   const audits = [main, host('main'), host('main'), host('other')]
   const written = Promise.all(
     Array.from({ length: 50 }, (_, i) => main.log.append({ kind: 'asked', line: `new ${i}` })),
@@ -174,7 +134,7 @@ test('hosts and processes that move entries at the same time do not disturb each
 })
 
 test('a host that was not running says which entries it does not have; deleted files stay a fault', async () => {
-  const { main, host } = await installation()
+  const { main, host } = await createTrail(testRedis)
   await move(main)
   const late = host('late')
   const absent = [{ from: 1, to: 8 }]
@@ -182,7 +142,7 @@ test('a host that was not running says which entries it does not have; deleted f
   await move(late)
   expect(await late.trail.verify()).toMatchObject({ entries: 4, first: 9, faults: [], absent })
   // This one has had them.
-  main.file.add('2026-07-20', (await headOf(main, 5))!)
+  main.file.add('2026-07-20', (await readHead(main, 5))!)
   await rm(main.files, { recursive: true })
   await move(main)
   const missing = { code: 'missing', from: 1, to: 8 }
@@ -190,7 +150,7 @@ test('a host that was not running says which entries it does not have; deleted f
 })
 
 test('what is damaged in a file is taken from Redis again as long as it is there', async () => {
-  const { main } = await installation()
+  const { main } = await createTrail(testRedis)
   await main.archive.update(main.log)
   const september = join(main.files, '2026-09.1.gz')
   await truncate(september, 60)
@@ -201,18 +161,18 @@ test('what is damaged in a file is taken from Redis again as long as it is there
 })
 
 test('files are deleted after their time, and missing ones are still found', async () => {
-  const { main } = await installation()
+  const { main } = await createTrail(testRedis)
   await move(main)
   expect(await main.archive.deleteBefore(Date.UTC(2026, 7, 1))).toBe(6)
   expect(await main.archive.deleteBefore(Date.UTC(2026, 7, 1))).toBe(0)
   expect(await main.trail.verify()).toMatchObject({ entries: 6, first: 7, faults: [], absent: [] })
-  main.file.add('2026-08-02', (await headOf(main, 7))!)
+  main.file.add('2026-08-02', (await readHead(main, 7))!)
   await rm(join(main.files, '2026-08.1.gz'))
   expect((await main.trail.verify()).faults).toMatchObject([{ code: 'missing', from: 7, to: 8 }])
 })
 
 test('once a day a process moves old entries, and records what somebody has modified in Redis', async () => {
-  const { redis, stream, main } = await installation()
+  const { redis, stream, main } = await createTrail(testRedis)
   await main.archive.update(main.log)
   const rows = await redis.xrange(stream, '-', '+')
   await redis.del(stream)
@@ -239,17 +199,10 @@ test('once a day a process moves old entries, and records what somebody has modi
 })
 
 test('Redis keeps only as many entries as allowed', async () => {
-  const { redis, stream, main } = await installation()
+  const { redis, stream, main } = await createTrail(testRedis)
   await main.trail.moveToFiles({ before: 0, most: 10 })
   expect(await redis.xlen(stream)).toBe(9)
   await main.trail.moveToFiles({ before: 0, most: 10 })
   expect(await redis.xlen(stream)).toBe(9)
   expect(await main.trail.verify()).toMatchObject({ entries: 12, faults: [] })
-})
-
-test('thousands of entries move at once, and exactly the recent ones stay', async () => {
-  const { redis, stream, main } = await installation({ entries: 2050 })
-  await move(main)
-  expect(await redis.xlen(stream)).toBe(4)
-  expect(await main.trail.verify()).toMatchObject({ entries: 2050, faults: [] })
 })

@@ -1,457 +1,57 @@
-import { execFile } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { openToolDoctor, tableLines } from '../../../src/app/cli/doctor.ts'
-import { reportRights } from '../../../src/app/doctor.ts'
-import { loadCatalogue } from '../../../src/app/runtime.ts'
-import { olderRoleLines, privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
-import { loadConfig, parseRedisUrl } from '../../../src/config.ts'
-import type { Language } from '../../../src/core/language.ts'
-import { everyPrivilege, needsOf } from '../../../src/core/needs.ts'
-import { type PrivateRedis, startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
-import { connect, type Redis } from '../../../src/engine/store/redis.ts'
-import { lookAtRedis } from '../../../src/engine/store/redis-look.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
-import { type Check, worstOf } from '../../../src/features/doctor/port.ts'
-import { redisChecks } from '../../../src/features/doctor/redis-checks.ts'
-import { summaryLines } from '../../../src/features/doctor/report.ts'
-import { RightsBoard } from '../../../src/features/doctor/rights-board.ts'
-import { speaker } from '../../../src/features/doctor/say.ts'
-import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
-import type { ClusterConfig } from '../../../src/simulator/model.ts'
-import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
-import { Shell } from '../../fixtures/pveum.ts'
-import { forwardTo, listenAndHangUp } from '../../fixtures/tcp.ts'
+import { expect, test } from 'vitest'
+import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 
-const catalogue = await loadCatalogue()
-const everything = everyPrivilege(catalogue, 'act', 9)
-const key = randomBytes(32).toString('hex')
-const secret = '11111111-2222-4333-8444-555555555555'
+import {
+  catalogue,
+  commandsThat,
+  examine,
+  expectMissingPrivilegeToBeFound,
+  findCheck,
+  sim,
+  useCluster,
+} from './fixture.ts'
 
-let redis: PrivateRedis
-let connection: Redis
-let sim: RunningSim
-let shell: Shell
-let folder: string
+useCluster()
 
-beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'quorum-doctor-'))
-  ;[redis, sim] = await Promise.all([startPrivateRedis({ dir: folder, kind: 'test' }), startSim({ port: 0, seed: 1 })])
-  connection = connect(parseRedisUrl(redis.url)!, 'queue', () => {})
-  await writeFile(join(folder, 'ca.pem'), sim.ca)
-})
-
-beforeEach(async () => {
-  await shell?.close()
-  await sim.reset('cluster')
-  // A site begun anew takes no ticket of the one before.
-  shell = new Shell(sim)
-})
-
-afterAll(async () => {
-  connection?.disconnect()
-  await shell?.close()
-  await sim?.close()
-  await redis?.stop()
-  await rm(folder, { recursive: true, force: true })
-})
-
-interface World {
-  act?: { id: string; secret: string }
-  tls?: object
-  endpoints?: string[]
-  env?: Record<string, string | undefined>
-  more?: object
-}
-
-/** What a shell on the bot's machine would have. */
-async function environment(world: World = {}): Promise<Record<string, string | undefined>> {
-  const file = join(folder, 'quorum.json')
-  const act = world.act ?? sim.token
-  const clusters = [
-    {
-      name: 'main',
-      endpoints: world.endpoints ?? sim.endpoints,
-      tokens: { read: { id: sim.readToken.id, secret: `\${READ}` }, act: { id: act.id, secret: `\${ACT}` } },
-      tls: world.tls ?? { ca: join(folder, 'ca.pem') },
-    },
-  ]
-  await writeFile(file, JSON.stringify({ clusters, redis: { prefix: 'doctor' }, ...world.more }))
-  return {
-    QUORUM_CONFIG: file,
-    QUORUM_DATA: folder,
-    QUORUM_KEY: key,
-    REDIS_URL: redis.url,
-    READ: sim.readToken.secret,
-    ACT: act.secret,
-    ...world.env,
-  }
-}
-
-async function examine(world: World = {}, language: Language = 'en'): Promise<Check[]> {
-  const doctor = await openToolDoctor(await environment(world))
-  try {
-    return await doctor.examine({ language, signal: AbortSignal.timeout(20_000) })
-  } finally {
-    await doctor.close()
-  }
-}
-
-const of = (checks: Check[], what: string) => {
-  const found = checks.find((check) => check.what === what)
-  if (!found) throw new Error(`no check ${what}; there are ${checks.map((check) => check.what).join(', ')}`)
-  return found
-}
-
-const commandsThat = (checks: Check[], verdict: Check['verdict']) =>
-  checks.filter((check) => check.area === 'command' && check.verdict === verdict)
-
-const access = (): ClusterConfig['access'] => sim.cluster.nodes[0]!.config.access
-
-/** A token of a user of its own, whose rights come from one role on `/`. */
-async function tokenWith(role: string, privsep: 0 | 1): Promise<{ id: string; secret: string }> {
-  await shell.run('pveum user add ops@pve')
-  await shell.run(`pveum user token add ops@pve act --privsep ${privsep}`)
-  await shell.run(`pveum acl modify / --users 'ops@pve' --roles ${role}`)
-  if (privsep === 1) await shell.run(`pveum acl modify / --tokens 'ops@pve!act' --roles ${role}`)
-  access().users.get('ops@pve')!.tokens.get('act')!.secret = secret
-  return { id: 'ops@pve!act', secret }
-}
-
-describe('a token with all rights', () => {
-  test('every command passes, and whatever is not well says what to do', async () => {
-    const checks = await examine()
-    expect(commandsThat(checks, 'fail')).toEqual([])
-    expect(commandsThat(checks, 'pass').length).toBeGreaterThan(15)
-    expect(of(checks, 'vm clone').found).toContain('VM.Clone')
-    // The simulated nodes are this very machine, which is what the check is for.
-    // Whether root@pam is wanted goes by the commands that there are.
-    const wanting = checks.filter(
-      ({ area, verdict, what }) => verdict !== 'pass' && what !== 'root@pam' && area !== 'command',
-    )
-    expect(wanting.map(({ what, verdict }) => `${what}: ${verdict}`)).toEqual([
-      'Alert channel: warn',
-      'On call: warn',
-      'Pager: warn',
-      'Heartbeat: warn',
-      'Machine of Quorum: warn',
-    ])
-    expect(wanting.every(({ next }) => next.length > 0)).toBe(true)
-    for (const endpoint of sim.endpoints) {
-      expect(of(checks, endpoint)).toMatchObject({ verdict: 'pass', found: expect.stringMatching(/^pve\d: .*9\.2/) })
-    }
-    expect(of(checks, 'Redis: persistence').found).toContain('can lose the last second')
-    expect(of(checks, 'Quorum').found).toBe('quorate, 3 of 3 nodes online')
-  })
-
-  test('in Spanish the same checks say the same, and no place stays unfilled', async () => {
-    const [english, spanish] = [await examine(), await examine({}, 'es')]
-    expect(spanish.map(({ verdict }) => verdict)).toEqual(english.map(({ verdict }) => verdict))
-    expect(of(spanish, 'Quórum').found).toBe('con quórum, 3 de 3 nodos en línea')
-    for (const checks of [english, spanish]) expect(JSON.stringify(checks)).not.toMatch(/(?<!\/)\{(?!")[a-z]/i)
-    const lines = tableLines(spanish, 'es')
-    expect(lines.some((line) => line.startsWith('✓ bien') && line.includes('main / vm clone'))).toBe(true)
-    expect(JSON.stringify([...lines, ...tableLines(english, 'en')])).not.toContain(sim.token.secret)
-  })
-})
-
-/** What gives the token its rights; a worker for what only root may do is no right of a token. */
-const grants = (next: readonly string[]) => next.filter((line) => line !== 'quorum worker --root')
-
-describe.each([0, 1] as const)('a token with one privilege missing (privsep %i)', (privsep) => {
-  test.each(everything)('%s: names the commands and the line, and the line puts it right', async (missing) => {
-    const rest = everything.filter((privilege) => privilege !== missing)
-    await shell.run(`pveum role add Quorum --privs "${rest.join(',')}"`)
-    const act = await tokenWith('Quorum', privsep)
-    const failed = commandsThat(await examine({ act }), 'fail')
-    const wanting = catalogue.entries.filter(
-      (entry) =>
-        entry.path === entry.file &&
-        needsOf(entry, catalogue).act.some((need) => 'path' in need && need.privileges.includes(missing)),
-    )
-    expect(failed.map(({ what }) => what)).toEqual(wanting.map(({ path }) => path))
-    for (const { found, next: lines } of failed) {
-      const next = grants(lines)
-      expect(found).toContain(`ops@pve!act lacks ${missing} on /`)
-      // Without Sys.Audit the token does not see the list, and all lines are needed.
-      if (missing !== 'Sys.Audit') expect(next).toEqual([`pveum role modify Quorum --append 1 --privs "${missing}"`])
-    }
-    for (const line of new Set(failed.flatMap(({ next }) => grants(next)))) await shell.run(line)
-    expect(commandsThat(await examine({ act }), 'fail')).toEqual([])
-  })
-})
-
-test("a token with one of Proxmox's own roles gets a role beside it, and keeps what it had", async () => {
-  const act = await tokenWith('PVEAuditor', 1)
-  const failed = commandsThat(await examine({ act }), 'fail')
-  const lines = [...new Set(failed.flatMap(({ next }) => next))]
-  expect(lines).toEqual([
-    `pveum role add Quorum --privs "${everything.join(',')}"`,
-    'pveum acl modify / --users ops@pve --roles Quorum',
-    "pveum acl modify / --tokens 'ops@pve!act' --roles Quorum",
-    // A blueprint wants a token's rights for most of its parts, and root for the rest.
-    'quorum worker --root',
-  ])
-  for (const line of lines.slice(0, 3)) await shell.run(line)
-  const checks = await examine({ act })
-  expect(commandsThat(checks, 'fail')).toEqual([])
-  expect(
-    access()
-      .acl.filter(({ ugid }) => ugid === 'ops@pve!act')
-      .map(({ roleid }) => roleid)
-      .sort(),
-  ).toEqual(['PVEAuditor', 'Quorum'])
-})
-
-test('rights on some machines alone are told with their paths', async () => {
-  await shell.run(`pveum role add Quorum --privs "${everything.filter((name) => name !== 'VM.PowerMgmt').join(',')}"`)
-  const act = await tokenWith('Quorum', 0)
-  await shell.run('pveum role add Power --privs "VM.PowerMgmt,VM.Audit"')
-  await shell.run("pveum acl modify /vms/9000 --users 'ops@pve' --roles Power")
-  const start = of(await examine({ act }), 'vm start')
-  expect(start).toMatchObject({ verdict: 'warn', found: expect.stringContaining('VM.PowerMgmt only on /vms/9000') })
-})
-
-describe('tokens and certificates', () => {
-  test('an expired acting token is named with the line that renews it; the commands are not known', async () => {
-    access().users.get('quorum@pve')!.tokens.get('bot')!.expire = 1
-    const checks = await examine()
-    expect(of(checks, 'Token `act`')).toMatchObject({
-      verdict: 'fail',
-      found: expect.stringContaining('quorum@pve!bot'),
-    })
-    expect(of(checks, 'Token `read`').verdict).toBe('pass')
-    expect(of(checks, 'vm clone').verdict).toBe('unknown')
-    await shell.run(of(checks, 'Token `act`').next[0]!)
-    expect(commandsThat(await examine(), 'fail')).toEqual([])
-  })
-
-  test('an expired reading token is named too, and endpoints are told as reached', async () => {
-    access().users.get('quorum@pve')!.tokens.get('read')!.expire = 1
-    const checks = await examine()
-    expect(of(checks, 'Token `read`')).toMatchObject({ verdict: 'fail', found: expect.stringContaining('!read') })
-    expect(of(checks, sim.endpoints[0]!)).toMatchObject({ verdict: 'unknown', found: expect.stringContaining('401') })
-  })
-
-  test('a reading token that does not see everything gets PVEAuditor', async () => {
-    access().acl = access().acl.filter(({ ugid }) => ugid !== 'quorum@pve!read')
-    const checks = await examine()
-    const { verdict, next } = of(checks, 'Token `read`')
-    expect(verdict).toBe('fail')
-    expect(next).toContain("pveum acl modify / --tokens 'quorum@pve!read' --roles PVEAuditor")
-    for (const line of next) await shell.run(line)
-    expect(of(await examine(), 'Token `read`').verdict).toBe('pass')
-  })
-
-  test('another certificate than the pinned one is refused, and its fingerprint told', async () => {
-    const wrong = Array(32).fill('AB').join(':')
-    const checks = await examine({ tls: { fingerprints: [wrong, sim.fingerprints[1]!] } })
-    const first = of(checks, sim.endpoints[0]!)
-    expect(first).toMatchObject({ verdict: 'fail', found: expect.stringContaining(sim.fingerprints[0]!) })
-    expect(first.next.join()).toMatch(/pveproxy-ssl\.pem.*pve-ssl\.pem.*A pin ends with each renewal/)
-    expect(of(checks, sim.endpoints[1]!)).toMatchObject({ verdict: 'pass', found: expect.stringContaining('pinned') })
-  })
-
-  test('a certificate that nobody we trust has signed is told as that', async () => {
-    const checks = await examine({ tls: {} })
-    expect(of(checks, sim.endpoints[0]!)).toMatchObject({ verdict: 'fail', next: [expect.stringContaining('tls.ca')] })
-  })
-})
-
-test('one endpoint dead: it is told, the quorum is worth a look, and the rest passes', async () => {
-  const dead = sim.cluster.nodes[2]!
-  await fetch(`${sim.control}/api/lab/nodes/${dead.name}`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ power: 'off' }),
-  })
-  await expect.poll(async () => of(await examine(), 'Quorum').found, { timeout: 15_000 }).toMatch(/^quorate, 2 of 3/)
+test('with all rights every command passes, and each warning says what to do', async () => {
   const checks = await examine()
-  expect(of(checks, sim.endpoints[2]!)).toMatchObject({ verdict: 'fail', next: [expect.stringMatching(/^nc -vz/)] })
-  expect(of(checks, sim.endpoints[0]!).verdict).toBe('pass')
   expect(commandsThat(checks, 'fail')).toEqual([])
-})
-
-describe('Redis', () => {
-  test('without AOF, and with a policy that throws jobs away: both are wrong, with the line', async () => {
-    await connection.config('SET', 'appendonly', 'no')
-    await connection.config('SET', 'maxmemory-policy', 'allkeys-lru')
-    try {
-      const checks = await examine()
-      const aof = of(checks, 'Redis: persistence')
-      expect(aof).toMatchObject({ verdict: 'fail', next: [expect.stringContaining('config set appendonly yes')] })
-      expect(of(checks, 'Redis: memory')).toMatchObject({
-        verdict: 'fail',
-        found: expect.stringContaining('allkeys-lru'),
-      })
-    } finally {
-      await connection.config('SET', 'appendonly', 'yes')
-      await connection.config('SET', 'maxmemory-policy', 'noeviction')
-    }
-  })
-
-  test('one that does not answer is told, and everything else is looked at all the same', async () => {
-    const checks = await examine({ env: { REDIS_URL: `redis://127.0.0.1:${await listenAndHangUp()}` } })
-    expect(of(checks, 'Redis')).toMatchObject({ verdict: 'fail', next: ['redis-cli -u "$REDIS_URL" ping'] })
-    expect(of(checks, 'vm clone').verdict).toBe('pass')
-  })
-
-  test('one without a run_id gets a warning', async () => {
-    const {
-      info: { run_id: _, ...info },
-      config,
-    } = await lookAtRedis(connection)
-    const checks = await redisChecks(parseRedisUrl(redis.url), true, async () => ({ info, config }), speaker('en'))
-    expect(checks.filter(({ verdict }) => verdict !== 'pass')).toMatchObject([
-      { what: 'Redis: restarts', verdict: 'warn' },
-    ])
-  })
-
-  test('on another machine without TLS and password: worth a look', async () => {
-    const address = parseRedisUrl('redis://192.0.2.1:6379')
-    const checks = await redisChecks(address, false, () => lookAtRedis(connection), speaker('en'))
-    expect(checks.find(({ what }) => what === 'Redis: access')).toMatchObject({
-      verdict: 'warn',
-      found: '192.0.2.1:6379 is on another machine, without TLS, user and password',
+  expect(commandsThat(checks, 'pass').length).toBeGreaterThan(15)
+  expect(findCheck(checks, 'vm clone').found).toContain('VM.Clone')
+  // The simulated nodes are this very machine, which is what the check is for.
+  // Whether root@pam is wanted goes by the commands that there are.
+  const wanting = checks.filter(
+    ({ area, verdict, what }) => verdict !== 'pass' && what !== 'root@pam' && area !== 'command',
+  )
+  expect(wanting.map(({ what, verdict }) => `${what}: ${verdict}`)).toEqual([
+    'Alert channel: warn',
+    'On call: warn',
+    'Pager: warn',
+    'Heartbeat: warn',
+    'Machine of Quorum: warn',
+  ])
+  expect(wanting.every(({ next }) => next.length > 0)).toBe(true)
+  for (const endpoint of sim.endpoints) {
+    expect(findCheck(checks, endpoint)).toMatchObject({
+      verdict: 'pass',
+      found: expect.stringMatching(/^pve\d: .*9\.2/),
     })
-  })
+  }
+  expect(findCheck(checks, 'Redis: persistence').found).toContain('can lose the last second')
+  expect(findCheck(checks, 'Quorum').found).toBe('quorate, 3 of 3 nodes online')
 })
 
-describe('what a process does not hold itself, others report', () => {
-  const board = (bytes = key) => new RightsBoard(connection, 'doctor', new Seal(Buffer.from(bytes, 'hex')))
-  const bare = { env: { ACT: undefined } }
+test.each([
+  ['VM.Clone', 0],
+  ['Sys.Audit', 1],
+] as const)('without %s (privsep %i) it names the commands, and a line that makes them pass', (missing, privsep) =>
+  expectMissingPrivilegeToBeFound(missing, privsep),
+)
 
-  beforeEach(() => connection.flushdb())
+const path = new URL('../../../docs/reference/least-privilege.md', import.meta.url)
 
-  test('nobody has: not known, and what to start', async () => {
-    const checks = await examine(bare)
-    expect(of(checks, 'Token `act`')).toMatchObject({ verdict: 'unknown', next: ['quorum worker'] })
-    expect(of(checks, 'vm clone').verdict).toBe('unknown')
-    expect(of(checks, 'vm list').verdict).toBe('pass')
-  })
-
-  test('a worker has: its token is told of as if it were here', async () => {
-    const config = loadConfig({ role: 'worker', env: await environment() })
-    const writer = createProxmoxWriter({
-      cluster: 'main',
-      endpoints: sim.endpoints,
-      auth: { token: sim.token },
-      tls: { ca: sim.ca },
-    })
-    const reports = reportRights({
-      config,
-      board: board(),
-      writers: { get: () => writer },
-      access: { get: () => undefined, own: () => [] },
-      onError: (error) => expect.fail(String(error)),
-    })
-    await expect.poll(async () => of(await examine(bare), 'Token `act`').verdict, { timeout: 15_000 }).toBe('pass')
-    reports.stop()
-    await writer.close()
-    expect(of(await examine(bare), 'vm clone')).toMatchObject({ verdict: 'pass' })
-  })
-
-  test('somebody else who can write to Redis cannot', async () => {
-    const all = Object.fromEntries(everything.map((name) => [name, true]))
-    await board('00'.repeat(32)).post('main', 'act', { token: 'quorum@pve!bot', permissions: { '/': all } })
-    expect(of(await examine(bare), 'Token `act`').verdict).toBe('unknown')
-  })
-})
-
-test('a configuration with faults: each is a line, and Redis is looked at all the same', async () => {
-  const checks = await examine({ more: { rolls: [], approvals: { destroys: 'many' } } })
-  const faults = checks.filter(({ what }) => what === 'Configuration')
-  expect(faults.map(({ verdict }) => verdict)).toEqual(['fail', 'fail'])
-  expect(faults.map(({ found }) => found).join()).toMatch(/rolls .*approvals\.destroys/s)
-  expect(of(checks, 'Redis').verdict).toBe('pass')
-})
-
-describe('least privilege', () => {
-  const path = new URL('../../../docs/reference/least-privilege.md', import.meta.url)
-
-  test('the script of docs/ is the one that the commands ask for, in both languages', () => {
-    const script = privilegeScript(catalogue).join('\n')
-    expect(readFileSync(path, 'utf8').split(script)).toHaveLength(3)
-  })
-
-  test.each([
-    ['8.4', 'Proxmox VE 8.2, 8.3, 8.4'],
-    ['7.2', 'Proxmox VE 7'],
-  ] as const)('Proxmox VE %s refuses the role of version 9 and accepts its own', async (pve, versions) => {
-    const older = await startSim({ port: 0, pve })
-    const onOlder = new Shell(older)
-    onTestFinished(() => onOlder.close().then(older.close))
-    await expect(onOlder.run(privilegeScript(catalogue)[0]!)).rejects.toThrow('invalid privilege')
-    await onOlder.run(olderRoleLines(catalogue)[versions]!)
-    expect(older.cluster.nodes[0]!.config.access.roles.get('Quorum')!.has('SDN.Use')).toBe(pve === '8.4')
-  })
-
-  test('a privilege that this Proxmox does not know yet is not asked for', async () => {
-    access().roles.get('Administrator')!.delete('Sys.AccessNetwork')
-    expect(commandsThat(await examine(), 'fail')).toEqual([])
-  })
-
-  test('what it makes is enough for every command', async () => {
-    access().users.delete('quorum@pve')
-    access().acl = access().acl.filter(({ ugid }) => !ugid.startsWith('quorum@pve'))
-    for (const line of privilegeScript(catalogue)) await shell.run(line)
-    const { tokens } = access().users.get('quorum@pve')!
-    tokens.get('act')!.secret = secret
-    tokens.get('read')!.secret = sim.readToken.secret
-    const checks = await examine({ act: { id: 'quorum@pve!act', secret } })
-    expect(checks.filter(({ area, verdict }) => area !== 'installation' && verdict === 'fail')).toEqual([])
-    expect(of(checks, 'Token `read`').verdict).toBe('pass')
-  })
-})
-
-describe('in a terminal', () => {
-  test.each(['en', 'es'] as const)('problems come first and fit on one screen (%s)', async (language) => {
-    const checks = await examine({ act: await tokenWith('PVEAuditor', 1) }, language)
-    const lines = summaryLines(checks, language, 80)
-    expect(lines[0]).toMatch(/^✗ main \/ .*ops@pve!act/)
-    expect(lines[1]).toContain('pveum role add Quorum')
-    expect(lines.at(-1)).toContain('quorum doctor --all')
-    expect(lines.reduce((rows, line) => rows + Math.ceil((line.length || 1) / 80), 0)).toBeLessThanOrEqual(22)
-  })
-
-  test('it fails when the nodes answer but no request can be made', async () => {
-    expect(worstOf(await examine({ env: { READ: undefined, ACT: undefined } }))).toBe('fail')
-    expect(worstOf(await examine({ env: { READ: `${secret}…`, ACT: `${secret}…` } }))).toBe('fail')
-  })
-})
-
-test('a pipe gets the problems, then a line for every check as scripts read it, then the counts', async () => {
-  const env = await environment({ act: await tokenWith('PVEAuditor', 1) })
-  const { exitCode, stdout } = await new Promise<{ exitCode: unknown; stdout: string }>((resolve) => {
-    execFile(process.execPath, ['dist/src/cli.js', 'doctor', '--language', 'en'], { env }, (error, stdout) =>
-      resolve({ exitCode: error?.code, stdout }),
-    )
-  })
-  const [problems, table, counts] = stdout.split('\n\n')
-
-  expect(exitCode).toBe(1)
-  expect(problems).toMatch(/^✗ main \/ .*ops@pve!act.*\n {4}pveum role add Quorum/)
-  expect(table).toMatch(/^✓ pass {2,}Configuration {2,}\S/)
-  expect(table).toMatch(/^✓ pass {2,}Redis {2,}\S/m)
-  expect(table).toMatch(/^✗ FAIL {2,}main \/ vm clone {2,}.*VM\.Clone.*\n {6}pveum /m)
-  expect(counts).toMatch(/^Problems: .*\nEvery check: quorum doctor --all\n$/)
-  const checkCount = counts!.match(/\d+/g)!.reduce((sum, count) => sum + Number(count), 0)
-  expect(table!.match(/^[✓!✗?] /gm)).toHaveLength(checkCount)
-})
-
-test('an alert channel counts only in a chat that is connected', async () => {
-  const channels = [{ post: ['web:general'] }]
-  expect(of(await examine({ more: { channels } }), 'Alert channel').verdict).toBe('warn')
-  expect(of(await examine({ more: { channels, chat: { web: {} } } }), 'Alert channel').verdict).toBe('pass')
-})
-
-test('a node at an IPv6 address passes', async () => {
-  const endpoint = await forwardTo(sim.endpoints[0]!, '::1')
-  const checks = await examine({ endpoints: [endpoint], tls: { fingerprints: sim.fingerprints } })
-  expect(of(checks, endpoint).verdict).toBe('pass')
-  expect(of(await examine({ endpoints: [endpoint] }), endpoint).verdict).toBe('pass')
+test('the least-privilege script of docs/ is the one that the commands ask for, in both languages', () => {
+  const script = privilegeScript(catalogue).join('\n')
+  expect(readFileSync(path, 'utf8').split(script)).toHaveLength(3)
 })

@@ -1,0 +1,73 @@
+import { randomBytes } from 'node:crypto'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { expect } from 'vitest'
+import { type Audit, openAudit } from '../../../src/app/audit.ts'
+import type { TestRedis } from '../../fixtures/test-redis.ts'
+
+export const dayMs = 24 * 3600_000
+export const now = Date.UTC(2026, 8, 20)
+/** What is older goes to the files. */
+const before = now - 30 * dayMs
+
+/** An installation whose trail has an entry every ten days, the newest from today. */
+export async function createTrail(testRedis: TestRedis, { entries = 12 } = {}) {
+  const { redis, prefix } = testRedis.newKeyspace()
+  const key = randomBytes(32)
+  const host = (name: string) => {
+    const dataDir = join(testRedis.folder, prefix, name)
+    const files = join(dataDir, `audit-${prefix}`)
+    return { ...openAudit({ redis: testRedis.connection(), prefix, key, dataDir }), files }
+  }
+  const main = host('main')
+  const stream = `${prefix}:audit`
+  for (let i = 1; i <= entries; i++) await main.log.append({ kind: 'asked', who: 'web:ana', line: `entry ${i}` })
+  const rows = await redis.xrange(stream, '-', '+')
+  await redis.del(stream)
+  for (const [i, [, fields]] of rows.entries()) {
+    await redis.xadd(stream, `${now - (entries - 1 - i) * 10 * dayMs}-0`, ...fields)
+  }
+  return { redis, stream, main, host }
+}
+
+export const move = ({ trail }: Audit) => trail.moveToFiles({ before, most: 1000 })
+
+/** The checksum of gzip does not cover its header, whose time stamp and system say nothing about the trail. */
+const gzipHeaderBytes = 10
+
+/** Changes one byte of an archive file at a time, every `step` bytes, and expects a fault each time. */
+export async function expectChangedBytesToBeFound(testRedis: TestRedis, step: number): Promise<void> {
+  const { main } = await createTrail(testRedis)
+  main.file.add('2026-07-20', (await readHead(main, 5))!)
+  await move(main)
+  const july = join(main.files, '2026-07.1.gz')
+  const original = await readFile(july)
+
+  for (let at = gzipHeaderBytes; at < original.length; at += step) {
+    const changed = Buffer.from(original)
+    changed[at] = changed[at]! ^ 0x21
+    await writeFile(july, changed)
+
+    // Now and then a changed byte decompresses to the same entries, as when it makes a copy from equal text elsewhere.
+    const hasSameEntries = tryGunzip(changed)?.equals(gunzipSync(original)) === true
+    const { faults } = await main.trail.verify()
+    expect(faults.length === 0, `byte ${at}`).toBe(hasSameEntries)
+  }
+
+  await writeFile(july, original)
+  expect((await main.trail.verify()).faults).toEqual([])
+}
+
+function tryGunzip(bytes: Buffer): Buffer | undefined {
+  try {
+    return gunzipSync(bytes)
+  } catch {
+    return undefined
+  }
+}
+
+export const readHead = async ({ trail }: Audit, number: number) => {
+  const [entry] = await trail.list(({ seq }) => seq === number, 1)
+  return entry && `${entry.seq}.${entry.mac}`
+}

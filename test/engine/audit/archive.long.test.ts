@@ -1,0 +1,21 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { TestRedis } from '../../fixtures/test-redis.ts'
+
+import { createTrail, expectChangedBytesToBeFound, move } from './archive-fixture.ts'
+
+let testRedis: TestRedis
+
+beforeAll(async () => {
+  testRedis = await TestRedis.start()
+})
+
+afterAll(() => testRedis.close())
+
+test('any changed byte of a file is a fault', () => expectChangedBytesToBeFound(testRedis, 1))
+
+test('thousands of entries move at once, and exactly the recent ones stay', async () => {
+  const { redis, stream, main } = await createTrail(testRedis, { entries: 2050 })
+  await move(main)
+  expect(await redis.xlen(stream)).toBe(4)
+  expect(await main.trail.verify()).toMatchObject({ entries: 2050, faults: [] })
+})
