@@ -34,6 +34,8 @@ export interface TaskPollerOptions {
   proxmox: Pick<Proxmox, 'tasks' | 'task' | 'taskLog'>
   board: TaskBoard
   clock: PollerClock
+  /** For tests on a fast simulator: rounds per second. Time limits stay. @default 1 */
+  tempo?: number | undefined
   /** Errors of the board, and bugs. Errors of Proxmox are part of the task states. */
   onError?: (error: unknown) => void
 }
@@ -110,7 +112,7 @@ export class TaskPoller {
 
   async #rounds(stop: AbortSignal): Promise<void> {
     let isIdle = false
-    const { board, clock, onError } = this.#options
+    const { board, clock, onError, tempo = 1 } = this.#options
     let pause = new AbortController()
     stop.addEventListener('abort', () => pause.abort(), { once: true })
     const unsubscribe = board.onTracked(() => {
@@ -120,13 +122,13 @@ export class TaskPoller {
       pause = new AbortController()
       isIdle = false
       // Not awaited: a node that answers slowly must not delay the tasks of the others.
-      void this.#round(() => clock.wait(roundMs / 2, stop)).then(
+      void this.#round(() => clock.wait(roundMs / tempo / 2, stop)).then(
         (requests) => {
           isIdle = requests === 0
         },
         (error) => onError?.(error),
       )
-      await clock.wait(roundMs, pause.signal)
+      await clock.wait(roundMs / tempo, pause.signal)
     }
     unsubscribe()
   }
@@ -170,7 +172,7 @@ export class TaskPoller {
     this.#busyNodes.add(node)
     try {
       const filter = { source: 'all', since, limit: tasks.length + spareLines } as const
-      const list = await this.#options.proxmox.tasks(node, filter, { timeoutMs: timeoutMs })
+      const list = await this.#options.proxmox.tasks(node, filter, { timeoutMs })
       const found = new Map(list.map((task) => [task.upid, task]))
       for (const task of tasks) {
         const line = found.get(task.state.upid)
@@ -194,7 +196,7 @@ export class TaskPoller {
 
   async #readStatus(task: FollowedTask): Promise<void> {
     try {
-      task.update(await this.#options.proxmox.task(task.state.upid, { timeoutMs: timeoutMs }))
+      task.update(await this.#options.proxmox.task(task.state.upid, { timeoutMs }))
     } catch (error) {
       if (error instanceof PveError && noSuchTask.test(error.fields.upid ?? '')) task.markVanished()
       else task.markUnreachable(this.#options.clock.now())
@@ -213,11 +215,7 @@ export class TaskPoller {
     const start = task.nextLogStart
     try {
       const page = { start, limit: logPageLines }
-      task.addLog(
-        await this.#options.proxmox.taskLog(task.state.upid, page, { timeoutMs: timeoutMs }),
-        start,
-        wasRunning,
-      )
+      task.addLog(await this.#options.proxmox.taskLog(task.state.upid, page, { timeoutMs }), start, wasRunning)
     } catch {
       task.skipLog()
     }
