@@ -7,22 +7,26 @@ import { createProxmox, createProxmoxWriter, type ProxmoxOptions } from '../prox
 import { createClusters } from '../proxmox/clusters.ts'
 import type { TlsTrust } from '../proxmox/http/tls.ts'
 import { KnownNodes, KnownNodesFile } from '../proxmox/known-nodes.ts'
-import type { Clusters, Proxmox } from '../proxmox/port.ts'
+import type { CallOptions, Clusters, Proxmox } from '../proxmox/port.ts'
 import { withQuorumCheck } from '../proxmox/quorum-check.ts'
 import type { Runtime } from './runtime.ts'
 
 /** Addresses, token and trusted certificate of a cluster. @throws Error if this process has none of its tokens */
 export function optionsOf(cluster: Config['clusters'][number], token: 'read' | 'act'): ProxmoxOptions {
   const { read, act } = cluster.tokens
-  const held = (token === 'act' ? act : read) ?? read ?? act
-  if (!held) throw new Error(`cluster ${cluster.name} has no token`)
-  return { cluster: cluster.name, endpoints: cluster.endpoints, auth: { token: held }, tls: trustOf(cluster) }
+  const wanted = token === 'act' ? act : read
+  const available = wanted ?? read ?? act
+  if (!available) throw new Error(`cluster ${cluster.name} has no token`)
+
+  return { cluster: cluster.name, endpoints: cluster.endpoints, auth: { token: available }, tls: trustOf(cluster) }
 }
 
-export const trustOf = ({ tls }: Pick<Config['clusters'][number], 'tls'>): TlsTrust => ({
-  ...(tls.fingerprints ? { fingerprints: tls.fingerprints } : {}),
-  ...(tls.ca ? { ca: readFileSync(tls.ca, 'utf8') } : {}),
-})
+export function trustOf({ tls }: Pick<Config['clusters'][number], 'tls'>): TlsTrust {
+  const trust: TlsTrust = {}
+  if (tls.fingerprints) trust.fingerprints = tls.fingerprints
+  if (tls.ca) trust.ca = readFileSync(tls.ca, 'utf8')
+  return trust
+}
 
 type Settings = Pick<Runtime, 'config' | 'nodes'>
 
@@ -39,7 +43,43 @@ const openClients = <P extends Proxmox>(
  * For commands: reads with the read token, and rejects answers of a node without quorum, since they are out of date.
  */
 export const openViews = (settings: Settings) =>
-  openClients(settings, 'read', (options) => withSharedResources(withQuorumCheck(createProxmox(options), Date.now)))
+  openClients(settings, 'read', (options) => {
+    const proxmox = withMemberTracking(createProxmox(options), options.nodes)
+    return withSharedResources(withQuorumCheck(proxmox, Date.now))
+  })
+
+/**
+ * Reads the addresses and certificates of the nodes again when the cluster's status shows that one has joined or left.
+ * Otherwise a new node could not answer for the others until `keepNodesKnown` runs next.
+ */
+function withMemberTracking(proxmox: Proxmox, knownNodes: KnownNodes | undefined): Proxmox {
+  let trackedNames: string | undefined
+  let isLearning = false
+
+  async function learnMembers(names: string): Promise<void> {
+    isLearning = true
+    await proxmox.learnNodes().catch(() => {})
+    isLearning = false
+
+    // A joining node is listed before it has its certificate. Then the next status causes another try.
+    if (!knownNodes || joinNames(knownNodes.members) === names) trackedNames = names
+  }
+
+  async function clusterStatus(options?: CallOptions) {
+    const status = await proxmox.clusterStatus(options)
+    const names = joinNames(status.members)
+    trackedNames ??= names
+    if (names !== trackedNames && !isLearning) void learnMembers(names)
+    return status
+  }
+
+  return { ...proxmox, clusterStatus }
+}
+
+function joinNames(nodes: readonly { name: string }[]): string {
+  const names = nodes.map(({ name }) => name)
+  return names.sort().join()
+}
 
 /**
  * For the watcher: reads with the read token, and returns each answer unchecked, because the watcher compares the nodes
@@ -72,12 +112,12 @@ const learnEveryMs = 60_000
 export function keepNodesKnown(clusters: Clusters): () => void {
   // Errors are ignored: the watcher reports a cluster that does not answer, and the addresses known before stay.
   const learn = () => {
-    for (const name of clusters.names)
-      clusters
-        .get(name)
-        .learnNodes()
-        .catch(() => {})
+    for (const name of clusters.names) {
+      const proxmox = clusters.get(name)
+      proxmox.learnNodes().catch(() => {})
+    }
   }
+
   learn()
   const timer = setInterval(learn, learnEveryMs)
   timer.unref()

@@ -1,4 +1,3 @@
-import { setTimeout } from 'node:timers/promises'
 import { test } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
 import { publishUpdates, runningKernel } from '../../src/simulator/model/packages.ts'
@@ -57,9 +56,6 @@ test.concurrent.for(['8.4', '9.2'] as const)(
     expect(pve1.config.corosync?.nodes).toMatchObject(
       cluster.nodes.map(({ name, ip }, i) => ({ name, ring0: ip, ring1: `10.77.1.${i + 1}` })),
     )
-
-    // The bot learns of new members once a minute, and only from pve1, which is rebooted and cut off later.
-    await setTimeout(61_000)
 
     // A VM from an ISO and one from a template, in an HA group.
     await succeed('storage add nas type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso,images')
