@@ -1,14 +1,8 @@
 import { expect } from 'vitest'
 import type { Language } from '../../../src/core/language.ts'
+import type { Person } from '../../fixtures/person.ts'
 import type { TestInstallation } from '../../fixtures/test-installation.ts'
 import { guestsOf, sshKey } from './installation.ts'
-
-/** A person in a chat. Both functions take the decisions that a card asks for, and resolve with its last text. */
-export interface Person {
-  type(line: string): Promise<string>
-  /** A button of the last card. */
-  press(label: string): Promise<string>
-}
 
 /** A day of a small team. After each order, the card and the cluster are checked. */
 export async function playTuesday(installation: TestInstallation, person: Person, language: Language): Promise<void> {
