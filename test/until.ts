@@ -1,12 +1,12 @@
-/** Looks again every 50 ms until `look` gives something; fails with what it saw last. */
+/** Calls `find` every 50 ms until it returns something. @param what names it in the error after `withinMs` */
 export async function until<T>(
-  look: () => Promise<T | undefined | false> | T | undefined | false,
+  find: () => Promise<T | undefined | false> | T | undefined | false,
   what: string,
   withinMs = 60_000,
 ) {
   const end = Date.now() + withinMs
   for (;;) {
-    const value = await look()
+    const value = await find()
     if (value !== undefined && value !== false) return value
     if (Date.now() > end) throw new Error(`waited ${withinMs} ms for ${what}`)
     await new Promise((resolve) => setTimeout(resolve, 50))

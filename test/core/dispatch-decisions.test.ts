@@ -29,13 +29,13 @@ describe.concurrent('a command that endangers something', () => {
   })
 
   test('confirmed by two clicks at once is one job', async () => {
-    const { say, click, jobOf, worker, ended, cluster, desk } = toyDispatch(testRedis)
+    const { say, click, jobOf, worker, ended, cluster, jobService } = toyDispatch(testRedis)
     worker()
     const card = await say('web:ana', 'toy risk 100')
     await Promise.all([1, 2, 3].map(() => click('web:ana', card, 'confirm')))
     const job = await jobOf(card)
     await ended(job!.id)
-    expect(await desk.list({ most: 10 })).toHaveLength(1)
+    expect(await jobService.list({ most: 10 })).toHaveLength(1)
     expect(cluster.sent('guestPower')).toBe(1)
   })
 
@@ -113,7 +113,7 @@ describe.concurrent('a command that destroys something', () => {
 
   test('needs the approval of another person with the role; a second account of the requester does not count', async () => {
     const toy = toyDispatch(testRedis)
-    const { click, message, jobOf, desk } = toy
+    const { click, message, jobOf, jobService } = toy
     const card = await confirmed(toy)
     expect(await message(card)).toMatchObject({
       state: 'waiting',
@@ -128,7 +128,7 @@ describe.concurrent('a command that destroys something', () => {
     expect(await jobOf(card)).toBeUndefined()
     expect(await click('web:luis', card, 'approve')).toBeUndefined()
     const job = await jobOf(card)
-    expect(await desk.get(job!.id)).toMatchObject({ requester: 'web:ana' })
+    expect(await jobService.get(job!.id)).toMatchObject({ requester: 'web:ana' })
     expect((await message(card))?.fields).toContainEqual({ name: 'Decision', value: 'Approved by luis' })
   })
 
@@ -137,7 +137,7 @@ describe.concurrent('a command that destroys something', () => {
     const card = await confirmed(toy)
     await Promise.all(['web:luis', 'web:rosa'].map((who) => toy.click(who, card, 'approve')))
     expect(await toy.jobOf(card)).toBeDefined()
-    expect(await toy.desk.list({ most: 10 })).toHaveLength(1)
+    expect(await toy.jobService.list({ most: 10 })).toHaveLength(1)
   })
 
   test('two accounts of one person are one approval', async () => {

@@ -71,7 +71,7 @@ describe.concurrent('an event delivered twice', () => {
 
   test('starts no second job, while the first runs and after its end', async () => {
     const toy = toyDispatch(testRedis)
-    const { say, jobOf, worker, ended, cluster, message, desk } = toy
+    const { say, jobOf, worker, ended, cluster, message, jobService } = toy
     const again = () => say('web:ana', 'toy change 100', { event: 'e1' })
     await Promise.all([again(), again()])
     const card = await again()
@@ -79,7 +79,7 @@ describe.concurrent('an event delivered twice', () => {
     await ended((await jobOf(card))!.id)
     await again()
     expect(await message(card)).toMatchObject({ state: 'ok' })
-    expect(await desk.list({ most: 10 })).toHaveLength(1)
+    expect(await jobService.list({ most: 10 })).toHaveLength(1)
     expect(cluster.sent('guestPower')).toBe(1)
   })
 
@@ -147,7 +147,7 @@ describe.concurrent('an event delivered twice', () => {
 
 describe.concurrent('an attacker who can write to Redis', () => {
   test('cannot start a job that is unsigned, altered or copied', async () => {
-    const { say, jobOf, redis, prefix, desk, runs, worker, ended, cluster } = toyDispatch(testRedis)
+    const { say, jobOf, redis, prefix, jobService, runs, worker, ended, cluster } = toyDispatch(testRedis)
     const [altered, model, last] = await Promise.all(
       [100, 101, 102].map(async (vmid) => (await jobOf(await say('web:ana', `toy change ${vmid}`)))!.id),
     )
@@ -156,13 +156,13 @@ describe.concurrent('an attacker who can write to Redis', () => {
     await redis.hset(at(altered!), 'record', sealed.replace('"vmid":100', '"vmid":666'))
     await redis.hset(at('j-copied'), 'record', (await redis.hget(at(model!), 'record'))!)
     await redis.hset(at('j-plain'), 'record', JSON.stringify(await runs.record(model!)))
-    for (const id of ['j-copied', 'j-plain', 'j-nothing']) await desk.queue.add('start', {}, { jobId: id })
+    for (const id of ['j-copied', 'j-plain', 'j-nothing']) await jobService.queue.add('start', {}, { jobId: id })
     worker()
     await ended(last!)
     await ended(model!)
     const forged = ['j-copied', 'j-plain', 'j-nothing', altered!]
     await until(async () => {
-      const states = await Promise.all(forged.map(async (id) => (await desk.queue.getJob(id))?.getState()))
+      const states = await Promise.all(forged.map(async (id) => (await jobService.queue.getJob(id))?.getState()))
       return states.every((state) => state === 'failed')
     }, 'the forged ones to be thrown out')
     expect(cluster.writes.map(({ vmid }) => vmid).sort()).toEqual([101, 102])
@@ -206,7 +206,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
 
   test('cannot use approvals, jobs or events that another installation has signed', async () => {
     const toy = withInbox()
-    const { say, click, redis, prefix, jobOf, desk, worker, runs, queue, open, line, toys, audit, trail } = toy
+    const { say, click, redis, prefix, jobOf, jobService, worker, runs, queue, open, line, toys, audit, trail } = toy
     await audit({ kind: 'asked' })
     const stranger = new Seal(Buffer.alloc(32, 1))
     const card = await say('web:ana', 'toy destroy 100')
@@ -222,7 +222,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
     const id = 'j-strange'
     await redis.hset(`${prefix}:run:${id}`, 'record', stranger.wrap('record', id, { ...model, id }))
     await redis.set(`${prefix}:card-job:c-strange`, id)
-    await desk.queue.add('start', {}, { jobId: id })
+    await jobService.queue.add('start', {}, { jobId: id })
     const event = { kind: 'said', event: line('s', 'toy act'), at: Date.now() }
     await queue.add('said', { sealed: stranger.wrap('inbox', 'i-s', event) }, { jobId: 'i-s' })
     worker()
@@ -250,12 +250,12 @@ describe.concurrent('an attacker who can write to Redis', () => {
     const looks: number[] = []
     const dying = gate()
     const toy = toyDispatch(testRedis, {
-      between: {
+      hooks: {
         look: (vmid) => void looks.push(vmid),
         check: () => (looks.length > 1 ? undefined : dying.pass()),
       },
     })
-    const { say, jobOf, worker, ended, cluster, redis, prefix, locksRunOut, runs } = toy
+    const { say, jobOf, worker, ended, cluster, redis, prefix, expireLocks, runs } = toy
     const first = worker()
     const job = (await jobOf(await say('web:ana', 'toy change 100')))!.id
     await dying.arrived
@@ -265,7 +265,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
     await redis.hset(run, 'step:look', (await redis.hget(run, 'step:look'))!.replace('true', 'null'))
     await redis.hset(run, 'upid:act', (await redis.hget(run, 'upid:act'))!.replace(':qmstart:', ':qmstop:'))
     await redis.hset(run, 'step:check', (await redis.hget(run, 'step:look'))!)
-    await locksRunOut(job)
+    await expireLocks(job)
     worker()
     expect(await ended(job)).toMatchObject({ state: 'ok' })
     expect(looks).toEqual([100, 100])

@@ -2,8 +2,8 @@ import { readdirSync } from 'node:fs'
 import type { Catalogue } from '../../src/core/catalogue.ts'
 import { clusterState } from './cluster-state.ts'
 import { type Outcome, outcomeOf } from './outcome.ts'
+import type { ProofInstallation } from './proof-installation.ts'
 import { openSituation, type SituationName, situations } from './situations.ts'
-import type { World } from './world.ts'
 
 /** A line that plans a job of this worker, in the situation in which it does. */
 export interface Typed {
@@ -44,13 +44,13 @@ export async function findExample(catalogue: Catalogue, worker: string): Promise
   const lines = examplesOf(catalogue, worker)
   if (lines.length === 0) return undefined
   for (const situation of Object.keys(situations) as SituationName[]) {
-    const world = await openSituation(situation)
+    const proof = await openSituation(situation)
     try {
       for (const line of lines) {
-        if ((await world.workerOf(await world.order(line))) === worker) return { worker, line, situation }
+        if ((await proof.workerOf(await proof.order(line))) === worker) return { worker, line, situation }
       }
     } finally {
-      await world.close()
+      await proof.close()
     }
   }
   return undefined
@@ -65,21 +65,24 @@ export interface Ran {
 }
 
 /** Runs the job of an example in a cluster of its own. `disturb` prepares what goes wrong meanwhile. */
-export async function runExample({ line, situation }: Typed, disturb: (world: World) => void = () => {}): Promise<Ran> {
-  const world = await openSituation(situation)
+export async function runExample(
+  { line, situation }: Typed,
+  disturb: (proof: ProofInstallation) => void = () => {},
+): Promise<Ran> {
+  const proof = await openSituation(situation)
   try {
-    const before = clusterState(world.installation.sim.cluster)
-    const card = await world.order(line)
-    disturb(world)
+    const before = clusterState(proof.installation.sim.cluster)
+    const card = await proof.order(line)
+    disturb(proof)
     const points: string[] = []
-    const { around } = world
-    world.around = (what, proceed) => {
+    const { around } = proof
+    proof.around = (what, proceed) => {
       points.push(what)
       return around(what, proceed)
     }
-    return { points, before, outcome: await outcomeOf(world, await world.runToEnd(card)) }
+    return { points, before, outcome: await outcomeOf(proof, await proof.runToEnd(card)) }
   } finally {
-    await world.close()
+    await proof.close()
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Listed } from '../fixtures/test-installation.ts'
 import { clusterState, withoutRandom } from './cluster-state.ts'
-import type { World } from './world.ts'
+import type { ProofInstallation } from './proof-installation.ts'
 
 /** What has come of an order: for the person who gave it, and on the cluster. */
 export interface Outcome {
@@ -15,14 +15,14 @@ export interface Outcome {
   messages: string[]
 }
 
-export async function outcomeOf(world: World, { message }: Listed): Promise<Outcome> {
-  await world.settle()
-  const shown = await world.messages()
+export async function outcomeOf(proof: ProofInstallation, { message }: Listed): Promise<Outcome> {
+  await proof.settle()
+  const shown = await proof.messages()
   return {
     end: `${message.state}: ${comparable(message.title)}${message.error ? ` (${message.error.code})` : ''}`,
-    effects: world.effects.map(({ call, params }) => withoutRandom(`${call} ${JSON.stringify(params)}`)),
-    errors: world.faults.map(String),
-    cluster: clusterState(world.installation.sim.cluster),
+    effects: proof.effects.map(({ call, params }) => withoutRandom(`${call} ${JSON.stringify(params)}`)),
+    errors: proof.faults.map(String),
+    cluster: clusterState(proof.installation.sim.cluster),
     messages: shown.map((one) => `${one.threadId === undefined ? '' : '> '}${comparable(one.message.title)}`),
   }
 }

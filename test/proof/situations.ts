@@ -6,7 +6,7 @@ import { cutPower } from '../../src/simulator/power.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
 import type { TestInstallation } from '../fixtures/test-installation.ts'
-import { World } from './world.ts'
+import { ProofInstallation } from './proof-installation.ts'
 
 /** A cluster in which examples are typed. Some commands refuse all of theirs while everything is in order. */
 interface Situation {
@@ -42,7 +42,7 @@ export const situations = {
 
 export type SituationName = keyof typeof situations
 
-export async function openSituation(name: SituationName, settings: object = {}): Promise<World> {
+export async function openSituation(name: SituationName, settings: object = {}): Promise<ProofInstallation> {
   const { scenario, hasExamples, before, deadNodes = [] }: Situation = situations[name]
   const prepare = async ({ sim }: TestInstallation) => {
     for (const [i, node] of sim.cluster.nodes.entries()) {
@@ -63,28 +63,28 @@ export async function openSituation(name: SituationName, settings: object = {}):
     // A regular run at the quarter of an hour would do the work of `vm replicate` in some tries and not in others.
     for (const job of sim.cluster.nodes[0]!.config.replication!.values()) job.stalledAt = sim.cluster.clock.now() - 60
   }
-  const world = await World.open({ scenario }, prepare, settings)
-  if (before.length > 0) await runLines(world, before)
-  if (deadNodes.length > 0) await loseNodes(world, deadNodes)
-  return world
+  const proof = await ProofInstallation.open({ scenario }, prepare, settings)
+  if (before.length > 0) await runLines(proof, before)
+  if (deadNodes.length > 0) await loseNodes(proof, deadNodes)
+  return proof
 }
 
-async function runLines(world: World, lines: readonly string[]): Promise<void> {
-  await world.startWorker()
+async function runLines(proof: ProofInstallation, lines: readonly string[]): Promise<void> {
+  await proof.startWorker()
   for (const line of lines) {
-    const { message } = await world.endOf((await world.order(line)).id)
+    const { message } = await proof.endOf((await proof.order(line)).id)
     if (message.state !== 'ok' && message.state !== 'warning') throw new Error(`${line}: ${JSON.stringify(message)}`)
-    await world.settle()
+    await proof.settle()
   }
-  await world.stopWorker()
-  world.effects.length = 0
+  await proof.stopWorker()
+  proof.effects.length = 0
 }
 
 /** Cuts their power. A person then runs the lines that the jobs for dead hardware show. */
-async function loseNodes(world: World, names: readonly string[]): Promise<void> {
-  const { cluster } = world.installation.sim
+async function loseNodes(proof: ProofInstallation, names: readonly string[]): Promise<void> {
+  const { cluster } = proof.installation.sim
   for (const node of cluster.nodes) if (names.includes(node.name)) cutPower(cluster, node)
-  await world.settle()
+  await proof.settle()
   const survivor = cluster.nodes.find(({ name }) => !names.includes(name))!
-  world.paste = (line) => pasteLine(cluster, survivor, line)
+  proof.paste = (line) => pasteLine(cluster, survivor, line)
 }

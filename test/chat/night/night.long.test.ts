@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { type Chat, openDiscord, openSlack } from './chats.ts'
-import { Site, waitFor } from './site.ts'
+import { GuidedInstallation, waitFor } from './guided-installation.ts'
 
 const timeout = 240_000
 const platforms = [
@@ -8,11 +8,11 @@ const platforms = [
   { platform: 'Discord', open: openDiscord },
 ]
 
-async function openSite(open: () => Promise<Chat>, clusters: string[]): Promise<Site> {
-  const site = new Site(await open())
-  onTestFinished(() => site.close())
-  for (const cluster of clusters) await site.setUp(cluster)
-  return site
+async function openInstallation(open: () => Promise<Chat>, clusters: string[]): Promise<GuidedInstallation> {
+  const installation = new GuidedInstallation(await open())
+  onTestFinished(() => installation.close())
+  for (const cluster of clusters) await installation.setUp(cluster)
+  return installation
 }
 
 const incidentThread = (chat: Chat, channel: string) => () =>
@@ -22,40 +22,40 @@ const incidentThread = (chat: Chat, channel: string) => () =>
     ?.thread() ?? []
 
 /** Somebody without a role is refused, and is told no name of a cluster, a node or a guest. */
-async function expectNothingFor(stranger: string, site: Site): Promise<void> {
+async function expectNothingFor(stranger: string, installation: GuidedInstallation): Promise<void> {
   for (const line of ['status', 'vm start 103', 'incident list', 'incident ack', 'job list']) {
-    await site.ask(stranger, line, /⛔.*needs the role/s)
+    await installation.ask(stranger, line, /⛔.*needs the role/s)
   }
   for (const inexact of ['102', 'what is broken?', 'please start 102', 'asdf'])
-    await site.ask(stranger, inexact, /^\W*(?:⛔|ℹ)/)
-  await site.ask(stranger, 'whoami', /You are/)
-  await site.ask(stranger, 'hello', /Hello|Hi\b/)
-  if (site.chat.completeGuest) expect(await site.chat.completeGuest(stranger)).toEqual([])
+    await installation.ask(stranger, inexact, /^\W*(?:⛔|ℹ)/)
+  await installation.ask(stranger, 'whoami', /You are/)
+  await installation.ask(stranger, 'hello', /Hello|Hi\b/)
+  if (installation.chat.completeGuest) expect(await installation.chat.completeGuest(stranger)).toEqual([])
 
-  const shown = site.chat.direct(stranger).map(({ text }) => text)
+  const shown = installation.chat.direct(stranger).map(({ text }) => text)
   expect(shown.join('\n')).not.toMatch(/\b(?:main|east|pve\d|db1|old1|i-[0-9a-f]{4,})\b/)
 }
 
 describe.for(platforms)('$platform', ({ platform, open }) => {
   test('after quorum setup, one person handles a failed node from the direct message', { timeout }, async () => {
-    const site = await openSite(open, ['main'])
-    const { chat } = site
+    const installation = await openInstallation(open, ['main'])
+    const { chat } = installation
     const alert = (fits: RegExp) => waitFor(() => chat.direct('ana').slice(0, 1), fits)
     const press = async (button: string, fits: RegExp) => {
       const offering = await alert(new RegExp(`\\[[^\\]]*${button}\\]`))
-      return site.answerTo('ana', () => offering.press('ana', button), fits)
+      return installation.answerTo('ana', () => offering.press('ana', button), fits)
     }
     const thread = incidentThread(chat, 'ops')
-    await site.start()
+    await installation.start()
 
-    site.failNode('main')
+    installation.failNode('main')
     await alert(/Node pve2 offline/)
-    await expectNothingFor('mallory', site)
-    expect(site.tasks('main')).toEqual([])
+    await expectNothingFor('mallory', installation)
+    expect(installation.tasks('main')).toEqual([])
 
     await chat.type('ana', 'ack')
     await alert(/acknowledged by ana/i)
-    await site.ask('ana', 'status', /pve2/)
+    await installation.ask('ana', 'status', /pve2/)
     await press('If pve2 stays down', /1\. /)
     await press('Power on pve2', /✅.*pve2/)
     await press('Start db1', /✅.*db1/)
@@ -65,19 +65,19 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     await waitFor(thread, /✅.*ana, in a direct message: node wake pve2.*Done: .*pve2/s)
     await waitFor(thread, /✅.*ana, in a direct message: vm start 102.*Done: .*db1/s)
     expect(thread().filter(({ text }) => text.includes('in a direct message'))).toHaveLength(2)
-    expect(site.tasks('main')).toEqual(['qmstart 102'])
+    expect(installation.tasks('main')).toEqual(['qmstart 102'])
 
-    const elsewhere = await site.answerTo('ana', () => chat.type('ana', 'status', 'random'), /⛔/)
+    const elsewhere = await installation.answerTo('ana', () => chat.type('ana', 'status', 'random'), /⛔/)
     expect(elsewhere.text).toContain(chat.link('ops'))
     expect(elsewhere.text).not.toContain(chat.target('ops'))
     expect(chat.violations).toEqual([])
   })
 
   test('with two clusters, direct messages have the roles of the channels of each', { timeout }, async () => {
-    const site = await openSite(open, ['main', 'east'])
-    const { chat } = site
+    const installation = await openInstallation(open, ['main', 'east'])
+    const { chat } = installation
     const thread = incidentThread(chat, 'branch')
-    await site.start({
+    await installation.start({
       channels: [
         { cluster: 'main', post: [chat.target('ops')] },
         { cluster: 'east', post: [chat.target('branch')] },
@@ -89,21 +89,25 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
       ],
     })
 
-    await site.ask('ana', 'vm list', /several clusters: main, east/)
-    await site.ask('ana', 'vm start 103 cluster:main', /needs the role operator/)
-    await site.ask('luis', 'vm list cluster:main', /needs the role viewer/)
+    await installation.ask('ana', 'vm list', /several clusters: main, east/)
+    await installation.ask('ana', 'vm start 103 cluster:main', /needs the role operator/)
+    await installation.ask('luis', 'vm list cluster:main', /needs the role viewer/)
 
-    site.failNode('east')
+    installation.failNode('east')
     await waitFor(() => chat.direct('ana'), /Node pve2 offline/)
-    await expectNothingFor('mallory', site)
+    await expectNothingFor('mallory', installation)
 
     // Ana is being alerted about east, and Luis has a role in no other cluster.
     if (chat.completeGuest) expect(await chat.completeGuest('ana')).toContain('103')
-    await site.ask('ana', 'vm start 103', /✅.*old1/)
-    await (await site.ask('luis', 'vm shutdown 103', /\[Confirm\]/)).press('luis', 'Confirm')
+    await installation.ask('ana', 'vm start 103', /✅.*old1/)
+    await (await installation.ask('luis', 'vm shutdown 103', /\[Confirm\]/)).press('luis', 'Confirm')
     await waitFor(thread, /luis, in a direct message: .*vm shutdown.*Done: /s)
 
-    const question = await site.answerTo('ana', () => chat.fillIn('ana', 'vm delete', { guest: '103' }), /\[Confirm\]/)
+    const question = await installation.answerTo(
+      'ana',
+      () => chat.fillIn('ana', 'vm delete', { guest: '103' }),
+      /\[Confirm\]/,
+    )
     expect(question.text).toContain('ana must confirm')
     await question.press('ana', 'Confirm')
     const approval = await waitFor(() => chat.channel('branch'), /old1.*\[Approve\]/s)
@@ -112,64 +116,68 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     await waitFor(() => chat.direct('ana'), /✅.*old1.*deleted/)
     await waitFor(thread, /ana, in a direct message: .*vm delete guest:103.*Done: /s)
 
-    expect(site.tasks('east').sort()).toEqual(['qmdestroy 103', 'qmshutdown 103', 'qmstart 103'])
-    expect(site.tasks('main')).toEqual([])
+    expect(installation.tasks('east').sort()).toEqual(['qmdestroy 103', 'qmshutdown 103', 'qmstart 103'])
+    expect(installation.tasks('main')).toEqual([])
     expect(chat.channel('ops').filter(({ text }) => text.includes('old1'))).toEqual([])
     expect(chat.violations).toEqual([])
   })
 
   test("an alert's buttons and thread mean its cluster, also for a student", { timeout }, async () => {
-    const site = await openSite(open, ['main', 'east'])
-    const { chat } = site
+    const installation = await openInstallation(open, ['main', 'east'])
+    const { chat } = installation
     const thread = incidentThread(chat, 'ops')
-    await site.start({ classroom: { students: ['ana'] } })
-    await site.ask('ana', 'learn start', /Why converge/)
+    await installation.start({ classroom: { students: ['ana'] } })
+    await installation.ask('ana', 'learn start', /Why converge/)
 
-    site.failNode('east')
+    installation.failNode('east')
     const alert = await waitFor(() => chat.direct('ana'), /Node pve2 offline.*\[[^\]]*Power on pve2\]/s)
     expect(alert.text).not.toContain('SIMULATED')
-    expect((await site.ask('ana', 'vm list', /web1/)).text).toContain('SIMULATED')
+    expect((await installation.ask('ana', 'vm list', /web1/)).text).toContain('SIMULATED')
 
     // Both clusters share this channel.
     const inChannel = await waitFor(() => chat.channel('ops'), /Node pve2 offline/)
     await waitFor(thread, /./)
     await inChannel.reply('ana', 'vm start 103')
     await waitFor(thread, /✅.*old1/)
-    expect(site.tasks('east')).toEqual(['qmstart 103'])
+    expect(installation.tasks('east')).toEqual(['qmstart 103'])
 
     if (platform === 'Slack') {
-      const question = await site.answerTo('ana', () => alert.reply('ana', 'vm shutdown 103'), /\[Confirm\]/)
+      const question = await installation.answerTo('ana', () => alert.reply('ana', 'vm shutdown 103'), /\[Confirm\]/)
       await question.press('ana', 'Confirm')
       await waitFor(thread, /ana, in a direct message: vm shutdown 103.*Done: /s)
-      expect(site.tasks('east')).toContain('qmshutdown 103')
+      expect(installation.tasks('east')).toContain('qmshutdown 103')
     }
 
-    const woken = await site.answerTo('ana', () => alert.press('ana', 'Power on pve2'), /✅.*pve2/)
+    const woken = await installation.answerTo('ana', () => alert.press('ana', 'Power on pve2'), /✅.*pve2/)
     expect(woken.text).not.toContain('SIMULATED')
-    expect(site.clusters.get('east')!.cluster.nodes[1]!.power).toBe('on')
-    expect(site.tasks('main')).toEqual([])
+    expect(installation.clusters.get('east')!.cluster.nodes[1]!.power).toBe('on')
+    expect(installation.tasks('main')).toEqual([])
     expect(chat.violations).toEqual([])
   })
 
   test('a sentence is offered as its command, which runs after a click', { timeout }, async () => {
-    const site = await openSite(open, ['main'])
-    const { chat } = site
-    await site.start()
+    const installation = await openInstallation(open, ['main'])
+    const { chat } = installation
+    await installation.start()
 
-    const inChannel = await site.answerTo('ana', () => chat.type('ana', 'please turn old1 on', 'ops'), /Run\]?$/)
+    const inChannel = await installation.answerTo(
+      'ana',
+      () => chat.type('ana', 'please turn old1 on', 'ops'),
+      /Run\]?$/,
+    )
     expect(inChannel.text).toMatch(/^\W*💬.*old1.*vm start/su)
-    expect(site.tasks('main')).toEqual([])
+    expect(installation.tasks('main')).toEqual([])
     await inChannel.press('ana', 'Run')
     await waitFor(() => chat.channel('ops'), /✅.*old1.*vm start/s)
     // The offer was for its reader alone, and its change does not make it public.
     expect(chat.channel('ops').filter(({ text }) => text.includes('vm start'))).toHaveLength(1)
 
-    await site.ask('ana', 'apaga old1', /Ejecutar\]?$/)
-    await site.ask('ana', 'sí', /\[Confirmar\]/)
+    await installation.ask('ana', 'apaga old1', /Ejecutar\]?$/)
+    await installation.ask('ana', 'sí', /\[Confirmar\]/)
     await chat.type('ana', 'sí')
     await waitFor(() => chat.direct('ana'), /✅.*old1.*se apagó/)
 
-    expect(site.tasks('main').sort()).toEqual(['qmshutdown 103', 'qmstart 103'])
+    expect(installation.tasks('main').sort()).toEqual(['qmshutdown 103', 'qmstart 103'])
     expect(chat.violations).toEqual([])
   })
 })

@@ -8,43 +8,43 @@ import { installCeph } from '../../../src/simulator/ceph/install.ts'
 import { addCeph, addCephGuests } from '../../../src/simulator/ceph/scenario.ts'
 import { cutPower } from '../../../src/simulator/power.ts'
 import { until } from '../../fixtures/test-installation.ts'
-import { World } from '../../proof/world.ts'
+import { ProofInstallation } from '../../proof/proof-installation.ts'
 
-let world: World
+let proof: ProofInstallation
 afterEach(async () => {
-  await world.close()
-  expect(world.faults).toEqual([])
+  await proof.close()
+  expect(proof.faults).toEqual([])
 })
 
-const node = (i: number) => world.installation.sim.cluster.nodes[i]!
-const calls = () => world.effects.map(({ call }) => call.replace(/\/nodes\/|\/ceph/g, ''))
-const shown = (text: string) => until(async () => JSON.stringify(await world.messages()).includes(text), text, 60_000)
+const node = (i: number) => proof.installation.sim.cluster.nodes[i]!
+const calls = () => proof.effects.map(({ call }) => call.replace(/\/nodes\/|\/ceph/g, ''))
+const shown = (text: string) => until(async () => JSON.stringify(await proof.messages()).includes(text), text, 60_000)
 
 async function open(disksPerNode: number) {
-  world = await World.open()
-  for (const { hardware } of world.installation.sim.cluster.nodes) hardware.disks.length = 1 + disksPerNode
-  return world.installation.sim.cluster
+  proof = await ProofInstallation.open()
+  for (const { hardware } of proof.installation.sim.cluster.nodes) hardware.disks.length = 1 + disksPerNode
+  return proof.installation.sim.cluster
 }
 
 async function openCeph(disksPerNode: number) {
   const sim = await open(disksPerNode)
   const ceph = addCeph(sim)
   addCephGuests(sim)
-  await world.settle()
+  await proof.settle()
   return { sim, ceph }
 }
 
 async function run(line: string) {
-  await world.stopWorker()
-  return (await world.runToEnd(await world.order(line))).message
+  await proof.stopWorker()
+  return (await proof.runToEnd(await proof.order(line))).message
 }
 
 /** Disturbs the cluster when the job stores this step. */
 function atStep(name: string, disturb: () => void) {
-  world.around = async (what, proceed) => {
+  proof.around = async (what, proceed) => {
     if (what === `step:${name}`) {
       disturb()
-      await world.settle()
+      await proof.settle()
     }
     return proceed()
   }
@@ -58,8 +58,8 @@ test('a monitor without quorum stops the setup before any disk is touched, and t
   expect(await run(line)).toMatchObject({ state: 'failed', error: { code: 'ceph-monitor-outside' } })
   expect(calls().at(-1)).toBe('POST pve3/mon/pve3')
   setMonitorBlocked(sim, node(2), false)
-  await world.settle()
-  world.effects.length = 0
+  await proof.settle()
+  proof.effects.length = 0
   expect(await run(line)).toMatchObject({ state: 'ok', title: 'Ceph storage vms set up: 3 of 3 OSDs up' })
   expect(calls().join(', ')).toBe(
     'POST pve2/mgr/pve2, POST pve3/mgr/pve3, PUT pve2/disks/wipedisk, POST pve1/osd, POST pve2/osd, POST pve3/osd, POST pve1/pool',
@@ -79,8 +79,8 @@ test('a disk that was swapped after the approval is not wiped', async () => {
 
 test('without a root worker the setup shows each line to paste and continues by itself', async () => {
   const sim = await open(1)
-  await world.redis.del(await world.redis.keys('proof:rights*'))
-  const { endpoints, ca, root } = world.installation.sim
+  await proof.redis.del(await proof.redis.keys('proof:rights*'))
+  const { endpoints, ca, root } = proof.installation.sim
   const shell = createProxmoxRoot({
     cluster: 'main',
     endpoints,
@@ -90,7 +90,7 @@ test('without a root worker the setup shows each line to paste and continues by 
   const asked = (name: string, line: string) =>
     until(
       async () =>
-        (await world.messages()).some(({ message }) => message.title.includes(name) && message.log?.includes(line)),
+        (await proof.messages()).some(({ message }) => message.title.includes(name) && message.log?.includes(line)),
       line,
       60_000,
     )
@@ -119,7 +119,7 @@ test.each([
   async ({ osdCount, disk }) => {
     const { sim } = await openCeph(osdCount / 3)
     if (disk === 'dead') pullDisk(sim, node(0), '/dev/sdb')
-    await world.settle()
+    await proof.settle()
     const end = run('ceph osd replace 0')
     await shown('Swap the disk of osd.0')
     const { serial } = insertDisk(sim, node(0), '/dev/sdd')
@@ -182,9 +182,9 @@ test('when a second disk fails just before the OSD is destroyed, the OSD is put 
 test('a replacement that is cancelled during the recovery marks the OSD in again', async () => {
   const { ceph } = await openCeph(2)
   ceph.recoveryBytesPerSecond = 1024 ** 2
-  const card = await world.order('ceph osd replace 0')
-  const end = world.runToEnd(card)
+  const card = await proof.order('ceph osd replace 0')
+  const end = proof.runToEnd(card)
   await shown('Wait until its data is on other OSDs')
-  await world.bot.say('admin', `job cancel ${card.message.job}`, 'general')
+  await proof.bot.say('admin', `job cancel ${card.message.job}`, 'general')
   expect(JSON.stringify(await end)).toContain('osd.0 was not destroyed. It is up and in.')
 })

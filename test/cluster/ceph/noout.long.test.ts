@@ -6,42 +6,42 @@ import { cutPower, powerOn } from '../../../src/simulator/power.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
 import { cancelAtOnce, writerOf } from '../../features/updates/cluster.ts'
-import { World } from '../../proof/world.ts'
+import { ProofInstallation } from '../../proof/proof-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { until } from '../../until.ts'
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 })
 
-let world: World
+let proof: ProofInstallation
 beforeAll(async () => {
-  world = await World.open({ scenario: 'ceph' })
+  proof = await ProofInstallation.open({ scenario: 'ceph' })
 })
 beforeEach(async () => {
-  await world.stopWorker()
-  world.around = (_, proceed) => proceed()
-  world.intercept = (_, carryOut) => carryOut()
-  await world.installation.sim.cluster.clock.sleep(180)
+  await proof.stopWorker()
+  proof.around = (_, proceed) => proceed()
+  proof.intercept = (_, carryOut) => carryOut()
+  await proof.installation.sim.cluster.clock.sleep(180)
   await setNoout(0)
 })
-afterAll(() => world.close())
+afterAll(() => proof.close())
 
 async function setNoout(value: number) {
-  await new Caller(world.installation.sim).call('PUT', '/cluster/ceph/flags/noout', { value })
-  world.effects.length = 0
+  await new Caller(proof.installation.sim).call('PUT', '/cluster/ceph/flags/noout', { value })
+  proof.effects.length = 0
 }
 
-const run = async (line: string) => (await world.runToEnd(await world.order(line))).message
-const sent = () => world.effects.map(({ params }) => params.command ?? `noout=${Number(params.value)}`)
+const run = async (line: string) => (await proof.runToEnd(await proof.order(line))).message
+const sent = () => proof.effects.map(({ params }) => params.command ?? `noout=${Number(params.value)}`)
 
 test('a reboot sets and removes noout once, although its worker is killed around each of these steps', async () => {
   const tried = new Set<string>()
   const dieOnce = async (point: string) => {
     if (!/noout|redundancy/.test(point) || tried.has(point)) return
     tried.add(point)
-    world.killWorker()
+    proof.killWorker()
     await new Promise(() => {})
   }
-  world.around = async (what, proceed) => {
+  proof.around = async (what, proceed) => {
     await dieOnce(`before ${what}`)
     const result = await proceed()
     await dieOnce(`after ${what}`)
@@ -59,13 +59,13 @@ test('a flag that a person has set stays', async () => {
 })
 
 test('a reboot that is cancelled while the node goes down keeps noout and the expected outage, and says so', async () => {
-  const card = await world.order('node reboot pve2')
+  const card = await proof.order('node reboot pve2')
   let cancelling: Promise<void> | undefined
-  world.intercept = async ({ params }, carryOut) => {
-    if (params.command) cancelling = cancelAtOnce(world, card.id)
+  proof.intercept = async ({ params }, carryOut) => {
+    if (params.command) cancelling = cancelAtOnce(proof, card.id)
     return carryOut()
   }
-  const { message } = await world.runToEnd(card)
+  const { message } = await proof.runToEnd(card)
   await cancelling
 
   expect(message.title).toMatch(/cancelled/i)
@@ -75,9 +75,9 @@ test('a reboot that is cancelled while the node goes down keeps noout and the ex
   expect(sent()).toEqual(['noout=1', 'reboot'])
 
   const expectations = new Expectations({
-    redis: world.redis,
+    redis: proof.redis,
     prefix: 'proof',
-    seal: world.installation.seal,
+    seal: proof.installation.seal,
     now: () => 0,
   })
   const { from, until } = (await expectations.list('main')).find(({ job }) => job === card.message.job)!
@@ -85,13 +85,13 @@ test('a reboot that is cancelled while the node goes down keeps noout and the ex
 })
 
 test('a reboot that Proxmox refuses removes noout', async () => {
-  world.intercept = ({ params }, carryOut) => (params.command ? Promise.reject(fail('refused')) : carryOut())
+  proof.intercept = ({ params }, carryOut) => (params.command ? Promise.reject(fail('refused')) : carryOut())
   expect(fieldOf(await run('node reboot pve2'), 'Left on the cluster')).toBe('Node pve2 is online.')
   expect(sent()).toEqual(['noout=1', 'noout=0'])
 })
 
 test('a node that does not return keeps noout, and its frozen guest can leave HA while the job waits', async () => {
-  const { cluster } = world.installation.sim
+  const { cluster } = proof.installation.sim
   const node = cluster.nodes[2]!
   const failBoot = () => void (node.power === 'booting' && cutPower(cluster, node))
   cluster.listeners.add(failBoot)
@@ -99,33 +99,33 @@ test('a node that does not return keeps noout, and its frozen guest can leave HA
     cluster.listeners.delete(failBoot)
     powerOn(cluster, node)
   })
-  const proxmox = writerOf(world.installation.sim)
+  const proxmox = writerOf(proof.installation.sim)
   await addVm(proxmox, 300, 'frozen', { node: 'pve3', running: true })
   await proxmox.close()
   node.config.ha.resources.set('vm:300', { sid: 'vm:300', type: 'vm', keys: { state: 'started' } })
-  await world.settle()
+  await proof.settle()
 
-  const reboot = await world.order('node reboot pve3')
-  await world.startWorker()
+  const reboot = await proof.order('node reboot pve3')
+  await proof.startWorker()
   await until(async () => node.offBy === 'cut', 'the failed boot')
   // `order` would take the newest card, which may be that of the reboot.
-  const earlierIds = (await world.messages()).map(({ id }) => id)
-  await world.bot.say('admin', 'ha remove 300', 'general')
+  const earlierIds = (await proof.messages()).map(({ id }) => id)
+  await proof.bot.say('admin', 'ha remove 300', 'general')
   const findCard = async () =>
-    (await world.messages()).find(({ id, author }) => author === 'quorum' && !earlierIds.includes(id))
-  const removal = await world.endOf((await until(findCard, 'the card of the removal')).id)
+    (await proof.messages()).find(({ id, author }) => author === 'quorum' && !earlierIds.includes(id))
+  const removal = await proof.endOf((await until(findCard, 'the card of the removal')).id)
   expect(removal.message.error).toBeUndefined()
   expect(node.config.ha.resources.has('vm:300')).toBe(false)
-  expect((await world.card(reboot.id)).message.state).toBe('running')
+  expect((await proof.card(reboot.id)).message.state).toBe('running')
 
-  const { message } = await world.endOf(reboot.id)
+  const { message } = await proof.endOf(reboot.id)
   expect(message.error?.code).toBe('not-back')
   expect(fieldOf(message, 'Left on the cluster')).toMatch(/pve3 is offline.*node recover pve3.*noout stays set/s)
   expect(sent()).not.toContain('noout=0')
 })
 
 test('the card names a flag that could not be removed', async () => {
-  world.intercept = (_, carryOut) => (world.effects.length === 0 ? carryOut() : Promise.reject(fail('refused')))
+  proof.intercept = (_, carryOut) => (proof.effects.length === 0 ? carryOut() : Promise.reject(fail('refused')))
   expect(JSON.stringify(await run('node reboot pve2'))).toContain('flags/noout --value 0')
 })
 
@@ -135,9 +135,9 @@ test('a drill holds noout until redundancy is whole', async () => {
 })
 
 test('a disk that fails at the last moment stops the reboot, and noout is removed', async () => {
-  const { cluster } = world.installation.sim
-  world.intercept = async (_, carryOut) => {
-    if (world.effects.length === 0) pullDisk(cluster, cluster.nodes[0]!, '/dev/sdb')
+  const { cluster } = proof.installation.sim
+  proof.intercept = async (_, carryOut) => {
+    if (proof.effects.length === 0) pullDisk(cluster, cluster.nodes[0]!, '/dev/sdb')
     await cluster.clock.sleep(30)
     return carryOut()
   }

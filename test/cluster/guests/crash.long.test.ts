@@ -37,7 +37,7 @@ test('kill -9 during a migration, a restore, a snapshot and a bulk stop: each is
   await worker.kill9()
   isKilled = true
 
-  await installation.lapse('crash')
+  await installation.expireLocks('crash')
   await installation.worker('crash')
   await Promise.all(channels.map((channel) => channel.card(({ text }) => text?.includes('already running') === true)))
   cluster.clock.setSpeed(100)

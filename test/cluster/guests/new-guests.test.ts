@@ -2,12 +2,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fail } from '../../../src/simulator/fault.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
-import { type Site, startSite } from './site.ts'
+import { type RunningQuorum, startQuorum } from './running-quorum.ts'
 
 async function startWithDisksOnNfs(pve: '7.2' | '8.4' | '9.2') {
-  const site = await startSite({ pve })
-  site.cluster.nodes[0]!.config.storages.get('NASAccess')!.content.push('images', 'rootdir')
-  return site
+  const quorum = await startQuorum({ pve })
+  quorum.cluster.nodes[0]!.config.storages.get('NASAccess')!.content.push('images', 'rootdir')
+  return quorum
 }
 
 const qcow2 = expect.stringContaining('.qcow2')
@@ -18,13 +18,13 @@ test.for([
 ] as const)(
   'Windows 11 on Proxmox VE %s gets the CPU type %s, and its raw TPM is announced',
   async ([pve, cpu], { onTestFinished }) => {
-    const site = await startWithDisksOnNfs(pve)
-    onTestFinished(() => site.close())
-    const channel = site.channel()
+    const quorum = await startWithDisksOnNfs(pve)
+    onTestFinished(() => quorum.close())
+    const channel = quorum.channel()
     const line = 'vm create win preset:windows-11 iso:Win11.iso'
     expect(JSON.stringify(await channel.type(`${line} --explain`))).toContain('cannot have snapshots')
     await channel.done(line)
-    expect(site.guest('win').keys).toMatchObject({
+    expect(quorum.guest('win').keys).toMatchObject({
       cpu,
       boot: 'order=scsi0;ide2;ide0;net0',
       scsi0: qcow2,
@@ -36,33 +36,33 @@ test.for([
 )
 
 describe('on Proxmox VE 9.2', { timeout: 120_000 }, () => {
-  let site: Site
+  let quorum: RunningQuorum
   const failingStarts = new Set<string>()
   beforeAll(async () => {
-    site = await startWithDisksOnNfs('9.2')
-    site.cluster.intercept = async ({ path }, carryOut) => {
+    quorum = await startWithDisksOnNfs('9.2')
+    quorum.cluster.intercept = async ({ path }, carryOut) => {
       const vmid = /(\d+)\/status\/start$/.exec(path)?.[1] ?? ''
       if (failingStarts.has(vmid)) throw fail('start failed: not enough memory')
       return carryOut()
     }
   })
-  afterAll(() => site.close())
+  afterAll(() => quorum.close())
 
   test.concurrent('Windows 11 on file storage has snapshots, also with a second disk', async () => {
-    const channel = site.channel()
+    const channel = quorum.channel()
     await channel.done('vm create win preset:windows-11 iso:Win11.iso')
     await channel.done('vm disk add win 2G')
-    expect(site.guest('win').keys).toMatchObject({ scsi0: qcow2, scsi1: qcow2, efidisk0: qcow2, tpmstate0: qcow2 })
+    expect(quorum.guest('win').keys).toMatchObject({ scsi0: qcow2, scsi1: qcow2, efidisk0: qcow2, tpmstate0: qcow2 })
     await channel.done('vm snapshot win first')
   })
 
   test.concurrent.for(['linux', 'windows-10', 'thesis'])(
     'a %s VM boots an installer that is inserted later',
     async (preset) => {
-      const channel = site.channel()
+      const channel = quorum.channel()
       await channel.done(`vm create later-${preset} preset:${preset} storage:Storage`)
       await channel.done(`vm cdrom later-${preset} Win11.iso`)
-      expect(site.guest(`later-${preset}`).keys).toMatchObject({
+      expect(quorum.guest(`later-${preset}`).keys).toMatchObject({
         boot: expect.stringMatching(/^order=\w+0;ide2;/),
         ide2: expect.stringContaining('Win11.iso'),
       })
@@ -70,31 +70,31 @@ describe('on Proxmox VE 9.2', { timeout: 120_000 }, () => {
   )
 
   test.concurrent('inserting the installer again repairs a boot order that lacks it', async () => {
-    await addVm(site.proxmox, 500, 'unbootable', {
+    await addVm(quorum.proxmox, 500, 'unbootable', {
       config: { ide0: 'none,media=cdrom', ide2: 'NASAccess:iso/Win11.iso,media=cdrom' },
     })
-    expect(site.guest('unbootable').keys.boot).toBe('order=scsi0;ide0;net0')
-    await site.channel().done('vm cdrom unbootable Win11.iso')
-    expect(site.guest('unbootable').keys.boot).toBe('order=scsi0;ide2;ide0;net0')
+    expect(quorum.guest('unbootable').keys.boot).toBe('order=scsi0;ide0;net0')
+    await quorum.channel().done('vm cdrom unbootable Win11.iso')
+    expect(quorum.guest('unbootable').keys.boot).toBe('order=scsi0;ide2;ide0;net0')
   })
 
   test.concurrent('a raw image is converted where it is to get snapshots', async () => {
-    const channel = site.channel()
-    await addVm(site.proxmox, 501, 'raw', { config: { scsi0: 'NASAccess:1' } })
+    const channel = quorum.channel()
+    await addVm(quorum.proxmox, 501, 'raw', { config: { scsi0: 'NASAccess:1' } })
     await channel.press(await channel.type('vm snapshot raw first'), 'Convert the disk')
-    expect(site.guest('raw').keys.scsi0).toMatch(/^NASAccess:.*qcow2/)
+    expect(quorum.guest('raw').keys.scsi0).toMatch(/^NASAccess:.*qcow2/)
     await channel.done('vm snapshot raw first')
   })
 
   test.concurrent('a VM from a template gets its own sizes, network, user and expiry', async () => {
-    const channel = site.channel()
+    const channel = quorum.channel()
     await channel.done('vm create golden image:debian-13 disk:4G ip:10.0.0.2/24 gateway:10.0.0.1 start:false')
     await channel.done('vm template golden')
     const card = await channel.done(
       `vm create app template:golden cores:3 memory:3G disk:9G vlan:20 user:ana key:"${sshKey}" ip:10.0.0.9/24 tags:Web,app for:3d`,
     )
     expect(fieldOf(card, 'Log in')).toBe('`ssh ana@10.0.0.9`')
-    expect(site.guest('app').process?.keys).toMatchObject({
+    expect(quorum.guest('app').process?.keys).toMatchObject({
       cores: 3,
       memory: '3072',
       ciuser: 'ana',
@@ -105,7 +105,7 @@ describe('on Proxmox VE 9.2', { timeout: 120_000 }, () => {
       description: expect.stringContaining('Quorum expiry'),
     })
     await channel.done('vm crear plain template:golden start:false')
-    expect(site.guest('plain')).toMatchObject({ process: undefined, keys: { ipconfig0: 'ip=dhcp' } })
+    expect(quorum.guest('plain')).toMatchObject({ process: undefined, keys: { ipconfig0: 'ip=dhcp' } })
   })
 
   test.concurrent.for([
@@ -115,28 +115,32 @@ describe('on Proxmox VE 9.2', { timeout: 120_000 }, () => {
     ['node:pve2', 'source-is-local'],
     ['bridge:vmbr7', 'unknown-bridge'],
   ])('a template with %s is refused: %s', async ([argument, code]) => {
-    expect((await site.channel().type(`vm create never template:debian-12-template ${argument}`)).error?.code).toBe(
+    expect((await quorum.channel().type(`vm create never template:debian-12-template ${argument}`)).error?.code).toBe(
       code,
     )
   })
 
   test.concurrent('a role for one pool creates VMs there, but not from the templates of others', async () => {
-    site.cluster.nodes[0]!.config.access.pools.set('class', { poolid: 'class', vmids: new Set(), storages: new Set() })
-    const channel = site.channel('student')
+    quorum.cluster.nodes[0]!.config.access.pools.set('class', {
+      poolid: 'class',
+      vmids: new Set(),
+      storages: new Set(),
+    })
+    const channel = quorum.channel('student')
     expect((await channel.type('vm create copy template:9000 pool:class')).error?.code).toBe('unknown-guest')
     await channel.done('vm create homework pool:class')
   })
 
   test.concurrent('a full clone onto file storage has snapshots', async () => {
-    await site.channel().done('vm clone debian-12-template copied storage:NASAccess')
-    await site.channel().done('vm snapshot copied first')
+    await quorum.channel().done('vm clone debian-12-template copied storage:NASAccess')
+    await quorum.channel().done('vm snapshot copied first')
   })
 
   test.concurrent.for([
     ['NASAccess', 'full', 'no-links'],
     ['local-lvm', 'linked', undefined],
   ])('a container template on %s gets a %s clone', async ([storage, kind, refusal]) => {
-    const channel = site.channel()
+    const channel = quorum.channel()
     await channel.done(`ct create base-${kind} storage:${storage} disk:1G start:false`)
     await channel.done(`ct template base-${kind}`)
     expect(fieldOf(await channel.done(`ct clone base-${kind} ${kind}`), 'Clone')).toContain(`${kind}:`)
@@ -148,27 +152,27 @@ describe('on Proxmox VE 9.2', { timeout: 120_000 }, () => {
     ['vm create', 511, 'image:debian-12'],
     ['vm create', 512, 'template:9000'],
   ] as const)('the retry of %s %s %s only starts the guest', async ([command, vmid, source]) => {
-    const channel = site.channel()
+    const channel = quorum.channel()
     failingStarts.add(String(vmid))
     const failed = await channel.type(`${command} again${vmid} vmid:${vmid} ${source}`)
     expect(failed.state).toBe('failed')
     expect(JSON.stringify(failed.fields)).toContain(`vm start ${vmid}`)
     failingStarts.delete(String(vmid))
-    await site.chat.click('admin', failed.id, 'retry')
+    await quorum.chat.click('admin', failed.id, 'retry')
     await channel.card(({ state }) => state === 'ok')
-    expect(guestsOf(site.installation).filter(({ name }) => name === `again${vmid}`)).toMatchObject([
+    expect(guestsOf(quorum.installation).filter(({ name }) => name === `again${vmid}`)).toMatchObject([
       { vmid, process: { qmpstatus: 'running' } },
     ])
   })
 
   test.concurrent('a job on many guests fails if all of them fail, and refuses unknown VMIDs', async () => {
-    const channel = site.channel()
-    await Promise.all([520, 521].map((vmid) => addVm(site.proxmox, vmid, `many${vmid}`)))
+    const channel = quorum.channel()
+    await Promise.all([520, 521].map((vmid) => addVm(quorum.proxmox, vmid, `many${vmid}`)))
     expect((await channel.type('vm start vmids:520,599,x')).error).toMatchObject({
       code: 'unknown-vmids',
       says: expect.stringContaining('599, x'),
     })
-    expect(tasksOf(site.installation, 'qmstart').filter(({ id }) => id === '520')).toEqual([])
+    expect(tasksOf(quorum.installation, 'qmstart').filter(({ id }) => id === '520')).toEqual([])
     failingStarts.add('520').add('521')
     const none = await channel.type('vm start vmids:520,521 parallel:2')
     expect(none).toMatchObject({

@@ -2,21 +2,21 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { judgeRepositories } from '../../../src/cluster/nodes/packages/repositories.ts'
 import { warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { openOutdatedCluster } from '../../features/updates/cluster.ts'
-import type { World } from '../../proof/world.ts'
+import type { ProofInstallation } from '../../proof/proof-installation.ts'
 
-let world: World
-const pve2 = () => world.installation.sim.cluster.nodes[1]!
+let proof: ProofInstallation
+const pve2 = () => proof.installation.sim.cluster.nodes[1]!
 
 beforeAll(async () => {
-  world = await openOutdatedCluster(0)
+  proof = await openOutdatedCluster(0)
 })
 beforeEach(() => {
   pve2().repositories = { 'no-subscription': true, 'ceph-squid-enterprise': true }
 })
-afterAll(() => world.close())
+afterAll(() => proof.close())
 
 test("Ceph's enterprise repository without a subscription refuses an update before anybody approves", async () => {
-  const { message } = await world.order('node update')
+  const { message } = await proof.order('node update')
   expect(message.job).toBeUndefined()
   expect(message.error).toMatchObject({
     code: 'update-repositories',
@@ -26,15 +26,15 @@ test("Ceph's enterprise repository without a subscription refuses an update befo
 })
 
 test("node check fails for Ceph's enterprise repository without a subscription", async () => {
-  const { message } = await world.order('node check pve2')
+  const { message } = await proof.order('node check pve2')
   const row = message.table?.rows.find(([topic]) => topic === 'Updates')
   expect(row?.[2]).toBe('ceph-squid-enterprise without a subscription: updates fail')
   expect(message.state).toBe('failed')
 })
 
 test('node set gives Ceph its no-subscription repository too', async () => {
-  const { message } = await world.runToEnd(await world.order('node set pve2 repository:no-subscription'))
-  await world.stopWorker()
+  const { message } = await proof.runToEnd(await proof.order('node set pve2 repository:no-subscription'))
+  await proof.stopWorker()
   expect(message.state).toBe('ok')
   expect(pve2().repositories).toEqual({
     'no-subscription': true,
@@ -45,7 +45,7 @@ test('node set gives Ceph its no-subscription repository too', async () => {
 
 test('node set warns if Proxmox offers no other repository for that release of Ceph', async () => {
   pve2().repositories = { 'ceph-reef-enterprise': true }
-  const { message } = await world.order('node set pve2 repository:no-subscription')
+  const { message } = await proof.order('node set pve2 repository:no-subscription')
   expect(warningsOf(message).join()).toContain('Ceph reef gets no more updates on pve2')
 })
 

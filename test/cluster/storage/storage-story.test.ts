@@ -85,7 +85,7 @@ async function play(
   return (await installation.card(id))!
 }
 
-/** What every job's corner of Redis holds, as a dump of it would show. */
+/** What Redis holds under the prefix of each job, as a dump would show it. */
 async function dump({ redis, prefix }: TestInstallation): Promise<string> {
   await redis.config('SET', 'rdbcompression', 'no')
   const keys = await redis.keys(`${prefix}:*`)
@@ -180,7 +180,7 @@ describe('storage add, killed', () => {
 
   const began = Date.now()
   /** What an earlier process may have sent is waited for no longer than it takes here. */
-  const hasty = () => began + (Date.now() - began) * 20
+  const fastNow = () => began + (Date.now() - began) * 20
 
   async function killedAt(order: Order, at: { n: number; after: boolean }) {
     const installation = installationWith()
@@ -190,8 +190,8 @@ describe('storage add, killed', () => {
     const job = await installation.order(order)
     await arrived
     await first.die()
-    await installation.locksRunOut(job)
-    installation.worker({ proxmox: () => port(sent).proxmox, now: hasty })
+    await installation.expireLocks(job)
+    installation.worker({ proxmox: () => port(sent).proxmox, now: fastNow })
     await installation.ended(job)
     const { state, title } = (await installation.card(job))!
     return { at: JSON.stringify(at), state, title, sent: sent.filter((name) => name === 'createStorage').length }

@@ -10,7 +10,7 @@ import { HeadFile } from '../../../src/engine/audit/head-file.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
-import { starter } from '../../fixtures/toy-workers.ts'
+import { startGuestWorker } from '../../fixtures/toy-workers.ts'
 
 let testRedis: TestRedis
 let folder: string
@@ -211,7 +211,7 @@ test('nothing is sent to the cluster while the audit trail cannot be written', a
     await redis.set(`${prefix}:audit`, 'not a stream')
   }
   // After the job has started, right before its effect.
-  const installation = toyInstallation(testRedis, { workers: { start: starter({ look: () => spoil() }) } })
+  const installation = toyInstallation(testRedis, { workers: { start: startGuestWorker({ look: () => spoil() }) } })
   const { redis, prefix, worker, order, ended, cluster, card, trail } = installation
   worker()
   const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -224,7 +224,7 @@ test('nothing is sent to the cluster while the audit trail cannot be written', a
 })
 
 test('a job records its start, each call before it is sent, its task and its end', async () => {
-  const installation = toyInstallation(testRedis, { workers: { start: starter() } })
+  const installation = toyInstallation(testRedis, { workers: { start: startGuestWorker() } })
   installation.worker()
   const id = await installation.order({ worker: 'start', payload: { vmid: 100 } })
   await installation.ended(id)
@@ -239,7 +239,9 @@ test('a job records its start, each call before it is sent, its task and its end
 
 test('a call that was recorded but not sent, because another process took over the job, has an entry that says so', async () => {
   const looking = gate()
-  const { worker, order, steal, cluster, letGo, trail } = toyInstallation(testRedis, { workers: { start: starter() } })
+  const { worker, order, stealLock, cluster, lostJobs, trail } = toyInstallation(testRedis, {
+    workers: { start: startGuestWorker() },
+  })
   const port = cluster.port()
   const tasks: typeof port.tasks = async (...of) => {
     await looking.pass()
@@ -248,18 +250,18 @@ test('a call that was recorded but not sent, because another process took over t
   worker({ proxmox: () => ({ ...port, tasks }) })
   const id = await order({ worker: 'start', payload: { vmid: 100 } })
   await looking.arrived
-  await steal(id)
+  await stealLock(id)
   looking.open()
-  await until(() => letGo.includes(id), 'the first to be fenced off')
+  await until(() => lostJobs.includes(id), 'the first to be fenced off')
   const kinds = (await trail.list(({ job }) => job === id, 50)).map(({ record }) => record?.kind)
   expect(kinds).toEqual(['started', 'effect', 'unsent'])
   expect(cluster.sent('guestPower')).toBe(0)
 })
 
 test('a forged job is not run, and is recorded', async () => {
-  const installation = toyInstallation(testRedis, { workers: { start: starter() } })
+  const installation = toyInstallation(testRedis, { workers: { start: startGuestWorker() } })
   installation.worker()
-  await installation.desk.queue.add('start', { vmid: 100 }, { jobId: 'j-forged' })
+  await installation.jobService.queue.add('start', { vmid: 100 }, { jobId: 'j-forged' })
   const forged = await until(
     async () => (await installation.trail.list(({ kind }) => kind === 'forged', 5))[0],
     'the forged job in the trail',

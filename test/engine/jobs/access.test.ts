@@ -37,12 +37,12 @@ test('a wish becomes the smallest role; the card says before and after, and what
 })
 
 test('access grant: one entry, one call, one card', async () => {
-  const end = await installation.carriedOut('access grant ana@pve may:power path:/vms/100')
+  const end = await installation.carryOut('access grant ana@pve may:power path:/vms/100')
   expect(end).toMatchObject({
     calls: ['updateAccess'],
     card: { state: 'ok', title: 'Roles of ana@pve on /vms/100: PVEVMUser' },
   })
-  expect(end.lives).toBeGreaterThan(4)
+  expect(end.processCount).toBeGreaterThan(4)
   expect(entries('ana@pve').map(({ path, roleid }) => `${roleid} ${path}`)).toEqual([
     'PVEAuditor /',
     'PVEVMUser /vms/100',
@@ -51,7 +51,7 @@ test('access grant: one entry, one call, one card', async () => {
 })
 
 test('access revoke: one call, and what comes from above holds again', async () => {
-  const end = await installation.carriedOut('access revoke ana@pve path:/vms/100')
+  const end = await installation.carryOut('access revoke ana@pve path:/vms/100')
   expect(end).toMatchObject({
     calls: ['updateAccess'],
     card: { state: 'ok', title: 'Roles of ana@pve on /vms/100: PVEAuditor (from /)' },
@@ -63,17 +63,17 @@ test('Quorum itself is changed by nobody unsaid, also where the bot knew nothing
   const said = await harness.say('access grant quorum@pve!read role:PVEAdmin path:/pool/x ours:yes', 'admin')
   expect(said.fields?.some(({ value }) => value.includes('Quorum'))).toBe(true)
   harness.own = []
-  const end = await installation.carriedOut('access grant quorum@pve!read role:PVEAdmin path:/pool/x')
+  const end = await installation.carryOut('access grant quorum@pve!read role:PVEAdmin path:/pool/x')
   expect(end).toMatchObject({ calls: [], card: { state: 'failed', error: { code: 'access-ours' } } })
   expect(entries('quorum@pve!read')).toHaveLength(1)
 })
 
 test('realm add, test and sync: the password reaches Proxmox alone, and only what was seen is done', async () => {
   const line = 'access realm add school type:ad server:dc1.lab.test domain:lab.test bind:cn=reader,dc=lab,dc=test'
-  const added = await installation.carriedOut(line)
+  const added = await installation.carryOut(line)
   expect(added).toMatchObject({ calls: ['createRealm'], card: { state: 'ok' } })
   expect(access().realms.get('school')).toMatchObject({ password, options: { mode: 'ldaps', verify: 1 } })
-  const tested = await installation.carriedOut('access realm test school')
+  const tested = await installation.carryOut('access realm test school')
   expect(tested.calls).toEqual(['syncRealm'])
   expect(field(tested.card, 'Added')).toContain('user maria@school')
   expect(access().users.has('maria@school')).toBe(false)
@@ -82,15 +82,15 @@ test('realm add, test and sync: the password reaches Proxmox alone, and only wha
 
   const directory = harness.sim.cluster.directories.get('dc1.lab.test')!
   const pablo = directory.users.pop()!
-  const stale = await installation.carriedOut(next)
+  const stale = await installation.carryOut(next)
   expect(stale).toMatchObject({ calls: ['syncRealm'], card: { state: 'failed', error: { code: 'realm-changed' } } })
   directory.users.push(pablo)
-  const synced = await installation.carriedOut(next)
+  const synced = await installation.carryOut(next)
   expect(synced).toMatchObject({ calls: ['syncRealm', 'syncRealm'], card: { state: 'ok' } })
   expect(access().users.has('maria@school')).toBe(true)
 
   directory.unreachable = true
-  const silent = await installation.carriedOut('access realm test school')
+  const silent = await installation.carryOut('access realm test school')
   expect(silent.card.error).toMatchObject({ code: 'realm-silent', says: expect.stringContaining('dc1.lab.test') })
   directory.unreachable = false
   await installation.redis.config('SET', 'rdbcompression', 'no')
@@ -104,7 +104,7 @@ test('realm add, test and sync: the password reaches Proxmox alone, and only wha
 
 test('without a token for access nothing is changed, and the card says where it goes', async () => {
   const bare = await simInstallation(harness, { access: { get: () => undefined, own: () => [] } })
-  const end = await bare.carriedOut('access grant ana@pve role:PVEVMUser path:/vms/100')
+  const end = await bare.carryOut('access grant ana@pve role:PVEVMUser path:/vms/100')
   await bare.close()
   expect(end).toMatchObject({ calls: [], card: { state: 'failed', error: { code: 'no-access-token' } } })
 })

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
-import { type Between, starter } from '../../fixtures/toy-workers.ts'
+import { type StepHooks, startGuestWorker } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
 let testRedis: TestRedis
@@ -13,26 +13,27 @@ beforeAll(async () => {
 
 afterAll(() => testRedis.close())
 
-const installationWith = (between: Between = {}) => toyInstallation(testRedis, { workers: { start: starter(between) } })
+const installationWith = (hooks: StepHooks = {}) =>
+  toyInstallation(testRedis, { workers: { start: startGuestWorker(hooks) } })
 const left = { name: 'Left on the cluster', value: 'guest 100' }
 
 describe.concurrent('cancelling', () => {
   test('a job that waits takes it out of the queue: it never runs', async () => {
-    const { worker, order, ended, desk, card, cluster } = installationWith()
+    const { worker, order, ended, jobService, card, cluster } = installationWith()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    expect(await desk.cancel(id, 'web:ana')).toBe('left-queue')
-    expect(await desk.get(id)).toMatchObject({ state: 'cancelled' })
+    expect(await jobService.cancel(id, 'web:ana')).toBe('left-queue')
+    expect(await jobService.get(id)).toMatchObject({ state: 'cancelled' })
     expect(await card(id)).toMatchObject({ state: 'warning', title: `Cancelled: title ${id}` })
     expect((await card(id))?.text).toContain('web:ana')
     worker()
     await ended(await order({ worker: 'start', payload: { vmid: 100 } }))
     expect(cluster.sent('guestPower')).toBe(1)
-    expect(await desk.cancel(id, 'web:ana')).toBe('ended')
+    expect(await jobService.cancel(id, 'web:ana')).toBe('ended')
   })
 
   test('a job that waits for a lock leaves the others where they were', async () => {
     const middle = gate()
-    const { worker, order, ended, desk, showing, locks } = installationWith({
+    const { worker, order, ended, jobService, waitForCardText, locks } = installationWith({
       look: (vmid) => (vmid === 1 ? middle.pass() : undefined),
     })
     worker()
@@ -41,12 +42,12 @@ describe.concurrent('cancelling', () => {
     await middle.arrived
     const second = await order({ worker: 'start', payload: { vmid: 2, ...locked } })
     const third = await order({ worker: 'start', payload: { vmid: 3, ...locked } })
-    await showing(second, 'waiting for job')
-    await until(async () => (await desk.cancel(second, 'web:ana')) !== 'stopping', 'it to leave the queue')
+    await waitForCardText(second, 'waiting for job')
+    await until(async () => (await jobService.cancel(second, 'web:ana')) !== 'stopping', 'it to leave the queue')
     expect(await locks.holderOf('main:guest:7')).toBe(first)
     middle.open()
     expect(await ended(third)).toMatchObject({ state: 'ok' })
-    expect(await desk.get(second)).toMatchObject({ state: 'cancelled' })
+    expect(await jobService.get(second)).toMatchObject({ state: 'cancelled' })
   })
 
   test('a job that could not be removed from the queue ends without waiting for its lock', async () => {
@@ -62,12 +63,12 @@ describe.concurrent('cancelling', () => {
   })
 
   test('a running job stops its Proxmox task, in whatever process, and lists what was left behind', async () => {
-    const { worker, order, ended, desk, card, cluster, runs, locks } = installationWith()
+    const { worker, order, ended, jobService, card, cluster, runs, locks } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await until(async () => (await runs.view(id)).progress?.label === 'Act' && cluster.taskList[0], 'the task')
-    expect(await desk.cancel(id, 'web:ana')).toBe('stopping')
+    expect(await jobService.cancel(id, 'web:ana')).toBe('stopping')
     expect(await ended(id)).toMatchObject({ state: 'cancelled' })
     expect(cluster.writes.map(({ call }) => call)).toEqual(['guestPower', 'stopTask'])
     expect(cluster.taskList[0]!.exit).toBeDefined()
@@ -77,11 +78,11 @@ describe.concurrent('cancelling', () => {
 
   test('before the effect sends nothing', async () => {
     const middle = gate()
-    const { worker, order, ended, desk, cluster } = installationWith({ look: () => middle.pass() })
+    const { worker, order, ended, jobService, cluster } = installationWith({ look: () => middle.pass() })
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived
-    expect(await desk.cancel(id, 'web:ana')).toBe('stopping')
+    expect(await jobService.cancel(id, 'web:ana')).toBe('stopping')
     middle.open()
     expect(await ended(id)).toMatchObject({ state: 'cancelled' })
     expect(cluster.writes).toEqual([])
@@ -89,34 +90,34 @@ describe.concurrent('cancelling', () => {
 
   test('while the request is under way stops the task that comes of it', async () => {
     const sending = gate()
-    const { worker, order, ended, desk, cluster } = installationWith()
+    const { worker, order, ended, jobService, cluster } = installationWith()
     cluster.endsAtOnce = false
     cluster.before = ({ call }) => (call === 'guestPower' ? sending.pass() : undefined)
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await sending.arrived
-    expect(await desk.cancel(id, 'web:ana')).toBe('stopping')
+    expect(await jobService.cancel(id, 'web:ana')).toBe('stopping')
     sending.open()
     expect(await ended(id)).toMatchObject({ state: 'cancelled' })
     expect(cluster.writes.map(({ call }) => call)).toEqual(['guestPower', 'stopTask'])
   })
 
   test('while nobody runs it: the next process stops what the dead one began', async () => {
-    const { worker, order, ended, desk, cluster, runs, locksRunOut } = installationWith()
+    const { worker, order, ended, jobService, cluster, runs, expireLocks } = installationWith()
     cluster.endsAtOnce = false
     const first = worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await until(async () => (await runs.upids(id)).length === 1, 'the task')
     await first.die()
-    expect(await desk.cancel(id, 'web:ana')).toBe('stopping')
-    await locksRunOut(id)
+    expect(await jobService.cancel(id, 'web:ana')).toBe('stopping')
+    await expireLocks(id)
     worker()
     expect(await ended(id)).toMatchObject({ state: 'cancelled' })
     expect(cluster.writes.map(({ call }) => call)).toEqual(['guestPower', 'stopTask'])
   })
 
   test('while a lost answer is looked for still finds the task, at the same pace, and stops it', async () => {
-    const { worker, order, ended, desk, cluster } = installationWith()
+    const { worker, order, ended, jobService, cluster } = installationWith()
     cluster.endsAtOnce = false
     cluster.before = ({ call }) => {
       if (call === 'guestPower')
@@ -127,7 +128,7 @@ describe.concurrent('cancelling', () => {
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     cluster.reading = () => void looks++
     await until(() => looks > 2, 'it to be looked for')
-    expect(await desk.cancel(id, 'web:ana')).toBe('stopping')
+    expect(await jobService.cancel(id, 'web:ana')).toBe('stopping')
     const before = looks
     await until(() => looks > before + 2, 'more looks')
     const late = cluster.begin('qmstart', '100', 'pve1')
@@ -137,7 +138,7 @@ describe.concurrent('cancelling', () => {
   })
 
   test('is told what could not be stopped', async () => {
-    const { worker, order, ended, desk, card, cluster, runs } = installationWith()
+    const { worker, order, ended, jobService, card, cluster, runs } = installationWith()
     cluster.endsAtOnce = false
     cluster.before = ({ call }) => {
       if (call === 'stopTask') throw new Error('Permission check failed')
@@ -145,7 +146,7 @@ describe.concurrent('cancelling', () => {
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await until(async () => (await runs.upids(id)).length === 1, 'the task')
-    await desk.cancel(id, 'web:ana')
+    await jobService.cancel(id, 'web:ana')
     expect(await ended(id)).toMatchObject({ state: 'cancelled' })
     expect((await card(id))?.fields).toEqual([{ ...left, value: 'unknown: Permission check failed\nguest 100' }])
   })

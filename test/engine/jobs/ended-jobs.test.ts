@@ -85,8 +85,8 @@ describe('somebody who can write to Redis', () => {
       // Everything but the signed order is taken back, and the job put into the queue.
       await place.redis.del(`${prefix}:run:${record.id}`)
       await place.redis.hset(`${prefix}:run:${record.id}`, 'record', sealed)
-      await (await place.desk.queue.getJob(record.id))?.remove()
-      await place.desk.queue.add('count', {}, { jobId: record.id })
+      await (await place.jobService.queue.getJob(record.id))?.remove()
+      await place.jobService.queue.add('count', {}, { jobId: record.id })
     }
     const ended = (id: string) =>
       until(async () => ((await place.runs.view(id)).endedAt ? place.runs.view(id) : undefined), `${id} to end`, 15_000)
@@ -117,8 +117,8 @@ describe('somebody who can write to Redis', () => {
   })
 
   test('cannot have an old order begun: it ends, and says why', async () => {
-    const { worker, order, ended, done, desk, runs } = counting()
-    const queue = desk.queue
+    const { worker, order, ended, done, jobService, runs } = counting()
+    const queue = jobService.queue
     await queue.pause()
     const id = await order('count')
     const record = (await runs.record(id))!
@@ -168,8 +168,8 @@ describe('an ended order, put back into Redis for another machine', () => {
   /** A start that has ended well, and a way to put its signed order back as if nothing had ever come of it. */
   async function done() {
     const toy = toyDispatch(testRedis)
-    const { redis, prefix, desk, cluster } = toy
-    const here = toy.worker({ auditedEnds: toy.toldAt(await machine()) })
+    const { redis, prefix, jobService, cluster } = toy
+    const here = toy.worker({ auditedEnds: toy.openAuditedEnds(await machine()) })
     const id = (await toy.jobOf(await toy.say('web:ana', 'toy change 100')))!.id
     const record = (await redis.hget(`${prefix}:run:${id}`, 'record'))!
     expect(await toy.ended(id)).toMatchObject({ state: 'ok' })
@@ -178,8 +178,8 @@ describe('an ended order, put back into Redis for another machine', () => {
       const claims = await redis.keys(`${prefix}:claim:*`)
       await redis.del(`${prefix}:run:${id}`, ...claims)
       await redis.hset(`${prefix}:run:${id}`, fields)
-      await (await desk.queue.getJob(id))?.remove()
-      await desk.queue.add('start', {}, { jobId: id })
+      await (await jobService.queue.getJob(id))?.remove()
+      await jobService.queue.add('start', {}, { jobId: id })
     }
     const forged = async () =>
       (await toy.trail.list(({ kind }) => kind === 'forged', 10)).map(({ record }) => record?.result)
@@ -189,8 +189,8 @@ describe('an ended order, put back into Redis for another machine', () => {
   }
 
   test('is not run by one that has only the trail', async () => {
-    const { id, again, forged, worker, toldAt, ended, cluster } = await done()
-    const there = toldAt(await machine())
+    const { id, again, forged, worker, openAuditedEnds, ended, cluster } = await done()
+    const there = openAuditedEnds(await machine())
     await there.catchUp()
     await again()
     worker({ auditedEnds: there })
@@ -200,30 +200,30 @@ describe('an ended order, put back into Redis for another machine', () => {
   })
 
   test('nor when the trail is gone as well, by one that had read it, also after its restart; nothing else stops it', async () => {
-    const { id, again, worker, toldAt, ended, cluster, redis, prefix } = await done()
+    const { id, again, worker, openAuditedEnds, ended, cluster, redis, prefix } = await done()
     const [read, fresh] = [await machine(), await machine()]
-    await toldAt(read).catchUp()
+    await openAuditedEnds(read).catchUp()
     await redis.del(`${prefix}:audit`, `${prefix}:audit:head`)
     await again()
-    const knowing = worker({ auditedEnds: toldAt(read) })
+    const knowing = worker({ auditedEnds: openAuditedEnds(read) })
     await ended(id)
     expect(cluster.sent('guestPower')).toBe(1)
     await knowing.stop()
     await redis.del(`${prefix}:audit`, `${prefix}:audit:head`)
     await again()
-    worker({ auditedEnds: toldAt(fresh) })
+    worker({ auditedEnds: openAuditedEnds(fresh) })
     await until(() => cluster.sent('guestPower') === 2, 'a machine that never read the trail to be deceived')
   })
 
   test('is told to the end, when only its crash kept it from that', async () => {
-    const { id, again, forged, worker, toldAt, ended, cluster, redis, prefix, message, tasks } = await done()
+    const { id, again, forged, worker, openAuditedEnds, ended, cluster, redis, prefix, message, tasks } = await done()
     cluster.taskList.push(...tasks)
     const fields = await redis.hgetall(`${prefix}:run:${id}`)
     const kept = Object.fromEntries(Object.entries(fields).filter(([field]) => !['view', 'ended'].includes(field)))
     const card = (await redis.keys(`${prefix}:card:c-*`))[0]!
     await redis.hset(card, 'order', '30')
     await again(kept)
-    worker({ auditedEnds: toldAt(await machine()) })
+    worker({ auditedEnds: openAuditedEnds(await machine()) })
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(await message(card.split(':card:')[1]!)).toMatchObject({ state: 'ok', title: '100 runs' })
     expect(await forged()).toEqual([])
@@ -231,9 +231,9 @@ describe('an ended order, put back into Redis for another machine', () => {
   })
 
   test('leaves a gap in the trail that is found by whoever had read up to it', async () => {
-    const { toldAt, redis, prefix, audit } = await done()
+    const { openAuditedEnds, redis, prefix, audit } = await done()
     const broken: number[] = []
-    const told = toldAt(await machine(), broken)
+    const told = openAuditedEnds(await machine(), broken)
     await told.catchUp()
     await audit({ kind: 'asked', line: 'one' })
     await audit({ kind: 'asked', line: 'two' })

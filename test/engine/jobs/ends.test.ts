@@ -3,9 +3,9 @@ import { Refused, Unavailable } from '../../../src/core/errors.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
-import { newDesk, toyCommands } from '../../fixtures/toy-commands.ts'
+import { newToyState, toyCommands } from '../../fixtures/toy-commands.ts'
 import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
-import { type Between, starter } from '../../fixtures/toy-workers.ts'
+import { type StepHooks, startGuestWorker } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
 let testRedis: TestRedis
@@ -16,9 +16,9 @@ beforeAll(async () => {
 
 afterAll(() => testRedis.close())
 
-function installationWith(between: Between = {}) {
-  const start = starter(between)
-  return toyInstallation(testRedis, { workers: { start }, commands: toyCommands(start, newDesk()) })
+function installationWith(hooks: StepHooks = {}) {
+  const start = startGuestWorker(hooks)
+  return toyInstallation(testRedis, { workers: { start }, commands: toyCommands(start, newToyState()) })
 }
 
 const unavailable = () => new Unavailable('proxmox-unreachable', { service: 'Proxmox main' })
@@ -27,13 +27,15 @@ describe.concurrent('a job that meets', () => {
   test('a service that does not answer is tried again, says which try it is, and goes on where it was', async () => {
     let failures = 2
     const looked: string[] = []
-    const { worker, order, ended, cluster, showing, card } = installationWith({ look: () => void looked.push('look') })
+    const { worker, order, ended, cluster, waitForCardText, card } = installationWith({
+      look: () => void looked.push('look'),
+    })
     cluster.before = () => {
       if (failures-- > 0) throw unavailable()
     }
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await showing(id, 'retry 2 of 5')
+    await waitForCardText(id, 'retry 2 of 5')
     expect(await card(id)).toMatchObject({ state: 'running', actions: [{ id: 'cancel' }] })
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(looked).toEqual(['look'])
@@ -123,7 +125,7 @@ describe.concurrent('a job that meets', () => {
 describe.concurrent('a job whose process', () => {
   test('dies of it five times in a row is ended, and what exists is listed', async () => {
     let starts = 0
-    const { worker, order, ended, locksRunOut, card, cluster } = installationWith({
+    const { worker, order, ended, expireLocks, card, cluster } = installationWith({
       look: () => {
         starts += 1
         return new Promise(() => {})
@@ -134,7 +136,7 @@ describe.concurrent('a job whose process', () => {
       const process = worker()
       await until(() => starts === crash, `start ${crash}`)
       await process.die()
-      await locksRunOut(id)
+      await expireLocks(id)
     }
     worker()
     expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'keeps-crashing' } })
@@ -145,7 +147,7 @@ describe.concurrent('a job whose process', () => {
 
   test('dies often but gets further each time is no such job', async () => {
     const reached: string[] = []
-    const { worker, order, ended, locksRunOut, cluster } = installationWith({
+    const { worker, order, ended, expireLocks, cluster } = installationWith({
       look: () => {
         reached.push('look')
         return reached.length > 3 ? undefined : new Promise(() => {})
@@ -161,7 +163,7 @@ describe.concurrent('a job whose process', () => {
       const process = worker()
       await until(() => reached.length === at, `crash ${++crashes}`)
       await process.die()
-      await locksRunOut(id)
+      await expireLocks(id)
     }
     worker()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
@@ -188,7 +190,7 @@ describe.concurrent('a job whose process', () => {
   test('is frozen writes no end over that of its successor', async () => {
     const frozen = gate()
     let looks = 0
-    const { worker, order, ended, steal, locksRunOut, letGo, card, cards } = installationWith({
+    const { worker, order, ended, stealLock, expireLocks, lostJobs, card, cards } = installationWith({
       look: async () => {
         looks += 1
         if (looks > 1) return
@@ -199,28 +201,28 @@ describe.concurrent('a job whose process', () => {
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await frozen.arrived
-    await steal(id)
+    await stealLock(id)
     frozen.open()
-    await until(() => letGo.includes(id), 'the frozen one to let go')
+    await until(() => lostJobs.includes(id), 'the frozen one to let go')
     expect((await card(id))?.state).not.toBe('failed')
-    await locksRunOut(id)
+    await expireLocks(id)
     worker()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect((await cards.get(`c-${id}`))?.message.state).toBe('ok')
   })
 
   test('is frozen does not take the task from under its successor when it thaws', async () => {
-    const { worker, order, ended, locksRunOut, letGo, cluster, runs, redis, prefix } = installationWith()
+    const { worker, order, ended, expireLocks, lostJobs, cluster, runs, redis, prefix } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await until(async () => (await runs.upids(id)).length === 1, 'the task')
     const lock = `${prefix}:jobs:${id}:lock`
     const token = await redis.get(lock)
-    await locksRunOut(id)
+    await expireLocks(id)
     worker()
     await until(async () => ![null, token].includes(await redis.get(lock)), 'the successor')
-    await until(() => letGo.includes(id), 'the first one to notice')
+    await until(() => lostJobs.includes(id), 'the first one to notice')
     cluster.endsAtOnce = true
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
@@ -231,41 +233,41 @@ describe.concurrent('the retry button', () => {
   const noSpace = 'no space left on device'
 
   test('runs a failed job again on the same card, under a new id, with an effect of its own', async () => {
-    const { worker, order, ended, cluster, desk, card, runs } = installationWith()
+    const { worker, order, ended, cluster, jobService, card, runs } = installationWith()
     cluster.after = () => cluster.end(cluster.taskList.at(-1)!, noSpace)
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'no-space' } })
     cluster.after = () => {}
-    const again = await desk.retry(id, 'web:luis')
+    const again = await jobService.retry(id, 'web:luis')
     expect(again?.id).toBe(`${id}-r1`)
     expect(await ended(again!.id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(2)
     expect(await card(id)).toMatchObject({ state: 'ok', job: again!.id })
     expect(await runs.view(id)).toMatchObject({ state: 'failed' })
-    expect(await desk.retry(id, 'web:luis')).toBeUndefined()
+    expect(await jobService.retry(id, 'web:luis')).toBeUndefined()
   })
 
   test('pressed twice at once makes one run, and can be pressed again when that fails too', async () => {
-    const { worker, order, ended, cluster, desk } = installationWith()
+    const { worker, order, ended, cluster, jobService } = installationWith()
     cluster.after = () => cluster.end(cluster.taskList.at(-1)!, noSpace)
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await ended(id)
-    const both = await Promise.all([desk.retry(id, 'web:ana'), desk.retry(id, 'web:ana')])
+    const both = await Promise.all([jobService.retry(id, 'web:ana'), jobService.retry(id, 'web:ana')])
     expect(new Set(both.flatMap((made) => made?.id ?? []))).toEqual(new Set([`${id}-r1`]))
     expect(await ended(`${id}-r1`)).toMatchObject({ state: 'failed' })
     expect(cluster.sent('guestPower')).toBe(2)
     // The order is delivered once more, late: the card still shows its newest run.
     await order({ worker: 'start', payload: { vmid: 100 }, id })
-    expect((await desk.ofCard(`c-${id}`))?.id).toBe(`${id}-r1`)
-    expect((await desk.retry(id, 'web:ana'))?.id).toBe(`${id}-r2`)
+    expect((await jobService.ofCard(`c-${id}`))?.id).toBe(`${id}-r1`)
+    expect((await jobService.retry(id, 'web:ana'))?.id).toBe(`${id}-r2`)
     expect(await ended(`${id}-r2`)).toMatchObject({ state: 'failed' })
     expect(cluster.sent('guestPower')).toBe(3)
   })
 
   test('after a lost answer finds the task that has shown up since, and sends nothing', async () => {
-    const { worker, order, ended, cluster, desk } = installationWith()
+    const { worker, order, ended, cluster, jobService } = installationWith()
     let late = true
     cluster.before = () => {
       if (late) throw new OutcomeUnknown({ method: 'POST', path: '/x' }, 'https://pve1', new Error('reset'))
@@ -275,26 +277,26 @@ describe.concurrent('the retry button', () => {
     expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'outcome-unknown' } })
     late = false
     const found = cluster.begin('qmstart', '100', 'pve1')
-    const again = await desk.retry(id, 'web:ana')
+    const again = await jobService.retry(id, 'web:ana')
     expect(await ended(again!.id)).toMatchObject({ state: 'ok' })
     expect(cluster.writes).toEqual([])
-    expect((await desk.get(again!.id))?.upids).toEqual([found.upid])
+    expect((await jobService.get(again!.id))?.upids).toEqual([found.upid])
   })
 
   test('has nothing to do while the job runs', async () => {
     const middle = gate()
-    const { worker, order, ended, desk } = installationWith({ look: () => middle.pass() })
+    const { worker, order, ended, jobService } = installationWith({ look: () => middle.pass() })
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived
-    expect(await desk.retry(id, 'web:ana')).toBeUndefined()
+    expect(await jobService.retry(id, 'web:ana')).toBeUndefined()
     middle.open()
     await ended(id)
   })
 })
 
 test('as soon as a card says that its job failed, the job no longer counts as running and can be retried', async () => {
-  const { worker, order, desk, ended, showing } = installationWith({
+  const { worker, order, jobService, ended, waitForCardText } = installationWith({
     look: () => {
       throw new Refused('unknown-node')
     },
@@ -310,8 +312,8 @@ test('as soon as a card says that its job failed, the job no longer counts as ru
   worker()
   const id = await order({ id: 'j-held', worker: 'start', payload: { vmid: 100 } })
 
-  await showing(id, '"retry"')
-  const [job, retried] = [await desk.get(id), await desk.retry(id, 'web:ana')]
+  await waitForCardText(id, '"retry"')
+  const [job, retried] = [await jobService.get(id), await jobService.retry(id, 'web:ana')]
   held.open()
 
   expect(job).toMatchObject({ state: 'failed' })

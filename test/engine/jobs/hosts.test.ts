@@ -30,18 +30,18 @@ afterAll(async () => {
 })
 
 test('node shutdown: told once, and the card ends with what another member sees', async () => {
-  const end = await installation.carriedOut('node shutdown pve3')
+  const end = await installation.carryOut('node shutdown pve3')
   expect(end).toMatchObject({
     calls: ['hostPower'],
     card: { state: 'ok', title: expect.stringContaining('pve3: off, confirmed by pve') },
   })
-  expect(end.lives).toBeGreaterThan(4)
+  expect(end.processCount).toBeGreaterThan(4)
   expect(host('pve3').power).toBe('off')
 })
 
 test('node wake: a magic packet by another node, until it votes', async () => {
   host('pve3').wakeonlan = 'bc:24:11:00:00:03'
-  const end = await installation.carriedOut('node wake pve3')
+  const end = await installation.carryOut('node wake pve3')
   expect(end.card).toMatchObject({ state: 'ok', title: expect.stringContaining('pve3 is online: 3 of 3 votes') })
   // One too many does no harm; it is never the only one that was.
   expect([...new Set(end.calls)]).toEqual(['wakeHost'])
@@ -64,7 +64,7 @@ test('node wake by its power device, and no packet is sent', async () => {
       },
     },
   })
-  const end = await device.carriedOut('node wake pve3')
+  const end = await device.carryOut('node wake pve3')
   await device.close()
   expect(end).toMatchObject({ calls: [], card: { state: 'ok' } })
   expect([...new Set(told)]).toEqual(['pve3 on'])
@@ -72,28 +72,28 @@ test('node wake by its power device, and no packet is sent', async () => {
 
 test('node reboot: once, and back with a younger boot', async () => {
   const { bootedAt } = host('pve3')
-  const end = await installation.carriedOut('node reboot pve3')
+  const end = await installation.carryOut('node reboot pve3')
   expect(end.card).toMatchObject({ state: 'ok', title: expect.stringContaining('rebooted, 3 of 3 votes present') })
   expect(end.calls).toEqual(['hostPower'])
   expect(host('pve3').bootedAt).toBeGreaterThan(bootedAt)
 })
 
 test('node update-check: each repository asked once', async () => {
-  const end = await installation.carriedOut('node update-check')
+  const end = await installation.carryOut('node update-check')
   expect(end.card.state).toMatch(/ok|warning/)
   expect(end.calls).toEqual(['refreshUpdates', 'refreshUpdates', 'refreshUpdates'])
   expect(['pve1', 'pve2', 'pve3'].map((node) => tasks(node, 'aptupdate').length)).toEqual([1, 1, 1])
 })
 
 test('node set: the Wake-on-LAN address is set, and the enterprise repository is replaced', async () => {
-  const end = await installation.carriedOut('node set pve2 wakeonlan:bc:24:11:00:00:02 repository:no-subscription')
+  const end = await installation.carryOut('node set pve2 wakeonlan:bc:24:11:00:00:02 repository:no-subscription')
   expect(end).toMatchObject({ calls: ['setWakeAddress', 'addRepository', 'disableRepository'], card: { state: 'ok' } })
   expect(host('pve2').wakeonlan).toBe('bc:24:11:00:00:02')
   expect(host('pve2').repositories).toEqual({ enterprise: false, 'no-subscription': true })
 })
 
 test('node sync-time: chrony is restarted once', async () => {
-  expect((await installation.carriedOut('node sync-time pve2')).card.state).toBe('ok')
+  expect((await installation.carryOut('node sync-time pve2')).card.state).toBe('ok')
   expect(tasks('pve2', 'srvrestart').map(({ id }) => id)).toEqual(['chrony'])
 })
 
@@ -101,13 +101,13 @@ test('node revert-network: discards the pending change that prevents another one
   await harness.proxmox.createInterface('pve2', { iface: 'vmbr9', type: 'bridge' })
   const { error } = await harness.say('node network pve2 vmbr1 type:bridge', 'admin')
   expect(error?.commands).toEqual(['node revert-network pve2'])
-  const end = await installation.carriedOut('node revert-network pve2')
+  const end = await installation.carryOut('node revert-network pve2')
   expect(end).toMatchObject({ calls: ['revertNetwork'], card: { state: 'ok' } })
   expect(host('pve2').pendingInterfaces).toBeUndefined()
 })
 
 test('node network: node after node, noted and applied once on each', async () => {
-  const end = await installation.carriedOut('node network pve2,pve3 vmbr1 type:bridge ports:eno2')
+  const end = await installation.carryOut('node network pve2,pve3 vmbr1 type:bridge ports:eno2')
   expect(end.card.state).toBe('ok')
   expect(end.calls).toEqual(['createInterface', 'applyNetwork', 'createInterface', 'applyNetwork'])
   for (const node of ['pve2', 'pve3']) {
@@ -126,7 +126,7 @@ test('node network: if a node does not come back, the card shows what to undo, a
     }
   }
   cluster.listeners.add(cut)
-  const end = await installation.carriedOut('node network pve2,pve3 vmbr1 mtu:9000', { unharmed: true }).finally(() => {
+  const end = await installation.carryOut('node network pve2,pve3 vmbr1 mtu:9000', { crashes: false }).finally(() => {
     cluster.listeners.delete(cut)
     healNetwork(cluster, host('pve2'))
   })
@@ -158,14 +158,14 @@ test('node drain and undrain: each machine moved once, failback set aside and gi
   })
   const taken = async () => (await harness.proxmox.haStatus()).some(({ state }) => state === 'started')
   await until(taken, 'HA to take the machine', 20_000)
-  const away = await installation.carriedOut('node drain pve1')
+  const away = await installation.carryOut('node drain pve1')
   expect(away.card).toMatchObject({ state: 'warning', title: 'Node pve1: 3 guests migrated, 1 left' })
   expect(away.calls.filter((call) => call === 'updateHaResource')).toHaveLength(1)
   expect(away.calls.filter((call) => call === 'moveHaResource')).toHaveLength(1)
   expect(away.calls.filter((call) => call === 'migrateGuest')).toHaveLength(2)
   expect([100, 101, 102].map((vmid) => host('pve1').config.guests.get(vmid)?.node)).not.toContain('pve1')
   expect(ha.resources.get('vm:100')!.keys).toMatchObject({ failback: 0 })
-  const home = await installation.carriedOut('node undrain pve1')
+  const home = await installation.carryOut('node undrain pve1')
   expect(home).toMatchObject({ calls: ['updateHaResource', 'migrateGuest', 'migrateGuest'], card: { state: 'ok' } })
   expect(ha.resources.get('vm:100')!.keys).toMatchObject({ failback: 1, comment: 'shop' })
   expect(installation.faults).toEqual([])

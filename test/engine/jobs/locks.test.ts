@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Locks } from '../../../src/engine/jobs/locks.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
-import { starter } from '../../fixtures/toy-workers.ts'
+import { startGuestWorker } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
 let testRedis: TestRedis
@@ -74,7 +74,7 @@ function gated() {
     return made
   }
   const events: string[] = []
-  const start = starter({
+  const start = startGuestWorker({
     look: async (vmid) => {
       events.push(`begin ${vmid}`)
       await of(vmid).pass()
@@ -86,7 +86,7 @@ function gated() {
 
 describe.concurrent('jobs', () => {
   test('on one guest run one after another in the order asked, while those on other guests run beside them', async () => {
-    const { worker, order, ended, events, of, showing, locks } = gated()
+    const { worker, order, ended, events, of, waitForCardText, locks } = gated()
     worker()
     worker()
     // One guest, named by its lock; the vmid tells the jobs apart.
@@ -95,7 +95,7 @@ describe.concurrent('jobs', () => {
     for (const vmid of [1, 2, 3, 4]) ids.push(await order({ worker: 'start', payload: { vmid, ...locked } }))
     const beside = await order({ worker: 'start', payload: { vmid: 9 } })
     await Promise.all([of(1).arrived, of(9).arrived])
-    await showing(ids[1]!, `waiting for job ${ids[0]}, which holds guest:100`)
+    await waitForCardText(ids[1]!, `waiting for job ${ids[0]}, which holds guest:100`)
     expect(await locks.holderOf('main:guest:100')).toBe(ids[0])
     of(9).open()
     expect(await ended(beside)).toMatchObject({ state: 'ok' })
@@ -108,28 +108,28 @@ describe.concurrent('jobs', () => {
   })
 
   test('that name the same two locks in opposite order never wait for each other', async () => {
-    const { worker, order, ended, of, showing, deskOf } = gated()
+    const { worker, order, ended, of, waitForCardText, openJobService } = gated()
     worker()
     const first = await order({ worker: 'start', payload: { vmid: 1, locks: ['a'] } })
     await of(1).arrived
     const late = await order({ worker: 'start', payload: { vmid: 2, locks: ['b', 'a'] } })
-    await showing(late, `waiting for job ${first}`)
+    await waitForCardText(late, `waiting for job ${first}`)
     // Its bot's clock is behind: it asked before the one that already waits.
-    const early = await order({ worker: 'start', payload: { vmid: 3, locks: ['a', 'b'] } }, deskOf(60_000))
-    await showing(early, `waiting for job ${first}`)
+    const early = await order({ worker: 'start', payload: { vmid: 3, locks: ['a', 'b'] } }, openJobService(60_000))
+    await waitForCardText(early, `waiting for job ${first}`)
     for (const vmid of [1, 2, 3]) of(vmid).open()
     for (const id of [first, early, late]) expect(await ended(id)).toMatchObject({ state: 'ok' })
   })
 
   test('are not held up by one that left the queue, or by an owner that ended without giving back', async () => {
-    const { worker, order, ended, of, locks, desk, runs } = gated()
+    const { worker, order, ended, of, locks, jobService, runs } = gated()
     of(1).open()
     of(2).open()
     const first = await order({ worker: 'start', payload: { vmid: 1, locks: ['guest:7'] } })
     const second = await order({ worker: 'start', payload: { vmid: 2, locks: ['guest:7'] } })
     // Announced by a bot that died before it queued the job.
     await locks.joinLine('main:guest:7', 'never queued', 1)
-    expect(await desk.cancel(first, 'web:ana')).toBe('left-queue')
+    expect(await jobService.cancel(first, 'web:ana')).toBe('left-queue')
     await locks.acquire('main:guest:7', 'never queued')
     await runs.setView('never queued', { state: 'ok', endedAt: 1 })
     worker()

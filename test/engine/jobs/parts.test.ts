@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { defineWorker, type Worker } from '../../../src/core/worker.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
-import { starter } from '../../fixtures/toy-workers.ts'
+import { startGuestWorker } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
 let testRedis: TestRedis
@@ -14,7 +14,7 @@ beforeAll(async () => {
 
 afterAll(() => testRedis.close())
 
-const start = starter() as unknown as Worker
+const start = startGuestWorker() as unknown as Worker
 const kinds: Record<string, Worker> = {
   start,
   careful: { ...start, unstoppable: true },
@@ -39,12 +39,12 @@ const installation = () => toyInstallation(testRedis, { workers: { several: seve
 
 describe.concurrent('a job of parts', () => {
   test('waits for root when a part is root’s, and not when none is', async () => {
-    const { worker, order, ended, showing, cluster } = installation()
+    const { worker, order, ended, waitForCardText, cluster } = installation()
     worker()
     const waits = await order({ worker: 'several', payload: { kinds: ['start', 'roots'] } })
     const plain = await order({ worker: 'several', payload: { kinds: ['start', 'start'] } })
     expect(await ended(plain)).toMatchObject({ state: 'ok' })
-    await showing(waits, '--root')
+    await waitForCardText(waits, '--root')
     expect(cluster.sent('guestPower')).toBe(2)
   })
 
@@ -53,14 +53,14 @@ describe.concurrent('a job of parts', () => {
       ['start', ['guestPower', 'stopTask']],
       ['careful', ['guestPower']],
     ] as const) {
-      const { worker, order, ended, desk, cluster, runs, locksRunOut } = installation()
+      const { worker, order, ended, jobService, cluster, runs, expireLocks } = installation()
       cluster.endsAtOnce = false
       const first = worker()
       const id = await order({ worker: 'several', payload: { kinds: [kind] } })
       await until(async () => (await runs.upids(id)).length > 0, 'the task')
       await first.die()
-      await desk.cancel(id, 'web:ana')
-      await locksRunOut(id)
+      await jobService.cancel(id, 'web:ana')
+      await expireLocks(id)
       worker()
       expect(await ended(id)).toMatchObject({ state: 'cancelled' })
       expect(cluster.writes.map(({ call }) => call)).toEqual(calls)

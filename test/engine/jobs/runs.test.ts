@@ -5,7 +5,7 @@ import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
-import { type Between, starter } from '../../fixtures/toy-workers.ts'
+import { type StepHooks, startGuestWorker } from '../../fixtures/toy-workers.ts'
 import { until } from '../../until.ts'
 
 let testRedis: TestRedis
@@ -16,7 +16,8 @@ beforeAll(async () => {
 
 afterAll(() => testRedis.close())
 
-const installationWith = (between: Between = {}) => toyInstallation(testRedis, { workers: { start: starter(between) } })
+const installationWith = (hooks: StepHooks = {}) =>
+  toyInstallation(testRedis, { workers: { start: startGuestWorker(hooks) } })
 
 describe.concurrent('what a job stores', () => {
   test('is written by the process that owns the job, and by no other', async () => {
@@ -104,7 +105,7 @@ describe.concurrent('a job', () => {
   test('whose process died goes on behind its last stored step', async () => {
     const looked: string[] = []
     const dying = gate()
-    const { worker, order, ended, locksRunOut, cluster } = installationWith({
+    const { worker, order, ended, expireLocks, cluster } = installationWith({
       look: () => void looked.push('look'),
       check: () => {
         looked.push('check')
@@ -115,7 +116,7 @@ describe.concurrent('a job', () => {
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await dying.arrived
     await first.die()
-    await locksRunOut(id)
+    await expireLocks(id)
     worker()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(looked).toEqual(['look', 'check', 'check'])
@@ -125,17 +126,17 @@ describe.concurrent('a job', () => {
   test('that lost its lock before the effect sends nothing, and the new owner sends it once', async () => {
     const before = gate()
     let looks = 0
-    const { worker, order, ended, steal, locksRunOut, cluster, letGo } = installationWith({
+    const { worker, order, ended, stealLock, expireLocks, cluster, lostJobs } = installationWith({
       look: () => (looks++ === 0 ? before.pass() : undefined),
     })
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await before.arrived
-    await steal(id)
+    await stealLock(id)
     before.open()
-    await until(() => letGo.includes(id), 'the first to be fenced off')
+    await until(() => lostJobs.includes(id), 'the first to be fenced off')
     expect(cluster.writes).toEqual([])
-    await locksRunOut(id)
+    await expireLocks(id)
     worker()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
@@ -143,7 +144,7 @@ describe.concurrent('a job', () => {
 
   test('that lost its lock while it looked for the effect does not send it', async () => {
     const reading = gate()
-    const { worker, order, ended, steal, locksRunOut, cluster, runs, letGo } = installationWith({
+    const { worker, order, ended, stealLock, expireLocks, cluster, runs, lostJobs } = installationWith({
       look: () => {
         cluster.reading = () => reading.pass()
       },
@@ -151,12 +152,12 @@ describe.concurrent('a job', () => {
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await reading.arrived
-    await steal(id)
+    await stealLock(id)
     cluster.reading = () => {}
     reading.open()
-    await until(() => letGo.includes(id), 'the first to be fenced off')
+    await until(() => lostJobs.includes(id), 'the first to be fenced off')
     expect(cluster.writes).toEqual([])
-    await locksRunOut(id)
+    await expireLocks(id)
     worker()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
@@ -169,7 +170,7 @@ describe.concurrent('a job', () => {
     ['and Redis lost all that it had stored', ['intent:act', 'step:look', 'upid:act']],
   ])('that died right after its effect %s adopts it', async (_, lost) => {
     const dying = gate()
-    const { worker, order, ended, locksRunOut, cluster, redis, prefix, card } = installationWith()
+    const { worker, order, ended, expireLocks, cluster, redis, prefix, card } = installationWith()
     cluster.after = () => dying.pass()
     const first = worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -177,7 +178,7 @@ describe.concurrent('a job', () => {
     await first.die()
     for (const field of lost) await redis.hdel(`${prefix}:run:${id}`, field)
     cluster.after = () => {}
-    await locksRunOut(id)
+    await expireLocks(id)
     worker()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
@@ -186,13 +187,13 @@ describe.concurrent('a job', () => {
 
   test('that died while Proxmox still held its request waits for the task, and sends nothing', async () => {
     const held = gate()
-    const { worker, order, ended, locksRunOut, cluster } = installationWith()
+    const { worker, order, ended, expireLocks, cluster } = installationWith()
     cluster.before = () => held.pass()
     const first = worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await held.arrived
     await first.die()
-    await locksRunOut(id)
+    await expireLocks(id)
     let looks = 0
     cluster.reading = () => void looks++
     worker()
@@ -203,14 +204,14 @@ describe.concurrent('a job', () => {
   })
 
   test('that Redis gives to the same process again ends its earlier run', async () => {
-    const { worker, order, ended, cluster, redis, prefix, runs, letGo } = installationWith()
+    const { worker, order, ended, cluster, redis, prefix, runs, lostJobs } = installationWith()
     cluster.endsAtOnce = false
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await until(async () => (await runs.upids(id)).length > 0, 'the task to be followed')
     const queue = `${prefix}:jobs`
     await redis.multi().rpoplpush(`${queue}:active`, `${queue}:wait`).zadd(`${queue}:marker`, 0, '0').exec()
-    await until(() => letGo.includes(id), 'the earlier run to end', 20_000)
+    await until(() => lostJobs.includes(id), 'the earlier run to end', 20_000)
     cluster.endsAtOnce = true
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
@@ -230,7 +231,7 @@ describe.concurrent('a job', () => {
 
   test('finds its effect on another node too, by that node’s own clock, when Redis lost the intent', async () => {
     const dying = gate()
-    const { worker, order, ended, locksRunOut, cluster, redis, prefix } = installationWith()
+    const { worker, order, ended, expireLocks, cluster, redis, prefix } = installationWith()
     cluster.clocks.pve1 = 1_800_000_000
     cluster.clocks.pve2 = 1_700_000_000
     cluster.after = () => dying.pass()
@@ -240,7 +241,7 @@ describe.concurrent('a job', () => {
     await first.die()
     await redis.hdel(`${prefix}:run:${id}`, 'intent:act')
     cluster.after = () => {}
-    await locksRunOut(id)
+    await expireLocks(id)
     worker()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)
@@ -281,14 +282,14 @@ describe.concurrent('a job', () => {
 
   test('whose answer was lost and whose task is nowhere is never sent again, and says so', async () => {
     let tries = 0
-    const { worker, order, ended, cluster, card, showing } = installationWith()
+    const { worker, order, ended, cluster, card, waitForCardText } = installationWith()
     cluster.before = () => {
       tries += 1
       throw lostAnswer()
     }
     worker({ now: fastClock() })
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
-    await showing(id, 'retry 2 of 5')
+    await waitForCardText(id, 'retry 2 of 5')
     expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'outcome-unknown' } })
     expect(tries).toBe(1)
     expect((await card(id))?.error?.code).toBe('outcome-unknown')

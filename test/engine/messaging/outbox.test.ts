@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { Gone, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
-import { Sheet } from '../../fixtures/sheet.ts'
+import { FakeCarrier } from '../../fixtures/fake-carrier.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
@@ -21,10 +21,10 @@ function office(on = testRedis) {
   const { redis, prefix, seal } = on.newKeyspace()
   const outbox = new BullOutbox(redis, prefix, seal)
   const cards = new CardStore(redis, prefix, seal)
-  const sheet = new Sheet()
+  const chat = new FakeCarrier()
   on.onClose(() => outbox.close())
   /** A process with connections of its own. `die` leaves everything as a crash would. */
-  const deliver = (carrier = sheet) => {
+  const deliver = (carrier = chat) => {
     const own = on.connection()
     const worker = startDelivery({
       redis: own,
@@ -52,12 +52,12 @@ function office(on = testRedis) {
     await redis.del(`${queue}:stalled-check`, ...active.map((id) => `${queue}:${id}:lock`))
     if (active.length > 0) await redis.sadd(`${queue}:stalled`, ...active)
   }
-  return { redis, prefix, outbox, cards, sheet, deliver, put, locksRunOut }
+  return { redis, prefix, outbox, cards, chat, deliver, put, locksRunOut }
 }
 
 describe.concurrent('the outbox', () => {
   test('stores before it sends: what was said while no chat was connected is shown when one is', async () => {
-    const { put, cards, deliver, sheet } = office()
+    const { put, cards, deliver, chat } = office()
     expect(await put('a', 'said early')).toBe(true)
     expect(await cards.get('a')).toMatchObject({
       version: 1,
@@ -66,87 +66,87 @@ describe.concurrent('the outbox', () => {
       message: { title: 'said early' },
     })
     deliver()
-    await until(() => sheet.titles().includes('said early'), 'the card')
+    await until(() => chat.titles().includes('said early'), 'the card')
     await until(async () => (await cards.get('a'))?.sent === 1, 'the id to be noted')
     expect(await cards.get('a')).toMatchObject({ posted: 'ts-1', posting: false })
     await until(async () => (await cards.lanes('toy')).length === 0, 'the empty lane to be forgotten')
   })
 
   test('only the newest state is sent: 100 states while the platform is slow are a few sends, the last one final', async () => {
-    const { put, deliver, sheet } = office()
+    const { put, deliver, chat } = office()
     const slow = gate()
-    sheet.before = () => slow.pass()
+    chat.before = () => slow.pass()
     deliver()
     await put('a', 'state 0', { order: CardStage.running })
     await slow.arrived
     for (let i = 1; i < 100; i++) await put('a', `state ${i}`, { order: CardStage.running })
     await put('a', 'the end', { order: CardStage.final })
     slow.open()
-    await until(() => sheet.titles()[0] === 'the end', 'the end')
-    expect(sheet.sends.length).toBeLessThanOrEqual(3)
-    expect(sheet.shown.size).toBe(1)
+    await until(() => chat.titles()[0] === 'the end', 'the end')
+    expect(chat.sends.length).toBeLessThanOrEqual(3)
+    expect(chat.shown.size).toBe(1)
   })
 
   test('a late state never takes a card back, before and after the final one was sent', async () => {
-    const { put, deliver, sheet, cards } = office()
+    const { put, deliver, chat, cards } = office()
     expect(await put('a', 'the end', { order: CardStage.final })).toBe(true)
     expect(await put('a', 'half', { order: CardStage.running })).toBe(false)
     deliver()
     await until(async () => (await cards.get('a'))?.sent === 1, 'the end to be sent')
     expect(await put('a', 'half', { order: CardStage.running })).toBe(false)
     await put('b', 'after it', { thread: 'a' })
-    await until(() => sheet.titles().includes('after it'), 'the line after it')
-    expect(sheet.sends.map(({ title }) => title)).toEqual(['the end', 'after it'])
+    await until(() => chat.titles().includes('after it'), 'the line after it')
+    expect(chat.sends.map(({ title }) => title)).toEqual(['the end', 'after it'])
   })
 
   test('the same content twice is sent once', async () => {
-    const { put, deliver, sheet, outbox } = office()
+    const { put, deliver, chat, outbox } = office()
     deliver()
     await put('a', 'same')
-    await until(() => sheet.shown.size === 1, 'the card')
+    await until(() => chat.shown.size === 1, 'the card')
     expect(await put('a', 'same')).toBe(true)
     expect(await put('a', 'same', { order: CardStage.final })).toBe(true)
     await outbox.wake('toy:room|a')
     await put('b', 'after it', { thread: 'a' })
-    await until(() => sheet.shown.size === 2, 'the line after it')
-    expect(sheet.sends.map(({ title }) => title)).toEqual(['same', 'after it'])
+    await until(() => chat.shown.size === 2, 'the line after it')
+    expect(chat.sends.map(({ title }) => title)).toEqual(['same', 'after it'])
   })
 
   test('a thread is shown in its order, also when a line in the middle fails at first', async () => {
-    const { put, deliver, sheet } = office()
+    const { put, deliver, chat } = office()
     let failures = 1
-    sheet.before = ({ key }) => {
+    chat.before = ({ key }) => {
       if (key === 'line 2' && failures-- > 0) throw new Error('hiccup')
     }
     await put('root', 'root')
     for (let i = 1; i <= 5; i++) await put(`line ${i}`, `line ${i}`, { thread: 'root' })
     deliver()
-    await until(() => sheet.shown.size === 6, 'the whole thread')
-    expect(sheet.titles()).toEqual(['root', 'line 1', 'line 2', 'line 3', 'line 4', 'line 5'])
+    await until(() => chat.shown.size === 6, 'the whole thread')
+    expect(chat.titles()).toEqual(['root', 'line 1', 'line 2', 'line 3', 'line 4', 'line 5'])
   })
 
   test('a line waits for the id of its root', async () => {
-    const { put, deliver, sheet } = office()
+    const { put, deliver, chat } = office()
     const slow = gate()
-    sheet.before = ({ key }) => (key === 'root' ? slow.pass() : undefined)
+    chat.before = ({ key }) => (key === 'root' ? slow.pass() : undefined)
     deliver()
     await put('root', 'root')
     await slow.arrived
     await put('line', 'line', { thread: 'root' })
     await put('other', 'elsewhere')
-    await until(() => sheet.titles().includes('elsewhere'), 'another lane')
-    expect(sheet.titles()).toEqual(['elsewhere'])
+    await until(() => chat.titles().includes('elsewhere'), 'another lane')
+    expect(chat.titles()).toEqual(['elsewhere'])
     slow.open()
-    await until(() => sheet.titles().includes('line'), 'the line')
-    const root = [...sheet.shown].find(([, { key }]) => key === 'root')![0]
-    expect(sheet.sends.find(({ key }) => key === 'line')).toMatchObject({ how: 'post', root })
+    await until(() => chat.titles().includes('line'), 'the line')
+    const root = [...chat.shown].find(([, { key }]) => key === 'root')![0]
+    expect(chat.sends.find(({ key }) => key === 'line')).toMatchObject({ how: 'post', root })
   })
 
   test('a platform that wants us to wait is obeyed, and only its lane waits', async () => {
-    const { put, deliver, sheet } = office()
+    const { put, deliver, chat } = office()
     const waitMs = 1200
     let throttled = 0
-    sheet.before = ({ key }) => {
+    chat.before = ({ key }) => {
       if (key !== 'a' || throttled > 0) return
       throttled = Date.now()
       throw new Throttled(waitMs)
@@ -156,70 +156,70 @@ describe.concurrent('the outbox', () => {
     await until(() => throttled > 0, 'the platform to refuse')
     await put('a', 'second', { order: CardStage.running })
     await put('b', 'elsewhere')
-    await until(() => sheet.titles().includes('elsewhere'), 'the other lane')
-    expect(sheet.titles()).toEqual(['elsewhere'])
-    await until(() => sheet.titles().includes('second'), 'the throttled card')
-    const sends = sheet.sends.filter(({ key }) => key === 'a')
+    await until(() => chat.titles().includes('elsewhere'), 'the other lane')
+    expect(chat.titles()).toEqual(['elsewhere'])
+    await until(() => chat.titles().includes('second'), 'the throttled card')
+    const sends = chat.sends.filter(({ key }) => key === 'a')
     expect(sends).toHaveLength(2)
     expect(sends[1]!.at - throttled).toBeGreaterThanOrEqual(waitMs - 20)
   })
 
   test('a card that can be neither edited nor posted again is left out, and its lane goes on', async () => {
-    const { put, deliver, sheet, cards } = office()
+    const { put, deliver, chat, cards } = office()
     deliver()
     await put('root', 'root')
     await until(async () => (await cards.get('root'))?.sent === 1, 'the root')
-    sheet.before = ({ key }) => {
+    chat.before = ({ key }) => {
       if (key === 'root') throw new Gone('message_not_found')
     }
     await put('root', 'root, edited', { order: CardStage.running })
     await put('line', 'line', { thread: 'root' })
-    await until(() => sheet.titles().includes('line'), 'the line')
-    expect(sheet.sends.filter(({ key }) => key === 'root')).toHaveLength(3)
+    await until(() => chat.titles().includes('line'), 'the line')
+    expect(chat.sends.filter(({ key }) => key === 'root')).toHaveLength(3)
   })
 
   test('a card that Redis no longer has does not hold up those behind it', async () => {
-    const { redis, prefix, put, deliver, sheet } = office()
+    const { redis, prefix, put, deliver, chat } = office()
     await put('root', 'root')
     await put('line', 'line', { thread: 'root' })
     await redis.del(`${prefix}:card:root`)
     deliver()
-    await until(() => sheet.titles().includes('line'), 'the line')
+    await until(() => chat.titles().includes('line'), 'the line')
   })
 
   test('a platform that is down for a while gets everything afterwards, once, in its newest state', async () => {
-    const { put, deliver, sheet } = office()
+    const { put, deliver, chat } = office()
     let failures = 2
-    sheet.before = () => {
+    chat.before = () => {
       if (failures-- > 0) throw new Error('503')
     }
     deliver()
     await put('a', 'old', { order: CardStage.running })
-    await until(() => sheet.sends.length > 0, 'a first try')
+    await until(() => chat.sends.length > 0, 'a first try')
     await put('a', 'new', { order: CardStage.final })
-    await until(() => sheet.shown.size === 1, 'the card')
+    await until(() => chat.shown.size === 1, 'the card')
     await put('b', 'after it', { thread: 'a' })
-    await until(() => sheet.shown.size === 2, 'the line after it')
-    expect(sheet.titles()).toEqual(['new', 'after it'])
+    await until(() => chat.shown.size === 2, 'the line after it')
+    expect(chat.titles()).toEqual(['new', 'after it'])
   })
 
   test('an answer that was lost after the message was shown: it is looked for, not posted again', async () => {
-    const { put, deliver, sheet, cards } = office()
+    const { put, deliver, chat, cards } = office()
     let lost = 1
-    sheet.after = () => {
+    chat.after = () => {
       if (lost-- > 0) throw new Error('socket hang up')
     }
     deliver()
     await put('a', 'once')
     await until(async () => (await cards.get('a'))?.sent === 1, 'the card to be noted')
-    expect(sheet.sends.map(({ again }) => again)).toEqual([false, true])
-    expect(sheet.titles()).toEqual(['once'])
+    expect(chat.sends.map(({ again }) => again)).toEqual([false, true])
+    expect(chat.titles()).toEqual(['once'])
   })
 
   test('a crash between posting and noting the id: the next process looks for it, and one message is there', async () => {
-    const { put, deliver, sheet, cards, locksRunOut } = office()
+    const { put, deliver, chat, cards, locksRunOut } = office()
     const dying = gate()
-    sheet.after = ({ again }) => (again ? undefined : dying.pass())
+    chat.after = ({ again }) => (again ? undefined : dying.pass())
     const first = deliver()
     await put('a', 'once')
     await dying.arrived
@@ -228,28 +228,28 @@ describe.concurrent('the outbox', () => {
     await locksRunOut()
     deliver()
     await until(async () => (await cards.get('a'))?.sent === 1, 'the card to be noted')
-    expect(sheet.sends.map(({ how, again }) => ({ how, again }))).toEqual([
+    expect(chat.sends.map(({ how, again }) => ({ how, again }))).toEqual([
       { how: 'post', again: false },
       { how: 'post', again: true },
     ])
-    expect(sheet.titles()).toEqual(['once'])
+    expect(chat.titles()).toEqual(['once'])
   })
 
   test('a crash between storing and waking is swept up', async () => {
-    const { cards, deliver, sheet, put } = office()
+    const { cards, deliver, chat, put } = office()
     deliver()
     await put('a', 'delivery runs')
-    await until(() => sheet.shown.size === 1, 'the first card')
+    await until(() => chat.shown.size === 1, 'the first card')
     const card = { key: 'b', target: 'toy:room', order: 0, message: { title: 'left', state: 'info' as const } }
     expect(await cards.put(card)).toEqual({ stored: true, lane: 'toy:room|b' })
-    await until(() => sheet.titles().includes('left'), 'the sweep')
+    await until(() => chat.titles().includes('left'), 'the sweep')
   })
 
   test('two processes deliver side by side, but never one lane at once, and each lane in order', async () => {
-    const { put, deliver, sheet, redis } = office()
+    const { put, deliver, chat, redis } = office()
     const awhile = async () => void (await redis.ping())
-    sheet.before = awhile
-    sheet.after = awhile
+    chat.before = awhile
+    chat.after = awhile
     deliver()
     deliver()
     const lanes = Array.from({ length: 8 }, (_, i) => `lane ${i}`)
@@ -258,11 +258,11 @@ describe.concurrent('the outbox', () => {
         for (let i = 0; i < 25; i++) await put(lane, `${i}`, { order: i })
       }),
     )
-    await until(() => sheet.titles().filter((title) => title === '24').length === lanes.length, 'all lanes')
-    expect(sheet.mostAtOnce).toBe(1)
-    expect(sheet.shown.size).toBe(lanes.length)
+    await until(() => chat.titles().filter((title) => title === '24').length === lanes.length, 'all lanes')
+    expect(chat.mostAtOnce).toBe(1)
+    expect(chat.shown.size).toBe(lanes.length)
     for (const lane of lanes) {
-      const states = sheet.sends.filter(({ key }) => key === lane).map(({ title }) => Number(title))
+      const states = chat.sends.filter(({ key }) => key === lane).map(({ title }) => Number(title))
       expect(states).toEqual([...states].sort((a, b) => a - b))
     }
   })
@@ -271,9 +271,9 @@ describe.concurrent('the outbox', () => {
 test('Redis is killed and started again in the middle: nothing is lost, nothing is shown twice', async () => {
   const shaky = await TestRedis.start()
   try {
-    const { put, deliver, sheet, cards } = office(shaky)
+    const { put, deliver, chat, cards } = office(shaky)
     const slow = gate()
-    sheet.before = ({ title }) => (title === 'before' ? slow.pass() : undefined)
+    chat.before = ({ title }) => (title === 'before' ? slow.pass() : undefined)
     deliver()
     await put('a', 'before')
     await slow.arrived
@@ -282,8 +282,8 @@ test('Redis is killed and started again in the middle: nothing is lost, nothing 
     await shaky.redis.restart()
     await put('a', 'after', { order: CardStage.final })
     await put('b', 'line', { thread: 'a' })
-    await until(() => sheet.titles().includes('line'), 'the line')
-    expect(sheet.titles()).toEqual(['after', 'line'])
+    await until(() => chat.titles().includes('line'), 'the line')
+    expect(chat.titles()).toEqual(['after', 'line'])
     await until(async () => (await cards.lanes('toy')).length === 0, 'empty lanes')
   } finally {
     await shaky.close()

@@ -8,7 +8,7 @@ import { Seal } from '../../../src/engine/store/seal.ts'
 import { SealedHash } from '../../../src/engine/store/sealed-hash.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
-import { starter } from '../../fixtures/toy-workers.ts'
+import { startGuestWorker } from '../../fixtures/toy-workers.ts'
 
 let testRedis: TestRedis
 
@@ -127,10 +127,12 @@ test('a card may ask a second question, but that question may not disappear', as
 })
 
 test('a job that is removed from the queue is reported, unless a person has cancelled it', async () => {
-  const { order, desk, runs, redis, prefix } = toyInstallation(testRedis, { workers: { start: starter({}) } })
+  const { order, jobService, runs, redis, prefix } = toyInstallation(testRedis, {
+    workers: { start: startGuestWorker({}) },
+  })
   const cancelled = await order({ worker: 'start', payload: { vmid: 100 } })
   const removed = await order({ worker: 'start', payload: { vmid: 101 } })
-  await desk.cancel(cancelled, 'web:ana')
+  await jobService.cancel(cancelled, 'web:ana')
   await redis.lrem(`${prefix}:jobs:wait`, 0, removed)
   expect(await runs.monitor.check()).toEqual([{ kind: 'queue-entry', id: removed, problem: 'missing' }])
 })

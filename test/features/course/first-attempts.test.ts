@@ -1,16 +1,16 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type School, startSchool } from './classroom/school.ts'
+import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
 
-let school: School
-let ana: ReturnType<School['student']>
+let course: CourseBot
+let ana: ReturnType<CourseBot['student']>
 const say = async (line: string) => (await ana.say(line)).message
 
 beforeAll(async () => {
-  school = await startSchool()
-  ana = school.student('ana', 'en')
+  course = await startCourseBot()
+  ana = course.student('ana', 'en')
   await say('quiero aprender')
 })
-afterAll(() => school.close())
+afterAll(() => course.close())
 
 describe('the first attempts of a Spanish-speaking student', () => {
   test.each([

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
 import { until } from '../../until.ts'
-import { type School, startSchool } from './classroom/school.ts'
+import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
 
-let school: School
+let course: CourseBot
 beforeAll(async () => {
-  school = await startSchool()
+  course = await startCourseBot()
 })
-afterAll(() => school.close())
+afterAll(() => course.close())
 
 const commandsIn = (text = '') => [...text.matchAll(/`(\/pve [^`]+)`/g)].map(([, line]) => line!)
 const buttonOf = ({ message }: ListedMessage, label: string) => message.actions?.find((one) => one.label === label)
@@ -33,7 +33,7 @@ const readers = [
 
 describe.each(readers)('a student who knows only what the cards say ($language)', (words) => {
   // The browser is English in both cases, so Spanish has to follow from what is typed.
-  const student = () => school.student(`student-${words.language}`, 'en')
+  const student = () => course.student(`student-${words.language}`, 'en')
   const press = (card: ListedMessage, label: string) => student().click(card, buttonOf(card, label)!.id)
   let shown: ListedMessage
 
@@ -76,7 +76,7 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
   }
 
   test('finds the course by saying hello', async () => {
-    const greeting = await school.student(`student-${words.language}`, 'en', 'general').say(words.hello)
+    const greeting = await course.student(`student-${words.language}`, 'en', 'general').say(words.hello)
     shown = await student().say(commandsIn(greeting.message.text)[0]!)
     expect(shown.message.title).toMatch(/ 1 (?:of|de) 12/)
   })
@@ -99,7 +99,7 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
 })
 
 describe('other right ways, through the chat', () => {
-  const luis = () => school.student('luis', 'es')
+  const luis = () => course.student('luis', 'es')
   const passes = () => until(async () => (await luis().say('learn check')).message.state === 'ok', 'the check to pass')
 
   async function type(...lines: string[]) {

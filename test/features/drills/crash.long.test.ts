@@ -24,7 +24,7 @@ describe.concurrent('a crash in the middle of a drill', { timeout: 120_000 }, ()
     await until(() => pve1.power === 'off', 'the power loss')
     installation.sim.cluster.clock.setSpeed(50)
     await Promise.all([worker.kill9(), bot.kill9()])
-    await installation.lapse('drills')
+    await installation.expireLocks('drills')
     const [next] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
     killed.chat = next
     const end = await killed.endOf(card)

@@ -145,7 +145,7 @@ test.each([
     // Now HA would move nothing, so the drill could not begin again.
     await world.advanceUntil(() => world.node('pve2').processes.has(100), 'the recovery')
     worker = await installation.worker('ends', more)
-    await installation.lapse('ends')
+    await installation.expireLocks('ends')
     installation.sim.cluster.clock.setSpeed(speed)
     const { message } = await world.endOf(card)
     expect(message, JSON.stringify(message)).toMatchObject(expected)
@@ -194,7 +194,7 @@ test('a drill whose approver loses the rights stops and restores the node', {
   await worker.kill9()
   // For the next worker the approver is no longer an admin.
   await installation.worker('ends', { ...more, roles: [{ role: 'operator', who: ['web:operator'] }] })
-  await installation.lapse('ends')
+  await installation.expireLocks('ends')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'warning', title: expect.stringContaining('stopped') })
   expect(inFields(message)).toContain('the person who ordered or approved it no longer has the rights')

@@ -77,7 +77,7 @@ class KilledInstallation {
 
   async kill(): Promise<void> {
     await this.#running.kill9()
-    await installation.lapse('killed')
+    await installation.expireLocks('killed')
   }
 
   async restart(): Promise<void> {

@@ -109,7 +109,7 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
   await worker.kill9()
   // Until the next one starts, there is no heartbeat either.
   await heartbeatStops('the worker died')
-  await installation.lapse('oncall')
+  await installation.expireLocks('oncall')
   await startWorker()
   for (const person of ['ana', 'luis']) await card('pve3', new RegExp(`Notified: ${person} \\(web\\)`))
   const ackOf = async (person: string) => (await directMessages(person, id))[0]?.message.actions?.[0]?.label

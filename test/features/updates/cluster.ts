@@ -2,12 +2,12 @@ import { createProxmoxRoot, createProxmoxWriter } from '../../../src/proxmox/cli
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import type { RunningSim, SimOptions } from '../../../src/simulator/sim.ts'
 import { addVm, waitForTask } from '../../commands/fixtures/example-cluster.ts'
-import { World } from '../../proof/world.ts'
+import { ProofInstallation } from '../../proof/proof-installation.ts'
 import { until } from '../../until.ts'
 
 /** Three nodes with updates. Each runs the first `guestsPerNode` of: a VM, an HA VM that prefers it, a container, an HA container. */
 export async function openOutdatedCluster(guestsPerNode: number, options: SimOptions = {}) {
-  const world = await World.open(options, async ({ sim }) => {
+  const proof = await ProofInstallation.open(options, async ({ sim }) => {
     const proxmox = writerOf(sim)
     const addGuests = sim.cluster.nodes.map(async (node, i) => {
       publishUpdates(sim.cluster, node)
@@ -45,8 +45,8 @@ export async function openOutdatedCluster(guestsPerNode: number, options: SimOpt
     await Promise.all(addGuests)
     await proxmox.close()
   })
-  await world.settle()
-  return world
+  await proof.settle()
+  return proof
 }
 
 export const writerOf = ({ endpoints, token, ca }: RunningSim) =>
@@ -55,15 +55,15 @@ export const writerOf = ({ endpoints, token, ca }: RunningSim) =>
 export const rootOf = ({ endpoints, root, fingerprints }: RunningSim) =>
   createProxmoxRoot({ cluster: 'main', endpoints, auth: { root }, tls: { fingerprints } })
 
-export const placesOf = (world: World) =>
-  world.installation.sim.cluster.nodes.map(({ processes }) => [...processes.keys()].sort())
+export const placesOf = (proof: ProofInstallation) =>
+  proof.installation.sim.cluster.nodes.map(({ processes }) => [...processes.keys()].sort())
 
-export const rebootsOf = (world: World) =>
-  world.effects.filter(({ params }) => params.command === 'reboot').map(({ call }) => call.split('/')[2])
+export const rebootsOf = (proof: ProofInstallation) =>
+  proof.effects.filter(({ params }) => params.command === 'reboot').map(({ call }) => call.split('/')[2])
 
 /** A person runs a line in the shell of a node, and answers its questions with yes. */
-export async function paste(world: World, node: string, line: string) {
-  const root = rootOf(world.installation.sim)
+export async function paste(proof: ProofInstallation, node: string, line: string) {
+  const root = rootOf(proof.installation.sim)
   const terminal = await root.openTerminal(node, { command: 'login' })
   await until(async () => terminal.output.endsWith('# '), 'a prompt')
   terminal.clear()
@@ -76,16 +76,16 @@ export async function paste(world: World, node: string, line: string) {
 }
 
 /** Presses "Retry", confirms and approves, and waits for the end on the same card. */
-export async function resume(world: World, id: string) {
-  await world.bot.click('admin', id, 'retry')
-  await until(async () => (await world.card(id)).message.state === 'waiting', 'the new plan')
-  return (await world.endOf(id)).message
+export async function resume(proof: ProofInstallation, id: string) {
+  await proof.bot.click('admin', id, 'retry')
+  await until(async () => (await proof.card(id)).message.state === 'waiting', 'the new plan')
+  return (await proof.endOf(id)).message
 }
 
 /** Cancels a job. The cluster's time stands still until it has ended, since a reboot could be over before the click arrives. */
-export function cancelAtOnce(world: World, id: string): Promise<void> {
-  return world.whilePaused(async () => {
-    await world.bot.click('admin', id, 'cancel')
-    await world.endOf(id)
+export function cancelAtOnce(proof: ProofInstallation, id: string): Promise<void> {
+  return proof.whilePaused(async () => {
+    await proof.bot.click('admin', id, 'cancel')
+    await proof.endOf(id)
   })
 }

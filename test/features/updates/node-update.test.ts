@@ -1,25 +1,25 @@
 import { afterEach, expect, test } from 'vitest'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
-import type { World } from '../../proof/world.ts'
+import type { ProofInstallation } from '../../proof/proof-installation.ts'
 import { until } from '../../until.ts'
 import { openOutdatedCluster, paste, placesOf, rebootsOf, resume } from './cluster.ts'
 
-let world: World
+let proof: ProofInstallation
 afterEach(async () => {
-  await world.close()
-  expect(world.faults).toEqual([])
+  await proof.close()
+  expect(proof.faults).toEqual([])
 })
 
 test('three nodes with twelve guests are updated one at a time, and the card has the downtime of each guest', async () => {
-  world = await openOutdatedCluster(4)
-  const { cluster } = world.installation.sim
-  const places = placesOf(world)
+  proof = await openOutdatedCluster(4)
+  const { cluster } = proof.installation.sim
+  const places = placesOf(proof)
   const atReboot: object[] = []
   cluster.listeners.add((event) => {
     if (event.kind !== 'power' || event.node.power !== 'stopping') return
     atReboot.push({
       here: event.node.processes.size,
-      running: placesOf(world).flat().length,
+      running: placesOf(proof).flat().length,
       members: cluster.nodes.filter(({ member }) => member).length,
     })
   })
@@ -28,7 +28,7 @@ test('three nodes with twelve guests are updated one at a time, and the card has
     const stopping = cluster.nodes
       .flatMap(({ tasks }) => tasks)
       .filter(({ type, endtime }) => !endtime && /^vz(?:shutdown|migrate)/.test(type))
-    const running = placesOf(world)
+    const running = placesOf(proof)
       .flat()
       .filter((vmid) => !stopping.some(({ id }) => id === String(vmid)))
     for (const [vmid, seconds] of stoppedSeconds) if (!running.includes(vmid)) stoppedSeconds.set(vmid, seconds + 1)
@@ -36,12 +36,12 @@ test('three nodes with twelve guests are updated one at a time, and the card has
   }
   sample()
 
-  const { message } = await world.runToEnd(await world.order('node update'))
+  const { message } = await proof.runToEnd(await proof.order('node update'))
   expect(message).toMatchObject({ state: 'ok', title: 'Update finished. Nodes updated: 3' })
   expect(fieldOf(message, 'Decision')).toContain('second')
   expect(fieldOf(message, 'pve3')).toBe('Proxmox VE 9.2.12, rebooted with kernel 6.17.4-3-pve. Packages installed: 3')
   expect(atReboot).toEqual(Array(3).fill({ here: 0, running: 12, members: 3 }))
-  expect(placesOf(world)).toEqual(places)
+  expect(placesOf(proof)).toEqual(places)
   expect(message.table?.rows).toHaveLength(12)
   for (const [guest, downtime] of message.table!.rows) {
     const vmid = Number(guest!.slice(2, 5))
@@ -51,53 +51,53 @@ test('three nodes with twelve guests are updated one at a time, and the card has
       expect(Math.abs(seconds - stoppedSeconds.get(vmid)!)).toBeLessThanOrEqual(4)
     }
   }
-  expect((await world.endOf((await world.order('node update')).id)).message.title).toBe('No updates to install')
-  expect(rebootsOf(world)).toEqual(['pve1', 'pve2', 'pve3'])
+  expect((await proof.endOf((await proof.order('node update')).id)).message.title).toBe('No updates to install')
+  expect(rebootsOf(proof)).toEqual(['pve1', 'pve2', 'pve3'])
 }, 120_000)
 
 test('a package that fails stops the update until it is repaired, and the same card continues', async () => {
-  world = await openOutdatedCluster(1)
-  const [pve1, pve2, pve3] = world.installation.sim.cluster.nodes
-  const places = placesOf(world)
+  proof = await openOutdatedCluster(1)
+  const [pve1, pve2, pve3] = proof.installation.sim.cluster.nodes
+  const places = placesOf(proof)
   pve1!.updates![2]!.fault = 'fails'
   pve3!.updates = []
-  const { id, message } = await world.runToEnd(await world.order('node update'))
+  const { id, message } = await proof.runToEnd(await proof.order('node update'))
   expect(message.error).toMatchObject({
     code: 'apt-failed',
     raw: expect.stringContaining('error processing package openssh-server'),
   })
   expect(JSON.stringify(message.fields)).toContain('Node pve1 is still drained')
-  expect((await resume(world, id)).error?.code).toBe('apt-unfinished')
-  expect(rebootsOf(world)).toEqual([])
+  expect((await resume(proof, id)).error?.code).toBe('apt-unfinished')
+  expect(rebootsOf(proof)).toEqual([])
   expect(pve2!.updates).toHaveLength(3)
 
   delete pve1!.updatedPackages![2]!.fault
-  await paste(world, 'pve1', /`(.+)`/.exec(message.error!.says)![1]!)
-  expect(await resume(world, id)).toMatchObject({ state: 'ok', title: 'Update finished. Nodes updated: 2' })
-  expect(rebootsOf(world)).toEqual(['pve1', 'pve2'])
-  expect(placesOf(world)).toEqual(places)
+  await paste(proof, 'pve1', /`(.+)`/.exec(message.error!.says)![1]!)
+  expect(await resume(proof, id)).toMatchObject({ state: 'ok', title: 'Update finished. Nodes updated: 2' })
+  expect(rebootsOf(proof)).toEqual(['pve1', 'pve2'])
+  expect(placesOf(proof)).toEqual(places)
 })
 
 test('without root the card gives the line and waits for the end of apt; a second update is refused meanwhile', async () => {
-  world = await openOutdatedCluster(0)
-  const pve2 = world.installation.sim.cluster.nodes[1]!
-  await world.redis.del('proof:rights:root:main')
-  const { id } = await world.order('nodo actualizar pve2')
-  await world.startWorker()
+  proof = await openOutdatedCluster(0)
+  const pve2 = proof.installation.sim.cluster.nodes[1]!
+  await proof.redis.del('proof:rights:root:main')
+  const { id } = await proof.order('nodo actualizar pve2')
+  await proof.startWorker()
   const line = await until(
-    async () => /`(.+)`/.exec(fieldOf((await world.card(id)).message, 'pve2') ?? '')?.[1],
+    async () => /`(.+)`/.exec(fieldOf((await proof.card(id)).message, 'pve2') ?? '')?.[1],
     'the line',
   )
-  expect((await world.order('node update')).message.error?.code).toBe('update-running')
+  expect((await proof.order('node update')).message.error?.code).toBe('update-running')
 
   // The API shows nothing of this failure.
   pve2.updates![2]!.fault = 'fails'
-  await paste(world, 'pve2', line)
-  await world.installation.sim.cluster.clock.sleep(200)
-  expect(rebootsOf(world)).toEqual([])
+  await paste(proof, 'pve2', line)
+  await proof.installation.sim.cluster.clock.sleep(200)
+  expect(rebootsOf(proof)).toEqual([])
 
   delete pve2.updatedPackages![2]!.fault
-  await paste(world, 'pve2', line)
-  expect((await world.endOf(id)).message.title).toBe('Actualización terminada. Nodos actualizados: 1')
-  expect(rebootsOf(world)).toEqual(['pve2'])
+  await paste(proof, 'pve2', line)
+  expect((await proof.endOf(id)).message.title).toBe('Actualización terminada. Nodos actualizados: 1')
+  expect(rebootsOf(proof)).toEqual(['pve2'])
 })

@@ -8,16 +8,16 @@ import { until } from '../../until.ts'
 import { openOutdatedCluster } from './cluster.ts'
 
 test('the migrations of `node update` are in its thread, with the names of the guests', async () => {
-  const world = await openOutdatedCluster(2)
-  const { endpoints, readToken: read, token: act } = world.installation.sim
+  const proof = await openOutdatedCluster(2)
+  const { endpoints, readToken: read, token: act } = proof.installation.sim
   const main = {
     name: 'main',
     endpoints,
     tokens: { read, act },
-    tls: { ca: `${world.installation.folder}/ca.pem` },
+    tls: { ca: `${proof.installation.folder}/ca.pem` },
     poll: '250ms',
   }
-  const parts = await partsOf(world.installation, 'worker', 'proof', {
+  const parts = await partsOf(proof.installation, 'worker', 'proof', {
     clusters: [main],
     channels: [{ post: ['web:general'] }],
   })
@@ -28,11 +28,11 @@ test('the migrations of `node update` are in its thread, with the names of the g
   onTestFinished(async () => {
     await Promise.all([watchers.close(), ...updaters.map((one) => one.stop())])
     await runtime.close()
-    await world.close()
+    await proof.close()
   })
 
-  const { id } = await world.runToEnd(await world.order('node update'))
-  const readMoves = async () => (await world.messages()).filter(({ message }) => message.event?.kind === 'guest.moved')
+  const { id } = await proof.runToEnd(await proof.order('node update'))
+  const readMoves = async () => (await proof.messages()).filter(({ message }) => message.event?.kind === 'guest.moved')
   await until(async () => (await readMoves()).length >= 3, 'migrations of the three HA guests')
 
   for (const { threadId, message } of await readMoves()) {

@@ -12,13 +12,13 @@ import { traceFrames } from './real-traces.ts'
 const epoch = 1_767_225_600
 let testRedis: TestRedis
 let cluster: ReplayCluster
-let corner: ReturnType<TestRedis['newKeyspace']>
+let keyspace: ReturnType<TestRedis['newKeyspace']>
 let subscriber: ReturnType<TestRedis['connection']>
 let proxmox: ReturnType<typeof openClient>
 
 beforeAll(async () => {
   ;[testRedis, cluster] = await Promise.all([TestRedis.start(), ReplayCluster.start(5)])
-  corner = testRedis.newKeyspace()
+  keyspace = testRedis.newKeyspace()
   subscriber = testRedis.connection()
   proxmox = openClient()
 })
@@ -55,7 +55,7 @@ const slot = (t: number) => Math.ceil(t / 2)
 
 /** Plays one recording to the real watcher; every fifth look is made by a process that has just taken over. */
 async function replay({ name, frames }: { name: string; frames: Frame[] }): Promise<Told[]> {
-  const place = { ...corner, prefix: `${corner.prefix}-${name}` }
+  const place = { ...keyspace, prefix: `${keyspace.prefix}-${name}` }
   const log = new EventLog<WatchState>({ ...place, subscriber, cluster: 'main' })
   cluster.begin(Object.keys(frames[0]!.nodes))
   clock.base += 100_000

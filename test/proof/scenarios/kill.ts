@@ -9,8 +9,8 @@ import {
   workerNames,
 } from '../examples.ts'
 import { faultsOf } from '../outcome.ts'
+import type { ProofInstallation } from '../proof-installation.ts'
 import type { Scenario, Tried } from '../scenario.ts'
-import type { World } from '../world.ts'
 
 const catalogue = await loadCatalogue()
 const declared = declaredExamples(catalogue)
@@ -47,7 +47,7 @@ async function killEverywhere(example: Typed): Promise<Tried> {
   const tried = new Set<string>()
   const failures = new Set<string>()
   for (let round = 0; round < mostRounds && points.some((point) => !tried.has(point)); round++) {
-    const { before, outcome } = await runExample(example, (world) => killOnceAt(world, tried))
+    const { before, outcome } = await runExample(example, (proof) => killOnceAt(proof, tried))
     for (const fault of faultsOf(outcome, calm.outcome, before)) failures.add(`${example.line}: ${fault}`)
     // An interrupted drill restores the cluster and stops. Every other job must end as if nothing had happened.
     const mayStop = example.worker === 'drill' || example.worker === 'blueprint-validate'
@@ -58,15 +58,15 @@ async function killEverywhere(example: Typed): Promise<Tried> {
 }
 
 /** Kills the worker process at each point at which none was killed yet. */
-function killOnceAt(world: World, tried: Set<string>): void {
+function killOnceAt(proof: ProofInstallation, tried: Set<string>): void {
   const diesAt = (point: string): boolean => {
     if (tried.has(point) || !isTried(point)) return false
     tried.add(point)
-    world.killWorker()
+    proof.killWorker()
     return true
   }
   const never = () => new Promise<never>(() => {})
-  world.around = async (what, proceed) => {
+  proof.around = async (what, proceed) => {
     if (diesAt(`before ${what}`)) return never()
     const result = await proceed()
     return diesAt(`after ${what}`) ? never() : result

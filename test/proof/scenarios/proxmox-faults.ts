@@ -5,8 +5,8 @@ import { PveFault } from '../../../src/simulator/fault.ts'
 import { Reply } from '../../../src/simulator/router.ts'
 import { runCalmly, runExample, type Typed } from '../examples.ts'
 import { faultsOf } from '../outcome.ts'
+import type { ProofInstallation } from '../proof-installation.ts'
 import type { Scenario } from '../scenario.ts'
-import type { World } from '../world.ts'
 
 /**
  * `before`, `after`: a change fails before or after Proxmox has carried it out. `late`: Proxmox carries it out after the client has
@@ -71,10 +71,10 @@ export const proxmoxFaults: Scenario = {
         isInjected = true
         return faults[kind]!.answer(socket)
       }
-      const { before, outcome } = await runExample(example, (world) => {
-        void skipBackoff(world)
-        if (moment === 'reads') failReads(world, { ...faults[kind]!, answer })
-        else failChange(world, answer, moment, change)
+      const { before, outcome } = await runExample(example, (proof) => {
+        void skipBackoff(proof)
+        if (moment === 'reads') failReads(proof, { ...faults[kind]!, answer })
+        else failChange(proof, answer, moment, change)
       })
       const found = faultsOf(outcome, calm.outcome, before)
       // A change that may have arrived is never sent again. Every other job must end as if nothing had happened.
@@ -88,22 +88,22 @@ export const proxmoxFaults: Scenario = {
   },
 }
 
-function failChange(world: World, answer: Fault['answer'], moment: Moment, change: number): void {
+function failChange(proof: ProofInstallation, answer: Fault['answer'], moment: Moment, change: number): void {
   let count = 0
-  world.intercept = async ({ socket }, carryOut) => {
+  proof.intercept = async ({ socket }, carryOut) => {
     if (count++ !== change) return carryOut()
     if (moment === 'after') await carryOut()
     return answer(socket).finally(() => {
       if (moment === 'late')
-        world.installation.sim.cluster.clock
+        proof.installation.sim.cluster.clock
           .sleep(lateSeconds)
           .then(carryOut)
-          .catch((error) => world.faults.push(error))
+          .catch((error) => proof.faults.push(error))
     })
   }
 }
 
-function failReads({ installation, effects }: World, { answer, requests = 1 }: Fault): void {
+function failReads({ installation, effects }: ProofInstallation, { answer, requests = 1 }: Fault): void {
   const { cluster } = installation.sim
   const intercept = cluster.intercept!
   const counts = new Map<string, number>()
@@ -119,7 +119,7 @@ function failReads({ installation, effects }: World, { answer, requests = 1 }: F
 }
 
 /** BullMQ would wait 30 real seconds over the attempts of a job. Ends when the world is closed. */
-async function skipBackoff({ redis, installation }: World): Promise<void> {
+async function skipBackoff({ redis, installation }: ProofInstallation): Promise<void> {
   const queue = openQueue(jobsQueue, { redis, prefix: 'proof' }, {})
   while (redis.status !== 'end') {
     await installation.sim.cluster.clock.sleep(16)

@@ -6,9 +6,9 @@ import { clusterState } from '../cluster-state.ts'
 import { type Ran, runCalmly } from '../examples.ts'
 import { countLossNotices, untilLossNotice, withAlerts } from '../loss-notice.ts'
 import { faultsOf, outcomeOf } from '../outcome.ts'
+import type { ProofInstallation } from '../proof-installation.ts'
 import type { Scenario } from '../scenario.ts'
 import { openSituation } from '../situations.ts'
-import type { World } from '../world.ts'
 
 /** By worker: a task, a new guest, a change without a task, one that shows late, one that adds up, and a restore. */
 const lines: Record<string, string> = {
@@ -21,54 +21,54 @@ const lines: Record<string, string> = {
 }
 
 /** Runs the job of a card and lets Redis lose data at one point. Resolves with the last card, if Redis still has the job. */
-type Loss = (world: World, card: Listed, point: string) => Promise<Listed | undefined>
+type Loss = (proof: ProofInstallation, card: Listed, point: string) => Promise<Listed | undefined>
 
 const losses: Record<string, Loss> = {
   /** Redis loses what the job has stored since it started. The worker goes on. */
-  async 'cut off'(world, card, point) {
+  async 'cut off'(proof, card, point) {
     let rollBack: () => Promise<void>
-    const { around } = world
-    world.around = (what, proceed) => {
-      rollBack ??= markRedis(world.installation)
+    const { around } = proof
+    proof.around = (what, proceed) => {
+      rollBack ??= markRedis(proof.installation)
       return around(what, proceed)
     }
-    const isLost = after(world, point, () => losesEntries(world, rollBack))
-    await world.startWorker()
-    if (await isLost) await untilReported(world)
-    return untilEnded(world, card)
+    const isLost = after(proof, point, () => losesEntries(proof, rollBack))
+    await proof.startWorker()
+    if (await isLost) await untilReported(proof)
+    return untilEnded(proof, card)
   },
 
   /** The job is back in the queue, and its host is dead. A host that has never seen the job takes it. */
-  async 'other host'(world, card, point) {
-    const rollBack = markRedis(world.installation)
-    const isDone = after(world, point, () => {
-      world.killWorker()
-      return world.whilePaused(rollBack)
+  async 'other host'(proof, card, point) {
+    const rollBack = markRedis(proof.installation)
+    const isDone = after(proof, point, () => {
+      proof.killWorker()
+      return proof.whilePaused(rollBack)
     })
-    await world.startWorker()
+    await proof.startWorker()
     await isDone
-    world.workerEnv = { QUORUM_DATA: join(world.installation.folder, 'other-host') }
-    await world.whilePaused(() => world.startWorker())
-    return untilEnded(world, card)
+    proof.workerEnv = { QUORUM_DATA: join(proof.installation.folder, 'other-host') }
+    await proof.whilePaused(() => proof.startWorker())
+    return untilEnded(proof, card)
   },
 
   /** The job ends. Then Redis goes back to the point. */
-  async 'after the end'(world, card, point) {
-    const rollBack = after(world, point, async () => markRedis(world.installation))
-    await world.startWorker()
-    await untilEnded(world, card)
-    if (await losesEntries(world, await rollBack)) await untilReported(world)
+  async 'after the end'(proof, card, point) {
+    const rollBack = after(proof, point, async () => markRedis(proof.installation))
+    await proof.startWorker()
+    await untilEnded(proof, card)
+    if (await losesEntries(proof, await rollBack)) await untilReported(proof)
     // A new worker takes over at once; the running one would within ten seconds.
-    await world.stopWorker()
-    await world.runToEnd(card)
-    return untilEnded(world, card)
+    await proof.stopWorker()
+    await proof.runToEnd(card)
+    return untilEnded(proof, card)
   },
 
-  async deleted(world, _card, point) {
-    const isDone = after(world, point, () => world.redis.flushall())
-    await world.startWorker()
+  async deleted(proof, _card, point) {
+    const isDone = after(proof, point, () => proof.redis.flushall())
+    await proof.startWorker()
     await isDone
-    await untilReported(world)
+    await untilReported(proof)
     return undefined
   },
 }
@@ -95,24 +95,24 @@ export const rollback: Scenario = {
 }
 
 async function tryLoss(line: string, loss: Loss, point: string, calm: Ran): Promise<string[]> {
-  const world = await openSituation('in order', withAlerts)
+  const proof = await openSituation('in order', withAlerts)
   try {
-    await writeAtOnce(world.redis)
-    const before = clusterState(world.installation.sim.cluster)
-    const card = await world.order(line)
-    await untilIdle(world, ['inbox', 'deliver-web'])
-    const end = await loss(world, card, point)
-    const outcome = await outcomeOf(world, end ?? card)
+    await writeAtOnce(proof.redis)
+    const before = clusterState(proof.installation.sim.cluster)
+    const card = await proof.order(line)
+    await untilIdle(proof, ['inbox', 'deliver-web'])
+    const end = await loss(proof, card, point)
+    const outcome = await outcomeOf(proof, end ?? card)
     if (end && saysDoneBefore(end) && calm.outcome.end.startsWith(end.message.state)) {
       outcome.end = calm.outcome.end
       outcome.messages[outcome.messages.lastIndexOf(end.message.title)] = calm.outcome.messages.at(-1)!
     }
     const faults = faultsOf(outcome, calm.outcome, before)
     if (end && outcome.end !== calm.outcome.end) faults.push(`ended as "${outcome.end}"`)
-    if ((await countLossNotices(world.bot)) > 1) faults.push('the loss was reported twice')
+    if ((await countLossNotices(proof.bot)) > 1) faults.push('the loss was reported twice')
     return faults
   } finally {
-    await world.close()
+    await proof.close()
   }
 }
 
@@ -121,10 +121,10 @@ const saysDoneBefore = ({ message: { text, title } }: Listed): boolean =>
   text === en.say.endedBefore || title.includes('is already in the drive')
 
 /** Calls `act` once, when the point is stored or carried out and before the worker learns that. */
-function after<T>(world: World, point: string, act: () => Promise<T>): Promise<T> {
-  const { around } = world
+function after<T>(proof: ProofInstallation, point: string, act: () => Promise<T>): Promise<T> {
+  const { around } = proof
   let acted: Promise<T> | undefined
-  world.around = async (what, proceed) => {
+  proof.around = async (what, proceed) => {
     const result = await around(what, proceed)
     if (what === point && !acted) {
       acted = act()
@@ -136,30 +136,30 @@ function after<T>(world: World, point: string, act: () => Promise<T>): Promise<T
 }
 
 /** Rolls Redis back. True if the audit trail has lost entries by that. */
-async function losesEntries(world: World, rollBack: () => Promise<void>): Promise<boolean> {
-  const [id] = (await world.redis.xrevrange('proof:audit', '+', '-', 'COUNT', 1))[0]!
-  await world.whilePaused(rollBack)
-  return (await world.redis.xrange('proof:audit', id, id)).length === 0
+async function losesEntries(proof: ProofInstallation, rollBack: () => Promise<void>): Promise<boolean> {
+  const [id] = (await proof.redis.xrevrange('proof:audit', '+', '-', 'COUNT', 1))[0]!
+  await proof.whilePaused(rollBack)
+  return (await proof.redis.xrange('proof:audit', id, id)).length === 0
 }
 
-async function untilReported({ bot }: World): Promise<void> {
+async function untilReported({ bot }: ProofInstallation): Promise<void> {
   await untilLossNotice(bot)
   await bot.say('admin', 'audit verify', 'audit')
   await bot.card(({ title }) => title === en.audit.broken, '`audit verify` to find the loss', 'audit')
 }
 
-function untilIdle({ redis }: World, queues: string[]) {
+function untilIdle({ redis }: ProofInstallation, queues: string[]) {
   const keys = queues.flatMap((queue) => ['wait', 'active', 'delayed'].map((state) => `proof:${queue}:${state}`))
   return until(async () => (await redis.exists(keys)) === 0, `empty queues: ${queues}`)
 }
 
 /** The last card, once a page that stayed open and one that is opened now both show it. */
-async function untilEnded(world: World, { id }: Listed): Promise<Listed> {
-  await world.endOf(id)
-  await untilIdle(world, ['jobs', 'deliver-web'])
+async function untilEnded(proof: ProofInstallation, { id }: Listed): Promise<Listed> {
+  await proof.endOf(id)
+  await untilIdle(proof, ['jobs', 'deliver-web'])
   const look = async () => {
-    const open = await world.endOf(id)
-    const reloaded = (await new Chat(world.bot.url).messages()).find((one) => one.id === id)
+    const open = await proof.endOf(id)
+    const reloaded = (await new Chat(proof.bot.url).messages()).find((one) => one.id === id)
     return JSON.stringify(reloaded?.message) === JSON.stringify(open.message) && open
   }
   return until(look, 'the same last card after a reload', 30_000)

@@ -50,7 +50,7 @@ export async function upgradeFrom(name: string, { hasRootWorker = false, setting
     prefix,
     files.filter(({ path }) => !path.startsWith('nodes/')),
   )
-  await installation.lapse(prefix)
+  await installation.expireLocks(prefix)
   const parts = { environment, key, membership: localMembership(false) }
   const workerConfig = loadConfig({ role: hasRootWorker ? 'root-worker' : 'worker', env })
   const clusters = workerConfig.clusters.map((cluster) => ({ ...cluster, pollMs: 250 }))

@@ -202,7 +202,7 @@ async function update({ chat, killWorker }: Release): Promise<void> {
 
 /** Format 2 did not migrate: it fails the jobs of format 1, and writes its own records between the old ones. */
 async function runLaterRelease(folder: string): Promise<void> {
-  await installation.lapse(prefix)
+  await installation.expireLocks(prefix)
   const { chat } = await startRelease(folder)
   await chat.card(({ error }) => error !== undefined, 'the end of the old job', 'queued-create')
   await order(chat, 'finished', 'vm create later node:pve1 storage:local-lvm disk:1G memory:512M', 'ok')

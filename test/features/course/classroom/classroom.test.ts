@@ -4,11 +4,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBot } from '../../../../src/app/bot.ts'
 import { type RunningSim, startSim } from '../../../../src/simulator/sim.ts'
 import { until } from '../../../until.ts'
-import { asRealCluster, type School, startSchool } from './school.ts'
+import { asRealCluster, type CourseBot, startCourseBot } from './course-bot.ts'
 
 let real: RunningSim
-let school: School
-let ana: ReturnType<School['student']>
+let course: CourseBot
+let ana: ReturnType<CourseBot['student']>
 let luis: typeof ana
 let admin: typeof ana
 const classroom = { students: ['web:ana', 'web:luis', 'web:eva'], teachers: [], size: 3 }
@@ -19,19 +19,19 @@ const powerOf = async (student: typeof ana) => (await student.sim()).cluster.nod
 beforeAll(async () => {
   real = await startSim({ port: 0 })
   real.cluster.nodes[0]!.config.guests.get(9000)!.keys.name = 'payroll'
-  school = await startSchool({ clusters: asRealCluster(real), channels: [{ post: ['web:general'] }], classroom })
-  ana = school.student('ana', 'es')
-  luis = school.student('luis')
-  admin = school.student('admin', 'en', 'general')
+  course = await startCourseBot({ clusters: asRealCluster(real), channels: [{ post: ['web:general'] }], classroom })
+  ana = course.student('ana', 'es')
+  luis = course.student('luis')
+  admin = course.student('admin', 'en', 'general')
 })
 afterAll(async () => {
-  await school.close()
+  await course.close()
   await real.close()
 })
 
 test('learn start in a channel opens the course in private, and the channel stays real', async () => {
   expect((await admin.say('learn start')).message.title).toBe('Your course is in #learn.admin')
-  const studying = school.student('admin')
+  const studying = course.student('admin')
   await studying.card(({ message }) => message.title.startsWith('Lesson 1'))
   expect(text(await admin.say('vm show 9000'))).toContain('payroll')
   expect(text(await studying.say('vm show 9000'))).toContain('debian-12-template')
@@ -41,14 +41,14 @@ test('learn start in a channel opens the course in private, and the channel stay
 test('ten tabs that start at once get one cluster', async () => {
   const cards = await Promise.all(Array.from({ length: 10 }, () => ana.say('learn start')))
   expect(cards.map(({ message }) => message.title.slice(0, 9))).toEqual(Array(10).fill('Lección 1'))
-  expect(await readdir(join(school.testRedis.folder, 'practice'))).toHaveLength(2)
+  expect(await readdir(join(course.testRedis.folder, 'practice'))).toHaveLength(2)
 })
 
 test('strangers, students who have not begun and one student too many are told why', async () => {
-  expect((await school.student('guest').say('learn start')).message.error?.code).toBe('not-a-student')
+  expect((await course.student('guest').say('learn start')).message.error?.code).toBe('not-a-student')
   expect((await luis.say('vm list')).message.error?.commands).toEqual(['/pve learn start'])
   await luis.say('learn start')
-  expect((await school.student('eva').say('learn start')).message.title).toContain('room for 3 students')
+  expect((await course.student('eva').say('learn start')).message.title).toContain('room for 3 students')
   expect((await luis.say('class progress')).message.error?.code).toBe('not-a-teacher')
 })
 
@@ -61,7 +61,7 @@ test('a student deletes without a second person, and reaches nothing but their o
   expect([await ana.sim(), await luis.sim(), real].map(hasTemplate)).toEqual([false, true, true])
   expect((await ana.say('vm list cluster:main')).message.error?.code).toBe('unknown-cluster')
   expect((await ana.say('doctor')).message.state).toBe('refused')
-  expect((await school.student('ana', 'es', 'general').say('vm list')).message.state).toBe('refused')
+  expect((await course.student('ana', 'es', 'general').say('vm list')).message.state).toBe('refused')
   for (const line of ['job list', 'audit export']) {
     expect(text(await ana.say(line))).toMatch(/\b9000\b/)
     for (const other of [luis, admin]) expect(text(await other.say(line))).not.toMatch(/\b9000\b/)
@@ -77,13 +77,13 @@ test('a job that needs a password gets that of the simulated server', async () =
 
 test('the teacher cuts a node for all; each student alone gets the incident, in their language', async () => {
   await luis.post('classroom/lab/clock', { speed: 50 })
-  await school.student('admin').say('idioma es')
-  await school.student('admin').post('classroom/lab/clock', { speed: 50 })
+  await course.student('admin').say('idioma es')
+  await course.student('admin').post('classroom/lab/clock', { speed: 50 })
   const cut = await admin.say('class cut pve1')
   expect(cut.message.fields).toEqual([{ name: 'Practice clusters', value: '3' }])
   const incident = await ana.card(({ message }) => message.actions && message.title.includes('pve1 fuera de línea'))
   await luis.card(({ message }) => message.title.includes('pve1 offline'))
-  await school.student('admin').card(({ message }) => message.title.includes('pve1 fuera de línea'))
+  await course.student('admin').card(({ message }) => message.title.includes('pve1 fuera de línea'))
   await ana.click(incident, 'ack')
   await ana.card(({ id, message }) => id === incident.id && !message.actions?.some((action) => action.id === 'ack'))
   expect(text(await admin.say('incident list'))).not.toContain('pve1')
@@ -94,7 +94,7 @@ test('the teacher cuts a node for all; each student alone gets the incident, in 
 test('a student who has cut every node resets, which ends the incident and leaves nothing stored', async () => {
   for (const node of ['pve2', 'pve3']) await ana.post(`classroom/lab/nodes/${node}`, { power: 'off' })
   expect((await ana.say('vm list')).message.error).toBeDefined()
-  const { clusterId } = school.bot().registry!.seatOf('web:ana')!.record
+  const { clusterId } = course.bot().registry!.seatOf('web:ana')!.record
   expect((await ana.say('learn reset')).message.state).toBe('ok')
   expect(await powerOf(ana)).toEqual(['on', 'on', 'on'])
   expect(await powerOf(luis)).toEqual(['off', 'on', 'on'])
@@ -103,13 +103,13 @@ test('a student who has cut every node resets, which ends the incident and leave
     async () => !(await ana.cards()).some(({ message }) => message.incident && message.actions),
     'no incident',
   )
-  expect(await school.testRedis.connection().keys(`*${clusterId}*`)).toEqual([])
-  expect(await readdir(join(school.testRedis.folder, 'practice'))).not.toContain(clusterId)
+  expect(await course.testRedis.connection().keys(`*${clusterId}*`)).toEqual([])
+  expect(await readdir(join(course.testRedis.folder, 'practice'))).not.toContain(clusterId)
 })
 
 test('a file of the replaced cluster that cannot be deleted does not keep the new one from starting', async () => {
-  const seat = school.bot().registry!.seatOf('web:ana')!
-  const savedCluster = join(school.testRedis.folder, 'students', `${seat.record.clusterId}.cluster`)
+  const seat = course.bot().registry!.seatOf('web:ana')!
+  const savedCluster = join(course.testRedis.folder, 'students', `${seat.record.clusterId}.cluster`)
 
   const reset = seat.use(async (lab) => {
     // A folder in the file's place cannot be deleted as a file, not even by root.
@@ -128,9 +128,9 @@ test('progress, clusters and a running job survive a restart; a damaged cluster 
   cluster.clock.setSpeed(0.01)
   const job = await luis.type('vm create name:kept disk:8G node:pve2')
   await until(() => cluster.nodes[1]!.tasks.some(({ endtime }) => !endtime), 'the task')
-  const { clusterId } = school.bot().registry!.seatOf('web:ana')!.record
-  await school.restart({}, () =>
-    writeFile(join(school.testRedis.folder, 'students', `${clusterId}.cluster`), 'cut off'),
+  const { clusterId } = course.bot().registry!.seatOf('web:ana')!.record
+  await course.restart({}, () =>
+    writeFile(join(course.testRedis.folder, 'students', `${clusterId}.cluster`), 'cut off'),
   )
   expect(await powerOf(luis)).toEqual(['off', 'on', 'on'])
   expect((await luis.sim()).cluster.clock.now()).toBeGreaterThan(cluster.clock.now())
@@ -147,8 +147,8 @@ test('progress, clusters and a running job survive a restart; a damaged cluster 
 
 test('an unused cluster stops and comes back with the next line, also with a second bot process', async () => {
   const before = await luis.sim()
-  await school.bot().registry!.maintain(Date.now() + 31 * 60_000)
-  const second = await startBot(school.parts)
+  await course.bot().registry!.maintain(Date.now() + 31 * 60_000)
+  const second = await startBot(course.parts)
   const cards = await Promise.all([1, 2, 3, 4].map(() => luis.say('vm list')))
   expect(second.registry!.isOpen).toBe(false)
   await second.close()
@@ -158,13 +158,13 @@ test('an unused cluster stops and comes back with the next line, also with a sec
 
 test('removing a student frees the place', async () => {
   expect((await admin.click(await admin.say('class remove Luis'), 'confirm')).message.state).toBe('ok')
-  expect((await school.student('eva').say('learn start')).message.title).toContain('Lesson 1')
+  expect((await course.student('eva').say('learn start')).message.title).toContain('Lesson 1')
 })
 
 test('with the course switched off, its channel and its buttons do not turn real', async () => {
-  const studying = school.student('admin')
+  const studying = course.student('admin')
   const question = await studying.say('node shutdown pve3')
-  await school.restart({ classroom: undefined })
+  await course.restart({ classroom: undefined })
   expect((await studying.say('vm delete 9000')).message.error?.code).toBe('course-off')
   expect((await studying.click(question, 'confirm')).message.error?.code).toBe('course-off')
   expect((await admin.say('learn start')).message.error?.code).toBe('course-off')

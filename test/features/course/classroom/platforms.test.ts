@@ -5,19 +5,19 @@ import { cardWith, read, workspace } from '../../../chat/slack/installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../../stand-ins/slack/index.ts'
 import { until } from '../../../until.ts'
-import { asRealCluster, type School, startSchool } from './school.ts'
+import { asRealCluster, type CourseBot, startCourseBot } from './course-bot.ts'
 
 let real: RunningSim
 let slack: SlackStandIn
 let discord: DiscordStandIn
-let school: School
+let course: CourseBot
 
 /** In Slack a student without any role; in Discord an admin of the real cluster who also studies. */
 beforeAll(async () => {
   real = await startSim({ port: 0 })
   slack = await workspace()
   discord = await startDiscord({ users: [{ name: 'eva', locale: 'en-US' }], channels: [{ name: 'ops' }] })
-  school = await startSchool({
+  course = await startCourseBot({
     clusters: asRealCluster(real),
     chat: {
       slack: { botToken: new Secret(slack.botToken), appToken: new Secret(slack.appToken), apiUrl: slack.apiUrl },
@@ -28,7 +28,7 @@ beforeAll(async () => {
   })
 })
 afterAll(async () => {
-  for (const running of [school, slack, discord, real]) await running.close()
+  for (const running of [course, slack, discord, real]) await running.close()
 })
 
 test('Slack: a lesson in direct messages, in Spanish, with a dialog and an incident', async () => {

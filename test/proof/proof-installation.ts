@@ -21,7 +21,7 @@ const channel = 'general'
 const secondMs = 5
 /** HA looks at its resources every 10 s, and migrates or restarts what is in the wrong place. */
 const settleSeconds = 60
-/** More deaths than any job has points at which it can die: it does not get on. */
+/** More deaths than any job has points at which it can die: it makes no progress. */
 const mostDeaths = 250
 /** More than any job takes at that speed. */
 const endsWithinMs = 90_000
@@ -34,7 +34,7 @@ export interface Effect {
 }
 
 /** One installation with its cluster: Redis, a bot in this process, and one worker process after the other. */
-export class World {
+export class ProofInstallation {
   readonly installation: TestInstallation
   readonly redis: Redis
   readonly effects: Effect[] = []
@@ -82,14 +82,14 @@ export class World {
   ) {
     const installation = await TestInstallation.start({ ...options, speed: 0 })
     installation.isLab = true
-    const world = new World(installation, { ...settingsOf(installation), ...settings })
-    void world.#tick()
+    const proof = new ProofInstallation(installation, { ...settingsOf(installation), ...settings })
+    void proof.#tick()
     await prepare(installation)
-    installation.sim.cluster.intercept = (call, carryOut) => world.#intercept(call, carryOut)
-    world.bot = await installation.bot(prefix, world.#settings)
+    installation.sim.cluster.intercept = (call, carryOut) => proof.#intercept(call, carryOut)
+    proof.bot = await installation.bot(prefix, proof.#settings)
     // Orders are planned before the first worker starts, which has root's password.
-    await new RightsBoard(world.redis, prefix, installation.seal).post('main', 'root', true)
-    return world
+    await new RightsBoard(proof.redis, prefix, installation.seal).post('main', 'root', true)
+    return proof
   }
 
   /** Time passes only as fast as this machine can follow, however busy it is. */
@@ -160,7 +160,7 @@ export class World {
     this.#isPaused = true
     // The bot was not killed: without its lock it would handle a click a second time.
     await until(async () => (await this.redis.llen(`${prefix}:inbox:active`)) === 0, 'the inbox')
-    await this.installation.lapse(prefix)
+    await this.installation.expireLocks(prefix)
     await this.installation.sim.cluster.clock.advance(takeover.lockDuration / 1000)
     await this.startWorker()
     this.#isPaused = false

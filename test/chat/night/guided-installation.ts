@@ -18,7 +18,7 @@ import { until } from '../../until.ts'
 import type { Chat, Shown } from './chats.ts'
 
 /** An installation that `quorum setup` has made. In each cluster db1 runs on pve2 without HA, and old1 is stopped on pve1. */
-export class Site {
+export class GuidedInstallation {
   readonly chat: Chat
   readonly clusters = new Map<string, RunningSim>()
   readonly #folder = mkdtempSync(join(tmpdir(), 'quorum-night-'))

@@ -35,7 +35,7 @@ async function readAnswer(reply: Response) {
 }
 
 /** A bot with the course and a web chat without sign-in, in this process. `web:admin` teaches. */
-export async function startSchool(settings: Partial<Config> = {}) {
+export async function startCourseBot(settings: Partial<Config> = {}) {
   const testRedis = await TestRedis.start()
   const key = randomBytes(32)
   const seal = new Seal(key)
@@ -113,4 +113,4 @@ export async function startSchool(settings: Partial<Config> = {}) {
   }
 }
 
-export type School = Awaited<ReturnType<typeof startSchool>>
+export type CourseBot = Awaited<ReturnType<typeof startCourseBot>>

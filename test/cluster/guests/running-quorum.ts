@@ -6,10 +6,10 @@ import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { realTakeover, TestInstallation } from '../../fixtures/test-installation.ts'
 import { Channel, guestsOf } from './installation.ts'
 
-export type Site = Awaited<ReturnType<typeof startSite>>
+export type RunningQuorum = Awaited<ReturnType<typeof startQuorum>>
 
-/** A simulated site with a bot and a root worker in this process. `student` is an operator of the pool `class` only. */
-export async function startSite(options: SimOptions) {
+/** A simulated cluster with a bot and a root worker in this process. `student` is an operator of the pool `class` only. */
+export async function startQuorum(options: SimOptions) {
   const installation = await TestInstallation.start({ speed: 50, ...options })
   const { endpoints, token, readToken, ca, root, cluster, control } = installation.sim
   const hosts = cluster.nodes.map(({ name, certificate }, i) => ({
