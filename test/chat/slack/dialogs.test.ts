@@ -1,11 +1,13 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
+import type { SlackMessage } from '../../stand-ins/slack/transcript.ts'
+import { until } from '../../until.ts'
 import { cardWith, chatOf, inProcessWorker, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
-let worlds = 0
+let botCount = 0
 let close: (() => Promise<unknown>)[] = []
 const unhandled: unknown[] = []
 const onUnhandled = (error: unknown) => unhandled.push(error)
@@ -27,8 +29,8 @@ afterEach(async () => {
   expect(unhandled).toEqual([])
 })
 
-async function open(more: object = {}, withWorker = true) {
-  const prefix = `dialogs${++worlds}`
+async function open(more: object = {}, { withWorker = true } = {}) {
+  const prefix = `dialogs${++botCount}`
   const config = chatOf(slack, more)
   const bot = await installation.bot(prefix, config)
   close.unshift(() => bot.close())
@@ -46,6 +48,25 @@ const anaInSpanish = () => ({ people: [{ name: 'ana', ids: [`slack:${slack.users
 
 const fieldsOf = (user: string): string[] =>
   slack.view(user)!.blocks.flatMap(({ type, block_id }) => (type === 'input' ? block_id! : []))
+
+/** Slack opens a modal only within 3 s of what a person did. */
+const triggerLivesMs = 3000
+
+/** Types a line that needs a form. If the bot is too late for the modal, this presses the button of the card, as a person would. */
+async function openModal(user: string, line: string) {
+  const hasFormButton = (message: SlackMessage) =>
+    elementsOf(message).some(({ actionId }) => actionId.startsWith('form.submit'))
+
+  await slack.slash('/pve', line, { user, ...ops })
+  return until(async () => {
+    const view = await slack.until(() => slack.view(user), triggerLivesMs + 1000).catch(() => undefined)
+    if (view) return view
+
+    const card = await slack.until(() => slack.messages('ops').findLast(hasFormButton))
+    await slack.click({ user, target: card, actionId: 'form.submit' })
+    return undefined
+  }, 'the modal')
+}
 
 async function showAllFields(user: string) {
   const view = await slack.until(() => slack.view(user))
@@ -83,9 +104,8 @@ describe('a command that lacks something', () => {
   })
 
   test('begins with five fields; the others follow a click, and nothing typed is lost', async () => {
-    await open(anaInSpanish(), false)
-    await slack.slash('/pve', 'vm create', { user: 'ana', ...ops })
-    const view = await slack.until(() => slack.view('ana'))
+    await open(anaInSpanish(), { withWorker: false })
+    const view = await openModal('ana', 'vm create')
     const first = fieldsOf('ana')
     expect(first).toHaveLength(5)
     const hiddenCount = Number(/Más opciones \((\d+)\)/.exec(read(view))?.[1])
@@ -101,9 +121,8 @@ describe('a command that lacks something', () => {
   })
 
   test('shows an advanced field when another value makes it necessary', async () => {
-    await open({ roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`] }] }, false)
-    await slack.slash('/pve', 'storage add', { user: 'luis', ...ops })
-    await slack.until(() => slack.view('luis'))
+    await open({ roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`] }] }, { withWorker: false })
+    await openModal('luis', 'storage add')
     expect(fieldsOf('luis')).not.toContain('pool')
 
     await slack.submit({ user: 'luis', values: { id: 'fast', type: 'zfspool' } })
@@ -113,9 +132,8 @@ describe('a command that lacks something', () => {
   })
 
   test('closing the modal drops the command, in the language of the one who typed it', async () => {
-    await open(anaInSpanish())
-    await slack.slash('/pve', 'vm create', { user: 'ana', ...ops })
-    await slack.until(() => slack.view('ana'))
+    await open(anaInSpanish(), { withWorker: false })
+    await openModal('ana', 'vm create')
     await cardWith(slack, 'ops', 'vm crear')
     await slack.closeView('ana')
     await cardWith(slack, 'ops', 'Cancelad')
@@ -136,12 +154,12 @@ describe('a command that lacks something', () => {
     await slack.click({ user: 'luis', target: card, actionId: 'form.submit' })
     await slack.until(() => slack.view('luis'))
     await slack.submit({ user: 'luis', values: { name: 'threaded', disk: '8G' } })
-    await slack.until(() => read(card).includes('(threaded) created'), 20_000)
+    await slack.until(() => read(card).includes('(threaded) created'))
     expect(slack.violations).toEqual([])
   })
 
   test('an expired trigger leaves the button of the card', async () => {
-    await open({}, false)
+    await open({}, { withWorker: false })
     slack.error('views.open', 'expired_trigger_id')
     await slack.slash('/pve', 'vm create', { user: 'luis', ...ops })
     const card = await cardWith(slack, 'ops', 'still needs')
@@ -154,7 +172,7 @@ describe('a command that lacks something', () => {
 })
 
 test('the line that a hint suggests is a button, also on a card that one person sees', async () => {
-  await open({}, false)
+  await open({}, { withWorker: false })
   await slack.slash('/pve', 'vm show nothing-like-it', { user: 'luis', ...ops })
   const refusal = await slack.until(() => slack.ephemerals('luis')[0])
 
@@ -186,7 +204,7 @@ describe('decisions', () => {
     expect(read(slack.ephemerals('luis')[0])).toContain('somebody else')
     const approved = await slack.click({ user: 'ana', target: card, actionId: 'approve:' })
     await slack.redeliver(approved)
-    await slack.until(() => elementsOf(card).length === 0 && card.text.startsWith('✅'), 20_000)
+    await slack.until(() => elementsOf(card).length === 0 && card.text.startsWith('✅'))
     // Late, on a card that has ended.
     await slack.redeliver({ ...approved, payload: { ...approved.payload, actions: lateActions(approved.payload) } })
     await slack.until(() => slack.ephemerals('ana').length === 1)

@@ -69,4 +69,4 @@ export const read = (shown: { blocks: unknown } | undefined): string => textsIn(
 
 /** The newest message of a channel whose text fits. */
 export const cardWith = (slack: SlackStandIn, channel: string, text: string) =>
-  slack.until(() => slack.messages(channel).findLast((message) => read(message).includes(text)), 20_000)
+  slack.until(() => slack.messages(channel).findLast((message) => read(message).includes(text)))

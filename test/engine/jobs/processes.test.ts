@@ -2,7 +2,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
-import { type Chat, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { type Chat, realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
 
 /**
  * A cluster, a Redis and a bot for one story: two installations on one cluster would take each other's numbers. The stories run one
@@ -49,7 +49,7 @@ describe('worker processes', () => {
     const redis = connect(parseRedisUrl(installation.redis.url), 'queue', () => {})
     const lock = `q:jobs:${message.job}:lock`
     const token = await redis.get(lock)
-    const second = await installation.worker('q')
+    const second = await installation.worker('q', {}, [], realTakeover)
     await until(async () => ![null, token].includes(await redis.get(lock)), 'the second to take over')
     process.kill(first.pid, 'SIGCONT')
     installation.sim.cluster.clock.setSpeed(30)
@@ -66,7 +66,7 @@ describe('worker processes', () => {
 
   test('a click on Cancel reaches the process that runs the job: the Proxmox task is stopped, the rest is listed', async () => {
     const { installation, bot } = await openInstallation()
-    const worker = await installation.worker('q')
+    const worker = await installation.worker('q', {}, [], realTakeover)
     const card = await cloneHalfway(installation, bot, 'dropped.test')
     expect(await bot.click('operator', card.id, 'cancel')).toBe(202)
     await until(
@@ -92,7 +92,7 @@ describe('worker processes', () => {
     const { id } = await bot.card(({ state }) => state === 'queued', 'the order', 'general', 20_000)
     const array = installation.sim.cluster.shared.get('lvm:vg_array')!
     array.baseUsed = array.total
-    const worker = await installation.worker('q')
+    const worker = await installation.worker('q', {}, [], realTakeover)
     const failed = await bot.card(({ state }) => state === 'failed', 'the failure', 'general', 20_000)
     expect(failed).toMatchObject({ id, message: { error: { code: 'too-little-space' } } })
     array.baseUsed = 0
@@ -116,7 +116,7 @@ describe('worker processes', () => {
     }
     expect(questions.map(({ message }) => message.fields?.[0]?.value)).toEqual(Array(2).fill('3 → 2 of 3, 2 needed'))
     for (const { id } of questions) await bot.click('admin', id, 'confirm')
-    const worker = await installation.worker('q')
+    const worker = await installation.worker('q', {}, [], realTakeover)
     const again = await bot.card(({ text }) => text?.includes('new plan') === true, 'a new question', 'general', 40_000)
     expect(again.message.fields?.[0]?.value).toBe('2 → 1 of 3, 2 needed')
     expect(installation.sim.cluster.nodes.filter(({ power }) => power === 'on')).toHaveLength(2)

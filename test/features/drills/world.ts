@@ -100,10 +100,11 @@ export class DrillWorld {
   }
 
   async #ask(line: string, language?: string): Promise<string> {
-    const before = (await this.chat.messages('ops')).at(-1)?.seq ?? 0
-    await this.chat.say('operator', line, 'ops', language)
+    const typed = await this.chat.say('operator', line, 'ops', language)
+    // The newest waiting card may be another one, such as a late request to approve the previous drill.
+    const cardId = `c-${this.installation.seal.name(typed)}`
     const asked = await this.chat.card(
-      ({ state }, { seq }) => seq > before && (state === 'waiting' || state === 'refused'),
+      ({ state }, { id }) => id === cardId && (state === 'waiting' || state === 'refused'),
       line,
       'ops',
     )
@@ -207,7 +208,6 @@ export class DrillWorld {
       return isBack && ha.lrm.get('pve1')?.state === 'active' && service?.state === 'started' && service.running === 1
     }
     await this.advanceUntil(isDone, 'a healthy cluster')
-    await until(async () => (await this.chat.messages('ops')).length >= 0, 'the chat')
   }
 }
 
