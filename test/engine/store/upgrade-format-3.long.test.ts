@@ -1,4 +1,4 @@
-/** The records and jobs that format 3 added. upgrade.test.ts has those that every release wrote. */
+/** The records and jobs that format 3 added. upgrade.long.test.ts has those that every release wrote. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import type { Listed } from '../../fixtures/test-installation.ts'
