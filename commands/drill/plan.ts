@@ -1,6 +1,9 @@
 import { z } from 'zod'
+import type { Prediction } from '../../src/cluster/ha/prediction/impact.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import type { Message } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import {
   drillArguments,
@@ -8,11 +11,12 @@ import {
   planTypedDrill,
   requiredArguments,
 } from '../../src/features/drills/arguments.ts'
-import { acceptAll, formatOptions, nameFaultTarget } from '../../src/features/drills/order.ts'
+import type { Check } from '../../src/features/drills/check.ts'
+import { acceptAll, type DrillOrder, formatOptions, nameFaultTarget } from '../../src/features/drills/order.ts'
 import { describeChecks, describeInDrill, holdField } from '../../src/features/drills/plan-card.ts'
 
 const marks = { fail: '❌', warn: '⚠️', pass: '✅' }
-const results = ['fail', 'warn', 'pass'] as const
+const worstFirst = ['fail', 'warn', 'pass'] as const
 
 /** What a drill would do and test, and the checks before it. Changes nothing. */
 export default defineCommand({
@@ -71,33 +75,49 @@ export default defineCommand({
     const { order, plan } = await planTypedDrill(args, context)
     const { node, kind } = order
     const { checks, impact, withinSeconds } = plan
+
     const failed = checks.filter(({ result }) => result === 'fail')
-    const isOnlyUnnamed = failed.every(({ accept }) => accept !== undefined)
-    const values = { node, id: formatOptions(acceptAll(order, failed)) }
-    const next = failed.length === 0 ? say('passed', values) : say('unnamed', values)
-    const isMoving = impact.predictions.some(({ outcome }) => outcome === 'moves' || outcome === 'relocates')
-    const downtime = isMoving ? say('atMost', { time: formatDuration(withinSeconds) }) : say('none')
-    const hasWarning = checks.some(({ result }) => result === 'warn')
-    const rows = impact.predictions.map((prediction) => [
-      `${prediction.name} (${prediction.sid})`,
-      prediction.outcome === 'off'
-        ? describeInDrill(prediction, words)[0]
-        : describeInDrill(prediction, words).join('. '),
-    ])
-    const verdict = failed.length === 0 ? say('ready') : say('blocked', { count: failed.length })
-    return answer({
+    const isReady = failed.length === 0
+    const verdict = isReady ? say('ready') : say('blocked', { count: failed.length })
+
+    const runLine = { node, id: formatOptions(acceptAll(order, failed)) }
+    const onlyLacksAcceptance = failed.every(({ accept }) => accept !== undefined)
+    let nextStep = say('failed', { count: failed.length })
+    if (isReady) nextStep = say('passed', runLine)
+    else if (onlyLacksAcceptance) nextStep = say('unnamed', runLine)
+
+    const restartsGuests = impact.predictions.some(({ outcome }) => outcome === 'moves' || outcome === 'relocates')
+    const downtime = restartsGuests ? say('atMost', { time: formatDuration(withinSeconds) }) : say('none')
+
+    const card: Message = {
       title: say('title', { node: nameFaultTarget(order), kind: texts.kinds[kind], verdict }),
-      state: failed.length > 0 ? 'failed' : hasWarning ? 'warning' : 'ok',
-      text: [
-        drill.proves[kind],
-        isOnlyUnnamed ? next : say('failed', { count: failed.length }),
-        '',
-        ...results.flatMap((result) =>
-          describeChecks(checks, result, order, words).map((text) => `${marks[result]} ${text}`),
-        ),
-      ].join('\n'),
+      state: chooseCardState(checks),
+      text: [drill.proves[kind], nextStep, '', ...listChecks(checks, order, words)].join('\n'),
       fields: [kind === 'storage' ? holdField(plan, words) : { name: say('downtime'), value: downtime }],
-      ...(rows.length === 0 ? {} : { table: { columns: [drill.labels.guest, drill.labels.predicted], rows } }),
-    })
+    }
+    if (impact.predictions.length > 0) {
+      const rows = impact.predictions.map((prediction) => guestRow(prediction, words))
+      card.table = { columns: [drill.labels.guest, drill.labels.predicted], rows }
+    }
+    return answer(card)
   },
 })
+
+function chooseCardState(checks: readonly Check[]): Message['state'] {
+  if (checks.some(({ result }) => result === 'fail')) return 'failed'
+  if (checks.some(({ result }) => result === 'warn')) return 'warning'
+  return 'ok'
+}
+
+function listChecks(checks: readonly Check[], order: DrillOrder, words: Words): string[] {
+  return worstFirst.flatMap((result) => {
+    const sentences = describeChecks(checks, result, order, words)
+    return sentences.map((sentence) => `${marks[result]} ${sentence}`)
+  })
+}
+
+function guestRow(prediction: Prediction, words: Words): string[] {
+  const { outcome, reason } = describeInDrill(prediction, words)
+  const isStopped = prediction.outcome === 'off'
+  return [`${prediction.name} (${prediction.sid})`, isStopped ? outcome : `${outcome}. ${reason}`]
+}

@@ -95,17 +95,23 @@ export default defineCommand({
     const words = services.words[asker.language]
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)
     const { node, kind } = order
+
     const failure = describeFailure(plan.checks, order, words)
     if (failure) throw new Refused('checks-failed', failure)
-    const within = { name: say('within'), value: formatDuration(plan.withinSeconds) }
+
+    const fields = planFields(plan, order, words)
+    if (kind !== 'storage') fields.push({ name: say('within'), value: formatDuration(plan.withinSeconds) })
+
+    // A `migrate` drill is an ordinary shutdown of a node whose shutdown policy is `migrate`.
+    const webAction = kind === 'migrate' ? 'shutdown' : kind
     return run(drillWorker.job(order), {
       title: say('title', { node: nameFaultTarget(order), kind: words.ha.impact.kinds[kind] }),
       node: otherNode,
-      shows: [...planFields(plan, order, words), ...(kind === 'storage' ? [] : [within])],
+      shows: fields,
       warnings: describeChecks(plan.checks, 'warn', order, words),
       explain: {
         shell: shellCommands(order, storages),
-        clicks: [say(`click-${kind === 'migrate' ? 'shutdown' : kind}`, { node })],
+        clicks: [say(`click-${webAction}`, { node })],
       },
       state: approvedPart(plan),
       riskierStates: listRiskierStates(plan),

@@ -57,6 +57,7 @@ export async function planTypedDrill(
   const { nodes } = await proxmox.resources({ signal })
   const node = findNode(nodes, typed.node, cluster).name
   if (storage !== undefined && kind !== 'storage') throw new Refused('storage-of-kind', { node, kind, storage })
+
   const order: DrillOrder = {
     node,
     kind,
@@ -64,8 +65,10 @@ export async function planTypedDrill(
     expectsNothing: expect === 'nothing',
   }
   if (kind === 'storage') {
-    order.storage = findStorage(await proxmox.storageConfig({ signal }), storage ?? '', cluster).storage
+    const sections = await proxmox.storageConfig({ signal })
+    order.storage = findStorage(sections, storage ?? '', cluster).storage
   }
+
   const facts = await readDrillFacts(proxmox, { ...order, services, cluster, signal })
   const { storages } = facts.look
   return { order, plan: planDrill(facts, order), otherNode: findOtherNode(nodes, node), storages }

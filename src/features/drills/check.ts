@@ -1,16 +1,17 @@
+/** The safety checks before a drill, which breaks a node on purpose to see whether HA recovers its guests. */
 import { type CephLoss, isLayoutUnknown } from '../../cluster/ceph/loss.ts'
 import type { ClusterModel } from '../../cluster/ha/cluster-model.ts'
 import { isUnsettled, judgeStop, type NodeStop } from '../../cluster/ha/node-stop.ts'
 import type { Impact, LossKind, Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { isBlockedByHardware } from '../../cluster/ha/prediction/predict-guest.ts'
-import type { DrillMeans } from '../../cluster/nodes/power-device.ts'
-import { hasPowerDevice } from '../../cluster/nodes/power-device.ts'
+import { type DrillMeans, hasPowerDevice } from '../../cluster/nodes/power-device.ts'
 import type { StorageCut } from '../../cluster/storage/storage-cut.ts'
 import { fill } from '../../core/language.ts'
 import type { Words } from '../../core/ports.ts'
+import { isMoving } from './downtime.ts'
 import type { drillEn } from './texts.ts'
 
-/** Each has a text for when it passes and one for when it does not, in `drills-en.ts`. */
+/** The key of a check in `texts.ts`, where one sentence says that it passed and another says what to do if it did not. */
 export type CheckCode = keyof typeof drillEn.checks
 
 /** One condition of a drill. A drill runs only if no check fails. */
@@ -27,11 +28,11 @@ export interface Check {
 export interface Surroundings {
   /** Proxmox tasks that a fault would break: backups, replications, migrations. */
   tasks: readonly string[]
-  /** Jobs of Quorum that run. */
+  /** The ids of Quorum's running jobs. */
   jobs: readonly string[]
-  /** Open incidents. */
+  /** The ids of the open incidents. */
   incidents: readonly string[]
-  /** Which parts of Quorum run on the node. */
+  /** The services of Quorum that run on the node, such as the bot or its Redis. */
   lives: readonly string[]
   /** Quorum reaches the cluster only through this node. */
   isOnlyWay: boolean
@@ -41,7 +42,7 @@ interface CommonFacts extends Surroundings {
   site: ClusterModel
   cephLoss: CephLoss
   impact: Impact
-  /** State of the node's HA service: `active`, `idle`, `old timestamp - dead?`. Undefined: HA does not know the node. */
+  /** The state of the node's local resource manager, such as `active` or `idle`, if HA knows the node. */
   lrm: string | undefined
   /** HA runs guests on the node. */
   hasServices: boolean
@@ -64,139 +65,197 @@ export interface StorageFaultFacts extends CommonFacts {
 }
 
 const quorumObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'quorum-unknown']
-const movingOutcomes: readonly string[] = ['moves', 'migrates', 'relocates']
 
-/** The checks before a node is shut down, rebooted, or loses its power or network. */
+/** The checks before a node is shut down, rebooted, or loses its power or network, in the order in which people read them. */
 export function checkNodeFault(facts: NodeFaultFacts): Check[] {
-  const { kind, site, impact, means, expectsNothing } = facts
-  const { node, after, predictions } = impact
-  const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
-  const isMoving = predictions.some(({ outcome }) => movingOutcomes.includes(outcome))
-  const stuck = predictions.filter(isBlockedByHardware)
-  const unknown = predictions.filter(({ code }) => code === 'start-unknown')
-  const blocking = predictions.filter(({ blocksShutdown }) => blocksShutdown)
-  const replicated = predictions.filter(({ replica }) => replica)
-  const withoutAcpi = site.guests.filter((guest) => guest.node === node && guest.running && guest.listens === false)
-  // Without quorum or with HA disarmed nothing can move: those checks already say so.
-  const isMoveImpossible = !after.quorate || site.disarmed
+  const { kind, impact } = facts
   const checks = [
-    ...commonChecks(facts, judgeStop(site, facts.cephLoss, { node, kind })),
-    ...(kind === 'migrate' ? [check('policy', 'fail', site.policy === 'migrate' ? [] : [site.policy])] : []),
-    ...(isMoving || !(expectsNothing || isMoveImpossible) ? [check('moves-nothing', 'fail', !isMoving)] : []),
-    checkAccepted('not-ha', withoutHa, facts.accepted),
-    ...(kind === 'shutdown' || kind === 'reboot' ? [check('acpi', 'warn', nameGuests(withoutAcpi))] : []),
-    check('drives', 'fail', nameGuests(stuck)),
-    ...(unknown.length > 0 ? [check('read', 'fail', nameGuests(unknown))] : []),
-    ...(replicated.length > 0 ? [check('replica', 'warn', nameGuests(replicated))] : []),
-    check('memory', 'warn', nameGuests(predictions.filter(({ tight }) => tight))),
-    ...placeChecks(facts),
-    ...(kind === 'power' ? [check('means', 'fail', !means.power)] : []),
-    ...(kind === 'network' ? [check('lab', 'fail', !means.network)] : []),
-    ...(kind === 'reboot' ? [] : [checkRestore(facts)]),
-    ...(after.quorate ? [check('master', 'warn', impact.isMaster)] : []),
+    ...checkCluster(facts, kind),
+    ...checkFailover(facts),
+    ...checkGuests(facts),
+    ...checkOwnServices(facts),
+    ...checkPowerControl(facts),
   ]
-  if (blocking.length > 0) checks.push(check('target', 'fail', nameGuests(blocking)))
+
+  if (impact.after.quorate) checks.push(warnIf('master', impact.isMaster))
+
+  const withoutTarget = impact.predictions.filter(({ blocksShutdown }) => blocksShutdown)
+  if (withoutTarget.length > 0) checks.push(failIfAny('target', nameGuests(withoutTarget)))
+
   return checks
 }
 
-/** Only workers have the login of a power device, so the job tests it, right before the fault. */
-function checkRestore({ means, hasWakeAddress }: NodeFaultFacts): Check {
-  if (means.restore === 'wake') return check('wake', 'warn', !hasWakeAddress)
-  if (hasPowerDevice(means)) return check('device', 'fail', false)
-  return check('restore', 'warn', means.restore === 'person')
-}
-
-/**
- * The checks before a node loses a storage. Quorum is checked as if the whole node failed: a node whose disks hang may not
- * stay up.
- */
+/** The checks before a node loses a storage. */
 export function checkStorageFault(facts: StorageFaultFacts): Check[] {
-  const { site, impact, cut, means } = facts
-  const { node, predictions } = impact
-  const hanging = predictions.filter(({ outcome }) => outcome === 'stalls')
-  const withoutHa = hanging.filter(({ sid }) => !site.managed.some((one) => one.sid === sid))
-  const checkStorage = (code: CheckCode, bad: 'warn' | 'fail', isBad: boolean) =>
-    check(code, bad, isBad ? [cut.storage] : [])
+  const { site: cluster, impact, cut, means } = facts
+  const hanging = impact.predictions.filter(({ outcome }) => outcome === 'stalls')
+  const hangingWithoutHa = hanging.filter(({ sid }) => !cluster.managed.some((resource) => resource.sid === sid))
+  const unreadable = impact.predictions.filter(({ outcome }) => outcome === 'unknown')
+
+  const storageIf = (isProblem: boolean) => (isProblem ? [cut.storage] : [])
+  const isAlreadyUnreachable = cut.shared && !cut.reachedBy.includes(impact.node)
+  const isUnused = cut.shared && hanging.length === 0
+  const isSeenByNoOtherNode = cut.reachedBy.every((node) => node === impact.node)
+  const otherLostStorages = cut.gone.slice(1)
+
   return [
-    ...commonChecks(facts, judgeStop(site, facts.cephLoss, { node, kind: 'network' })),
-    checkStorage('shared', 'fail', !cut.shared),
-    checkStorage('reached', 'fail', cut.shared && !cut.reachedBy.includes(node)),
-    checkStorage('used', 'fail', cut.shared && hanging.length === 0),
-    check('read', 'fail', nameGuests(predictions.filter(({ outcome }) => outcome === 'unknown'))),
-    checkAccepted('stalls', withoutHa, facts.accepted),
-    check('goes-with', 'warn', cut.gone.slice(1)),
-    checkStorage(
-      'seen',
-      'warn',
-      cut.reachedBy.every((one) => one === node),
-    ),
-    ...placeChecks(facts),
-    check('lab', 'fail', !means.storage),
+    // A node whose disks hang may not stay up, so quorum is checked as if the whole node failed.
+    ...checkCluster(facts, 'network'),
+    failIfAny('shared', storageIf(!cut.shared)),
+    failIfAny('reached', storageIf(isAlreadyUnreachable)),
+    failIfAny('used', storageIf(isUnused)),
+    failIfAny('read', nameGuests(unreadable)),
+    failUnlessAccepted('stalls', hangingWithoutHa, facts.accepted),
+    warnIfAny('goes-with', otherLostStorages),
+    warnIfAny('seen', storageIf(isSeenByNoOtherNode)),
+    ...checkOwnServices(facts),
+    failIf('lab', !means.storage),
   ]
 }
 
-function commonChecks(facts: CommonFacts, stop: NodeStop): Check[] {
-  const { site, lrm, hasServices } = facts
+/** The cluster must be able to lose the node, and must not be busy with something else. */
+function checkCluster(facts: CommonFacts, kind: LossKind): Check[] {
+  const stop = judgeStop(facts.site, facts.cephLoss, { node: facts.impact.node, kind })
+  return [
+    ...checkQuorum(stop),
+    ...checkCeph(stop),
+    ...checkHa(facts),
+    failIfAny('busy', facts.tasks),
+    failIfAny('jobs', facts.jobs),
+    warnIfAny('incidents', facts.incidents),
+  ]
+}
+
+function checkQuorum({ objections, impact }: NodeStop): Check[] {
+  const risksQuorum = objections.some((objection) => quorumObjections.includes(objection))
+  if (risksQuorum) return [failed('quorum')]
+  return [passed('quorum'), warnIf('margin', !impact.after.margin)]
+}
+
+function checkCeph({ cephLoss, objections }: NodeStop): Check[] {
+  if (cephLoss.verdict === 'no-ceph') return []
+  if (cephLoss.verdict === 'unknown' || isLayoutUnknown(cephLoss)) return [failed('ceph-read')]
+  if (cephLoss.verdict === 'degraded' || objections.includes('ceph-degraded')) return [failed('ceph-degraded')]
+  return [passed('ceph-degraded'), failIf('ceph-copies', objections.includes('ceph-unsafe'))]
+}
+
+function checkHa({ site: cluster, lrm, hasServices }: CommonFacts): Check[] {
   // A node in maintenance cannot be told from one that is shutting down.
-  const isLrmNeeded = hasServices || lrm === 'maintenance'
-  // A disarmed HA freezes all guests, and has a check of its own.
-  const unsettled = site.managed.filter((one) => isUnsettled(one) && !(site.disarmed && one.state === 'freeze'))
-  const keepsQuorum = !stop.objections.some((one) => quorumObjections.includes(one))
-  return [
-    check('quorum', 'fail', !keepsQuorum),
-    // Without quorum a further failure changes nothing.
-    ...(keepsQuorum ? [check('margin', 'warn', !stop.impact.after.margin)] : []),
-    ...cephChecks(stop),
-    check('armed', 'fail', site.disarmed),
-    check('lrm', 'fail', isLrmNeeded && lrm !== 'active' ? [lrm ?? '?'] : []),
-    check(
-      'in-error',
-      'fail',
-      unsettled.map(({ sid }) => sid),
-    ),
-    check('busy', 'fail', facts.tasks),
-    check('jobs', 'fail', facts.jobs),
-    check('incidents', 'warn', facts.incidents),
-  ]
+  const needsActiveLrm = hasServices || lrm === 'maintenance'
+  const badLrmStates = needsActiveLrm && lrm !== 'active' ? [lrm ?? '?'] : []
+
+  // A disarmed HA freezes all guests, which the check `armed` already reports.
+  const isFrozenByDisarming = (resource: ClusterModel['managed'][number]) =>
+    cluster.disarmed && resource.state === 'freeze'
+  const unsettled = cluster.managed.filter((resource) => isUnsettled(resource) && !isFrozenByDisarming(resource))
+  const unsettledSids = unsettled.map(({ sid }) => sid)
+
+  return [failIf('armed', cluster.disarmed), failIfAny('lrm', badLrmStates), failIfAny('in-error', unsettledSids)]
 }
 
-function cephChecks({ cephLoss: loss, objections }: NodeStop): Check[] {
-  if (loss.verdict === 'no-ceph') return []
-  if (loss.verdict === 'unknown' || isLayoutUnknown(loss)) return [check('ceph-read', 'fail', true)]
-  if (objections.includes('ceph-degraded') || loss.verdict === 'degraded') return [check('ceph-degraded', 'fail', true)]
-  return [check('ceph-degraded', 'fail', false), check('ceph-copies', 'fail', objections.includes('ceph-unsafe'))]
+/** A drill in which HA moves no guest proves nothing, unless that is what it is meant to show. */
+function checkFailover({ kind, site: cluster, impact, expectsNothing }: NodeFaultFacts): Check[] {
+  const checks: Check[] = []
+  if (kind === 'migrate') {
+    checks.push(cluster.policy === 'migrate' ? passed('policy') : failed('policy', cluster.policy))
+  }
+
+  // Without quorum or with HA disarmed nothing can move, which other checks already report.
+  const canMoveGuests = impact.after.quorate && !cluster.disarmed
+  const shouldMoveGuests = canMoveGuests && !expectsNothing
+  if (impact.predictions.some(isMoving)) checks.push(passed('moves-nothing'))
+  else if (shouldMoveGuests) checks.push(failed('moves-nothing'))
+
+  return checks
 }
 
-/** Quorum must survive the fault, and see the cluster meanwhile. */
-const placeChecks = ({ lives, isOnlyWay }: Surroundings): Check[] => [
-  check('lives', 'fail', lives),
-  check('only-way', 'fail', isOnlyWay),
-]
+/** Looks for guests that would stay down, lose data, or be short of memory on their new node. */
+function checkGuests({ kind, site: cluster, impact, accepted }: NodeFaultFacts): Check[] {
+  const { node, predictions } = impact
 
-/** `problems`: what is in the way, or just whether something is. */
-function check(code: CheckCode, bad: 'warn' | 'fail', problems: readonly string[] | boolean): Check {
-  if (typeof problems === 'boolean') return { code, result: problems ? bad : 'pass', about: '' }
-  return { code, result: problems.length > 0 ? bad : 'pass', about: problems.join(', ') }
+  const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
+  const checks = [failUnlessAccepted('not-ha', withoutHa, accepted)]
+
+  if (kind === 'shutdown' || kind === 'reboot') {
+    const running = cluster.guests.filter((guest) => guest.node === node && guest.running)
+    const ignoringShutdown = running.filter((guest) => guest.listens === false)
+    checks.push(warnIfAny('acpi', nameGuests(ignoringShutdown)))
+  }
+
+  const boundToHardware = predictions.filter(isBlockedByHardware)
+  checks.push(failIfAny('drives', nameGuests(boundToHardware)))
+
+  const unreadable = predictions.filter(({ code }) => code === 'start-unknown')
+  if (unreadable.length > 0) checks.push(failIfAny('read', nameGuests(unreadable)))
+
+  const replicated = predictions.filter(({ replica }) => replica)
+  if (replicated.length > 0) checks.push(warnIfAny('replica', nameGuests(replicated)))
+
+  const shortOfMemory = predictions.filter(({ tight }) => tight)
+  checks.push(warnIfAny('memory', nameGuests(shortOfMemory)))
+
+  return checks
+}
+
+/** Quorum itself must survive the fault, and must see the cluster meanwhile. */
+function checkOwnServices(facts: Surroundings): Check[] {
+  return [failIfAny('lives', facts.lives), failIf('only-way', facts.isOnlyWay)]
+}
+
+/** Something must be able to cause the fault, and to power the node on afterwards. */
+function checkPowerControl(facts: NodeFaultFacts): Check[] {
+  const { kind, means } = facts
+  const checks: Check[] = []
+  if (kind === 'power') checks.push(failIf('means', !means.power))
+  if (kind === 'network') checks.push(failIf('lab', !means.network))
+  if (kind !== 'reboot') checks.push(checkPowerOn(facts))
+  return checks
+}
+
+function checkPowerOn({ means, hasWakeAddress }: NodeFaultFacts): Check {
+  if (means.restore === 'wake') return warnIf('wake', !hasWakeAddress)
+  // Only workers have the login of a power device, so the job tests it, right before the fault.
+  if (hasPowerDevice(means)) return passed('device')
+  return warnIf('restore', means.restore === 'person')
+}
+
+const passed = (code: CheckCode): Check => ({ code, result: 'pass', about: '' })
+const warned = (code: CheckCode, about = ''): Check => ({ code, result: 'warn', about })
+const failed = (code: CheckCode, about = ''): Check => ({ code, result: 'fail', about })
+
+const warnIf = (code: CheckCode, isProblem: boolean): Check => (isProblem ? warned(code) : passed(code))
+const failIf = (code: CheckCode, isProblem: boolean): Check => (isProblem ? failed(code) : passed(code))
+
+function warnIfAny(code: CheckCode, problems: readonly string[]): Check {
+  return problems.length > 0 ? warned(code, problems.join(', ')) : passed(code)
+}
+
+function failIfAny(code: CheckCode, problems: readonly string[]): Check {
+  return problems.length > 0 ? failed(code, problems.join(', ')) : passed(code)
 }
 
 /** Fails until every guest is accepted by name. `accept` then lists all of them, so that it can be copied. */
-function checkAccepted(code: CheckCode, guests: readonly Prediction[], accepted: readonly string[]): Check {
-  const isAccepted = ({ sid, name }: Prediction) =>
-    accepted.some((one) => [sid, sid.slice(sid.indexOf(':') + 1), name.toLowerCase()].includes(one.toLowerCase()))
-  const missing = guests.filter((guest) => !isAccepted(guest))
-  if (missing.length === 0) return check(code, 'fail', false)
-  return { ...check(code, 'fail', nameGuests(missing)), accept: guests.map(({ name }) => name) }
+function failUnlessAccepted(code: CheckCode, guests: readonly Prediction[], accepted: readonly string[]): Check {
+  const notAccepted = guests.filter((guest) => !isAccepted(guest, accepted))
+  if (notAccepted.length === 0) return passed(code)
+  return { ...failIfAny(code, nameGuests(notAccepted)), accept: guests.map(({ name }) => name) }
 }
 
-const nameGuests = (guests: readonly { name: string; sid: string }[]) =>
-  guests.map(({ name, sid }) => `${name} (${sid})`)
+/** People may type the HA id of a guest (`vm:100`), its VMID or its name. */
+function isAccepted({ sid, name }: Prediction, accepted: readonly string[]): boolean {
+  const vmid = sid.slice(sid.indexOf(':') + 1)
+  const spellings = [sid, vmid, name.toLowerCase()]
+  return accepted.some((typed) => spellings.includes(typed.toLowerCase()))
+}
+
+function nameGuests(guests: readonly { name: string; sid: string }[]): string[] {
+  return guests.map(({ name, sid }) => `${name} (${sid})`)
+}
 
 /** What a check found, and what to do first if it did not pass. */
-export function describeCheck(
-  { code, result, about, accept = [] }: Check,
-  node: string,
-  { checks, failedChecks }: Words['ha']['drill'],
-): string {
-  const text = fill((result === 'pass' ? checks : failedChecks)[code], { node, accept: accept.join(',') })
+export function describeCheck(check: Check, node: string, texts: Words['ha']['drill']): string {
+  const { code, result, about, accept = [] } = check
+  const template = result === 'pass' ? texts.checks[code] : texts.failedChecks[code]
+  const text = fill(template, { node, accept: accept.join(',') })
   return about === '' ? text : `${text} (${about})`
 }

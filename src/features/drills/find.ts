@@ -11,7 +11,10 @@ export async function findRunningDrill(
   const jobs = await services.jobs.list({ cluster, live: true, most: 50 })
   const running = jobs.filter(({ endedAt }) => endedAt === undefined)
   const job = running.find(({ worker }) => worker === 'drill' || worker === 'blueprint-validate')
-  return job && { job, id: job.worker === 'drill' ? job.id : partOf(job.id, job.progress?.step ?? 1) }
+  if (!job) return undefined
+
+  const id = job.worker === 'drill' ? job.id : partOf(job.id, job.progress?.step ?? 1)
+  return { job, id }
 }
 
 /**
@@ -22,14 +25,17 @@ export async function findSchedule(
   services: Services,
   { cluster, given, path }: { cluster: string; given?: string | undefined; path: string },
 ): Promise<DrillSchedule> {
-  const all = await services.drills.schedules(cluster)
-  const [first] = all
-  if (!first) throw new Refused('no-schedule', { cluster })
-  const matches = all.filter(({ id }) => given === undefined || id.startsWith(given.trim().toLowerCase()))
-  const [match = first] = matches
-  if (matches.length === 1) return match
-  const ids = (matches.length > 1 ? matches : all).map(({ id }) => id).join(', ')
-  const values = { cluster, path, id: match.id, ids }
-  if (matches.length > 1) throw new Refused('which-schedule', values)
-  throw new Refused('unknown-schedule', { ...values, given: given ?? '' })
+  const schedules = await services.drills.schedules(cluster)
+  if (schedules.length === 0) throw new Refused('no-schedule', { cluster })
+
+  const idPrefix = given?.trim().toLowerCase() ?? ''
+  const matches = schedules.filter(({ id }) => id.startsWith(idPrefix))
+  if (matches.length === 1) return matches[0]!
+
+  const offer = (choices: readonly DrillSchedule[]) => {
+    const ids = choices.map(({ id }) => id)
+    return { cluster, path, id: ids[0]!, ids: ids.join(', ') }
+  }
+  if (matches.length > 1) throw new Refused('which-schedule', offer(matches))
+  throw new Refused('unknown-schedule', { ...offer(schedules), given: given ?? '' })
 }

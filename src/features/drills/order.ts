@@ -3,7 +3,7 @@ import { type DrillKind, drillKinds } from '../../cluster/ha/prediction/impact.t
 import { shellLine } from '../../core/shell.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
 
-/** A drill as it is ordered: the node that fails, and how. */
+/** The payload of a drill's job: which node is broken on purpose, and how. */
 export const drillOrder = z.object({
   node: z.string(),
   kind: z.enum(drillKinds),
@@ -21,15 +21,15 @@ export const nameFaultTarget = ({ node, storage }: Pick<DrillOrder, 'node' | 'st
   storage === undefined ? node : `${storage} @ ${node}`
 
 /** The kind and its options as they are typed after `kind:`, such as `shutdown accept:db`. */
-export const formatOptions = ({ kind, storage, accept, expectsNothing }: DrillOrder): string =>
-  [
-    kind,
-    ...(storage === undefined ? [] : [`storage:${storage}`]),
-    ...(accept.length === 0 ? [] : [`accept:${accept.join(',')}`]),
-    ...(expectsNothing ? ['expect:nothing'] : []),
-  ].join(' ')
+export function formatOptions({ kind, storage, accept, expectsNothing }: DrillOrder): string {
+  const options: string[] = [kind]
+  if (storage !== undefined) options.push(`storage:${storage}`)
+  if (accept.length > 0) options.push(`accept:${accept.join(',')}`)
+  if (expectsNothing) options.push('expect:nothing')
+  return options.join(' ')
+}
 
-/** The same order with every guest accepted that a check asks to accept. */
+/** Returns the drill with `accept:` set to the guests that its checks ask for. */
 export function acceptAll(order: DrillOrder, checks: readonly { accept?: readonly string[] }[]): DrillOrder {
   const names = checks.flatMap(({ accept = [] }) => accept)
   return names.length === 0 ? order : { ...order, accept: names }
@@ -38,20 +38,41 @@ export function acceptAll(order: DrillOrder, checks: readonly { accept?: readonl
 /** How to do the same at a shell, for `--explain`. */
 export function shellCommands({ node, kind, storage }: DrillOrder, sections: readonly StorageConfig[]): string[] {
   if (storage !== undefined) return storageShellCommands(node, storage, sections)
-  const byKind: Partial<Record<DrillKind, string>> = {
-    power: `ipmitool -I lanplus -H BMC -U USER -a chassis power off   # the controller of ${node}`,
-    network: `ip link set NIC down   # at the console of ${node}, each link of corosync`,
-    reboot: `pvesh create /nodes/${node}/status --command reboot`,
-  }
-  return [byKind[kind] ?? `pvesh create /nodes/${node}/status --command shutdown`, 'ha-manager status']
+  return [faultShellCommand(node, kind), 'ha-manager status']
 }
 
-/** Blocks the storage server in the firewall of the node; for LVM on iSCSI that is the server of the array below it. */
+function faultShellCommand(node: string, kind: DrillKind): string {
+  switch (kind) {
+    case 'power':
+      return `ipmitool -I lanplus -H BMC -U USER -a chassis power off   # the controller of ${node}`
+    case 'network':
+      return `ip link set NIC down   # at the console of ${node}, each link of corosync`
+    case 'reboot':
+      return `pvesh create /nodes/${node}/status --command reboot`
+    default:
+      return `pvesh create /nodes/${node}/status --command shutdown`
+  }
+}
+
+/** Blocks the storage's server in the firewall of the node, looks at the result, and unblocks it. */
 function storageShellCommands(node: string, storage: string, sections: readonly StorageConfig[]): string[] {
-  const section = sections.find((one) => one.storage === storage)
-  const array = sections.find((one) => section?.options.base?.startsWith(`${one.storage}:`))
-  const server = section?.options.server ?? (section?.options.portal ?? array?.options.portal)?.replace(/:\d+$/, '')
-  const rule = (what: '-I' | '-D') =>
-    server ? [shellLine`iptables ${what} OUTPUT -d ${server} -j DROP   # on ${node}`] : []
-  return [...rule('-I'), `pvesm status --storage ${storage}   # on ${node}`, 'ha-manager status', ...rule('-D')]
+  const statusCommands = [`pvesm status --storage ${storage}   # on ${node}`, 'ha-manager status']
+  const server = findStorageServer(storage, sections)
+  if (!server) return statusCommands
+
+  return [
+    shellLine`iptables -I OUTPUT -d ${server} -j DROP   # on ${node}`,
+    ...statusCommands,
+    shellLine`iptables -D OUTPUT -d ${server} -j DROP   # on ${node}`,
+  ]
+}
+
+function findStorageServer(storage: string, sections: readonly StorageConfig[]): string | undefined {
+  const options = sections.find((section) => section.storage === storage)?.options
+  if (options?.server !== undefined) return options.server
+
+  // LVM on iSCSI has no server of its own: its `base` volume names the iSCSI storage below it.
+  const baseStorage = sections.find((section) => options?.base?.startsWith(`${section.storage}:`))
+  const portal = options?.portal ?? baseStorage?.options.portal
+  return portal?.replace(/:\d+$/, '')
 }

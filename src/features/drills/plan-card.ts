@@ -12,23 +12,25 @@ import type { DrillPlan } from './predict.ts'
 export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, words: Words): Field[] {
   const { drill, impact: texts } = words.ha
   const running = impact.predictions.filter(({ outcome }) => outcome !== 'off')
-  return [
-    { name: drill.labels.kind, value: `${texts.kinds[kind]}. ${drill.proves[kind]}` },
-    ...running.map((prediction) => ({
-      name: `${prediction.name} (${prediction.sid})`,
-      value: describeInDrill(prediction, words)[0],
-    })),
-    ...(kind === 'storage' ? [holdField({ impact }, words)] : []),
-  ]
+
+  const fields: Field[] = [{ name: drill.labels.kind, value: `${texts.kinds[kind]}. ${drill.proves[kind]}` }]
+  for (const prediction of running) {
+    const { outcome } = describeInDrill(prediction, words)
+    fields.push({ name: `${prediction.name} (${prediction.sid})`, value: outcome })
+  }
+  if (kind === 'storage') fields.push(holdField({ impact }, words))
+  return fields
 }
 
 /** What happens to a guest and why. Unlike a real failure, a drill starts the guests again that HA does not manage. */
-export function describeInDrill(prediction: Prediction, words: Words): [then: string, why: string] {
-  const { down, again, alone } = words.ha.drill
+export function describeInDrill(prediction: Prediction, words: Words): { outcome: string; reason: string } {
+  const texts = words.ha.drill
   const values = { ...prediction.values, node: prediction.from }
-  const [then, why] = describePrediction(prediction, words)
-  if (prediction.code === 'not-ha') return [fill(again, values), fill(alone, values)]
-  return [prediction.outcome === 'down' ? fill(down, values) : then, why]
+  if (prediction.code === 'not-ha') return { outcome: fill(texts.again, values), reason: fill(texts.alone, values) }
+
+  const [outcome, reason] = describePrediction(prediction, words)
+  if (prediction.outcome === 'down') return { outcome: fill(texts.down, values), reason }
+  return { outcome, reason }
 }
 
 /** For how long the node loses its storage. */
@@ -37,7 +39,7 @@ export const holdField = ({ impact }: Pick<DrillPlan, 'impact'>, words: Words): 
   value: formatDuration(impact.down.to),
 })
 
-/** The checks with one result, in words. */
+/** Describes the checks that have the given result. */
 export const describeChecks = (
   checks: readonly Check[],
   result: Check['result'],
@@ -46,7 +48,7 @@ export const describeChecks = (
 ): string[] =>
   checks.filter((check) => check.result === result).map((check) => describeCheck(check, node, words.ha.drill))
 
-/** What the refusal `checks-failed` says, with the options of `drill plan` for the same drill. Undefined: no check failed. */
+/** The values of the refusal `checks-failed`, if a check failed. They include the options of `drill plan` for the same drill. */
 export function describeFailure(checks: readonly Check[], order: DrillOrder, words: Words): Values | undefined {
   const failed = describeChecks(checks, 'fail', order, words)
   if (failed.length === 0) return undefined

@@ -8,6 +8,7 @@ import { readCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
 import { type Check, checkNodeFault, checkStorageFault, type Surroundings } from './check.ts'
+import type { ClusterTask } from './drills.ts'
 import type { DrillOrder } from './order.ts'
 
 /** What a drill is predicted to do, and whether it may run. */
@@ -42,14 +43,16 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
     site,
     accepted,
     lrm: lrm?.mode === 'active' ? lrm.state : lrm?.mode,
-    hasServices: site.managed.some((one) => one.node === node && one.wanted === 'started'),
+    hasServices: site.managed.some((resource) => resource.node === node && resource.wanted === 'started'),
   }
+
   if (kind === 'storage') {
     if (!facts.cut) throw new Error('a drill of the kind storage needs the facts of its storage')
     const impact = storageImpact(site, { ...facts.cut, node })
     const checks = checkStorageFault({ ...common, impact, cut: facts.cut })
     return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
   }
+
   const impact = impactOf(site, { node, kind })
   const checks = checkNodeFault({ ...common, kind, impact, expectsNothing })
   return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
@@ -66,6 +69,9 @@ export const approvedPart = ({ impact, checks }: DrillPlan) => ({
   checks: checks.filter(({ result }) => result !== 'pass').map(({ code, result }) => ({ code, result })),
 })
 
+/** The facts that Proxmox knows. */
+type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'lives' | 'means'>
+
 type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
 
 /** Tasks that leave something broken when their node fails. */
@@ -81,21 +87,18 @@ export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: 
     proxmox.wakeAddress(node, { signal }).then(Boolean, () => false),
     readCephLoss(proxmox, { node }, { signal }),
   ])
-  const { nodes } = look.ha
-  const cut = storage === undefined ? {} : { cut: await readCut(proxmox, storage, { sections: look.storages, nodes }) }
+
   // A task of any type may hang when its node loses a storage.
-  const mayHang = (type: string, at: string) => storage !== undefined && at === node && !consoleTask.test(type)
-  const running = tasks.filter(
-    ({ endtime, type, node: at }) => endtime === undefined && (fragileTask.test(type) || mayHang(type, at)),
-  )
-  return {
-    look,
-    isOnlyWay,
-    hasWakeAddress,
-    cephLoss,
-    ...cut,
-    tasks: running.map(({ type, id, node: at }) => `${type} ${id} (${at})`),
-  }
+  const mayHang = (task: ClusterTask) => storage !== undefined && task.node === node && !consoleTask.test(task.type)
+  const endangeredTasks = tasks
+    .filter((task) => task.endtime === undefined)
+    .filter((task) => fragileTask.test(task.type) || mayHang(task))
+    .map((task) => `${task.type} ${task.id} (${task.node})`)
+
+  const facts: ClusterFacts = { look, isOnlyWay, hasWakeAddress, cephLoss, tasks: endangeredTasks }
+  if (storage !== undefined)
+    facts.cut = await readCut(proxmox, storage, { sections: look.storages, nodes: look.ha.nodes })
+  return facts
 }
 
 interface FactSources {
@@ -116,10 +119,11 @@ export async function readDrillFacts(
     services.jobs.list({ cluster, live: true, most: 50 }),
     services.incidents.list({ cluster, live: true, most: 50 }),
   ])
+
   const ip = facts.look.status.members.find(({ name }) => name === node)?.ip
   return {
     ...facts,
-    // Not those in the queue: two drills in the queue would both be refused because of the other.
+    // Queued jobs do not count, or two queued drills would each be refused because of the other.
     jobs: jobs.filter(({ state }) => state === 'running' || state === 'retrying').map(({ id }) => id),
     incidents: incidents.map(({ id }) => id),
     lives: ip === undefined ? [] : await services.doctor.ownServicesAt([ip]),
@@ -135,6 +139,8 @@ export const findOtherNode = (nodes: readonly { name: string; status: string }[]
 export async function isOnlyWayIn(proxmox: ProxmoxPort, node: string, signal: AbortSignal): Promise<boolean> {
   const { members } = await proxmox.clusterStatus({ avoid: [node], signal })
   if (members.some(({ name, local }) => local && name !== node)) return false
-  // Slow, since it waits for every node: only asked when none of the others answered the first question.
-  return (await proxmox.reachableNodes({ signal })).every((name) => name === node)
+
+  // This is slow, since it waits for every node, so it is only asked when no other node answered the first question.
+  const reachable = await proxmox.reachableNodes({ signal })
+  return reachable.every((name) => name === node)
 }

@@ -1,3 +1,4 @@
+/** The first phase of a drill, and the types that all later phases share. */
 import { reducesCopies } from '../../../cluster/ceph/loss.ts'
 import { type NooutOwner, setNoout } from '../../../cluster/ceph/noout.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
@@ -28,7 +29,7 @@ export interface Baseline {
   running: Readonly<Record<string, string>>
   /** Guests that were in the HA state `error` already. */
   errors: readonly string[]
-  /** The prediction. */
+  /** What the fault is predicted to do to the cluster and to each guest. */
   impact: Impact
   /** Guests managed by HA. */
   managed: readonly string[]
@@ -60,11 +61,11 @@ export interface Drill extends Prepared {
   nooutOwner: NooutOwner
 }
 
-/** If the job ends without a word, its predicted events open incidents again after this time. */
+/** Predicted events open no incidents. If the job dies without cleaning up, they do so again after this time. */
 const expectedForMs = 3600_000
 
 /**
- * The first phase: predicts and checks again, since the approval may be hours old, and tells the watcher which events to
+ * Predicts and checks again, since the approval may be hours old, and tells the watcher which events to
  * expect. Nothing has been broken when it throws.
  * @throws Refused `checks-failed`, `device-test-failed`
  */
@@ -72,52 +73,61 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const { payload, job, step, drills } = context
   const { changes, stopsOsds, ...prepared } = await step('check', () => readBaseline(context))
   const { baseline, guests } = prepared
+
   const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'
   await step('expect', () => context.expectChanges(changes, { forMs: expectedForMs }))
+
   const start = { kind: 'drill.started', node: payload.node, drill: job.id, at: baseline.at } as const
   await step('announce', () => drills.postEvent(start))
+
   const observer = new ClusterObserver(context, guests)
-  return {
-    ...prepared,
-    context,
-    observer,
-    nooutOwner,
-    failedStarts: new FailedStarts(context, baseline),
-    probes: await startProbes(context, guests, observer),
-  }
+  const failedStarts = new FailedStarts(context, baseline)
+  const probes = await startProbes(context, guests, observer)
+  return { ...prepared, context, observer, nooutOwner, failedStarts, probes }
 }
 
-async function readBaseline({ payload, proxmox, drills, words, signal }: DrillContext) {
+async function readBaseline(context: DrillContext) {
+  const { payload, proxmox, drills, words, signal } = context
   const { node } = payload
-  const read = await readClusterFacts(withCurrentGuests(proxmox), payload, signal)
+
+  const clusterFacts = await readClusterFacts(withCurrentGuests(proxmox), payload, signal)
   // Jobs, incidents and the hosts of Quorum were checked when the drill was ordered.
-  const facts = { ...read, jobs: [], incidents: [], lives: [], means: drills.means(node) }
+  const facts = { ...clusterFacts, jobs: [], incidents: [], lives: [], means: drills.means(node) }
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
+
   const failure = describeFailure(checks, payload, words)
   if (failure) throw new Refused('checks-failed', failure)
-  if (checks.some(({ code }) => code === 'device')) {
-    await drills.testPower(node).catch((error: unknown) => {
-      const failed = { code: 'device', result: 'fail', about: describeDeviceError(error, words) } as const
-      throw new Refused('device-test-failed', { node, check: describeCheck(failed, node, words.ha.drill) })
-    })
-  }
-  const { ha } = read.look
+  const usesPowerDevice = checks.some(({ code }) => code === 'device')
+  if (usesPowerDevice) await testPowerDevice(context)
+
+  const { ha } = facts.look
   const running = ha.guests
     .filter(({ template, status }) => !template && status === 'running')
     .map((guest) => ({ sid: sidOf(guest), vmid: guest.vmid, kind: guest.kind, node: guest.node }))
   const clockNode = findOtherNode(ha.nodes, node)
+
   const baseline: Baseline = {
     at: await proxmox.nodeTime(clockNode),
     online: ha.nodes.filter(({ status }) => status === 'online').map(({ name }) => name),
     running: Object.fromEntries(running.map((guest) => [guest.sid, guest.node])),
-    errors: ha.entries.flatMap(({ sid, state }) => (sid !== undefined && state === 'error' ? [sid] : [])),
+    errors: ha.entries.filter(({ state }) => state === 'error').flatMap(({ sid }) => sid ?? []),
     impact,
     managed: ha.managed.map(({ sid }) => sid),
   }
+
   const guests = running.filter((guest) => guest.node === node)
-  const changes = changesOf(impact, { storages: read.cut?.gone })
-  const stopsOsds = payload.kind !== 'storage' && reducesCopies(read.cephLoss)
+  const changes = changesOf(impact, { storages: facts.cut?.gone })
+  const stopsOsds = payload.kind !== 'storage' && reducesCopies(facts.cephLoss)
   return { baseline, guests, withinSeconds, clockNode, changes, stopsOsds }
+}
+
+async function testPowerDevice({ payload: { node }, drills, words }: DrillContext): Promise<void> {
+  try {
+    await drills.testPower(node)
+  } catch (error) {
+    const failed = { code: 'device', result: 'fail', about: describeDeviceError(error, words) } as const
+    throw new Refused('device-test-failed', { node, check: describeCheck(failed, node, words.ha.drill) })
+  }
 }
 
 /** Guests that HA does not start again. */
