@@ -37,16 +37,20 @@ export default defineWorker({
       if (error instanceof Refused) await undoUnrecordedFault(context)
       throw error
     })
+
     try {
       const result = await breakAndRestore(drill)
       const report = await reportDrill(drill, result)
-      if (result.restored?.node !== 'still-down') {
-        const { fields = [], warnings = [], ...outcome } = reportOutcome(report, context.words)
-        const ceph = await releaseNoout(context, drill.nooutOwner)
-        return { ...outcome, fields: [...fields, ...ceph.fields], warnings: [...warnings, ...ceph.warnings] }
+
+      if (result.restored?.node === 'still-down') {
+        const { node, storage } = context.payload
+        if (storage === undefined) throw new Refused('never-back', { node })
+        throw new Refused('still-cut', { node, storage })
       }
-      const { node, storage } = context.payload
-      throw storage === undefined ? new Refused('never-back', { node }) : new Refused('still-cut', { node, storage })
+
+      const { fields = [], warnings = [], ...outcome } = reportOutcome(report, context.words)
+      const ceph = await releaseNoout(context, drill.nooutOwner)
+      return { ...outcome, fields: [...fields, ...ceph.fields], warnings: [...warnings, ...ceph.warnings] }
     } finally {
       drill.probes.stop()
     }
@@ -67,9 +71,11 @@ async function breakAndRestore(drill: Drill): Promise<DrillResult> {
     const { at } = drill.baseline
     return { measurements: { guests: {}, timeline: [], stop }, verification: { at, missing: [], ends: {} } }
   }
+
   await armDeadManSwitch(drill)
   const fault = await injectFault(drill)
   const measurements = await measure(drill, fault)
   const restored = await restore(drill, fault, measurements)
-  return { restored, ...(await verify(drill, measurements, restored)) }
+  const verified = await verify(drill, measurements, restored)
+  return { restored, ...verified }
 }

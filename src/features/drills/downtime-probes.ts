@@ -22,23 +22,29 @@ export async function startProbes(
   guests: readonly WatchedGuest[],
   observer: ClusterObserver,
 ): Promise<DowntimeProbes> {
+  // A step that an earlier attempt has stored does not run again, which leaves this false.
   let isFirstAttempt = false
-  const askFirst = async () => {
+  const probeBeforeFault = async () => {
     isFirstAttempt = true
     const answers = await drills.probe(guests.map(({ sid }) => sid))
-    const silent = Object.keys(answers).filter((sid) => !answers[sid])
-    return { ...answers, ...(await drills.probe(silent)) }
+    const notAnswering = Object.keys(answers).filter((sid) => !answers[sid])
+    const secondAnswers = await drills.probe(notAnswering)
+    return { ...answers, ...secondAnswers }
   }
-  const answers: Record<string, boolean> = await step('guard', askFirst, 3)
+  const answers: Record<string, boolean> = await step('guard', probeBeforeFault, 3)
   const answering = Object.keys(answers).filter((sid) => answers[sid])
-  const samples: Sample[] = []
-  // Reads the clock by which the seconds are counted.
+
+  // The first snapshot sets the clock by which the seconds are counted.
   await observer.takeSnapshot().catch(() => {})
-  const ask = async () => {
+
+  const samples: Sample[] = []
+  const takeSample = async () => {
     const at = observer.clock.now()
     samples.push({ at, answers: await drills.probe(answering) })
   }
-  const timer = isFirstAttempt ? setInterval(() => void ask().catch(() => {}), probeEveryMs) : undefined
+  // Samples overlap on purpose: a probe that waits for its timeout must not delay the next sample.
+  const timer = isFirstAttempt ? setInterval(() => void takeSample().catch(() => {}), probeEveryMs) : undefined
+
   return {
     answering,
     stop: () => clearInterval(timer),

@@ -1,3 +1,4 @@
+/** Works out for how long each guest was down during a drill, and whether that is what was predicted. */
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
 import type { ClusterTask } from './drills.ts'
@@ -34,77 +35,90 @@ export function measureGuest(
   fault: { at: number; uncertainty: number },
   pollSeconds: number,
 ): GuestMeasurement {
-  const tasks = snapshot.tasks.filter(isAbout(prediction, baseline))
-  const start = tasks.find(({ type, node, exit }) => startTask.test(type) && node !== prediction.from && exit === 'OK')
   const running = snapshot.running[prediction.sid]
-  const isElsewhere = running !== undefined && running.node !== prediction.from
-  const to = isElsewhere ? { to: running.node } : {}
-  if (staysInPlace(prediction)) return to
+  const runsElsewhere = running !== undefined && running.node !== prediction.from
+  const moved: GuestMeasurement = runsElsewhere ? { to: running.node } : {}
+  if (staysInPlace(prediction)) return moved
+
+  const tasks = selectGuestTasks(snapshot.tasks, prediction, baseline)
+  const start = tasks.find((task) => isSuccessfulStart(task) && task.node !== prediction.from)
+
   if (prediction.outcome === 'migrates') {
     const shortestUptime = snapshot.now - baseline.at - pollSeconds - restartSeconds
-    const isLive = running !== undefined && start === undefined && running.uptime >= shortestUptime
-    return isLive ? { ...to, downSeconds: 0, uncertaintySeconds: 1 } : to
+    const keptUptime = running !== undefined && running.uptime >= shortestUptime
+    const wasLiveMigration = keptUptime && start === undefined
+    return wasLiveMigration ? { ...moved, downSeconds: 0, uncertaintySeconds: 1 } : moved
   }
-  const stoppedAt = findStop(prediction, tasks)
+
+  const stoppedAt = findStopTime(prediction, tasks)
   const downAt = stoppedAt ?? fault.at
   const downUncertainty = stoppedAt === undefined ? Math.ceil(fault.uncertainty + 1) : 1
-  const upAt = start?.endtime ?? (isElsewhere ? snapshot.now - running.uptime : undefined)
+
+  const startedAtByUptime = runsElsewhere ? snapshot.now - running.uptime : undefined
+  const upAt = start?.endtime ?? startedAtByUptime
   if (upAt === undefined) return { downAt, downUncertainty }
-  const uncertaintySeconds = downUncertainty + upUncertainty(start, pollSeconds)
-  return { ...to, ...downtime(downAt, upAt), downUncertainty, uncertaintySeconds }
+
+  const upUncertainty = start?.endtime === undefined ? Math.ceil(pollSeconds) : 1
+  const uncertaintySeconds = downUncertainty + upUncertainty
+  return { ...moved, ...measureDowntime(downAt, upAt), downUncertainty, uncertaintySeconds }
 }
 
 /**
  * Corrects a measurement by the tasks that the node recorded itself, which can be read only when it is back: the last stops
- * before it went down, and the start of a guest that waited for it. `end`: where the guest runs now, and since when.
+ * before it went down, and the start of a guest that waited for it.
+ * @param current where the guest runs now, and since when
  */
 export function correctMeasurement(
   prediction: Prediction,
   baseline: Baseline,
   measured: GuestMeasurement,
   nodeTasks: readonly ClusterTask[],
-  end: { node: string; since: number } | undefined,
+  current: { node: string; since: number } | undefined,
 ): GuestMeasurement {
-  const tasks = nodeTasks.filter(isAbout(prediction, baseline))
-  const stoppedAt = findStop(prediction, tasks, measured.upAt)
+  const tasks = selectGuestTasks(nodeTasks, prediction, baseline)
+  const stoppedAt = findStopTime(prediction, tasks, measured.upAt)
   const downAt = stoppedAt ?? measured.downAt
-  const downUncertainty = stoppedAt === undefined ? (measured.downUncertainty ?? 1) : 1
   if (downAt === undefined || measured.downSeconds === 0) return measured
+
+  const downUncertainty = stoppedAt === undefined ? (measured.downUncertainty ?? 1) : 1
   if (measured.upAt !== undefined) {
-    const others = (measured.uncertaintySeconds ?? 0) - (measured.downUncertainty ?? 0)
-    const uncertaintySeconds = others + downUncertainty
-    return { ...measured, ...downtime(downAt, measured.upAt), downUncertainty, uncertaintySeconds }
+    const upUncertainty = (measured.uncertaintySeconds ?? 0) - (measured.downUncertainty ?? 0)
+    const uncertaintySeconds = downUncertainty + upUncertainty
+    return { ...measured, ...measureDowntime(downAt, measured.upAt), downUncertainty, uncertaintySeconds }
   }
-  const hasWaited = !isMoving(prediction) && end?.node === prediction.from && end.since >= downAt
-  if (!hasWaited) return { ...measured, downAt, downUncertainty }
-  const [start] = tasks
-    .filter(({ type, exit, endtime }) => startTask.test(type) && exit === 'OK' && (endtime ?? 0) > downAt)
-    .toSorted((a, b) => a.endtime! - b.endtime!)
-  const uncertaintySeconds = downUncertainty + upUncertainty(start, 1)
-  return { ...measured, ...downtime(downAt, start?.endtime ?? end.since), downUncertainty, uncertaintySeconds }
+
+  const isRestartedInPlace = current?.node === prediction.from && current.since >= downAt
+  if (isMoving(prediction) || !isRestartedInPlace) return { ...measured, downAt, downUncertainty }
+
+  const upAt = findFirstStartTime(tasks, downAt) ?? current.since
+  return { ...measured, ...measureDowntime(downAt, upAt), downUncertainty, uncertaintySeconds: downUncertainty + 1 }
 }
 
-const isAbout =
-  ({ sid }: Prediction, baseline: Baseline) =>
-  ({ id, starttime }: ClusterTask) =>
-    id === sid.slice(sid.indexOf(':') + 1) && starttime >= baseline.at - 1
+/** The tasks about one guest since the drill began. */
+function selectGuestTasks(tasks: readonly ClusterTask[], { sid }: Prediction, baseline: Baseline): ClusterTask[] {
+  const vmid = sid.slice(sid.indexOf(':') + 1)
+  return tasks.filter(({ id, starttime }) => id === vmid && starttime >= baseline.at - 1)
+}
+
+const isSuccessfulStart = ({ type, exit }: ClusterTask): boolean => startTask.test(type) && exit === 'OK'
+
+const listEndTimes = (tasks: readonly ClusterTask[]): number[] => tasks.flatMap(({ endtime }) => endtime ?? [])
 
 /** When the guest was stopped on its node. The last task counts: a failed shutdown is followed by a hard stop. */
-function findStop({ from }: Prediction, tasks: readonly ClusterTask[], before = Number.POSITIVE_INFINITY) {
-  const ends = tasks.flatMap(({ type, node, endtime }) =>
-    stopTask.test(type) && node === from && endtime !== undefined && endtime <= before ? [endtime] : [],
-  )
-  return ends.length === 0 ? undefined : Math.max(...ends)
+function findStopTime({ from }: Prediction, tasks: readonly ClusterTask[], before = Number.POSITIVE_INFINITY) {
+  const stops = tasks.filter(({ type, node }) => stopTask.test(type) && node === from)
+  const times = listEndTimes(stops).filter((time) => time <= before)
+  return times.length === 0 ? undefined : Math.max(...times)
 }
 
-const upUncertainty = (start: ClusterTask | undefined, pollSeconds: number): number =>
-  start?.endtime === undefined ? Math.ceil(pollSeconds) : 1
+function findFirstStartTime(tasks: readonly ClusterTask[], after: number): number | undefined {
+  const times = listEndTimes(tasks.filter(isSuccessfulStart)).filter((time) => time > after)
+  return times.length === 0 ? undefined : Math.min(...times)
+}
 
-const downtime = (downAt: number, upAt: number) => ({
-  downAt,
-  upAt,
-  downSeconds: Math.round(Math.max(0, upAt - downAt)),
-})
+function measureDowntime(downAt: number, upAt: number) {
+  return { downAt, upAt, downSeconds: Math.round(Math.max(0, upAt - downAt)) }
+}
 
 /** Compares the prediction for a guest with what was measured. */
 export function judgeGuest(
@@ -115,7 +129,10 @@ export function judgeGuest(
   if (staysInPlace(prediction)) return judgeInPlace(prediction, measured)
   if (!isMoving(prediction)) return measured.to === undefined ? 'as-predicted' : 'elsewhere'
   if (measured.to === undefined) return 'not-back'
-  if (!(prediction.possibleTargets ?? [prediction.to]).includes(measured.to)) return 'elsewhere'
+
+  const predictedNodes = prediction.possibleTargets ?? [prediction.to]
+  if (!predictedNodes.includes(measured.to)) return 'elsewhere'
+
   if (measured.downSeconds === undefined) return 'unknown'
   return measured.downSeconds <= withinSeconds ? 'as-predicted' : 'late'
 }
@@ -124,7 +141,8 @@ export function judgeGuest(
 function judgeInPlace({ outcome }: Prediction, { to, probeSeconds }: Partial<DrillGuest>): DrillGuest['verdict'] {
   if (to !== undefined) return 'elsewhere'
   if (probeSeconds === undefined) return 'in-place'
-  const hung = probeSeconds > holdSeconds / 2
-  if (outcome === 'stalls') return hung ? 'as-predicted' : 'went-on'
-  return hung ? 'hit' : 'as-predicted'
+
+  const hasHung = probeSeconds > holdSeconds / 2
+  if (outcome === 'stalls') return hasHung ? 'as-predicted' : 'went-on'
+  return hasHung ? 'hit' : 'as-predicted'
 }

@@ -31,11 +31,13 @@ export class FailedStarts {
   async announce({ sid, node, reason }: FailedStart): Promise<void> {
     const key = `start.${numberOf(sid)}.${node}`
     if (this.#lines.has(key)) return
+
     const { say, says, shows, words } = this.#context
-    const name = this.#baseline.impact.predictions.find((one) => one.sid === sid)?.name
+    const name = this.#baseline.impact.predictions.find((prediction) => prediction.sid === sid)?.name
     const title = say('startFailed', { name, sid, node })
     const text = say('startFailedText', { reason, guest: numberOf(sid) })
     await says(key, { title, state: 'failed', text })
+
     this.#lines.set(key, `${title}: ${text}`)
     await shows([{ name: words.say.warning, value: this.lines.join('\n') }])
   }
@@ -45,7 +47,9 @@ export class FailedStarts {
     const { at, managed, impact } = this.#baseline
     for (const { type, id, node, starttime, exit } of tasks) {
       const isStart = (type === 'qmstart' || type === 'vzstart') && starttime >= Math.floor(at)
-      if (!isStart || exit === undefined || /^(?:OK|WARNINGS)/.test(exit)) continue
+      const hasFailed = exit !== undefined && !/^(?:OK|WARNINGS)/.test(exit)
+      if (!isStart || !hasFailed) continue
+
       const guest = impact.predictions.find(({ sid }) => String(numberOf(sid)) === id && managed.includes(sid))
       if (guest) await this.announce({ sid: guest.sid, node, reason: redact(exit) })
     }

@@ -1,3 +1,4 @@
+/** The parts of a drill that differ when the node loses a storage and stays online. */
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
 import type { InjectedFault } from './job/inject-fault.ts'
 import type { Judge, Measurements } from './job/measure.ts'
@@ -10,22 +11,26 @@ import { nameFaultTarget } from './order.ts'
 const reactionSeconds = 90
 /** If this process did not look for so long, the dead-man switch may have connected the storage again. */
 const maxGapMs = 5000
-const othersFollowMs = 60_000
+/** The other nodes and the guests notice only some time after the node that the storage is back. */
+const recoveryTimeoutMs = 60_000
 
 /** Waits until the node itself reports that the storage is lost. */
 export function waitForStorageLoss({ payload }: DrillContext, fault: InjectedFault, measurements: Measurements): Judge {
   const about = nameFaultTarget(payload)
   let hasSeenEverything = fault.isCertain && !fault.isResumed
   let lastSnapshotAt = performance.now()
+
   return async ({ storage }) => {
     if (performance.now() - lastSnapshotAt > maxGapMs) hasSeenEverything = false
     lastSnapshotAt = performance.now()
+
     if (!storage || storage.at < fault.from) return undefined
     if (!storage.active) {
       measurements.lostAt = fault.isCertain ? fault.to : storage.at
       measurements.timeline.push({ at: storage.at, what: `${about} inactive` })
       return 'done'
     }
+
     if (storage.at - fault.to < reactionSeconds) return undefined
     return { code: hasSeenEverything ? 'not-gone' : 'control-lost', about }
   }
@@ -46,19 +51,24 @@ export async function verifyStorage({ context, baseline, probes }: Drill, found:
   const hanging = baseline.impact.predictions.filter(
     ({ outcome, sid }) => outcome === 'stalls' && probes.answering.includes(sid),
   )
+
   let missing: string[] = []
-  const check = async () => {
+  async function checkStorage(): Promise<'done' | undefined> {
     const [{ storages }, answers] = await Promise.all([
       proxmox.resources({ avoid: [node] }),
       drills.probe(hanging.map(({ sid }) => sid)),
     ])
-    const isAvailable = storages.some(
-      (one) => one.storage === storage && one.node === node && one.status === 'available',
-    )
-    const silent = Object.keys(answers).filter((sid) => !answers[sid])
-    missing = [...(isAvailable ? [] : [nameFaultTarget(payload)]), ...silent]
-    return missing.length === 0 ? true : undefined
+    const onNode = storages.filter((entry) => entry.storage === storage && entry.node === node)
+    const isAvailable = onNode.some(({ status }) => status === 'available')
+    const notAnswering = Object.keys(answers).filter((sid) => !answers[sid])
+
+    missing = isAvailable ? notAnswering : [nameFaultTarget(payload), ...notAnswering]
+    return missing.length === 0 ? 'done' : undefined
   }
-  await until(() => check().catch(() => undefined), { everyMs: 4 * snapshotEveryMs, withinMs: othersFollowMs })
+  await until(() => checkStorage().catch(() => undefined), {
+    everyMs: 4 * snapshotEveryMs,
+    withinMs: recoveryTimeoutMs,
+  })
+
   return { ...found, missing: [...new Set([...found.missing, ...missing])] }
 }

@@ -20,6 +20,7 @@ export async function armDeadManSwitch(drill: Drill): Promise<void> {
   const { node, storage } = payload
   const rescue =
     storage === undefined ? `${drills.means(node).restore} starts ${node}` : `lab gives ${storage} back to ${node}`
+
   const note = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
   await change('guard', note)
   drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, restoreDirectly(drill))
@@ -35,9 +36,13 @@ function restoreDirectly(drill: Drill): () => Promise<void> {
     await undoFault(context)
     const { online, leaving } = await readSnapshot(proxmox, node)
     if (!online.includes(node) || leaving.includes(node)) return
+
     for (const { sid, vmid, kind } of guestsWithoutHa(drill)) {
       const guest = { node, kind, vmid }
-      if (started.has(sid) || (await proxmox.guestState(guest, { avoid: [node] })).status !== 'stopped') continue
+      if (started.has(sid)) continue
+      const { status } = await proxmox.guestState(guest, { avoid: [node] })
+      if (status !== 'stopped') continue
+
       started.add(sid)
       await proxmox.guestPower(guest, 'start')
     }
@@ -62,6 +67,7 @@ interface Options {
 export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, log }: Options): Promise<void> {
   let answeredAt = performance.now()
   let restoredAt: number | undefined
+
   const tryToRestore = () =>
     restore().then(
       () => true,
@@ -70,10 +76,12 @@ export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, 
         return false
       },
     )
+
   // The status is `end` when this process closes its own connection.
   while (redis.status !== 'end') {
-    const answer = redis.status === 'ready' ? await answerInTime(hasEnded()) : undefined
+    const answer = redis.status === 'ready' ? await answerInTime(hasEnded()) : 'no-answer'
     if (answer === true) return
+
     const now = performance.now()
     if (answer === 'lost') {
       log.warn(about, 'Redis has lost this drill: restoring without it')
@@ -92,8 +100,8 @@ export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, 
   }
 }
 
-/** Undefined: Redis failed, or did not answer in time. */
-function answerInTime<T>(answer: Promise<T>): Promise<T | undefined> {
-  const timeout = pause(answerWithinMs, new AbortController().signal).then(() => undefined)
-  return Promise.race([answer.catch(() => undefined), timeout])
+function answerInTime<T>(answer: Promise<T>): Promise<T | 'no-answer'> {
+  const giveUp = () => 'no-answer' as const
+  const timeout = pause(answerWithinMs, new AbortController().signal).then(giveUp)
+  return Promise.race([answer.catch(giveUp), timeout])
 }

@@ -1,3 +1,4 @@
+/** The phase of a drill that breaks the node. */
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { Refused } from '../../../core/errors.ts'
@@ -11,7 +12,7 @@ import { undoFaultOnce } from './restore.ts'
 export interface InjectedFault {
   from: number
   to: number
-  /** False: a crash hid whether the command was sent. */
+  /** Whether the command is known to have been sent. A crash can hide that. */
   isCertain: boolean
   /** An earlier attempt of this job injected it, so the node may be back already. */
   isResumed: boolean
@@ -22,7 +23,7 @@ const deviceSeconds = 12
 /** A BMC is read before it is switched, which takes several requests. */
 const redfishSeconds = 60
 
-/** Who wants the drill to end before anything was done. Stored, so that a crash does not mix it up with a later abort. */
+/** Finds out whether the drill was aborted before the fault. The answer is stored, so that a crash does not mix it up with a later abort. */
 export async function findEarlyStop({ context }: Drill): Promise<StopReason | undefined> {
   const asked = await context.step('guard', async () => (await context.stopAsked()) ?? null, 2)
   return asked ? stopReasonFor(asked) : undefined
@@ -34,56 +35,80 @@ export async function findEarlyStop({ context }: Drill): Promise<StopReason | un
  * @throws Refused `device-failed`, or what Proxmox refuses
  */
 export async function injectFault({ context, clockNode, nooutOwner }: Drill): Promise<InjectedFault> {
-  const { payload, job, proxmox, drills, change, step } = context
-  const { node, kind } = payload
+  const { payload, proxmox, drills, step } = context
+  const { node } = payload
   const readTime = () => proxmox.nodeTime(clockNode, { avoid: [node] })
+
+  // A step that an earlier attempt has stored does not run again, which leaves this true.
   let isResumed = true
-  let isSent = false
   const from = await step('inject', async () => {
-    const earlier = await findUnrecordedFault(context)
-    isResumed = earlier !== undefined
-    // After a crash, the checks of the first phase may be old.
-    if (!isResumed && nooutOwner !== 'nobody') {
-      const loss = await readCephLoss(proxmox, { node })
-      if (!isSafeLoss(loss)) await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime() })
-      requireSafeLoss(loss, job.language)
-    }
-    return earlier ?? readTime()
+    const earlierFaultAt = await findUnrecordedFault(context)
+    if (earlierFaultAt !== undefined) return earlierFaultAt
+
+    isResumed = false
+    if (nooutOwner !== 'nobody') await requireSafeCeph(context, readTime)
+    return readTime()
   })
-  const isByProxmox = kind === 'shutdown' || kind === 'migrate' || kind === 'reboot'
+
+  const result = await sendFault(context, { from, isResumed })
+  const isCertain = result === 'made'
+  if (isCausedByProxmox(payload)) return { from, to: from, isCertain, isResumed }
+
+  const latest = from + (drills.means(node).restore === 'redfish' ? redfishSeconds : deviceSeconds)
+  const readEnd = async () => Math.min(latest, await readTime().catch(() => latest))
+  const to = await step('inject', readEnd, 3)
+  return { from, to, isCertain, isResumed }
+}
+
+const isCausedByProxmox = ({ kind }: DrillContext['payload']): boolean =>
+  kind === 'shutdown' || kind === 'migrate' || kind === 'reboot'
+
+/** Checks Ceph once more, because after a crash the checks of the first phase may be old. */
+async function requireSafeCeph(context: DrillContext, readTime: () => Promise<number>): Promise<void> {
+  const { payload, job, proxmox, drills } = context
+  const { node } = payload
+  const loss = await readCephLoss(proxmox, { node })
+  if (!isSafeLoss(loss)) await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime() })
+  requireSafeLoss(loss, job.language)
+}
+
+async function sendFault(context: DrillContext, { from, isResumed }: Pick<InjectedFault, 'from' | 'isResumed'>) {
+  const { payload, job, proxmox, drills, change } = context
+  const { node, kind } = payload
+  const isByProxmox = isCausedByProxmox(payload)
   const command = kind === 'reboot' ? 'reboot' : 'shutdown'
-  const result = await change(
-    'inject',
-    {
-      call: isByProxmox ? `POST /nodes/${node}/status ${command}` : `${kind} ${nameFaultTarget(payload)} off`,
-      id: node,
-      // Right before the command the cluster is not asked again: that would only delay the fault after its time was read.
-      isDone: async () => isResumed || (isSent && (await isInEffect(context))),
-      async send() {
-        isSent = true
-        await (isByProxmox ? proxmox.hostPower(node, command) : cutOff(context))
-      },
-      showsWithinMs: 30_000,
+
+  let isSent = false
+  const fault = {
+    call: isByProxmox ? `POST /nodes/${node}/status ${command}` : `${kind} ${nameFaultTarget(payload)} off`,
+    id: node,
+    // Right before the command the cluster is not asked again: that would only delay the fault after its time was read.
+    isDone: async () => isResumed || (isSent && (await isInEffect(context))),
+    async send() {
+      isSent = true
+      if (isByProxmox) await proxmox.hostPower(node, command)
+      else await cutOff(context)
     },
-    2,
-  ).catch(async (error) => {
-    // Other errors are retried.
+    showsWithinMs: 30_000,
+  }
+
+  try {
+    return await change('inject', fault, 2)
+  } catch (error) {
+    // A refusal ends the drill. After any other error the job is tried again.
     if (error instanceof Refused) {
       // A device that returns an error, or none in time, may still have obeyed.
       if (!isByProxmox) await undoFaultOnce(context)
       await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: from }).catch(() => {})
     }
     throw error
-  })
-  const latest = from + (drills.means(node).restore === 'redfish' ? redfishSeconds : deviceSeconds)
-  const readEnd = async () => Math.min(latest, await readTime().catch(() => latest))
-  const to = isByProxmox ? from : await step('inject', readEnd, 3)
-  return { from, to, isCertain: result === 'made', isResumed }
+  }
 }
 
 async function cutOff({ drills, words, payload: { node, kind, storage } }: DrillContext): Promise<void> {
   try {
-    await (kind === 'power' ? drills.power(node, 'off') : drills.network(node, 'cut', storage))
+    if (kind === 'power') await drills.power(node, 'off')
+    else await drills.network(node, 'cut', storage)
   } catch (error) {
     throw new Refused('device-failed', { node }, { raw: describeDeviceError(error, words) })
   }
@@ -98,15 +123,19 @@ async function findUnrecordedFault(context: DrillContext): Promise<number | unde
   const { payload, job, proxmox, drills } = context
   const { node, kind } = payload
   if (!job.mayHaveActed) return undefined
+
   // Earlier drills of the same job have ended with a report.
   const reports = await drills.list(job.cluster)
   const since = Math.max(job.ordered.at, ...reports.map(({ endedAt }) => endedAt))
+
   // A network or storage that was cut and connected again leaves no trace, so it is not cut a second time.
   if (kind === 'network' || kind === 'storage') return since
   if (await isInEffect(context)) return kind === 'power' ? Math.max(since, await readLastHaReport(context)) : since
+
   const now = await proxmox.nodeTime(node)
   const { uptime } = await proxmox.hostStatus(node)
-  return now - uptime > since ? since : undefined
+  const bootedAt = now - uptime
+  return bootedAt > since ? since : undefined
 }
 
 /**
@@ -123,12 +152,17 @@ async function readLastHaReport({ payload: { node }, proxmox }: DrillContext): P
  * the node is restored, as far as that is possible without knowing how the cluster was before.
  */
 export async function undoUnrecordedFault(context: DrillContext): Promise<void> {
-  if ((await findUnrecordedFault(context).catch(() => undefined)) !== undefined) await undoFaultOnce(context)
+  const faultAt = await findUnrecordedFault(context).catch(() => undefined)
+  if (faultAt !== undefined) await undoFaultOnce(context)
 }
 
 /** Whether the node is offline or on its way down, or has lost its storage. */
 async function isInEffect({ payload: { node, storage }, proxmox }: DrillContext): Promise<boolean> {
-  if (storage !== undefined) return !(await proxmox.storageState(node, storage, { avoid: [node] })).active
+  if (storage !== undefined) {
+    const { active } = await proxmox.storageState(node, storage, { avoid: [node] })
+    return !active
+  }
+
   const { online, leaving } = await readSnapshot(proxmox, node)
   return !online.includes(node) || leaving.includes(node)
 }

@@ -1,3 +1,4 @@
+/** The phase of a drill that watches the cluster from the fault until the guests have recovered. */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import type { StopAsked } from '../../../core/worker.ts'
 import { type GuestMeasurement, isMoving, measureGuest } from '../downtime.ts'
@@ -29,18 +30,21 @@ export interface Measurements {
   stop?: StopReason
 }
 
-/** Looks at a snapshot: `done` ends the phase, a reason stops the drill, undefined continues. */
+/** Decides by a snapshot whether the phase is `done`, or the drill has to stop. Without a decision the phase continues. */
 export type Judge = (snapshot: Snapshot) => Promise<'done' | StopReason | undefined>
 
 /** Measures from the fault until every guest that moves runs elsewhere, or until there is a reason to stop. */
 export async function measure(drill: Drill, fault: InjectedFault): Promise<Measurements> {
   const { step, words } = drill.context
-  // Stored as soon as the node is lost: after a crash it may be back already.
-  const lost = await step('measure', () => waitForLoss(drill, fault), 2)
+
+  // This step is stored as soon as the node is lost, because after a crash it may be back already.
+  const untilLoss = await step('measure', () => waitForLoss(drill, fault), 2)
   const { stop, ...measurements } = await step('measure', async () =>
-    lost.stop ? lost : waitForRecovery(drill, fault, lost),
+    untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss),
   )
-  return stop ? { ...measurements, stop: { ...stop, about: stop.about || words.say.unknown } } : measurements
+
+  if (!stop) return measurements
+  return { ...measurements, stop: { ...stop, about: stop.about || words.say.unknown } }
 }
 
 async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurements> {
@@ -51,6 +55,7 @@ async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurem
     timeline: [{ at: fault.from, what: `${nameFaultTarget(context.payload)} ${kind}` }],
   }
   if (kind === 'storage') return observe(drill, fault, measurements, waitForStorageLoss(context, fault, measurements))
+
   return observe(drill, fault, measurements, async (snapshot) => {
     if (hasRebooted(snapshot, fault)) {
       measurements.lostAt = fault.to
@@ -58,25 +63,31 @@ async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurem
       if (kind !== 'reboot' || fault.isResumed) return { code: 'control-lost', about: '' }
     }
     if (measurements.lostAt !== undefined) return 'done'
+
     const isGoingDown = snapshot.bootedAt === undefined || snapshot.leaving?.includes(node)
     if (isGoingDown || snapshot.now - fault.to < reactionSeconds) return undefined
     return { code: fault.isCertain ? 'not-gone' : 'control-lost', about: node }
   })
 }
 
-/** Until every guest that moves runs elsewhere. A guest that takes longer than predicted opens an incident. */
+/** Waits until every guest that moves runs elsewhere. A guest that takes longer than predicted opens an incident. */
 function waitForRecovery(drill: Drill, fault: InjectedFault, lost: Measurements): Promise<Measurements> {
   const { context, baseline, withinSeconds } = drill
   const { node, kind } = context.payload
   if (kind === 'storage') return observe(drill, fault, lost, waitForStorageHold(context, lost))
+
   let isLate = false
   return observe(drill, fault, lost, async (snapshot) => {
     if (hasRecovered(baseline, snapshot, lost.lostAt)) return 'done'
-    if (!isLate && snapshot.now - (lost.lostAt ?? snapshot.now) > withinSeconds) {
+
+    const secondsSinceLoss = snapshot.now - (lost.lostAt ?? snapshot.now)
+    if (!isLate && secondsSinceLoss > withinSeconds) {
       isLate = true
       await context.endExpectation({ succeeded: false })
     }
-    return kind !== 'reboot' && snapshot.online.includes(node) ? { code: 'back-early', about: node } : undefined
+
+    const isBackEarly = kind !== 'reboot' && snapshot.online.includes(node)
+    return isBackEarly ? { code: 'back-early', about: node } : undefined
   })
 }
 
@@ -91,31 +102,37 @@ async function observe(
   let previous: Snapshot | undefined
   let sawClusterAt = performance.now()
   let reasonsInARow = 0
-  const end = await context.until(
-    async (): Promise<'done' | StopReason | undefined> => {
-      const snapshot = await observer.takeSnapshot().catch(() => undefined)
-      if (snapshot) {
-        sawClusterAt = performance.now()
-        addSnapshot(drill, fault, measurements, previous, snapshot)
-        await drill.failedStarts.announceTasks(snapshot)
-        previous = snapshot
-      }
-      // Asked after the snapshot, so that the report of an aborted drill names the guests that are already down.
-      const asked = await context.stopAsked()
-      if (asked) return stopReasonFor(asked)
-      if (!snapshot) {
-        return performance.now() - sawClusterAt > maxBlindMs ? { code: 'control-lost', about: '' } : undefined
-      }
-      const result = findStopReason(baseline, snapshot) ?? (await judge(snapshot))
-      if (result === 'done') return result
-      // One snapshot may be wrong: a reason to stop must be in two in a row.
-      reasonsInARow = result === undefined ? 0 : reasonsInARow + 1
-      if (reasonsInARow > 1) return result
-      await showHaStates(context, baseline, snapshot)
-      return undefined
-    },
-    { everyMs: snapshotEveryMs, withinMs: timeoutMs },
-  )
+
+  async function observeOnce(): ReturnType<Judge> {
+    const snapshot = await observer.takeSnapshot().catch(() => undefined)
+    if (snapshot) {
+      sawClusterAt = performance.now()
+      addSnapshot(drill, fault, measurements, previous, snapshot)
+      await drill.failedStarts.announceTasks(snapshot)
+      previous = snapshot
+    }
+
+    // This comes after the snapshot, so that the report of an aborted drill names the guests that are already down.
+    const stopRequest = await context.stopAsked()
+    if (stopRequest) return stopReasonFor(stopRequest)
+
+    if (!snapshot) {
+      const isBlindForTooLong = performance.now() - sawClusterAt > maxBlindMs
+      return isBlindForTooLong ? { code: 'control-lost', about: '' } : undefined
+    }
+
+    const result = findStopReason(baseline, snapshot) ?? (await judge(snapshot))
+    if (result === 'done') return result
+
+    // One snapshot may be wrong: a reason to stop must be in two in a row.
+    reasonsInARow = result === undefined ? 0 : reasonsInARow + 1
+    if (reasonsInARow > 1) return result
+
+    await showHaStates(context, baseline, snapshot)
+    return undefined
+  }
+
+  const end = await context.until(observeOnce, { everyMs: snapshotEveryMs, withinMs: timeoutMs })
   if (end === 'done') return measurements
   return { ...measurements, stop: end ?? { code: 'timeout', about: '' } }
 }
@@ -132,14 +149,18 @@ function addSnapshot(
 ): void {
   const { node, kind } = context.payload
   measurements.timeline.push(...describeChanges(previous, snapshot))
-  if (kind !== 'storage' && measurements.lostAt === undefined && !snapshot.online.includes(node)) {
+
+  const isNodeLost = kind !== 'storage' && !snapshot.online.includes(node)
+  if (isNodeLost && measurements.lostAt === undefined) {
     measurements.lostAt = Math.max(snapshot.seenAt, fault.to)
   }
+
   // Guests go down at once with their power or network, else at some time during the shutdown of their node.
   const isSudden = kind === 'power' || kind === 'network'
   const from = isSudden ? fault.from : fault.to
   const to = isSudden ? fault.to : (measurements.lostAt ?? snapshot.now)
   const downAt = { at: (from + to) / 2, uncertainty: (to - from) / 2 }
+
   const pollSeconds = previous ? snapshot.now - previous.now : 1
   for (const prediction of baseline.impact.predictions) {
     const { sid } = prediction
@@ -156,18 +177,21 @@ const showHaStates = ({ shows }: DrillContext, { impact }: Baseline, { services 
     }),
   )
 
-/** Something that the drill did not predict. The first reason found is reported. */
+/** Looks for something that the drill did not predict, and returns the first that it finds. */
 export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReason | undefined {
   const { node, kind } = baseline.impact
   // A node that loses a storage stays online, and HA leaves its guests alone.
   const mayFail = (name: string) => name === node && kind !== 'storage'
   if (!snapshot.quorate) return { code: 'quorum-gone', about: '' }
+
   const lost = baseline.online.filter((name) => !mayFail(name) && !snapshot.online.includes(name))
   if (lost.length > 0) return { code: lost.includes(node) ? 'unpredicted' : 'another-node', about: lost.join(', ') }
+
   const inError = Object.keys(snapshot.services).filter(
     (sid) => snapshot.services[sid]?.state === 'error' && !baseline.errors.includes(sid),
   )
   if (inError.length > 0) return { code: 'guest-error', about: inError.join(', ') }
+
   const recovering = Object.keys(baseline.running).filter(
     (sid) => !mayFail(baseline.running[sid]!) && /^(?:fence|recovery)$/.test(snapshot.services[sid]?.state ?? ''),
   )
@@ -178,23 +202,30 @@ export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReas
 export function hasRecovered(baseline: Baseline, snapshot: Snapshot, lostAt: number | undefined): boolean {
   const { node, predictions, kind } = baseline.impact
   if (lostAt === undefined || (kind !== 'reboot' && snapshot.online.includes(node))) return false
+
   const runsElsewhere = ({ sid }: Prediction) => {
     const running = snapshot.running[sid]
     return running !== undefined && running.node !== node && snapshot.services[sid]?.state === 'started'
   }
-  return predictions.filter((one) => isMoving(one) && baseline.running[one.sid] !== undefined).every(runsElsewhere)
+  const moving = predictions.filter((guest) => isMoving(guest) && baseline.running[guest.sid] !== undefined)
+  return moving.every(runsElsewhere)
 }
 
 /** The lines of the timeline: nodes and HA states that changed between two snapshots, named as Proxmox names them. */
 function describeChanges(before: Snapshot | undefined, after: Snapshot): { at: number; what: string }[] {
   if (!before) return []
-  const lines = [
-    ...before.online.filter((node) => !after.online.includes(node)).map((node) => `${node} offline`),
-    ...after.online.filter((node) => !before.online.includes(node)).map((node) => `${node} online`),
-    ...Object.entries(after.services).flatMap(([sid, { node, state }]) => {
-      const was = before.services[sid]
-      return was && (was.node !== node || was.state !== state) ? [`${sid} ${state} @ ${node}`] : []
-    }),
-  ]
+
+  const lines: string[] = []
+  for (const node of before.online) {
+    if (!after.online.includes(node)) lines.push(`${node} offline`)
+  }
+  for (const node of after.online) {
+    if (!before.online.includes(node)) lines.push(`${node} online`)
+  }
+  for (const [sid, { node, state }] of Object.entries(after.services)) {
+    const previous = before.services[sid]
+    if (!previous) continue
+    if (previous.node !== node || previous.state !== state) lines.push(`${sid} ${state} @ ${node}`)
+  }
   return lines.map((what) => ({ at: after.seenAt, what }))
 }

@@ -20,7 +20,7 @@ export interface Snapshot {
   /** Guests that their own node reports as running, with their uptime in seconds. */
   running: Readonly<Record<string, { node: string; uptime: number }>>
   tasks: readonly ClusterTask[]
-  /** When the node of the drill has booted last. Absent: it has not answered yet. */
+  /** When the node of the drill has booted last. It is unknown until the node has answered. */
   bootedAt?: number | undefined
   /** Whether the node reaches the storage that it loses in this drill. */
   storage?: { active: boolean; at: number } | undefined
@@ -37,7 +37,7 @@ const requestTimeoutMs = 5000
 interface Question {
   /** Asked again after this many rounds. */
   everyRounds: number
-  /** Undefined: there is nothing to ask now. */
+  /** Returns a promise only if there is something to ask now. */
   ask(seen: WatcherSnapshot): Promise<void> | undefined
   askedAt?: number
 }
@@ -77,17 +77,16 @@ export class ClusterObserver {
   /** @throws if no node of the cluster answers */
   async takeSnapshot(): Promise<Snapshot> {
     const { drills, job } = this.#context
-    const {
-      tasks = [],
-      ageMs = 0,
-      ...seen
-    } = (await drills.watcherSnapshot(job.cluster)) ?? (await this.#readSnapshot())
+    const watched = (await drills.watcherSnapshot(job.cluster)) ?? (await this.#readSnapshot())
+    const { tasks = [], ageMs = 0, ...seen } = watched
     for (const task of tasks) this.#tasks.set(taskKey(task), task)
     this.#forgetMovedGuests(seen)
+
     if (performance.now() - this.#askedAt >= drills.polling.everyMs) {
       this.#askedAt = performance.now()
       await this.#askNextQuestion(seen).catch(() => {})
     }
+
     const now = this.clock.now()
     const running = [...this.#running].map(([sid, { node, since }]) => [
       sid,
@@ -116,18 +115,19 @@ export class ClusterObserver {
   /** Guests that have moved, or whose node is offline, are asked about again. */
   #forgetMovedGuests(seen: WatcherSnapshot): void {
     for (const [sid, { node }] of this.#running) {
-      if (node !== this.#nodeOf(sid, seen) || !seen.online.includes(node)) this.#running.delete(sid)
+      if (node !== this.#findNode(sid, seen) || !seen.online.includes(node)) this.#running.delete(sid)
     }
   }
 
-  #nodeOf = (sid: string, seen: WatcherSnapshot) => seen.services[sid]?.node ?? this.#context.payload.node
+  #findNode = (sid: string, seen: WatcherSnapshot) => seen.services[sid]?.node ?? this.#context.payload.node
 
-  /** Of the questions that are due, the one that was asked longest ago. */
+  /** Of the questions that are due, asks the one that was asked longest ago. */
   async #askNextQuestion(seen: WatcherSnapshot): Promise<void> {
     const now = performance.now()
     const { everyMs } = this.#context.drills.polling
     const age = ({ askedAt = Number.NEGATIVE_INFINITY }: Question) => now - askedAt
     const due = this.#questions.filter((question) => age(question) >= question.everyRounds * everyMs)
+
     for (const question of due.sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0))) {
       const answer = question.ask(seen)
       if (!answer) continue
@@ -153,16 +153,20 @@ export class ClusterObserver {
   #askNextGuest(seen: WatcherSnapshot): Promise<void> | undefined {
     const unseen = this.#guests.filter(({ sid }) => {
       const state = seen.services[sid]?.state ?? 'started'
-      const isNodeOnline = seen.online.includes(this.#nodeOf(sid, seen))
+      const isNodeOnline = seen.online.includes(this.#findNode(sid, seen))
       return isNodeOnline && !this.#running.has(sid) && !/^(?:fence|recovery|stopped)$/.test(state)
     })
-    return unseen.length === 0 ? undefined : this.#askGuest(unseen[this.#nextGuest++ % unseen.length]!, seen)
+    if (unseen.length === 0) return undefined
+
+    const guest = unseen[this.#nextGuest % unseen.length]!
+    this.#nextGuest += 1
+    return this.#askGuest(guest, seen)
   }
 
   async #askGuest({ sid, vmid, kind }: WatchedGuest, seen: WatcherSnapshot): Promise<void> {
-    const node = this.#nodeOf(sid, seen)
+    const node = this.#findNode(sid, seen)
     const request = this.#context.proxmox.guestState({ node, kind, vmid }, this.#requestOptions())
-    const since = await this.#startOf(request, seen)
+    const since = await this.#readStartTime(request, seen)
     const { status } = await request
     if (status !== 'stopped' && status !== 'unknown') this.#running.set(sid, { node, since })
   }
@@ -171,13 +175,13 @@ export class ClusterObserver {
     const { payload, proxmox } = this.#context
     if (!seen.online.includes(payload.node)) return undefined
     const request = proxmox.hostStatus(payload.node, this.#requestOptions())
-    return this.#startOf(request, seen).then((bootedAt) => {
+    return this.#readStartTime(request, seen).then((bootedAt) => {
       this.#bootedAt = bootedAt
     })
   }
 
-  /** When a guest or node was started that tells its uptime. */
-  async #startOf(request: Promise<{ uptime: number }>, seen: WatcherSnapshot): Promise<number> {
+  /** Works out when a guest or node was started, from the uptime in its answer. */
+  async #readStartTime(request: Promise<{ uptime: number }>, seen: WatcherSnapshot): Promise<number> {
     const answer = request.then(({ uptime }) => ({ uptime, at: performance.now() }))
     const [{ uptime, at }] = await Promise.all([answer, this.#updateSimulatedClock(seen)])
     return this.clock.now(at) - uptime
@@ -216,31 +220,33 @@ export async function readSnapshot(proxmox: ProxmoxPort, failingNode: string): P
     online: status.members.filter((member) => member.online).map(({ name }) => name),
     leaving: leavingNodes(manager),
     awaitingLock: nodesAwaitingLock(manager),
-    services: servicesOf(entries),
+    services: indexServices(entries),
   }
 }
 
-/** What the cluster's watcher has read. Undefined: it does not say enough to be trusted. */
-export function snapshotOfWatcher(look: ClusterSnapshot): WatcherSnapshot | undefined {
-  const { ha, status, tasks, manager } = look
-  const quorate = isQuorate(look)
+/** Converts what the cluster's watcher has read, if that is complete enough to be trusted. */
+export function snapshotOfWatcher(cluster: ClusterSnapshot): WatcherSnapshot | undefined {
+  const { ha, status, tasks, manager } = cluster
+  const quorate = isQuorate(cluster)
   if (quorate === undefined || !ha || !status) return undefined
+
   // A node counts as online again only when HA has seen it too.
   const online = status.members.filter((member) => member.online && !isMissed(manager?.nodes[member.name]))
-  return {
+  const snapshot: WatcherSnapshot = {
     quorate,
     online: online.map(({ name }) => name),
     leaving: leavingNodes(manager),
     awaitingLock: nodesAwaitingLock(manager),
-    services: servicesOf(ha),
-    ...(tasks === undefined ? {} : { tasks }),
+    services: indexServices(ha),
   }
+  if (tasks !== undefined) snapshot.tasks = tasks
+  return snapshot
 }
 
-const leavingNodes = (manager: ClusterSnapshot['manager']): string[] =>
-  Object.entries(manager?.lrms ?? {}).flatMap(([node, { mode = '' }]) =>
-    /^(?:shutdown|restart|maintenance)$/.test(mode) ? [node] : [],
-  )
+function leavingNodes(manager: ClusterSnapshot['manager']): string[] {
+  const lrms = Object.entries(manager?.lrms ?? {})
+  return lrms.filter(([, { mode = '' }]) => /^(?:shutdown|restart|maintenance)$/.test(mode)).map(([node]) => node)
+}
 
 function nodesAwaitingLock(manager: ClusterSnapshot['manager']): string[] {
   if (!manager) return []
@@ -249,9 +255,10 @@ function nodesAwaitingLock(manager: ClusterSnapshot['manager']): string[] {
   return [...nodes].filter((node) => manager.lrms[node]?.state === 'wait_for_agent_lock')
 }
 
-const servicesOf = (entries: readonly { type: string; sid?: string; node?: string; state?: string }[]) =>
-  Object.fromEntries(
-    entries.flatMap(({ type, sid, node = '', state = '' }) =>
-      type === 'service' && sid !== undefined ? [[sid, { node, state }]] : [],
-    ),
-  )
+function indexServices(entries: readonly { type: string; sid?: string; node?: string; state?: string }[]) {
+  const services: Record<string, { node: string; state: string }> = {}
+  for (const { type, sid, node = '', state = '' } of entries) {
+    if (type === 'service' && sid !== undefined) services[sid] = { node, state }
+  }
+  return services
+}

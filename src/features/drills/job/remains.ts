@@ -1,52 +1,86 @@
+/** Tells people what a drill has left different from before, and what they have to do about it. */
 import type { RunContext } from '../../../core/worker.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillResult } from '../report/report.ts'
 import { type Drill, type DrillContext, guestsWithoutHa, type Prepared } from './prepare.ts'
+import type { Restored } from './restore.ts'
 import type { drillJobTexts } from './texts.ts'
 
-/** What a person has to know or do after a drill. Empty: everything is as before. */
-export function listRemains(
-  { context: { say, words, drills }, baseline: { impact, managed } }: Drill,
-  guests: readonly DrillGuest[],
-  { measurements, restored, verification }: DrillResult,
-): string[] {
+type RestoredResult = DrillResult & { restored: Restored }
+
+/** What a person has to know or do after a drill. The list is empty if everything is as before. */
+export function listRemains(drill: Drill, guests: readonly DrillGuest[], result: DrillResult): string[] {
+  const { restored, verification } = result
   if (!restored) return []
-  const { node, storage, predictions } = impact
-  const { stop, lostAt, timeline } = measurements
-  const target = nameFaultTarget(impact)
-  const others = verification.missing.filter((one) => one !== target)
-  const isHarmless = stop === undefined || restored.node === 'never-down' || stop.code === 'not-gone'
+
+  const { say, drills } = drill.context
+  const { impact, managed } = drill.baseline
   const lines = [...(verification.failedStarts ?? [])]
-  if (storage === undefined) {
-    const wentDown = guests.filter(({ downAt }) => downAt !== undefined)
-    const names = nameGuests(wentDown) || words.ha.drill.labels.none
-    if (!isHarmless) lines.push(say('undone', { node, guests: names }))
-    if (restored.node === 'never-down') lines.push(say('neverDown', { node }))
-    if (restored.node === 'still-down') lines.push(say('stillDown', { node }))
-  } else {
-    const hanging = predictions.filter(({ outcome }) => outcome === 'stalls')
-    const seconds = Math.round(restored.at - (lostAt ?? timeline[0]?.at ?? restored.at))
-    if (!isHarmless) lines.push(say('waited', { guests: nameGuests(hanging), storage, seconds }))
-    if (restored.node === 'still-down' || verification.missing.includes(target)) {
-      lines.push(say('stillCut', { node, storage }))
-    }
+  if (impact.storage === undefined) lines.push(...describeNodeRemains(drill, guests, { ...result, restored }))
+  else lines.push(...describeStorageRemains(drill, impact.storage, { ...result, restored }))
+
+  if (restored.by !== undefined) lines.push(say('handled', { by: drills.nameOf(restored.by), node: impact.node }))
+
+  const unsettledGuests = verification.missing.filter((id) => id !== nameFaultTarget(impact))
+  if (unsettledGuests.length > 0) lines.push(say('unsettled', { what: unsettledGuests.join(', ') }))
+
+  for (const sid of unsettledGuests) {
+    const needsManualStart = !managed.includes(sid) && verification.ends[sid] === undefined
+    if (needsManualStart) lines.push(startLine(sid, say))
   }
-  if (restored.by !== undefined) lines.push(say('handled', { by: drills.nameOf(restored.by), node }))
-  if (others.length > 0) lines.push(say('unsettled', { what: others.join(', ') }))
-  const isStopped = (sid: string) => !managed.includes(sid) && verification.ends[sid] === undefined
-  return [...lines, ...others.filter(isStopped).map((sid) => startLine(sid, say))]
+  return lines
+}
+
+function describeNodeRemains(drill: Drill, guests: readonly DrillGuest[], result: RestoredResult): string[] {
+  const { say, words } = drill.context
+  const { node } = drill.baseline.impact
+
+  const lines: string[] = []
+  if (wasStoppedAfterFault(result)) {
+    const wentDown = guests.filter(({ downAt }) => downAt !== undefined)
+    lines.push(say('undone', { node, guests: nameGuests(wentDown) || words.ha.drill.labels.none }))
+  }
+  if (result.restored.node === 'never-down') lines.push(say('neverDown', { node }))
+  if (result.restored.node === 'still-down') lines.push(say('stillDown', { node }))
+  return lines
+}
+
+function describeStorageRemains(drill: Drill, storage: string, result: RestoredResult): string[] {
+  const { say } = drill.context
+  const { impact } = drill.baseline
+  const { measurements, restored, verification } = result
+
+  const lines: string[] = []
+  if (wasStoppedAfterFault(result)) {
+    const hanging = impact.predictions.filter(({ outcome }) => outcome === 'stalls')
+    const lostAt = measurements.lostAt ?? measurements.timeline[0]?.at ?? restored.at
+    lines.push(say('waited', { guests: nameGuests(hanging), storage, seconds: Math.round(restored.at - lostAt) }))
+  }
+
+  const isStillCut = restored.node === 'still-down' || verification.missing.includes(nameFaultTarget(impact))
+  if (isStillCut) lines.push(say('stillCut', { node: impact.node, storage }))
+  return lines
+}
+
+/** Whether the drill was ended early although its fault had taken effect. */
+function wasStoppedAfterFault({ measurements: { stop }, restored }: RestoredResult): boolean {
+  if (stop === undefined) return false
+  return stop.code !== 'not-gone' && restored.node !== 'never-down'
 }
 
 const nameGuests = (guests: readonly { name: string; sid: string }[]): string =>
   guests.map(({ name, sid }) => `${name} (${sid})`).join(', ')
 
-/** `vm:101` → `vm start 101`. */
+/** Suggests the command that starts a guest: `vm start 101` for `vm:101`. */
 const startLine = (sid: string, say: DrillContext['say']): string =>
   say('startLine', { line: sid.replace(':', ' start ') })
 
 type EndedDrill = Pick<RunContext<DrillContext['payload'], typeof drillJobTexts.en>, 'payload' | 'proxmox' | 'say'>
 
-/** How a drill whose job has failed has left the cluster. `prepared`: what its first phase has stored. */
+/**
+ * Reads how a drill whose job has failed has left the cluster.
+ * @param prepared what its first phase has stored, if it got that far
+ */
 export async function listLeftovers(
   { payload: { node, storage }, proxmox, say }: EndedDrill,
   prepared: Prepared | undefined,
@@ -55,10 +89,13 @@ export async function listLeftovers(
     const { active } = await proxmox.storageState(node, storage, { avoid: [node] })
     return [say(active ? 'storageReached' : 'storageLost', { node, storage })]
   }
+
   const { members } = await proxmox.clusterStatus({ avoid: [node] })
   const isOnline = members.some(({ name, online }) => name === node && online)
   const lines = [say(isOnline ? 'nodeOnline' : 'stillDown', { node })]
-  for (const { sid, vmid, kind } of prepared ? guestsWithoutHa(prepared) : []) {
+  if (!prepared) return lines
+
+  for (const { sid, vmid, kind } of guestsWithoutHa(prepared)) {
     // A guest whose state cannot be read is on a node that is not back.
     const state = await proxmox.guestState({ node, kind, vmid }, { avoid: [node] }).catch(() => undefined)
     if (state?.status !== 'running') lines.push(startLine(sid, say))

@@ -1,3 +1,4 @@
+/** The phase of a drill that brings the broken node back, and asks a person for help if it cannot. */
 import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
 import { maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'
@@ -13,9 +14,12 @@ export interface Restored {
   by?: string
 }
 
-/** Seconds on Proxmox's clock, as all below. */
+/** `needs-person`: nothing but a person can power the node on, or its power device failed. */
+type UndoResult = 'undone' | 'needs-person'
+
+// All seconds in this file are counted on Proxmox's clock.
 const maxShutdownSeconds = 20 * 60
-/** The same if a crash hid whether the node was told to shut down. */
+/** If a crash hid whether the node was told to shut down, it may never do so. */
 const maxUncertainShutdownSeconds = 60
 /** A person is asked for help if the node is not back by then, and again every ten minutes. */
 const bootSeconds = 3 * 60
@@ -30,11 +34,13 @@ const storageLimits = { retryMs: 10_000, incidentAfterSeconds: 3 * 60 }
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
   const { context, observer } = drill
   const { step } = context
-  // Stored: after a crash the node may be back, and nobody must wait for it to go down again.
-  const isDown = await step('restore', () => waitUntilDown(drill, fault, measurements))
-  if (!isDown) return { at: observer.clock.now(), node: 'never-down' }
-  const isUndone = context.payload.kind === 'reboot' || (await undoFaultOnce(context))
-  return step('restore', () => waitUntilBack(drill, !isUndone), 3)
+
+  // The answer is stored: after a crash the node may be back, and nobody must wait for it to go down again.
+  const wentDown = await step('restore', () => waitUntilDown(drill, fault, measurements))
+  if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
+
+  const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFaultOnce(context)
+  return step('restore', () => waitUntilBack(drill, firstUndo), 3)
 }
 
 /** Whether the node went down. If nobody can see the cluster it counts as down, so that it is powered on. */
@@ -46,21 +52,23 @@ async function waitUntilDown(
   const { node, storage } = context.payload
   if (measurements.lostAt !== undefined || storage !== undefined) return true
   if (measurements.stop?.code === 'not-gone') return false
+
   const maxSeconds = fault.isCertain ? maxShutdownSeconds : maxUncertainShutdownSeconds
-  let since: number | undefined
+  let waitingSince: number | undefined
   let sawClusterAt = performance.now()
-  const isDown = await context.until(
-    async () => {
-      const snapshot = await observer.takeSnapshot().catch(() => undefined)
-      if (!snapshot) return performance.now() - sawClusterAt > maxBlindMs ? true : undefined
-      sawClusterAt = performance.now()
-      since ??= snapshot.now
-      if (!snapshot.online.includes(node) || hasRebooted(snapshot, fault)) return true
-      return snapshot.now - since > maxSeconds ? false : undefined
-    },
-    { everyMs: snapshotEveryMs, withinMs: maxShutdownSeconds * 1000 },
-  )
-  return isDown ?? false
+
+  async function checkNode(): Promise<'down' | 'still-up' | undefined> {
+    const snapshot = await observer.takeSnapshot().catch(() => undefined)
+    if (!snapshot) return performance.now() - sawClusterAt > maxBlindMs ? 'down' : undefined
+
+    sawClusterAt = performance.now()
+    waitingSince ??= snapshot.now
+    if (!snapshot.online.includes(node) || hasRebooted(snapshot, fault)) return 'down'
+    return snapshot.now - waitingSince > maxSeconds ? 'still-up' : undefined
+  }
+
+  const result = await context.until(checkNode, { everyMs: snapshotEveryMs, withinMs: maxShutdownSeconds * 1000 })
+  return result === 'down'
 }
 
 /** Whether the node has booted since the fault. No snapshot may show it offline, as a reboot can be faster. */
@@ -70,49 +78,64 @@ export const hasRebooted = ({ bootedAt = 0 }: Snapshot, fault: InjectedFault): b
  * Waits until the node is back, and undoes the fault again and again: a node that was still shutting down ignores the first
  * time. Asks a person for help if that takes too long.
  */
-async function waitUntilBack({ context, observer }: Drill, isPersonNeeded: boolean): Promise<Restored> {
+async function waitUntilBack({ context, observer }: Drill, firstUndo: UndoResult): Promise<Restored> {
   const { payload, drills, job, until } = context
   const limits = payload.storage === undefined ? nodeLimits : storageLimits
-  const startedAt = performance.now()
-  let undoneAt = startedAt
-  let needsPerson = isPersonNeeded
-  let since: number | undefined
+  const escalate = createEscalation(context, limits.incidentAfterSeconds)
+
+  const startedAtMs = performance.now()
+  let lastUndoAtMs = startedAtMs
+  let lastUndo = firstUndo
+  let waitingSince: number | undefined
   let now = 0
+
+  async function checkNode(): Promise<Restored | undefined> {
+    const snapshot = await observer.takeSnapshot().catch(() => undefined)
+    if (snapshot) {
+      now = snapshot.now
+      waitingSince ??= now
+      if (isBack(payload, snapshot, waitingSince)) return { at: now, node: 'back' }
+    }
+
+    const handledBy = await drills.handledBy(job.id)
+    if (handledBy !== undefined) return { at: now, node: 'still-down', by: handledBy }
+
+    // While nobody can see the cluster, our own clock counts.
+    const waitedSeconds = Math.max(now - (waitingSince ?? now), (performance.now() - startedAtMs) / 1000)
+    if (waitedSeconds > maxWaitSeconds) return { at: now, node: 'still-down' }
+
+    if (performance.now() - lastUndoAtMs > limits.retryMs) {
+      lastUndoAtMs = performance.now()
+      lastUndo = await undoFault(context)
+    }
+    await escalate(waitedSeconds, lastUndo)
+    return undefined
+  }
+
+  const restored = await until(checkNode, { everyMs: snapshotEveryMs, withinMs: maxWaitSeconds * 1000 })
+  return restored ?? { at: now, node: 'still-down' }
+}
+
+/** Returns a function to call while the node is down. It asks for help when that is due, and later lets an incident open. */
+function createEscalation(context: DrillContext, incidentAfterSeconds: number) {
   let timesAsked = 0
-  let isLate = false
-  const end = await until(
-    async (): Promise<Restored | undefined> => {
-      const snapshot = await observer.takeSnapshot().catch(() => undefined)
-      if (snapshot) {
-        now = snapshot.now
-        since ??= now
-        if (isBack(payload, snapshot, since)) return { at: now, node: 'back' }
-      }
-      const by = await drills.handledBy(job.id)
-      if (by !== undefined) return { at: now, node: 'still-down', by }
-      // While nobody can see the cluster, our own clock counts.
-      const waited = Math.max(now - (since ?? now), (performance.now() - startedAt) / 1000)
-      if (waited > maxWaitSeconds) return { at: now, node: 'still-down' }
-      if (performance.now() - undoneAt > limits.retryMs) {
-        undoneAt = performance.now()
-        needsPerson = !(await undoFault(context))
-      }
-      // A node that reboots comes back by itself, even if nothing but a person can power it on.
-      const isHelpNeeded = waited > bootSeconds || (needsPerson && payload.kind !== 'reboot')
-      const timesToAsk = isHelpNeeded ? Math.floor(waited / askAgainSeconds) + 1 : 0
-      if (timesToAsk > timesAsked) {
-        await askForHelp(context, timesToAsk, { hasFailed: needsPerson, isReminder: timesAsked > 0 })
-        timesAsked = timesToAsk
-      }
-      if (!isLate && waited > limits.incidentAfterSeconds) {
-        await context.endExpectation({ succeeded: false })
-        isLate = true
-      }
-      return undefined
-    },
-    { everyMs: snapshotEveryMs, withinMs: maxWaitSeconds * 1000 },
-  )
-  return end ?? { at: now, node: 'still-down' }
+  let isIncidentAllowed = false
+
+  return async (waitedSeconds: number, lastUndo: UndoResult): Promise<void> => {
+    // A node that reboots comes back by itself, even if nothing but a person can power it on.
+    const cannotComeBack = lastUndo === 'needs-person' && context.payload.kind !== 'reboot'
+    const isHelpNeeded = cannotComeBack || waitedSeconds > bootSeconds
+    const timesDue = isHelpNeeded ? Math.floor(waitedSeconds / askAgainSeconds) + 1 : 0
+    if (timesDue > timesAsked) {
+      await askForHelp(context, { round: timesDue, lastUndo, isReminder: timesAsked > 0 })
+      timesAsked = timesDue
+    }
+
+    if (!isIncidentAllowed && waitedSeconds > incidentAfterSeconds) {
+      await context.endExpectation({ succeeded: false })
+      isIncidentAllowed = true
+    }
+  }
 }
 
 /** Whether the node is online, or has reported since the fault was undone that it reaches its storage. */
@@ -121,46 +144,61 @@ function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, 
   return snapshot.storage?.active === true && snapshot.storage.at >= since
 }
 
-/** Undoes the fault by whatever can do it; harmless if the node is back. False: only a person can, or a device failed. */
-export async function undoFault({ payload, drills, proxmox }: DrillContext): Promise<boolean> {
+/** Connects the node again and powers it on. This is harmless if the node is back already. */
+export async function undoFault({ payload, drills, proxmox }: DrillContext): Promise<UndoResult> {
   const { node, kind, storage } = payload
   const { restore: means } = drills.means(node)
   try {
     if (kind === 'network' || storage !== undefined) await drills.network(node, 'up', storage)
-    if (storage !== undefined) return true
+    if (storage !== undefined) return 'undone'
+
+    if (means === 'person') return 'needs-person'
     if (means === 'wake') await proxmox.wakeHost(node, { avoid: [node] })
-    else if (means !== 'person') await drills.power(node, 'on')
+    else await drills.power(node, 'on')
+    return 'undone'
   } catch {
-    return false
+    return 'needs-person'
   }
-  return means !== 'person'
 }
 
-/** The same with an entry in the audit trail, and not again after a crash. */
-export async function undoFaultOnce(context: DrillContext): Promise<boolean> {
+/** Undoes the fault with an entry in the audit trail, and does not repeat that after a crash. */
+export async function undoFaultOnce(context: DrillContext): Promise<UndoResult> {
   const { node, storage } = context.payload
-  let isDone = true
-  const send = async () => {
-    isDone = await undoFault(context)
-  }
   const call = storage === undefined ? `power ${node} on` : `storage ${storage} @ ${node} on`
+
+  let result: UndoResult = 'undone'
+  const send = async () => {
+    result = await undoFault(context)
+  }
   await context.change('restore', { call, id: node, isDone: async () => false, send, showsWithinMs: 0 }, 2)
-  return isDone
+  return result
 }
 
-/** Asked again, it writes a new line; after a crash it edits the same line. */
-async function askForHelp(
-  { payload, job, says, say, drills }: DrillContext,
-  times: number,
-  { hasFailed, isReminder }: { hasFailed: boolean; isReminder: boolean },
-): Promise<void> {
+interface HelpRequest {
+  /** Counts from 1. Each round posts a new message; after a crash the message of the same round is edited. */
+  round: number
+  lastUndo: UndoResult
+  isReminder: boolean
+}
+
+async function askForHelp(context: DrillContext, { round, lastUndo, isReminder }: HelpRequest): Promise<void> {
+  const { payload, job, says, say, drills } = context
   const { node, storage } = payload
   await drills.noteHelpAsked(job.id)
-  const values = { node, storage, minutes: ((times - 1) * askAgainSeconds) / 60 }
-  const title = storage !== undefined ? 'giveBack' : times === 1 ? 'person' : 'personAgain'
-  const { restore: means } = drills.means(node)
-  const attempt = hasFailed && means === 'wake' ? 'refused' : means
-  const how = storage !== undefined ? say('giveBackText', values) : say(`how-${attempt}`, values)
-  const text = `${how} ${say('personText')}`
-  await says(`person.${times}`, { title: say(title, values), state: 'waiting', text }, { isReminder })
+
+  const values = { node, storage, minutes: ((round - 1) * askAgainSeconds) / 60 }
+  let title: string
+  let instructions: string
+  if (storage === undefined) {
+    const { restore: means } = drills.means(node)
+    const wasWakeRefused = means === 'wake' && lastUndo === 'needs-person'
+    title = say(round === 1 ? 'person' : 'personAgain', values)
+    instructions = say(`how-${wasWakeRefused ? 'refused' : means}`, values)
+  } else {
+    title = say('giveBack', values)
+    instructions = say('giveBackText', values)
+  }
+
+  const text = `${instructions} ${say('personText')}`
+  await says(`person.${round}`, { title, state: 'waiting', text }, { isReminder })
 }

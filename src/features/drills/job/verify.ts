@@ -1,3 +1,4 @@
+/** The phase of a drill that waits until the cluster is as it was before the fault. */
 import { correctMeasurement } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import { verifyStorage } from '../storage-fault.ts'
@@ -11,7 +12,7 @@ import type { Restored } from './restore.ts'
 export interface Verification {
   /** Seconds on Proxmox's clock. */
   at: number
-  /** What is not as before: guests by their HA id, the node, or its storage. Empty: everything is. */
+  /** What is not as before: guests by their HA id, the node, or its storage. */
   missing: string[]
   /** A sentence for each start that failed, with its reason. @default [] */
   failedStarts?: string[]
@@ -33,12 +34,18 @@ export async function verify(
   restored: Restored,
 ): Promise<{ verification: Verification; measurements: Measurements }> {
   const { step, payload } = drill.context
-  const isBack = restored.node === 'back'
-  const failedSids = isBack ? (await startGuestsWithoutHa(drill)).map(({ sid }) => sid) : []
-  const found = await step('verify', () => waitUntilAsBefore(drill, restored, failedSids))
-  const isStorage = payload.storage !== undefined && isBack
-  const verification = isStorage ? await step('verify', () => verifyStorage(drill, found), 3) : found
-  if (!isBack) return { verification, measurements }
+  if (restored.node !== 'back') {
+    const verification = await step('verify', () => waitUntilAsBefore(drill, restored, []))
+    return { verification, measurements }
+  }
+
+  const failedStarts = await startGuestsWithoutHa(drill)
+  const failedSids = failedStarts.map(({ sid }) => sid)
+  const ofGuests = await step('verify', () => waitUntilAsBefore(drill, restored, failedSids))
+
+  const isStorageDrill = payload.storage !== undefined
+  const verification = isStorageDrill ? await step('verify', () => verifyStorage(drill, ofGuests), 3) : ofGuests
+
   const corrected = await step('verify', () => correctMeasurements(drill, measurements, verification), 2)
   return { verification, measurements: corrected }
 }
@@ -49,25 +56,28 @@ async function waitUntilAsBefore(
   failedSids: readonly string[],
 ): Promise<Verification> {
   let missing: string[] = []
-  let last: Snapshot | undefined
-  await drill.context.until(
-    async () => {
-      const snapshot = await drill.observer.takeSnapshot().catch(() => undefined)
-      if (!snapshot) return undefined
-      last = snapshot
-      missing = findMissing(drill, snapshot)
-      await drill.failedStarts.announceTasks(snapshot)
-      // Waiting helps neither a guest that nothing will start again, nor a node that has not come back.
-      const staysDown = (sid: string): boolean => failedSids.includes(sid) || snapshot.services[sid]?.state === 'error'
-      if (restored.node === 'still-down') return true
-      // Until the node has its lock again, HA does not manage the guests that failed back, and another drill is refused.
-      const isHaReady = !snapshot.awaitingLock?.includes(drill.context.payload.node)
-      return missing.every(staysDown) && isHaReady ? true : undefined
-    },
-    { everyMs: snapshotEveryMs, withinMs: timeoutMs },
-  )
-  const at = last?.now ?? restored.at
-  const running = Object.entries(last?.running ?? {})
+  let lastSnapshot: Snapshot | undefined
+
+  async function checkCluster(): Promise<'done' | undefined> {
+    const snapshot = await drill.observer.takeSnapshot().catch(() => undefined)
+    if (!snapshot) return undefined
+
+    lastSnapshot = snapshot
+    missing = findMissing(drill, snapshot)
+    await drill.failedStarts.announceTasks(snapshot)
+
+    // Waiting helps neither a node that has not come back, nor a guest that nothing will start again.
+    if (restored.node === 'still-down') return 'done'
+    const staysDown = (sid: string): boolean => failedSids.includes(sid) || snapshot.services[sid]?.state === 'error'
+
+    // Until the node has its lock again, HA does not manage the guests that failed back, and another drill is refused.
+    const isHaReady = !snapshot.awaitingLock?.includes(drill.context.payload.node)
+    return missing.every(staysDown) && isHaReady ? 'done' : undefined
+  }
+  await drill.context.until(checkCluster, { everyMs: snapshotEveryMs, withinMs: timeoutMs })
+
+  const at = lastSnapshot?.now ?? restored.at
+  const running = Object.entries(lastSnapshot?.running ?? {})
   return {
     at,
     missing,
@@ -80,13 +90,17 @@ function findMissing({ baseline: { impact }, guests }: Drill, snapshot: Snapshot
   const isMissing = ({ sid }: WatchedGuest) => {
     const running = snapshot.running[sid]
     if (!running) return true
-    const home = impact.predictions.find((one) => one.sid === sid)?.home
-    if (home !== undefined) return running.node !== home
+
+    const failbackNode = impact.predictions.find((prediction) => prediction.sid === sid)?.home
+    if (failbackNode !== undefined) return running.node !== failbackNode
     return /^(?:migrate|relocate|error|freeze|fence|recovery)$/.test(snapshot.services[sid]?.state ?? '')
   }
   const missing = guests.filter(isMissing).map(({ sid }) => sid)
+
   const hasStorage = impact.storage === undefined || snapshot.storage?.active === true
-  return snapshot.online.includes(impact.node) && hasStorage ? missing : [...missing, nameFaultTarget(impact)]
+  const isTargetBack = snapshot.online.includes(impact.node) && hasStorage
+  if (!isTargetBack) missing.push(nameFaultTarget(impact))
+  return missing
 }
 
 /** A task that ended in the last seconds before the node went down is only in the node's own list. */
@@ -98,6 +112,7 @@ async function correctMeasurements(
   const since = Math.floor(baseline.at) - 1
   const tasks = await proxmox.tasks(payload.node, { source: 'all', since, limit: maxTasks }).catch(() => undefined)
   if (!tasks) return measurements
+
   const guests = { ...measurements.guests }
   for (const prediction of baseline.impact.predictions) {
     const { sid } = prediction
