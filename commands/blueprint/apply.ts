@@ -5,10 +5,13 @@ import { stopWarnings } from '../../src/cluster/ha/config-plan.ts'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand, run } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
+import type { Field } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
+import type { Words } from '../../src/core/ports.ts'
+import type { Services } from '../../src/core/services.ts'
 import { describeReason, numbered, stepsTable, stepTitle } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
-import { type Step, sections } from '../../src/features/blueprints/step.ts'
+import { type Job, type Step, sections } from '../../src/features/blueprints/step.ts'
 import { describeWarnings } from '../../src/features/blueprints/warnings.ts'
 import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
 
@@ -64,44 +67,63 @@ export default defineCommand({
     const { cluster, services } = context
     const { file, words, blueprint, current, steps, todo, impossible } = await planBlueprint(context)
     refuseWithoutQuorum(current.ha, cluster)
-    const [first] = impossible
-    if (first) {
-      const reason = describeReason(first.reason, words)
-      throw new Refused('blueprint-cannot', { file, step: stepTitle(first, words), reason })
+
+    const [blocked] = impossible
+    if (blocked) {
+      const reason = describeReason(blocked.reason, words)
+      throw new Refused('blueprint-cannot', { file, step: stepTitle(blocked, words), reason })
     }
     if (todo.length === 0) {
       return answer({ title: say('nothing', { file }), state: 'ok', table: stepsTable(steps, words) })
     }
-    const titles = todo.map((step) => stepTitle(step, words))
-    const parts = todo.map(({ job: { worker, payload } }, i) => ({ worker, title: titles[i]!, payload }))
-    const wiped = todo.flatMap(({ job }) => job.wipes ?? [])
-    const haChanges = todo.flatMap(({ job }) =>
-      job.worker === 'ha-config' ? (job.payload as { changes: HaChange[] }).changes : [],
-    )
-    // The role that the command for each step requires, so that a blueprint cannot bypass it.
-    const roles = todo.map(({ job }) => services.catalogue.get(job.command.split(' ', 2).join(' '))?.command.role)
-    return run(blueprintApply.job({ name: file, parts }), {
+
+    const jobs = todo.map(({ job }) => job)
+    const parts = todo.map((step) => ({
+      worker: step.job.worker,
+      title: stepTitle(step, words),
+      payload: step.job.payload,
+    }))
+    const wipedLuns = jobs.flatMap(({ wipes }) => wipes ?? [])
+
+    const details: Parameters<typeof run>[1] = {
       title: say('title', { file, count: todo.length }),
       node: someNode(current.ha),
-      shows: steps.map((step) => {
-        const i = (todo as Step[]).indexOf(step)
-        const { states } = words.blueprint
-        const name = i < 0 ? stepTitle(step, words) : numbered(titles[i]!, i)
-        return { name, value: states[step.state] }
-      }),
+      shows: describeSteps(steps, todo, words),
       warnings: [
-        ...wiped.map((lun) => say('wipes', { lun })),
-        ...todo.flatMap(({ job }) => job.warnings ?? []),
-        ...stopWarnings(current.ha, haChanges, words),
+        ...wipedLuns.map((lun) => say('wipes', { lun })),
+        ...jobs.flatMap(({ warnings }) => warnings ?? []),
+        ...stopWarnings(current.ha, listHaChanges(jobs), words),
         ...describeWarnings(blueprint, current, words),
       ],
       explain: {
-        shell: todo.map(({ job }) => job.shell),
-        clicks: titles.map((step) => say('click', { step })),
+        shell: jobs.map(({ shell }) => shell),
+        clicks: parts.map(({ title }) => say('click', { step: title })),
       },
       state: { ha: haDecidedOn(current.ha), todo: parts },
-      ...(roles.includes('admin') ? { role: 'admin' } : {}),
-      ...(wiped.length > 0 ? { risk: 'destroys' } : {}),
-    })
+    }
+    if (jobs.some((job) => needsAdmin(job, services))) details.role = 'admin'
+    if (wipedLuns.length > 0) details.risk = 'destroys'
+
+    return run(blueprintApply.job({ name: file, parts }), details)
   },
 })
+
+/** Lists every step with its state. Those that will run are numbered. */
+function describeSteps(steps: readonly Step[], todo: readonly Step[], words: Words): Field[] {
+  return steps.map((step) => {
+    const title = stepTitle(step, words)
+    const name = todo.includes(step) ? numbered(title, todo.indexOf(step)) : title
+    return { name, value: words.blueprint.states[step.state] }
+  })
+}
+
+function listHaChanges(jobs: readonly Job[]): HaChange[] {
+  const haJobs = jobs.filter(({ worker }) => worker === 'ha-config')
+  return haJobs.flatMap(({ payload }) => (payload as { changes: HaChange[] }).changes)
+}
+
+/** A step needs the role of the chat command that does the same, so that a blueprint cannot bypass it. */
+function needsAdmin(job: Job, { catalogue }: Services): boolean {
+  const commandPath = job.command.split(' ', 2).join(' ')
+  return catalogue.get(commandPath)?.command.role === 'admin'
+}

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import type { Message } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { readClusterFacts } from '../../src/features/blueprints/cluster-facts.ts'
 import { exportBlueprint } from '../../src/features/blueprints/export.ts'
@@ -52,16 +53,22 @@ export default defineCommand({
   },
   examples: [{ say: 'blueprint export', answers: true }],
   async plan({ proxmox, cluster, say, services, signal }) {
-    const { blueprint, omitted } = exportBlueprint(await readClusterFacts(proxmox, undefined, signal))
-    const kinds = ['link', 'container', 'template', 'storage', 'disks', 'ha', 'unread'] as const
-    const lines = kinds
-      .filter((kind) => omitted[kind].length > 0)
-      .map((kind) => say(kind, { names: omitted[kind].join(', ') }))
-    return answer({
+    const facts = await readClusterFacts(proxmox, undefined, signal)
+    const { blueprint, omitted } = exportBlueprint(facts)
+
+    const yamlLines = services.blueprints.write(blueprint).trimEnd().split('\n')
+    const card: Omit<Message, 'state'> = {
       title: say('title', { name: blueprint.cluster?.name ?? cluster }),
       text: say('text'),
-      ...(lines.length > 0 ? { fields: [{ name: say('omitted'), value: lines.join('\n') }] } : {}),
-      ...exportedAs('blueprint.yaml', services.blueprints.write(blueprint).trimEnd().split('\n')),
-    })
+      ...exportedAs('blueprint.yaml', yamlLines),
+    }
+
+    const kinds = ['link', 'container', 'template', 'storage', 'disks', 'ha', 'unread'] as const
+    const omittedLines = kinds
+      .filter((kind) => omitted[kind].length > 0)
+      .map((kind) => say(kind, { names: omitted[kind].join(', ') }))
+    if (omittedLines.length > 0) card.fields = [{ name: say('omitted'), value: omittedLines.join('\n') }]
+
+    return answer(card)
   },
 })

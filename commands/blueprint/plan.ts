@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import type { Message } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { stepsTable } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
@@ -40,19 +41,24 @@ export default defineCommand({
     { say: 'blueprint plan nowhere', refuses: 'blueprint-unknown' },
   ],
   async plan({ say, ...context }) {
-    const { file, words, blueprint, current, steps, todo: openSteps, counts } = await planBlueprint(context)
-    const warnings = [
-      ...openSteps.flatMap(({ job }) => job.warnings ?? []),
-      ...describeWarnings(blueprint, current, words),
-    ]
-    const { todo, impossible } = counts
-    const until = context.args.until === undefined ? '' : ` until:${context.args.until}`
-    return answer({
-      title: todo + impossible === 0 ? say('nothing', { file }) : say('title', { file, ...counts }),
-      state: impossible > 0 ? 'warning' : 'info',
-      ...(todo > 0 && impossible === 0 ? { text: say('next', { file, until }) } : {}),
-      ...(warnings.length > 0 ? { fields: warnings.map((value) => ({ name: words.say.warning, value })) } : {}),
+    const { file, words, blueprint, current, steps, todo, counts } = await planBlueprint(context)
+
+    const isUpToDate = counts.todo === 0 && counts.impossible === 0
+    const card: Message = {
+      title: isUpToDate ? say('nothing', { file }) : say('title', { file, ...counts }),
+      state: counts.impossible > 0 ? 'warning' : 'info',
       table: stepsTable(steps, words),
-    })
+    }
+
+    const canApply = counts.todo > 0 && counts.impossible === 0
+    if (canApply) {
+      const until = context.args.until === undefined ? '' : ` until:${context.args.until}`
+      card.text = say('next', { file, until })
+    }
+
+    const warnings = [...todo.flatMap(({ job }) => job.warnings ?? []), ...describeWarnings(blueprint, current, words)]
+    if (warnings.length > 0) card.fields = warnings.map((value) => ({ name: words.say.warning, value }))
+
+    return answer(card)
   },
 })

@@ -8,7 +8,7 @@ import { reads } from '../../src/core/needs.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { type Blueprint, secondsOf } from '../../src/features/blueprints/schema.ts'
-import { describeCheck } from '../../src/features/drills/check.ts'
+import { describeChecks } from '../../src/features/drills/plan-card.ts'
 import { approvedPart, planDrill, readDrillFacts } from '../../src/features/drills/predict.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
 
@@ -90,9 +90,11 @@ export default defineCommand({
       return answer({ title: say('none', { file }), text: say('noneText'), state: 'warning' })
     }
     if (counts.todo + counts.impossible > 0) throw new Refused('not-as-planned', { file, ...counts })
-    const drills = await Promise.all(blueprint.validate.map(planOne))
+
+    const drills = await Promise.all(blueprint.validate.map(planBlueprintDrill))
     const { nodes } = current.ha
     const uninvolved = nodes.filter(({ name }) => drills.every(({ node }) => node !== name))
+
     return run(blueprintValidate.job({ name: file, drills: drills.map(({ drill }) => drill) }), {
       title: say('title', { file, count: drills.length }),
       // A node that takes part in no drill, if there is one: it must stay online for the whole job.
@@ -109,35 +111,35 @@ export default defineCommand({
         ]),
         clicks: drills.map(({ node, drill: { title } }) => say('click', { drill: title, node })),
       },
-      state: drills.map(({ decided }) => decided),
+      state: drills.map(({ approved }) => approved),
     })
 
     /** The plan of one drill, with a warning for each guest that is predicted elsewhere than the blueprint expects. */
-    async function planOne(wanted: Blueprint['validate'][number]) {
+    async function planBlueprintDrill(wanted: Blueprint['validate'][number]) {
       const { drill: kind, within } = wanted
       const node = findNode(current.ha.nodes, wanted.node, cluster).name
       const facts = await readDrillFacts(proxmox, { services, cluster, node, signal })
+
       const expect = Object.entries(wanted.expect).map(([vmid, to]) => {
-        const guest = current.ha.guests.find((one) => one.vmid === Number(vmid))
+        const guest = current.ha.guests.find((existing) => existing.vmid === Number(vmid))
         return { sid: guest ? sidOf(guest) : `vm:${vmid}`, name: guest?.name ?? vmid, to }
       })
+
       const order = { node, kind, accept: [], expectsNothing: expect.length === 0 }
       const plan = planDrill(facts, order)
-      const checks = (result: 'fail' | 'warn') =>
-        plan.checks
-          .filter((check) => check.result === result)
-          .map((check) => describeCheck(check, node, words.ha.drill))
-      const failed = checks('fail')
+      const failed = describeChecks(plan.checks, 'fail', order, words)
       if (failed.length > 0) throw new Refused('validate-closed', { node, kind, checks: failed.join('\n') })
-      const others = expect.flatMap(({ sid, name, to }) => {
-        const prediction = plan.impact.predictions.find((one) => one.sid === sid)
-        return prediction?.to === to
-          ? []
-          : [say('other', { node, name, to, predicted: prediction?.to ?? say('stays') })]
-      })
+
+      const warnings: string[] = []
+      for (const { sid, name, to } of expect) {
+        const predicted = plan.impact.predictions.find((prediction) => prediction.sid === sid)?.to
+        if (predicted !== to) warnings.push(say('other', { node, name, to, predicted: predicted ?? say('stays') }))
+      }
+      warnings.push(...describeChecks(plan.checks, 'warn', order, words))
+
       const title = say('drill', { node, kind: words.ha.impact.kinds[kind] })
       const drill = { title, drill: order, within: secondsOf(within), expect }
-      return { node, within, drill, warnings: [...others, ...checks('warn')], decided: approvedPart(plan) }
+      return { node, within, drill, warnings, approved: approvedPart(plan) }
     }
   },
 })

@@ -1,3 +1,4 @@
+/** Reads and writes blueprints: YAML files that describe a cluster with its storages, guests, HA and drills. */
 import { stringify } from 'yaml'
 import type { z } from 'zod'
 import { type Path, pathText } from '../../config/faults.ts'
@@ -37,55 +38,70 @@ export const refuseFile = (code: FaultCode): { faults: BlueprintFault[] } => ({
 
 /** Reads a blueprint, or lists all its faults. It contains no secrets, so `${…}` is plain text. */
 export function parseBlueprint(text: string): { blueprint: Blueprint } | { faults: BlueprintFault[] } {
-  const { source, faults } = readSource(text)
-  const broken = faults.map(({ line, column, path, cause }) => ({
-    line,
-    column,
-    path,
-    code: faultCodes[cause] ?? 'syntax',
-  }))
-  if (!source || broken.length > 0) return { faults: broken }
+  const { source, faults: syntaxFaults } = readSource(text)
+  if (!source || syntaxFaults.length > 0) {
+    const faults = syntaxFaults.map(({ line, column, path, cause }) => {
+      return { line, column, path, code: faultCodes[cause] ?? 'syntax' }
+    })
+    return { faults }
+  }
   if (source.data === undefined || source.data === null) return refuseFile('empty')
-  const result = blueprintSchema.safeParse(source.data, { reportInput: true })
-  const found = result.success
-    ? crossFaults(result.data).map(({ path, ...fault }) => ({ ...source.at(path), path: pathText(path), ...fault }))
-    : result.error.issues.flatMap((issue) => faultsOf(issue, source))
-  if (result.success && found.length === 0) return { blueprint: result.data }
-  return { faults: found.sort((a, b) => a.line - b.line || a.column - b.column) }
+
+  const parsed = blueprintSchema.safeParse(source.data, { reportInput: true })
+  if (!parsed.success) {
+    const faults = parsed.error.issues.flatMap((issue) => translateIssue(issue, source))
+    return { faults: faults.sort(byPosition) }
+  }
+
+  const faults = crossFaults(parsed.data).map(({ path, ...fault }) => ({ ...locate(path, source), ...fault }))
+  if (faults.length > 0) return { faults: faults.sort(byPosition) }
+  return { blueprint: parsed.data }
 }
 
-function faultsOf(issue: z.core.$ZodIssue, source: Source): BlueprintFault[] {
+const byPosition = (a: BlueprintFault, b: BlueprintFault): number => a.line - b.line || a.column - b.column
+
+const locate = (path: Path, source: Source) => ({ ...source.at(path), path: pathText(path) })
+
+/** Turns one of zod's issues into faults with a code, which can be shown in the reader's language. */
+function translateIssue(issue: z.core.$ZodIssue, source: Source): BlueprintFault[] {
   const path = issue.path as Path
-  if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => unknownKey(key, path, issue.message, source))
-  const where = { ...source.at(path), path: pathText(path) }
-  if (issue.code === 'custom') return [{ ...where, ...(issue.params as Issue) }]
-  if (issue.input === undefined) return [{ ...where, code: 'missing' }]
-  return [{ ...where, code: issue.code === 'invalid_type' && issue.expected === 'array' ? 'list' : 'map' }]
+  if (issue.code === 'unrecognized_keys') {
+    // The schema puts the keys that it knows into the message of this issue.
+    const knownKeys = issue.message.split(' ')
+    return issue.keys.map((key) => describeUnknownKey(key, path, knownKeys, source))
+  }
+
+  const position = locate(path, source)
+  if (issue.code === 'custom') return [{ ...position, ...(issue.params as Issue) }]
+  if (issue.input === undefined) return [{ ...position, code: 'missing' }]
+
+  const expectsList = issue.code === 'invalid_type' && issue.expected === 'array'
+  return [{ ...position, code: expectsList ? 'list' : 'map' }]
 }
 
-function unknownKey(key: string, path: Path, known: string, source: Source): BlueprintFault {
-  const keys = known.split(' ')
-  const [meant] = closestMatches(key, keys, 1)
+function describeUnknownKey(key: string, parent: Path, knownKeys: string[], source: Source): BlueprintFault {
+  const path = [...parent, key]
+  const [closestKey] = closestMatches(key, knownKeys, 1)
   return {
-    ...source.atKey([...path, key]),
-    path: pathText([...path, key]),
+    ...source.atKey(path),
+    path: pathText(path),
     code: 'unknown-key',
-    near: meant ?? keys.join(', '),
+    near: closestKey ?? knownKeys.join(', '),
   }
 }
 
 /** The YAML of a blueprint, without empty sections. */
 export function writeBlueprint({ cluster, storage, downloads, guests, ha, validate }: Blueprint): string {
-  const hasHa = Object.keys(ha.prefer).length + ha.guests.length > 0
-  const plain = {
-    ...(cluster ? { cluster } : {}),
-    ...(storage.length > 0 ? { storage } : {}),
-    ...(downloads.length > 0 ? { downloads } : {}),
-    ...(guests.length > 0
-      ? { guests: guests.map((guest) => ({ ...guest, disk: `${guest.disk.storage}:${guest.disk.size}` })) }
-      : {}),
-    ...(hasHa ? { ha } : {}),
-    ...(validate.length > 0 ? { validate } : {}),
-  }
-  return stringify(plain, { lineWidth: 0 })
+  const hasHa = Object.keys(ha.prefer).length > 0 || ha.guests.length > 0
+  const writtenGuests = guests.map((guest) => ({ ...guest, disk: `${guest.disk.storage}:${guest.disk.size}` }))
+
+  const sections: Record<string, unknown> = {}
+  if (cluster) sections.cluster = cluster
+  if (storage.length > 0) sections.storage = storage
+  if (downloads.length > 0) sections.downloads = downloads
+  if (guests.length > 0) sections.guests = writtenGuests
+  if (hasHa) sections.ha = ha
+  if (validate.length > 0) sections.validate = validate
+
+  return stringify(sections, { lineWidth: 0 })
 }

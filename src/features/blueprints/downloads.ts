@@ -1,34 +1,48 @@
+/** Plans the downloads of a blueprint: the ISOs, templates and disk images that its storages should have. */
 import { contentOf, downloadLine, parseChecksum } from '../../cluster/storage/download.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 import { done, impossible, type Step, type StepTitle, todo } from './step.ts'
 
-type Wanted = Blueprint['downloads'][number]
+type Download = Blueprint['downloads'][number]
 
-/** Steps that download files. A file that exists is not downloaded again. */
-export const downloadSteps = (blueprint: Blueprint, current: ClusterFacts): Step[] =>
-  blueprint.downloads.map((wanted) => downloadStep(wanted, blueprint, current))
+/** Plans one step for each file. A file that exists is not downloaded again. */
+export function downloadSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
+  return blueprint.downloads.map((download) => planDownload(download, blueprint, current))
+}
 
-/** The volume id that the file will have. */
-export const volidOf = ({ to, name }: Wanted): string => `${to}:${contentOf(name)}/${name}`
+/** The volume id that the file will have, such as `local:iso/debian-12.iso`. */
+export function downloadVolid({ to, name }: Download): string {
+  return `${to}:${contentOf(name)}/${name}`
+}
 
-function downloadStep(wanted: Wanted, { cluster, storage: planned }: Blueprint, current: ClusterFacts): Step {
-  const { to: storage, url, name } = wanted
-  const volid = volidOf(wanted)
-  const content = contentOf(name)!
+function planDownload(download: Download, blueprint: Blueprint, current: ClusterFacts): Step {
+  const { to: storage, url, name } = download
+  const volid = downloadVolid(download)
   const title: StepTitle = { kind: 'download', values: { volid } }
   if (current.files.get(storage)?.includes(volid)) return done(title)
-  const existing = current.ha.storages.find((one) => one.storage === storage && one.status === 'available')
-  const added = planned.find(({ id }) => id === storage)
-  if (!existing && !added) return impossible(title, 'unreadable', { storage })
-  const contents: readonly string[] = existing?.content ?? added?.content ?? [content]
-  if (added?.type === 'ceph' || !contents.includes(content)) return impossible(title, 'not-taken', { storage, content })
-  const node = existing?.node ?? added?.nodes?.[0] ?? cluster?.first ?? ''
-  const checksum = wanted.checksum === undefined ? undefined : parseChecksum(wanted.checksum)
+
+  // The storage may exist, or be added by an earlier step.
+  const existing = current.ha.storages.find((entry) => entry.storage === storage && entry.status === 'available')
+  const planned = blueprint.storage.find(({ id }) => id === storage)
+  if (!existing && !planned) return impossible(title, 'unreadable', { storage })
+
+  // The schema only lets file names through whose ending tells their content type.
+  const content = contentOf(name)!
+  const allowedContent: readonly string[] = existing?.content ?? planned?.content ?? [content]
+  const takesFile = planned?.type !== 'ceph' && allowedContent.includes(content)
+  if (!takesFile) return impossible(title, 'not-taken', { storage, content })
+
+  const node = existing?.node ?? planned?.nodes?.[0] ?? blueprint.cluster?.first ?? ''
+  const checksum = download.checksum === undefined ? undefined : parseChecksum(download.checksum)
+
+  let command = `storage download ${url} storage:${storage} name:${name}`
+  if (checksum) command += ` checksum:${checksum.sum}`
+
   return todo(title, {
     worker: 'storage-download',
     payload: { node, storage, content, name, from: { url }, checksum },
-    command: `storage download ${url} storage:${storage} name:${name}${checksum ? ` checksum:${checksum.sum}` : ''}`,
+    command,
     shell: downloadLine({ node, storage, content, name, url, checksum }),
   })
 }

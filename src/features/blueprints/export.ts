@@ -15,95 +15,109 @@ const states = ['started', 'stopped', 'disabled', 'ignored'] as const
 /** What a blueprint cannot describe: the names, by kind. */
 type Omitted = Record<'link' | 'container' | 'template' | 'storage' | 'disks' | 'ha' | 'unread', string[]>
 
-/** The blueprint of an existing cluster. */
-export function exportBlueprint({ status, ha, configs, storages, links }: ClusterFacts) {
+type GuestExport = { vm: Blueprint['guests'][number] } | { omittedAs: keyof Omitted }
+
+/** Describes an existing cluster as a blueprint. Settings that are undefined are left out when it is written as YAML. */
+export function exportBlueprint(facts: ClusterFacts): { blueprint: Blueprint; omitted: Omitted } {
   const omitted: Omitted = { link: [], container: [], template: [], storage: [], disks: [], ha: [], unread: [] }
-  const [first, ...join] = status.members.toSorted((a, b) => a.nodeid - b.nodeid).map(({ name }) => name)
+  const blueprint: Blueprint = {
+    storage: [],
+    downloads: [],
+    guests: [],
+    ha: exportHa(facts.ha, omitted),
+    validate: [],
+  }
+
+  const cluster = exportCluster(facts, omitted)
+  if (cluster) blueprint.cluster = cluster
+
+  for (const section of facts.storages) {
+    const storage = exportStorage(section)
+    if (storage) blueprint.storage.push(storage)
+    else omitted.storage.push(`${section.storage} (${section.type})`)
+  }
+
+  for (const guest of facts.ha.guests.toSorted((a, b) => a.vmid - b.vmid)) {
+    const exported = exportGuest(guest, facts.configs.get(guest.vmid))
+    if ('vm' in exported) blueprint.guests.push(exported.vm)
+    else omitted[exported.omittedAs].push(`${guest.name} (${guest.vmid})`)
+  }
+
+  return { blueprint, omitted }
+}
+
+function exportCluster({ status, links }: ClusterFacts, omitted: Omitted): Blueprint['cluster'] {
+  // Corosync can have eight links, a blueprint only the first two.
   const networks: { link0?: string; link1?: string } = {}
   for (const { number, cidr } of links) {
     const network = cidr && networkOf(cidr)
     if (network && (number === 0 || number === 1)) networks[`link${number}`] = network
     else omitted.link.push(`link${number}`)
   }
-  const blueprint: Blueprint = {
-    ...(status.cluster && first ? { cluster: { name: status.cluster.name, first, join, ...networks } } : {}),
-    storage: [],
-    downloads: [],
-    guests: [],
-    ha: exportHa(ha, omitted),
-    validate: [],
-  }
-  for (const section of storages) {
-    const storage = exportStorage(section)
-    if (storage) blueprint.storage.push(storage)
-    else omitted.storage.push(`${section.storage} (${section.type})`)
-  }
-  for (const guest of ha.guests.toSorted((a, b) => a.vmid - b.vmid)) {
-    const vm = exportGuest(guest, configs.get(guest.vmid))
-    if (typeof vm === 'string') omitted[vm].push(`${guest.name} (${guest.vmid})`)
-    else blueprint.guests.push(vm)
-  }
-  return { blueprint, omitted }
+
+  const [first, ...join] = status.members.toSorted((a, b) => a.nodeid - b.nodeid).map(({ name }) => name)
+  if (!status.cluster || !first) return undefined
+  return { name: status.cluster.name, first, join, ...networks }
 }
 
-/** Undefined for storages that are disabled, of an unknown type, or incomplete. */
-function exportStorage({ storage: id, type, content, nodes, shared, disabled, options }: StorageConfig) {
-  const args = storageArgs(type, options)
-  const known = contentTypes.filter((one) => content.includes(one))
-  if (!args || disabled || known.length < content.length) return undefined
-  return {
-    id,
-    ...args,
-    content: known,
-    ...(nodes ? { nodes } : {}),
-    ...(sharingOf(type) === 'possible' ? { shared } : {}),
-  }
+/** A blueprint cannot describe a storage that is disabled, of an unknown type, or incomplete. */
+function exportStorage(section: StorageConfig): Blueprint['storage'][number] | undefined {
+  const args = storageArgs(section.type, section.options)
+  const content = contentTypes.filter((kind) => section.content.includes(kind))
+  const hasUnknownContent = content.length < section.content.length
+  if (!args || section.disabled || hasUnknownContent) return undefined
+
+  const storage: Blueprint['storage'][number] = { id: section.storage, ...args, content }
+  if (section.nodes) storage.nodes = section.nodes
+  if (sharingOf(section.type) === 'possible') storage.shared = section.shared
+  return storage
 }
 
-/** A VM with one disk. For others: why a blueprint cannot describe them. */
-function exportGuest(guest: Guest, config: GuestConfig | undefined): Blueprint['guests'][number] | keyof Omitted {
-  if (guest.kind !== 'qemu') return 'container'
-  if (guest.template) return 'template'
-  if (!config) return 'unread'
+/** A blueprint can only describe a VM with exactly one disk. */
+function exportGuest(guest: Guest, config: GuestConfig | undefined): GuestExport {
+  if (guest.kind !== 'qemu') return { omittedAs: 'container' }
+  if (guest.template) return { omittedAs: 'template' }
+  if (!config) return { omittedAs: 'unread' }
+
   const { disks, hostPaths, cdroms, cores, memoryMiB } = parseConfig(config)
-  const [disk, other] = disks.filter(({ kind }) => kind === 'disk')
-  if (other || hostPaths.length > 0 || disk?.bytes === undefined) return 'disks'
-  const iso = cdroms.find(({ disc }) => disc.includes(':iso/') && !isDriversIso(disc))?.disc
-  return {
+  const [disk, secondDisk] = disks.filter(({ kind }) => kind === 'disk')
+  if (secondDisk || hostPaths.length > 0 || disk?.bytes === undefined) return { omittedAs: 'disks' }
+
+  const installer = cdroms.find(({ disc }) => disc.includes(':iso/') && !isDriversIso(disc))
+  const vm = {
     id: guest.vmid,
     name: guest.name,
-    ...presetOf(config.ostype, disk.key),
+    preset: guessPreset(config.ostype, disk.key),
     node: guest.node,
     cores: Number(cores),
     memory: `${memoryMiB}M`,
     disk: { storage: disk.storage, size: `${Math.ceil(disk.bytes / GiB)}G` },
-    ...(iso === undefined ? {} : { iso }),
+    iso: installer?.disc,
   }
+  return { vm }
 }
 
-function presetOf(ostype: string | undefined, disk: string): { preset?: Preset } {
-  if (ostype === 'win11') return { preset: 'windows-11' }
-  if (ostype !== 'win10') return {}
-  return { preset: disk.startsWith('sata') ? 'thesis' : 'windows-10' }
+function guessPreset(ostype: string | undefined, diskKey: string): Preset | undefined {
+  if (ostype === 'win11') return 'windows-11'
+  if (ostype !== 'win10') return undefined
+  return diskKey.startsWith('sata') ? 'thesis' : 'windows-10'
 }
 
 function exportHa(ha: HaSite, omitted: Omitted): Blueprint['ha'] {
   const affinities = affinitiesOf(ha)
   omitted.ha.push(...affinities.resourceAffinities.map(({ name }) => name))
-  const preferences = affinities.nodeAffinities.filter(({ disabled }) => !disabled)
-  return {
-    prefer: Object.fromEntries(
-      preferences.map(({ name, nodes }) => [name, Object.fromEntries(nodes.map((one) => [one.node, one.priority]))]),
-    ),
-    guests: ha.managed.map(({ sid, state, maxRestart, maxRelocate }) => {
-      const prefer = nodeAffinityOf(affinities, sid)?.name
-      return {
-        guest: numberOf(sid),
-        ...(prefer === undefined ? {} : { prefer }),
-        maxRestart,
-        maxRelocate,
-        state: states.find((one) => one === state) ?? 'started',
-      }
-    }),
+
+  const prefer: Blueprint['ha']['prefer'] = {}
+  for (const { name, nodes, disabled } of affinities.nodeAffinities) {
+    if (!disabled) prefer[name] = Object.fromEntries(nodes.map(({ node, priority }) => [node, priority]))
   }
+
+  const guests = ha.managed.map(({ sid, state, maxRestart, maxRelocate }) => ({
+    guest: numberOf(sid),
+    prefer: nodeAffinityOf(affinities, sid)?.name,
+    maxRestart,
+    maxRelocate,
+    state: states.find((known) => known === state) ?? 'started',
+  }))
+  return { prefer, guests }
 }

@@ -1,105 +1,175 @@
+/** Compares the VMs of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the missing ones. */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
-import { createLine, driversAmong, wantsDrivers } from '../../cluster/guests/create/presets.ts'
+import { createLine, driversAmong, type Preset, wantsDrivers } from '../../cluster/guests/create/presets.ts'
 import { chooseBridge } from '../../cluster/guests/network.ts'
 import { formatSize, parseSize } from '../../core/args.ts'
+import type { GuestConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
-import { volidOf } from './downloads.ts'
+import { downloadVolid } from './downloads.ts'
+import { listClusterNodes } from './node-names.ts'
 import type { Blueprint } from './schema.ts'
-import { compared, impossible, type Step, type StepTitle, todo } from './step.ts'
+import { compared, impossible, type Reason, type Step, type StepTitle, todo } from './step.ts'
 
-type Wanted = Blueprint['guests'][number]
+type BlueprintVm = Blueprint['guests'][number]
+
+/** What the worker `vm-create` is told. */
+interface CreatePayload {
+  name: string
+  node: string
+  cores: number
+  vmid: number
+  storage: string
+  diskGiB: number
+  memoryMiB: number
+  iso?: string
+  preset?: Exclude<Preset, 'linux'>
+  /** The volume id of the ISO with the VirtIO drivers for Windows. */
+  drivers?: string
+  /** Makes the worker look for that ISO itself. */
+  findDrivers?: true
+}
 
 const MiB = 1024 ** 2
 const GiB = 1024 ** 3
 
-/** Steps that create VMs. An existing VM is compared and never changed; `vm set` can do that. */
-export const guestSteps = (blueprint: Blueprint, current: ClusterFacts): Step[] =>
-  blueprint.guests.map((wanted) => guestStep(wanted, blueprint, current))
+/** Plans one step for each VM. An existing VM is compared and never changed; `vm set` can do that. */
+export function guestSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
+  return blueprint.guests.map((vm) => planVm(vm, blueprint, current))
+}
 
-function guestStep(wanted: Wanted, blueprint: Blueprint, current: ClusterFacts): Step {
-  const { id, name, node, cores } = wanted
+function planVm(vm: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Step {
+  const { id, name, node } = vm
   const title: StepTitle = { kind: 'guest', values: { id, name, node } }
+
   const existing = current.ha.guests.find(({ vmid }) => vmid === id)
-  const config = current.configs.get(id)
-  if (existing && !config) return impossible(title, 'no-node', { node: existing.node })
-  if (existing && existing.name !== name) return impossible(title, 'vmid-taken', { id, is: existing.name })
-  if (config) {
-    const parsed = parseConfig(config)
-    return compared(title, [
-      ['cores', parsed.cores, cores],
-      ['memory', parsed.memoryMiB, memoryMiB(wanted)],
-    ])
+  if (existing) {
+    // A configuration can only be read while the guest's node answers.
+    const config = current.configs.get(id)
+    if (!config) return impossible(title, 'no-node', { node: existing.node })
+    if (existing.name !== name) return impossible(title, 'vmid-taken', { id, is: existing.name })
+    return compareVm(title, vm, config)
   }
-  const obstacle = findObstacle(title, wanted, blueprint, current)
-  if (obstacle) return obstacle
-  const payload = payloadOf(wanted, blueprint, current)
+
+  const obstacle =
+    checkNode(vm, blueprint, current) ?? checkDisk(vm, blueprint, current) ?? checkIso(vm, blueprint, current)
+  if (obstacle) return impossible(title, obstacle.code, obstacle.values)
+
+  const payload = buildPayload(vm, blueprint, current)
   const shell = createLine(id, {
     ...payload,
     version: current.version,
-    storageType: storageTypeOf(wanted.disk.storage, blueprint, current),
+    storageType: findStorageType(vm.disk.storage, blueprint, current),
     bridge: chooseBridge(current.bridges.get(node) ?? []),
   })
-  return todo(title, { worker: 'vm-create', payload, command: commandOf(wanted), shell })
+  return todo(title, { worker: 'vm-create', payload, command: formatChatCommand(vm), shell })
 }
 
-function storageTypeOf(name: string, blueprint: Blueprint, { storages }: ClusterFacts): string {
-  const section = storages.find(({ storage }) => storage === name) ?? blueprint.storage.find(({ id }) => id === name)
-  if (section?.type === 'ceph') return 'rbd'
-  return section?.type ?? 'unknown'
+function compareVm(title: StepTitle, vm: BlueprintVm, config: GuestConfig): Step {
+  const actual = parseConfig(config)
+  return compared(title, [
+    ['cores', actual.cores, vm.cores],
+    ['memory', actual.memoryMiB, parseMemoryMiB(vm)],
+  ])
 }
 
-const memoryMiB = ({ memory }: Wanted) => Math.floor(parseSize(memory, 'M')! / MiB)
+/** The node must be online, or be added to the cluster by an earlier step. */
+function checkNode({ node }: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Reason | undefined {
+  const existing = current.ha.nodes.find(({ name }) => name === node)
+  const isUsable = existing ? existing.status === 'online' : listClusterNodes(blueprint).includes(node)
+  return isUsable ? undefined : { code: 'no-node', values: { node } }
+}
 
-/** Why the VM cannot be created. Nodes and storages that the blueprint creates earlier count as available. */
-function findObstacle(
-  title: StepTitle,
-  { node, iso, disk: { storage, size } }: Wanted,
-  { cluster, storage: planned, downloads }: Blueprint,
-  { ha, storages, files }: ClusterFacts,
-): Step | undefined {
-  const host = ha.nodes.find(({ name }) => name === node)
-  const isNodeAdded = [cluster?.first, ...(cluster?.join ?? [])].includes(node)
-  if (host ? host.status !== 'online' : !isNodeAdded) return impossible(title, 'no-node', { node })
-  const isStorageAdded = (name: string) => planned.some(({ id }) => id === name)
-  const existing = ha.storages.find((one) => one.storage === storage && one.node === node)
-  if (!existing && !isStorageAdded(storage)) return impossible(title, 'no-storage', { storage, node })
-  if (existing && !existing.content.includes('images')) return impossible(title, 'no-images', { storage })
-  const need = parseSize(size, 'G')!
-  const { total, used } = existing ?? {}
-  if (total !== undefined && used !== undefined && total - used < need) {
-    return impossible(title, 'no-space', { storage, free: formatSize(total - used), need: formatSize(need) })
+/** The storage must take disk images and have room for this one, or be added by an earlier step. */
+function checkDisk({ node, disk }: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Reason | undefined {
+  const { storage } = disk
+  const existing = current.ha.storages.find((entry) => entry.storage === storage && entry.node === node)
+  if (!existing) {
+    return addsStorage(blueprint, storage) ? undefined : { code: 'no-storage', values: { storage, node } }
   }
+  if (!existing.content.includes('images')) return { code: 'no-images', values: { storage } }
+  if (existing.total === undefined || existing.used === undefined) return undefined
+
+  const freeBytes = existing.total - existing.used
+  const neededBytes = parseSize(disk.size, 'G')!
+  if (freeBytes >= neededBytes) return undefined
+  return { code: 'no-space', values: { storage, free: formatSize(freeBytes), need: formatSize(neededBytes) } }
+}
+
+/** The ISO and its storage must exist, or be added by earlier steps. */
+function checkIso({ node, iso }: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Reason | undefined {
   if (iso === undefined) return undefined
-  const source = iso.split(':')[0]!
-  const isDownloaded = downloads.some((one) => volidOf(one) === iso)
-  if (!isDownloaded && files.get(source)?.includes(iso) === false) return impossible(title, 'no-iso', { iso })
-  const isSourceThere = storages.some((one) => one.storage === source) || isStorageAdded(source)
-  return isSourceThere ? undefined : impossible(title, 'no-storage', { storage: source, node })
+  const isoStorage = iso.split(':')[0]!
+
+  // If the files of the storage cannot be listed, the ISO is assumed to be there.
+  const files = current.files.get(isoStorage)
+  const isMissing = files !== undefined && !files.includes(iso)
+  const willBeDownloaded = blueprint.downloads.some((download) => downloadVolid(download) === iso)
+  if (isMissing && !willBeDownloaded) return { code: 'no-iso', values: { iso } }
+
+  const hasStorage = current.storages.some(({ storage }) => storage === isoStorage)
+  if (hasStorage || addsStorage(blueprint, isoStorage)) return undefined
+  return { code: 'no-storage', values: { storage: isoStorage, node } }
 }
 
-function payloadOf(wanted: Wanted, blueprint: Blueprint, current: ClusterFacts) {
-  const { id, name, node, cores, disk, iso, preset } = wanted
-  return {
-    ...{ name, node, cores, vmid: id, storage: disk.storage },
+function addsStorage(blueprint: Blueprint, name: string): boolean {
+  return blueprint.storage.some(({ id }) => id === name)
+}
+
+function buildPayload(vm: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): CreatePayload {
+  const { id, name, node, cores, disk, iso, preset } = vm
+  const payload: CreatePayload = {
+    name,
+    node,
+    cores,
+    vmid: id,
+    storage: disk.storage,
     diskGiB: Math.max(1, Math.ceil(parseSize(disk.size, 'G')! / GiB)),
-    memoryMiB: memoryMiB(wanted),
-    ...(iso === undefined ? {} : { iso }),
-    ...(preset === undefined || preset === 'linux' ? {} : { preset }),
-    ...(wantsDrivers(preset) ? driversOf(node, blueprint, current) : {}),
+    memoryMiB: parseMemoryMiB(vm),
   }
+  if (iso !== undefined) payload.iso = iso
+  if (preset !== undefined && preset !== 'linux') payload.preset = preset
+
+  if (wantsDrivers(preset)) {
+    const drivers = findDriversIso(node, blueprint, current)
+    if (drivers === undefined) payload.findDrivers = true
+    else payload.drivers = drivers
+  }
+  return payload
 }
 
-/** The Windows drivers on a storage of the blueprint; otherwise the job that creates the VM looks for them. */
-function driversOf(
-  node: string,
-  { downloads }: Blueprint,
-  { ha, files }: ClusterFacts,
-): { drivers: string } | { findDrivers: true } {
-  const storages = ha.storages.filter((one) => one.node === node).map(({ storage }) => storage)
-  const existing = [...files].filter(([storage]) => storages.includes(storage)).flatMap(([, volids]) => volids)
-  const drivers = driversAmong([...existing, ...downloads.map(volidOf)])
-  return drivers === undefined ? { findDrivers: true } : { drivers }
+/** Looks among the files that the node has on the blueprint's storages, and among those that the blueprint downloads. */
+function findDriversIso(node: string, blueprint: Blueprint, current: ClusterFacts): string | undefined {
+  const volids: string[] = []
+  for (const [storage, files] of current.files) {
+    const isOnNode = current.ha.storages.some((entry) => entry.storage === storage && entry.node === node)
+    if (isOnNode) volids.push(...files)
+  }
+  return driversAmong([...volids, ...blueprint.downloads.map(downloadVolid)])
 }
 
-const commandOf = ({ id, name, node, cores, memory, disk, iso, preset }: Wanted) =>
-  `vm create ${name} vmid:${id} node:${node} cores:${cores} memory:${memory} disk:${disk.storage}:${disk.size}${iso === undefined ? '' : ` iso:${iso}`}${preset === undefined ? '' : ` preset:${preset}`}`
+function findStorageType(name: string, blueprint: Blueprint, current: ClusterFacts): string {
+  const existing = current.storages.find(({ storage }) => storage === name)
+  const planned = blueprint.storage.find(({ id }) => id === name)
+  const type = existing?.type ?? planned?.type ?? 'unknown'
+
+  // In a blueprint `ceph` stands for setting up Ceph, whose pool Proxmox then lists as a storage of type `rbd`.
+  return type === 'ceph' ? 'rbd' : type
+}
+
+function parseMemoryMiB({ memory }: BlueprintVm): number {
+  return Math.floor(parseSize(memory, 'M')! / MiB)
+}
+
+/** The command that a person would type to create the same VM. */
+function formatChatCommand({ id, name, node, cores, memory, disk, iso, preset }: BlueprintVm): string {
+  const options = [
+    `vmid:${id}`,
+    `node:${node}`,
+    `cores:${cores}`,
+    `memory:${memory}`,
+    `disk:${disk.storage}:${disk.size}`,
+  ]
+  if (iso !== undefined) options.push(`iso:${iso}`)
+  if (preset !== undefined) options.push(`preset:${preset}`)
+  return `vm create ${name} ${options.join(' ')}`
+}

@@ -1,3 +1,4 @@
+/** Compares the HA section of a blueprint with the cluster, and plans the changes to its resources, rules and groups. */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { ranked } from '../../cluster/ha/affinity.ts'
 import {
@@ -10,10 +11,17 @@ import {
 } from '../../cluster/ha/changes.ts'
 import { shellCommand } from '../../cluster/ha/describe-changes.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
+import { listClusterNodes } from './node-names.ts'
 import type { Blueprint } from './schema.ts'
 import { compared, done, impossible, type Step, type StepTitle, todo } from './step.ts'
 
-type Wanted = Blueprint['ha']['guests'][number]
+type BlueprintResource = Blueprint['ha']['guests'][number]
+
+/** The nodes on which some guests should run: a node affinity rule since Proxmox VE 9, and a group before. */
+interface Preference {
+  name: string
+  nodes: ReturnType<typeof ranked>
+}
 
 /**
  * Steps for HA: first the guests, then the rules that contain them. Before Proxmox VE 9 groups come first, because
@@ -22,71 +30,91 @@ type Wanted = Blueprint['ha']['guests'][number]
  */
 export function haSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
   const { prefer, guests } = blueprint.ha
-  const preferences = Object.entries(prefer).flatMap(([name, nodes]) =>
-    preferenceSteps(name, nodes, blueprint, current),
-  )
-  const resources = guests.map((wanted) => resourceStep(wanted, blueprint, current))
-  return current.ha.rules ? [...resources, ...preferences] : [...preferences, ...resources]
+  const resourceSteps = guests.map((resource) => planResource(resource, blueprint, current))
+  const preferenceSteps = Object.entries(prefer).flatMap(([name, priorities]) => {
+    const nodes = ranked(Object.entries(priorities).map(([node, priority]) => ({ node, priority })))
+    return planPreference({ name, nodes }, blueprint, current) ?? []
+  })
+
+  const hasRules = current.ha.rules !== undefined
+  return hasRules ? [...resourceSteps, ...preferenceSteps] : [...preferenceSteps, ...resourceSteps]
 }
 
 /** The guest with this VMID, existing or created by the blueprint. */
-function guestOf(vmid: number, { guests }: Blueprint, { ha }: ClusterFacts): { sid: string; name: string } | undefined {
+function findGuest(
+  vmid: number,
+  { guests }: Blueprint,
+  { ha }: ClusterFacts,
+): { sid: string; name: string } | undefined {
   const existing = ha.guests.find((guest) => guest.vmid === vmid)
   if (existing) return { sid: sidOf(existing), name: existing.name }
+
   const planned = guests.find(({ id }) => id === vmid)
   return planned && { sid: `vm:${vmid}`, name: planned.name }
 }
 
-function resourceStep({ guest: vmid, prefer, ...wanted }: Wanted, blueprint: Blueprint, current: ClusterFacts): Step {
-  const guest = guestOf(vmid, blueprint, current)
+function planResource(resource: BlueprintResource, blueprint: Blueprint, current: ClusterFacts): Step {
+  const { guest: vmid, prefer, ...wanted } = resource
+  const guest = findGuest(vmid, blueprint, current)
   const title: StepTitle = { kind: 'resource', values: { guest: guest?.name ?? vmid, state: wanted.state } }
   if (!guest) return impossible(title, 'no-guest', { guest: vmid })
+
   const { sid, name } = guest
   const hasRules = current.ha.rules !== undefined
-  const existing = current.ha.managed.find((one) => one.sid === sid)
-  const was = existing ? settingsOf(existing, hasRules) : null
-  const to: ResourceSettings = {
-    ...(was ?? (hasRules ? { failback: true } : {})),
-    ...wanted,
-    ...(hasRules || prefer === undefined ? {} : { group: prefer }),
-  }
-  return changeStep(title, { what: 'resource', id: sid, was, to }, { sid, name, state: wanted.state })
+  const existing = current.ha.managed.find((managed) => managed.sid === sid)
+  const before = existing ? settingsOf(existing, hasRules) : null
+
+  // Failback is a setting of the resource since Proxmox VE 9. Before that it belongs to the group.
+  const defaults = hasRules ? { failback: true } : {}
+  const after: ResourceSettings = { ...(before ?? defaults), ...wanted }
+  if (!hasRules && prefer !== undefined) after.group = prefer
+
+  return planChange(title, { what: 'resource', id: sid, was: before, to: after }, { sid, name, state: wanted.state })
 }
 
-/** The rule or group that prefers some nodes. No step for a rule without guests, which Proxmox does not accept. */
-function preferenceSteps(
-  name: string,
-  priorities: Record<string, number>,
+function planPreference(preference: Preference, blueprint: Blueprint, current: ClusterFacts): Step | undefined {
+  const { name, nodes } = preference
+  const hasRules = current.ha.rules !== undefined
+  const nodeList = nodes.map(({ node, priority }) => `${node}:${priority}`).join(' ')
+  const title: StepTitle = { kind: hasRules ? 'rule' : 'group', values: { name, nodes: nodeList } }
+
+  const knownNodes = [...listClusterNodes(blueprint), ...current.ha.nodes.map((node) => node.name)]
+  const unknown = nodes.find(({ node }) => !knownNodes.includes(node))
+  if (unknown) return impossible(title, 'no-node', { node: unknown.node })
+
+  return hasRules ? planRule(title, preference, blueprint, current) : planGroup(title, preference, current)
+}
+
+function planGroup(title: StepTitle, { name, nodes }: Preference, current: ClusterFacts): Step {
+  const existing = current.ha.groups?.find(({ group }) => group === name)
+  const before = existing ? groupSettings(existing) : null
+  const after = before ? { ...before, nodes } : { strict: false, nofailback: false, nodes }
+  return planChange(title, { what: 'group', id: name, was: before, to: after })
+}
+
+function planRule(
+  title: StepTitle,
+  { name, nodes }: Preference,
   blueprint: Blueprint,
   current: ClusterFacts,
-): Step[] {
-  const { rules, groups, nodes: existingNodes } = current.ha
-  const nodes = ranked(Object.entries(priorities).map(([node, priority]) => ({ node, priority })))
-  const shown = nodes.map(({ node, priority }) => `${node}:${priority}`).join(' ')
-  const title: StepTitle = { kind: rules ? 'rule' : 'group', values: { name, nodes: shown } }
-  const { cluster } = blueprint
-  const known = [cluster?.first, ...(cluster?.join ?? []), ...existingNodes.map((one) => one.name)]
-  const unknown = nodes.find(({ node }) => !known.includes(node))
-  if (unknown) return [impossible(title, 'no-node', { node: unknown.node })]
-  if (!rules) {
-    const existing = groups?.find(({ group }) => group === name)
-    const was = existing ? groupSettings(existing) : null
-    const to = { ...(was ?? { strict: false, nofailback: false }), nodes }
-    return [changeStep(title, { what: 'group', id: name, was, to })]
-  }
-  const existing = rules.find(({ rule }) => rule === name)
-  const was = existing ? ruleSettings(existing) : null
-  if (was && was.kind !== 'prefer') return [compared(title, [['kind', was.kind, 'prefer']])]
+): Step | undefined {
+  const existing = current.ha.rules?.find(({ rule }) => rule === name)
+  const before = existing ? ruleSettings(existing) : null
+  if (before && before.kind !== 'prefer') return compared(title, [['kind', before.kind, 'prefer']])
+
   const members = blueprint.ha.guests.filter(({ prefer }) => prefer === name)
-  const sids = members.flatMap(({ guest }) => guestOf(guest, blueprint, current)?.sid ?? [])
-  if (sids.length === 0 && !was) return []
-  const all = [...new Set([...(was?.sids ?? []), ...sids])].sort()
-  const to = { kind: 'prefer' as const, sids: all, nodes, strict: was?.strict ?? false }
-  return [changeStep(title, { what: 'rule', id: name, was, to })]
+  const wantedSids = members.flatMap(({ guest }) => findGuest(guest, blueprint, current)?.sid ?? [])
+  // Proxmox does not accept a rule without guests.
+  if (wantedSids.length === 0 && !before) return undefined
+
+  const existingSids = before?.sids ?? []
+  const sids = [...new Set([...existingSids, ...wantedSids])].sort()
+  const after = { kind: 'prefer' as const, sids, nodes, strict: before?.strict ?? false }
+  return planChange(title, { what: 'rule', id: name, was: before, to: after })
 }
 
 /** @param awaits the HA state that the job waits for */
-function changeStep(title: StepTitle, change: HaChange, awaits?: { sid: string; name: string; state: string }): Step {
+function planChange(title: StepTitle, change: HaChange, awaits?: { sid: string; name: string; state: string }): Step {
   if (areEqual(change.was, change.to)) return done(title)
   return todo(title, {
     worker: 'ha-config',

@@ -18,38 +18,34 @@ type Context = PlanContext<{ file: string; until?: Section | undefined }, Comman
  * @throws Refused as `findBlueprint`
  */
 export async function planBlueprint({ args, proxmox, cluster, services, asker, signal }: Omit<Context, 'say'>) {
-  const words = services.words[asker.language]
+  const { language } = asker
+  const words = services.words[language]
   const file = shortName(args.file)
-  const written = await findBlueprint(services.blueprints, file, words)
+  const asWritten = await findBlueprint(services.blueprints, file, words)
+
   const { members } = await proxmox.clusterStatus({ signal })
-  const hosts = services.hosts.map(({ name }) => name)
-  const blueprint = respellNodes(written, [...members.map(({ name }) => name), ...hosts])
+  const memberNames = members.map(({ name }) => name)
+  const hostNames = services.hosts.map(({ name }) => name)
+  const blueprint = respellNodes(asWritten, [...memberNames, ...hostNames])
+
   const current = await readClusterFacts(proxmox, blueprint, signal)
-  const all = [
-    ...clusterSteps(blueprint, current, hosts),
-    ...(await cephSteps({
-      blueprint,
-      current,
-      proxmox,
-      cluster,
-      services,
-      signal,
-      language: asker.language,
-      texts: words.cephSetup,
-    })),
+  const cephContext = { blueprint, current, proxmox, cluster, services, signal, language, texts: words.cephSetup }
+  const allSteps = [
+    ...clusterSteps(blueprint, current, hostNames),
+    ...(await cephSteps(cephContext)),
     ...storageSteps(blueprint, current),
     ...downloadSteps(blueprint, current),
     ...guestSteps(blueprint, current),
     ...haSteps(blueprint, current),
   ]
-  const last = sections.indexOf(args.until ?? 'ha')
-  const steps = all.filter(({ title }) => sections.indexOf(sectionOf[title.kind]) <= last)
+
+  const wantedSections = sections.slice(0, sections.indexOf(args.until ?? 'ha') + 1)
+  const steps = allSteps.filter(({ title }) => wantedSections.includes(sectionOf[title.kind]))
+
+  const done = steps.filter((step) => step.state === 'done')
   const todo = steps.filter((step) => step.state === 'todo')
   const impossible = steps.filter((step) => step.state === 'impossible')
-  const counts = {
-    todo: todo.length,
-    impossible: impossible.length,
-    done: steps.length - todo.length - impossible.length,
-  }
+  const counts = { todo: todo.length, impossible: impossible.length, done: done.length }
+
   return { words, file, blueprint, current, steps, todo, impossible, counts }
 }

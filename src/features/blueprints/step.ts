@@ -54,7 +54,7 @@ export interface Job {
 }
 
 /** A setting of something that exists: its name, its value on the cluster, and its value in the blueprint. */
-type Setting = [name: string, current: string | number | undefined, wanted: string | number | undefined]
+export type Setting = [name: string, current: string | number | undefined, wanted: string | number | undefined]
 
 export interface Reason {
   code: keyof Texts['reasons']

@@ -1,80 +1,104 @@
+/** Compares the storages of a blueprint with those of the cluster, and plans the missing ones. */
+import type { Lun } from '../../cluster/storage/lun.ts'
 import { addLine, dataParams, type StorageType, secretOf, storageParams } from '../../cluster/storage/storage-params.ts'
 import { formatSize } from '../../core/args.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
-import { compared, impossible, type Step, type StepTitle, todo } from './step.ts'
+import { compared, impossible, type Job, type Setting, type Step, type StepTitle, todo } from './step.ts'
 
-type Wanted = Blueprint['storage'][number] & { type: StorageType }
+type BlueprintStorage = Blueprint['storage'][number] & { type: StorageType }
 
 /**
- * Steps that add storages, in the order of the file: a storage comes after the one that it uses. An existing storage is
- * compared and never changed.
+ * Plans one step for each storage, in the order of the file: a storage comes after the one that it uses. An existing storage
+ * is compared and never changed. Ceph has steps of its own.
  */
-export const storageSteps = (blueprint: Blueprint, current: ClusterFacts): Step[] =>
-  blueprint.storage
-    .filter((wanted): wanted is Wanted => wanted.type !== 'ceph')
-    .map((wanted) => {
-      const existing = current.storages.find(({ storage }) => storage.toLowerCase() === wanted.id.toLowerCase())
-      return existing ? compareStep(wanted, existing) : addStep(wanted, blueprint, current)
-    })
-
-function addStep(wanted: Wanted, { cluster, storage: planned }: Blueprint, current: ClusterFacts): Step {
-  const { id, type, base, nodes } = wanted
-  const title = titleOf(wanted)
-  const lun = current.luns.get(id)
-  if (lun && 'code' in lun) return { title, state: 'impossible', reason: { code: 'refused', values: {}, refused: lun } }
-  const array = base?.slice(0, base.indexOf(':'))
-  const before = planned.slice(0, planned.indexOf(wanted))
-  if (base !== undefined && !lun && !before.some((one) => one.id === array && one.type === 'iscsi')) {
-    return impossible(title, 'no-array', { base, array })
-  }
-  const command = commandOf(wanted)
-  if (lun?.holds === 'unproved' && !wanted.wipe) {
-    return impossible(title, 'wipes', { base, size: formatSize(lun.size), command: `${command} wipe:true` })
-  }
-  // A LUN that is not visible yet is checked by the job before anything is written to it.
-  const holds = lun?.holds ?? (wanted.wipe ? 'unproved' : 'ours')
-  const params = storageParams(type, wanted)
-  const online = current.ha.nodes.filter(({ status }) => status === 'online').map(({ name }) => name)
-  return todo(title, {
-    worker: 'storage-add',
-    payload: {
-      ...{ id, type, params, secret: secretOf(type, wanted) },
-      node: online.find((name) => nodes?.includes(name) ?? true) ?? nodes?.[0] ?? cluster?.first ?? '',
-      ...(base === undefined ? {} : { lun: { volid: base, holds, size: lun?.size } }),
-    },
-    command,
-    shell: addLine(type, id, params),
-    ...(base !== undefined && holds === 'unproved'
-      ? { wipes: lun === undefined ? base : `${base} (${formatSize(lun.size)})` }
-      : {}),
+export function storageSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
+  const storages = blueprint.storage.filter((wanted): wanted is BlueprintStorage => wanted.type !== 'ceph')
+  return storages.map((wanted) => {
+    const existing = current.storages.find(({ storage }) => storage.toLowerCase() === wanted.id.toLowerCase())
+    return existing ? compareStorage(wanted, existing) : planNewStorage(wanted, blueprint, current)
   })
 }
 
-const titleOf = ({ id, type }: Wanted): StepTitle => ({ kind: 'storage', values: { id, type } })
+function planNewStorage(wanted: BlueprintStorage, blueprint: Blueprint, current: ClusterFacts): Step {
+  const title = makeTitle(wanted)
 
-function compareStep(wanted: Wanted, { options, ...current }: StorageConfig): Step {
-  const { type, content = [], nodes, shared = current.shared } = wanted
-  const listed = (names: readonly string[] | undefined) => names?.toSorted().join(',')
-  // More content types than the blueprint wants are no difference.
-  const isContentThere = content.every((one) => one === 'none' || current.content.includes(one))
-  const data = Object.entries(dataParams(type, wanted))
-    // Newer versions of Proxmox store a base where older ones did not; a missing base is no difference.
-    .filter(([name]) => name !== 'base' || options.base !== undefined)
-  return compared(titleOf(wanted), [
-    ['type', current.type, type],
-    ...data.map(([name, value]): [string, string | undefined, string] => [name, options[name], value]),
-    ['content', listed(current.content), listed(isContentThere ? current.content : content)],
-    ['nodes', listed(current.nodes), listed(nodes)],
-    ['shared', String(current.shared), String(shared)],
-  ])
+  // `base` is the iSCSI LUN on which an LVM storage is created, such as `array:0.0.0.scsi-36001`.
+  const { base } = wanted
+  const lun = current.luns.get(wanted.id)
+  if (lun && 'code' in lun) return { title, state: 'impossible', reason: { code: 'refused', values: {}, refused: lun } }
+
+  if (base !== undefined && !lun) {
+    const array = base.slice(0, base.indexOf(':'))
+    const earlierStorages = blueprint.storage.slice(0, blueprint.storage.indexOf(wanted))
+    const isArrayAddedFirst = earlierStorages.some(({ id, type }) => id === array && type === 'iscsi')
+    if (!isArrayAddedFirst) return impossible(title, 'no-array', { base, array })
+  }
+
+  if (lun?.holds === 'unproved' && !wanted.wipe) {
+    const command = `${formatChatCommand(wanted)} wipe:true`
+    return impossible(title, 'wipes', { base, size: formatSize(lun.size), command })
+  }
+
+  return todo(title, buildJob(wanted, chooseNode(wanted, blueprint, current), lun))
 }
 
-function commandOf({ id, wipe: _, content, nodes, shared, ...wanted }: Wanted): string {
-  const lists = { content: content?.join(','), nodes: nodes?.join(','), shared }
-  const typed = Object.entries({ ...wanted, ...lists }).flatMap(([name, value]) =>
-    value === undefined ? [] : [`${name}:${value}`],
-  )
-  return ['storage add', id, ...typed].join(' ')
+function buildJob(wanted: BlueprintStorage, node: string, lun: Lun | undefined): Job {
+  const { id, type, base } = wanted
+  const params = storageParams(type, wanted)
+  const payload = { id, type, params, secret: secretOf(type, wanted), node }
+  const job: Job = {
+    worker: 'storage-add',
+    payload,
+    command: formatChatCommand(wanted),
+    shell: addLine(type, id, params),
+  }
+  if (base === undefined) return job
+
+  // A LUN that is not visible yet is checked by the job before anything is written to it.
+  const holds = lun?.holds ?? (wanted.wipe ? 'unproved' : 'ours')
+  job.payload = { ...payload, lun: { volid: base, holds, size: lun?.size } }
+  if (holds === 'unproved') job.wipes = lun ? `${base} (${formatSize(lun.size)})` : base
+  return job
+}
+
+/** Prefers an online node that gets the storage. Without one, it takes a node that the blueprint adds. */
+function chooseNode({ nodes }: BlueprintStorage, blueprint: Blueprint, current: ClusterFacts): string {
+  const getsStorage = (name: string) => nodes === undefined || nodes.includes(name)
+  const online = current.ha.nodes.find(({ name, status }) => status === 'online' && getsStorage(name))
+  return online?.name ?? nodes?.[0] ?? blueprint.cluster?.first ?? ''
+}
+
+function compareStorage(wanted: BlueprintStorage, existing: StorageConfig): Step {
+  const { type, content = [], nodes, shared = existing.shared } = wanted
+  const settings: Setting[] = [['type', existing.type, type]]
+
+  for (const [name, value] of Object.entries(dataParams(type, wanted))) {
+    // Newer versions of Proxmox store a base where older ones did not; a missing base is no difference.
+    if (name === 'base' && existing.options.base === undefined) continue
+    settings.push([name, existing.options[name], value])
+  }
+
+  // More content types than the blueprint wants are no difference.
+  const hasAllContent = content.every((kind) => kind === 'none' || existing.content.includes(kind))
+  if (!hasAllContent) settings.push(['content', joinSorted(existing.content), joinSorted(content)])
+
+  settings.push(['nodes', joinSorted(existing.nodes), joinSorted(nodes)])
+  settings.push(['shared', String(existing.shared), String(shared)])
+  return compared(makeTitle(wanted), settings)
+}
+
+const joinSorted = (names: readonly string[] | undefined) => names?.toSorted().join(',')
+
+const makeTitle = ({ id, type }: BlueprintStorage): StepTitle => ({ kind: 'storage', values: { id, type } })
+
+/** The command that a person would type to add the same storage. */
+function formatChatCommand({ id, wipe: _, content, nodes, shared, ...settings }: BlueprintStorage): string {
+  const options = { ...settings, content: content?.join(','), nodes: nodes?.join(','), shared }
+  const parts = ['storage add', id]
+  for (const [name, value] of Object.entries(options)) {
+    if (value !== undefined) parts.push(`${name}:${value}`)
+  }
+  return parts.join(' ')
 }

@@ -28,17 +28,22 @@ function nodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, words: Words)
 
 function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Words): string[] {
   if (!cluster) return []
-  const withStorage = (['link0', 'link1'] as const).flatMap((link) => {
+
+  const lines: string[] = []
+  if (cluster.link1 === undefined) lines.push(warnings['one-link'])
+
+  for (const link of ['link0', 'link1'] as const) {
     const network = cluster[link]
-    if (network === undefined) return []
-    const storages = storage.filter(({ server, portal }) => isInNetwork(hostOf(server ?? portal ?? ''), network))
-    const names = storages.map(({ id }) => id).join(', ')
-    return names === '' ? [] : [fill(warnings['link-with-storage'], { link, network, storages: names })]
-  })
-  return [...(cluster.link1 === undefined ? [warnings['one-link']] : []), ...withStorage]
+    if (network === undefined) continue
+
+    const onLink = storage.filter(({ server, portal }) => isInNetwork(stripPort(server ?? portal ?? ''), network))
+    const storages = onLink.map(({ id }) => id).join(', ')
+    if (onLink.length > 0) lines.push(fill(warnings['link-with-storage'], { link, network, storages }))
+  }
+  return lines
 }
 
-const hostOf = (address: string): string => address.replace(/:\d+$/, '')
+const stripPort = (address: string): string => address.replace(/:\d+$/, '')
 
 /** What keeps the existing guests that are to be under HA from starting on other nodes. */
 function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ClusterFacts, words: Words): string[] {
@@ -65,6 +70,7 @@ function diskWarnings(
     if (added.type === 'ceph') return true
     return storageParams(added.type, added).shared === true || sharingOf(added.type) === 'always'
   }
+
   return guests
     .filter(({ id }) => !configs.has(id))
     .filter(({ id, disk }) => ha.guests.some(({ guest }) => guest === id) && !isShared(disk.storage))
