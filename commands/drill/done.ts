@@ -51,6 +51,7 @@ export default defineCommand({
   async plan({ cluster, say, services, asker }) {
     const running = await findRunningDrill(services, cluster)
     if (!running) throw new Refused('no-drill', { cluster })
+
     const { id, job } = running
     return act({
       title: say('title', { id }),
@@ -58,8 +59,8 @@ export default defineCommand({
       warnings: [],
       explain: { shell: [], clicks: [] },
       async act() {
-        if (!(await services.drills.markHandled(id, asker.identity)))
-          throw new Refused('not-waiting', { id, job: job.id })
+        const result = await services.drills.markHandled(id, asker.identity)
+        if (result === 'not-asked') throw new Refused('not-waiting', { id, job: job.id })
         return { title: say('done', { id }), text: say('text') }
       },
     })

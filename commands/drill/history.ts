@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
+import type { Message } from '../../src/core/message.ts'
 import { reads } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { moment } from '../../src/core/time.ts'
@@ -9,6 +10,7 @@ import { describeProof, groupName, readProvenGroups } from '../../src/features/d
 import { formatLongestDowntime } from '../../src/features/drills/report/report-card.ts'
 import { describeTrend, drillTrend } from '../../src/features/drills/report/report-picture.ts'
 
+const maxRows = 20
 const resultTones = { passed: 'good', failed: 'bad', stopped: 'warning' } as const
 
 /** The drills of a cluster with their trend, and when each HA group was last tested. */
@@ -51,36 +53,43 @@ export default defineCommand({
     const words = services.words[asker.language]
     const { labels, results, trend: texts } = words.ha.drill
     const { kinds } = words.ha.impact
+
     const reports = await services.drills.list(cluster)
     const title = say('title', { count: reports.length })
     if (reports.length === 0) return answer({ title, text: say('none') })
+
     const reader = { ...asker, words }
     const trend = drillTrend(reports, reader)
-    const [groups, url] = await Promise.all([
+    const [groups, pictureUrl] = await Promise.all([
       readProvenGroups(proxmox, services.drills, { cluster, signal }).catch(() => undefined),
       trend && services.drills.draw({ kind: 'trend', trend }),
     ])
-    const tested = groups?.map(
-      (group) => `${group.overdue ? '⚠️ ' : ''}${groupName(group, reader)}: ${describeProof(group, reader)}`,
-    )
-    return answer({
-      title: say('withNewest', { title, result: results[reports[0]!.verdict] }),
-      ...(trend && url !== undefined ? { image: { alt: describeTrend(trend), url } } : {}),
-      fields: [{ name: say('tested'), value: tested?.join('\n') || (tested ? labels.none : texts.unseen) }],
-      table: tableOf(
-        [labels.drill, labels.when, labels.node, labels.kind, say('result'), labels.longest],
-        reports
-          .slice(0, 20)
-          .map((report) => [
-            { text: report.id, short: shortJobId(report.id) },
-            moment(report.startedAt * 1000, asker),
-            nameFaultTarget(report),
-            kinds[report.kind as keyof typeof kinds],
-            { text: results[report.verdict], tone: resultTones[report.verdict] },
-            formatLongestDowntime(report, words),
-          ]),
-        [labels.node, say('result'), labels.longest, labels.when],
-      ),
+
+    const groupLines = groups?.map((group) => {
+      const mark = group.overdue ? '⚠️ ' : ''
+      return `${mark}${groupName(group, reader)}: ${describeProof(group, reader)}`
     })
+    const lastTested = groupLines ? groupLines.join('\n') || labels.none : texts.unseen
+
+    const columns = [labels.drill, labels.when, labels.node, labels.kind, say('result'), labels.longest]
+    const leadingColumns = [labels.node, say('result'), labels.longest, labels.when]
+    const rows = reports
+      .slice(0, maxRows)
+      .map((report) => [
+        { text: report.id, short: shortJobId(report.id) },
+        moment(report.startedAt * 1000, asker),
+        nameFaultTarget(report),
+        kinds[report.kind as keyof typeof kinds],
+        { text: results[report.verdict], tone: resultTones[report.verdict] },
+        formatLongestDowntime(report, words),
+      ])
+
+    const card: Omit<Message, 'state'> = {
+      title: say('withNewest', { title, result: results[reports[0]!.verdict] }),
+      fields: [{ name: say('tested'), value: lastTested }],
+      table: tableOf(columns, rows, leadingColumns),
+    }
+    if (trend && pictureUrl !== undefined) card.image = { alt: describeTrend(trend), url: pictureUrl }
+    return answer(card)
   },
 })

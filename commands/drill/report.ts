@@ -41,14 +41,19 @@ export default defineCommand({
   ],
   async plan({ args, cluster, services, asker }) {
     const reports = await services.drills.list(cluster)
-    const given = args.drill
-    const report = given === undefined ? reports[0] : chooseById(reports, given, 'drill history')
-    if (!report && given === undefined) throw new Refused('no-report', { cluster })
-    if (!report) throw new Refused('unknown-drill', { given: args.drill ?? '' })
+    const report = args.drill === undefined ? reports[0] : chooseById(reports, args.drill, 'drill history')
+    if (!report) {
+      if (args.drill === undefined) throw new Refused('no-report', { cluster })
+      throw new Refused('unknown-drill', { given: args.drill })
+    }
+
     const words = services.words[asker.language]
-    const url = await services.drills.draw(drillPicture(report, words))
-    const picture = url === undefined ? {} : { image: { alt: describePicture(report), url } }
     const reader = { words, ...asker }
-    return answer({ ...reportCard(report, reader, reports), files: reportFiles(report, reader, reports), ...picture })
+    const card = reportCard(report, reader, reports)
+    card.files = reportFiles(report, reader, reports)
+
+    const pictureUrl = await services.drills.draw(drillPicture(report, words))
+    if (pictureUrl !== undefined) card.image = { alt: describePicture(report), url: pictureUrl }
+    return answer(card)
   },
 })

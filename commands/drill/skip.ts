@@ -51,13 +51,16 @@ export default defineCommand({
     const schedule = await findSchedule(services, { cluster, given: args.schedule, path: 'drill skip' })
     const at = nextOpenRun(schedule, Date.now())
     if (at === undefined) throw new Refused('nothing-next', { id: schedule.id })
+
     const node = nameFaultTarget(schedule.order)
     return act({
       title: say('title', { node }),
       shows: [],
       explain: { shell: [], clicks: [] },
       async act() {
-        if (!(await services.drills.cancelRun(schedule, at, asker.identity))) throw new Refused('drill-decided')
+        const result = await services.drills.cancelRun(schedule, at, asker.identity)
+        if (result === 'too-late') throw new Refused('drill-decided')
+
         const after = nextRunAfter(schedule, at)
         const next = after === undefined ? say('never') : formatRunTime(schedule, after, asker)
         return { title: say('done', { node, time: formatRunTime(schedule, at, asker) }), text: say('after', { next }) }

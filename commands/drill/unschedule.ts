@@ -42,8 +42,8 @@ export default defineCommand({
       shows: [],
       explain: { shell: [], clicks: [] },
       async act() {
-        if (!(await services.drills.endSchedule(schedule, asker.identity)))
-          throw new Refused('no-schedule', { cluster })
+        const result = await services.drills.endSchedule(schedule, asker.identity)
+        if (result === 'not-found') throw new Refused('no-schedule', { cluster })
         return { title: say('done', values), text: say('runs') }
       },
     })

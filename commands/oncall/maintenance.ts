@@ -99,34 +99,43 @@ export default defineCommand({
   ],
   async plan({ args, asker, say, services: { oncall }, cluster, proxmox, signal }) {
     const from = oncall.now()
-    const when = (at: number) => moment(at, asker)
-    const open = (await oncall.windows()).filter((one) => one.until > from && one.cluster === cluster)
+    const formatTime = (at: number) => moment(at, asker)
+    const windows = await oncall.windows()
+    const open = windows.filter((window) => window.until > from && window.cluster === cluster)
     const explain = { shell: [], clicks: [] }
     const { end, why } = args
+
     if (end !== undefined) {
       const window = open.find(({ id }) => id === end)
       if (!window) throw new Refused('unknown-window', { given: end })
-      const shows = [{ name: say('node'), value: window.node ?? cluster }]
-      const ended = async () => {
-        if (!(await oncall.endWindow(end, asker.identity))) throw new Refused('unknown-window', { given: end })
-        return { title: say('ended', { id: end }) }
-      }
-      return act({ title: say('ending', { id: end }), shows, explain, act: ended })
+      return act({
+        title: say('ending', { id: end }),
+        shows: [{ name: say('node'), value: window.node ?? cluster }],
+        explain,
+        async act() {
+          const result = await oncall.endWindow(end, asker.identity)
+          if (result === 'not-open') throw new Refused('unknown-window', { given: end })
+          return { title: say('ended', { id: end }) }
+        },
+      })
     }
+
     if (args.node === undefined) {
       const title = say('list', { count: open.length })
       if (open.length === 0) return answer({ title, text: say('none') })
-      const rows = open.map((one) => [one.id, one.node ?? cluster, when(one.until), one.why ?? ''])
+      const rows = open.map((window) => [window.id, window.node ?? cluster, formatTime(window.until), window.why ?? ''])
       return answer({ title, table: { columns: [say('id'), say('node'), say('until'), say('why')], rows } })
     }
+
     const resources = await proxmox.resources({ signal })
     const node = spellNodeName(resources.nodes, args.node)
     const nodes = resources.nodes.map(({ name }) => name)
     if (!nodes.includes(node)) {
       throw new Refused('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
     }
+
     const until = from + hours[args.for] * 3_600_000
-    const shows = [{ name: say('until'), value: when(until) }]
+    const shows = [{ name: say('until'), value: formatTime(until) }]
     if (why !== undefined) shows.push({ name: say('why'), value: why })
     return act({
       title: say('title', { node }),

@@ -21,11 +21,11 @@ export function openDrillSchedules({ queueRedis, prefix, seal, audit }: Runtime,
   return new ScheduleStore({ redis: queueRedis, prefix, seal, audit: audit.log.append, note, now })
 }
 
-/** Then a schedule must be approved again. The audit trail goes back a little further. */
+/** After this time a schedule must be approved again. The audit trail goes back a little further. */
 const scheduleLifetimeMs = 365 * 24 * 3600_000
 
-/** A snapshot of the watcher is used for two of its rounds and this. */
-const freshMs = 1000
+/** A snapshot of the watcher is used for two of its rounds, and this much longer. */
+const snapshotGraceMs = 1000
 
 /** Connects drills to power devices or the lab, to stored reports and schedules, and to the channels of the cluster. */
 export function openDrills(
@@ -40,11 +40,13 @@ export function openDrills(
   const logs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
   const devices = openDevices(config.power, labControl)
   const wakeAddresses = new WakeAddresses(queueRedis, runtime.prefix)
-  const recordOf = async (drill: string) => {
+
+  const requireJobRecord = async (drill: string) => {
     const record = await runs.record(wholeJobOf(drill))
     if (!record) throw new Error(`${drill} is not a job of this installation`)
     return record
   }
+
   return {
     ...devices,
     listManualPowerNodes: (cluster) => listManualPowerNodes(cluster, wakeAddresses, devices),
@@ -67,10 +69,19 @@ export function openDrills(
     cancelRun: (schedule, at, by) => schedules.cancelRun(schedule, at, by),
     endSchedule: (schedule, by) => schedules.end(schedule, by),
     async addSchedule(job, ordered) {
-      const { cluster, line, requester, approvedBy, approvedIn, target, language, createdAt } = await recordOf(job)
+      const { cluster, line, requester, approvedBy, approvedIn, target, language, createdAt } =
+        await requireJobRecord(job)
       const schedule = {
         ...ordered,
-        ...{ cluster, job, line, requester, approvedBy, approvedIn, target, language, createdAt },
+        cluster,
+        job,
+        line,
+        requester,
+        approvedBy,
+        approvedIn,
+        target,
+        language,
+        createdAt,
         id: seal.name(['drill-schedule', job]).slice(0, 6).toLowerCase(),
         endsAt: createdAt + scheduleLifetimeMs,
         runs: [],
@@ -80,11 +91,16 @@ export function openDrills(
     },
 
     async watcherSnapshot(cluster) {
-      const look = await logs.get(cluster)?.sharedSnapshot<ClusterSnapshot>()
+      const shared = await logs.get(cluster)?.sharedSnapshot<ClusterSnapshot>()
+      if (!shared) return undefined
+
       const pollMs = config.clusters.find(({ name }) => name === cluster)?.pollMs ?? 0
-      const ageMs = look ? Date.now() - look.at : Number.POSITIVE_INFINITY
-      const seen = look && ageMs < pollMs * 2 + freshMs ? snapshotOfWatcher(look) : undefined
-      return seen && { ...seen, ageMs }
+      const ageMs = Date.now() - shared.at
+      const isFresh = ageMs < pollMs * 2 + snapshotGraceMs
+      if (!isFresh) return undefined
+
+      const snapshot = snapshotOfWatcher(shared)
+      return snapshot && { ...snapshot, ageMs }
     },
     restoreWithoutRedis(about, restore) {
       const job = wholeJobOf(about.drill)
@@ -104,12 +120,13 @@ export function openDrills(
     },
 
     async postEvent({ kind, node, drill, at }) {
-      const { cluster, card, target, thread = card, language } = await recordOf(drill)
+      const { cluster, card, target, thread = card, language } = await requireJobRecord(drill)
       const event = { kind, cluster, key: kind, severity: 'info' as const, at: new Date(at * 1000).toISOString(), node }
       const reader = readerOf(words, runtime.access, { language, tz })
       const message = { ...eventCard(event, reader), job: drill, thread }
       const key = `${card}.${drill}.${kind}`
       await outbox.put({ key, target, thread, language, message, order: CardStage.final })
+
       // In other channels one card shows the start, and later the end.
       const order = kind === 'drill.started' ? CardStage.running : CardStage.final
       for (const other of posts(cluster).filter((post) => post.target !== target)) {
@@ -124,8 +141,9 @@ export function openDrills(
       return all
         .filter(({ timeline }) => timeline.some(({ event }) => event?.beyond?.job === wholeJobOf(drill)))
         .map(({ id, learntAt, firstAckAt }) => {
-          const waited = firstAckAt && Math.round((Date.parse(firstAckAt) - Date.parse(learntAt)) / 1000)
-          return { incident: id, ...(typeof waited === 'number' ? { ackSeconds: Math.max(0, waited) } : {}) }
+          if (!firstAckAt) return { incident: id }
+          const waitedSeconds = Math.round((Date.parse(firstAckAt) - Date.parse(learntAt)) / 1000)
+          return { incident: id, ackSeconds: Math.max(0, waitedSeconds) }
         })
     },
   }

@@ -1,3 +1,4 @@
+/** The services of drills. A drill breaks a node on purpose, measures how its guests recover, and puts everything back. */
 import type { DrillMeans, PowerReader } from '../../cluster/nodes/power-device.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { DrillReport } from './report/report.ts'
@@ -6,23 +7,31 @@ import type { DrillSchedule, NewSchedule } from './schedules/schedule.ts'
 
 /** What commands can do with drills. */
 export interface Drills {
+  /** Which faults can be caused on a node, and what can power it on again. */
   means(node: string): DrillMeans
+
   /** The nodes that only a person can power on: they have no power device, and were last seen without a Wake-on-LAN address. */
   listManualPowerNodes(cluster: string): Promise<string[]>
+
   /** The reports of a cluster, newest first. */
   list(cluster: string): Promise<DrillReport[]>
-  /** Tells a drill that somebody has handled its node, so that it stops waiting. False: nobody was asked to. */
-  markHandled(drill: string, by: Identity): Promise<boolean>
-  /** A picture as a `data:` address. Undefined: it could not be drawn. */
+
+  /** Tells a drill that has asked for help that somebody has handled its node, so that it stops waiting. */
+  markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'>
+
+  /** Draws a picture as a `data:` URL. A failure is only logged, because a report is complete without its picture. */
   draw(picture: Picture): Promise<string | undefined>
+
   /** After this time without a successful drill an HA group is overdue. */
   readonly provenWithinMs: number
+
   /** The active schedules of a cluster, by their next run. */
   schedules(cluster: string): Promise<DrillSchedule[]>
-  /** Cancels the next run. False: the run at this time is already decided. */
-  cancelRun(schedule: DrillSchedule, at: number, by: Identity): Promise<boolean>
-  /** Ends a schedule. False: it does not exist any more. */
-  endSchedule(schedule: DrillSchedule, by: Identity): Promise<boolean>
+
+  /** Cancels the next run of a schedule, which is due at `at`. */
+  cancelRun(schedule: DrillSchedule, at: number, by: Identity): Promise<'cancelled' | 'too-late'>
+
+  endSchedule(schedule: DrillSchedule, by: Identity): Promise<'ended' | 'not-found'>
 }
 
 /** What the watcher of a cluster has read last. */
@@ -52,33 +61,51 @@ export interface ClusterTask {
 /** What the jobs of drills need from outside of Proxmox. */
 export interface DrillServices extends Drills, PowerReader {
   noteWakeAddress(cluster: string, node: string, address: string): Promise<void>
+
   /** Adds a schedule with the approvals of a job. The same job never adds two. */
   addSchedule(job: string, schedule: NewSchedule): Promise<DrillSchedule>
-  /** By the power device of the node, or the lab. @throws if that returns an error, or does not answer in time */
+
+  /**
+   * Switches a node by its power device, or by the lab.
+   * @throws if that returns an error, or does not answer in time
+   */
   power(node: string, to: 'on' | 'off'): Promise<void>
+
   /** Tests the power device of a running node, which keeps running. @throws PowerDeviceError */
   testPower(node: string): Promise<void>
+
   /** Cuts the network of a node, or only its way to one storage, or connects it again. Only the lab can do that. */
   network(node: string, to: 'cut' | 'up', storage?: string): Promise<void>
-  /** Undefined: the cluster has no watcher, or its last snapshot is too old. */
+
+  /** What the cluster's watcher has read last, if there is a watcher and its snapshot is recent. */
   watcherSnapshot(cluster: string): Promise<WatcherSnapshot | undefined>
+
   /** How often a drill may ask the cluster a question, and whether the cluster is a real one. */
   readonly polling: { everyMs: number; hasRealClock: boolean }
+
   /** Asks the probes of these guests once. Guests without a probe are not in the answer. */
   probe(sids: readonly string[]): Promise<Record<string, boolean>>
+
   saveReport(report: DrillReport): Promise<void>
+
   /** The time zone of reports that are saved as files. */
   readonly tz: string
+
   /** The name of a person, as cards show it. */
   nameOf(identity: Identity): string
+
   /** Calls `restore` again and again while Redis does not answer, until the drill has ended. Returns at once. */
   restoreWithoutRedis(about: { cluster: string; node: string; drill: string }, restore: () => Promise<void>): void
+
   /** Posts the start or end of a drill in its thread and in the other channels of the cluster. `at`: seconds. */
   postEvent(event: { kind: 'drill.started' | 'drill.ended'; node: string; drill: string; at: number }): Promise<void>
+
   /** The incidents that a drill caused and had not predicted. */
   incidentsOf(cluster: string, drill: string): Promise<NonNullable<DrillReport['answered']>>
+
   /** Notes that a person was asked to handle the node: from now on `markHandled` is accepted. */
   noteHelpAsked(drill: string): Promise<void>
+
   /** Who has said that the node is handled. */
   handledBy(drill: string): Promise<Identity | undefined>
 }

@@ -213,7 +213,7 @@ describe('notifying people', () => {
     await one.notify()
     expect(await installation.pages()).toEqual([])
     installation.now += 1000
-    expect(await oncall.endWindow(id, 'web:ana')).toBe(true)
+    expect(await oncall.endWindow(id, 'web:ana')).toBe('ended')
     const forged = JSON.stringify({ id: 'w-f', cluster: 'main', from: 0, until: from * 2, by: 'web:eve' })
     await keyspace.redis.hset(`${keyspace.prefix}:oncall:window`, 'w-f', `AAAA.${forged}`)
     await one.notify()

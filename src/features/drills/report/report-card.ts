@@ -23,7 +23,7 @@ const deprecatedComparison = { thesisSeconds: 10, realClusterSeconds: 64 }
 
 const maxComparedDrills = 5
 
-const states = { passed: 'ok', failed: 'failed', stopped: 'warning' } as const
+const cardStates = { passed: 'ok', failed: 'failed', stopped: 'warning' } as const
 
 const badVerdicts: readonly DrillGuest['verdict'][] = ['elsewhere', 'late', 'not-back', 'hit']
 
@@ -50,13 +50,15 @@ export const longestDown = (report: DrillReport): (DrillGuest & { downSeconds: n
 function longestDowntime(report: DrillReport): number | 'none' | 'unknown' {
   const longest = longestDown(report)
   if (longest) return longest.downSeconds
+
   const hanging = report.guests.filter(({ predicted }) => predicted.outcome === 'stalls')
   if (hanging.length === 0) return 'none'
+
   const probed = hanging.flatMap(({ probeSeconds }) => probeSeconds ?? [])
   return probed.length < hanging.length ? 'unknown' : Math.max(...probed)
 }
 
-/** Empty: no guest was down. */
+/** The longest downtime for a cell of a table, which stays empty if no guest was down. */
 export function formatLongestDowntime(report: DrillReport, words: Words): string {
   const seconds = longestDowntime(report)
   if (seconds === 'none') return ''
@@ -91,22 +93,24 @@ function comparisonText(report: DrillReport, history: readonly DrillReport[], re
   return drills.length === 0 ? labels.noEarlierDowntime : fill(labels.compared, { drills: drills.join('; ') })
 }
 
-const subjectOf = (report: DrillReport, words: Words): string =>
+const describeSubject = (report: DrillReport, words: Words): string =>
   `${nameFaultTarget(report)} (${words.ha.impact.kinds[report.kind as DrillKind]})`
 
 /** A title without the result: `Timeline: pve1 (graceful shutdown)`. */
 export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, words: Words): string =>
-  fill(words.ha.drill.headings[part], { subject: subjectOf(report, words) })
+  fill(words.ha.drill.headings[part], { subject: describeSubject(report, words) })
 
 /** `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
 function reportTitle(report: DrillReport, words: Words): string {
   const { titles, faults } = words.ha.drill
   const kind = report.kind as DrillKind
   const { node, storage = '' } = report
-  const hasFailed = report.lostAt !== undefined
-  const what = hasFailed ? fill(faults[kind], { node, storage }) : subjectOf(report, words)
+  const hasFaultHappened = report.lostAt !== undefined
+  const subject = hasFaultHappened ? fill(faults[kind], { node, storage }) : describeSubject(report, words)
+
+  const title = `${titles[report.verdict]}: ${subject}`
   const detail = titleDetail(report, words)
-  return `${titles[report.verdict]}: ${what}${detail === '' ? '' : `, ${detail}`}`
+  return detail === '' ? title : `${title}, ${detail}`
 }
 
 function titleDetail(report: DrillReport, words: Words): string {
@@ -114,12 +118,14 @@ function titleDetail(report: DrillReport, words: Words): string {
   if (report.verdict === 'failed' && report.backAt === undefined) {
     return report.storage === undefined ? texts.stillOffline : texts.stillCut
   }
+
   const longest = longestDown(report)
   if (!longest) {
     const time = formatLongestDowntime(report, words)
     return time === '' || time === words.say.unknown ? '' : fill(texts.hung, { time })
   }
   if (longest.downSeconds === 0) return texts.noDowntime
+
   const count = recoveredGuests(report).length
   const time = formatDowntime(longest.downSeconds)
   if (count > 1) return fill(texts.manyRecovered, { count, time })
@@ -133,8 +139,12 @@ export function reportOutcome(report: DrillReport, words: Words): Outcome {
     const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
     return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
   })
-  const warnings = [...(report.stop === undefined ? [] : [report.stop]), ...(report.left ?? [])]
+
+  const warnings: string[] = []
+  if (report.stop !== undefined) warnings.push(report.stop)
+  warnings.push(...(report.left ?? []))
   if (report.verdict === 'failed' && warnings.length === 0) warnings.push(words.ha.drill.details.notAsPredicted)
+
   return { values: { title: reportTitle(report, words) }, fields, warnings }
 }
 
@@ -143,22 +153,13 @@ export function reportOutcome(report: DrillReport, words: Words): Outcome {
  * @param history the stored reports of the cluster
  */
 export function reportCard(report: DrillReport, reader: ReportReader, history: readonly DrillReport[] = []): Message {
-  const { words, language, tz } = reader
+  const { words } = reader
   const { labels, explanations } = words.ha.drill
-  const incidents = { name: labels.incidents, value: incidentsText(report, words) }
   return {
     title: reportTitle(report, words),
-    state: states[report.verdict],
+    state: cardStates[report.verdict],
     text: explanations[report.kind as DrillKind],
-    fields: [
-      asDetail({ name: labels.drill, value: report.id, short: shortJobId(report.id) }),
-      asDetail({ name: labels.when, value: moment(report.startedAt * 1000, { language, tz }) }),
-      ...(report.stop === undefined ? [] : [{ name: labels.stopped, value: report.stop }]),
-      ...(report.left ?? []).map((value) => ({ name: labels.left, value })),
-      report.answered?.length ? incidents : asDetail(incidents),
-      ...phasesOfLongest(report).map((value) => asDetail({ name: labels.phases, value })),
-      asDetail({ name: labels.comparison, value: comparisonText(report, history, reader) }),
-    ],
+    fields: reportFields(report, reader, history),
     table: {
       columns: [labels.guest, labels.predicted, labels.actual, labels.downtime],
       rows: report.guests.map((guest) => [
@@ -168,10 +169,36 @@ export function reportCard(report: DrillReport, reader: ReportReader, history: r
         downtimeText(guest, words),
       ]),
     },
-    log: report.timeline
-      .slice(-maxTimelineLines)
-      .map(({ at, what }) => `+${String(Math.round(at - report.startedAt)).padStart(4)} s  ${what}`),
+    log: timelineLines(report),
   }
+}
+
+function reportFields(report: DrillReport, reader: ReportReader, history: readonly DrillReport[]): Field[] {
+  const { words, language, tz } = reader
+  const { labels } = words.ha.drill
+  const fields: Field[] = [
+    asDetail({ name: labels.drill, value: report.id, short: shortJobId(report.id) }),
+    asDetail({ name: labels.when, value: moment(report.startedAt * 1000, { language, tz }) }),
+  ]
+
+  if (report.stop !== undefined) fields.push({ name: labels.stopped, value: report.stop })
+  for (const value of report.left ?? []) fields.push({ name: labels.left, value })
+
+  const incidents = { name: labels.incidents, value: incidentsText(report, words) }
+  fields.push(report.answered?.length ? incidents : asDetail(incidents))
+
+  const phases = describeHaPhases(report)
+  if (phases !== undefined) fields.push(asDetail({ name: labels.phases, value: phases }))
+
+  fields.push(asDetail({ name: labels.comparison, value: comparisonText(report, history, reader) }))
+  return fields
+}
+
+function timelineLines({ timeline, startedAt }: DrillReport): string[] {
+  return timeline.slice(-maxTimelineLines).map(({ at, what }) => {
+    const seconds = String(Math.round(at - startedAt))
+    return `+${seconds.padStart(4)} s  ${what}`
+  })
 }
 
 function predictionText({ from, predicted }: DrillGuest, words: Words): string {
@@ -193,14 +220,18 @@ function actualText({ to, end = '', verdict }: DrillGuest, words: Words): string
 function downtimeText(guest: Omit<DrillGuest, 'sid' | 'name'>, words: Words): string {
   const { downSeconds, uncertaintySeconds, probeSeconds, probeSilent, predicted } = guest
   const { labels } = words.ha.drill
-  const uncertainty = uncertaintySeconds ? ` (± ${uncertaintySeconds} s)` : ''
-  const isUnmeasured = predicted.outcome === 'stalls' && probeSeconds === undefined && !probeSilent
-  return [
-    ...(downSeconds === undefined ? [] : [`${formatDowntime(downSeconds)}${uncertainty}`]),
-    ...(probeSeconds === undefined ? [] : [fill(labels.noAnswer, { time: formatDowntime(probeSeconds) })]),
-    ...(probeSilent ? [labels.probeSilent] : []),
-    ...(isUnmeasured ? [labels.unmeasured] : []),
-  ].join('; ')
+
+  const parts: string[] = []
+  if (downSeconds !== undefined) {
+    const uncertainty = uncertaintySeconds ? ` (± ${uncertaintySeconds} s)` : ''
+    parts.push(`${formatDowntime(downSeconds)}${uncertainty}`)
+  }
+  if (probeSeconds !== undefined) parts.push(fill(labels.noAnswer, { time: formatDowntime(probeSeconds) }))
+  if (probeSilent) parts.push(labels.probeSilent)
+
+  const hasNoProbe = probeSeconds === undefined && !probeSilent
+  if (predicted.outcome === 'stalls' && hasNoProbe) parts.push(labels.unmeasured)
+  return parts.join('; ')
 }
 
 function incidentsText({ answered = [] }: DrillReport, words: Words): string {
@@ -214,13 +245,16 @@ function incidentsText({ answered = [] }: DrillReport, words: Words): string {
 }
 
 /** The HA states of the guest that was down for longest, with the seconds since it went down. */
-function phasesOfLongest(report: DrillReport): string[] {
-  const { sid, name, downAt, upAt = Number.POSITIVE_INFINITY, downSeconds } = longestDown(report) ?? {}
-  if (!downSeconds || downAt === undefined || sid === undefined) return []
-  const states = report.timeline
-    .filter(({ at, what }) => what.startsWith(`${sid} `) && at >= downAt && at <= upAt + stateDelaySeconds)
+function describeHaPhases(report: DrillReport): string | undefined {
+  const guest = longestDown(report)
+  if (!guest?.downSeconds || guest.downAt === undefined) return undefined
+
+  const { sid, name, downAt, upAt = Number.POSITIVE_INFINITY } = guest
+  const isDuringDowntime = (at: number) => at >= downAt && at <= upAt + stateDelaySeconds
+  const phases = report.timeline
+    .filter(({ at, what }) => what.startsWith(`${sid} `) && isDuringDowntime(at))
     .map(({ at, what }) => `+${Math.round(at - downAt)} s ${what.slice(sid.length + 1)}`)
-  return states.length === 0 ? [] : [`${name}: ${states.join(' → ')}`]
+  return phases.length === 0 ? undefined : `${name}: ${phases.join(' → ')}`
 }
 
 /** The report as Markdown for a ticket, and as JSON for programs. */
@@ -242,6 +276,7 @@ export function reportMarkdown(
   const card = reportCard(report, reader, history)
   const row = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
   const { columns = [], rows = [] } = card.table ?? {}
+
   const lines = [
     `# ${card.title}`,
     '',

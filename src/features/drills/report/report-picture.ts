@@ -1,3 +1,4 @@
+/** Turns reports of drills into the data of two charts: the timeline of one drill, and the trend of several. */
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import type { Words } from '../../../core/ports.ts'
 import { formatDay } from '../../../core/time.ts'
@@ -45,46 +46,59 @@ export const drillPicture = (report: DrillReport, words: Words): Picture => ({
 export function drillBands(report: DrillReport, words: Words): Bands {
   const { startedAt, endedAt, lostAt, backAt, guests, kind, storage } = report
   const target = nameFaultTarget(report)
+
   const toMs = (at: number) => Math.max(0, Math.round((at - startedAt) * 1000))
-  const end = toMs(endedAt)
-  const lost = lostAt === undefined ? end : toMs(lostAt)
-  const back = Math.max(lost, backAt === undefined ? end : toMs(backAt))
+  const endMs = toMs(endedAt)
+  const lostMs = lostAt === undefined ? endMs : toMs(lostAt)
+  const backMs = Math.max(lostMs, backAt === undefined ? endMs : toMs(backAt))
+  const faultTimes = [0, lostMs, backMs, endMs]
+
   const isSudden = kind === 'power' || kind === 'network' || kind === 'storage'
-  const [off, on] = storage === undefined ? ['offline', 'online'] : ['inactive', 'active']
-  return {
-    title: reportHeading('timeline', report, words),
-    ...words.ha.drill.picture,
-    to: end,
-    rows: [
-      { name: target, spans: spansOf([0, lost, back, end], [isSudden ? 'up' : 'leaving', 'down', 'up']) },
-      ...guests.map((guest) =>
-        guest.predicted.outcome === 'stalls' ? hangingRow(guest, [0, lost, back, end]) : guestRow(guest, toMs, end),
-      ),
-    ],
-    marks: [
-      ...(lostAt === undefined ? [] : [{ at: lost, label: `${target} ${off}` }]),
-      ...(backAt === undefined ? [] : [{ at: back, label: `${target} ${on}` }]),
-    ],
+  const stateBeforeLoss = isSudden ? 'up' : 'leaving'
+  const rows: BandRow[] = [{ name: target, spans: buildSpans(faultTimes, [stateBeforeLoss, 'down', 'up']) }]
+  for (const guest of guests) {
+    const isHanging = guest.predicted.outcome === 'stalls'
+    rows.push(isHanging ? hangingRow(guest, faultTimes) : guestRow(guest, toMs, endMs))
   }
+
+  const labels = storage === undefined ? { lost: 'offline', back: 'online' } : { lost: 'inactive', back: 'active' }
+  const marks: Bands['marks'] = []
+  if (lostAt !== undefined) marks.push({ at: lostMs, label: `${target} ${labels.lost}` })
+  if (backAt !== undefined) marks.push({ at: backMs, label: `${target} ${labels.back}` })
+
+  return { title: reportHeading('timeline', report, words), ...words.ha.drill.picture, to: endMs, rows, marks }
 }
 
-/** The states between consecutive times, without empty spans. */
-const spansOf = (times: readonly number[], states: readonly BandState[]): BandRow['spans'] =>
-  states.map((state, i) => ({ from: times[i]!, to: times[i + 1]!, state })).filter(({ from, to }) => to > from)
+/** Each state lasts from one time to the next. Empty spans are left out. */
+function buildSpans(times: readonly number[], states: readonly BandState[]): BandRow['spans'] {
+  const spans = states.map((state, i) => ({ from: times[i]!, to: times[i + 1]!, state }))
+  return spans.filter(({ from, to }) => to > from)
+}
 
-function guestRow({ name, sid, downAt, upAt, downSeconds }: DrillGuest, toMs: (at: number) => number, end: number) {
-  const note = downSeconds === undefined ? {} : { note: formatDowntime(downSeconds) }
-  const row = { name: `${name} (${sid})`, ...note }
-  if (downAt === undefined) return { ...row, spans: spansOf([0, end], ['up']) }
-  const times = [0, toMs(downAt), upAt === undefined ? end : toMs(upAt), end]
-  return { ...row, spans: spansOf(times, ['up', 'down', 'up']) }
+function guestRow(guest: DrillGuest, toMs: (at: number) => number, endMs: number): BandRow {
+  const { downAt, upAt, downSeconds } = guest
+  if (downAt === undefined) return buildRow(guest, buildSpans([0, endMs], ['up']), downSeconds)
+
+  const upMs = upAt === undefined ? endMs : toMs(upAt)
+  const spans = buildSpans([0, toMs(downAt), upMs, endMs], ['up', 'down', 'up'])
+  return buildRow(guest, spans, downSeconds)
 }
 
 /** A probe says for how long a guest hung, but not when: it is drawn as long as its storage was lost. */
-function hangingRow({ name, sid, probeSeconds, verdict }: DrillGuest, times: readonly number[]): BandRow {
-  const state = probeSeconds === undefined ? 'unknown' : verdict === 'went-on' ? 'up' : 'down'
-  const note = probeSeconds === undefined ? {} : { note: formatDowntime(probeSeconds) }
-  return { name: `${name} (${sid})`, ...note, spans: spansOf(times, ['up', state, 'up']) }
+function hangingRow(guest: DrillGuest, faultTimes: readonly number[]): BandRow {
+  const spans = buildSpans(faultTimes, ['up', stateWithoutStorage(guest), 'up'])
+  return buildRow(guest, spans, guest.probeSeconds)
+}
+
+function stateWithoutStorage({ probeSeconds, verdict }: DrillGuest): BandState {
+  if (probeSeconds === undefined) return 'unknown'
+  return verdict === 'went-on' ? 'up' : 'down'
+}
+
+function buildRow({ name, sid }: DrillGuest, spans: BandRow['spans'], downSeconds: number | undefined): BandRow {
+  const row: BandRow = { name: `${name} (${sid})`, spans }
+  if (downSeconds !== undefined) row.note = formatDowntime(downSeconds)
+  return row
 }
 
 /** The picture in words, for people who cannot see it: each guest and its downtime. */
@@ -99,16 +113,18 @@ export const describePicture = ({ guests }: DrillReport): string =>
 /** More bars could not be read on a phone. */
 const maxBars = 8
 
-/** The longest downtime of each of the last drills, oldest first. Undefined: no drill has measured one. */
+/** The longest downtime of each of the last drills, oldest first. There is no trend until a drill has measured one. */
 export function drillTrend(reports: readonly DrillReport[], { words, language, tz }: ReportReader): Trend | undefined {
   const { title, axis } = words.ha.drill.trend
   const bars = reports.toReversed().flatMap((report) => {
     const longest = longestDown(report)
     if (!longest) return []
+
     const day = formatDay(report.startedAt * 1000, { language, tz })
     const label = `${day}\n${report.node}\n${words.ha.impact.kinds[report.kind as DrillKind]}`
     return [{ label, seconds: longest.downSeconds, ok: report.verdict === 'passed' }]
   })
+
   if (bars.length === 0) return undefined
   return { title, axis, bars: bars.slice(-maxBars) }
 }

@@ -22,8 +22,8 @@ export class ReportStore {
     this.#seal = seal
   }
 
-  #helpAsked = (drill: string) => `${this.#prefix}:drill-asked:${drill}`
-  #handled = (drill: string) => `${this.#prefix}:drill-seen-to:${drill}`
+  #helpAskedKey = (drill: string) => `${this.#prefix}:drill-asked:${drill}`
+  #handledKey = (drill: string) => `${this.#prefix}:drill-seen-to:${drill}`
 
   #reports(cluster: string): SealedHash<DrillReport> {
     const key = `${this.#prefix}:drills:${cluster}`
@@ -51,18 +51,18 @@ export class ReportStore {
 
   async noteHelpAsked(drill: string): Promise<void> {
     const value = this.#seal.wrap('drill-asked', drill, true)
-    await this.#redis.set(this.#helpAsked(drill), value, 'EX', handledForSeconds)
+    await this.#redis.set(this.#helpAskedKey(drill), value, 'EX', handledForSeconds)
   }
 
-  /** False: nobody has been asked to handle the node, so nothing is stored. */
-  async markHandled(drill: string, by: Identity): Promise<boolean> {
-    const wasAsked = this.#seal.unwrap<true>('drill-asked', drill, await this.#redis.get(this.#helpAsked(drill)))
-    if (!wasAsked) return false
-    await this.#redis.set(this.#handled(drill), this.#seal.wrap('drill-seen-to', drill, by), 'EX', handledForSeconds)
-    return true
+  async markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'> {
+    const wasAsked = this.#seal.unwrap<true>('drill-asked', drill, await this.#redis.get(this.#helpAskedKey(drill)))
+    if (!wasAsked) return 'not-asked'
+
+    await this.#redis.set(this.#handledKey(drill), this.#seal.wrap('drill-seen-to', drill, by), 'EX', handledForSeconds)
+    return 'marked'
   }
 
   async handledBy(drill: string): Promise<Identity | undefined> {
-    return this.#seal.unwrap<Identity>('drill-seen-to', drill, await this.#redis.get(this.#handled(drill)))
+    return this.#seal.unwrap<Identity>('drill-seen-to', drill, await this.#redis.get(this.#handledKey(drill)))
   }
 }

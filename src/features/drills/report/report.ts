@@ -1,7 +1,8 @@
+import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import { fill } from '../../../core/language.ts'
 import type { Identity } from '../../../core/roles.ts'
 import { judgeGuest } from '../downtime.ts'
-import type { Measurements } from '../job/measure.ts'
+import type { Measurements, StopReason } from '../job/measure.ts'
 import type { Drill } from '../job/prepare.ts'
 import { listRemains } from '../job/remains.ts'
 import type { Restored } from '../job/restore.ts'
@@ -75,7 +76,7 @@ export interface DrillReport {
 /** What the phases have found. */
 export interface DrillResult {
   measurements: Measurements
-  /** Absent: the drill was ended before the fault. */
+  /** A drill that was ended before the fault had nothing to restore. */
   restored?: Restored
   verification: Verification
 }
@@ -88,16 +89,19 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
   const { context } = drill
   const { step, drills, job, payload, until, says, words } = context
   const { verification } = result
+
   const report = await step('report', async () => {
     const isAsBefore = verification.missing.length === 0
     await context.endExpectation({ succeeded: isAsBefore })
     const hasIncident = async () => ((await drills.incidentsOf(job.cluster, job.id)).length > 0 ? true : undefined)
     if (!isAsBefore) await until(hasIncident, { everyMs: 250, withinMs: incidentWithinMs })
-    const built = buildReport(drill, result, await drills.incidentsOf(job.cluster, job.id))
-    await drills.saveReport(built)
+
+    const newReport = buildReport(drill, result, await drills.incidentsOf(job.cluster, job.id))
+    await drills.saveReport(newReport)
     await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: verification.at })
-    return built
+    return newReport
   })
+
   await postReport({ says, words, job, drills }, report, await drills.list(job.cluster))
   return report
 }
@@ -110,6 +114,7 @@ export async function postReport(
 ): Promise<void> {
   const reader = { words, language: job.language, tz: drills.tz }
   const card = { ...reportCard(report, reader, history), files: reportFiles(report, reader, history) }
+
   // The job's own card tells the result, unless the job fails because the node or storage is still down.
   const isStillDown = report.verdict === 'failed' && report.backAt === undefined
   if (!isStillDown) card.title = reportHeading('report', report, words)
@@ -124,13 +129,20 @@ export async function postReport(
 function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<DrillReport['answered']>): DrillReport {
   const { context, baseline } = drill
   const { restored, verification } = result
-  const { guests: measured, timeline, lostAt, stop } = drill.probes.addTo(result.measurements)
   const { node, kind, storage } = baseline.impact
-  const guests = buildGuests(drill, result, measured)
+
+  const measurements = drill.probes.addTo(result.measurements)
+  const guests = buildGuests(drill, result, measurements.guests)
   const settled = verification.missing.length === 0
   const backAt = restored?.node === 'back' ? restored.at : undefined
-  const backLine = storage === undefined ? `${node} online` : `${nameFaultTarget(baseline.impact)} active`
-  const ackSeconds = answered.flatMap((one) => one.ackSeconds ?? [])
+
+  const timeline = [...measurements.timeline]
+  if (backAt !== undefined) {
+    const what = storage === undefined ? `${node} online` : `${nameFaultTarget(baseline.impact)} active`
+    timeline.push({ at: backAt, what })
+  }
+  timeline.push({ at: verification.at, what: settled ? 'as before' : 'not as before' })
+
   return {
     id: context.job.id,
     cluster: context.job.cluster,
@@ -141,54 +153,68 @@ function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<Dr
     startedAt: baseline.at,
     endedAt: verification.at,
     verdict: judgeDrill(result, guests),
-    stop:
-      stop &&
-      fill(context.words.ha.drill.stops[stop.code], {
-        about: stop.code === 'aborted' ? context.drills.nameOf(stop.about) : stop.about,
-      }),
+    stop: measurements.stop && describeStop(measurements.stop, context),
     left: listRemains(drill, guests, result),
     guests,
     settled,
-    timeline: [
-      ...timeline,
-      ...(backAt === undefined ? [] : [{ at: backAt, what: backLine }]),
-      { at: verification.at, what: settled ? 'as before' : 'not as before' },
-    ],
+    timeline,
     answered,
-    mttaSeconds: ackSeconds.length === 0 ? undefined : mean(ackSeconds),
-    lostAt,
+    mttaSeconds: meanSeconds(answered.flatMap(({ ackSeconds }) => ackSeconds ?? [])),
+    lostAt: measurements.lostAt,
     backAt,
   }
 }
 
-const mean = (seconds: readonly number[]) => Math.round(seconds.reduce((sum, one) => sum + one, 0) / seconds.length)
+function describeStop({ code, about }: StopReason, { words, drills }: Drill['context']): string {
+  const subject = code === 'aborted' ? drills.nameOf(about) : about
+  return fill(words.ha.drill.stops[code], { about: subject })
+}
+
+function meanSeconds(durations: readonly number[]): number | undefined {
+  if (durations.length === 0) return undefined
+  const total = durations.reduce((sum, seconds) => sum + seconds, 0)
+  return Math.round(total / durations.length)
+}
 
 function judgeDrill({ measurements, restored, verification }: DrillResult, guests: readonly DrillGuest[]) {
   if (restored?.node === 'still-down') return 'failed'
   if (measurements.stop) return 'stopped'
-  const isGood = guests.every(({ verdict }) => verdict === 'as-predicted' || verdict === 'in-place')
-  return isGood && verification.missing.length === 0 ? 'passed' : 'failed'
+
+  const wentAsPredicted = guests.every(({ verdict }) => verdict === 'as-predicted' || verdict === 'in-place')
+  return wentAsPredicted && verification.missing.length === 0 ? 'passed' : 'failed'
 }
 
-function buildGuests(
-  { baseline: { running, impact }, withinSeconds: within }: Drill,
-  { measurements: { stop }, restored, verification }: DrillResult,
-  measurements: Measurements['guests'],
-): DrillGuest[] {
-  const started = impact.predictions.filter(({ sid }) => running[sid] !== undefined)
-  return started.map((prediction): DrillGuest => {
+function buildGuests(drill: Drill, result: DrillResult, measurements: Measurements['guests']): DrillGuest[] {
+  const { baseline, withinSeconds } = drill
+  const ranBefore = baseline.impact.predictions.filter(({ sid }) => baseline.running[sid] !== undefined)
+
+  return ranBefore.map((prediction): DrillGuest => {
     const { sid, name, from, outcome, to, possibleTargets, home } = prediction
     const { downUncertainty: _, ...measured } = measurements[sid] ?? {}
-    // In a drill that was ended early, a guest that had not moved yet is not judged.
-    const isOpen = stop !== undefined && measured.to === undefined
-    const verdict = isOpen ? 'unknown' : judgeGuest(prediction, measured, within)
-    const isStillDown = restored?.node === 'back' && verification.missing.includes(sid) && !verification.ends[sid]
-    const finalVerdict = isStillDown ? 'not-back' : verdict
     return {
-      ...{ sid, name, from, predicted: { outcome, within, to, possibleTargets, home } },
+      sid,
+      name,
+      from,
+      predicted: { outcome, within: withinSeconds, to, possibleTargets, home },
       ...measured,
-      end: verification.ends[sid]?.node,
-      verdict: restored ? finalVerdict : 'untouched',
+      end: result.verification.ends[sid]?.node,
+      verdict: judgeGuestAtEnd(prediction, measured, result, withinSeconds),
     }
   })
+}
+
+function judgeGuestAtEnd(
+  prediction: Prediction,
+  measured: Partial<DrillGuest>,
+  { measurements, restored, verification }: DrillResult,
+  withinSeconds: number,
+): DrillGuest['verdict'] {
+  if (!restored) return 'untouched'
+
+  const isStillDown = verification.missing.includes(prediction.sid) && !verification.ends[prediction.sid]
+  if (restored.node === 'back' && isStillDown) return 'not-back'
+
+  // In a drill that was ended early, a guest that had not moved yet is not judged.
+  if (measurements.stop !== undefined && measured.to === undefined) return 'unknown'
+  return judgeGuest(prediction, measured, withinSeconds)
 }

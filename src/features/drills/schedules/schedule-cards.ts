@@ -19,7 +19,7 @@ export const formatRunTime = (
 /** The id of the card that announces a run begins with this. Each channel has its own card. */
 export const announcementId = ({ id }: Pick<DrillSchedule, 'id'>, at: number): string => `drill-${id}.${at}`
 
-/** Which run a card announces. Undefined: it is another kind of card. */
+/** Finds the run that a card announces, if it is an announcement. */
 export function announcedRun(card: string): { id: string; at: number } | undefined {
   const [, id, at] = /^drill-([a-z0-9]+)\.(\d{1,15})(?:~|$)/.exec(card) ?? []
   return id === undefined ? undefined : { id, at: Number(at) }
@@ -66,12 +66,14 @@ export function outcomeCard(
   if (outcome.type === 'started') {
     return { title: fill(texts.started, { node, job: outcome.job.id }), state: 'info', job: outcome.job.id }
   }
+
   const time = formatRunTime(schedule, at, reader)
   const nextRun = fill(texts.nextRun, { next: next === undefined ? texts.none : formatRunTime(schedule, next, reader) })
   if (outcome.type === 'cancelled') {
     const title = fill(texts.cancelled, { node, time, who: reader.nameOf(outcome.by) })
     return { title, state: 'warning', text: nextRun }
   }
+
   const reason = fill(texts.reason, { why: describeReasons(outcome.reasons, reader) })
   return { title: fill(texts.skipped, { node, time }), state: 'warning', text: `${reason} ${nextRun}` }
 }
@@ -89,6 +91,7 @@ export function schedulesCard(schedules: readonly DrillSchedule[], reader: Reade
   const { labels, schedule: texts } = drill
   const title = fill(texts.list, { count: schedules.length })
   if (schedules.length === 0) return { title, state: 'info', text: texts.noSchedules }
+
   const now = Date.now()
   const rows = schedules.map((schedule) => {
     const { id, order, when, runs } = schedule
@@ -103,6 +106,7 @@ export function schedulesCard(schedules: readonly DrillSchedule[], reader: Reade
       last ? describeOutcome(last, reader) : '',
     ]
   })
+
   const columns = [texts.id, labels.node, labels.kind, labels.when, texts.next, texts.last]
   return { title, state: 'info', text: texts.change, table: { columns, rows } }
 }
@@ -123,19 +127,22 @@ function approvedFields({ order, approved, requester, approvedBy, withinMs }: Dr
     const text = impact.outcomes[outcome as keyof typeof impact.outcomes]
     return `${name} (${sid}): ${fill(text, { node: order.node, to: describeTarget(target, reader.words) })}`
   })
-  const approvers = approvedBy.map(reader.nameOf).join(', ')
-  return [
+
+  const fields: Field[] = [
     { name: drill.labels.predicted, value: effects.join('\n') || drill.labels.none },
     { name: drill.schedule.scheduledBy, value: reader.nameOf(requester) },
-    ...(approvers === '' ? [] : [{ name: drill.schedule.approvedBy, value: approvers }]),
-    { name: drill.schedule.canWait, value: formatDuration(withinMs / 1000) },
   ]
+  const approvers = approvedBy.map(reader.nameOf).join(', ')
+  if (approvers !== '') fields.push({ name: drill.schedule.approvedBy, value: approvers })
+  fields.push({ name: drill.schedule.canWait, value: formatDuration(withinMs / 1000) })
+  return fields
 }
 
 /** The button of an announcement cancels the run. The card then shows the outcome in every channel. */
 export const drillClicks: CardClicks = async (clicked, asker, services) => {
   const run = announcedRun(clicked.card)
   if (!run) return undefined
+
   const { access, clusters, drills } = services
   return {
     line: `drill skip ${run.id}`,
@@ -144,11 +151,14 @@ export const drillClicks: CardClicks = async (clicked, asker, services) => {
       const schedule = schedules.flat().find(({ id }) => id === run.id)
       if (!schedule) throw new Refused('drill-decided')
       if (clicked.action !== 'reject') throw new Refused('not-a-decision')
+
       const place = { cluster: schedule.cluster, channel: clicked.target }
       const role = await access.roleOf(clicked.identity, place)
       const wanted = { identity: clicked.identity, place, language: asker.language }
       requireRole(role, { command: 'drill skip', needs: 'operator', ...wanted }, services)
-      if (!(await drills.cancelRun(schedule, run.at, clicked.identity))) throw new Refused('drill-decided')
+
+      const result = await drills.cancelRun(schedule, run.at, clicked.identity)
+      if (result === 'too-late') throw new Refused('drill-decided')
     },
   }
 }

@@ -79,11 +79,11 @@ export class ScheduleStore {
     change: (run: ScheduledRun) => ScheduledRun,
   ): Promise<ScheduledRun | undefined> {
     const schedule = await this.#update(key, (current) => {
-      const run = change(current.runs.find((one) => one.at === at) ?? { at })
-      const others = current.runs.filter((one) => one.at !== at)
+      const run = change(current.runs.find((stored) => stored.at === at) ?? { at })
+      const others = current.runs.filter((stored) => stored.at !== at)
       return { ...current, runs: [run, ...others].sort((a, b) => b.at - a.at).slice(0, maxRuns) }
     })
-    return schedule?.runs.find((one) => one.at === at)
+    return schedule?.runs.find((stored) => stored.at === at)
   }
 
   /** Decides a run. The first decision stands, and is returned. */
@@ -91,24 +91,29 @@ export class ScheduleStore {
     return (await this.updateRun(key, at, (run) => ({ ...run, outcome: run.outcome ?? outcome })))?.outcome
   }
 
-  /** Cancels the next run. False: the run at this time is already decided, or is not the next one. */
-  async cancelRun(key: ScheduleKey, at: number, by: Identity): Promise<boolean> {
+  /** Cancels the run at this time. It is too late if that is no longer the next open run. */
+  async cancelRun(key: ScheduleKey, at: number, by: Identity): Promise<'cancelled' | 'too-late'> {
     const schedule = await this.get(key)
-    if (!schedule || nextOpenRun(schedule, this.#options.now()) !== at) return false
+    if (!schedule || nextOpenRun(schedule, this.#options.now()) !== at) return 'too-late'
+
     await this.#writeAudit('drill skip', key, by, `${key.id}@${at}`)
     const outcome = await this.saveOutcome(key, at, { type: 'cancelled', by })
     // A run that waits is reserved. Its announcement must change at once.
     await this.release(key)
-    return outcome?.type === 'cancelled' && outcome.by === by
+
+    const wasFirstDecision = outcome?.type === 'cancelled' && outcome.by === by
+    return wasFirstDecision ? 'cancelled' : 'too-late'
   }
 
-  /** Ends a schedule. A worker then withdraws what was announced. False: it does not exist any more. */
-  async end(key: ScheduleKey, by: Identity): Promise<boolean> {
-    if (!(await this.get(key))) return false
+  /** Ends a schedule. A worker then withdraws what was announced. */
+  async end(key: ScheduleKey, by: Identity): Promise<'ended' | 'not-found'> {
+    const schedule = await this.get(key)
+    if (!schedule) return 'not-found'
+
     await this.#writeAudit('drill unschedule', key, by, key.id)
-    await this.#update(key, (schedule) => ({ ...schedule, endsAt: this.#options.now(), removedBy: by }))
+    await this.#update(key, (stored) => ({ ...stored, endsAt: this.#options.now(), removedBy: by }))
     await this.release(key)
-    return true
+    return 'ended'
   }
 
   #update({ cluster, id }: ScheduleKey, change: (schedule: DrillSchedule) => DrillSchedule) {

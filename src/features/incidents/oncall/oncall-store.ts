@@ -77,12 +77,13 @@ export class OncallStore implements Oncall {
     return opened
   }
 
-  async endWindow(id: string, by: Identity): Promise<boolean> {
+  async endWindow(id: string, by: Identity): Promise<'ended' | 'not-open'> {
     const now = this.#options.now()
     const window = (await this.windows()).find((one) => one.id === id && one.until > now)
-    if (!window) return false
+    if (!window) return 'not-open'
+
     await this.#store(this.#windows, { ...window, until: now }, `oncall maintenance end:${id}`, by)
-    return true
+    return 'ended'
   }
 
   async #store<T extends Swap | Window>(hash: SealedHash<T>, one: T, line: string, who: Identity): Promise<void> {

@@ -14,7 +14,7 @@ export interface Swap {
 export interface Window {
   id: string
   cluster: string
-  /** Absent: the whole cluster. */
+  /** A window without a node covers the whole cluster. */
   node?: string
   /** The reason that the person gave. */
   why?: string | undefined
@@ -35,6 +35,5 @@ export interface Oncall {
   windows(): Promise<Window[]>
   /** @param once id of the command: if a crashed process repeats it, the window is not opened twice */
   openWindow(window: Omit<Window, 'id'>, once: string): Promise<Window>
-  /** False: there is no such window, or it has ended. */
-  endWindow(id: string, by: Identity): Promise<boolean>
+  endWindow(id: string, by: Identity): Promise<'ended' | 'not-open'>
 }
