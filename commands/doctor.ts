@@ -7,7 +7,7 @@ import { tableOf } from '../src/core/table.ts'
 import { type Check, problemsFirst, type Verdict, worstOf } from '../src/features/doctor/port.ts'
 
 /** More do not fit into a card; `quorum doctor --all` in a shell prints all of them. */
-const mostNext = 8
+const maxNextSteps = 8
 
 /** Checks the whole installation, and shows a command for each problem. */
 export default defineCommand({
@@ -63,10 +63,18 @@ export default defineCommand({
     const { labels, verdicts } = services.words[asker.language]
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
     const all = problemsFirst(await services.doctor.examine({ language: asker.language, ...clusters, signal }))
-    const checks = args.show === 'all' ? all : together(all, (count) => say('commands', { count }))
+    const checks = args.show === 'all' ? all : groupQuietCommands(all, (count) => say('commands', { count }))
+
     const count = (verdict: Verdict) => all.filter((check) => check.verdict === verdict).length
     const worst = worstOf(all)
-    const wanting = merged(checks).filter(({ next }) => next.length > 0)
+
+    const nextSteps = groupByNextStep(checks).filter(({ next }) => next.length > 0)
+    const fields = nextSteps
+      .slice(0, maxNextSteps)
+      .map(({ what, next }) => ({ name: say('next', { what }), value: next.join('\n') }))
+    const hiddenCount = nextSteps.length - maxNextSteps
+    if (hiddenCount > 0) fields.push({ name: say('more'), value: say('moreText', { count: hiddenCount }) })
+
     return answer({
       title: say(worst, { fail: count('fail'), warn: count('warn'), unknown: count('unknown') }),
       state: states[worst],
@@ -78,14 +86,7 @@ export default defineCommand({
           found,
         ]),
       ),
-      fields: [
-        ...wanting
-          .slice(0, mostNext)
-          .map(({ what, next }) => ({ name: say('next', { what }), value: next.join('\n') })),
-        ...(wanting.length > mostNext
-          ? [{ name: say('more'), value: say('moreText', { count: wanting.length - mostNext }) }]
-          : []),
-      ],
+      fields,
     })
   },
 })
@@ -93,7 +94,7 @@ export default defineCommand({
 const states: Record<Verdict, State> = { pass: 'ok', unknown: 'info', warn: 'warning', fail: 'failed' }
 
 /** Puts commands without a next step into one row for each result. */
-function together(checks: readonly Check[], name: (count: number) => string): Check[] {
+function groupQuietCommands(checks: readonly Check[], name: (count: number) => string): Check[] {
   const groups = new Map<string, Check[]>()
   for (const check of checks) {
     const isQuiet = check.area === 'command' && check.next.length === 0
@@ -108,7 +109,7 @@ function together(checks: readonly Check[], name: (count: number) => string): Ch
 }
 
 /** Problems with the same next step are listed together. */
-function merged(checks: readonly Check[]): { what: string; next: readonly string[] }[] {
+function groupByNextStep(checks: readonly Check[]): { what: string; next: readonly string[] }[] {
   const steps = new Map<string, { what: string[]; next: readonly string[] }>()
   for (const { what, next } of checks) {
     const key = next.join('\n')

@@ -85,27 +85,31 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, services, asker, signal }) {
     const reader = { words: services.words[asker.language], language: asker.language }
     const [{ nodes }, storages] = await Promise.all([proxmox.resources({ signal }), proxmox.storageConfig({ signal })])
+
     const given = args.what.trim().toLowerCase()
     const node = nodes.find(({ name }) => name.toLowerCase() === given)
-    const storage = storages.find((one) => one.storage.toLowerCase() === given)?.storage
+    const storage = storages.find((row) => row.storage.toLowerCase() === given)?.storage
     if (storage !== undefined && !node) {
       const look = await readSite(proxmox, () => true, signal)
       return answer(storageImpactCard(storage, undefined, look, reader.words))
     }
+
     if (!node) {
-      const names = [...nodes.map(({ name }) => name), ...storages.map((one) => one.storage)]
-      const close = closestMatches(args.what, names)
-      const listed = close.length > 0 ? close : names
+      const names = [...nodes.map(({ name }) => name), ...storages.map((row) => row.storage)]
+      const similar = closestMatches(args.what, names)
+      const listed = similar.length > 0 ? similar : names
       const values = { cluster, given: args.what, names: listed.join(', '), first: listed[0] ?? '' }
       throw new Refused('no-such-subject', values)
     }
+
     const { name, status } = node
     if (status === 'offline') throw new Refused('already-offline', { node: name })
     if (args.kind === 'storage') {
-      const lost = storageLost(args.storage, storages, name, cluster)
+      const lost = chooseLostStorage(args.storage, storages, name, cluster)
       const look = await readSite(proxmox, (guest) => guest.node === name, signal)
       return answer(storageImpactCard(lost, name, look, reader.words))
     }
+
     const { site: look, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
     const ip = look.status.members.find((member) => member.name === name)?.ip
     const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
@@ -115,9 +119,15 @@ export default defineCommand({
 })
 
 /** @throws Refused `which-storage`, and as `findStorage` */
-function storageLost(given: string | undefined, storages: StorageConfig[], node: string, cluster: string): string {
+function chooseLostStorage(
+  given: string | undefined,
+  storages: StorageConfig[],
+  node: string,
+  cluster: string,
+): string {
   if (given !== undefined) return findStorage(storages, given, cluster).storage
-  const shared = storages.filter((one) => one.shared && (one.nodes?.includes(node) ?? true))
+
+  const shared = storages.filter((row) => row.shared && (row.nodes?.includes(node) ?? true))
   const names = shared.map(({ storage }) => storage)
   throw new Refused('which-storage', { node, names: names.join(', '), first: names[0] ?? '' })
 }

@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
-import { qdeviceOf, quorumOf } from '../src/cluster/ha/quorum.ts'
+import { type Quorum, qdeviceOf, quorumOf } from '../src/cluster/ha/quorum.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import type { Field, State } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import { type Cell, tableOf } from '../src/core/table.ts'
 
@@ -63,7 +64,8 @@ export default defineCommand({
   examples: [{ say: 'quorum', answers: true }],
   async plan({ proxmox, say, services, asker, signal }) {
     const words = services.words[asker.language]
-    const { labels, nodeStates, say: shared } = words
+    const { labels, nodeStates } = words
+
     const [{ cluster, members }, votes, device] = await Promise.all([
       proxmox.clusterStatus({ signal }),
       proxmox.votes({ signal }).catch(() => []),
@@ -72,20 +74,28 @@ export default defineCommand({
     if (!cluster) {
       return answer({ title: say('lone', { node: members[0]?.name ?? proxmox.cluster }), text: say('loneText') })
     }
+
     const qdevice = qdeviceOf(device, members.length)
     const quorum = quorumOf({ quorate: cluster.quorate, members, votes, qdevice })
-    const { expected, margin, offline, quorate } = quorum
-    const advice = [
-      ...(qdevice ? [] : members.length === 2 ? [say('two')] : expected % 2 === 0 ? [say('even')] : []),
-      ...(votes.length === 0 ? [say('votesUnread')] : []),
-    ]
-    const isSafe = quorate && margin !== undefined && margin > 0 && advice.length === 0
+    const areVotesKnown = votes.length > 0
+
+    const advice: string[] = []
+    if (!qdevice && members.length === 2) advice.push(say('two'))
+    else if (!qdevice && quorum.expected % 2 === 0) advice.push(say('even'))
+    if (!areVotesKnown) advice.push(say('votesUnread'))
+
+    const fields: Field[] = [asDetail({ name: say('cluster'), value: cluster.name })]
+    if (quorum.offline.length > 0) fields.push({ name: say('offline'), value: quorum.offline.join(', ') })
+    for (const value of advice) fields.push({ name: words.say.warning, value })
+
+    const countVotes = (node: string): number =>
+      areVotesKnown ? (votes.find(({ name }) => name === node)?.votes ?? 0) : 1
     const rows = members
       .toSorted((a, b) => a.name.localeCompare(b.name))
       .map(({ name, online, ip }): (string | Cell)[] => [
         name,
         online ? { text: nodeStates.online, tone: 'good' } : { text: nodeStates.offline, tone: 'bad' },
-        String(votes.find((voter) => voter.name === name)?.votes ?? (votes.length > 0 ? 0 : 1)),
+        String(countVotes(name)),
         ip ?? '',
       ])
     if (qdevice) {
@@ -94,16 +104,20 @@ export default defineCommand({
         : { text: say('notConnected'), tone: 'bad' }
       rows.push(['QDevice', state, String(qdevice.votes), ''])
     }
+
     return answer({
       title: describeQuorum(quorum, words),
-      state: isSafe ? 'ok' : quorate ? 'warning' : 'failed',
+      state: judgeQuorum(quorum, advice),
       text: say('explained'),
-      fields: [
-        asDetail({ name: say('cluster'), value: cluster.name }),
-        ...(offline.length === 0 ? [] : [{ name: say('offline'), value: offline.join(', ') }]),
-        ...advice.map((value) => ({ name: shared.warning, value })),
-      ],
+      fields,
       table: tableOf([labels.node, labels.status, say('votes'), 'IP'], rows),
     })
   },
 })
+
+function judgeQuorum({ quorate, margin = 0 }: Quorum, advice: readonly string[]): State {
+  if (!quorate) return 'failed'
+
+  const survivesNodeFailure = margin > 0
+  return survivesNodeFailure && advice.length === 0 ? 'ok' : 'warning'
+}

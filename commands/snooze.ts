@@ -73,18 +73,21 @@ export default defineCommand({
     const { args, services, cluster, asker, say } = context
     const { health } = services
     const report = (await health.report(cluster)) ?? (await checkNow(context))
+
     const names = args.about?.toLowerCase().match(/[^\s,]+/g)
     const findings = listFindings(report).filter(
       ({ check, finding }) => check.id === args.check && (!names || isAbout(finding, names)),
     )
     const [first] = findings
     if (!first) throw new Refused('no-such-finding', { check: args.check })
+
     const ids = new Set(findings.map(({ id }) => id))
     const values = {
       check: first.check.title[asker.language],
       subjects: listSubjects(findings.map(({ finding }) => finding.subject)),
     }
     const plan = { shows: [], explain: { shell: [], clicks: [] } }
+
     if (args.end) {
       const title = say('ended', values)
       return act({
@@ -98,6 +101,7 @@ export default defineCommand({
         },
       })
     }
+
     const untilMs = health.now() + args.for * 1000
     const title = say('title', { ...values, time: moment(untilMs, asker) })
     return act({

@@ -23,10 +23,10 @@ import type { ClusterStatus, Guest, HaEntry, Node, Qdevice, StorageOnNode, Task,
 import { taskTitle } from '../src/proxmox/tasks/task-history.ts'
 import { describeTask } from '../src/proxmox/tasks/task-titles.ts'
 
-const mostProblemsInTitle = 2
-const mostNodesInTitle = 3
-const mostTasks = 5
-const mostIncidents = 50
+const maxProblemsInTitle = 2
+const maxNodesInTitle = 3
+const maxTasks = 5
+const maxIncidents = 50
 
 /** The whole cluster on one card, in a fixed number of requests. What cannot be read is shown as unknown, never left out. */
 export default defineCommand({
@@ -135,6 +135,8 @@ export default defineCommand({
   async plan({ proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
     const { labels } = words
+    const texts: Texts = { say: say as Texts['say'], words }
+
     const unknown = () => undefined
     const [{ nodes, guests, storages }, status, votes, device, ha, tasks, jobs, incidents, drains] = await Promise.all([
       readResources(proxmox, signal),
@@ -143,59 +145,49 @@ export default defineCommand({
       proxmox.qdevice({ signal }).catch(() => ({})),
       proxmox.haStatus({ signal }).catch(unknown),
       proxmox.clusterTasks({ signal }).catch(unknown),
-      services.jobs.list({ cluster, live: true, most: mostTasks }).catch(unknown),
-      services.incidents.list({ cluster, live: true, most: mostIncidents }).catch(unknown),
+      services.jobs.list({ cluster, live: true, most: maxTasks }).catch(unknown),
+      services.incidents.list({ cluster, live: true, most: maxIncidents }).catch(unknown),
       services.drains.list(cluster),
     ])
-    const texts: Texts = { say: say as Texts['say'], words }
-    const isOffNode = ({ node }: { node: string }) =>
-      nodes.some(({ name, status }) => name === node && !isOnline({ status }))
     const ceph = storages.some(isCephType) ? summarizeCeph(await readCeph(proxmox, { signal }), asker.language) : []
+
+    // The state of what is on such a node is not known. The node's own row says that it is down.
+    const downNodes = new Set(nodes.filter((node) => node.status !== 'online').map(({ name }) => name))
+    const reachableStorages = storages.filter(({ node }) => !downNodes.has(node))
+    const counts = countGuests(guests, downNodes)
+
     const quorum = quorumLine(status, votes, device, texts)
-    const lines: Line[] = [
-      quorum,
-      // Without quorum, a node answers with the last state of HA that it has seen.
-      quorum.state === 'failed' ? { ...haLine(ha, nodes, texts), tone: 'unknown' } : haLine(ha, nodes, texts),
-      // Those of a node that is off are not known with it; its line says so.
-      storageLine(
-        storages.filter((storage) => !isOffNode(storage)),
-        texts,
-      ),
+    const haSummary = haLine(ha, nodes, texts)
+    // Without quorum, a node answers with the last state of HA that it has seen.
+    if (quorum.state === 'failed') haSummary.tone = 'unknown'
+
+    const otherLines: Line[] = [
+      haSummary,
+      storageLine(reachableStorages, texts),
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
       tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
       incidentsLine(incidents, readerOf(services.words, services.access, asker), texts),
       await readHealthLine(services.health, cluster, asker),
     ]
-    const real = guests.filter(({ template }) => !template)
-    // For up to a minute Proxmox lists the guests of a failed node as running.
-    const running = real.filter((guest) => guest.status === 'running' && !isOffNode(guest))
-    const unknownCount = real.filter((guest) => guest.status === 'unknown' || isOffNode(guest)).length
-    const counts = { running: running.length, count: real.length, unknownCount }
-    const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
-    const states: State[] = [...lines.map(({ state }) => state), nodes.every(isOnline) ? 'ok' : 'warning']
-    const state = worst.find((one) => states.includes(one)) ?? 'ok'
+    const lines = [quorum, ...otherLines]
 
-    const problems = describeNodeProblems(nodes, texts)
-    const areAllOnline = problems.length === 0
-    if (quorum.state === 'failed') problems.unshift(say('noQuorum'))
-    if (unknownCount > 0) problems.push(say('unknownGuests', { count: unknownCount }))
-    // A narrow quorum goes without saying while a node is offline.
-    const otherLines = areAllOnline && quorum.state !== 'failed' ? lines : lines.filter((line) => line !== quorum)
-    for (const severity of worst)
-      problems.push(...otherLines.filter((line) => line.state === severity).flatMap(({ problem }) => problem ?? []))
-    if (problems.length === 1 && areAllOnline) problems.unshift(say('allOnline', { count: nodes.length }))
+    const worstState = problemStates.find((state) => lines.some((line) => line.state === state))
+    const state = worstState ?? (downNodes.size > 0 ? 'warning' : 'ok')
+
+    const problems = listProblems({ nodes, quorum, otherLines, unknownGuestCount: counts.unknownCount }, texts)
     const title =
       problems.length === 0
-        ? say('healthy', { cluster, nodes: nodes.length, running: running.length })
-        : say('title', { cluster, problems: problems.slice(0, mostProblemsInTitle).join(', ') })
+        ? say('healthy', { cluster, nodes: nodes.length, running: counts.running })
+        : say('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') })
 
+    const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
     return answer({
       title,
       state,
       fields: [
-        ...lines.map(fieldOfLine),
-        { name: labels.guests, value: say(unknownCount > 0 ? 'guestsUnknown' : 'guests', counts) },
+        ...lines.map(toField),
+        { name: labels.guests, value: say(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts) },
         ...drained.map(({ node }) => ({ name: say('drained'), value: fill(words.hosts.drained, { node }) })),
       ],
       table: tableOf(
@@ -219,7 +211,7 @@ interface Line extends Field {
 
 const tones: Partial<Record<State, Tone>> = { ok: 'good', warning: 'warning', failed: 'bad' }
 
-function fieldOfLine({ state, problem: _problem, ...field }: Line): Field {
+function toField({ state, problem: _problem, ...field }: Line): Field {
   const tone = tones[state]
   return tone === undefined || field.weight === 'detail' ? field : { tone, ...field }
 }
@@ -238,29 +230,69 @@ function listLine(name: string, entries: readonly string[], none: string): Line 
   return { name, value: entries.join('\n'), state: 'info' }
 }
 
-function describeNodeProblems(nodes: readonly Node[], { say }: Texts): string[] {
-  const describe = (status: Node['status'], key: string): string[] => {
-    const names = nodes.filter((node) => node.status === status).map(({ name }) => name)
-    if (names.length === 0) return []
-    return [
-      say(key, {
-        nodes: names.length > mostNodesInTitle ? say('manyNodes', { count: names.length }) : names.join(', '),
-      }),
-    ]
-  }
-  return [...describe('offline', 'offline'), ...describe('unknown', 'unknownNodes')]
+function countGuests(
+  guests: readonly Guest[],
+  downNodes: ReadonlySet<string>,
+): { count: number; running: number; unknownCount: number } {
+  const withoutTemplates = guests.filter(({ template }) => !template)
+
+  // For up to a minute Proxmox lists the guests of a failed node as running.
+  const running = withoutTemplates.filter(({ status, node }) => status === 'running' && !downNodes.has(node))
+  const unknown = withoutTemplates.filter(({ status, node }) => status === 'unknown' || downNodes.has(node))
+  return { count: withoutTemplates.length, running: running.length, unknownCount: unknown.length }
 }
 
-const worst = ['failed', 'warning'] as const
-const isOnline = ({ status }: { status: string }) => status === 'online'
+/** The worst comes first. */
+const problemStates = ['failed', 'warning'] as const
+
+interface Findings {
+  nodes: readonly Node[]
+  quorum: Line
+  otherLines: readonly Line[]
+  unknownGuestCount: number
+}
+
+/** Lists what the title may name, the most important first. */
+function listProblems({ nodes, quorum, otherLines, unknownGuestCount }: Findings, texts: Texts): string[] {
+  const { say } = texts
+  const nodeProblems = [...describeNodes(nodes, 'offline', texts), ...describeNodes(nodes, 'unknown', texts)]
+  const areAllOnline = nodeProblems.length === 0
+  const hasQuorum = quorum.state !== 'failed'
+
+  const problems = hasQuorum ? nodeProblems : [say('noQuorum'), ...nodeProblems]
+  if (unknownGuestCount > 0) problems.push(say('unknownGuests', { count: unknownGuestCount }))
+
+  // A narrow quorum goes without saying while a node is offline.
+  const lines = areAllOnline && hasQuorum ? [quorum, ...otherLines] : otherLines
+  for (const state of problemStates) {
+    problems.push(...lines.filter((line) => line.state === state).flatMap(({ problem }) => problem ?? []))
+  }
+
+  // A single problem leaves room in the title for the good news.
+  if (problems.length === 1 && areAllOnline) problems.unshift(say('allOnline', { count: nodes.length }))
+  return problems
+}
+
+function describeNodes(nodes: readonly Node[], status: 'offline' | 'unknown', { say }: Texts): string[] {
+  const names = nodes.filter((node) => node.status === status).map(({ name }) => name)
+  if (names.length === 0) return []
+
+  const listed = names.length > maxNodesInTitle ? say('manyNodes', { count: names.length }) : names.join(', ')
+  return [say(status === 'offline' ? 'offline' : 'unknownNodes', { nodes: listed })]
+}
 
 function quorumLine(status: ClusterStatus | undefined, votes: Votes[], device: Qdevice, { say, words }: Texts): Line {
   const name = say('quorum')
   if (!status) return unknownLine(name, say('quorumUnknown'), words)
+
   const { cluster, members } = status
   if (!cluster) return { name, value: say('lone'), state: 'ok', weight: 'detail' }
+
   const quorum = quorumOf({ quorate: cluster.quorate, members, votes, qdevice: qdeviceOf(device, members.length) })
-  const state = quorum.quorate ? (quorum.margin ? 'ok' : 'warning') : 'failed'
+  let state: State = 'ok'
+  if (!quorum.quorate) state = 'failed'
+  else if (!quorum.margin) state = 'warning'
+
   const problem = say(quorum.margin === undefined ? 'quorumUnknown' : 'noMargin')
   return { name, value: describeQuorum(quorum, words), state, problem }
 }
@@ -268,24 +300,29 @@ function quorumLine(status: ClusterStatus | undefined, votes: Votes[], device: Q
 function haLine(ha: HaEntry[] | undefined, nodes: readonly Node[], { say, words }: Texts): Line {
   const name = 'HA'
   if (!ha) return unknownLine(name, say('haUnknown'), words)
+
   const guests = ha.filter(({ type }) => type === 'service')
   const manager = ha.find(({ type }) => type === 'master')
   const fencing = ha.find(({ type }) => type === 'fencing')?.armedState
   if (guests.length === 0 && !manager) return { name, value: say('noHa'), state: 'ok', weight: 'detail' }
+
   const inError = guests.filter(({ state, crmState }) => (crmState ?? state) === 'error')
   const isOffline = nodes.some((node) => node.name === manager?.node && node.status === 'offline')
   const isStale = /old timestamp|dead/.test(manager?.status ?? '')
-  const parts = [
-    manager ? say(isOffline ? 'managerOffline' : 'manager', { node: manager.node }) : say('noManager'),
-    ...(manager && isStale && !isOffline ? [manager.status] : []),
-    say('services', { count: guests.length }),
-    ...(inError.length > 0 ? [say('errors', { sids: inError.map(({ sid }) => sid ?? '').join(', ') })] : []),
-    ...(fencing === undefined ? [] : [fencing]),
-  ]
+
+  const parts: string[] = []
+  if (manager) parts.push(say(isOffline ? 'managerOffline' : 'manager', { node: manager.node }))
+  else parts.push(say('noManager'))
+  if (manager && isStale && !isOffline) parts.push(manager.status)
+  parts.push(say('services', { count: guests.length }))
+  if (inError.length > 0) parts.push(say('errors', { sids: inError.map(({ sid }) => sid ?? '').join(', ') }))
+  if (fencing !== undefined) parts.push(fencing)
+
   const value = parts.join(' · ')
   if (inError.length > 0) return { name, value, state: 'warning', problem: say('haErrors', { count: inError.length }) }
   if (isOffline || isStale) return { name, value, state: 'warning', problem: say('haManager') }
   if (fencing?.startsWith('disarm')) return { name, value, state: 'warning', problem: say('haDisarmed') }
+
   // Fencing is armed whenever all is well, so people are not told.
   return { name, value, short: parts.filter((part) => part !== 'armed').join(' · '), state: 'ok' }
 }
@@ -298,6 +335,7 @@ function storageLine(storages: StorageOnNode[], { say }: Texts): Line {
       return { text, inTitle: text }
     }
     if (total === 0 || (used / total) * 100 < nearlyFullPercent) return []
+
     const percent = Math.round((used / total) * 100)
     const values = { storage: shared ? storage : `${storage} (${node})`, percent, total: formatSize(total) }
     return { text: say('full', values), inTitle: say('storageFull', values) }
@@ -312,7 +350,7 @@ function storageLine(storages: StorageOnNode[], { say }: Texts): Line {
 function tasksLine(tasks: Task[] | undefined, guests: readonly Guest[], { say, words }: Texts): Line {
   const running = (tasks ?? []).filter(({ endtime }) => endtime === undefined)
   const list = (describe: (task: Task) => string): string[] => {
-    const lines = running.slice(0, mostTasks).map((task) => say('task', { task: describe(task), node: task.node }))
+    const lines = running.slice(0, maxTasks).map((task) => say('task', { task: describe(task), node: task.node }))
     if (running.length > lines.length) lines.push(`+${running.length - lines.length}`)
     return lines
   }
@@ -332,11 +370,13 @@ function jobsLine(jobs: Awaited<ReturnType<Jobs['list']>> | undefined, { say, wo
 function incidentsLine(incidents: Incident[] | undefined, reader: Reader, { say, words }: Texts): Line {
   const name = say('incidents')
   if (!incidents) return unknownLine(name, say('incidentsUnknown'), words)
-  const entries = incidents.slice(0, mostTasks).map((incident) => `${titleOf(incident, reader)} (${incident.id})`)
+
+  const entries = incidents.slice(0, maxTasks).map((incident) => `${titleOf(incident, reader)} (${incident.id})`)
   const line = listLine(name, entries, words.say.none)
   if (incidents.length === 0) return line
+
   const short = incidents
-    .slice(0, mostTasks)
+    .slice(0, maxTasks)
     .map((incident) => titleOf(incident, reader))
     .join('\n')
   return { ...line, short, state: 'warning', problem: say('openIncidents', { count: incidents.length }) }

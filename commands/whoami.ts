@@ -64,39 +64,34 @@ export default defineCommand({
     const person = services.access.person(identity)
     const place = { cluster: cluster || undefined, channel }
     const admins = services.access.whoMay('admin', place)
-    const limited = await Promise.all(roles.map((role) => services.access.poolsOf(identity, place, role)))
+
+    const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(identity, place, role)))
     // If somebody has several roles in a pool, only the highest is shown.
     const inPools = roles.flatMap((role, i) => {
-      const pools = limited[i]!.filter((pool) => !limited[i + 1]?.includes(pool))
+      const pools = poolsByRole[i]!.filter((pool) => !poolsByRole[i + 1]?.includes(pool))
       return holds(asker.role, role) || pools.length === 0 ? [] : [`${names[role]}: ${pools.join(', ')}`]
     })
     const clusters = await knownClusters({ identity, target: channel }, services)
-    const clusterFields: Field[] = []
+
+    const fields: Field[] = [
+      { name: say('identity'), value: (person?.ids ?? [identity]).join(', ') },
+      { name: say('person'), value: person?.name ?? say('nobody') },
+      { name: labels.role, value: role === undefined ? say('noRole') : names[role] },
+    ]
+    if (inPools.length > 0) fields.push({ name: say('inPools'), value: inPools.join('\n') })
     if (cluster || clusters.length > 0) {
-      clusterFields.push({
-        name: labels.cluster,
-        value: cluster || say('noCluster', { clusters: clusters.join(', ') }),
-      })
+      fields.push({ name: labels.cluster, value: cluster || say('noCluster', { clusters: clusters.join(', ') }) })
     }
 
-    return answer({
-      title: person ? say('titleKnown', { person: person.name, identity }) : say('title', { identity }),
-      fields: [
-        { name: say('identity'), value: (person?.ids ?? [identity]).join(', ') },
-        { name: say('person'), value: person?.name ?? say('nobody') },
-        { name: labels.role, value: role === undefined ? say('noRole') : names[role] },
-        ...(inPools.length > 0 ? [{ name: say('inPools'), value: inPools.join('\n') }] : []),
-        ...clusterFields,
-        { name: say('language'), value: say('languageValue', { language }) },
-        { name: say('tz'), value: tz },
-        {
-          name: say('gives'),
-          value:
-            admins.length > 0
-              ? say('givesValue', { admins: admins.join(', '), identity })
-              : say('givesNobody', { identity }),
-        },
-      ],
-    })
+    const whoGivesRoles =
+      admins.length > 0 ? say('givesValue', { admins: admins.join(', '), identity }) : say('givesNobody', { identity })
+    fields.push(
+      { name: say('language'), value: say('languageValue', { language }) },
+      { name: say('tz'), value: tz },
+      { name: say('gives'), value: whoGivesRoles },
+    )
+
+    const title = person ? say('titleKnown', { person: person.name, identity }) : say('title', { identity })
+    return answer({ title, fields })
   },
 })

@@ -1,13 +1,14 @@
 import { z } from 'zod'
 import { guestTitle } from '../src/cluster/guests/guest.ts'
 import { findManaged, type HaSite, numberOf, readHa, sidOf } from '../src/cluster/guests/ha-state.ts'
-import { describeOutlook, outlookFields } from '../src/cluster/ha/prediction/outlook.ts'
+import { describeOutlook, type OutlookNode, outlookFields } from '../src/cluster/ha/prediction/outlook.ts'
 import { whyOf } from '../src/cluster/ha/why/why.ts'
 import { type ReasonCode, readWhyFacts, type WhyFacts } from '../src/cluster/ha/why/why-facts.ts'
 import { arg } from '../src/core/args.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import { findGuest } from '../src/core/guests/find.ts'
 import { fill, type Language } from '../src/core/language.ts'
+import type { Field, State } from '../src/core/message.ts'
 import { reads } from '../src/core/needs.ts'
 import type { Words } from '../src/core/ports.ts'
 import { formatDuration } from '../src/core/time.ts'
@@ -20,8 +21,8 @@ import {
   startChancesIn,
 } from '../src/features/incidents/outlook-facts.ts'
 
-/** Reasons that nobody has to care about. */
-const normal: readonly ReasonCode[] = [
+/** Nobody has to care about these reasons. */
+const normalReasons: readonly ReasonCode[] = [
   'runs-as-wanted',
   'on-favourite',
   'follows',
@@ -34,11 +35,11 @@ const normal: readonly ReasonCode[] = [
   'is-template',
 ]
 
-/** Reasons that are a problem although the guest is called running. */
-const severe: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
+/** These are a problem even if Proxmox lists the guest as running. */
+const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
 
-/** Reasons whose text names the next step itself. */
-const withNextStep: readonly ReasonCode[] = ['disk-lost', 'disarmed', 'template', 'is-template', 'clearing']
+/** The text of these reasons names the next step itself. */
+const reasonsWithNextStep: readonly ReasonCode[] = ['disk-lost', 'disarmed', 'template', 'is-template', 'clearing']
 
 /** What is the matter with a guest or a node: what is broken, what happens next, and what to do. */
 export default defineCommand({
@@ -116,14 +117,17 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, say, services, asker, signal }) {
     const words = services.words[asker.language]
     const reader: Reader = { words, language: asker.language, say: say as Reader['say'] }
+
     const manualPowerNodes = await services.drills.listManualPowerNodes(cluster)
     const site = { ...(await readHa(proxmox, signal)), manualPowerNodes }
+    const incidents = await services.incidents.list({ cluster, live: true, most: 50 }).catch(() => [])
+
     const given = args.guest.trim().toLowerCase()
     const node = site.nodes.find(({ name }) => name.toLowerCase() === given)?.name
-    const incidents = await services.incidents.list({ cluster, live: true, most: 50 }).catch(() => [])
     if (node !== undefined) return answer(explainNode(site, node, incidents, reader))
+
     const subject = findSubject(site, given, cluster)
-    const explainError = (error: string) => sentenceOf(words.errors, services.explainLine(error)?.code)
+    const explainError = (error: string) => findErrorSentence(words.errors, services.explainLine(error)?.code)
     const facts = await readWhyFacts(proxmox, site, subject, { signal, explainError })
     return answer(explainGuest(site, subject, facts, incidents, reader))
   },
@@ -136,7 +140,7 @@ interface Reader {
 }
 
 /** The sentence of an error, unless it has places whose values are not known here. */
-function sentenceOf(errors: object, code = ''): string | undefined {
+function findErrorSentence(errors: object, code = ''): string | undefined {
   const says = (errors as Record<string, { says: string }>)[code]?.says
   return says === undefined || /\{\w+\}/.test(says) ? undefined : says
 }
@@ -151,22 +155,25 @@ function explainNode(site: Site, name: string, incidents: readonly Incident[], r
     { node, guests, ...outlookCluster(site), manualPowerNodes: site.manualPowerNodes },
     reader,
   )
+
   const isOnline = node.state === 'online'
-  const isInMaintenance = site.manager?.nodes[name] === 'maintenance'
-  const own = incidents.filter((incident) => incident.node === name)
-  const title = isOnline ? 'nodeOnline' : node.offlineSeconds === undefined ? 'nodeOffline' : 'nodeOfflineFor'
-  return {
-    title: say(title, { node: name, time: formatDuration(node.offlineSeconds ?? 0) }),
-    state: isOnline ? (outlook.broken === '' ? 'ok' : 'warning') : 'failed',
-    text: [
-      outlook.broken || say(isOnline ? 'allRunning' : 'nobodyAffected'),
-      ...(isInMaintenance ? [say('inMaintenance')] : []),
-    ].join(' '),
-    fields: [
-      ...outlookFields(outlook, words),
-      ...own.map(({ id }) => ({ name: say('incident'), value: `\`/pve incident show ${id}\`` })),
-    ],
-  }
+  const sentences = [outlook.broken || say(isOnline ? 'allRunning' : 'nobodyAffected')]
+  if (site.manager?.nodes[name] === 'maintenance') sentences.push(say('inMaintenance'))
+  const text = sentences.join(' ')
+
+  const incidentFields = incidents
+    .filter((incident) => incident.node === name)
+    .map(({ id }) => ({ name: say('incident'), value: `\`/pve incident show ${id}\`` }))
+  const fields = [...outlookFields(outlook, words), ...incidentFields]
+
+  if (isOnline)
+    return { title: say('nodeOnline', { node: name }), state: outlook.broken === '' ? 'ok' : 'warning', text, fields }
+
+  const title =
+    node.offlineSeconds === undefined
+      ? say('nodeOffline', { node: name })
+      : say('nodeOfflineFor', { node: name, time: formatDuration(node.offlineSeconds) })
+  return { title, state: 'failed', text, fields }
 }
 
 type Subject = Omit<ReturnType<typeof findManaged>, 'resource'>
@@ -175,6 +182,7 @@ type Subject = Omit<ReturnType<typeof findManaged>, 'resource'>
 function findSubject(site: HaSite, given: string, cluster: string): Subject {
   const isManaged = site.managed.some(({ sid }) => sid === given || String(numberOf(sid)) === given)
   if (isManaged) return findManaged(site, given, cluster)
+
   const guest = findGuest(site.guests, given, cluster)
   return { sid: sidOf(guest), vmid: guest.vmid, name: guest.name, title: guestTitle(guest), guest }
 }
@@ -187,51 +195,55 @@ function explainGuest(
   reader: Reader,
 ): Answer {
   const { say, words } = reader
-  const reasons = whyOf(facts).map(({ code, values, raw }) => ({
-    code,
-    text: `${fill(words.ha.reasons[code], { ...values, vmid }).trim()}${raw ? `\n${raw}` : ''}`,
-  }))
-  const [first, ...others] = reasons
-  const text = first?.text ?? say('unknown', { vmid })
-  const also = others.map((one) => ({ name: say('also'), value: one.text }))
-  if (!guest) return { title, state: 'failed', text, fields: also }
+  const [mainReason, ...otherReasons] = whyOf(facts).map(({ code, values, raw }) => {
+    const sentence = fill(words.ha.reasons[code], { ...values, vmid }).trim()
+    return { code, text: raw ? `${sentence}\n${raw}` : sentence }
+  })
+  const text = mainReason?.text ?? say('unknown', { vmid })
+  const otherFields: Field[] = otherReasons.map((reason) => ({ name: say('also'), value: reason.text }))
+  if (!guest) return { title, state: 'failed', text, fields: otherFields }
+
   const node = outlookNode(site, guest.node)
-  const startChances = startChancesIn(incidents, facts.sid)
-  const outlookOf = (state: typeof node, running?: boolean) =>
-    describeOutlook(
-      {
-        node: state,
-        guests: [{ ...outlookGuest(site, guest, running), ...startChances }],
-        ...outlookCluster(site),
-        manualPowerNodes: site.manualPowerNodes,
-      },
-      reader,
-    )
-  const status = facts.guest?.status
-  if (status === 'no-answer') {
-    const { next } = outlookOf({ ...node, state: 'offline' })
-    const again = { broken: '', next: say('ifFailed', { node: node.name, next }), action: say('askAgain') }
+  const predict = (assumed: { node: OutlookNode; isRunning?: boolean }) => {
+    const guests = [{ ...outlookGuest(site, guest, assumed.isRunning), ...startChancesIn(incidents, facts.sid) }]
+    const { manualPowerNodes } = site
+    return describeOutlook({ node: assumed.node, guests, ...outlookCluster(site), manualPowerNodes }, reader)
+  }
+
+  // The node is still listed as online, so it may have failed a moment ago.
+  if (facts.guest?.status === 'no-answer') {
+    const ifFailed = predict({ node: { ...node, state: 'offline' } })
+    const next = say('ifFailed', { node: node.name, next: ifFailed.next })
     return {
       title: say('unclear', { guest: title }),
       state: 'warning',
       text: say('noAnswer', { node: node.name }),
-      fields: outlookFields({ ...again, commands: [`why ${vmid}`] }, words),
+      fields: outlookFields({ broken: '', next, action: say('askAgain'), commands: [`why ${vmid}`] }, words),
     }
   }
-  const isRunning = status !== 'stopped' && node.state === 'online' && !guest.template
-  const outlook = outlookOf(node, isRunning)
+
+  const isRunning = facts.guest?.status !== 'stopped' && node.state === 'online' && !guest.template
+  const outlook = predict({ node, isRunning })
   const isBroken = outlook.broken !== ''
-  const isNormal = first ? normal.includes(first.code) : !isBroken
-  const isSevere = first !== undefined && severe.includes(first.code)
-  const hasNextStep = first !== undefined && withNextStep.includes(first.code)
+
   // A node without a network can go on running its guests.
   const isUnreachable = isBroken && node.state !== 'online' && !node.isOff
-  const otherwise = isUnreachable ? 'unclear' : 'notRunning'
-  const state = guest.template ? 'isTemplate' : isRunning ? 'running' : otherwise
+  let titleKey = 'notRunning'
+  if (guest.template) titleKey = 'isTemplate'
+  else if (isRunning) titleKey = 'running'
+  else if (isUnreachable) titleKey = 'unclear'
+
+  const hasNextStep = mainReason !== undefined && reasonsWithNextStep.includes(mainReason.code)
   return {
-    title: say(state, { guest: title, node: guest.node }),
-    state: isNormal ? 'info' : isBroken || isSevere ? 'failed' : 'warning',
+    title: say(titleKey, { guest: title, node: guest.node }),
+    state: judgeGuest(mainReason?.code, { isBroken }),
     text,
-    fields: [...(hasNextStep ? [] : outlookFields(outlook, words)), ...also],
+    fields: hasNextStep ? otherFields : [...outlookFields(outlook, words), ...otherFields],
   }
+}
+
+function judgeGuest(reason: ReasonCode | undefined, { isBroken }: { isBroken: boolean }): State {
+  if (reason === undefined) return isBroken ? 'failed' : 'info'
+  if (normalReasons.includes(reason)) return 'info'
+  return isBroken || severeReasons.includes(reason) ? 'failed' : 'warning'
 }

@@ -81,10 +81,10 @@ export default defineCommand({
       return [String(seq), times[index]!, who, audit.kinds[record.kind], describeEntry(record), record.result ?? '']
     })
     const columns = [say('number'), say('when'), say('who'), say('event'), say('about'), say('result')]
-    return answer({
-      title,
-      ...(entries.some(({ record }) => !record) ? { state: 'failed' as const, text: say('broken') } : {}),
-      table: tableOf(columns, rows, [say('event'), say('about'), say('who'), say('when')]),
-    })
+    const table = tableOf(columns, rows, [say('event'), say('about'), say('who'), say('when')])
+
+    const hasChangedEntries = entries.some(({ record }) => !record)
+    if (hasChangedEntries) return answer({ title, state: 'failed', text: say('broken'), table })
+    return answer({ title, table })
   },
 })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { tellVerdict } from '../../src/core/audit.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 
 /** Checks the whole audit trail and shows where it was modified. */
 export default defineCommand({
@@ -31,12 +31,13 @@ export default defineCommand({
     const verdict = await services.trail.verify(args.head === undefined ? [] : [args.head])
     const { title, lines } = tellVerdict(verdict, words)
     const { head, faults, heads, absent = [] } = verdict
+
+    // Without an earlier head hash, a trail that was rewritten from its start would pass too.
     const isProven = absent.length === 0 && (heads > 0 || !head)
-    return answer({
-      title,
-      state: faults.length > 0 ? 'failed' : isProven ? 'ok' : 'warning',
-      text: lines.join('\n'),
-      ...(head === undefined ? {} : { fields: [{ name: words.audit.head, value: head }] }),
-    })
+    const card: Answer = { title, state: isProven ? 'ok' : 'warning', text: lines.join('\n') }
+    if (faults.length > 0) card.state = 'failed'
+    if (head !== undefined) card.fields = [{ name: words.audit.head, value: head }]
+
+    return answer(card)
   },
 })

@@ -67,7 +67,8 @@ export default defineCommand({
   ],
   async plan({ args, cluster, channel, asker, say, services }) {
     const { labels, jobStates, say: shared } = services.words[asker.language]
-    const listed = await services.jobs.list({ ...(cluster === '' ? {} : { cluster }), live: args.live, most: mostJobs })
+    const filter = { live: args.live, most: mostJobs }
+    const listed = await services.jobs.list(cluster === '' ? filter : { ...filter, cluster })
     const seen = await visibleJobs({ services, asker, channel }, listed)
     if (seen.length === 0)
       return answer({ title: say('title', { count: 0 }), text: say(args.live ? 'noneLive' : 'none') })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { arg } from '../../src/core/args.ts'
 import { asDetail, jobTones } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { Refused } from '../../src/core/errors.ts'
 import { findJob } from '../../src/core/job.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
@@ -74,15 +74,17 @@ export default defineCommand({
   async plan({ args, channel, asker, say, services }) {
     const words = services.words[asker.language]
     const job = await findJob({ services, asker, channel }, args.job)
+
     const lockName = (name: string) => name.slice(job.cluster.length + 1)
     const waits = job.locks
       .filter(({ owner }) => owner !== undefined && owner !== job.id)
       .map(({ owner, name }) => say('waitsFor', { owner, lock: lockName(name) }))
-    const held = job.locks.filter(({ owner }) => owner === job.id).map(({ name }) => lockName(name))
+    const heldLocks = job.locks.filter(({ owner }) => owner === job.id).map(({ name }) => lockName(name))
     const ended = job.endedAt !== undefined && {
       at: moment(job.endedAt, asker),
       duration: formatDuration((job.endedAt - job.createdAt) / 1000),
     }
+
     const fields = [
       asDetail({ name: words.say.job, value: job.id, short: shortJobId(job.id) }),
       { name: words.labels.status, value: words.jobStates[job.state], tone: jobTones[job.state] },
@@ -92,7 +94,7 @@ export default defineCommand({
       ...optionalField(say('took'), ended && say('tookValue', ended)),
       ...optionalField(say('place'), job.position?.toString()),
       ...optionalField(say('waits'), waits.join('\n')),
-      ...optionalField(say('holds'), held.join(', ')).map(asDetail),
+      ...optionalField(say('holds'), heldLocks.join(', ')).map(asDetail),
     ]
     if (job.upids.length > 0) {
       const shownIds = job.upids.map(shownTaskId).join(', ')
@@ -102,14 +104,11 @@ export default defineCommand({
       )
     }
 
-    return answer({
-      title: `${job.title}: ${words.jobStates[job.state]}`,
-      // This card is not updated while the job runs; the job's own card is.
-      state: states[job.state],
-      fields,
-      ...(job.progress && job.endedAt === undefined ? { progress: job.progress } : {}),
-      ...(job.error ? { error: describeError(job.error) } : {}),
-    })
+    // This card is not updated while the job runs; the job's own card is.
+    const card: Answer = { title: `${job.title}: ${words.jobStates[job.state]}`, state: states[job.state], fields }
+    if (job.progress && job.endedAt === undefined) card.progress = job.progress
+    if (job.error) card.error = describeError(job.error)
+    return answer(card)
 
     function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
       const own = services.catalogue.worker(job.worker)?.text[asker.language].refusals
