@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { ChannelType, MessageFlags, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
+import { ChannelType, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import { pushTitleOf } from '../../core/cards/push.ts'
 import type { Message } from '../../core/message.ts'
 import {
@@ -18,6 +18,7 @@ import { Code, codeOf, forDelivery, isCode, isGone, isPlaceClosed } from './erro
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { showMentions, withMentions } from './mentions.ts'
 import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
+import { PrivateReplies, type ReplyResult } from './private-replies.ts'
 import { filesOf, markOf, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
 import { cut, plain } from './texts.ts'
@@ -42,13 +43,22 @@ interface Post {
   /** Discord takes two posts with one nonce for the same message. */
   nonce: string
   /** An earlier try may have posted it. */
-  again: boolean
+  isRetry: boolean
+}
+
+interface PostAttempt {
+  /** An earlier try may have posted the card. */
+  isRetry: boolean
+  /** Where the card of its thread is, if it belongs to one. */
+  rootPosted: string | undefined
+  /** Where the message is that this one replaces. It makes the nonce another one. */
+  replacedPosted: string | undefined
 }
 
 /** How many messages are searched for one whose answer was lost. */
-const searched = 50
+const searchedMessageCount = 50
 
-const noThread = [
+const noThreadCodes = [
   Code.missingPermissions,
   Code.missingAccess,
   Code.wrongChannelType,
@@ -57,7 +67,6 @@ const noThread = [
   Code.threadArchived,
   Code.threadLocked,
 ]
-const tokenIsInvalid = [Code.unknownWebhook, Code.invalidToken, Code.unknownInteraction, Code.unknownMessage]
 
 /**
  * Shows cards in Discord with the bot token. A card is one message, which is edited. Its replies are in the thread below it,
@@ -67,23 +76,24 @@ const tokenIsInvalid = [Code.unknownWebhook, Code.invalidToken, Code.unknownInte
 export class DiscordCarrier {
   readonly platform = 'discord'
   readonly passing = isPassing
-  readonly #o: Options
+  readonly #options: Options
+  readonly #privateReplies: PrivateReplies
   /** The channel of the direct messages with a person, by the person's id. */
   readonly #directMessages = new Map<string, string>()
 
   constructor(options: Options) {
-    this.#o = options
+    this.#options = options
+    this.#privateReplies = new PrivateReplies(options)
   }
 
-  async post(card: ShownCard, again: boolean, rootPosted: string | undefined): Promise<string> {
+  async post(card: ShownCard, isRetry: boolean, rootPosted: string | undefined): Promise<string> {
     try {
-      const posted = await this.#post(card, again, rootPosted, card.replaced?.posted).catch((error) =>
-        this.#postInstead(card, again, error),
-      )
+      const attempt = { isRetry, rootPosted, replacedPosted: card.replaced?.posted }
+      const posted = await this.#post(card, attempt).catch((error) => this.#postInstead(card, attempt, error))
       await this.#deleteReplaced(card)
       return posted
     } catch (error) {
-      throw forDelivery(error, this.#o.errors)
+      throw forDelivery(error, this.#options.errors)
     }
   }
 
@@ -91,60 +101,76 @@ export class DiscordCarrier {
     try {
       return await this.#edit(card, posted, rootPosted)
     } catch (error) {
-      throw forDelivery(error, this.#o.errors)
+      throw forDelivery(error, this.#options.errors)
     }
   }
 
-  /** `earlier`: the place of the message that this one replaces, which makes its nonce another one. */
-  async #post(card: ShownCard, again: boolean, rootPosted: string | undefined, earlier = ''): Promise<string> {
-    const person = personOf(card)
-    const interaction = await this.#interactionOf(card)
-    const own = person === undefined ? undefined : await this.#respondToOne(card, interaction)
-    if (own !== undefined) return own
+  async #post(card: ShownCard, { isRetry, rootPosted, replacedPosted = '' }: PostAttempt): Promise<string> {
+    const person = findOnlyReader(card)
+    const interaction = await this.#privateReplies.findInteraction(card.key)
+    if (person !== undefined) {
+      const reply = await this.#showPrivately(card, interaction)
+      if (reply.kind === 'shown') return reply.posted
+    }
+
     const postAs = (drawings: Drawing<object>[]): Promise<string> => {
-      const post = { card, drawings, nonce: nonceOf(card.key + earlier), again }
+      const post = { card, drawings, nonce: nonceOf(card.key + replacedPosted), isRetry }
       return this.#postInPlace(post, rootPosted).catch((error) => this.#postElsewhere(post, rootPosted, error))
     }
-    const look = this.#o.lookOf(card)
-    const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
+    const look = this.#options.lookOf(card)
+
+    // Nobody is watching for an unexpected card, so people first see it as a notification.
     const isUnexpected = !isAnswer(card) || card.mentions !== undefined
+    const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
     if (person === undefined && isUnexpected && !isAttachment) {
-      // Nobody is watching for this card, so people first see it as a notification.
       const push = { ...card.message, title: pushTitleOf(card.message) }
       const pushed = await postAs([{ body: renderPush(push, card.key, look) }])
       await this.#redraw(card, parsePlace(pushed))
       return pushed
     }
-    const short = () => ({ body: renderShort(this.#o.syntax.rewrite(card.message), card.key, person, look) })
-    const posted = await postAs(person === undefined ? this.#drawingsOf(card) : [short()])
-    if (interaction?.kind === 'reply') this.#removeThinking(card, interaction)
+
+    const drawings =
+      person === undefined
+        ? this.#drawingsOf(card)
+        : [{ body: renderShort(this.#options.syntax.rewrite(card.message), card.key, person, look) }]
+    const posted = await postAs(drawings)
+    if (interaction?.kind === 'reply') this.#privateReplies.removeThinking(card.key, interaction)
     return posted
   }
 
   async #edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
-    const person = personOf(card)
+    const isForOnePerson = findOnlyReader(card) !== undefined
     const place = parsePlace(posted)
+
+    // The card itself must never replace its notice, which everybody reads.
     if (place.isNotice) {
-      // The card itself must never appear there, where everybody reads it.
       if (card.message.state !== 'waiting') await this.#delete(place)
       return posted
     }
-    if (place.channel === ephemeral) return person === undefined ? this.#post(card, false, rootPosted, posted) : posted
-    const own = person === undefined ? undefined : await this.#respondToOne(card, await this.#interactionOf(card))
-    if (own === undefined) {
-      await this.#redraw(card, place)
-      return posted
+
+    if (place.channel === ephemeral) {
+      return isForOnePerson ? posted : this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
     }
-    // Everybody saw that the cluster was being read; how it ended concerns the asker alone.
-    await this.#delete(place)
-    return own
+
+    // Everybody saw that the cluster was being read, but how it ended concerns the asker alone.
+    if (isForOnePerson) {
+      const reply = await this.#showPrivately(card, await this.#privateReplies.findInteraction(card.key))
+      if (reply.kind === 'shown') {
+        await this.#delete(place)
+        return reply.posted
+      }
+    }
+
+    await this.#redraw(card, place)
+    return posted
   }
 
   /** After a refused post, the person who waits for the card still gets it. */
-  async #postInstead(card: ShownCard, again: boolean, error: unknown): Promise<string> {
+  async #postInstead(card: ShownCard, attempt: PostAttempt, error: unknown): Promise<string> {
     if (!isGone(error)) throw error
-    if (card.origin) return this.#postNotice(card, card.origin, again)
-    await this.#respondToOne(card, await this.#interactionOf(card))
+    if (card.origin) return this.#postNotice(card, card.origin, attempt)
+
+    await this.#showPrivately(card, await this.#privateReplies.findInteraction(card.key))
     // The card counts as not posted, so that its next state is tried in the channel again.
     throw error
   }
@@ -153,28 +179,36 @@ export class DiscordCarrier {
   async #postNotice(
     card: ShownCard,
     { target, thread = '' }: NonNullable<ShownCard['origin']>,
-    again: boolean,
+    { isRetry }: PostAttempt,
   ): Promise<string> {
-    if (card.message.state !== 'waiting') throw this.#o.errors.gone('the direct message needs no answer any more')
-    const drawings = [{ body: renderNotice(card.key, idOf(card.target), this.#o.lookOf(card)) }]
-    const posted = await this.#postOnce(
-      { card, drawings, nonce: nonceOf(card.key), again },
-      threadIdOf(thread) ?? idOf(target),
-    )
-    const interaction = await this.#interactionOf({ key: thread })
+    if (card.message.state !== 'waiting') throw this.#options.errors.gone('the direct message needs no answer any more')
+
+    const recipient = idOf(card.target)
+    const drawings = [{ body: renderNotice(card.key, recipient, this.#options.lookOf(card)) }]
+    const post = { card, drawings, nonce: nonceOf(card.key), isRetry }
+    const posted = await this.#postOnce(post, threadIdOf(thread) ?? idOf(target))
+
     // The card of the thread may answer somebody else's command.
-    if (interaction?.kind === 'update' && interaction.userId === idOf(card.target))
-      await this.#respondToOne(card, interaction)
+    const interaction = await this.#privateReplies.findInteraction(thread)
+    const isRecipientsClick = interaction?.kind === 'update' && interaction.userId === recipient
+    if (isRecipientsClick) await this.#showPrivately(card, interaction)
+
     return asNotice(posted)
+  }
+
+  #showPrivately(card: ShownCard, interaction: OpenInteraction | undefined): Promise<ReplyResult> {
+    return this.#privateReplies.show(() => this.#drawingsOf(card), interaction)
   }
 
   async #redraw(card: ShownCard, { channel, message }: Place): Promise<void> {
     const drawings = this.#drawingsOf(card).map((drawing) => showMentions(drawing, card.mentions))
-    await send(drawings, (drawing) => this.#o.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)))
+    await send(drawings, (drawing) =>
+      this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
+    )
   }
 
   async #delete({ channel, message }: Place): Promise<void> {
-    await this.#o.rest.delete(Routes.channelMessage(channel, message)).catch((error: unknown) => {
+    await this.#options.rest.delete(Routes.channelMessage(channel, message)).catch((error: unknown) => {
       if (!isCode(error, Code.unknownMessage)) throw error
     })
   }
@@ -186,13 +220,14 @@ export class DiscordCarrier {
   }
 
   #drawingsOf(card: ShownCard): Drawing[] {
-    return drawingsOf(this.#o.syntax.rewrite(card.message), card.key, this.#o.lookOf(card))
+    return drawingsOf(this.#options.syntax.rewrite(card.message), card.key, this.#options.lookOf(card))
   }
 
   /** Posts in the thread where the command was typed, else below the card that it belongs to, else to its target. */
   async #postInPlace(post: Post, rootPosted: string | undefined): Promise<string> {
     const typedIn = threadIdOf(post.card.thread)
     if (typedIn !== undefined) return this.#postOnce(post, typedIn)
+
     const root = parsePlace(rootPosted ?? ephemeral)
     return root.channel === ephemeral ? this.#postToTarget(post) : this.#postInThread(post, root)
   }
@@ -206,9 +241,9 @@ export class DiscordCarrier {
     const { card } = post
     if (!isPlaceClosed(refusal) || card.origin) throw refusal
 
-    const look = this.#o.lookOf(card)
+    const look = this.#options.lookOf(card)
     const moved = { ...card, message: withNote(card.message, say('movedHere', [look.language])) }
-    const person = await findWaitingPerson(card, 'discord', this.#o.findRequester)
+    const person = await findWaitingPerson(card, 'discord', this.#options.findRequester)
     const toPerson =
       person === undefined
         ? []
@@ -218,7 +253,7 @@ export class DiscordCarrier {
     let alternatives: Post[] = toPerson
     if (thread !== ephemeral) {
       const short = {
-        body: renderShort(this.#o.syntax.rewrite(moved.message), card.key, personOf(card) ?? person, look),
+        body: renderShort(this.#options.syntax.rewrite(moved.message), card.key, findOnlyReader(card) ?? person, look),
       }
       const isConfidential = card.onlyTo !== undefined || (await this.#isPrivate(thread))
       if (isConfidential) alternatives = [...toPerson, { ...post, drawings: [short] }]
@@ -238,7 +273,7 @@ export class DiscordCarrier {
   /** Discord does not say what a deleted thread was; it counts as public, like most. */
   async #isPrivate(channel: string): Promise<boolean> {
     try {
-      const { type } = (await this.#o.rest.get(Routes.channel(channel))) as { type: ChannelType }
+      const { type } = (await this.#options.rest.get(Routes.channel(channel))) as { type: ChannelType }
       return type === ChannelType.PrivateThread || type === ChannelType.DM
     } catch (error) {
       if (!isPlaceClosed(error)) throw error
@@ -253,20 +288,22 @@ export class DiscordCarrier {
     } catch (error) {
       if (!isCode(error, Code.unknownChannel)) throw error
     }
+
     try {
       await this.#openThread(post.card, root)
     } catch (error) {
-      if (!isCode(error, ...noThread)) throw error
+      if (!isCode(error, ...noThreadCodes)) throw error
       return this.#postOnce(post, root.channel, { message_id: root.message, fail_if_not_exists: false })
     }
-    return this.#postOnce({ ...post, again: false }, root.message)
+
+    return this.#postOnce({ ...post, isRetry: false }, root.message)
   }
 
   async #openThread(card: ShownCard, { channel, message }: Place): Promise<void> {
-    const title = (await this.#o.card(card.thread!))?.message.title ?? card.message.title
+    const title = (await this.#options.card(card.thread!))?.message.title ?? card.message.title
     const name = cut(plain(title).replace(/\s+/g, ' ').trim(), 100) || 'Quorum'
     const body = { name, auto_archive_duration: ThreadAutoArchiveDuration.OneDay }
-    await this.#o.rest.post(Routes.threads(channel, message), { body }).catch((error: unknown) => {
+    await this.#options.rest.post(Routes.threads(channel, message), { body }).catch((error: unknown) => {
       if (!isCode(error, Code.threadExists)) throw error
     })
   }
@@ -279,8 +316,9 @@ export class DiscordCarrier {
       return await this.#postOnce(post, known ?? target)
     } catch (error) {
       if (known !== undefined || !isCode(error, Code.unknownChannel)) throw error
+
       const body = { recipient_id: target }
-      const opened = await this.#o.rest.post(Routes.userChannels(), { body }).catch((refused) => {
+      const opened = await this.#options.rest.post(Routes.userChannels(), { body }).catch((refused) => {
         // It is no person either.
         throw codeOf(refused) === undefined ? refused : error
       })
@@ -291,64 +329,35 @@ export class DiscordCarrier {
   }
 
   async #postOnce(post: Post, channel: string, repliesTo?: object): Promise<string> {
-    const earlier = post.again ? await this.#findPosted(post.card, channel) : undefined
+    const earlier = post.isRetry ? await this.#findPosted(post.card, channel) : undefined
     if (earlier !== undefined) return `${channel}/${earlier}`
-    const more = { nonce: post.nonce, enforce_nonce: true, ...(repliesTo ? { message_reference: repliesTo } : {}) }
+
+    const settings: Record<string, unknown> = { nonce: post.nonce, enforce_nonce: true }
+    if (repliesTo) settings.message_reference = repliesTo
+
     const drawings = post.drawings.map((drawing) => withMentions(drawing, post.card.mentions))
     const id = await send(drawings, ({ body, ...files }) =>
-      this.#o.rest.post(Routes.channelMessages(channel), { body: { ...body, ...more }, ...files }),
+      this.#options.rest.post(Routes.channelMessages(channel), { body: { ...body, ...settings }, ...files }),
     )
     return `${channel}/${id}`
   }
 
   /** The id of the message with the mark of this card, if an earlier try has posted it. */
   async #findPosted({ key, replaced }: ShownCard, channel: string): Promise<string | undefined> {
-    const query = new URLSearchParams({ limit: String(searched) })
-    const messages = (await this.#o.rest.get(Routes.channelMessages(channel), { query })) as {
+    const query = new URLSearchParams({ limit: String(searchedMessageCount) })
+    const messages = (await this.#options.rest.get(Routes.channelMessages(channel), { query })) as {
       id: string
       components?: { id?: number }[]
     }[]
+
     const afterId = BigInt(replaced ? parsePlace(replaced.posted).message : 0)
     return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markOf(key))?.id
-  }
-
-  /** The interaction that the card answers, if its token can be used. */
-  async #interactionOf({ key }: Pick<ShownCard, 'key'>): Promise<OpenInteraction | undefined> {
-    const interaction = this.#o.tokens.find(key)
-    return interaction && (await interaction.acknowledged) ? interaction : undefined
-  }
-
-  /** Shows the card to the asker alone. Undefined if the token of their interaction is not valid any more. */
-  async #respondToOne(card: ShownCard, interaction: OpenInteraction | undefined): Promise<string | undefined> {
-    if (!interaction) return undefined
-    const { rest, applicationId } = this.#o
-    const { kind, token } = interaction
-    const drawings = this.#drawingsOf(card)
-    const query = new URLSearchParams({ wait: 'true' })
-    try {
-      const id = await send(drawings, ({ body, files = [] }) => {
-        if (kind === 'reply')
-          return rest.patch(Routes.webhookMessage(applicationId, token), { body, files, auth: false })
-        const hidden = { ...body, flags: body.flags | MessageFlags.Ephemeral }
-        return rest.post(Routes.webhook(applicationId, token), { body: hidden, files, query, auth: false })
-      })
-      return `${ephemeral}/${id}`
-    } catch (error) {
-      if (isCode(error, ...tokenIsInvalid)) return undefined
-      throw error
-    }
-  }
-
-  /** Removes "is thinking…", since the answer is a message that everybody sees. */
-  #removeThinking(card: ShownCard, { token }: OpenInteraction): void {
-    this.#o.tokens.replied(card.key)
-    this.#o.rest.delete(Routes.webhookMessage(this.#o.applicationId, token), { auth: false }).catch(() => {})
   }
 }
 
 const idOf = (target: string): string => target.slice('discord:'.length)
 
-const personOf = ({ onlyTo }: ShownCard): string | undefined =>
+const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined =>
   onlyTo?.startsWith('discord:') ? idOf(onlyTo) : undefined
 
 /** Discord takes at most 25 characters. */

@@ -1,5 +1,6 @@
 import {
   type APIApplicationCommandBasicOption,
+  type APIApplicationCommandIntegerOption,
   type APIApplicationCommandSubcommandOption,
   ApplicationCommandOptionType as OptionType,
   PermissionFlagsBits,
@@ -172,13 +173,12 @@ function option(facts: ArgFacts, about: ReturnType<typeof described>): APIApplic
   const { kind, options = [], min, max, longest } = facts
   if (kind === 'boolean') return { type: OptionType.Boolean, ...about }
   if (kind === 'integer' || kind === 'vmid') {
-    return {
-      type: OptionType.Integer,
-      ...about,
-      ...(min === undefined ? {} : { min_value: min }),
-      ...(max === undefined ? {} : { max_value: max }),
-    }
+    const integer: APIApplicationCommandIntegerOption = { type: OptionType.Integer, ...about }
+    if (min !== undefined) integer.min_value = min
+    if (max !== undefined) integer.max_value = max
+    return integer
   }
+
   const text = { type: OptionType.String as const, ...about, max_length: longest }
   if (isCompleted(about.name, facts) || options.length > mostChoices) return { ...text, autocomplete: true }
   if (kind !== 'choice') return text

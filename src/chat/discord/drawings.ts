@@ -37,12 +37,8 @@ export async function send<Body>(
     return ((await request(drawing!)) as { id: string }).id
   } catch (error) {
     // The permission that is missing may be the one to attach files.
-    const isRefused = isCode(
-      error,
-      Code.invalidBody,
-      Code.tooLarge,
-      ...(drawing?.files ? [Code.missingPermissions] : []),
-    )
+    const mayLackFilePermission = drawing?.files !== undefined && isCode(error, Code.missingPermissions)
+    const isRefused = isCode(error, Code.invalidBody, Code.tooLarge) || mayLackFilePermission
     if (!isRefused || simpler.length === 0) throw error
     return send(simpler, request)
   }

@@ -14,10 +14,8 @@ import { threadKey } from './place.ts'
 /** Discord waits 3 s for an answer. Looking something up before it may take this much of them. */
 export const lookUpMs = 1500
 
-export const localesOf = ({ locale, guildLocale }: Interaction): string[] => [
-  locale,
-  ...(guildLocale === null ? [] : [guildLocale]),
-]
+export const localesOf = ({ locale, guildLocale }: Interaction): string[] =>
+  guildLocale === null ? [locale] : [locale, guildLocale]
 
 export const eventOf = ({ id }: Interaction): string => `discord:${id}`
 

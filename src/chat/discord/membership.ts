@@ -81,5 +81,9 @@ export class DiscordMembership implements Membership {
 
 function groupsOfMember({ roles, isPending, isBot, isGuest }: Member): string[] {
   if (isBot) return []
-  return [...roles.map((role) => `discord:role:${role}`), ...(isPending || isGuest ? [] : ['discord:*'])]
+
+  const groups = roles.map((role) => `discord:role:${role}`)
+  const isFullMember = !isPending && !isGuest
+  if (isFullMember) groups.push('discord:*')
+  return groups
 }

@@ -1,6 +1,7 @@
 import {
   type APILabelComponent,
   type APIModalInteractionResponseCallbackData,
+  type APITextInputComponent,
   ComponentType,
   type ModalSubmitInteraction,
   TextInputStyle,
@@ -8,8 +9,8 @@ import {
 import type { FormField } from '../../core/message.ts'
 import { cut, plain } from './texts.ts'
 
-const mostFields = 5
-const mostOptions = 25
+const maxFields = 5
+const maxOptions = 25
 const limits = { title: 45, label: 45, description: 100, option: 100, value: 2000 }
 
 /** A form as a dialog of Discord. It has room for five fields, so a longer form leaves out the advanced ones. */
@@ -28,64 +29,68 @@ export function modal(
 /** Secrets are left out: Discord could read them, so they are entered elsewhere. */
 function shownFields(fields: readonly FormField[]): FormField[] {
   const all = fields.filter(({ type }) => type !== 'secret')
-  if (all.length <= mostFields) return all
+  if (all.length <= maxFields) return all
 
   const main = all.filter(({ isAdvanced }) => !isAdvanced)
-  if (main.length <= mostFields) return main
+  if (main.length <= maxFields) return main
 
   const empty = ({ value }: FormField) => Number(value === undefined || value === '')
   return main
     .filter(({ required }) => required)
     .sort((a, b) => empty(b) - empty(a))
-    .slice(0, mostFields)
+    .slice(0, maxFields)
 }
 
 /** A label that is too long becomes the description, below the name of the field. */
 function labelledInput(field: FormField): APILabelComponent {
   const text = plain(field.label).trim() || field.name
-  const isLong = text.length > limits.label
+  const component = isMenu(field) ? menu(field) : input(field)
+  if (text.length <= limits.label) return { type: ComponentType.Label, label: text, component }
+
   return {
     type: ComponentType.Label,
-    label: isLong ? cut(field.name, limits.label) : text,
-    ...(isLong ? { description: cut(text, limits.description) } : {}),
-    component: isMenu(field) ? menu(field) : input(field),
+    label: cut(field.name, limits.label),
+    description: cut(text, limits.description),
+    component,
   }
 }
 
-const optionsOf = ({ type, options }: FormField) =>
+const listOptions = ({ type, options }: FormField) =>
   type === 'boolean' && !options ? ['true', 'false'].map((value) => ({ value, label: value })) : (options ?? [])
 
 const isMenu = (field: FormField): boolean => {
-  const options = optionsOf(field)
+  const options = listOptions(field)
   return (
     options.length > 0 &&
-    options.length <= mostOptions &&
+    options.length <= maxOptions &&
     options.every(({ value }) => value !== '' && value.length <= limits.option)
   )
 }
 
 function menu(field: FormField): APILabelComponent['component'] {
-  const unique = optionsOf(field).filter(({ value }, i, all) => all.findIndex((other) => other.value === value) === i)
+  const unique = listOptions(field).filter(({ value }, i, all) => all.findIndex((other) => other.value === value) === i)
   return {
     type: ComponentType.StringSelect,
     custom_id: field.name,
     required: field.required,
-    options: unique.map(({ value, label }) => ({
-      value,
-      label: cut(plain(label), limits.option) || value,
-      ...(value === field.value ? { default: true } : {}),
-    })),
+    options: unique.map(({ value, label }) => {
+      const option = { value, label: cut(plain(label), limits.option) || value }
+      return value === field.value ? { ...option, default: true } : option
+    }),
   }
 }
 
-const input = ({ name, required, value }: FormField): APILabelComponent['component'] => ({
-  type: ComponentType.TextInput,
-  custom_id: name,
-  style: TextInputStyle.Short,
-  required,
-  max_length: limits.value,
-  ...(value === undefined || value === '' ? {} : { value: cut(plain(value), limits.value) }),
-})
+function input({ name, required, value }: FormField): APITextInputComponent {
+  const component: APITextInputComponent = {
+    type: ComponentType.TextInput,
+    custom_id: name,
+    style: TextInputStyle.Short,
+    required,
+    max_length: limits.value,
+  }
+  if (value) component.value = cut(plain(value), limits.value)
+  return component
+}
 
 interface Input {
   customId?: string

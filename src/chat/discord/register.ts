@@ -9,6 +9,13 @@ export interface Registration {
   log: { info(about: object, text: string): void; error(about: object, text: string): void }
 }
 
+/** A server, or the application as a whole, with the commands that it should have. */
+interface Place {
+  name: string
+  route: `/${string}`
+  wanted: readonly object[]
+}
+
 /** The commands that belong to no single server. Only these can be offered in direct messages. */
 function globalCommands({ guilds, commands }: Registration): object[] {
   const { Guild, BotDM } = InteractionContextType
@@ -23,21 +30,21 @@ function globalCommands({ guilds, commands }: Registration): object[] {
 export async function register(registration: Registration): Promise<{ changed: string[]; failed: string[] }> {
   const { rest, guilds, commands, log } = registration
   const { id } = (await rest.get(Routes.currentApplication())) as { id: string }
-  const everywhere = globalCommands(registration)
-  const places: [name: string, route: `/${string}`, wanted: readonly object[]][] = [
-    ...guilds.map(
-      (guild) =>
-        [guild, Routes.applicationGuildCommands(id, guild), commands] as [string, `/${string}`, readonly object[]],
-    ),
-    ['everywhere', Routes.applicationCommands(id), everywhere],
-  ]
+  const places: Place[] = guilds.map((guild) => ({
+    name: guild,
+    route: Routes.applicationGuildCommands(id, guild),
+    wanted: commands,
+  }))
+  places.push({ name: 'everywhere', route: Routes.applicationCommands(id), wanted: globalCommands(registration) })
+
   const result = { changed: [] as string[], failed: [] as string[] }
-  for (const [name, route, wanted] of places) {
+  for (const { name, route, wanted } of places) {
     try {
       const registered = (await rest.get(route, {
         query: new URLSearchParams({ with_localizations: 'true' }),
       })) as object[]
       if (isSame(registered, wanted)) continue
+
       await rest.put(route, { body: wanted })
       result.changed.push(name)
       log.info({ server: name, commands: wanted.length }, 'commands registered with Discord')
@@ -68,24 +75,32 @@ const comparedKeys = [
   'options',
 ]
 
-function comparable(value: unknown, isCommand = false): unknown {
-  if (Array.isArray(value)) return value.map((item) => comparable(item))
+/** Discord leaves out what is empty or false. */
+function isOmitted(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length === 0
+  return value === undefined || value === null || value === false
+}
+
+function toComparable(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(toComparable)
   if (value === null || typeof value !== 'object') return value
-  const entries = comparedKeys
-    .filter((key) => !(isCommand && key === 'type'))
-    .map((key) => [key, (value as Record<string, unknown>)[key]] as const)
-    .filter(
-      ([, inner]) =>
-        inner !== undefined && inner !== null && inner !== false && !(Array.isArray(inner) && inner.length === 0),
-    )
-  return entries.map(([key, inner]) => [
-    key,
-    key === 'description_localizations' ? Object.entries(inner as object).sort() : comparable(inner),
-  ])
+
+  const entries: [string, unknown][] = []
+  for (const key of comparedKeys) {
+    const inner = (value as Record<string, unknown>)[key]
+    if (isOmitted(inner)) continue
+    entries.push([
+      key,
+      key === 'description_localizations' ? Object.entries(inner as object).sort() : toComparable(inner),
+    ])
+  }
+  return entries
 }
 
 function isSame(registered: readonly object[], wanted: readonly object[]): boolean {
-  const text = (commands: readonly object[]) =>
-    JSON.stringify(commands.map((command) => JSON.stringify(comparable(command, true))).sort())
-  return text(registered) === text(wanted)
+  // Discord fills in the type of a command, so only the types of its options are compared.
+  const describe = (command: object): string => JSON.stringify(toComparable({ ...command, type: undefined }))
+  const describeAll = (commands: readonly object[]): string => JSON.stringify(commands.map(describe).sort())
+
+  return describeAll(registered) === describeAll(wanted)
 }

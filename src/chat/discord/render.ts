@@ -34,7 +34,12 @@ import { alignedLines, tableText } from './table.ts'
 import { code, codeOverhead, cut, escaped, plain } from './texts.ts'
 
 /** Discord's limit for all texts of a message together is 4000 characters. */
-const textBudget = 3900
+const maxTextLength = 3900
+
+/** A text that is cut to less than this would say nothing. */
+const minRoom = 20
+
+/** Each part of a card is cut to this many characters. */
 const limits = {
   title: 256,
   says: 800,
@@ -76,37 +81,37 @@ export const markOf = (card: string): number =>
 
 /** A card as Discord's components v2, within all limits. It notifies nobody. */
 export function render(message: Message, card: string, { language, simulated }: CardLook): Rendered {
-  const inside = [
-    ...textsOf(message, language).parts.map(display),
-    ...image(message),
-    ...(message.files ?? []).map(({ name }) => ({
-      type: ComponentType.File as const,
-      file: { url: `attachment://${name}` },
-    })),
-    ...buttons(message.actions ?? [], card),
-    ...(simulated === undefined ? [] : [display(footer(simulated))]),
+  const components: APIComponentInContainer[] = [
+    ...layOutTexts(message, language).parts.map(textDisplay),
+    ...imageGallery(message),
+    ...attachedFiles(message),
+    ...buttonRows(message.actions ?? [], card),
   ]
-  return packed([
-    { type: ComponentType.Container, id: markOf(card), accent_color: colours[message.state], components: inside },
+  if (simulated !== undefined) components.push(textDisplay(footer(simulated)))
+
+  return asMessage([
+    { type: ComponentType.Container, id: markOf(card), accent_color: colours[message.state], components },
   ])
 }
 
 /** The most important texts of a card. `to`: the id of the person whom they concern; they see a mention, which notifies nobody. */
 export function renderShort(message: Message, card: string, to: string | undefined, { simulated }: CardLook): Rendered {
   const { title, error, text } = message
-  const whom = to === undefined ? '' : `<@${to}> `
-  const lines = [`${whom}${iconOf(message)} ${escaped(title, 200)}`, error?.says, error?.hint ?? text]
-  const all = lines.flatMap((line, i) =>
-    line === undefined ? [] : i === 0 ? line : linkChannels(escaped(line, 500), error),
-  )
+  const mention = to === undefined ? '' : `<@${to}> `
+  const lines = [`${mention}${iconOf(message)} ${escaped(title, 200)}`]
+  for (const sentence of [error?.says, error?.hint ?? text]) {
+    if (sentence !== undefined) lines.push(linkChannels(escaped(sentence, 500), error))
+  }
+
   // A card for one person stands in a channel here, so it says no more than it must.
   if (to === undefined) {
     const values = plainValues(message).join('\n')
-    if (values !== '') all.push(escaped(values, limits.plainValues))
-    if (message.request) all.push(requestLine(message.request))
+    if (values !== '') lines.push(escaped(values, limits.plainValues))
+    if (message.request) lines.push(requestLine(message.request))
   }
-  if (simulated !== undefined) all.push(footer(simulated))
-  return packed([{ ...display(all.join('\n')), id: markOf(card) }])
+
+  if (simulated !== undefined) lines.push(footer(simulated))
+  return asMessage([{ ...textDisplay(lines.join('\n')), id: markOf(card) }])
 }
 
 /**
@@ -136,8 +141,8 @@ export const revealButton = 'reveal:'
 /** Stands in a channel for a direct message that Discord has refused. It says nothing of what the message contains. */
 export function renderNotice(card: string, person: string, { language }: CardLook): Rendered {
   const label = say('show', [language])
-  return packed([
-    { ...display(`<@${person}> ${stateIcons.waiting} ${say('noDirectMessage', [language])}`), id: markOf(card) },
+  return asMessage([
+    { ...textDisplay(`<@${person}> ${stateIcons.waiting} ${say('noDirectMessage', [language])}`), id: markOf(card) },
     {
       type: ComponentType.ActionRow,
       components: [{ type: ComponentType.Button, style: ButtonStyle.Primary, custom_id: revealButton + card, label }],
@@ -153,70 +158,95 @@ function requestLine({ by, line }: Requested): string {
   return `-# ${escaped(forInlineCode(by), limits.person)}: \`${command}\``
 }
 
-const packed = (components: APIMessageTopLevelComponent[]): Rendered => ({
+const asMessage = (components: APIMessageTopLevelComponent[]): Rendered => ({
   flags: MessageFlags.IsComponentsV2,
   components,
   allowed_mentions: { parse: [] },
 })
 
-const display = (content: string) => ({ type: ComponentType.TextDisplay as const, content })
+const textDisplay = (content: string) => ({ type: ComponentType.TextDisplay as const, content })
 
-/** The texts of a card from top to bottom. Each is cut to what the ones before it have left of the budget. */
-function textsOf(message: Message, language: Language): { parts: string[]; isTableWhole: boolean } {
-  const parts: string[] = []
-  const request = message.request ? requestLine(message.request) : ''
-  let left = textBudget - request.length
-  const add = (make: (most: number) => string) => {
-    const part = left > 20 ? make(left) : ''
-    if (part === '') return
-    parts.push(part)
-    left -= part.length
+/** Collects texts within Discord's limit for one message. Each is cut to the room that the ones before it have left. */
+class TextBudget {
+  readonly parts: string[] = []
+  room: number
+
+  constructor(room: number) {
+    this.room = room
   }
-  const short = (text: string | undefined, most: number) =>
-    add((room) => (text ? escaped(text, Math.min(most, room)) : ''))
-  const { error, table, log, fields = [], progress } = message
-  add(() => `**${iconOf(message)} ${escaped(message.title, limits.title)}**`)
-  short(error?.says, limits.says)
-  if (error?.raw) add((room) => block(error.raw!, Math.min(limits.raw, room)))
-  if (error) add((room) => linkChannels(escaped(`→ ${error.hint}`, Math.min(limits.hint, room)), error))
-  short(message.text, limits.text)
-  if (progress) add(() => `${progressText(progress)} ${escaped(progress.label ?? '', limits.label)}`.trimEnd())
+
+  add(write: (room: number) => string): void {
+    const part = this.room > minRoom ? write(this.room) : ''
+    if (part === '') return
+
+    this.parts.push(part)
+    this.room -= part.length
+  }
+
+  addPlain(text: string | undefined, maxLength: number): void {
+    if (text) this.add((room) => escaped(text, Math.min(maxLength, room)))
+  }
+}
+
+/** Writes the texts of a card from top to bottom. */
+function layOutTexts(message: Message, language: Language): { parts: string[]; isTableWhole: boolean } {
+  const { error, table, log, fields = [], progress, image } = message
+  const request = message.request ? requestLine(message.request) : ''
+  const budget = new TextBudget(maxTextLength - request.length)
+
+  budget.add(() => `**${iconOf(message)} ${escaped(message.title, limits.title)}**`)
+  if (error) {
+    const { says, raw, hint } = error
+    budget.addPlain(says, limits.says)
+    if (raw) budget.add((room) => block(raw, Math.min(limits.raw, room)))
+    budget.add((room) => linkChannels(escaped(`→ ${hint}`, Math.min(limits.hint, room)), error))
+  }
+  budget.addPlain(message.text, limits.text)
+  if (progress) budget.add(() => `${progressText(progress)} ${escaped(progress.label ?? '', limits.label)}`.trimEnd())
+
   const mainFields = fields.filter((field) => !isDetail(field))
-  add((room) => fieldLines(mainFields, fieldLine, room, language))
+  budget.add((room) => fieldLines(mainFields, fieldLine, room, language))
+
   // Details follow the table, but a long table must not take their room.
-  const details = fieldLines(fields.filter(isDetail), detailLine, table ? left / 2 : left, language)
-  const shownTable = table && tableText(table, left - details.length, language)
-  if (shownTable) add(() => shownTable.text)
-  add(() => details)
-  if (log?.length) add((room) => block(excerptFor(message)(log.map(plain), room - codeOverhead, language), room))
-  if (message.image && !pictureOf(message) && !isPublic(message.image.url)) short(message.image.alt, limits.label)
-  if (request !== '') parts.push(request)
-  return { parts, isTableWhole: shownTable?.isWhole ?? true }
+  const details = fieldLines(fields.filter(isDetail), detailLine, table ? budget.room / 2 : budget.room, language)
+  const shownTable = table && tableText(table, budget.room - details.length, language)
+  if (shownTable) budget.add(() => shownTable.text)
+  budget.add(() => details)
+
+  if (log?.length) budget.add((room) => block(excerptFor(message)(log.map(plain), room - codeOverhead, language), room))
+
+  const isImageHidden = image && !findPicture(message) && !isPublic(image.url)
+  if (isImageHidden) budget.addPlain(image.alt, limits.label)
+
+  if (request !== '') budget.parts.push(request)
+  return { parts: budget.parts, isTableWhole: shownTable?.isWhole ?? true }
 }
 
 /** Adds the table and the shell lines as files if the card has no room for all of them. */
 export function withOverflowFiles(message: Message, language: Language): Message {
   const { table, fields = [] } = message
-  const { parts, isTableWhole } = textsOf(message, language)
+  const { parts, isTableWhole } = layOutTexts(message, language)
+
   const files = [...(message.files ?? [])]
   if (table && !isTableWhole) files.push({ name: 'table.txt', text: alignedLines(table).join('\n') })
+
   const scripts = fields.filter(isShellField).map(({ value }) => plain(value))
   const isShown = (script: string): boolean => parts.some((part) => part.includes(script))
   if (!scripts.every(isShown)) files.push({ name: 'shell.txt', text: scripts.join('\n') })
   return { ...message, files }
 }
 
-function block(text: string, most: number): string {
-  const kept = cut(plain(text).trimEnd(), most - codeOverhead)
+function block(text: string, maxLength: number): string {
+  const kept = cut(plain(text).trimEnd(), maxLength - codeOverhead)
   return kept.trim() === '' ? '' : code(kept)
 }
 
-function fieldLines(fields: readonly Field[], write: typeof fieldLine, most: number, language: Language): string {
+function fieldLines(fields: readonly Field[], write: typeof fieldLine, maxLength: number, language: Language): string {
   const lines: string[] = []
   let length = 0
   for (const [index, field] of fields.entries()) {
     const line = write(field, language)
-    if (length + line.length + 16 > most) {
+    if (length + line.length + 16 > maxLength) {
       lines.push(andMore(fields.length - index, language))
       break
     }
@@ -231,6 +261,7 @@ function fieldLine(field: Field, language: Language): string {
   const head = `**${escaped(name, limits.fieldName)}**`
   if (isLinkable(url)) return `${head} ${markPrefix(field)}${link(url, field.short ?? value)}`
   if (isShellField(field)) return `${head}\n${code(firstLines(plain(value).split('\n'), limits.shell, language))}`
+
   const text = fieldText(field)
   // Several lines are usually commands to copy.
   if (text.includes('\n')) return `${markPrefix(field)}${head}\n${block(field.short ?? value, limits.field)}`
@@ -256,7 +287,7 @@ const isPublic = (url: string): boolean => /^https?:\/\//.test(url) && URL.canPa
 const longestPicture = 12_000_000
 
 /** The picture that a message contains (`data:image/png;base64,…`). It is sent as a file, which the message names. */
-function pictureOf({ image }: Message): { name: string; data: Buffer; contentType: string } | undefined {
+function findPicture({ image }: Message): { name: string; data: Buffer; contentType: string } | undefined {
   const data = /^data:image\/(png|jpeg|gif);base64,([A-Za-z0-9+/=]+)$/.exec(image?.url ?? '')
   if (!data || data[2]!.length > longestPicture) return undefined
   return { name: `picture.${data[1]}`, data: Buffer.from(data[2]!, 'base64'), contentType: `image/${data[1]}` }
@@ -264,7 +295,7 @@ function pictureOf({ image }: Message): { name: string; data: Buffer; contentTyp
 
 /** The files that are sent with a message: its picture and its attached texts. */
 export function filesOf(message: Message): RawFile[] {
-  const picture = pictureOf(message)
+  const picture = findPicture(message)
   const { files = [] } = message
   const texts = files.map(({ name, text }) => ({ name, data: Buffer.from(text), contentType: 'text/plain' }))
   return picture ? [picture, ...texts] : texts
@@ -272,36 +303,37 @@ export function filesOf(message: Message): RawFile[] {
 
 /** The message with the description of its picture instead of the picture. */
 export function withoutFiles({ files: _, ...message }: Message): Message {
-  return pictureOf(message) ? { ...message, image: { alt: message.image!.alt, url: '' } } : message
+  return findPicture(message) ? { ...message, image: { alt: message.image!.alt, url: '' } } : message
 }
 
-function image(message: Message): APIComponentInContainer[] {
+const attachedFiles = ({ files = [] }: Message): APIComponentInContainer[] =>
+  files.map(({ name }) => ({ type: ComponentType.File, file: { url: `attachment://${name}` } }))
+
+function imageGallery(message: Message): APIComponentInContainer[] {
   const { image } = message
-  const attached = pictureOf(message)
+  const attached = findPicture(message)
   const url = attached ? `attachment://${attached.name}` : image?.url
-  if (!image || url === undefined || (!attached && !isPublic(url))) return []
+  if (!image || url === undefined) return []
+  if (!attached && !isPublic(url)) return []
+
   const description = cut(plain(image.alt), 1024)
-  return [
-    {
-      type: ComponentType.MediaGallery,
-      items: [{ media: { url }, ...(description ? { description } : {}) }],
-    },
-  ]
+  const item = description ? { media: { url }, description } : { media: { url } }
+  return [{ type: ComponentType.MediaGallery, items: [item] }]
 }
 
 const styles = { primary: ButtonStyle.Primary, danger: ButtonStyle.Danger, plain: ButtonStyle.Secondary } as const
 
-function buttons(actions: readonly Action[], card: string): APIComponentInContainer[] {
-  const made = actions
+/** Discord takes five buttons in a row, and a card shows two rows. */
+function buttonRows(actions: readonly Action[], card: string): APIComponentInContainer[] {
+  const buttons = actions
     .filter((action) => buttonId(action, card).length <= limits.id)
-    .slice(0, 10)
-    .map(({ id, label, style, ...action }) => ({
+    .map((action) => ({
       type: ComponentType.Button as const,
-      style: styles[style ?? 'plain'],
-      custom_id: buttonId({ id, ...action }, card),
-      label: cut(plain(label), limits.button) || id,
+      style: styles[action.style ?? 'plain'],
+      custom_id: buttonId(action, card),
+      label: cut(plain(action.label), limits.button) || action.id,
     }))
-  return [made.slice(0, 5), made.slice(5)]
-    .filter((row) => row.length > 0)
-    .map((components) => ({ type: ComponentType.ActionRow, components }))
+
+  const rows = [buttons.slice(0, 5), buttons.slice(5, 10)].filter((row) => row.length > 0)
+  return rows.map((components) => ({ type: ComponentType.ActionRow, components }))
 }

@@ -28,12 +28,13 @@ export function labRoutes(app: Hono<Signed>, { labControl, labIsChanging, labWas
 
 async function forward(c: Context, labControl: string): Promise<Response> {
   const { method, path } = c.req
-  const json = { 'content-type': c.req.header('content-type') ?? '' }
-  const reply = await fetch(new URL(path, labControl), {
-    method,
-    ...(method === 'GET' ? {} : { body: await c.req.text(), headers: json }),
-    signal: AbortSignal.timeout(5000),
-  }).catch(() => {
+  const request: RequestInit = { method }
+  if (method !== 'GET') {
+    request.body = await c.req.text()
+    request.headers = { 'content-type': c.req.header('content-type') ?? '' }
+  }
+
+  const reply = await fetch(new URL(path, labControl), { ...request, signal: AbortSignal.timeout(5000) }).catch(() => {
     throw new ApiFault('lab-gone')
   })
   const type = reply.headers.get('content-type') ?? 'application/json'

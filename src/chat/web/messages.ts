@@ -7,10 +7,17 @@ import { readBody, readQuery, requests } from './requests.ts'
 import type { Signed } from './session.ts'
 import { type ReadPorts, readVisible } from './visible-messages.ts'
 
+interface ChannelEntry {
+  id: string
+  author: string
+  threadId?: string
+  message: Message
+}
+
 export interface MessagePorts extends ReadPorts {
   inbox: { said(event: TypedLine): Promise<void>; clicked(event: Click): Promise<void> }
   channels: ReadPorts['channels'] & {
-    write(channel: string, entry: { id: string; author: string; threadId?: string; message: Message }): Promise<void>
+    write(channel: string, entry: ChannelEntry): Promise<void>
   }
   /** The configured channels and those in use. */
   listChannels(): Promise<{ name: string; at?: string }[]>
@@ -25,15 +32,22 @@ export interface MessagePorts extends ReadPorts {
 /** What the page does with messages: post, click, list, complete. */
 export function messageRoutes(app: Hono<Signed>, ports: MessagePorts): void {
   const { inbox, channels, mayRead, newId, mayWrite = () => true } = ports
+
   app.post('/api/messages', async (c) => {
     const { user, channel, text, thread } = await readBody(c, requests.message)
     if (!mayWrite(user, channel)) throw new ApiFault('not-your-channel', { channel })
+
     const id = `m-${newId()}`
-    const inThread = thread === undefined ? {} : { thread }
-    const message: Message = { title: text, state: 'info', ...inThread }
-    const place = thread === undefined ? {} : { threadId: thread }
-    await channels.write(channel, { id, author: user, ...place, message })
-    await inbox.said({ event: id, identity: user, target: `web:${channel}`, text, locales: localesOf(c), ...inThread })
+    const entry: ChannelEntry = { id, author: user, message: { title: text, state: 'info' } }
+    const typed: TypedLine = { event: id, identity: user, target: `web:${channel}`, text, locales: localesOf(c) }
+    if (thread !== undefined) {
+      entry.threadId = thread
+      entry.message.thread = thread
+      typed.thread = thread
+    }
+
+    await channels.write(channel, entry)
+    await inbox.said(typed)
     return c.json({ id }, 202)
   })
 
@@ -42,17 +56,20 @@ export function messageRoutes(app: Hono<Signed>, ports: MessagePorts): void {
     const channel = await ports.channelOf(messageId)
     if (channel === undefined) throw new ApiFault('unknown-message')
     if (!mayWrite(user, channel)) throw new ApiFault('not-your-channel', { channel })
-    const texts = Object.entries(values ?? {}).map(([name, value]) => [name, String(value)] as const)
-    await inbox.clicked({
+
+    const click: Click = {
       event: `a-${newId()}`,
       identity: user,
       target: `web:${channel}`,
       card: messageId,
       action: actionId,
-      ...(plan === undefined ? {} : { plan }),
       locales: localesOf(c),
-      ...(values === undefined ? {} : { values: Object.fromEntries(texts) }),
-    })
+    }
+    if (plan !== undefined) click.plan = plan
+    if (values !== undefined)
+      click.values = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]))
+
+    await inbox.clicked(click)
     return c.json({}, 202)
   })
 

@@ -27,40 +27,53 @@ export type WebPorts = CoursePorts &
   ClusterPorts &
   FaultPorts
 
+const maxBodyBytes = 64 * 1024
+
 /** The web chat: its page, its JSON API and its event stream. */
 export function webChat(ports: WebPorts): Hono<Signed> {
-  const { signIn, sessions, publicUrl, classroom, admit } = ports
+  const { signIn, publicUrl, classroom } = ports
   const app = new Hono<Signed>()
   app.onError((error, c) => answerError(error, c, ports))
   app.notFound((c) => answerError(new ApiFault('not-found'), c, ports))
+
   app.use((c, next) => guard(c, publicUrl, next))
-  const tooLarge = () => {
-    throw new ApiFault('too-large')
-  }
-  app.use(bodyLimit({ maxSize: 64 * 1024, onError: tooLarge }))
-  if (signIn === 'link') {
-    if (sessions) app.route('/', signInPages(sessions, publicUrl))
-    if (sessions && admit) app.route('/', joinPages(admit, sessions, publicUrl))
-    app.use('/api/*', async (c, next) => {
-      await requireSession(c, ports)
-      await next()
-    })
-  }
+  app.use(bodyLimit({ maxSize: maxBodyBytes, onError: refuseLargeBody }))
+  if (signIn === 'link') requireSignIn(app, ports)
+
   app.get('/api/me', (c) => c.json({ signIn, ...c.get('session') }))
   messageRoutes(app, ports)
   streamRoute(app, ports)
   labRoutes(app, ports)
   clusterRoute(app, ports)
   if (classroom) classroomRoutes(app, classroom)
-  for (const [path, { body, type }] of pageAssets({
-    signIn,
-    cluster: clusterKindOf(ports),
-    course: courseKindOf(ports),
-  })) {
+
+  servePage(app, ports)
+  return app
+}
+
+function refuseLargeBody(): never {
+  throw new ApiFault('too-large')
+}
+
+/** Adds the pages on which people sign in, and closes the API to everybody without a session. */
+function requireSignIn(app: Hono<Signed>, ports: WebPorts): void {
+  const { sessions, publicUrl, admit } = ports
+  if (sessions) app.route('/', signInPages(sessions, publicUrl))
+  if (sessions && admit) app.route('/', joinPages(admit, sessions, publicUrl))
+
+  app.use('/api/*', async (c, next) => {
+    await requireSession(c, ports)
+    await next()
+  })
+}
+
+function servePage(app: Hono<Signed>, ports: WebPorts): void {
+  const assets = pageAssets({ signIn: ports.signIn, cluster: clusterKindOf(ports), course: courseKindOf(ports) })
+
+  for (const [path, { body, type }] of assets) {
     const headers = { 'content-type': type, 'content-security-policy': contentSecurityPolicy }
     app.get(path, (c) => c.body(new Uint8Array(body), 200, headers))
   }
-  return app
 }
 
 function clusterKindOf({ labControl, listClusters }: LabPorts & ClusterPorts): ClusterKind {
@@ -77,8 +90,10 @@ function courseKindOf({ classroom, admit }: CoursePorts): CourseKind {
 async function guard(c: Context, publicUrl: string | undefined, next: () => Promise<void>): Promise<void> {
   const host = c.req.header('host') ?? ''
   if (!isOurHost(host, publicUrl)) throw new ApiFault('wrong-host', { name: host.replace(/:\d+$/, '') || '-' })
+
   const origin = c.req.header('origin')
   if (origin !== undefined && !isOurOrigin(origin, host, publicUrl)) throw new ApiFault('wrong-origin')
+
   c.header('x-content-type-options', 'nosniff')
   c.header('referrer-policy', 'no-referrer')
   c.header('cache-control', 'no-store')

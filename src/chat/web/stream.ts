@@ -23,19 +23,22 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
     const { channel, after } = readQuery(c, requests.list, lastSeq === undefined ? {} : { after: lastSeq })
     // A browser does not show comments to its page, which needs the heartbeat to notice a dead connection.
     const heartbeat = c.req.query('heartbeat') === 'event' ? 'event: heartbeat\ndata: \n\n' : ': \n\n'
+
     const read = async (seq: number) => {
       // Sessions and roles can end while the stream is open.
       if (ports.signIn === 'link') await requireSession(c, ports)
       return readVisible(c.get('session')?.identity, channel, seq, ports)
     }
-    // Only whether the person may read: once the stream is open, an error could not be answered.
+    // This only checks that the person may read. Once the stream is open, an error could not be answered.
     await read(Number.MAX_SAFE_INTEGER)
+
     return streamSSE(c, async (stream) => {
       let seq = after
       let wake = () => {}
       const stopListening = ports.channels.listen(channel, () => wake())
       stream.onAbort(() => wake())
       await stream.write('retry: 1000\n\n')
+
       while (!stream.aborted) {
         const woken = new Promise<void>((resolve) => {
           wake = resolve
@@ -45,9 +48,11 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
         for (const message of changed?.messages ?? []) {
           await stream.writeSSE({ id: String(message.seq), event: 'message', data: JSON.stringify(message) })
         }
+
         const isBehind = changed !== undefined && changed.seq > seq
         seq = changed?.seq ?? seq
         if (isBehind) continue
+
         const timer = setTimeout(wake, changed ? heartbeatMs : retryMs)
         await woken
         clearTimeout(timer)

@@ -55,7 +55,8 @@ export function complete(
   text: string,
   signal: AbortSignal,
 ): Promise<{ items: Completion[] }> {
-  const query = new URLSearchParams({ ...(speaker.user ? { user: speaker.user } : {}), channel, text })
+  const query = new URLSearchParams({ channel, text })
+  if (speaker.user) query.set('user', speaker.user)
   return request(`/api/complete?${query}`, { signal, headers: { 'accept-language': speaker.language } })
 }
 

@@ -31,15 +31,17 @@ function App(): VNode {
   const { channel } = route
   const speaker = useMemo<Speaker>(() => ({ user: signedIn ? undefined : user, language }), [user, language])
   const chat = useChannel(channel, settings.read[channel])
+
   const course = useCourse(speaker)
   const rooms = useMemo(() => course?.parts.roomsOf(course, language) ?? [], [course, language])
-  const room = rooms.find((one) => one.channel === channel)
+  const room = rooms.find((other) => other.channel === channel)
   const isPractice = channel === course?.channel
   const channels = useUnread(channel, chat.timeline, settings, change).filter(
-    ({ name }) => !rooms.some((one) => one.channel === name),
+    ({ name }) => !rooms.some((other) => other.channel === name),
   )
   const roomKind = isPractice ? 'practice' : 'class'
   const panel = useClusterPanel(speaker, channel, isPractice || room ? roomKind : 'channel')
+
   const [drawer, setDrawer] = useState(false)
   const menu = useRef<HTMLButtonElement>(null)
   const closeDrawer = () => {
@@ -47,6 +49,7 @@ function App(): VNode {
     setDrawer(false)
     menu.current?.focus()
   }
+
   const [draft, setDraft] = useState<{ text: string }>()
   useDocument(language, theme, room?.title ?? `#${channel}`)
 
@@ -85,7 +88,8 @@ function App(): VNode {
   const { summary } = panel
   // The lab is rendered every second; the messages only when they change.
   const messages = useMemo(() => {
-    const shown = route.thread === undefined ? all : thread ? [thread] : []
+    let shown = all
+    if (route.thread !== undefined) shown = thread ? [thread] : []
     return html`<${MessageList} key=${`${channel}/${route.thread}`} threads=${shown} isThread=${route.thread !== undefined}
       loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} summary=${summary} />`
   }, [route, all, chat.link, chat.firstUnread, starters, summary])

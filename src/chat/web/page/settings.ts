@@ -11,7 +11,7 @@ export interface Settings {
   /** For each channel that was ever open, when the newest message seen there was posted, ISO 8601. */
   read: Record<string, string>
   /** When the page was first opened in this browser: older messages do not count as unread. */
-  since?: string
+  since?: string | undefined
   /** Whether the lab's cluster is shown beside the chat. */
   cluster: boolean
   language: Language
@@ -41,7 +41,7 @@ function read(): Settings {
     user: stored.user || 'admin',
     channel: stored.channel || 'general',
     read: stored.read ?? {},
-    ...(stored.since ? { since: stored.since } : {}),
+    since: stored.since || undefined,
     cluster: stored.cluster ?? true,
     language: chosenAtJoin() ?? stored.language ?? browserLanguage(),
     theme: stored.theme ?? 'system',

@@ -1,0 +1,60 @@
+import { MessageFlags, type REST, Routes } from 'discord.js'
+import { type Drawing, send } from './drawings.ts'
+import { Code, isCode } from './errors.ts'
+import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
+import { ephemeral } from './place.ts'
+
+interface Options {
+  rest: Pick<REST, 'post' | 'patch' | 'delete'>
+  applicationId: string
+  tokens: InteractionTokens
+}
+
+export type ReplyResult = { kind: 'shown'; posted: string } | { kind: 'no-token' }
+
+const invalidTokenCodes = [Code.unknownWebhook, Code.invalidToken, Code.unknownInteraction, Code.unknownMessage]
+
+/** Shows messages that only one person sees. Discord allows that only in answer to an interaction, while its token is valid. */
+export class PrivateReplies {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Finds the interaction that a card answers, if its token can be used. */
+  async findInteraction(cardKey: string): Promise<OpenInteraction | undefined> {
+    const interaction = this.#options.tokens.find(cardKey)
+    return interaction && (await interaction.acknowledged) ? interaction : undefined
+  }
+
+  async show(draw: () => Drawing[], interaction: OpenInteraction | undefined): Promise<ReplyResult> {
+    if (!interaction) return { kind: 'no-token' }
+
+    try {
+      const id = await send(draw(), (drawing) => this.#send(drawing, interaction))
+      return { kind: 'shown', posted: `${ephemeral}/${id}` }
+    } catch (error) {
+      if (isCode(error, ...invalidTokenCodes)) return { kind: 'no-token' }
+      throw error
+    }
+  }
+
+  /** Removes "is thinking…", when the answer is a message that everybody sees. */
+  removeThinking(cardKey: string, { token }: OpenInteraction): void {
+    const { rest, applicationId, tokens } = this.#options
+    tokens.replied(cardKey)
+    rest.delete(Routes.webhookMessage(applicationId, token), { auth: false }).catch(() => {})
+  }
+
+  #send({ body, files = [] }: Drawing, { kind, token }: OpenInteraction): Promise<unknown> {
+    const { rest, applicationId } = this.#options
+
+    // A command was acknowledged with a private "is thinking…", which the answer replaces.
+    if (kind === 'reply') return rest.patch(Routes.webhookMessage(applicationId, token), { body, files, auth: false })
+
+    const hidden = { ...body, flags: body.flags | MessageFlags.Ephemeral }
+    const query = new URLSearchParams({ wait: 'true' })
+    return rest.post(Routes.webhook(applicationId, token), { body: hidden, files, query, auth: false })
+  }
+}
