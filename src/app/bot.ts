@@ -5,6 +5,7 @@ import { openRootChecks } from '../cluster/nodes/root-access.ts'
 import { openVolumeLists } from '../cluster/storage/volume-lists.ts'
 import type { Config, Environment } from '../config.ts'
 import { Forms } from '../core/cards/forms.ts'
+import type { DispatchServices } from '../core/events.ts'
 import { forPeople, type Message } from '../core/message.ts'
 import type { Membership } from '../core/roles.ts'
 import { spellMessage } from '../core/spanish/spell-message.ts'
@@ -50,11 +51,7 @@ export interface Running {
   close(): Promise<void>
 }
 
-/**
- * The bot process: receives messages from the chats, answers them, and delivers cards. It has no token that changes a
- * cluster.
- */
-export async function startBot(options: {
+interface BotOptions {
   config: Config
   environment: Environment
   key: Buffer
@@ -67,10 +64,17 @@ export async function startBot(options: {
   labTime?: () => number
   /** For `quorum class`: people join the web chat with these. */
   classKeys?: ClassKeys
-}): Promise<Running> {
+}
+
+/**
+ * The bot process: receives messages from the chats, answers them, and delivers cards. It has no token that changes a
+ * cluster.
+ */
+export async function startBot(options: BotOptions): Promise<Running> {
   const { config, environment, key, classKeys, tempo = 1, lab = false } = options
-  /** In the order of the start; the end goes backwards. */
+  // What was started last is closed first.
   const closers: (() => unknown)[] = []
+
   const membership = createMembership(options.membership)
   const runtime = await openRuntime({ ...options, membership, name: 'bot' })
   const { queueRedis, requestRedis, prefix, seal, access, catalogue, log } = runtime
@@ -88,9 +92,13 @@ export async function startBot(options: {
   const readers = openViews(runtime)
   const jobs = openJobService(runtime, readers)
   const preferences = new RedisPreferences(queueRedis, prefix, access)
-  const hostLooks = new HostMeasurer({ ...runtime, redis: requestRedis, now: Date.now })
-  const rootChecks = openRootChecks({ ...runtime, redis: requestRedis, now: Date.now })
-  const volumeLists = openVolumeLists({ ...runtime, redis: requestRedis, now: Date.now })
+
+  // Workers answer these questions, because the bot has neither root's password nor a token that sees backups.
+  const requests = { ...runtime, redis: requestRedis, now: Date.now }
+  const hostLooks = new HostMeasurer(requests)
+  const rootChecks = openRootChecks(requests)
+  const volumeLists = openVolumeLists(requests)
+
   const rights = new RightsBoard(requestRedis, prefix, seal)
   const schedules = openDrillSchedules(runtime)
   const { incidents, posts } = openIncidents(runtime, lab)
@@ -121,6 +129,7 @@ export async function startBot(options: {
   closers.push(() => ends.close())
   // Otherwise a change that another host has made could be made again.
   await ends.catchUp()
+
   const services = dispatchServices({
     runtime,
     environment,
@@ -144,6 +153,7 @@ export async function startBot(options: {
   const router = await openRouter({ runtime, services, environment, key, folder }, membership)
   const { registry } = router
   closers.push(router.close)
+
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
   const dispatch = runtime.labLanguage?.observe(router, services) ?? router
   const inboxWorker = startInbox({ ...queues, seal, audit: runtime.audit.log.append, dispatch, log })
@@ -155,18 +165,13 @@ export async function startBot(options: {
     () => inbox.close(),
   )
 
-  const deliver = (carrier: Carrier) => {
+  const deliver = (carrier: Carrier): void => {
     const { cards, outbox } = runtime
-    const present = ({ message, language, target }: StoredCard): Message => {
-      // Programs read the web chat's API, so there the page does the abridging.
-      const shown = carrier.platform === 'web' ? message : forPeople(message)
-      // Discord writes commands in its own syntax, which is English.
-      if (carrier.platform === 'discord') return shown
-      return spellMessage(shown, language ?? services.channels.languageOf(target) ?? 'en', catalogue)
-    }
+    const present = (card: StoredCard): Message => presentCard(card, carrier.platform, services)
     const worker = startDelivery({ ...queues, cards, outbox, carrier: withTraces(carrier), present, tempo, log })
     closers.push(() => worker.close(true))
   }
+
   if (config.heartbeat) deliver(probeCarrier)
   const web = await openWeb({
     config,
@@ -183,10 +188,12 @@ export async function startBot(options: {
     services,
   })
   if (web) closers.push(web.close)
+
   const cached = withCompletionCache(readers)
   const note = routeNoteForm(services, router)
   const forms = routeForms(new Forms(services, (cluster) => cached.get(cluster)!), services, router)
   const chat = { services, config, inbox, runtime, deliver, forms, note, lab, router }
+
   const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))
   if (slack) closers.push(() => slack.close())
   const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, known: discordAccess }))
@@ -197,19 +204,33 @@ export async function startBot(options: {
   )
   const metrics = async () =>
     (await Promise.all([jobs.queue.exportPrometheusMetrics(), watchMetrics(logs, Date.now)])).join('\n')
+
   const loops = monitorLoops(runtime, posts)
   closers.push(loops.stop)
   const http = await openHttpServer({ runtime, loops, incidents, slack, discord, logs, metrics })
   closers.push(http.close)
+
   const installListener = await openInstallListener(runtime)
   if (installListener) closers.push(installListener.close)
 
-  return {
-    ...(web ? { web: web.url } : {}),
+  const running: Running = {
     ...http.urls,
     registry,
     async close() {
       for (const close of closers.reverse()) await Promise.resolve(close()).catch(() => {})
     },
   }
+  if (web) running.web = web.url
+  return running
+}
+
+/** Adapts the message of a card to a chat, and to the language of its readers. */
+function presentCard({ message, language, target }: StoredCard, platform: string, services: DispatchServices): Message {
+  // Programs read the web chat's API, so there the page does the abridging.
+  const shown = platform === 'web' ? message : forPeople(message)
+
+  // Discord writes commands in its own syntax, which is English.
+  if (platform === 'discord') return shown
+
+  return spellMessage(shown, language ?? services.channels.languageOf(target) ?? 'en', services.catalogue)
 }

@@ -6,6 +6,7 @@ import { lookAtRights, type TokenLook } from '../cluster/access/rights.ts'
 import { type Config, type Env, type Environment, lookAtKey } from '../config.ts'
 import type { Catalogue } from '../core/catalogue.ts'
 import type { ProxmoxAccessPort } from '../core/ports.ts'
+import { repeat } from '../core/repeat.ts'
 import type { Redis } from '../engine/store/redis.ts'
 import { lookAtRedis } from '../engine/store/redis-look.ts'
 import type { ValidateCards } from '../features/doctor/card-checks.ts'
@@ -88,6 +89,7 @@ export function watchCluster(
   const { name, endpoints, tls } = cluster
   const explain = explainer(config)
   const codeOf = (error: unknown) => explain(error, name)?.code
+
   const clients: Client[] = []
   const open = (token: 'read' | 'act', reach: Pick<ProxmoxOptions, 'endpoints' | 'nodes'>): Client | undefined => {
     if (!cluster.tokens[token]) return undefined
@@ -95,17 +97,19 @@ export function watchCluster(
     clients.push(client)
     return client
   }
-  const own = { read: open('read', { endpoints, nodes }), act: open('act', { endpoints, nodes }) }
-  const single = new Map(endpoints.map((endpoint) => [endpoint, open('read', { endpoints: [endpoint] })]))
+
+  const ownClients = { read: open('read', { endpoints, nodes }), act: open('act', { endpoints, nodes }) }
+  const clientsByEndpoint = new Map(endpoints.map((endpoint) => [endpoint, open('read', { endpoints: [endpoint] })]))
+
   return {
     name,
     endpoints,
     isPinned: (tls.fingerprints?.length ?? 0) > 0,
     certificate: (endpoint) => lookAtCertificate(endpointOrigin(endpoint), trustOf(cluster), connectTimeoutMs),
-    read: own.read,
-    at: (endpoint) => single.get(endpoint),
+    read: ownClients.read,
+    at: (endpoint) => clientsByEndpoint.get(endpoint),
     async rights(kind, signal) {
-      const client = kind === 'access' ? undefined : own[kind]
+      const client = kind === 'access' ? undefined : ownClients[kind]
       if (client) return lookAtRights(client, codeOf, signal)
       if (kind === 'read' || !board) return 'none'
       return (await board.read<TokenLook>(name, kind).catch(() => undefined)) ?? 'nobody'
@@ -126,7 +130,7 @@ export function lookAtInstallation(
     clustersWithoutChannel: findClustersWithoutChannel(config),
     data: { dir, why: writeError(dir) },
     key: lookAtKey({ env, dataDir: dir }),
-    oncall: labControl === undefined ? oncallLook(config, isBot) : undefined,
+    oncall: labControl === undefined ? oncallLook(config, { isBot }) : undefined,
   }
 }
 
@@ -139,12 +143,16 @@ function findClustersWithoutChannel(config: Config): string[] {
 }
 
 /** Only the bot has the secret that the pager signs its webhooks with. */
-function oncallLook(config: Config, isBot: boolean): OncallLook {
+function oncallLook(config: Config, { isBot }: { isBot: boolean }): OncallLook {
   const { rotation, pager } = config.oncall
-  const known = pager?.hookSecret ? 'both-ways' : 'one-way'
+
+  let pagerState: OncallLook['pager'] = 'unseen'
+  if (pager === undefined) pagerState = 'none'
+  else if (isBot) pagerState = pager.hookSecret ? 'both-ways' : 'one-way'
+
   return {
     people: (rotation?.everyone ?? []).map((name) => ({ name, isReached: accountsOf(config, name).length > 0 })),
-    pager: pager === undefined ? 'none' : isBot ? known : 'unseen',
+    pager: pagerState,
     hasHeartbeat: config.heartbeat !== undefined,
   }
 }
@@ -202,11 +210,9 @@ export function reportRights(parts: {
     const forAccess = access.get(name)
     if (forAccess) await board.post(name, 'access', await lookAtRights(forAccess, codeOf))
   }
-  const reportAll = () => {
-    for (const cluster of config.clusters) report(cluster).catch(parts.onError)
-  }
-  reportAll()
-  const timer = setInterval(reportAll, reportEveryMs)
-  timer.unref()
-  return { stop: () => clearInterval(timer) }
+
+  const reportAll = () => Promise.all(config.clusters.map((cluster) => report(cluster).catch(parts.onError)))
+  const stopping = new AbortController()
+  void repeat(reportAll, { everyMs: reportEveryMs, signal: stopping.signal, onError: parts.onError })
+  return { stop: () => stopping.abort() }
 }

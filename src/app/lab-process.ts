@@ -16,9 +16,11 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
   const settings = await new Promise<LabSettings & ClockMessage>((resolve) =>
     process.once('message', (message) => resolve(message as LabSettings & ClockMessage)),
   )
+
   const time = new LabTime(settings.clock)
   process.on('message', (message) => time.follow((message as ClockMessage).clock))
   process.once('disconnect', () => process.exit(0))
+
   const environment: Environment = { ...readEnvironment(), labControl: settings.control }
   if (settings.redisUrl !== undefined) environment.redis = parseRedisUrl(settings.redisUrl)
   const options = {
@@ -30,11 +32,13 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
     labLanguage: new LabLanguage(join(environment.dataDir, 'lab', 'language')),
     lab: true,
   }
+
   if (role === 'worker') {
     const worker = await startWorker({ ...options, root: true })
     process.send?.({} satisfies ReadyMessage)
     return worker
   }
+
   const bot = await startBot(options)
   process.send?.({ chatUrl: bot.web } satisfies ReadyMessage)
   return bot
@@ -47,6 +51,7 @@ function labConfig(role: 'bot' | 'worker', { cluster, hosts, rootPassword, prefi
   const { endpoints, act, read, access, ca } = cluster
   const password = role === 'worker' ? new Secret(rootPassword) : undefined
   const tokens = role === 'worker' ? { act: token(act), access: token(access) } : { read: token(read) }
+
   const hasOwnRoles = file.roles.length > 0
   // The web chat takes requests only for its own address and the public one, so a configured one stays.
   const publicUrl = file.http.publicUrl ?? `http://127.0.0.1:${linkPort}`

@@ -10,27 +10,32 @@ import { type RunningSim, type SimOptions, startSim } from '../simulator/sim.ts'
 import { LabChild, type LabSettings } from './lab-child.ts'
 import { onBuild } from './on-build.ts'
 
-/**
- * Starts the simulated cluster in this process, and a bot and a worker as child processes. A child that ends is started again,
- * so that people can kill one and see its jobs go on.
- */
-export async function runLab(options: {
+interface LabOptions {
   simulator: SimOptions
   /** Restarts the bot and the worker after each build. */
   isWatching: boolean
   print: (line: string) => void
-}): Promise<{ close(): Promise<void> }> {
+}
+
+/**
+ * Starts the simulated cluster in this process, and a bot and a worker as child processes. A child that ends is started again,
+ * so that people can kill one and see its jobs go on.
+ */
+export async function runLab(options: LabOptions): Promise<{ close(): Promise<void> }> {
   const environment = readEnvironment()
   const config = loadConfig({ role: 'lab' })
   const folder = join(environment.dataDir, 'lab')
   mkdirSync(folder, { recursive: true, mode: 0o700 })
+
   const redis = environment.redis ? undefined : await startPrivateRedis({ dir: folder, kind: 'lab' })
   const sim = await startSim(options.simulator)
   for (const node of sim.cluster.nodes) node.updates = nextUpdates(sim.cluster, node)
+
   const ca = join(folder, 'pve-root-ca.pem')
   writeFileSync(ca, sim.ca)
   const logFile = join(folder, 'lab.log')
   writeFileSync(logFile, '')
+
   const settings: LabSettings = {
     cluster: {
       // Servers without a cluster each answer for themselves, so only one of them can be the endpoint.
@@ -49,6 +54,7 @@ export async function runLab(options: {
     // Each lab starts with a new cluster, so what an earlier lab stored in Redis must not be read.
     prefix: `${config.redis.prefix}-lab-${randomUUID().slice(0, 8)}`,
   }
+
   const { clock } = sim.cluster
   const readClock = () => ({ at: Date.now(), shows: clock.now() * 1000, speed: clock.speed })
   const bot = new LabChild('lab-bot', settings, readClock)
@@ -56,17 +62,19 @@ export async function runLab(options: {
   clock.follow(() => {
     for (const child of [bot, worker]) child.sendClock()
   })
+
   const [chatUrl] = await Promise.all([bot.ready, worker.ready])
   printWelcome(options, sim, chatUrl, logFile)
-  const stopWatching = options.isWatching
-    ? onBuild(() => {
-        options.print('New build: restarting the bot and the worker.')
-        for (const child of [bot, worker]) child.restart()
-      })
-    : () => {}
+
+  const restartChildren = (): void => {
+    options.print('New build: restarting the bot and the worker.')
+    for (const child of [bot, worker]) child.restart()
+  }
+  const stopWatching = options.isWatching ? onBuild(restartChildren) : undefined
+
   return {
     async close() {
-      stopWatching()
+      stopWatching?.()
       await Promise.all([bot.stop(), worker.stop()])
       await sim.close()
       await redis?.stop()
@@ -90,12 +98,7 @@ function suggestFirstLine(sim: RunningSim, { scenario }: SimOptions): string {
   return isClustered(sim) ? 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G' : 'cluster create office'
 }
 
-function printWelcome(
-  options: { simulator: SimOptions; print: (line: string) => void },
-  sim: RunningSim,
-  chatUrl: string | undefined,
-  logFile: string,
-): void {
+function printWelcome(options: LabOptions, sim: RunningSim, chatUrl: string | undefined, logFile: string): void {
   const { print } = options
   print(`Quorum lab is ready: a SIMULATED Proxmox VE ${sim.cluster.pve.full} cluster.`)
   print(`  Open     ${chatUrl}`)

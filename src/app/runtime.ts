@@ -56,15 +56,17 @@ export async function loadCatalogue(): Promise<Catalogue> {
   const commands = new Map<string, Command>()
   const groups = new Map<string, Group>()
   const workers = new Map<string, Worker>()
-  for (const { path, loaded } of await modules('commands')) {
+
+  for (const { path, loaded } of await importFolder('commands')) {
     if (path.endsWith('/group')) groups.set(path.slice(0, -'/group'.length), loaded as Group)
     else commands.set(path.replaceAll('/', ' '), loaded as Command)
   }
-  for (const { path, loaded } of await modules('workers')) workers.set(basename(path), loaded as Worker)
+  for (const { path, loaded } of await importFolder('workers')) workers.set(basename(path), loaded as Worker)
+
   return new Catalogue({ commands, groups, workers })
 }
 
-async function modules(folder: string): Promise<{ path: string; loaded: unknown }[]> {
+async function importFolder(folder: string): Promise<{ path: string; loaded: unknown }[]> {
   const root = fileURLToPath(new URL(`../../${folder}/`, import.meta.url))
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!\.d)\.[jt]s$/.test(file))
   return Promise.all(
@@ -127,18 +129,21 @@ export async function openRuntime(options: RuntimeOptions & { name: string }): P
   const { environment } = options
   const log = openLog(environment, options.name)
   if (!environment.redis) throw new Error('REDIS_URL is not set')
+
   const onError = logOnce(log)
-  const at = environment.redis
-  const queueRedis = connect(at, 'queue', onError)
-  const requestRedis = connect(at, 'request', onError)
-  const subscriber = connect(at, 'queue', onError)
+  const address = environment.redis
+  const queueRedis = connect(address, 'queue', onError)
+  const requestRedis = connect(address, 'request', onError)
+  const subscriber = connect(address, 'queue', onError)
   subscriber.setMaxListeners(0)
   const disconnect = (): void => {
     for (const redis of [queueRedis, requestRedis, subscriber]) redis.disconnect()
   }
+
   const catalogue = await loadCatalogue()
   const runtime = createRuntime(options, { log, catalogue, queueRedis, requestRedis, subscriber, disconnect })
   const { prefix } = runtime
+
   try {
     // Each lab begins with an empty store of its own.
     if (!options.labTime) await migrateStore(runtime, { key: options.key, dataDir: environment.dataDir })
@@ -148,6 +153,7 @@ export async function openRuntime(options: RuntimeOptions & { name: string }): P
     await runtime.close()
     throw error
   }
+
   // A restart of Redis is dated by the first call after it.
   queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
   await readLossTime(queueRedis, prefix).catch(onError)
@@ -163,6 +169,7 @@ export function createRuntime(
   const { config, environment } = options
   const { log, catalogue, queueRedis, requestRedis, subscriber } = resources
   const { prefix } = config.redis
+
   // The stores need the seal, which reports to the audit trail, which names the people of the team.
   const team = new Team(config, { read: () => teamReader.read(), update: (change) => teamWriter.update(change) })
   const access = new Access(config.roles, config.people, options.membership, {
@@ -171,6 +178,7 @@ export function createRuntime(
     hasListedChannels: config.channels.length > 0,
   })
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
+
   const unreadable = new UnreadableRecords()
   const seal = new Seal(options.key, reportBadSignatures({ audit, log }), (purpose, id, value) => {
     const reading = readRecord(purpose, id, value)
@@ -181,6 +189,7 @@ export function createRuntime(
   const teamReader = openTeamStore({ redis: requestRedis, prefix, seal })
   const teamWriter = openTeamStore({ redis: queueRedis, prefix, seal })
   const outbox = new BullOutbox(queueRedis, prefix, seal)
+
   const runtime: Runtime = {
     config: withTeam(config, team),
     log,

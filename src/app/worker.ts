@@ -56,19 +56,25 @@ export async function startWorker(
 ): Promise<{ close(): Promise<void> }> {
   const membership = createMembership(options.membership)
   const runtime = await openRuntime({ ...options, membership, name: 'worker' })
+  const lab = options.lab === true
+  const queues = queueAccess(runtime)
+
   // Only the bot has the chat tokens, so workers ask it who is in which group.
-  const facts = new MembershipFacts({ ...runtime, redis: runtime.queueRedis, now: Date.now }, ['slack', 'discord'])
+  const facts = new MembershipFacts(queues, ['slack', 'discord'])
   membership.add(facts)
+
   const writers = openWriters(runtime)
   const worker = await runWorker(runtime, { ...options, writers, secrets: openSecrets(runtime, runtime.queueRedis) })
-  const oncall = startOncall(runtime, openIncidents(runtime, options.lab === true))
-  const volumeLists = answerVolumeLists({ ...runtime, redis: runtime.queueRedis, now: Date.now }, writers, (error) =>
+  const oncall = startOncall(runtime, openIncidents(runtime, lab))
+  const volumeLists = answerVolumeLists(queues, writers, (error) =>
     runtime.log.warn({ error: error.message }, 'volume lists'),
   )
+
   const stopLearning = keepNodesKnown(writers)
   const stopAudit = keepAudit(runtime)
   const stopMonitor = watchForLostRecords(runtime)
-  const stopHealthChecks = startHealthChecks(runtime, worker.services, options.lab === true)
+  const stopHealthChecks = startHealthChecks(runtime, worker.services, lab)
+
   const closeAll = async (): Promise<void> => {
     stopHealthChecks()
     stopAudit()
@@ -83,62 +89,40 @@ export async function startWorker(
   return { close: () => waitForClosing(closeAll(), worker.hasRunningJobs) }
 }
 
-/** Runs jobs and watches the clusters, but calls nobody. The caller closes the runtime. `services` are those with which it plans. */
+type Writers = ReturnType<typeof openWriters>
+
+interface RunningWorker {
+  /** The services with which it plans a job again. */
+  services: DispatchServices
+  drills: DrillServices
+  hasRunningJobs(): boolean
+  close(): Promise<void>
+}
+
+/** Runs jobs and watches the clusters, but calls nobody. The caller closes the runtime. */
 export async function runWorker(
   runtime: Runtime,
-  options: WorkerOptions & { writers: ReturnType<typeof openWriters>; secrets: Secrets },
-): Promise<{ services: DispatchServices; drills: DrillServices; hasRunningJobs(): boolean; close(): Promise<void> }> {
+  options: WorkerOptions & { writers: Writers; secrets: Secrets },
+): Promise<RunningWorker> {
   const { config, writers } = options
+  const lab = options.lab === true
   const jobService = openJobService(runtime, writers)
-  const boards = new Map(
-    writers.names.map((cluster) => [
-      cluster,
-      new RedisTaskBoard({
-        redis: runtime.queueRedis,
-        subscriber: runtime.subscriber,
-        prefix: runtime.prefix,
-        seal: runtime.seal,
-        cluster,
-        holder: runtime.process,
-      }),
-    ]),
-  )
-  const pollers = writers.names.map(
-    (cluster) =>
-      new TaskPoller({
-        proxmox: writers.get(cluster),
-        board: boards.get(cluster)!,
-        clock: { now: Date.now, wait: pause },
-        onError: (error) => runtime.log.warn({ cluster, error: String(error) }, 'task poller'),
-      }),
-  )
-  for (const poller of pollers) poller.start()
-  const explain = explainer(config)
+  const tasks = startTaskPollers(runtime, writers)
   const access = openAccess(runtime)
   const root = options.root ? openRoot(config, runtime.nodes, writers) : undefined
-  const looks =
-    root &&
-    answerHostMeasurements({
-      ...runtime,
-      redis: runtime.queueRedis,
-      now: Date.now,
-      look: createHostMeasurer(root, writers),
-    })
-  const rootChecks =
-    root &&
-    answerRootChecks(
-      { ...runtime, redis: runtime.queueRedis, now: Date.now },
-      createRootChecker(root, writers),
-      (error) => runtime.log.warn({ error: error.message }, 'root checks'),
-    )
+  const rootAnswers = root && answerRootQuestions(runtime, root, writers)
+
   const auditedEnds = readEnds(runtime, options.environment.dataDir)
   // No job may start before the ended ones are known, or it could run twice.
   await auditedEnds.catchUp()
+
   const schedules = openDrillSchedules(runtime)
-  const drills = openDrills(runtime, schedules, { ...options.environment, lab: options.lab === true })
+  const drills = openDrills(runtime, schedules, { ...options.environment, lab })
   const planning = openPlanning(runtime, { ...options, jobs: jobService, schedules, ends: auditedEnds, writers })
   const expiries = startExpiryChecks(runtime, planning.services)
   const briefs = startBriefs(runtime, planning.services)
+
+  const rootPort = root ? { root } : {}
   const worker = new JobRunner({
     redis: runtime.queueRedis,
     subscriber: runtime.subscriber,
@@ -154,7 +138,7 @@ export async function runWorker(
       audit: runtime.audit.log.append,
       outbox: runtime.outbox,
       secrets: options.secrets,
-      ...(root ? { root } : {}),
+      ...rootPort,
       access,
       services: {
         drills,
@@ -166,12 +150,12 @@ export async function runWorker(
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
         error instanceof OutcomeUnknown || (error instanceof PveError && error.mayHaveTakenEffect),
-      explain,
+      explain: explainer(config),
       explainLine,
       now: Date.now,
     },
     proxmox: (cluster) => writers.get(cluster),
-    board: (cluster) => boards.get(cluster)!,
+    board: (cluster) => tasks.boards.get(cluster)!,
     replan: (record, mayGoOn) => replan(record, planning.services, mayGoOn),
     whyNotAllowed: (record) => stillAllowed({ ...runtime, proxmox: writers }, record),
     report: runtime.report,
@@ -179,22 +163,24 @@ export async function runWorker(
     endedJobs: runtime.ended,
     auditedEnds,
   })
+
   const readers = openReaders(runtime)
-  const keepers = startIncidentUpdaters(runtime, readers, options.lab === true, options.environment.labControl)
+  const incidentUpdaters = startIncidentUpdaters(runtime, readers, lab, options.environment.labControl)
   const watchers = startWatchers(runtime, config, readers)
-  const drillTimes = startScheduleManager(runtime, {
+  const scheduleManager = startScheduleManager(runtime, {
     ...options,
     schedules,
     drills,
     jobs: jobService,
   })
-  const reports = reportRights({
+  const rightsReports = reportRights({
     config,
     board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.seal),
     writers,
     access,
     onError: (error) => runtime.log.warn({ error: String(error) }, 'the report on the acting token'),
   })
+
   runtime.log.info({ clusters: writers.names, root: options.root === true }, 'worker ready')
   return {
     services: planning.services,
@@ -202,20 +188,68 @@ export async function runWorker(
     hasRunningJobs: () => worker.hasRunningJobs(),
     async close() {
       expiries.stop()
-      reports.stop()
-      await Promise.all(keepers.map((keeper) => keeper.stop()))
+      rightsReports.stop()
+      await Promise.all(incidentUpdaters.map((updater) => updater.stop()))
       await briefs.close()
       await watchers.close()
-      await drillTimes.close()
+      await scheduleManager.close()
       await worker.close()
       // Until the worker is closed it may take a job, which needs the ended ones.
       await auditedEnds.close()
       await planning.close()
-      await Promise.all(pollers.map((poller) => poller.stop()))
+      await tasks.stop()
       await jobService.close()
       await access.close()
-      await looks?.close()
-      await rootChecks?.close()
+      await rootAnswers?.close()
+    },
+  }
+}
+
+/** What a service needs to exchange questions and answers with the bot. */
+const queueAccess = (runtime: Runtime) => ({ ...runtime, redis: runtime.queueRedis, now: Date.now })
+
+/** One poller per cluster reads the state of all running Proxmox tasks, and its board shares that with every job. */
+function startTaskPollers(
+  runtime: Runtime,
+  writers: Writers,
+): { boards: Map<string, RedisTaskBoard>; stop(): Promise<unknown> } {
+  const { queueRedis: redis, subscriber, prefix, seal } = runtime
+  const boards = new Map<string, RedisTaskBoard>()
+  const pollers: TaskPoller[] = []
+
+  for (const cluster of writers.names) {
+    const board = new RedisTaskBoard({ redis, subscriber, prefix, seal, cluster, holder: runtime.process })
+    boards.set(cluster, board)
+
+    const poller = new TaskPoller({
+      proxmox: writers.get(cluster),
+      board,
+      clock: { now: Date.now, wait: pause },
+      onError: (error) => runtime.log.warn({ cluster, error: String(error) }, 'task poller'),
+    })
+    poller.start()
+    pollers.push(poller)
+  }
+
+  return { boards, stop: () => Promise.all(pollers.map((poller) => poller.stop())) }
+}
+
+/** The bot has no root password, so it asks a root worker to measure hosts and to test logins. */
+function answerRootQuestions(
+  runtime: Runtime,
+  root: ReturnType<typeof openRoot>,
+  writers: Writers,
+): { close(): Promise<void> } {
+  const queues = queueAccess(runtime)
+  const measurements = answerHostMeasurements({ ...queues, look: createHostMeasurer(root, writers) })
+  const loginChecks = answerRootChecks(queues, createRootChecker(root, writers), (error) =>
+    runtime.log.warn({ error: error.message }, 'root checks'),
+  )
+
+  return {
+    async close() {
+      await measurements.close()
+      await loginChecks.close()
     },
   }
 }

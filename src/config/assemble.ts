@@ -64,9 +64,13 @@ function normalizePolicy({
 }: Section<'oncall'>): Record<'critical' | 'warning' | 'info', Steps> {
   const steps = (written: typeof policy.critical, notify: Steps[number]['notify']): Steps =>
     written?.map(({ after, notify }) => ({ afterMs: after, notify })) ?? [{ afterMs: 0, notify }]
-  const everybody = [...(rotation ? (['person'] as const) : []), ...(pager ? (['pager'] as const) : [])]
+
+  const everybody: Steps[number]['notify'][number][] = ['channel']
+  if (rotation) everybody.push('person')
+  if (pager) everybody.push('pager')
+
   return {
-    critical: steps(policy.critical, ['channel', ...everybody]),
+    critical: steps(policy.critical, everybody),
     warning: steps(policy.warning, ['channel']),
     info: steps(policy.info, ['channel']),
   }

@@ -39,17 +39,19 @@ export const leaf = <T>(expects: string, hint: string, parse: (text: string) => 
   z
     .unknown()
     .transform((value, context): T => {
-      const refuse = (says: string, nextStep = hint, showValue = false): never => {
-        const params: IssueParams = { hint: nextStep, showValue }
+      const refuse = (says: string, details: Partial<IssueParams> = {}): never => {
+        const params: IssueParams = { hint: details.hint ?? hint, showValue: details.showValue ?? false }
         context.addIssue({ code: 'custom', message: says, params: { ...params } })
         return z.NEVER
       }
+
       if (value === undefined || value === null) return refuse('is missing')
       if (typeof value === 'object') return refuse(`must be ${expects}, not a ${Array.isArray(value) ? 'list' : 'map'}`)
+
       try {
-        return parse(String(value)) ?? refuse(`must be ${expects}`, hint, true)
+        return parse(String(value)) ?? refuse(`must be ${expects}`, { showValue: true })
       } catch (error) {
-        if (error instanceof Wrong) return refuse(error.message, error.hint)
+        if (error instanceof Wrong) return refuse(error.message, { hint: error.hint ?? hint })
         throw error
       }
     })

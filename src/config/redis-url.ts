@@ -25,7 +25,7 @@ interface RedisLogin {
   ca?: string | undefined
 }
 
-const forms =
+const formsHint =
   'Write redis://HOST:6379, rediss://USER:PASSWORD@HOST:6380/0, redis+sentinel://H1:26379,H2:26379/MASTER or unix:///PATH.sock.'
 
 /**
@@ -34,19 +34,24 @@ const forms =
  * @throws ConfigFaults, which never shows the URL, since it can contain a password
  */
 export function parseRedisUrl(url: string): RedisAddress {
-  const read = redisAddress(url)
-  if ('says' in read) throw new ConfigFaults([read])
-  return read
+  const result = redisAddress(url)
+  if ('says' in result) throw new ConfigFaults([result])
+  return result
 }
 
-/** The same, but returns the fault. `name`: the environment variable. */
+/**
+ * Reads a URL like `parseRedisUrl`, but returns the fault.
+ * @param name the environment variable that holds the URL
+ */
 export function redisAddress(url: string, name = 'REDIS_URL'): RedisAddress | Fault {
-  const refuse = (says: string, hint = forms) => outside(name, says, hint)
-  const [, scheme = '', rest = ''] = /^([a-z+]+):\/\/(.*)$/is.exec(url.trim()) ?? []
-  const kind = schemes[scheme.toLowerCase()]
-  if (!kind) return refuse('is not a Redis URL')
+  const refuse = (says: string, hint = formsHint) => outside(name, says, hint)
+
+  const [, typedScheme = '', rest = ''] = /^([a-z+]+):\/\/(.*)$/is.exec(url.trim()) ?? []
+  const readAddress = readersByScheme[typedScheme.toLowerCase()]
+  if (!readAddress) return refuse('is not a Redis URL')
+
   try {
-    return kind(parts(rest), scheme.toLowerCase().startsWith('rediss'))
+    return readAddress(splitUrl(typedScheme, rest))
   } catch (error) {
     if (error instanceof BadUrl) return refuse(error.message, error.hint)
     if (error instanceof URIError) return refuse('has a % that encodes nothing', 'Write a % of the password as %25.')
@@ -57,85 +62,91 @@ export function redisAddress(url: string, name = 'REDIS_URL'): RedisAddress | Fa
 class BadUrl extends Error {
   readonly hint: string
 
-  constructor(says: string, hint = forms) {
+  constructor(says: string, hint = formsHint) {
     super(says)
     this.hint = hint
   }
 }
 
-interface Parts {
+interface UrlParts {
+  tls: boolean
   login: Omit<RedisLogin, 'db'>
   hosts: string
   path: string
   query: URLSearchParams
 }
 
-function parts(rest: string): Parts {
+/** The standard URL parser cannot do this, because a sentinel URL has several hosts. */
+function splitUrl(scheme: string, rest: string): UrlParts {
   const [beforeQuery = '', query = ''] = rest.split(/\?(.*)/s)
-  const slash = beforeQuery.indexOf('/')
-  const authority = slash < 0 ? beforeQuery : beforeQuery.slice(0, slash)
-  const at = authority.lastIndexOf('@')
+  const slashIndex = beforeQuery.indexOf('/')
+  const authority = slashIndex < 0 ? beforeQuery : beforeQuery.slice(0, slashIndex)
+  const atIndex = authority.lastIndexOf('@')
+
   return {
-    login: login(authority.slice(0, Math.max(at, 0))),
-    hosts: authority.slice(at + 1),
-    path: slash < 0 ? '' : decodeURIComponent(beforeQuery.slice(slash)),
+    tls: scheme.toLowerCase().startsWith('rediss'),
+    login: readLogin(authority.slice(0, Math.max(atIndex, 0))),
+    hosts: authority.slice(atIndex + 1),
+    path: slashIndex < 0 ? '' : decodeURIComponent(beforeQuery.slice(slashIndex)),
     query: new URLSearchParams(query),
   }
 }
 
-function login(userInfo: string): Omit<RedisLogin, 'db'> {
-  const [user = '', password = ''] = userInfo.split(/:(.*)/s).map(decodeURIComponent)
-  return { ...(user && { username: user }), ...(password && { password: secretOf(password) }) }
+function readLogin(userInfo: string): UrlParts['login'] {
+  const [username, password] = userInfo.split(/:(.*)/s).map(decodeURIComponent)
+
+  const login: UrlParts['login'] = {}
+  if (username) login.username = username
+  if (password) login.password = readPassword(password)
+  return login
 }
 
-function secretOf(password: string): Secret {
+function readPassword(password: string): Secret {
   if (/\p{Cc}/u.test(password)) throw new BadUrl('has a password with a control character')
   return new Secret(password)
 }
 
-function database(text: string | null | undefined): number {
+function readDatabase(text: string | undefined): number {
   if (!text) return 0
-  if (!/^\d{1,4}$/.test(text))
-    throw new BadUrl('names a database that is not a number', 'Write /0 or /1 at the end, or leave it out.')
-  return Number(text)
+  if (/^\d{1,4}$/.test(text)) return Number(text)
+  throw new BadUrl('names a database that is not a number', 'Write /0 or /1 at the end, or leave it out.')
 }
 
-const address = (text: string, port: number) => {
-  const found = hostAndPort(/:\d+$/.test(text.replace(/^\[.*\]/, '')) ? text : `${text}:${port}`)
-  if (!found || found.port === 0) throw new BadUrl('has no host, or a wrong port')
-  return found
+function readHost(text: string, defaultPort: number): { host: string; port: number } {
+  // The colons of an IPv6 address stand in brackets.
+  const hasPort = /:\d+$/.test(text.replace(/^\[.*\]/, ''))
+  const address = hostAndPort(hasPort ? text : `${text}:${defaultPort}`)
+  if (!address || address.port === 0) throw new BadUrl('has no host, or a wrong port')
+  return address
 }
 
-const schemes: Record<string, ((parts: Parts, tls: boolean) => RedisAddress) | undefined> = {
-  redis: tcp,
-  rediss: tcp,
-  'redis+sentinel': sentinel,
-  'rediss+sentinel': sentinel,
-  unix,
+const readersByScheme: Record<string, ((parts: UrlParts) => RedisAddress) | undefined> = {
+  redis: readTcp,
+  rediss: readTcp,
+  'redis+sentinel': readSentinel,
+  'rediss+sentinel': readSentinel,
+  unix: readUnix,
 }
 
-function tcp({ login, hosts, path, query }: Parts, tls: boolean): RedisAddress {
-  return { kind: 'tcp', ...address(hosts, 6379), tls, db: database(query.get('db') ?? path.slice(1)), ...login }
+function readTcp({ tls, login, hosts, path, query }: UrlParts): RedisAddress {
+  return { kind: 'tcp', ...readHost(hosts, 6379), tls, db: readDatabase(query.get('db') ?? path.slice(1)), ...login }
 }
 
-function unix({ login, hosts, path, query }: Parts): RedisAddress {
-  if (hosts !== '' || path.length < 2)
-    throw new BadUrl('names no absolute path', 'Write unix:///PATH.sock, with three slashes.')
-  return { kind: 'unix', path, tls: false, db: database(query.get('db')), ...login }
+function readUnix({ login, hosts, path, query }: UrlParts): RedisAddress {
+  const isAbsolute = hosts === '' && path.length > 1
+  if (!isAbsolute) throw new BadUrl('names no absolute path', 'Write unix:///PATH.sock, with three slashes.')
+
+  return { kind: 'unix', path, tls: false, db: readDatabase(query.get('db') ?? ''), ...login }
 }
 
-function sentinel({ login, hosts, path, query }: Parts, tls: boolean): RedisAddress {
-  const [, master = '', db] = path.split('/')
+function readSentinel({ tls, login, hosts, path, query }: UrlParts): RedisAddress {
+  const [, master = '', dbInPath] = path.split('/')
   if (master === '') throw new BadUrl('does not name the master', 'Write redis+sentinel://H1:26379,H2:26379/MASTER.')
-  const sentinels = hosts.split(',').map((host) => address(host, 26_379))
+
+  const sentinels = hosts.split(',').map((host) => readHost(host, 26_379))
+  const db = readDatabase(query.get('db') ?? dbInPath)
+  const address = { kind: 'sentinel' as const, sentinels, master, tls, db, ...login }
+
   const password = query.get('sentinelPassword')
-  return {
-    kind: 'sentinel',
-    sentinels,
-    master,
-    tls,
-    db: database(query.get('db') ?? db),
-    ...login,
-    ...(password && { sentinelPassword: secretOf(password) }),
-  }
+  return password ? { ...address, sentinelPassword: readPassword(password) } : address
 }

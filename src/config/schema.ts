@@ -78,110 +78,125 @@ const steps = list(
 /** A severity for each kind of event, instead of its own. */
 const eventSeverities = Object.fromEntries(eventKinds.map((kind) => [kind, oneOf(...severities).optional()]))
 
+const token = map({ id: tokenId, secret: tokenSecret })
+
+const chat = map({
+  slack: map({
+    botToken: tokenSecret.optional(),
+    appToken: tokenSecret.optional(),
+    signingSecret: tokenSecret.optional(),
+    apiUrl: apiUrl('/api/').optional(),
+  }).optional(),
+  discord: map({
+    token: tokenSecret.optional(),
+    guilds: list(snowflake, '["123456789012345678"]', 0).prefault([]),
+    apiUrl: apiUrl('/api').optional(),
+  }).optional(),
+  web: map({
+    listen: listen.prefault('127.0.0.1:8484'),
+    signIn: oneOf('link', 'none').prefault('link'),
+  }).optional(),
+})
+
+const channel = map({
+  cluster: clusterName.optional(),
+  post: list(target, '["slack:C0123"]'),
+  language: language.optional(),
+})
+
+const grant = map({
+  role: oneOf(...roles),
+  who: list(somebody, '[ana, "slack:group:S1"]'),
+  clusters: list(clusterName, '[main]').optional(),
+  channels: list(target, '["slack:C0123"]').optional(),
+  pools: list(pool, '[web]').optional(),
+})
+
+const person = map({
+  name,
+  ids: list(identity, '["slack:U1", "discord:42"]'),
+  language: language.optional(),
+  tz: timeZone.optional(),
+})
+
+const approverCount = wholeNumber(0, 10)
+const approvals = map({
+  drill: approverCount.prefault(1),
+  destroys: approverCount.prefault(1),
+  endangers: approverCount.prefault(0),
+  access: approverCount.prefault(1),
+  solo: soloOrOff.prefault('off'),
+})
+
+const oncall = map({
+  tz: timeZone.prefault('UTC'),
+  rotation: map({ everyone: list(name, '[ana, luis]'), handoff: handoff.prefault('mon 09:00') }).optional(),
+  quiet: quietHours.optional(),
+  policy: map({ critical: steps.optional(), warning: steps.optional(), info: steps.optional() }).prefault({}),
+  pager: map({ url: safeUrl, key: tokenSecret.optional(), hookSecret: secret.optional() }).optional(),
+  severity: map(eventSeverities).prefault({}),
+})
+
+const probe = map({ tcp: tcpAddress.optional(), http: url.optional() })
+
 /** Numbers of students. All their clusters run in one process. */
 export const classSizes = { usual: 30, largest: 60 }
 
 /** The keys of quorum.yaml. `role` decides which secrets must be set; relative paths start at `folder`. */
 export function fileSchema(role: ProcessRole, folder: string) {
-  const needed = <T extends z.ZodType>(kind: T, ...place: string[]) =>
+  // A secret is required only in the process that uses it.
+  const secretFor = <T extends z.ZodType>(kind: T, ...place: string[]) =>
     useOf(role, place) === 'needs' ? kind : kind.optional()
+
   const reachesClusters = role !== 'lab' && role !== 'tool'
   const tls = map({
     fingerprints: list(fingerprint, '["AB:CD:…"]').optional(),
     ca: file(folder, reachesClusters).optional(),
   })
-  const token = map({ id: tokenId, secret: tokenSecret })
+
   const cluster = map({
     name: clusterName,
     endpoints: list(endpoint, '[https://10.0.0.1:8006]'),
     token: token.optional(),
     tokens: map({ read: token.optional(), act: token.optional(), access: token.optional() }).optional(),
     tls: tls.optional(),
-    root: map({ password: needed(secret, 'clusters', '*', 'root', 'password') }).optional(),
+    root: map({ password: secretFor(secret, 'clusters', '*', 'root', 'password') }).optional(),
     poll: duration('250ms', '5m').prefault('2s'),
   })
   const example = '[{ name: main, endpoints: […], token: { id: …, secret: … } }]'
   // The lab brings clusters of its own.
   const clusters = role === 'lab' ? list(cluster, example, 0).prefault([]) : list(cluster, example)
+
   const host = map({
     name: nodeName,
     endpoint,
     password: secret.optional(),
     tls: tls.optional(),
     mac: mac.optional(),
-    install: installMap(needed(passwordHash, 'hosts', '*', 'install', 'passwordHash')).optional(),
+    install: installMap(secretFor(passwordHash, 'hosts', '*', 'install', 'passwordHash')).optional(),
   })
-  const chat = map({
-    slack: map({
-      botToken: tokenSecret.optional(),
-      appToken: tokenSecret.optional(),
-      signingSecret: tokenSecret.optional(),
-      apiUrl: apiUrl('/api/').optional(),
-    }).optional(),
-    discord: map({
-      token: tokenSecret.optional(),
-      guilds: list(snowflake, '["123456789012345678"]', 0).prefault([]),
-      apiUrl: apiUrl('/api').optional(),
-    }).optional(),
-    web: map({
-      listen: listen.prefault('127.0.0.1:8484'),
-      signIn: oneOf('link', 'none').prefault('link'),
-    }).optional(),
-  })
-  const channel = map({
-    cluster: clusterName.optional(),
-    post: list(target, '["slack:C0123"]'),
-    language: language.optional(),
-  })
-  const grant = map({
-    role: oneOf(...roles),
-    who: list(somebody, '[ana, "slack:group:S1"]'),
-    clusters: list(clusterName, '[main]').optional(),
-    channels: list(target, '["slack:C0123"]').optional(),
-    pools: list(pool, '[web]').optional(),
-  })
-  const person = map({
-    name,
-    ids: list(identity, '["slack:U1", "discord:42"]'),
-    language: language.optional(),
-    tz: timeZone.optional(),
-  })
-  const people = wholeNumber(0, 10)
-  const approvals = map({
-    drill: people.prefault(1),
-    destroys: people.prefault(1),
-    endangers: people.prefault(0),
-    access: people.prefault(1),
-    solo: soloOrOff.prefault('off'),
-  })
-  const oncall = map({
-    tz: timeZone.prefault('UTC'),
-    rotation: map({ everyone: list(name, '[ana, luis]'), handoff: handoff.prefault('mon 09:00') }).optional(),
-    quiet: quietHours.optional(),
-    policy: map({ critical: steps.optional(), warning: steps.optional(), info: steps.optional() }).prefault({}),
-    pager: map({ url: safeUrl, key: tokenSecret.optional(), hookSecret: secret.optional() }).optional(),
-    severity: map(eventSeverities).prefault({}),
-  })
-  const checkTls = role === 'bot'
+
+  const servesTls = role === 'bot'
   const http = map({
     listen: listen.optional(),
     publicUrl: publicUrl.optional(),
-    tls: map({ cert: file(folder, checkTls), key: file(folder, checkTls) }).optional(),
+    tls: map({ cert: file(folder, servesTls), key: file(folder, servesTls) }).optional(),
     monitoring: map({ listen }).prefault({ listen: '127.0.0.1:8487' }),
     install: map({ listen, url: publicUrl.optional() }).optional(),
     hooks: map({
-      proxmox: map({ secret: needed(secret, 'http', 'hooks', 'proxmox', 'secret') }).optional(),
+      proxmox: map({ secret: secretFor(secret, 'http', 'hooks', 'proxmox', 'secret') }).optional(),
     }).optional(),
   })
-  const heartbeat = map({ url: needed(secretUrl, 'heartbeat', 'url'), every: duration('1s', '24h').prefault('60s') })
+
+  const heartbeat = map({ url: secretFor(secretUrl, 'heartbeat', 'url'), every: duration('1s', '24h').prefault('60s') })
+
   const redfish = map({
     url: httpsUrl,
     user: matching(/^[^:\p{Cc}]+$/u, 'a user name without a colon', 'Write the name with which you log in to the BMC.'),
-    password: needed(secret, 'power', '*', 'redfish', 'password'),
+    password: secretFor(secret, 'power', '*', 'redfish', 'password'),
     tls: tls.optional(),
   })
   const power = map({ redfish: redfish.optional(), webhook: secretUrl.optional(), mac: mac.optional() })
-  const probe = map({ tcp: tcpAddress.optional(), http: url.optional() })
 
   return map({
     clusters,

@@ -12,10 +12,10 @@ const completion = { maxAgeMs: 3000, staleAfterMs: 800, now: Date.now }
 
 /** The configured clusters and languages of the channels. */
 export function channelsOf(config: Config) {
-  const of = (target: string) => config.channels.find(({ post }) => post.includes(target))
+  const findChannel = (target: string) => config.channels.find(({ post }) => post.includes(target))
   return {
-    clusterOf: (target: string) => of(target)?.cluster,
-    languageOf: (target: string) => of(target)?.language,
+    clusterOf: (target: string) => findChannel(target)?.cluster,
+    languageOf: (target: string) => findChannel(target)?.language,
     posts: (cluster: string) => postsOf(config, cluster),
     taken: () => (config.channels.length === 0 ? undefined : config.channels.flatMap(({ post }) => post)),
   }
@@ -26,7 +26,8 @@ export function cardLookOf(config: Config, lab: boolean): LookOf {
   const { languageOf } = channelsOf(config)
   return (card) => {
     const language = card.language ?? languageOf(card.target) ?? 'en'
-    return { language, ...(lab || card.student ? { simulated: words[language].say.simulated } : {}) }
+    const isSimulated = lab || card.student
+    return isSimulated ? { language, simulated: words[language].say.simulated } : { language }
   }
 }
 

@@ -40,6 +40,7 @@ interface Opened {
 export async function openHttpServer(parts: Parts): Promise<Opened> {
   const { log, config } = parts.runtime
   const { listen, tls, monitoring } = config.http
+
   const servers: { close(): Promise<void> }[] = []
   const open = async (app: Hono, at: typeof listen, name: string, tls?: typeof config.http.tls) => {
     const server = await serveHttp(app, at, tls)
@@ -48,17 +49,20 @@ export async function openHttpServer(parts: Parts): Promise<Opened> {
     log.info({ url }, name)
     return url
   }
-  /** A second bot on the same machine works without these listeners. */
-  const ignore = (error: Error) => void log.warn({ error: error.message }, 'an HTTP listener could not be opened')
+
+  // A second bot on the same machine works without these listeners.
+  const warnAndGoOn = (error: Error) => void log.warn({ error: error.message }, 'an HTTP listener could not be opened')
+
   const operatorPages = monitoringApp(parts)
   const publicPages = publicApp(parts)
   if (isOnlyLocal(parts)) publicPages.route('/', forLocalRequests(operatorPages))
   const http = open(publicPages, listen, 'health and links', tls)
   const urls = {
     // Slack sends its events to this port, so the bot cannot work without it.
-    http: await (parts.slack?.requests ? http : http.catch(ignore)),
-    monitoring: await open(operatorPages, monitoring.listen, 'monitoring').catch(ignore),
+    http: await (parts.slack?.requests ? http : http.catch(warnAndGoOn)),
+    monitoring: await open(operatorPages, monitoring.listen, 'monitoring').catch(warnAndGoOn),
   }
+
   return {
     urls: Object.fromEntries(Object.entries(urls).filter(([, url]) => url !== undefined)),
     close: async () => void (await Promise.all(servers.map((server) => server.close()))),
@@ -77,6 +81,7 @@ function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
   const { http, oncall } = runtime.config
   const app = new Hono()
   app.get('/healthz', (c) => c.json({ ok: true }))
+
   const { requests } = slack ?? {}
   if (requests) {
     // Slack's SDK reads the body itself, to check its signature.
@@ -86,13 +91,16 @@ function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
       return RESPONSE_ALREADY_SENT
     })
   }
+
   const hookSecret = oncall.pager?.hookSecret
   if (hookSecret)
     pagerHook(app, hookSecret, applyPagerAction({ ...runtime, redis: runtime.queueRedis }, incidents), runtime.log)
+
   if (http.publicUrl !== undefined) {
     const box = openSecrets(runtime, runtime.requestRedis)
     app.route('/', secretPages({ box, publicUrl: http.publicUrl, longest: longestSecret, log: runtime.log }))
   }
+
   const secret = http.hooks?.proxmox?.secret
   if (secret) {
     app.route('/', proxmoxHook({ secret, clusters: [...logs.keys()], wake: async (name) => logs.get(name)?.wake() }))

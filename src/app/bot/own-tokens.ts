@@ -6,11 +6,12 @@ import type { RightsBoard } from '../../features/doctor/rights-board.ts'
 /** Ids of Quorum's own tokens in a cluster. The bot has only the read token; workers report the ids of theirs. */
 export function ownTokens({ clusters }: Pick<Config, 'clusters'>, board: RightsBoard): Services['ownTokens'] {
   return async (cluster) => {
-    const told = async (holder: 'act' | 'access') =>
+    const readReportedId = async (holder: 'act' | 'access') =>
       (await board.read<TokenLook>(cluster, holder).catch(() => undefined))?.token
-    const [act, access] = await Promise.all([told('act'), told('access')])
+    const [act, access] = await Promise.all([readReportedId('act'), readReportedId('access')])
     const read = clusters.find(({ name }) => name === cluster)?.tokens.read?.id
+
     const all = [...new Set([read, act, access].flatMap((token) => token ?? []))]
-    return { all, ...(access === undefined ? {} : { access }) }
+    return access === undefined ? { all } : { all, access }
   }
 }

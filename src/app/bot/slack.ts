@@ -10,15 +10,14 @@ import { cardLookOf } from './channels.ts'
 import { HomeReader } from './home.ts'
 import { reportingUndelivered } from './undelivered.ts'
 
-/**
- * Undefined without a token. Slack's SDK is loaded only here, because it takes longer to load than the rest of the bot.
- */
+/** Opens the clients if Slack has a token. Its SDK is loaded only here, because it takes longer to load than the rest of the bot. */
 export async function openSlackClients({ chat, roles, classroom }: Config, { log }: Runtime) {
   const { botToken, apiUrl } = chat.slack ?? {}
   if (!botToken) {
     log.info('Slack is off: it has no token')
     return undefined
   }
+
   const { openClients } = await import('../../chat/slack/clients.ts')
   const who = roles.flatMap((grant) => grant.who).concat(classroom?.students ?? [], classroom?.teachers ?? [])
   const groups = who.some((name) => name.startsWith('slack:group:'))
@@ -45,6 +44,7 @@ export async function openSlack(parts: {
   const { connectSlack } = await import('../../chat/slack/slack.ts')
   const { SlackCarrier } = await import('../../chat/slack/carrier.ts')
   const { Pace } = await import('../../chat/slack/pace.ts')
+
   const { log, seal } = runtime
   const { botToken, ...access } = config.chat.slack!
   const cardOf = {
@@ -53,6 +53,7 @@ export async function openSlack(parts: {
   }
   const lookOf = cardLookOf(config, lab)
   const readHome = new HomeReader(parts.services, runtime, lookOf).read
+
   const slack = await connectSlack({
     ...access,
     botToken: botToken!,
@@ -64,6 +65,7 @@ export async function openSlack(parts: {
     readHome,
     log,
   })
+
   const pace = new Pace(() => Date.now() * tempo)
   const carrier = new SlackCarrier({
     clients,

@@ -37,7 +37,7 @@ const words: Bilingual<typeof en> = {
   },
 }
 
-/** Makes a carrier tell people about alerts that their channel or recipient refuses. */
+/** Makes a carrier report the alerts that their channel or recipient refuses. */
 export const reportingUndelivered = (carrier: Carrier, runtime: Runtime): Carrier =>
   Object.assign(carrier, { onRefused: (card: Card, reason: string) => reportUndelivered(card, reason, runtime) })
 
@@ -45,9 +45,11 @@ export const reportingUndelivered = (carrier: Carrier, runtime: Runtime): Carrie
 async function reportUndelivered(card: Card, reason: string, runtime: Runtime): Promise<void> {
   const isAlert = !isAnswer(card) && !card.thread && !card.onlyTo && !card.origin && !card.key.startsWith(keyPrefix)
   if (!isAlert || card.student) return
+
   const { config, access, outbox, seal, log } = runtime
   const { taken, languageOf } = channelsOf(config)
   log.error({ target: card.target, reason }, 'an alert was not delivered')
+
   const values = { target: access.nameOf(card.target), title: card.message.title }
   const remedy = access.person(card.target) ? 'person' : (platformOf(card.target) as 'slack' | 'discord')
   const warn = async (
@@ -65,10 +67,12 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
     }
     await outbox.put({ key: keyPrefix + seal.name([cause, target]), target, language, message, order: CardStage.final })
   }
+
   const isOther = (target: Target): boolean => target !== card.target
   for (const admin of adminsOf(card, runtime).filter(isOther)) {
     await warn(admin, access.person(admin)?.language ?? card.language ?? 'en', 'forwarded', card.key)
   }
+
   const today = new Date().toISOString().slice(0, 10)
   for (const channel of (taken() ?? []).filter(isOther)) {
     await warn(channel, languageOf(channel) ?? 'en', 'title', `${card.target} ${today}`)

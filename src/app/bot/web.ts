@@ -45,7 +45,7 @@ export async function openWeb(parts: {
   if (!at) return undefined
   const { queueRedis, subscriber, prefix, seal, now } = runtime
   parts.deliver(webCarrier(new ChannelLog(queueRedis, subscriber, prefix, seal, now)))
-  const server = await listenFrom(openChat(parts), at, parts.lab)
+  const server = await listenFrom(openChat(parts), at, { tryNext: parts.lab })
   const url = `http://${at.host}:${server.port}`
   runtime.log.info({ url }, 'web chat')
   return { url, close: server.close }
@@ -139,7 +139,7 @@ function withConfigured(config: Config, used: { name: string; at: string }[]): {
 async function listenFrom(
   app: ReturnType<typeof webChat>,
   at: { host: string; port: number },
-  tryNext: boolean,
+  { tryNext }: { tryNext: boolean },
 ): Promise<HttpServer> {
   for (let port = at.port; ; port++) {
     try {

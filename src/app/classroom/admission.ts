@@ -12,22 +12,28 @@ export interface ClassKeys {
 
 export const teacherIdentity = 'web:teacher'
 
-const longestName = 60
+const maxNameLength = 60
 
 /** A new student needs the PIN of the class. One who returns needs their personal PIN, so that nobody can take another's name. */
 export async function admit(applicant: Applicant, keys: ClassKeys, registry: Registry): Promise<Admission> {
   const pin = applicant.pin.replace(/[\s-]/g, '')
   if (pin === keys.teacherKey) return { identity: teacherIdentity }
   if (!registry.isOpen) return { refused: 'starting' }
+
   const name = applicant.name
     .normalize()
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim()
-  const known = registry.students().find((other) => other.name.localeCompare(name, 'en', { sensitivity: 'base' }) === 0)
-  if (known?.personalPin === pin) return { identity: known.identity }
+  // Names are compared without case and accents, so that two students cannot have names that look alike.
+  const returning = registry
+    .students()
+    .find((other) => other.name.localeCompare(name, 'en', { sensitivity: 'base' }) === 0)
+  if (returning?.personalPin === pin) return { identity: returning.identity }
+
   if (pin !== keys.pin) return { refused: 'wrong-pin' }
-  if (name === '' || name.length > longestName) return { refused: 'bad-name', limit: longestName }
-  if (known) return { refused: 'name-taken' }
+  if (name === '' || name.length > maxNameLength) return { refused: 'bad-name', limit: maxNameLength }
+  if (returning) return { refused: 'name-taken' }
+
   const identity = `web:student-${randomBytes(6).toString('hex')}`
   const personalPin = String(randomInt(10_000_000, 100_000_000))
   const seat = await registry.enroll({ identity, name, personalPin, chatLanguage: applicant.language })

@@ -12,7 +12,7 @@ import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
 
 /** A student who sends more at once would take the places of the others in the inbox. */
-const mostWaitingEvents = 15
+const maxWaitingEvents = 15
 
 /** Takes the lines and clicks of the class: a teacher's go to the `class` commands, a student's to their own lab. */
 export class ClassDispatch {
@@ -23,70 +23,88 @@ export class ClassDispatch {
   constructor({ services }: Host, registry: Registry) {
     this.#services = services
     this.#registry = registry
+
     // Results are best asked for in private, so these commands are taken outside the configured channels too.
     const channels = { ...services.channels, taken: () => undefined }
     this.#teachers = new Dispatch({ ...services, channels, teaching: registry })
   }
 
-  async say(said: TypedLine): Promise<void> {
-    const { identity } = said
+  async say(typed: TypedLine): Promise<void> {
+    const { identity } = typed
     const services = this.#services
-    const group = groupOf(said.text, services)
-    if (group === 'class') return this.#teachers.say(said)
-    if (!(await this.#registry.mayStudy(identity))) return refuse(said, services, 'not-a-student', { identity })
-    if (group === 'doctor') return refuse(said, services, 'no-doctor')
-    if (group !== 'learn' && !this.#registry.seatOf(identity)) return refuse(said, services, 'not-started')
-    const seat = this.#registry.seatOf(identity) ?? (await this.#enroll(said))
-    if (seat === 'class-full') return refuse(said, services, seat, { size: this.#registry.size })
-    const event = isInOwnConversation(said) ? said.event : await this.#pointToConversation(said)
-    const { thread, ...line } = { ...said, event, text: expandReply(said.text), target: conversationOf(identity) }
+
+    const group = groupOf(typed.text, services)
+    if (group === 'class') return this.#teachers.say(typed)
+
+    if (!(await this.#registry.mayStudy(identity))) return refuse(typed, services, 'not-a-student', { identity })
+    if (group === 'doctor') return refuse(typed, services, 'no-doctor')
+    if (group !== 'learn' && !this.#registry.seatOf(identity)) return refuse(typed, services, 'not-started')
+
+    const seat = this.#registry.seatOf(identity) ?? (await this.#enroll(typed))
+    if (seat === 'class-full') return refuse(typed, services, seat, { size: this.#registry.size })
+
+    // A student's lab answers in that student's own conversation, wherever the line was typed.
+    const event = isInOwnConversation(typed) ? typed.event : await this.#pointToConversation(typed)
+    const { thread: _thread, ...line } = {
+      ...typed,
+      event,
+      text: expandReply(typed.text),
+      target: conversationOf(identity),
+    }
     await this.#runInLab(seat, line, (dispatch) => dispatch.say(line))
   }
 
   async click(clicked: Click): Promise<void> {
     const { identity } = clicked
     const services = this.#services
+
     const card = await services.outbox.find(clicked.card)
     if (card?.student === undefined) return this.#teachers.click(clicked)
+
     if (card.student !== identity) return refuse(clicked, services, 'not-your-cluster')
     if (!(await this.#registry.mayStudy(identity))) return refuse(clicked, services, 'not-a-student', { identity })
+
     const line = card.message.actions?.find(({ id }) => id === clicked.action)?.line ?? ''
     if (groupOf(line, services) === 'doctor') return refuse(clicked, services, 'no-doctor')
+
     const seat = this.#registry.seatOf(identity)
     if (!seat) return refuse(clicked, services, 'not-started')
     await this.#runInLab(seat, clicked, (dispatch) => dispatch.click({ ...clicked, target: card.target }))
   }
 
-  async #enroll(said: TypedLine): Promise<Seat | 'class-full'> {
-    const { identity } = said
+  async #enroll(typed: TypedLine): Promise<Seat | 'class-full'> {
+    const { identity } = typed
     const { access, outbox } = this.#services
-    const { language } = await localeOfLine(said, this.#services)
+    const { language } = await localeOfLine(typed, this.#services)
     const name = access.nameOf(identity).replace(/^web:/, '')
     const seat = await this.#registry.enroll({ identity, name, chatLanguage: language })
+
     const target = conversationOf(identity)
     if (seat === 'class-full' || isCourseChannel(target)) return seat
+
     const card = { key: `welcome-${seat.record.clusterId}`, target, language, student: identity }
     await outbox.put({ ...card, message: notice('direct-is-practice', language), order: CardStage.final })
     return seat
   }
 
   /** Says where the answer to a line is. Returns a new event id for that answer, because an event has only one card. */
-  async #pointToConversation(said: TypedLine): Promise<string> {
-    const target = conversationOf(said.identity)
+  async #pointToConversation(typed: TypedLine): Promise<string> {
+    const target = conversationOf(typed.identity)
     const code = isCourseChannel(target) ? 'moved-to-channel' : 'moved-to-direct'
-    await answerLine(said, this.#services, (language) =>
+    await answerLine(typed, this.#services, (language) =>
       notice(code, language, { channel: target.slice('web:'.length) }),
     )
-    return `${said.event}:moved`
+    return `${typed.event}:moved`
   }
 
   async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
     const services = this.#services
     const { language } = await localeOf(event, services)
-    if (seat.queue.waitingCount >= mostWaitingEvents)
-      return refuse(event, services, 'too-many-lines', { count: mostWaitingEvents })
+    if (seat.queue.waitingCount >= maxWaitingEvents)
+      return refuse(event, services, 'too-many-lines', { count: maxWaitingEvents })
+
     try {
-      await seat.use((lab) => lab.handle(language, (own) => run(new Dispatch(own))))
+      await seat.use((lab) => lab.handle(language, (labServices) => run(new Dispatch(labServices))))
     } catch (error) {
       // The inbox hands the event in again when Redis is back.
       if (error instanceof Unavailable) throw error

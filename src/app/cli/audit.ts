@@ -56,7 +56,8 @@ async function verify({ trail }: Audit, heads: string[]): Promise<void> {
     throw error instanceof Refused ? new UserError(fill(en.errors['bad-head'].says, error.values)) : error
   })
   const { title, lines } = tellVerdict(verdict, en)
-  console.log([title, ...lines, ...(verdict.head === undefined ? [] : [`Head: ${verdict.head}`])].join('\n'))
+  console.log([title, ...lines].join('\n'))
+  if (verdict.head !== undefined) console.log(`Head: ${verdict.head}`)
   if (verdict.faults.length > 0) process.exitCode = 1
 }
 

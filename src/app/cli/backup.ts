@@ -59,9 +59,11 @@ export function configure(command: Command): void {
 async function backUp(store: StoreLocation, fileOrFolder: string, { withKey, language }: Options): Promise<void> {
   const say = texts[language]
   const { redis, prefix, dataDir } = store
+
   const isFolder = existsSync(fileOrFolder) && statSync(fileOrFolder).isDirectory()
   const path = isFolder ? join(fileOrFolder, datedFileName('quorum-backup')) : fileOrFolder
   if (existsSync(path)) throw new UserError(fill(say.exists, { path }))
+
   await refuseNewerFormat(redis, prefix)
   const keyPlace = lookAtKey({ dataDir })
   if (keyPlace.kind === 'none') throw new UserError(fill(say.otherKey, { dataDir }))
@@ -74,6 +76,7 @@ async function backUp(store: StoreLocation, fileOrFolder: string, { withKey, lan
   await writeBackupFile(path, backup, key).catch(({ code }: NodeJS.ErrnoException) => {
     throw new UserError(fill(say.unwritable, { path, code }))
   })
+
   console.log(
     fill(say.done, {
       path,

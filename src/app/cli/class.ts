@@ -66,9 +66,11 @@ async function runClass({ address, port, size, language }: Options): Promise<voi
   const say = texts[language]
   const addresses = ownAddresses()
   if (!addresses.includes(address)) throw new UserError(fill(say.address, { address, addresses: addresses.join(', ') }))
+
   const shell = readEnvironment()
   const dataDir = join(shell.dataDir, 'class')
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
+
   // REDIS_URL may be that of a real installation, so a class always has its own server.
   const [redis, { startClass }] = await Promise.all([superviseRedis(dataDir, console.error), import('../class.ts')])
   const environment = { dataDir, redis: parseRedisUrl(redis.url), logLevel: 'error', color: shell.color } as const
@@ -80,6 +82,7 @@ async function runClass({ address, port, size, language }: Options): Promise<voi
     },
   )
   runUntilSignal({ close: () => running.close().finally(redis.stop) })
+
   console.log(fill(say.ready, { size, url, dataDir, pin: running.pin, teacherKey: running.teacherKey }))
   const others = addresses.filter((other) => other !== address && !isLoopback(other))
   if (others.length > 0) console.log(fill(say.others, { addresses: others.join(', ') }))

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Command } from 'commander'
 import { Team } from '../../cluster/access/team.ts'
-import { ConfigFaults, type Env, loadConfig, loadKey, lookAtKey, readEnvironment } from '../../config.ts'
+import { type Config, ConfigFaults, type Env, loadConfig, loadKey, lookAtKey, readEnvironment } from '../../config.ts'
 import type { Language } from '../../core/language.ts'
 import { checkKeyFit } from '../../engine/store/key-fit.ts'
 import { connect, type Redis } from '../../engine/store/redis.ts'
@@ -55,38 +55,42 @@ function reportLines(checks: readonly Check[], { language, all }: Options): stri
 export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Promise<void> }> {
   const environment = attempt(() => readEnvironment(env))
   const config = attempt(() => loadConfig({ role: 'tool', env }))
-  const read =
-    config instanceof ConfigFaults || environment instanceof ConfigFaults ? undefined : { config, environment }
-  const at = environment instanceof ConfigFaults ? undefined : environment.redis
-  const redis = at && connect(at, 'request', () => {})
-  // This connection refuses commands until it is ready, so wait before reading from it.
-  const noRedis = redis ? await requireReady(redis).catch((error: Error) => error) : new Error('REDIS_URL')
-  const key = read && findKey(read.environment.dataDir, env)
-  const board = redis && key && read && new RightsBoard(redis, read.config.redis.prefix, new Seal(key))
-  const clusters = read ? read.config.clusters.map((cluster) => watchCluster(cluster, read.config, board)) : []
-  const teamStore =
-    redis && key && read && openTeamStore({ redis, prefix: read.config.redis.prefix, seal: new Seal(key) })
-  const team = read && teamStore && new Team(read.config, teamStore)
-  await team?.refresh()
+  const hasFaults = config instanceof ConfigFaults || environment instanceof ConfigFaults
+  const settings = hasFaults ? undefined : { config, environment }
+
+  // This connection refuses commands until it is ready, so it is awaited before anything is read.
+  const redisAddress = environment instanceof ConfigFaults ? undefined : environment.redis
+  const redis = redisAddress && connect(redisAddress, 'request', () => {})
+  const redisError = redis ? await requireReady(redis).catch((error: Error) => error) : new Error('REDIS_URL')
+
+  const key = settings && findKey(settings.environment.dataDir, env)
+  const stored = redis && key && settings && (await openStoredData(redis, key, settings.config))
+  const clusters =
+    settings?.config.clusters.map((cluster) => watchCluster(cluster, settings.config, stored?.board)) ?? []
+
   const doctor = createDoctor({
     catalogue: await loadCatalogue(),
-    installation: () =>
-      read
-        ? lookAtInstallation(team ? withTeam(read.config, team) : read.config, read.environment, { isBot: false, env })
-        : { faults: config instanceof ConfigFaults ? config.faults : [] },
-    redis: { at, look: () => (noRedis ? Promise.reject(noRedis) : lookAtRedis(redis!)) },
+    installation() {
+      if (!settings) return { faults: config instanceof ConfigFaults ? config.faults : [] }
+
+      const fullConfig = stored ? withTeam(settings.config, stored.team) : settings.config
+      return lookAtInstallation(fullConfig, settings.environment, { isBot: false, env })
+    },
+    redis: { at: redisAddress, look: () => (redisError ? Promise.reject(redisError) : lookAtRedis(redis!)) },
     clusters,
-    chat: chatLooks(read?.config.chat ?? {}),
-    validateCards: read && slackCardValidator(read.config),
+    chat: chatLooks(settings?.config.chat ?? {}),
+    validateCards: settings && slackCardValidator(settings.config),
     async keyFit() {
-      if (!redis || noRedis || !read) return 'unknown'
+      if (!redis || redisError || !settings) return 'unknown'
+
       // Without a key the next start would create one, which opens stored data no better than a random one.
-      const store = { redis, prefix: read.config.redis.prefix, key: key ?? randomBytes(32) }
+      const store = { redis, prefix: settings.config.redis.prefix, key: key ?? randomBytes(32) }
       return checkKeyFit(store).catch(() => 'unknown' as const)
     },
     network,
     now: Date.now,
   })
+
   return {
     ...doctor,
     async close() {
@@ -94,6 +98,16 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
       await Promise.all(clusters.map((cluster) => cluster.close()))
     },
   }
+}
+
+/** Opens what the running processes have stored: the rights that workers report, and the team that admins have added. */
+async function openStoredData(redis: Redis, key: Buffer, config: Config): Promise<{ board: RightsBoard; team: Team }> {
+  const { prefix } = config.redis
+  const seal = new Seal(key)
+  const team = new Team(config, openTeamStore({ redis, prefix, seal }))
+  await team.refresh()
+
+  return { board: new RightsBoard(redis, prefix, seal), team }
 }
 
 function attempt<T>(read: () => T): T | ConfigFaults {
@@ -105,7 +119,7 @@ function attempt<T>(read: () => T): T | ConfigFaults {
   }
 }
 
-/** Undefined if the key is missing or wrong, which another check reports. Does not create a key. */
+/** Finds the key without creating one. Another check reports a key that is missing or wrong. */
 function findKey(dataDir: string, env: Env | undefined): Buffer | undefined {
   const key = attempt(() => (lookAtKey({ env, dataDir }).kind === 'none' ? undefined : loadKey({ env, dataDir })))
   return key instanceof ConfigFaults ? undefined : key
@@ -116,7 +130,7 @@ async function requireReady(redis: Redis): Promise<void> {
 }
 
 /** Asks Slack and Discord directly, so that a wrong token is found before the bot starts. */
-function chatLooks({ slack, discord }: Partial<ReturnType<typeof loadConfig>['chat']>): ChatLooks {
+function chatLooks({ slack, discord }: Partial<Config['chat']>): ChatLooks {
   const { botToken } = slack ?? {}
   const { token } = discord ?? {}
   return {
@@ -133,6 +147,7 @@ export function tableLines(checks: readonly Check[], language: Language): string
   const { verdicts } = words[language]
   const nameWidth = Math.min(44, Math.max(...names.map((name) => name.length)))
   const verdictWidth = Math.max(...Object.values(verdicts).map((word) => word.length))
+
   return checks.flatMap(({ verdict, found, next }, i) => [
     `${marks[verdict]} ${verdicts[verdict].padEnd(verdictWidth)}  ${names[i]!.padEnd(nameWidth)}  ${found}`,
     ...next.map((line) => `      ${line}`),

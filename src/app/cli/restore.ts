@@ -60,29 +60,35 @@ export function configure(command: Command): void {
 async function restore(store: StoreLocation, path: string, { replace, language }: Options): Promise<void> {
   const say = texts[language]
   const { redis, prefix, dataDir } = store
+
   const backup = await readBackup(path, say)
   if (backup.prefix !== prefix) throw new UserError(fill(say.otherPrefix, { prefix: backup.prefix }))
+
   const keyPlace = lookAtKey({ dataDir }).kind
   const presentKey = keyPlace === 'none' ? undefined : loadKey({ dataDir })
   // QUORUM_KEY wins over the key file at every start, so a key from the backup would not be used.
   const key = backup.keyHex && keyPlace !== 'given' ? Buffer.from(backup.keyHex, 'hex') : presentKey
   if (!key || !backup.isSignedWith(key)) throw new UserError(fill(say.otherKey, { dataDir }))
+
   if (await isInUse(redis, prefix)) throw new UserError(say.running)
-  const present = await takeBackup(store)
-  if (present.keys.length > 0 && !replace) throw new UserError(fill(say.hasData, { path: quoteForShell(path) }))
+  const presentData = await takeBackup(store)
+  if (presentData.keys.length > 0 && !replace) throw new UserError(fill(say.hasData, { path: quoteForShell(path) }))
 
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const copyPath = join(dataDir, datedFileName('before-restore'))
-  if (present.keys.length + present.files.length > 0) {
-    await writeBackupFile(copyPath, present, presentKey ?? key)
+  if (presentData.keys.length + presentData.files.length > 0) {
+    await writeBackupFile(copyPath, presentData, presentKey ?? key)
     console.log(fill(say.saved, { path: copyPath }))
   }
+
   if (presentKey && !presentKey.equals(key)) {
     await rename(join(dataDir, 'key'), `${copyPath}.key`)
     console.log(fill(say.keySaved, { path: `${copyPath}.key` }))
   }
-  if (!presentKey?.equals(key))
+  if (!presentKey?.equals(key)) {
     await writeFile(join(dataDir, 'key'), `${key.toString('hex')}\n`, { mode: 0o600, flush: true })
+  }
+
   await restoreBackup(store, backup)
   await openAudit({ ...store, key }).log.append({ kind: 'restored', result: backup.createdAt })
   console.log(fill(say.done, { createdAt: `${backup.createdAt.slice(0, 16).replace('T', ' ')} UTC` }))

@@ -10,14 +10,17 @@ export function configure(command: Command): void {
     const { WebSignIn } = await import('../../cluster/access/web-sign-in.ts')
     const { buildRoster } = await import('../../cluster/access/team-record.ts')
     const { openTeamStore } = await import('../team.ts')
+
     const { config, redis, seal } = await openRedis()
     try {
       const { prefix } = config.redis
       const team = await openTeamStore({ redis, prefix, seal }).read()
       const identity = webIdentity(name, buildRoster(config.people, team?.members ?? []).people)
       const [address, ...others] = chatAddresses(config.chat.web, config.http.publicUrl)
+
       const signIn = new WebSignIn({ redis, prefix, seal, now: Date.now, random: randomBytes })
       const path = `/sign-in?link=${await signIn.issue(identity)}`
+
       console.log(`${address}${path}`)
       for (const other of others) console.error(`or, on this machine: ${other}${path}`)
       console.error(`Signs in ${identity}. The link works once, for 10 minutes.`)
@@ -32,15 +35,17 @@ export function configure(command: Command): void {
  * @throws UserError for a person without a web identity, and for characters that an identity cannot have
  */
 function webIdentity(name: string, people: readonly Person[]): string {
-  const person = people.find((one) => one.name === name)
+  const person = people.find((candidate) => candidate.name === name)
   if (person) {
-    const own = person.ids.find((id) => id.startsWith('web:'))
-    if (own) return own
+    const webId = person.ids.find((id) => id.startsWith('web:'))
+    if (webId) return webId
+
     const account = `web:${name.replaceAll(' ', '.')}`
     throw new UserError(
       `${name} has no web identity: add "${account}" to the ids under people:. Or type in the chat: team add ${account} name:"${name}"`,
     )
   }
+
   const bare = name.replace(/^web:/, '')
   if (/^[\p{L}\p{N}._@-]{1,64}$/u.test(bare)) return `web:${bare}`
   throw new UserError(`"${name}" is neither a person in the configuration nor a name of letters, digits and ._@-`)
@@ -56,14 +61,22 @@ function chatAddresses(
 ): [string, ...string[]] {
   if (!web) throw new UserError('The web chat is off: there is no chat.web in the configuration.')
   if (web.signIn === 'none') throw new UserError('The web chat has signIn: none, so nobody needs to sign in.')
-  const { host, port } = web.listen
-  const everywhere = host === '0.0.0.0' || host === '::'
-  const local = everywhere || host === 'localhost' || host === '::1' || host.startsWith('127.')
-  const shown = everywhere ? '127.0.0.1' : host.includes(':') ? `[${host}]` : host
-  const here = local && port !== 0 ? [`http://${shown}:${port}`] : []
-  const [first, ...rest] = [...(publicUrl === undefined ? [] : [publicUrl]), ...here]
+
+  const [first, ...rest] = [publicUrl, findLocalAddress(web.listen)].filter((address) => address !== undefined)
   if (first !== undefined) return [first, ...rest]
   throw new UserError(
     'The web chat has no address that a browser can reach: set http.publicUrl, or listen on 127.0.0.1:8484.',
   )
+}
+
+/** Finds the address at which a browser on this machine reaches the listener. */
+function findLocalAddress({ host, port }: { host: string; port: number }): string | undefined {
+  // Port 0 stands for another port at each start.
+  if (port === 0) return undefined
+
+  if (host === '0.0.0.0' || host === '::') return `http://127.0.0.1:${port}`
+  if (host === '::1') return `http://[::1]:${port}`
+
+  const isLoopback = host === 'localhost' || host.startsWith('127.')
+  return isLoopback ? `http://${host}:${port}` : undefined
 }

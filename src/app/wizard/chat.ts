@@ -22,10 +22,12 @@ async function choosePlatform({ flags, dialog, say, installation }: SetupContext
   if (flags.chat) return flags.chat
   if (flags.slackBotToken || flags.slackAppToken) return 'slack'
   if (flags.discordToken) return 'discord'
+
   const { chat, channels } = installation.config
   const configured = platforms.find((platform) => chat[platform])
   const isComplete = configured && channels.length > 0 && !flags.admin && !flags.colleague && !flags.channel
   const first = isComplete ? 'keep' : (configured ?? 'slack')
+
   const labels = { keep: say('chatKeep'), slack: 'Slack', discord: 'Discord', web: say('chatWeb') }
   const others = platforms.filter((platform) => platform !== first).map((value) => ({ value, label: labels[value] }))
   return dialog.choose(say('chat'), [{ value: first, label: labels[first] }, ...others])
