@@ -133,7 +133,7 @@ http:                                       # health, webhooks, one-time links
   monitoring: { listen: 127.0.0.1:8487 }    # /readyz and /metrics, for operators only: docs/guide/running.md
   install: { listen: 10.0.0.10:8486 }       # answer files for unattended installs; off unless it stands here
   # With url: https://… in install, installers are given that address instead.
-  hooks: { proxmox: { secret: "${PROXMOX_HOOK_SECRET}" } }   # Proxmox's notifications wake the watcher early: docs/guide/proxmox-webhook.md
+  hooks: { proxmox: { secret: "${PROXMOX_HOOK_SECRET}" } }   # Proxmox's notifications wake the watcher early: docs/guide/oncall.md
 
 # How a node that is off is started again: Wake-on-LAN, its BMC by Redfish, or a webhook of your own. docs/guide/drills.md
 # Wake-on-LAN uses only the address that Proxmox has for the node: System → Options.

@@ -29,7 +29,7 @@ afterAll(async () => {
   await installation.close()
 })
 
-/** As docs/guide/proxmox-webhook.md says it. */
+/** As docs/guide/oncall.md says it, under "Faster alerts by webhook". */
 async function setUp(): Promise<void> {
   const target = {
     name: 'quorum',

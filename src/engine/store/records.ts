@@ -1,6 +1,6 @@
 /**
  * Every kind of signed record, under the purpose that `Seal` signs it for. A schema names the fields that readers cannot do
- * without. It checks and never strips, so a new optional field needs no change here. docs/guide/upgrading.md has the rules.
+ * without. It checks and never strips, so a new optional field needs no change here. docs/develop/extending.md has the rules.
  */
 import { z } from 'zod'
 import { roles } from '../../core/roles.ts'
