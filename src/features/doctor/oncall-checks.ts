@@ -15,7 +15,7 @@ export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallLook, say: S
   pagerCheck(pager, say),
   hasHeartbeat
     ? result('pass', 'Heartbeat', say('heartbeatPass'))
-    : result('warn', 'Heartbeat', say('heartbeatNone'), '# heartbeat: { url: …, every: 60s }, docs/guide/oncall.md'),
+    : result('warn', 'Heartbeat', say('heartbeatNone'), `# heartbeat: { url: …, every: 60s }, ${say('oncallPage')}`),
 ]
 
 function rotationCheck(people: OncallLook['people'], say: Say): Found {
@@ -34,6 +34,6 @@ function pagerCheck(pager: OncallLook['pager'], say: Say): Found {
   if (pager === 'unseen') return result('pass', 'Pager', say('pagerUnseen'))
   if (pager === 'both-ways') return result('pass', 'Pager', say('pagerPass'))
   return pager === 'none'
-    ? result('warn', 'Pager', say('pagerNone'), '# oncall: { pager: { url: …, key: … } }, docs/guide/oncall.md')
-    : result('warn', 'Pager', say('pagerOneWay'), '# oncall.pager.hookSecret, docs/guide/oncall.md')
+    ? result('warn', 'Pager', say('pagerNone'), `# oncall: { pager: { url: …, key: … } }, ${say('oncallPage')}`)
+    : result('warn', 'Pager', say('pagerOneWay'), `# oncall.pager.hookSecret, ${say('oncallPage')}`)
 }

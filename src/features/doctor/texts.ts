@@ -73,6 +73,7 @@ const en = {
   pagerOneWay: 'gets incidents, but sends no acknowledgements back (hookSecret missing)',
   heartbeatPass: 'sent while Quorum watches the clusters',
   heartbeatNone: 'none: nobody is alerted if Quorum itself fails',
+  oncallPage: 'docs/guide/oncall.md',
 
   slack: 'Slack: scopes',
   discord: 'Discord: permissions',
@@ -233,6 +234,7 @@ export const words = {
     pagerOneWay: 'recibe los incidentes, pero no devuelve los reconocimientos (falta hookSecret)',
     heartbeatPass: 'se envía mientras Quorum vigila los clústeres',
     heartbeatNone: 'ninguno: nadie recibe una alerta si falla el propio Quorum',
+    oncallPage: 'docs/es/oncall.md',
 
     slack: 'Slack: permisos (scopes)',
     discord: 'Discord: permisos',
