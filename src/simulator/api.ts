@@ -1,4 +1,4 @@
-/** All endpoints of the simulated Proxmox. A new file in endpoints/ needs a line in both lists. */
+/** All endpoints of the simulated Proxmox. A new file in endpoints/ must be imported here and listed under its topic. */
 
 import { routes as acl } from './endpoints/access/acl.ts'
 import { routes as pools } from './endpoints/access/pools.ts'
@@ -61,35 +61,23 @@ import { routes as storageScan } from './endpoints/storage/storage-scan.ts'
 import { routes as storageStatus } from './endpoints/storage/storage-status.ts'
 import type { Routes } from './router.ts'
 
-const FAMILIES: Routes[] = [
-  ...[acl, realms, realmSync, ticket, users, pools],
-  ...[cephConfig, cephDaemons, cephOsds, cephPools, cephSafety, cephStatus, disks],
-  ...[cluster, corosync, haGroups, haRead, haResources, haRules, notifications, resources],
-  ...[acme, folders, hardware, network, node, nodeGuests, nodeTasks, rrd, services],
-  ...[
-    aplinfo,
-    backupJobs,
-    cloudinit,
-    guestAgent,
-    guestConfig,
-    guestDelete,
-    guestSnapshot,
-    guestTemplate,
-    lxc,
-    lxcClone,
-    lxcConfig,
-    lxcCreate,
-    lxcMigration,
-    lxcPower,
-    vzdump,
-  ],
-  ...[qemuClone, qemuConfig, qemuConsole, qemuCreate, qemuDisks, qemuList, qemuMigrate, qemuPower],
-  ...[storageConfig, storageContent, storageDownload, storagePrune, storageScan, storageStatus],
-]
+const ROUTES_BY_TOPIC: Record<string, Routes[]> = {
+  access: [acl, realms, realmSync, ticket, users, pools],
+  backups: [backupJobs, vzdump],
+  ceph: [cephConfig, cephDaemons, cephOsds, cephPools, cephSafety, cephStatus],
+  cluster: [cluster, corosync, notifications, resources],
+  guests: [cloudinit, guestAgent, guestConfig, guestDelete, guestSnapshot, guestTemplate, nodeGuests],
+  ha: [haGroups, haRead, haResources, haRules],
+  lxc: [lxc, lxcClone, lxcConfig, lxcCreate, lxcMigration, lxcPower],
+  nodes: [acme, aplinfo, hardware, network, node, nodeTasks, rrd, services],
+  qemu: [qemuClone, qemuConfig, qemuConsole, qemuCreate, qemuDisks, qemuList, qemuMigrate, qemuPower],
+  storage: [disks, folders, storageConfig, storageContent, storageDownload, storagePrune, storageScan, storageStatus],
+}
 
 /** By method and path, as the schema writes them. Throws if two files answer the same call. */
 export function allRoutes(): Routes {
-  const entries = FAMILIES.flatMap((family) => Object.entries(family))
+  const routesByFile = Object.values(ROUTES_BY_TOPIC).flat()
+  const entries = routesByFile.flatMap((fileRoutes) => Object.entries(fileRoutes))
   const routes = Object.fromEntries(entries)
   if (Object.keys(routes).length < entries.length) throw new Error('two handlers for one endpoint')
   return routes

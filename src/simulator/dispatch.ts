@@ -25,8 +25,7 @@ export interface Call {
   credentials: Credentials
 }
 
-/** Calls that need no login. */
-const OPEN = new Set([
+const CALLS_WITHOUT_LOGIN = new Set([
   'POST /access/ticket',
   'GET /access/ticket',
   'GET /access/domains',
@@ -42,7 +41,7 @@ const RENAMED_PATHS: Record<string, string> = {
 
 /** Undefined for calls that need no login. Throws 401 after three seconds, as Proxmox does. */
 export async function identify({ sim }: Api, entry: SimNode, call: Call): Promise<Auth | undefined> {
-  if (OPEN.has(`${call.method} ${call.path}`)) return undefined
+  if (CALLS_WITHOUT_LOGIN.has(`${call.method} ${call.path}`)) return undefined
   try {
     return authenticate({ sim, node: entry }, call.method, call.credentials)
   } catch (error) {
@@ -65,14 +64,18 @@ export async function dispatch(
   if (!found || !handler) {
     throw new PveFault(501, `Method '${call.method} ${call.path || '/'}' not implemented`)
   }
+
   const { facts } = found
   const merged = mergeParams(found.pathParams, sent.params)
   if (!merged.ok) throw badParams(merged.errors)
+
   checkToken(facts, call)
   checkRights(entry, auth, sim.clock.now(), facts, merged.given)
-  const node = await target(sim, entry, facts, merged.given)
+
+  const node = await findTargetNode(sim, entry, facts, merged.given)
   const verified = verifyParams(facts, merged.given, sent.encoding)
   if (!verified.ok) throw badParams(verified.errors)
+
   const nobody = { userid: '' }
   const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? nobody })
   const reply = toReply(await handler(sent.upload ? { ...context, upload: sent.upload } : context))
@@ -96,7 +99,7 @@ function checkRights(
 }
 
 /** The node that handles the call. Throws like pveproxy if it cannot be reached. */
-async function target(
+async function findTargetNode(
   sim: SimCluster,
   entry: SimNode,
   facts: EndpointFacts,
@@ -104,6 +107,7 @@ async function target(
 ): Promise<SimNode> {
   const name = facts.proxyTo === undefined ? undefined : String(given[facts.proxyTo] ?? '')
   if (name === undefined || name === 'localhost' || name === entry.name) return entry
+
   const node = clusterNodes(sim, entry).find((member) => member.name === name)
   if (!node) throw await notAMemberFault(sim, entry, name)
   if (!reaches(entry, node)) throw await unreachableFault(sim, entry, node)
@@ -114,11 +118,13 @@ async function target(
 /** A name in /etc/hosts that is no member leads to a host whose certificate is not trusted. */
 async function notAMemberFault(sim: SimCluster, entry: SimNode, name: string): Promise<PveFault> {
   if (!isNodeName(name)) return badParams({ node: 'invalid format - value does not look like a valid node name\n' })
+
   const host = nodeByName(sim, name.toLowerCase())
   if (!host || !entry.hosts.includes(` ${host.name}\n`)) {
     const why = `failed to get address info for: ${name}: Name or service not known`
     return new PveFault(500, `hostname lookup '${name}' failed - ${why}`)
   }
+
   if (!reaches(entry, host)) return unreachableFault(sim, entry, host)
   return untrustedFault()
 }

@@ -30,55 +30,59 @@ export interface NodeServer {
 export async function startNodeServer(
   api: Api,
   index: number,
-  { host, port }: { host: string; port: number },
+  { host, port: firstPort }: { host: string; port: number },
 ): Promise<NodeServer> {
   // A reset replaces the node.
-  const current = () => api.sim.nodes[index]!
-  const isUp = () => isRunning(current())
-  let server: Server | undefined
-  let certificate: NodeCertificate | undefined
-  let closed = false
+  const currentNode = () => api.sim.nodes[index]!
+  const isUp = () => isRunning(currentNode())
+  const createNodeServer = () => makeServer(api, currentNode)
+
+  let servedCertificate: NodeCertificate = currentNode().certificate
+  let server: Server | undefined = await listenOnFreePort(createNodeServer, host, firstPort)
+  const { port } = server.address() as AddressInfo
+  reservedAddresses.add(`${host}:${port}`)
+
+  let isClosed = false
   let lastUpdate: Promise<void> = Promise.resolve()
-  const open = async () => {
-    certificate = current().certificate
-    server = await listen(() => makeServer(api, current), host, listener.port)
+
+  async function followNode() {
+    if (isClosed) return
+
+    const isOutdated = !isUp() || servedCertificate !== currentNode().certificate
+    if (server && isOutdated) {
+      await stop(server)
+      server = undefined
+    }
+    if (isUp() && !server) await reopen()
   }
-  const listener: NodeServer = {
+
+  async function reopen() {
+    while (!isClosed && isUp()) {
+      try {
+        servedCertificate = currentNode().certificate
+        server = await listen(createNodeServer, host, port)
+        return
+      } catch (error) {
+        if (!isAddressInUse(error)) throw error
+        await new Promise((resolve) => setTimeout(resolve, RETRY_MS).unref())
+      }
+    }
+  }
+
+  return {
     port,
     update() {
-      lastUpdate = lastUpdate.then(async () => {
-        if (closed) return
-        if (server && (!isUp() || certificate !== current().certificate)) {
-          await stop(server)
-          server = undefined
-        }
-        if (isUp() && !server) await reopen()
-      })
+      lastUpdate = lastUpdate.then(followNode)
       return lastUpdate
     },
     async close() {
-      closed = true
-      reservedAddresses.delete(`${host}:${listener.port}`)
+      isClosed = true
+      reservedAddresses.delete(`${host}:${port}`)
       await lastUpdate
       await stop(server)
       server = undefined
     },
   }
-  async function reopen() {
-    while (!closed && isUp()) {
-      try {
-        return await open()
-      } catch (error) {
-        if (codeOf(error) !== 'EADDRINUSE') throw error
-        await new Promise((resolve) => setTimeout(resolve, RETRY_MS).unref())
-      }
-    }
-  }
-  certificate = current().certificate
-  server = await listenFrom(() => makeServer(api, current), host, port)
-  listener.port = (server.address() as AddressInfo).port
-  reservedAddresses.add(`${host}:${listener.port}`)
-  return listener
 }
 
 /** `closeAllConnections` leaves WebSockets open. */
@@ -87,9 +91,10 @@ const upgradedSockets = new WeakMap<Server, Set<Duplex>>()
 function makeServer(api: Api, node: () => SimNode): Server {
   const { certificate } = node()
   const server = createServer(
-    { key: certificate.key, cert: chainOf(node()), keepAliveTimeout: IDLE_MS },
+    { key: certificate.key, cert: certificateChain(node()), keepAliveTimeout: IDLE_MS },
     (request, response) => void answer(api, node(), request, response),
   )
+
   const sockets = new Set<Duplex>()
   upgradedSockets.set(server, sockets)
   server.on('upgrade', (request, socket, head) => {
@@ -97,21 +102,21 @@ function makeServer(api: Api, node: () => SimNode): Server {
     socket.on('close', () => sockets.delete(socket))
     void acceptWebSocket(api, node(), request, socket, head)
   })
-  // Clients that end the connection during the handshake.
+
+  // A client may end the connection during the handshake.
   server.on('tlsClientError', () => {})
   return server
 }
 
-/** With the certificate of the authority. */
-const chainOf = ({ certificate, config }: SimNode) => `${certificate.pem}${config.authority.pem}`
+const certificateChain = ({ certificate, config }: SimNode) => `${certificate.pem}${config.authority.pem}`
 
-async function listenFrom(make: () => Server, host: string, port: number): Promise<Server> {
+async function listenOnFreePort(make: () => Server, host: string, port: number): Promise<Server> {
   for (let candidate = port; ; candidate += 1) {
     if (reservedAddresses.has(`${host}:${candidate}`)) continue
     try {
       return await listen(make, host, candidate)
     } catch (error) {
-      if (port === 0 || codeOf(error) !== 'EADDRINUSE' || candidate - port > 200) throw error
+      if (port === 0 || !isAddressInUse(error) || candidate - port > 200) throw error
     }
   }
 }
@@ -136,7 +141,7 @@ function stop(server: Server | undefined): Promise<void> {
   })
 }
 
-const codeOf = (error: unknown) => (error as NodeJS.ErrnoException).code
+const isAddressInUse = (error: unknown) => (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
 
 async function answer(api: Api, node: SimNode, request: IncomingMessage, response: ServerResponse) {
   let format: Format = 'json'
@@ -144,9 +149,11 @@ async function answer(api: Api, node: SimNode, request: IncomingMessage, respons
     const method = checkMethod(request)
     const target = parseTarget(request)
     format = target.format
-    const call = { method, path: cleanPath(target.path), credentials: credentialsOf(request) }
+
+    const call = { method, path: cleanPath(target.path), credentials: readCredentials(request) }
     const auth = await identify(api, node, call)
     const sent = await readParams(request, method, target.query)
+
     const carryOut = () => dispatch(api, node, call, auth, sent)
     const { intercept } = api.sim
     const intercepted = { ...call, params: sent.params, socket: request.socket }
@@ -171,7 +178,7 @@ async function acceptWebSocket(
   socket.on('error', () => socket.destroy())
   try {
     const { path, query } = parseTarget(request)
-    const call = { method: 'GET' as const, path: cleanPath(path), credentials: credentialsOf(request) }
+    const call = { method: 'GET' as const, path: cleanPath(path), credentials: readCredentials(request) }
     await dispatch(api, node, call, await identify(api, node, call), await readParams(request, 'GET', query))
     webSockets.handleUpgrade(request, socket, head, (client) =>
       connectTerminal(node, query.get('vncticket') ?? '', client),
@@ -184,7 +191,7 @@ async function acceptWebSocket(
 /** Without double and trailing slashes. */
 const cleanPath = (path: string) => path.replace(/\/+/g, '/').replace(/\/$/, '')
 
-const credentialsOf = ({ headers }: IncomingMessage): Credentials => ({
+const readCredentials = ({ headers }: IncomingMessage): Credentials => ({
   authorization: headers.authorization,
   cookie: headers.cookie,
   csrf: [headers.csrfpreventiontoken].flat()[0],

@@ -69,17 +69,27 @@ export interface RunningSim {
 }
 
 /** Resolves when every node answers. */
-export async function startSim(o: SimOptions = {}): Promise<RunningSim> {
-  const version = o.pve ?? '9.2'
-  const seed = o.seed ?? randomInt(2 ** 31)
-  const clock = createClock({ speed: o.speed ?? 1 })
+export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
+  const version = options.pve ?? '9.2'
+  const seed = options.seed ?? randomInt(2 ** 31)
+  const clock = createClock({ speed: options.speed ?? 1 })
   const random = createRandom(seed)
-  const secrets: Secrets = { rootPassword: random.password(12), bot: random.uuid(), read: random.uuid(), access: '' }
-  secrets.access = createRandom(seed + 1).uuid()
+  const secrets: Secrets = {
+    rootPassword: random.password(12),
+    bot: random.uuid(),
+    read: random.uuid(),
+    access: createRandom(seed + 1).uuid(),
+  }
+
+  const { scenario = 'cluster', ips } = options
+  const setup = typeof scenario === 'object' ? scenario : setupOf(scenario, ips)
+
   const nowMs = Date.now()
-  const setup = typeof o.scenario === 'object' ? o.scenario : setupOf(o.scenario ?? 'cluster', o.ips)
-  const authorities = o.authorities ?? (await Promise.all(setup.hosts.map(() => makeAuthority(random.uuid(), nowMs))))
-  const identities = createIdentities(authorities, nowMs)
+  // The ids are drawn in any case, so that a seed gives the same cluster with and without `authorities`.
+  const authorityIds = setup.hosts.map(() => random.uuid())
+  const authorities = options.authorities ?? (await Promise.all(authorityIds.map((id) => makeAuthority(id, nowMs))))
+  const issueIdentities = createIdentityIssuer(authorities, nowMs)
+
   const cluster: SimCluster = {
     pve: RELEASES[version],
     scenario: '',
@@ -91,11 +101,12 @@ export async function startSim(o: SimOptions = {}): Promise<RunningSim> {
     directories: new Map(),
     listeners: new Set(),
   }
-  fill(cluster, setup, await identities(setup), secrets)
+  loadScenario(cluster, setup, await issueIdentities(setup), secrets)
+
   const api: Api = { sim: cluster, schema: loadSchema(version), routes: allRoutes() }
-  const hosts = setup.hosts.map((_, i) => o.ips?.[i] ?? '127.0.0.1')
-  const servers = await startServers(api, hosts, o.port ?? 8006)
-  updateServers(cluster, servers)
+  const hosts = setup.hosts.map((_, i) => ips?.[i] ?? '127.0.0.1')
+  const servers = await startServers(api, hosts, options.port ?? 8006)
+  keepServersUpdated(cluster, servers)
   notifyOfFencing(cluster)
 
   const running: RunningSim = {
@@ -112,7 +123,7 @@ export async function startSim(o: SimOptions = {}): Promise<RunningSim> {
     seed,
     cluster,
     listeners: new GuestListeners(cluster),
-    reset: (scenario) => reset(cluster, servers, setupOf(scenario, o.ips), identities, secrets),
+    reset: (nextScenario) => reset(cluster, servers, setupOf(nextScenario, ips), issueIdentities, secrets),
     async close() {
       await Promise.all([...servers.map((server) => server.close()), control.close()])
       for (const node of cluster.nodes) killTasks(cluster, node)
@@ -120,58 +131,61 @@ export async function startSim(o: SimOptions = {}): Promise<RunningSim> {
       running.listeners.close()
     },
   }
-  const control: ControlServer = await serveControl(running, o.controlPort ?? 0)
+
+  const control: ControlServer = await serveControl(running, options.controlPort ?? 0)
   running.control = control.url
   return running
 }
 
-type Identify = (setup: ScenarioSetup) => Promise<HostIdentity[]>
+type IssueIdentities = (setup: ScenarioSetup) => Promise<HostIdentity[]>
 
 const identitiesByAuthorities = new WeakMap<NodeCertificate[], Map<string, Promise<HostIdentity>>>()
 
 /** Makes a certificate for each host, signed by its own authority or all by the first one. A reset gets the same ones. */
-function createIdentities(authorities: NodeCertificate[], nowMs: number): Identify {
-  const made = identitiesByAuthorities.get(authorities) ?? new Map<string, Promise<HostIdentity>>()
-  identitiesByAuthorities.set(authorities, made)
-  const make = async (host: HostAddress, authority: NodeCertificate) => ({
-    authority,
-    certificate: await makeNodeCertificate(authority, host, nowMs),
-  })
-  return (setup) =>
-    Promise.all(
-      setup.hosts.map((host, i) => {
-        const signer = setup.alone ? i : 0
-        const key = `${signer} ${host.name}`
-        const identity = made.get(key) ?? make(host, authorities[signer]!)
-        made.set(key, identity)
-        return identity
-      }),
-    )
+function createIdentityIssuer(authorities: NodeCertificate[], nowMs: number): IssueIdentities {
+  const issued = identitiesByAuthorities.get(authorities) ?? new Map<string, Promise<HostIdentity>>()
+  identitiesByAuthorities.set(authorities, issued)
+
+  function issueOnce(host: HostAddress, authorityIndex: number): Promise<HostIdentity> {
+    const key = `${authorityIndex} ${host.name}`
+    const identity = issued.get(key) ?? issueIdentity(host, authorities[authorityIndex]!, nowMs)
+    issued.set(key, identity)
+    return identity
+  }
+
+  return (setup) => Promise.all(setup.hosts.map((host, index) => issueOnce(host, setup.alone ? index : 0)))
 }
 
-function fill(cluster: SimCluster, setup: ScenarioSetup, identities: HostIdentity[], secrets: Secrets) {
+async function issueIdentity(host: HostAddress, authority: NodeCertificate, nowMs: number): Promise<HostIdentity> {
+  return { authority, certificate: await makeNodeCertificate(authority, host, nowMs) }
+}
+
+function loadScenario(cluster: SimCluster, setup: ScenarioSetup, identities: HostIdentity[], secrets: Secrets) {
   cluster.scenario = setup.name
   cluster.shared.clear()
   cluster.directories.clear()
   setup.fill(cluster, identities, secrets)
+
   awaitStatisticsAfterBoot(cluster)
   runCeph(cluster)
   if (setup.ha !== 'stopped') cluster.ha = runHa(cluster)
 }
 
-async function startServers(api: Api, hosts: readonly string[], port: number): Promise<NodeServer[]> {
+async function startServers(api: Api, hosts: readonly string[], firstPort: number): Promise<NodeServer[]> {
+  const isAnyPort = firstPort === 0
   const servers: NodeServer[] = []
   for (const [index, host] of hosts.entries()) {
-    const last = host === hosts[index - 1] ? servers.at(-1) : undefined
-    servers.push(await startNodeServer(api, index, { host, port: port === 0 ? 0 : last ? last.port + 1 : port }))
+    const previousOnHost = host === hosts[index - 1] ? servers.at(-1) : undefined
+    const port = previousOnHost && !isAnyPort ? previousOnHost.port + 1 : firstPort
+    servers.push(await startNodeServer(api, index, { host, port }))
   }
   return servers
 }
 
-function updateServers(cluster: SimCluster, servers: NodeServer[]) {
+function keepServersUpdated(cluster: SimCluster, servers: NodeServer[]) {
   cluster.listeners.add((event) => {
-    const isOfServer = event.kind === 'power' || event.kind === 'certificate'
-    if (isOfServer) void servers[cluster.nodes.indexOf(event.node)]?.update()
+    const affectsServer = event.kind === 'power' || event.kind === 'certificate'
+    if (affectsServer) void servers[cluster.nodes.indexOf(event.node)]?.update()
   })
 }
 
@@ -179,14 +193,15 @@ async function reset(
   cluster: SimCluster,
   servers: NodeServer[],
   setup: ScenarioSetup,
-  identities: Identify,
+  issueIdentities: IssueIdentities,
   secrets: Secrets,
 ) {
   for (const node of cluster.nodes) killTasks(cluster, node)
   cluster.clock.clear()
   cluster.listeners.clear()
-  fill(cluster, setup, await identities(setup), secrets)
-  updateServers(cluster, servers)
+
+  loadScenario(cluster, setup, await issueIdentities(setup), secrets)
+  keepServersUpdated(cluster, servers)
   notifyOfFencing(cluster)
   await Promise.all(servers.map((server) => server.update()))
 }

@@ -3,7 +3,7 @@ export type ParamType = 'string' | 'integer' | 'number' | 'boolean' | 'array' | 
 
 /** A parameter, or a key of a property string such as `net0`. Lengths are in characters, patterns match the whole value. */
 export interface ParamFacts {
-  /** Absent: any. */
+  /** Without a type, every value is accepted. */
   readonly type?: ParamType
   readonly optional?: boolean
   readonly enum?: readonly string[]
@@ -18,16 +18,18 @@ export interface ParamFacts {
   readonly default?: string | number
   /** Another parameter that must be given with this one. */
   readonly requires?: string
-  /** Of arrays. */
+  /** What each item of an array must be. */
   readonly items?: ParamFacts
   /** Of an indexed parameter such as `scsi[n]`: the highest n. */
   readonly lastIndex?: number
   /** The facts depend on the value of this other parameter; `variants` has them by that value. */
   readonly typeProperty?: string
   readonly variants?: Readonly<Record<string, ParamFacts>>
-  /** In property strings: whether a value without key belongs to this one; the key for which this is another name; the key that gets this key's name as its value. */
+  /** Whether a value without a key in a property string belongs to this key. */
   readonly defaultKey?: boolean
+  /** The key of a property string for which this one is another name. */
   readonly alias?: string
+  /** The key of a property string that gets this key's name as its value. */
   readonly keyAlias?: string
 }
 
@@ -45,9 +47,9 @@ export interface EndpointFacts {
   readonly params: Keys
   /** Whether unknown parameters are allowed. */
   readonly additionalProperties: boolean
-  /** Absent: only root@pam with a ticket. */
+  /** Without permissions, only root@pam with a ticket may make the call. */
   readonly permissions?: Permissions
-  /** False: API tokens are always refused. */
+  /** Whether an API token may make the call at all. */
   readonly allowToken: boolean
   /** Runs as root in pvedaemon; others run in pveproxy. */
   readonly protected: boolean

@@ -47,6 +47,8 @@ interface Table {
   endpoints: Record<string, EndpointRow>
 }
 
+type Writable<T> = { -readonly [Key in keyof T]: T[Key] }
+
 /** These parameters contain slashes, so they take the rest of the path. */
 const REST_PARAMS = new Set(['volume', 'cidr'])
 
@@ -54,82 +56,100 @@ const schemas = new Map<SchemaVersion, PveSchema>()
 
 /** Returns the same object each time. The JSON file is read from src/, also by the compiled code in dist/. */
 export function loadSchema(version: SchemaVersion): PveSchema {
-  const file = join(packageRoot(), 'src', 'simulator', 'schema', `pve-${version}.json`)
-  const schema = schemas.get(version) ?? expand(JSON.parse(readFileSync(file, 'utf8')))
+  const file = join(findPackageRoot(), 'src', 'simulator', 'schema', `pve-${version}.json`)
+  const schema = schemas.get(version) ?? expandTable(JSON.parse(readFileSync(file, 'utf8')))
   schemas.set(version, schema)
   return schema
 }
 
-function packageRoot(): string {
+function findPackageRoot(): string {
   let folder = dirname(fileURLToPath(import.meta.url))
   while (!existsSync(join(folder, 'package.json'))) {
-    const above = dirname(folder)
-    if (above === folder) throw new Error(`no package.json above ${import.meta.url}`)
-    folder = above
+    const parent = dirname(folder)
+    if (parent === folder) throw new Error(`no package.json above ${import.meta.url}`)
+    folder = parent
   }
   return folder
 }
 
-function expand(table: Table): PveSchema {
-  const resolve = resolver(table)
+function expandTable(table: Table): PveSchema {
+  const params = new ParamExpander(table)
   const endpoints: Record<string, Record<string, EndpointFacts>> = {}
   const root: PathNode = { literals: new Map() }
-  for (const [key, row] of Object.entries(table.endpoints)) {
-    const [method = '', template = ''] = key.split(' ')
+
+  for (const [call, row] of Object.entries(table.endpoints)) {
+    const [method = '', template = ''] = call.split(' ')
     endpoints[template] ??= {}
-    endpoints[template][method] = endpointFacts(row, resolve(row.params ?? {}))
+    endpoints[template][method] = expandEndpoint(row, params.expandAll(row.params ?? {}))
     addPath(root, template)
   }
   return { version: table.version, endpoints, root }
 }
 
-function endpointFacts(
-  { check, user, open, token, protected: asRoot, proxyto }: EndpointRow,
-  params: Keys,
-): EndpointFacts {
-  return {
+function expandEndpoint(row: EndpointRow, params: Keys): EndpointFacts {
+  const endpoint: Writable<EndpointFacts> = {
     params,
-    additionalProperties: open === 1,
-    allowToken: token !== 0,
-    protected: asRoot === 1,
-    ...(check || user ? { permissions: { ...(check && { check }), ...(user && { user }) } } : {}),
-    ...(proxyto !== undefined && { proxyTo: proxyto }),
+    additionalProperties: row.open === 1,
+    allowToken: row.token !== 0,
+    protected: row.protected === 1,
   }
+
+  const permissions: Writable<Permissions> = {}
+  if (row.check) permissions.check = row.check
+  if (row.user) permissions.user = row.user
+  if (row.check || row.user) endpoint.permissions = permissions
+
+  if (row.proxyto !== undefined) endpoint.proxyTo = row.proxyto
+  return endpoint
 }
 
-/** Creates the keys of each property string only once. */
-function resolver({ types, formats }: Table) {
-  const known = new Map<string, Keys>()
-  const formatKeys = (name: string): Keys => {
-    const keys = known.get(name) ?? resolve(formats[name] ?? {})
-    known.set(name, keys)
+/** Replaces the names of types and formats in the rows of parameters by what they stand for. */
+class ParamExpander {
+  readonly #table: Table
+  /** Many parameters share the format of a property string, so each is expanded only once. */
+  readonly #keysByFormat = new Map<string, Keys>()
+
+  constructor(table: Table) {
+    this.#table = table
+  }
+
+  expandAll(rows: Rows): Keys {
+    const params: Record<string, ParamFacts> = {}
+    for (const [key, rowOrType] of Object.entries(rows)) {
+      const row = typeof rowOrType === 'string' ? this.#table.types[rowOrType] : rowOrType
+      if (!row) throw new Error(`the schema table has no type ${String(rowOrType)}`)
+
+      const isOptional = key.endsWith('?')
+      const name = isOptional ? key.slice(0, -1) : key
+      params[name] = this.#expand(row, { isOptional })
+    }
+    return params
+  }
+
+  #expand(row: Row, { isOptional }: { isOptional: boolean }): ParamFacts {
+    const { optional: _, keys, format, pattern, items, last, variants, defaultKey, ...unchanged } = row
+    const param: Writable<ParamFacts> = unchanged
+    if (isOptional) param.optional = true
+
+    if (keys !== undefined) param.format = this.#expandFormat(keys)
+    else if (format !== undefined) param.format = format in this.#table.formats ? this.#expandFormat(format) : format
+
+    // Perl's `$` also matches before a final newline.
+    if (pattern !== undefined) param.pattern = new RegExp(`^${pattern}\\n?$`)
+    if (items) param.items = this.#expand(items, { isOptional: false })
+    if (last !== undefined) param.lastIndex = last
+    if (variants) {
+      param.variants = mapValues(variants, (variant) => this.#expand(variant, { isOptional: variant.optional === 1 }))
+    }
+    if (defaultKey) param.defaultKey = true
+    return param
+  }
+
+  #expandFormat(name: string): Keys {
+    const keys = this.#keysByFormat.get(name) ?? this.expandAll(this.#table.formats[name] ?? {})
+    this.#keysByFormat.set(name, keys)
     return keys
   }
-  const facts = (row: Row, optional: boolean): ParamFacts => {
-    const { optional: _, keys, format, pattern, items, last, variants, defaultKey, ...same } = row
-    const named = keys ?? (format !== undefined && format in formats ? format : undefined)
-    return {
-      ...same,
-      ...(optional && { optional }),
-      ...(named !== undefined ? { format: formatKeys(named) } : format !== undefined && { format }),
-      // Perl's `$` also matches before a final newline.
-      ...(pattern !== undefined && { pattern: new RegExp(`^${pattern}\\n?$`) }),
-      ...(items && { items: facts(items, false) }),
-      ...(last !== undefined && { lastIndex: last }),
-      ...(variants && { variants: mapValues(variants, (variant) => facts(variant, variant.optional === 1)) }),
-      ...(defaultKey && { defaultKey: true }),
-    }
-  }
-  const resolve = (rows: Rows): Keys =>
-    Object.fromEntries(
-      Object.entries(rows).map(([key, value]) => {
-        const row = typeof value === 'string' ? types[value] : value
-        if (!row) throw new Error(`the schema table has no type ${String(value)}`)
-        const optional = key.endsWith('?')
-        return [optional ? key.slice(0, -1) : key, facts(row, optional)]
-      }),
-    )
-  return resolve
 }
 
 const mapValues = <T, U>(record: Record<string, T>, change: (value: T) => U): Record<string, U> =>
@@ -139,18 +159,18 @@ function addPath(root: PathNode, template: string) {
   let node = root
   for (const part of template.split('/').filter((segment) => segment !== '')) {
     const name = /^\{(.+)\}$/.exec(part)?.[1]
-    node = name === undefined ? literalBranch(node, part) : paramBranch(node, name)
+    node = name === undefined ? ensureLiteralBranch(node, part) : ensureParamBranch(node, name)
   }
   node.template = template
 }
 
-function literalBranch(node: PathNode, part: string): PathNode {
+function ensureLiteralBranch(node: PathNode, part: string): PathNode {
   const next = node.literals.get(part) ?? { literals: new Map() }
   node.literals.set(part, next)
   return next
 }
 
-function paramBranch(node: PathNode, name: string): PathNode {
+function ensureParamBranch(node: PathNode, name: string): PathNode {
   node.param ??= { name, node: { literals: new Map() }, rest: REST_PARAMS.has(name) }
   if (node.param.name !== name) throw new Error(`the schema table calls one place {${node.param.name}} and {${name}}`)
   return node.param.node
