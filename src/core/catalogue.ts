@@ -32,6 +32,12 @@ export interface Found {
   language?: Language
 }
 
+interface GroupName {
+  name: string
+  /** The language of the word by which the group was found, unless that is its own name or an English alias. */
+  language?: Language
+}
+
 /** All commands and workers by name, which is the path of their file. */
 export class Catalogue {
   readonly entries: readonly Entry[]
@@ -39,7 +45,7 @@ export class Catalogue {
   /** Every way to type a command, by its text without accents. */
   readonly spellings: ReadonlyMap<string, Spelling>
   readonly #byPath: ReadonlyMap<string, Entry>
-  readonly #groupNames: ReadonlyMap<string, { name: string; language?: Language }>
+  readonly #groupNames: ReadonlyMap<string, GroupName>
   readonly #workers: ReadonlyMap<string, Worker>
   readonly #workerNames: ReadonlyMap<Worker, string>
 
@@ -48,29 +54,11 @@ export class Catalogue {
     groups: ReadonlyMap<string, Group>
     workers: ReadonlyMap<string, Worker>
   }) {
-    const entries: Entry[] = []
-    for (const [file, command] of parts.commands) {
-      const [first = '', second] = file.split(' ')
-      entries.push({ path: file, file, command, ...(second === undefined ? {} : { group: first }) })
-      for (const group of command.also ?? [])
-        entries.push({ path: `${group} ${file.slice(file.indexOf(' ') + 1)}`, file, command, group })
-    }
-    this.entries = entries.sort((a, b) => a.path.localeCompare(b.path))
-    this.#byPath = new Map(this.entries.map((entry) => [entry.path, entry]))
+    this.entries = listEntries(parts.commands)
     this.groups = parts.groups
-    const names = new Set([...parts.groups.keys(), ...this.entries.flatMap(({ group }) => group ?? [])])
-    this.#groupNames = new Map(
-      [...names].flatMap((name) =>
-        wordsFor(name, parts.groups.get(name)?.aliases).map(({ word, ...more }) => [plain(word), { name, ...more }]),
-      ),
-    )
-    this.spellings = new Map(
-      this.entries
-        .flatMap((entry) => spellingsOf(entry, parts.groups))
-        .map((spelling) => [plain(spelling.text), spelling] as const)
-        // The command's own words come first in each list; they must win.
-        .reverse(),
-    )
+    this.spellings = indexSpellings(this.entries, parts.groups)
+    this.#byPath = new Map(this.entries.map((entry) => [entry.path, entry]))
+    this.#groupNames = indexGroupNames(this.entries, parts.groups)
     this.#workers = parts.workers
     this.#workerNames = new Map([...parts.workers].map(([name, worker]) => [worker, name]))
   }
@@ -89,11 +77,11 @@ export class Catalogue {
 
   /** Every way to type a command, its path first. */
   namesOf(entry: Entry): string[] {
-    return spellingsOf(entry, this.groups).map(({ text }) => text)
+    return listSpellings(entry, this.groups).map(({ text }) => text)
   }
 
   /** The group with this name or alias, and the language of that word: `node` and Spanish for `nodo`. */
-  groupNamed(word: string): { name: string; language?: Language } | undefined {
+  groupNamed(word: string): GroupName | undefined {
     return this.#groupNames.get(plain(word))
   }
 
@@ -115,20 +103,17 @@ export class Catalogue {
 
   /** The command that a line begins with, by its own words or an alias, and what is left of the line. */
   findExact(tokens: readonly Token[]): Found | undefined {
-    for (const count of [3, 2, 1]) {
-      if (tokens.length < count) continue
-      const typed = tokens.slice(0, count).map(({ text }) => text)
-      const found = this.#findSpelling(typed.join(' '))
-      if (found) {
-        const { entry, language } = found
-        const rest = tokens.slice(count)
-        const last = rest.at(-1)
-        // The question mark of `why web1?` is no part of the name.
-        if (entry.command.risk === 'reads' && last && !last.endsQuoted && /^[\w.-]+\?$/.test(last.text)) {
-          rest[rest.length - 1] = { ...last, text: last.text.slice(0, -1) }
-        }
-        return { entry, rest, ...(language === undefined ? {} : { language }) }
-      }
+    for (const wordCount of [3, 2, 1]) {
+      if (tokens.length < wordCount) continue
+      const words = tokens.slice(0, wordCount).map(({ text }) => text)
+      const spelling = this.#findSpelling(words.join(' '))
+      if (!spelling) continue
+
+      const { entry, language } = spelling
+      const rest = tokens.slice(wordCount)
+      const found: Found = { entry, rest: entry.command.risk === 'reads' ? dropQuestionMark(rest) : rest }
+      if (language !== undefined) found.language = language
+      return found
     }
     return undefined
   }
@@ -136,10 +121,52 @@ export class Catalogue {
   #findSpelling(typed: string): Spelling | undefined {
     const words = plain(cleanName(withoutPunctuation(typed)))
     const statement = words.replace(/^¿|\?$/g, '')
-    const found = this.spellings.get(shortcuts.get(statement) ?? translateMiddleWord(statement))
+    const spelling = this.spellings.get(shortcuts.get(statement) ?? translateMiddleWord(statement))
+
     // A question is never taken for an order to change something.
-    return statement === words || found?.entry.command.risk === 'reads' ? found : undefined
+    const isQuestion = statement !== words
+    if (isQuestion && spelling?.entry.command.risk !== 'reads') return undefined
+    return spelling
   }
+}
+
+/** Lists a command once for its file and once for each further group that it is in, sorted by path. */
+function listEntries(commands: ReadonlyMap<string, Command>): Entry[] {
+  const entries: Entry[] = []
+  for (const [file, command] of commands) {
+    const [firstWord = '', secondWord] = file.split(' ')
+    const entry: Entry = { path: file, file, command }
+    if (secondWord !== undefined) entry.group = firstWord
+    entries.push(entry)
+
+    const pathInGroup = file.slice(file.indexOf(' ') + 1)
+    for (const group of command.also ?? []) entries.push({ path: `${group} ${pathInGroup}`, file, command, group })
+  }
+  return entries.sort((a, b) => a.path.localeCompare(b.path))
+}
+
+function indexSpellings(entries: readonly Entry[], groups: ReadonlyMap<string, Group>): Map<string, Spelling> {
+  const spellings = entries.flatMap((entry) => listSpellings(entry, groups))
+  // A command's own words come first in its list. They must win, and in a map the last one does.
+  return new Map(spellings.reverse().map((spelling) => [plain(spelling.text), spelling]))
+}
+
+function indexGroupNames(entries: readonly Entry[], groups: ReadonlyMap<string, Group>): Map<string, GroupName> {
+  const names = new Set([...groups.keys(), ...entries.flatMap(({ group }) => group ?? [])])
+  const namesByWord = new Map<string, GroupName>()
+  for (const name of names) {
+    for (const { word, language } of listWords(name, groups.get(name)?.aliases)) {
+      namesByWord.set(plain(word), language === undefined ? { name } : { name, language })
+    }
+  }
+  return namesByWord
+}
+
+/** The question mark of `why web1?` is no part of the name. */
+function dropQuestionMark(tokens: readonly Token[]): readonly Token[] {
+  const last = tokens.at(-1)
+  if (!last || last.endsQuoted || !/^[\w.-]+\?$/.test(last.text)) return tokens
+  return [...tokens.slice(0, -1), { ...last, text: last.text.slice(0, -1) }]
 }
 
 const middleWords: ReadonlyMap<string, string> = new Map(
@@ -175,22 +202,27 @@ interface Word {
 }
 
 /** The commands' own words are English, so that an English alias says nothing about the language of a line. */
-const wordsFor = (own: string, aliases: Aliases = {}): Word[] => [
-  { word: own },
+const listWords = (name: string, aliases: Aliases = {}): Word[] => [
+  { word: name },
   ...(aliases.en ?? []).map((word) => ({ word })),
   ...(aliases.es ?? []).map((word) => ({ word, language: 'es' as const })),
 ]
 
 /** Every combination of the words for a command's group and for the command itself. */
-function spellingsOf(entry: Entry, groups: ReadonlyMap<string, Group>): Spelling[] {
+function listSpellings(entry: Entry, groups: ReadonlyMap<string, Group>): Spelling[] {
   const { path, group, command } = entry
-  const between = path.split(' ').slice(1, -1)
-  const last = wordsFor(path.split(' ').at(-1)!, command.aliases)
-  const first = group === undefined ? [] : wordsFor(group, groups.get(group)?.aliases)
-  const pairs = group === undefined ? last.map((word) => [word]) : first.flatMap((a) => last.map((b) => [a, b]))
-  return pairs.map((words) => {
-    const text = [words[0]!.word, ...(group === undefined ? [] : [...between, words[1]!.word])].join(' ')
-    const language = words.find((word) => word.language)?.language
-    return { text, entry, ...(language === undefined ? {} : { language }) }
-  })
+  const pathWords = path.split(' ')
+  const verbs = listWords(pathWords.at(-1)!, command.aliases)
+  if (group === undefined) return verbs.map((verb) => joinWords(entry, [verb]))
+
+  const groupWords = listWords(group, groups.get(group)?.aliases)
+  const folders = pathWords.slice(1, -1).map((word) => ({ word }))
+  return groupWords.flatMap((groupWord) => verbs.map((verb) => joinWords(entry, [groupWord, ...folders, verb])))
+}
+
+function joinWords(entry: Entry, words: readonly Word[]): Spelling {
+  const spelling: Spelling = { text: words.map(({ word }) => word).join(' '), entry }
+  const language = words.find((word) => word.language)?.language
+  if (language !== undefined) spelling.language = language
+  return spelling
 }

@@ -1,9 +1,9 @@
+/** Turns a refusal, which is a code and its values, into what a person reads: what happened, the next step, and its buttons. */
 import { formatSize } from './args.ts'
 import type { Catalogue } from './catalogue.ts'
 import { Refused, type Unavailable } from './errors.ts'
 import { fill, type Language, spoken, type Values } from './language.ts'
-import type { Message, MessageError } from './message.ts'
-import { type Action, commandButton } from './message.ts'
+import { type Action, commandButton, type Message, type MessageError } from './message.ts'
 import { findLinesInProse } from './parsing/lines-in-prose.ts'
 import { assignArguments, convert, missing, tokenize } from './parsing/parse.ts'
 import type { Words } from './ports.ts'
@@ -18,17 +18,17 @@ export type Sentence = { says: string; hint: string; button?: string }
 /** Words by code of the command or worker at hand; they come before the shared ones. */
 export type OwnWords = Readonly<Record<string, Sentence>> | undefined
 
-const sentence = (words: Words, own: OwnWords, code: string): Sentence =>
-  own?.[code] ?? (words.errors as Record<string, Sentence>)[code] ?? words.errors['proxmox-refused']
+const findSentence = (words: Words, ownWords: OwnWords, code: string): Sentence =>
+  ownWords?.[code] ?? (words.errors as Record<string, Sentence>)[code] ?? words.errors['proxmox-refused']
 
 /** What a kind of argument wants, with its bounds. */
 export function wants(words: Words, values: Values): string {
   const kind = (words.kinds as Record<string, string>)[String(values.kind)] ?? words.kinds.text
-  const options = spellList(values.options, (option) => spellOption(option, languageOf(words)))
+  const options = spellList(values.options, (option) => spellOption(option, readLanguage(words)))
   return fill(kind, { ...values, options })
 }
 
-const languageOf = (words: Words): Language => spoken(words.language) ?? 'en'
+const readLanguage = (words: Words): Language => spoken(words.language) ?? 'en'
 
 const spellList = (list: Values[string], spellItem: (item: string) => string): string | undefined =>
   list?.toString().split(', ').map(spellItem).join(', ')
@@ -39,52 +39,66 @@ const keyValues: Readonly<Record<string, string>> = { 'unknown-argument': 'known
 function spellKeys(words: Words, { code, values }: Refused): Values {
   const spelled = { ...values }
   for (const name of ['arg', keyValues[code] ?? 'arg']) {
-    if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, languageOf(words)))
+    if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, readLanguage(words)))
   }
   return spelled
 }
 
-/** Fills the places of a sentence about an error: what a kind wants, sizes, and `{command}` for the hint. */
-function spell(words: Words, values: Values): Values {
-  const spelt: Record<string, string | number | undefined> = { ...values }
-  if (values.kind !== undefined) spelt.wants = wants(words, values)
+/** Adds what a kind of argument wants, and each number of bytes as a size: `{free}` for `freeBytes`. */
+function addReadableValues(words: Words, values: Values): Values {
+  const readable: Record<string, string | number | undefined> = { ...values }
+  if (values.kind !== undefined) readable.wants = wants(words, values)
   for (const key of ['needBytes', 'freeBytes', 'memoryBytes']) {
     const bytes = values[key]
-    if (typeof bytes === 'number') spelt[key.replace('Bytes', '')] = formatSize(bytes)
+    if (typeof bytes === 'number') readable[key.replace('Bytes', '')] = formatSize(bytes)
   }
-  return spelt
+  return readable
 }
 
 /** The `error` of a message, in the reader's language, with Proxmox's own message. */
-export function errorOf(words: Words, own: OwnWords, error: Refused | Unavailable, context: Values = {}): MessageError {
+export function errorOf(
+  words: Words,
+  ownWords: OwnWords,
+  error: Refused | Unavailable,
+  context: Values = {},
+): MessageError {
+  const { says, hint, button } = findSentence(words, ownWords, error.code)
+  const errorValues = error instanceof Refused ? spellKeys(words, error) : { service: error.service }
+  const values = addReadableValues(words, { ...context, ...errorValues })
+
   const faults = error instanceof Refused ? [error, ...error.others] : []
-  const tell = (fault: Refused) =>
-    fill(sentence(words, own, fault.code).says, spell(words, { ...context, ...spellKeys(words, fault) }))
-  const fields = faults.flatMap((fault) => (fault.values.arg === undefined ? [] : [[fault.values.arg, tell(fault)]]))
-  const values = error instanceof Refused ? spellKeys(words, error) : { service: error.service }
-  const { says, hint, button } = sentence(words, own, error.code)
-  const next = faults.length > 1 && button === undefined ? words.errors['bad-argument'].hint : hint
-  const raw = error instanceof Refused ? error.raw : undefined
-  return {
-    code: error.code,
-    says: faults.length > 1 ? faults.map(tell).join('\n') : fill(says, spell(words, { ...context, ...values })),
-    hint: readHint(fillHint(next, spell(words, { ...context, ...values }))),
-    ...(fields.length === 0 ? {} : { fields: Object.fromEntries(fields) }),
-    ...(raw === undefined ? {} : { raw }),
+  const describeFault = (fault: Refused) => {
+    const faultValues = addReadableValues(words, { ...context, ...spellKeys(words, fault) })
+    return fill(findSentence(words, ownWords, fault.code).says, faultValues)
   }
+
+  const hasSeveralFaults = faults.length > 1
+  const nextStep = hasSeveralFaults && button === undefined ? words.errors['bad-argument'].hint : hint
+  const described: MessageError = {
+    code: error.code,
+    says: hasSeveralFaults ? faults.map(describeFault).join('\n') : fill(says, values),
+    hint: readHint(fillHint(nextStep, values)),
+  }
+
+  const argumentFaults = faults.filter((fault) => fault.values.arg !== undefined)
+  if (argumentFaults.length > 0) {
+    described.fields = Object.fromEntries(argumentFaults.map((fault) => [fault.values.arg, describeFault(fault)]))
+  }
+  if (error instanceof Refused && error.raw !== undefined) described.raw = error.raw
+  return described
 }
 
 /** A message that says why not: `refused` for what the person can change, `failed` for what did not answer. */
 export function refusalMessage(
   words: Words,
-  own: OwnWords,
+  ownWords: OwnWords,
   error: Refused | Unavailable,
   context: Values & { title: string },
 ): Message {
   return {
     title: context.title,
     state: error instanceof Refused ? 'refused' : 'failed',
-    error: errorOf(words, own, error, context),
+    error: errorOf(words, ownWords, error, context),
   }
 }
 
@@ -110,9 +124,10 @@ const mostButtons = 3
  * A button for each command of the next step. The first has the label of the error's text if there is one, the others their line.
  * @param error with its `commands`
  */
-export function fixButtons(words: Words, own: OwnWords, { code, hint, commands = [] }: MessageError): Action[] {
-  const { button } = sentence(words, own, code)
+export function fixButtons(words: Words, ownWords: OwnWords, { code, hint, commands = [] }: MessageError): Action[] {
+  const { button } = findSentence(words, ownWords, code)
   const firstInHint = /`([^`\n]+)`/.exec(hint)?.[1]
+
   return commands.slice(0, mostButtons).map((command, i) => {
     const line = command.replace(/^\/?pve /, '')
     // The label belongs to the hint's first line, which is missing here if the reader may not run it.
@@ -130,9 +145,12 @@ export function isComplete(line: string, catalogue: Catalogue): boolean {
   try {
     const found = catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))
     if (!found) return false
+
     const { command } = found.entry
     const given = assignArguments(found.rest, command)
-    if (found.rest.length > 0 && missing(given, command).length === 0) convert(given, command)
+    const opensForm = found.rest.length === 0 || missing(given, command).length > 0
+    // `convert` refuses a value that its argument does not take.
+    if (!opensForm) convert(given, command)
     return true
   } catch (error) {
     if (error instanceof Refused) return false

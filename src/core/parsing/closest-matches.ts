@@ -1,32 +1,48 @@
 /** Edits (insert, delete, replace, swap of neighbours) that turn `a` into `b`: optimal string alignment. */
 export function editDistance(a: string, b: string): number {
+  // rows[i][j] is the distance between the first i characters of `a` and the first j of `b`.
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)]
   for (let i = 1; i <= a.length; i++) {
+    const previousRow = rows[i - 1]!
     const row = [i]
     for (let j = 1; j <= b.length; j++) {
-      const same = a[i - 1] === b[j - 1] ? 0 : 1
-      let best = Math.min(rows[i - 1]![j]! + 1, row[j - 1]! + 1, rows[i - 1]![j - 1]! + same)
-      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1])
-        best = Math.min(best, rows[i - 2]![j - 2]! + 1)
-      row.push(best)
+      const byDeleting = previousRow[j]! + 1
+      const byInserting = row[j - 1]! + 1
+      const byReplacing = previousRow[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)
+      const areSwapped = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
+      const bySwapping = areSwapped ? rows[i - 2]![j - 2]! + 1 : byReplacing
+      row.push(Math.min(byDeleting, byInserting, byReplacing, bySwapping))
     }
     rows.push(row)
   }
   return rows[a.length]![b.length]!
 }
 
+/** Longer words are cut, since the work grows with the product of both lengths. */
+const maxWordLength = 64
+
 /** "Did you mean": the candidates close to what was typed, closest first, at most `most`; equally close ones as they came. */
 export function closestMatches(typed: string, candidates: Iterable<string>, most = 3): string[] {
-  const word = typed.toLowerCase().slice(0, 64)
-  const allowed = word.length <= 4 ? 1 : word.length <= 6 ? 2 : 3
+  const word = typed.toLowerCase().slice(0, maxWordLength)
+  const maxDistance = countAllowedEdits(word)
   return [...new Set(candidates)]
-    .map((candidate) => {
-      const other = candidate.toLowerCase()
-      const isPart = (word.length >= 2 && other.startsWith(word)) || (word.length >= 4 && other.includes(word))
-      return { candidate, d: isPart ? 0.5 : editDistance(word, other.slice(0, 64)) }
-    })
-    .filter(({ d }) => d <= allowed)
-    .sort((a, b) => a.d - b.d)
+    .map((candidate) => ({ candidate, distance: measureDistance(word, candidate.toLowerCase()) }))
+    .filter(({ distance }) => distance <= maxDistance)
+    .sort((a, b) => a.distance - b.distance)
     .slice(0, most)
     .map(({ candidate }) => candidate)
+}
+
+function countAllowedEdits(word: string): number {
+  if (word.length <= 4) return 1
+  if (word.length <= 6) return 2
+  return 3
+}
+
+/** A part of the candidate counts as closer than any typing mistake. */
+function measureDistance(word: string, candidate: string): number {
+  const isPrefix = word.length >= 2 && candidate.startsWith(word)
+  const isLongPart = word.length >= 4 && candidate.includes(word)
+  if (isPrefix || isLongPart) return 0.5
+  return editDistance(word, candidate.slice(0, maxWordLength))
 }
