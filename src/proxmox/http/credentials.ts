@@ -38,6 +38,7 @@ function tokenCredentials(token: { id: string; secret: Secret | string }): Crede
   if (user === undefined || tokenid === undefined) {
     throw new TypeError('a token id is user@realm!name, such as quorum@pve!bot')
   }
+
   const secret = Secret.of(token.secret)
   const session: Session = { headers: () => ({ authorization: `PVEAPIToken=${token.id}=${secret.reveal()}` }) }
   return {
@@ -48,12 +49,12 @@ function tokenCredentials(token: { id: string; secret: Secret | string }): Crede
   }
 }
 
-/** A shorter one, such as `root`, is also a common word: if it were missing in the text, everybody could guess it. */
-const shortestRemoved = 8
+/** A shorter secret, such as `root`, is also a common word: if it were missing in the text, everybody could guess it. */
+const minRemovedLength = 8
 
 export const removeSecrets = (text: string, secrets: readonly string[]): string =>
   secrets
-    .filter((secret) => secret.length >= shortestRemoved)
+    .filter((secret) => secret.length >= minRemovedLength)
     .reduce((rest, secret) => rest.replaceAll(secret, '[secret]'), text)
 
 /** A ticket is valid for two hours, or until the cluster changes its key. It is renewed after one hour. */
@@ -69,8 +70,7 @@ export const TicketReply = z.object({
 interface Ticket extends Session {
   text: Secret
   csrf: Secret
-  /** Milliseconds. */
-  since: number
+  issuedAtMs: number
 }
 
 function ticketCredentials(
@@ -81,37 +81,38 @@ function ticketCredentials(
   const user = account.user ?? 'root@pam'
   const password = Secret.of(account.password)
   let current: Ticket | undefined
-  let pending: Promise<Ticket> | undefined
+  let pendingLogin: Promise<Ticket> | undefined
 
   async function logIn(): Promise<Ticket> {
-    if (current === undefined || now() - current.since >= ticketValidMs) return getTicket(password)
+    if (current === undefined || now() - current.issuedAtMs >= ticketValidMs) return requestTicket(password)
     try {
-      return await getTicket(current.text)
+      return await requestTicket(current.text)
     } catch (error) {
       // The cluster may have changed its key.
-      if (error instanceof PveError && error.status === 401) return getTicket(password)
+      if (error instanceof PveError && error.status === 401) return requestTicket(password)
       throw error
     }
   }
 
   /** @param proof the password, or a ticket that is still valid */
-  async function getTicket(proof: Secret): Promise<Ticket> {
-    const since = now()
+  async function requestTicket(proof: Secret): Promise<Ticket> {
+    const issuedAtMs = now()
     const reply = await login({ username: user, password: proof.reveal() })
     const { ticket, NeedTFA, CSRFPreventionToken } = parseReply(TicketReply, reply)
     if (NeedTFA || ticket.startsWith('PVE:!tfa!')) throw new TfaRequired(user)
     if (!CSRFPreventionToken) throw new BadReply(reply, 'missing', 'data.CSRFPreventionToken')
-    return ticketOf(ticket, CSRFPreventionToken, since)
+    return createTicket(ticket, CSRFPreventionToken, issuedAtMs)
   }
 
   return {
     identity: { user },
     async session() {
-      if (current !== undefined && now() - current.since < renewAfterMs) return current
-      pending ??= logIn().finally(() => {
-        pending = undefined
+      if (current !== undefined && now() - current.issuedAtMs < renewAfterMs) return current
+
+      pendingLogin ??= logIn().finally(() => {
+        pendingLogin = undefined
       })
-      current = await pending
+      current = await pendingLogin
       return current
     },
     discard(session) {
@@ -119,25 +120,24 @@ function ticketCredentials(
       return true
     },
     redact(text) {
-      const secrets = [password, ...(current ? [current.text, current.csrf] : [])]
-      return removeSecrets(
-        text,
-        secrets.map((secret) => secret.reveal()),
-      )
+      const secrets = current ? [password, current.text, current.csrf] : [password]
+      const revealed = secrets.map((secret) => secret.reveal())
+      return removeSecrets(text, revealed)
     },
   }
 }
 
-function ticketOf(ticket: string, csrfToken: string, since: number): Ticket {
+function createTicket(ticket: string, csrfToken: string, issuedAtMs: number): Ticket {
   const text = new Secret(ticket)
   const csrf = new Secret(csrfToken)
   return {
     text,
     csrf,
-    since,
-    headers: (method) => ({
-      cookie: `PVEAuthCookie=${encodeURIComponent(text.reveal())}`,
-      ...(method === 'GET' ? {} : { CSRFPreventionToken: csrf.reveal() }),
-    }),
+    issuedAtMs,
+    headers(method) {
+      const cookie = `PVEAuthCookie=${encodeURIComponent(text.reveal())}`
+      if (method === 'GET') return { cookie }
+      return { cookie, CSRFPreventionToken: csrf.reveal() }
+    },
   }
 }

@@ -17,13 +17,18 @@ const defaultPort = '8006'
 export function endpointOrigin(text: string): string {
   const address = text.includes('://') ? text : `https://${text}`
   const url = URL.canParse(address) ? new URL(address) : undefined
-  const isPlain = url?.protocol === 'https:' && url.pathname === '/' && !url.search && !url.hash && !url.username
-  if (!url || !isPlain || url.password || address.includes('@')) {
+  if (!url || !isBareHttpsOrigin(url) || address.includes('@')) {
     throw new TypeError('an endpoint is an address like https://10.0.0.1:8006')
   }
+
   // `URL` omits port 443, which can be the right one behind a reverse proxy.
   const port = /^https:\/\/[^/]*:(\d+)\/?$/i.exec(address)?.[1] ?? defaultPort
   return `https://${url.hostname}:${port}`
+}
+
+function isBareHttpsOrigin(url: URL): boolean {
+  const extras = [url.search, url.hash, url.username, url.password]
+  return url.protocol === 'https:' && url.pathname === '/' && extras.every((part) => part === '')
 }
 
 /**
@@ -43,19 +48,19 @@ export class Endpoints {
   constructor(
     addresses: readonly string[],
     now: () => number,
-    o: { pauseMs?: number; nodes?: KnownNodes | undefined; prefer?: string | undefined } = {},
+    options: { pauseMs?: number; nodes?: KnownNodes | undefined; prefer?: string | undefined } = {},
   ) {
     this.#configured = [...new Set(addresses.map(endpointOrigin))]
     if (this.#configured.length === 0) throw new TypeError('a cluster needs at least one endpoint')
     this.#now = now
-    this.#preferredNode = o.prefer
-    this.#pauseMs = o.pauseMs ?? 10_000
-    this.#nodes = o.nodes ?? new KnownNodes()
+    this.#preferredNode = options.prefer
+    this.#pauseMs = options.pauseMs ?? 10_000
+    this.#nodes = options.nodes ?? new KnownNodes()
   }
 
   /** All origins, the configured ones first. */
   get origins(): readonly string[] {
-    return [...this.#configured, ...this.#further().map(({ origin }) => origin)]
+    return [...this.#configured, ...this.#learnedNodes().map(({ origin }) => origin)]
   }
 
   /** Configured origins whose node is still unknown. */
@@ -66,23 +71,25 @@ export class Endpoints {
   /** All origins in the order in which to ask them. Avoided ones are last, then those that failed recently. */
   order(preference: Preference = {}): string[] {
     if (preference.only !== undefined) return [preference.only]
-    const { prefer = this.#preferredNode } = preference
-    const rank = (origin: string): number[] => [
-      preference.avoid?.some((node) => this.#isOf(origin, node)) ? 1 : 0,
-      (this.#failedUntil.get(origin) ?? 0) > this.#now() ? 1 : 0,
-      prefer !== undefined && this.#isOf(origin, prefer) ? 0 : 1,
-      this.#isOutsideQuorum(origin) ? 1 : 0,
-      this.#nodes.silentOrigins.has(origin) ? 1 : 0,
-      origin === this.#answeredLast ? 0 : 1,
-    ]
-    const ranked = this.origins.map((origin) => ({ origin, rank: rank(origin) }))
-    ranked.sort((a, b) => a.rank.map((r, i) => r - (b.rank[i] as number)).find((difference) => difference !== 0) ?? 0)
+
+    const ranked = this.origins.map((origin) => ({ origin, drawbacks: this.#listDrawbacks(origin, preference) }))
+    ranked.sort((a, b) => compareDrawbacks(a.drawbacks, b.drawbacks))
     return ranked.map(({ origin }) => origin)
+  }
+
+  /** Which reasons to ask another endpoint first apply to this one, the strongest reason first. */
+  #listDrawbacks(origin: string, { prefer = this.#preferredNode, avoid = [] }: Preference): boolean[] {
+    const isAvoided = avoid.some((node) => this.#belongsTo(origin, node))
+    const hasFailedRecently = (this.#failedUntil.get(origin) ?? 0) > this.#now()
+    const isPreferred = prefer !== undefined && this.#belongsTo(origin, prefer)
+    const isSilent = this.#nodes.silentOrigins.has(origin)
+    const hasAnsweredLast = origin === this.#answeredLast
+    return [isAvoided, hasFailedRecently, !isPreferred, this.#isOutsideQuorum(origin), isSilent, !hasAnsweredLast]
   }
 
   /** The origins of all nodes but these. */
   except(nodes: readonly string[]): string[] {
-    return this.origins.filter((origin) => !nodes.some((node) => this.#isOf(origin, node)))
+    return this.origins.filter((origin) => !nodes.some((node) => this.#belongsTo(origin, node)))
   }
 
   /** The endpoint works, but does not become the first choice. */
@@ -109,7 +116,7 @@ export class Endpoints {
 
   #isOutsideQuorum(origin: string): boolean {
     const { names, untilMs } = this.#nodes.outsideQuorum
-    return this.#now() < untilMs && names.some((node) => this.#isOf(origin, node))
+    return this.#now() < untilMs && names.some((node) => this.#belongsTo(origin, node))
   }
 
   /** Remembers which node answered at an endpoint, and finds other configured endpoints by the addresses of the members. */
@@ -117,8 +124,8 @@ export class Endpoints {
     const local = members.find((member) => member.local)
     if (local) this.#nodes.identify(origin, local.name)
     for (const { name, ip } of members) {
-      const own = this.unidentified.find((one) => new URL(one).hostname === ip)
-      if (own !== undefined) this.#nodes.identify(own, name)
+      const memberOrigin = this.unidentified.find((configured) => new URL(configured).hostname === ip)
+      if (memberOrigin !== undefined) this.#nodes.identify(memberOrigin, name)
     }
   }
 
@@ -132,7 +139,7 @@ export class Endpoints {
 
   /** Whether the endpoint is in the configuration, which then also says how to verify its certificate. */
   isConfigured(origin: string): boolean {
-    return this.#configured.some((one) => new URL(one).origin === new URL(origin).origin)
+    return this.#configured.some((configured) => new URL(configured).origin === new URL(origin).origin)
   }
 
   /** The certificate that an endpoint must show that only the cluster has named. Undefined if it is no member (any more). */
@@ -141,14 +148,21 @@ export class Endpoints {
   }
 
   /** Nodes that the cluster has named and that have no configured endpoint. */
-  #further(): readonly KnownNode[] {
-    return this.#nodes.members.filter(({ name }) => !this.#configured.some((origin) => this.#isOf(origin, name)))
+  #learnedNodes(): readonly KnownNode[] {
+    return this.#nodes.members.filter(({ name }) => !this.#configured.some((origin) => this.#belongsTo(origin, name)))
   }
 
-  #isOf(origin: string, node: string): boolean {
+  #belongsTo(origin: string, node: string): boolean {
     const known = this.#nodes.nameAt(origin)
     return known === undefined ? new URL(origin).hostname.split('.')[0] === node : known === node
   }
+}
+
+/** The first drawback that only one of two endpoints has puts that one behind the other. */
+function compareDrawbacks(a: readonly boolean[], b: readonly boolean[]): number {
+  const index = a.findIndex((applies, i) => applies !== b[i])
+  if (index === -1) return 0
+  return a[index] ? 1 : -1
 }
 
 const originOfAddress = (address: string): string => endpointOrigin(address.includes(':') ? `[${address}]` : address)

@@ -62,12 +62,20 @@ export class Engine {
     options: RequestOptions,
   ): Promise<Reply> {
     const call = { method: method.toUpperCase() as Method, path: path.slice(apiPath.length) || '/' }
-    const slowMs = slowLimitMs(call.method, template.slice(apiPath.length))
-    const usualMs = call.method === 'GET' ? this.#options.readTimeoutMs : this.#options.writeTimeoutMs
-    const target = { call, url: escapePath(path, template), form: encodeParams(params), isSlow: slowMs !== undefined }
-    const deadline = startDeadline(options.timeoutMs ?? slowMs ?? usualMs, options.signal)
+    const slowTimeoutMs = slowLimitMs(call.method, template.slice(apiPath.length))
+    const usualTimeoutMs = call.method === 'GET' ? this.#options.readTimeoutMs : this.#options.writeTimeoutMs
+    const target: Target = {
+      call,
+      url: escapePath(path, template),
+      form: encodeParams(params),
+      isSlow: slowTimeoutMs !== undefined,
+      repeatable: call.method === 'GET',
+    }
+
+    const deadline = startDeadline(options.timeoutMs ?? slowTimeoutMs ?? usualTimeoutMs, options.signal)
     try {
-      return await this.#send(await this.#session(call, deadline), target, deadline, options)
+      const session = await this.#awaitSession(call, deadline)
+      return await this.#send(session, target, deadline, options, 'first')
     } finally {
       deadline.end()
     }
@@ -87,44 +95,56 @@ export class Engine {
     target: Target,
     deadline: Deadline,
     options: RequestOptions,
-    isSecondTry = false,
+    attempt: 'first' | 'second',
   ): Promise<Reply> {
     const { call } = target
-    const outgoing = outgoingFor(target, session.headers(call.method), call.method === 'GET')
-    const answer = await this.#transport.send(outgoing, deadline, options)
+    const mayRetry = attempt === 'first'
+    const answer = await this.#transport.send(buildRequest(target, session.headers(call.method)), deadline, options)
+
     // Tickets become invalid when the cluster's key changes. With 401 nothing was changed, so a write may be repeated too.
-    if (answer.status === 401 && !isSecondTry && this.#credentials.discard(session)) {
-      const next = await this.#session(call, deadline)
-      return this.#send(next, target, deadline, options, true)
+    if (answer.status === 401 && mayRetry && this.#credentials.discard(session)) {
+      const newSession = await this.#awaitSession(call, deadline)
+      return this.#send(newSession, target, deadline, options, 'second')
     }
+
     try {
       return readAnswer(call, answer, (text) => this.#credentials.redact(text))
     } catch (error) {
-      if (!isSecondTry && isTemporary(error) && deadline.remainingMs() > forwardRetryMs) {
+      if (mayRetry && wasNotForwarded(error) && deadline.remainingMs() > forwardRetryMs) {
         await deadline.race(new Promise((resolve) => setTimeout(resolve, forwardRetryMs).unref()))
-        return this.#send(session, target, deadline, options, true)
+        return this.#send(session, target, deadline, options, 'second')
       }
-      if (call.method !== 'GET' && error instanceof BadReply) throw new OutcomeUnknown(call, answer.endpoint, error)
+
+      const isWrite = call.method !== 'GET'
+      if (isWrite && error instanceof BadReply) throw new OutcomeUnknown(call, answer.endpoint, error)
       throw error
     }
   }
 
   /** Several calls may wait for the same login, so it does not end with the deadline of one of them. */
-  async #session(call: Call, deadline: Deadline): Promise<Session> {
+  async #awaitSession(call: Call, deadline: Deadline): Promise<Session> {
     try {
       return await deadline.race(this.#credentials.session())
     } catch (error) {
-      if (!deadline.signal.aborted || deadline.isCancelled || error instanceof TfaRequired) throw error
+      const hasTimedOut = deadline.signal.aborted && !deadline.isCancelled
+      if (!hasTimedOut || error instanceof TfaRequired) throw error
       throw new Unreachable(call, this.#options.cluster, [], error)
     }
   }
 
   async #logIn(params: { username: string; password: string }): Promise<Reply> {
     const call: Call = { method: 'POST', path: '/access/ticket' }
-    const target = { call, url: `${apiPath}${call.path}`, form: encodeParams(params), isSlow: false }
+    const target: Target = {
+      call,
+      url: `${apiPath}${call.path}`,
+      form: encodeParams(params),
+      isSlow: false,
+      repeatable: true,
+    }
+
     const deadline = startDeadline(this.#options.readTimeoutMs)
     try {
-      const answer = await this.#transport.send(outgoingFor(target, {}, true), deadline)
+      const answer = await this.#transport.send(buildRequest(target, {}), deadline)
       return readAnswer(call, answer, (text) => removeSecrets(text, [params.password]))
     } finally {
       deadline.end()
@@ -133,23 +153,33 @@ export class Engine {
 }
 
 /** A call and its encoded form. */
-interface Target {
+interface Target extends Pick<Outgoing, 'isSlow' | 'repeatable'> {
   call: Call
   /** Escaped, with /api2/json. */
   url: string
   form: string
-  isSlow: boolean
 }
 
 /** For a moment after a join, other nodes do not trust the certificate of the new one: 596, and nothing was forwarded. */
-const isTemporary = (error: unknown): boolean =>
+const wasNotForwarded = (error: unknown): boolean =>
   error instanceof PveError && error.status === 596 && !error.mayHaveTakenEffect
 
-function outgoingFor({ call, url, form, isSlow }: Target, auth: Record<string, string>, repeatable: boolean): Outgoing {
+function buildRequest({ call, url, form, isSlow, repeatable }: Target, authHeaders: Record<string, string>): Outgoing {
+  const request: Outgoing = {
+    ...call,
+    url,
+    repeatable,
+    isSlow,
+    headers: { accept: 'application/json', ...authHeaders },
+  }
+
   // Proxmox refuses a body with DELETE (501) and chunked bodies; undici sends the length of a text.
-  const isInBody = call.method === 'POST' || call.method === 'PUT'
-  const headers = { accept: 'application/json', ...auth }
-  if (!isInBody) return { ...call, url: form === '' ? url : `${url}?${form}`, repeatable, isSlow, headers }
-  const formHeaders = { ...headers, 'content-type': 'application/x-www-form-urlencoded' }
-  return { ...call, url, repeatable, isSlow, headers: formHeaders, body: form }
+  const takesBody = call.method === 'POST' || call.method === 'PUT'
+  if (takesBody) {
+    request.headers['content-type'] = 'application/x-www-form-urlencoded'
+    request.body = form
+  } else if (form !== '') {
+    request.url = `${url}?${form}`
+  }
+  return request
 }

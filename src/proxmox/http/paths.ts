@@ -14,22 +14,23 @@ export function escapePath(path: string, template: string): string {
   const given = path.split('/')
   const wanted = template.split('/')
   if (given.length !== wanted.length) throw new TypeError(`path does not fit ${template}`)
+
   return given
     .map((part, i) => {
-      if (wanted[i] !== '*') return fixed(part, i)
+      if (wanted[i] !== '*') return checkFixedSegment(part, i)
       const isVolume = i === wanted.length - 1 && volumePath.test(template)
-      return isVolume ? part.split('%2F').map(segment).join('/') : segment(part)
+      return isVolume ? part.split('%2F').map(escapeArgument).join('/') : escapeArgument(part)
     })
     .join('/')
 }
 
-function fixed(part: string, position: number): string {
+function checkFixedSegment(part: string, position: number): string {
   if (position > 0 && !/^[A-Za-z0-9_-]+$/.test(part)) throw new TypeError(`no such path: ${JSON.stringify(part)}`)
   return part
 }
 
-function segment(value: string): string {
-  if (isUnusable(value) || isUnusable(unescaped(value))) {
+function escapeArgument(value: string): string {
+  if (isUnusable(value) || isUnusable(decodeEscapes(value))) {
     throw new InvalidName(`not usable in a path: ${JSON.stringify(value)}`)
   }
   return encodeURIComponent(value)
@@ -40,6 +41,6 @@ function isUnusable(value: string): boolean {
 }
 
 // Not `decodeURIComponent`, which throws for a text in which only some of the escapes are valid.
-function unescaped(value: string): string {
+function decodeEscapes(value: string): string {
   return value.replace(/%([\dA-F]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
 }

@@ -25,35 +25,37 @@ export class NotConnected extends Error {
 }
 
 /**
- * A connector for undici that verifies the server before undici gets the socket. `seen` is called with each certificate that
+ * A connector for undici that verifies the server before undici gets the socket. `onTrusted` is called with each certificate that
  * is trusted.
  */
 export function trustingConnector(
   trust: TlsTrust,
   connectTimeoutMs: number,
-  seen?: (certificate: X509Certificate) => void,
+  onTrusted?: (certificate: X509Certificate) => void,
 ): buildConnector.connector {
   const pins = (trust.fingerprints ?? []).map(normalizeFingerprint)
-  const connect = buildConnector({
-    timeout: connectTimeoutMs,
-    secureContext: secureContextOf(trust),
-    ...(pins.length === 0 ? {} : pinning(trust)),
-  })
+  const isPinned = pins.length > 0
+  const settings = { timeout: connectTimeoutMs, secureContext: loadSecureContext(trust) }
+  const connect = buildConnector(isPinned ? { ...settings, ...pinningSettings(trust) } : settings)
+
   return (options, callback) => {
     const connecting: unknown = connect(options, (...result) => {
       const [error, socket] = result
       const endpoint = `https://${options.host}`
-      if (error) return callback(new NotConnected(untrusted(endpoint, error) ?? error), null)
-      // Asked for once: Node 20 takes it off the chain, and a second call gives the next one, the authority's.
-      const shown = pins.length > 0 || seen ? (socket as TLSSocket).getPeerX509Certificate() : undefined
-      const mismatch = pins.length === 0 ? undefined : compare(endpoint, pins, shown)
+      if (error) return callback(new NotConnected(asUntrusted(endpoint, error) ?? error), null)
+
+      // It is asked for only once: Node 20 takes it off the chain, and a second call gives the next one, the authority's.
+      const certificate = isPinned || onTrusted ? (socket as TLSSocket).getPeerX509Certificate() : undefined
+      const mismatch = isPinned ? findMismatch(endpoint, pins, certificate) : undefined
       if (mismatch) {
         socket.destroy()
         return callback(new NotConnected(mismatch), null)
       }
-      if (shown) seen?.(shown)
+
+      if (certificate) onTrusted?.(certificate)
       callback(null, socket)
     })
+
     // While a call waits, its deadline keeps the process alive. A connection alone must not.
     if (connecting instanceof Socket) connecting.unref()
   }
@@ -87,29 +89,29 @@ const isFingerprint = (text: string): boolean => /^(?:[\dA-F]{2}:){31}[\dA-F]{2}
 const secureContexts = new Map<TlsTrust['ca'], SecureContext>()
 
 /** Created once for each authority, because Node would otherwise read it again for every connection. */
-function secureContextOf({ ca }: TlsTrust): SecureContext {
+function loadSecureContext({ ca }: TlsTrust): SecureContext {
   const context = secureContexts.get(ca) ?? createSecureContext({ ca })
   secureContexts.set(ca, context)
   return context
 }
 
-// With pins alone there is no authority by which Node could verify the certificate, so it must not reject it. Instead `compare`
+// With pins alone there is no authority by which Node could verify the certificate, so it must not reject it. Instead `findMismatch`
 // checks every socket before undici gets it and writes the first byte. A resumed TLS session has no certificate to compare,
 // hence no session cache.
-function pinning(trust: TlsTrust): { rejectUnauthorized: boolean; maxCachedSessions: number } {
+function pinningSettings(trust: TlsTrust): { rejectUnauthorized: boolean; maxCachedSessions: number } {
   return { rejectUnauthorized: trust.ca !== undefined, maxCachedSessions: 0 }
 }
 
 /** The names of all errors with which Node refuses a certificate: https://nodejs.org/api/tls.html#x509-certificate-error-codes */
 const certificateErrors = /CERT|SIGNATURE|ISSUER|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH/
 
-function untrusted(endpoint: string, error: Error): CertificateUntrusted | undefined {
+function asUntrusted(endpoint: string, error: Error): CertificateUntrusted | undefined {
   const { code } = error as { code?: unknown }
   return typeof code === 'string' && certificateErrors.test(code) ? new CertificateUntrusted(endpoint, code) : undefined
 }
 
-function compare(endpoint: string, pins: readonly string[], shown: X509Certificate | undefined) {
-  const got = shown?.fingerprint256
+function findMismatch(endpoint: string, pins: readonly string[], certificate: X509Certificate | undefined) {
+  const got = certificate?.fingerprint256
   return got !== undefined && pins.includes(got) ? undefined : new CertificateMismatch(endpoint, pins, got)
 }
 

@@ -41,14 +41,17 @@ export interface Transport {
 const keepAliveMs = 3_000
 const mostConnections = 24
 
-export function createTransport(o: {
+interface TransportOptions {
   cluster: string
   endpoints: Endpoints
   tls: TlsTrust
   connectTimeoutMs: number
-}): Transport {
+}
+
+export function createTransport(settings: TransportOptions): Transport {
+  const { endpoints } = settings
   const common = {
-    connect: connectorFor(o),
+    connect: createConnector(settings),
     connections: mostConnections,
     // `Deadline` limits the whole request instead.
     headersTimeout: 0,
@@ -73,26 +76,29 @@ export function createTransport(o: {
 
   async function send(outgoing: Outgoing, deadline: Deadline, preference?: Preference): Promise<Answer> {
     const attempts: Attempt[] = []
-    const untried = o.endpoints.order(preference)
+    const untried = endpoints.order(preference)
     let hasRetried = false
+
     for (let endpoint = untried.shift(); endpoint !== undefined; endpoint = untried.shift()) {
       const mayShorten = outgoing.repeatable && !outgoing.isSlow && untried.length > 0
       const attemptDeadline = mayShorten ? shortenDeadline(deadline) : deadline
       try {
         const answer = await attempt(outgoing, endpoint, attemptDeadline)
         // An endpoint that the caller insisted on does not become the first choice for others.
-        if (preference?.only === undefined) o.endpoints.answered(endpoint)
-        else o.endpoints.reached(endpoint)
+        if (preference?.only === undefined) endpoints.answered(endpoint)
+        else endpoints.reached(endpoint)
         return answer
       } catch (error) {
-        const { sent, cause } = failureOf(error)
+        const { sent, cause } = unwrapFailure(error)
         if (!outgoing.repeatable && sent) throw new OutcomeUnknown(outgoing, endpoint, cause)
         if (cause instanceof LostJob) throw cause
         if (deadline.isCancelled) throw deadline.signal.reason
+
         const timedOut = sent && attemptDeadline.signal.aborted
-        if (!timedOut || !outgoing.isSlow) o.endpoints.failed(endpoint)
-        attempts.push({ endpoint: endpoint, cause, timedOut })
+        if (!timedOut || !outgoing.isSlow) endpoints.failed(endpoint)
+        attempts.push({ endpoint, cause, timedOut })
         if (deadline.signal.aborted) break
+
         // A reused connection may have been dead already, so one endpoint gets a second attempt.
         if (sent && !attemptDeadline.signal.aborted && !hasRetried) {
           hasRetried = true
@@ -102,7 +108,7 @@ export function createTransport(o: {
         if (attemptDeadline !== deadline) attemptDeadline.end()
       }
     }
-    throw errorOf(outgoing, o, attempts)
+    throw chooseError(outgoing, settings, attempts)
   }
 
   return {
@@ -115,15 +121,17 @@ export function createTransport(o: {
 }
 
 /** Checks configured endpoints as the configuration says. For others, a trusted node has named the certificate. */
-function connectorFor(o: { endpoints: Endpoints; tls: TlsTrust; connectTimeoutMs: number }): buildConnector.connector {
-  const configured = memberConnector(o.tls, o.connectTimeoutMs)
+function createConnector({ endpoints, tls, connectTimeoutMs }: TransportOptions): buildConnector.connector {
+  const configured = memberConnector(tls, connectTimeoutMs)
   const learned = new Map<string, buildConnector.connector>()
   return (options, callback) => {
     const endpoint = `https://${options.host}`
-    if (o.endpoints.isConfigured(endpoint)) return configured(options, callback)
-    const fingerprint = o.endpoints.fingerprintAt(endpoint)
+    if (endpoints.isConfigured(endpoint)) return configured(options, callback)
+
+    const fingerprint = endpoints.fingerprintAt(endpoint)
     if (fingerprint === undefined) return callback(new NotConnected(new Error('not a member any more')), null)
-    const connector = learned.get(fingerprint) ?? trustingConnector({ fingerprints: [fingerprint] }, o.connectTimeoutMs)
+
+    const connector = learned.get(fingerprint) ?? trustingConnector({ fingerprints: [fingerprint] }, connectTimeoutMs)
     learned.set(fingerprint, connector)
     connector(options, callback)
   }
@@ -139,16 +147,12 @@ function shortenDeadline(deadline: Deadline): Deadline {
   return startDeadline(shareMs, deadline.signal)
 }
 
-function failureOf(error: unknown): { sent: boolean; cause: unknown } {
+function unwrapFailure(error: unknown): { sent: boolean; cause: unknown } {
   if (!(error instanceof ExchangeFailed)) throw error
   return { sent: error.sent, cause: error.cause instanceof NotConnected ? error.cause.cause : error.cause }
 }
 
-function errorOf(
-  call: Call,
-  { cluster, endpoints }: { cluster: string; endpoints: Endpoints },
-  attempts: readonly Attempt[],
-): Error {
+function chooseError(call: Call, { cluster, endpoints }: TransportOptions, attempts: readonly Attempt[]): Error {
   // A wrong certificate at a configured endpoint is the most useful error, because it does not go away by itself.
   const causes = attempts.filter(({ endpoint }) => endpoints.isConfigured(endpoint)).map(({ cause }) => cause)
   const refused = causes.find((cause) => cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted)
