@@ -1,5 +1,6 @@
 import { join, relative } from 'node:path'
 import { defineConfig, type Plugin } from 'vitest/config'
+import type { Reporter } from 'vitest/node'
 
 const root = new URL('..', import.meta.url).pathname
 
@@ -25,12 +26,17 @@ const ownProcess = [
   'test/chat/{slack,discord}/!(pace|render|stand-in-discord-answers).test.ts',
   'test/chat/{vm-create-everywhere,story-delete,guides}.test.ts',
   'test/features/{incidents/incidents-platforms,incidents/oncall-story,drills/picture-story,doctor/platforms}.test.ts',
-  'test/proxmox/exit.test.ts',
   'test/proof/proof.test.ts',
 ]
 
 /** Stories that kill processes or wait for minutes, and exhaustive products. `npm run test:long` runs these. */
 const long = 'test/**/*.long.test.ts'
+
+/** Shows that the run goes on, with one character for each file. The reporter `minimal` prints only failures and the summary. */
+const progress: Reporter = {
+  onTestModuleEnd: (file) => void process.stdout.write(file.ok() ? '.' : 'x'),
+  onTestRunEnd: () => void process.stdout.write('\n'),
+}
 
 export default defineConfig({
   root,
@@ -41,6 +47,7 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
     server: { deps: { external: [/\/dist\/(?:src|commands|workers)\//] } },
+    reporters: [progress, 'minimal'],
     pool: 'forks',
     // One more than the two cores of a small machine: most files wait for other processes more than they compute.
     maxWorkers: 3,

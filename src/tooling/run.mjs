@@ -10,6 +10,7 @@ import { Fault, nodeFault } from './fault.mjs'
 import { unlinkTemporaryClone } from './global-install.mjs'
 import { installPackages } from './packages.mjs'
 import { ensureProgram, tryToInstallProgram } from './programs.mjs'
+import { namesLongTests } from './test-files.mjs'
 import { buildOnChange } from './watch.mjs'
 
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts']
@@ -17,24 +18,27 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
   test: { needs: ['redis', 'chromium'], run: [...vitest, '--project', '!long'] },
-  'test:long': { needs: ['redis'], optional: ['buildah'], run: [...vitest, '--project', 'long'] },
+  'test:long': { needs: ['redis', 'chromium'], optional: ['buildah'], run: [...vitest, '--project', 'long'] },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
   proof: { needs: ['redis'], run: ['dist/test/proof/run.js'] },
   build: { needs: [], run: undefined },
 }
 
-async function main([name, ...args]) {
-  const fault = nodeFault(process.versions.node)
-  if (fault) throw new Fault(fault)
-  if (process.platform === 'win32') throw new Fault('Quorum runs on Linux and macOS: on Windows use WSL.')
-  const command = Object.hasOwn(commands, name ?? '') ? commands[name] : undefined
-  if (!command) throw new Fault(`Unknown command "${name ?? ''}": use one of ${Object.keys(commands).join(', ')}.`)
+/** For `npm test -- FILE` with a file of `test:long`. */
+const testAnyFile = { ...commands['test:long'], run: vitest }
+
+async function main([name = '', ...args]) {
+  checkPlatform()
+  const command = chooseCommand(name, args)
+
   const env = { ...process.env }
   if (name.startsWith('test')) delete env.REDIS_URL // The tests always start their own Redis.
+
   const needs = name === 'lab' && env.REDIS_URL ? [] : command.needs
   for (const program of needs) await ensureProgram(program)
   for (const program of command.optional ?? []) await tryToInstallProgram(program)
   await installPackages()
+
   await build()
   if (name === 'bench' || args.includes('--bundle')) await ensureBundle()
   unlinkTemporaryClone(env)
@@ -42,7 +46,21 @@ async function main([name, ...args]) {
     await removeBundle()
     buildOnChange()
   }
+
   return command.run ? await handOver([...command.run, ...args], env) : 0
+}
+
+function checkPlatform() {
+  const fault = nodeFault(process.versions.node)
+  if (fault) throw new Fault(fault)
+  if (process.platform === 'win32') throw new Fault('Quorum runs on Linux and macOS: on Windows use WSL.')
+}
+
+function chooseCommand(name, args) {
+  if (!Object.hasOwn(commands, name)) {
+    throw new Fault(`Unknown command "${name}": use one of ${Object.keys(commands).join(', ')}.`)
+  }
+  return name === 'test' && namesLongTests(args) ? testAnyFile : commands[name]
 }
 
 main(process.argv.slice(2)).then(

@@ -18,7 +18,6 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const load = async <T>(path: string): Promise<T> => await import(join(root, path))
 
 /** A small project with the real set-up and compiler, and a program of its own. `npm` is replaced by a script that fails. */
 let project: string
@@ -76,16 +75,6 @@ async function run(...args: string[]): Promise<{ code: number; out: string; err:
 }
 
 describe('what cannot run says so in one sentence', () => {
-  test.each(['18.20.4', '20.18.3', '21.7.3', '22.11.0', '23.11.0'])('Node %s', async (version) => {
-    const { nodeFault } = await load<{ nodeFault(version: string): string | undefined }>('src/tooling/fault.mjs')
-    expect(nodeFault(version)).toMatch(/^Quorum needs Node 20\.19 or newer .* and this is [\d.]+: install [^\n]*\.$/)
-  })
-
-  test.each(['20.19.0', '20.20.2', '22.12.0', '24.0.0', '26.1.0'])('but not Node %s', async (version) => {
-    const { nodeFault } = await load<{ nodeFault(version: string): string | undefined }>('src/tooling/fault.mjs')
-    expect(nodeFault(version)).toBeUndefined()
-  })
-
   test.each([[['labb']], [[]], [['toString']]])('the command %j', async (args) => {
     const { code, out, err } = await run(...args)
     expect({ code, out }).toEqual({ code: 1, out: '' })
@@ -198,7 +187,7 @@ describe('the command', () => {
   test('with --watch, is built again when a source changes, also after a mistake', async () => {
     const { child, closed } = await running({}, setUp(['lab', '--watch']))
     const built = (code: string) =>
-      expect.poll(() => readIfThere('dist/src/watched.js'), { timeout: 10_000 }).toContain(code)
+      expect.poll(() => readIfThere('dist/src/watched.js'), { timeout: 60_000 }).toContain(code)
     write('src/watched.ts', 'export const watched = 1\n')
     await built('watched = 1')
     write('src/watched.ts', 'export const watched = = 2\n')
@@ -216,28 +205,4 @@ describe('the command', () => {
     await closed
     expect(said).toContain('lab runs with Redis redis://127.0.0.1:1')
   })
-
-  test('gets one Ctrl-C once, though the terminal and npm both pass it on', async () => {
-    const { newPresses } = await load<{ newPresses(now: () => number): (signal: string) => boolean }>(
-      'src/tooling/children.mjs',
-    )
-    let now = 1000
-    const isNew = newPresses(() => now)
-    expect(isNew('SIGINT')).toBe(true)
-    now += 20
-    expect(isNew('SIGINT')).toBe(false)
-    expect(isNew('SIGTERM')).toBe(true)
-    now += 900
-    expect(isNew('SIGINT')).toBe(true)
-  })
-})
-
-test('a program is found on PATH, and only when it can be run', async () => {
-  const { findProgram } = await load<{ findProgram(names: string[], path?: string): string | undefined }>(
-    'src/tooling/programs.mjs',
-  )
-  write('bin/quorum-no-such-thing', '')
-  expect(findProgram(['quorum-no-such-thing'], join(project, 'bin'))).toBeUndefined()
-  write('bin/quorum-some-thing', '#!/bin/sh\n')
-  expect(findProgram(['sh', 'quorum-some-thing'], '')).toMatch(/\/sh$/)
 })

@@ -1,0 +1,56 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+
+const load = async <T>(path: string): Promise<T> => await import(join(import.meta.dirname, '../..', path))
+
+describe('what cannot run says so in one sentence', () => {
+  test.each(['18.20.4', '20.18.3', '21.7.3', '22.11.0', '23.11.0'])('Node %s', async (version) => {
+    const { nodeFault } = await load<{ nodeFault(version: string): string | undefined }>('src/tooling/fault.mjs')
+    expect(nodeFault(version)).toMatch(/^Quorum needs Node 20\.19 or newer .* and this is [\d.]+: install [^\n]*\.$/)
+  })
+
+  test.each(['20.19.0', '20.20.2', '22.12.0', '24.0.0', '26.1.0'])('but not Node %s', async (version) => {
+    const { nodeFault } = await load<{ nodeFault(version: string): string | undefined }>('src/tooling/fault.mjs')
+    expect(nodeFault(version)).toBeUndefined()
+  })
+})
+
+test('the command gets one Ctrl-C once, though the terminal and npm both pass it on', async () => {
+  const { newPresses } = await load<{ newPresses(now: () => number): (signal: string) => boolean }>(
+    'src/tooling/children.mjs',
+  )
+  let now = 1000
+  const isNew = newPresses(() => now)
+  expect(isNew('SIGINT')).toBe(true)
+  now += 20
+  expect(isNew('SIGINT')).toBe(false)
+  expect(isNew('SIGTERM')).toBe(true)
+  now += 900
+  expect(isNew('SIGINT')).toBe(true)
+})
+
+test('a program is found on PATH, and only when it can be run', async () => {
+  const { findProgram } = await load<{ findProgram(names: string[], path?: string): string | undefined }>(
+    'src/tooling/programs.mjs',
+  )
+  const bin = mkdtempSync(join(tmpdir(), 'quorum-bin-'))
+  onTestFinished(() => rmSync(bin, { recursive: true }))
+  writeFileSync(join(bin, 'quorum-no-such-thing'), '')
+  expect(findProgram(['quorum-no-such-thing'], bin)).toBeUndefined()
+  writeFileSync(join(bin, 'quorum-some-thing'), '#!/bin/sh\n')
+  expect(findProgram(['sh', 'quorum-some-thing'], '')).toMatch(/\/sh$/)
+})
+
+test.each([
+  ['test/commands/dead-ends.long.test.ts', true],
+  ['./test/commands/dead-ends.long.test.ts -t vm', true],
+  ['commands/dead-ends', true],
+  ['test/commands', false],
+  ['-t dead-ends', false],
+  ['no-such-file', false],
+])('npm test -- %s runs long files: %s', async (args, runsLongFiles) => {
+  const { namesLongTests } = await load<{ namesLongTests(args: string[]): boolean }>('src/tooling/test-files.mjs')
+  expect(namesLongTests(args.split(' '))).toBe(runsLongFiles)
+})
