@@ -245,11 +245,12 @@ describe('an answer', () => {
 
   test('of 120 kB in one line is cut, and keeps no pattern busy for long', async () => {
     const starts = ['storage ', "storage '", 'portal ', 'shutdown ', 'unable to create VM 1 ', 'transferred: ', '(a, ']
-    let tookMs = 0
+    // Processor time, since a busy machine stretches the time on the clock.
+    let cpuMs = 0
     const measure = (work: () => unknown) => {
-      const began = performance.now()
+      const before = process.cpuUsage()
       work()
-      tookMs += performance.now() - began
+      cpuMs += process.cpuUsage(before).user / 1_000
     }
     for (const start of [...starts, 'error fetching datastores - ']) {
       const line = start.repeat(120_000 / start.length)
@@ -264,7 +265,7 @@ describe('an answer', () => {
       measure(() => percentOf('qmclone', lines))
       for (const text of [refusal.message, exit!, lines[0]!]) expect(text.length).toBeLessThan(5_000)
     }
-    expect(tookMs).toBeLessThan(1_000)
+    expect(cpuMs).toBeLessThan(1_000)
   })
 
   test.each([

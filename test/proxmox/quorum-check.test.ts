@@ -5,12 +5,13 @@ import { KnownNodes } from '../../src/proxmox/known-nodes.ts'
 import { withQuorumCheck } from '../../src/proxmox/quorum-check.ts'
 import { pasteLine } from '../../src/simulator/paste.ts'
 import { cutNetwork, cutPower, healNetwork } from '../../src/simulator/power.ts'
-import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
+import type { RunningSim } from '../../src/simulator/sim.ts'
 import { Player } from '../simulator/replay.ts'
+import { startTestSim } from '../simulator/test-sim.ts'
 
 let sim: RunningSim
 beforeAll(async () => {
-  sim = await startSim({ port: 0, seed: 3, speed: 1 })
+  sim = await startTestSim({ port: 0, seed: 3, speed: 1 })
 })
 afterAll(() => sim.close())
 

@@ -1,15 +1,16 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { createProxmox, createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { GuestRef, ProxmoxWriter, Upid } from '../../src/proxmox/port.ts'
 import { type TaskBoard, TaskPoller, type TaskState } from '../../src/proxmox/tasks/task-poller.ts'
-import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
+import type { RunningSim } from '../../src/simulator/sim.ts'
+import { startTestSim } from '../simulator/test-sim.ts'
 
 /** The client and the poller against a whole simulated cluster, which shares no code with them. */
 
 let sim: RunningSim
 let writer: ProxmoxWriter & { close(): Promise<void> }
 beforeAll(async () => {
-  sim = await startSim({ port: 0, seed: 7, speed: 20 })
+  sim = await startTestSim({ port: 0, seed: 7, speed: 20 })
   writer = createProxmoxWriter({
     cluster: 'lab',
     endpoints: sim.endpoints,
@@ -53,6 +54,12 @@ async function follow(upid: Upid): Promise<TaskState[]> {
 }
 
 test('a read token and root’s password both see the cluster', async () => {
+  // The times of two nodes are read one after the other, so the clock must not run between them.
+  const { clock } = sim.cluster
+  const { speed } = clock
+  clock.setSpeed(0)
+  onTestFinished(() => clock.setSpeed(speed))
+
   for (const auth of [{ token: sim.readToken }, { root: sim.root }]) {
     const reader = createProxmox({
       cluster: 'lab',

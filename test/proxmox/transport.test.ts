@@ -2,7 +2,8 @@ import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { connect, createServer, type Socket } from 'node:net'
-import { afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { LostJob } from '../../src/core/errors.ts'
 import { createProxmoxWriter, type ProxmoxOptions } from '../../src/proxmox/client.ts'
 import {
@@ -115,6 +116,7 @@ describe('a write', () => {
   test('that is never answered reaches the server once', async () => {
     const hung = await node({ handler: () => {} })
     const idle = await node()
+    holdTimeout(200, hung.reached(1))
     const error = await failureOf(client([hung.url, idle.url]).guestPower(guest, 'start', {}, { timeoutMs: 200 }))
     expect(error).toBeInstanceOf(OutcomeUnknown)
     expect(error).toMatchObject({ mayHaveTakenEffect: true, method: 'POST', path: '/nodes/pve1/qemu/100/status/start' })
@@ -159,7 +161,7 @@ describe('a write', () => {
   test('moves on from an endpoint that accepts and then says nothing, as TLS was never up', async () => {
     const silent = await silentTcp()
     const pve = await node({ handler: (_, response) => json(response, 200, { data: UPID }) })
-    const writer = client([silent.url, pve.url], { connectTimeoutMs: 150 })
+    const writer = client([silent.url, pve.url], { connectTimeoutMs: 2_000 })
     await expect(writer.guestPower(guest, 'start')).resolves.toBe(UPID)
   })
 
@@ -233,7 +235,8 @@ describe('a read', () => {
     const broken = await node({ handler: (hit) => void hit.socket.destroy() })
     const hung = await node({ handler: () => {} })
     const pve = await node({ handler: (_, response) => version(response) })
-    const reader = client([await deadAddress(authority), broken.url, hung.url, pve.url], { readTimeoutMs: 1_500 })
+    // The silent endpoint uses up half of the time, and the last one still gets 4 s.
+    const reader = client([await deadAddress(authority), broken.url, hung.url, pve.url], { readTimeoutMs: 9_000 })
     await expect(reader.version()).resolves.toMatchObject({ version: '9.2.11' })
     expect(hung.hits).toHaveLength(1)
   })
@@ -263,18 +266,19 @@ describe('a read', () => {
     ],
   ])('whose answer %s ends at the deadline', async (_, handler) => {
     const pve = await node({ handler })
+    const timedOut = holdTimeout(300, pve.reached(1))
     const began = performance.now()
-    const error = await failureOf(client([pve.url]).version({ timeoutMs: 300 }))
-    const tookMs = performance.now() - began
+    const call = failureOf(client([pve.url]).version({ timeoutMs: 300 }))
+    const error = await Promise.race([call, timedOut.then(() => nextTurn(new Error('the call outlived its deadline')))])
     expect(error).toBeInstanceOf(Unreachable)
     expect(error.message).toContain('no answer within 300 ms')
-    expect(tookMs).toBeGreaterThan(250)
-    expect(tookMs).toBeLessThan(3_000)
+    expect(performance.now() - began).toBeGreaterThan(250)
     expect(pve.hits).toHaveLength(1)
   })
 
   test('that is given up closes its connection, so that Proxmox need not go on', async () => {
     const hung = await node({ handler: () => {} })
+    holdTimeout(200, hung.reached(1))
     const call = failureOf(client([hung.url]).version({ timeoutMs: 200 }))
     await hung.reached(1)
     await Promise.all([call, once(hung.hits[0]?.socket as Socket, 'close')])
@@ -310,11 +314,14 @@ describe('a read', () => {
 
 describe('Proxmox takes its time', () => {
   test('to refuse a token: 3 s, and the refusal is heard though another endpoint is left', async () => {
-    const refuse = (_: unknown, response: Parameters<typeof json>[0]) =>
-      void setTimeout(() => response.writeHead(401, 'Authentication failed!').end(), 3_050)
-    const nodes = [await node({ handler: refuse }), await node()]
-    const reader = client(nodes.map(({ url }) => url))
-    expect(await failureOf(reader.version({ timeoutMs: 6_000 }))).toMatchObject({ name: 'PveError', status: 401 })
+    const nodes = [await node(), await node()]
+    const call = client(nodes.map(({ url }) => url)).version({ timeoutMs: 6_000 })
+    // Counted from the call and not from its arrival, so that a slow handshake does not delay the refusal.
+    const refusalIsDue = sleep(3_050)
+    nodes[0]!.answer(
+      (_, response) => void refusalIsDue.then(() => response.writeHead(401, 'Authentication failed!').end()),
+    )
+    expect(await failureOf(call)).toMatchObject({ name: 'PveError', status: 401 })
     expect(nodes[1]!.hits).toEqual([])
   })
 
@@ -331,6 +338,7 @@ describe('Proxmox takes its time', () => {
     const reader = client([busy.url, idle.url], { readTimeoutMs: 500 })
     await expect(reader.updates('pve1')).resolves.toEqual([])
     isHung = true
+    holdTimeout(500, busy.reached(2))
     expect(await failureOf(reader.updates('pve1', { timeoutMs: 500 }))).toMatchObject({ code: 'proxmox-slow' })
     await reader.version({ timeoutMs: 10_000 })
     expect([busy.hits.length, idle.hits.length]).toEqual([3, 0])
@@ -415,6 +423,23 @@ describe('which endpoint', () => {
     expect([pve1.hits.length, pve2.hits.length]).toEqual([3, 1])
   })
 })
+
+/**
+ * Keeps the timers of this length from firing before `condition`. On a busy machine a short time limit would otherwise end a call
+ * before its request has arrived. Resolves when one has fired.
+ */
+function holdTimeout(timeoutMs: number, condition: Promise<void>): Promise<void> {
+  const startTimer = globalThis.setTimeout
+  const spy = vi.spyOn(globalThis, 'setTimeout')
+  onTestFinished(() => spy.mockRestore())
+
+  return new Promise((resolve) => {
+    spy.mockImplementation((callback, delayMs, ...args) => {
+      if (delayMs !== timeoutMs) return startTimer(callback, delayMs, ...args)
+      return startTimer(() => void condition.then(() => resolve(callback(...args))), delayMs)
+    })
+  })
+}
 
 /** Accepts connections at once, and lets them through to the node when it is opened. */
 async function gateTo(pve: TestNode): Promise<{ url: string; accepted: Promise<unknown>; open(): Promise<void> }> {

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
-import { startSim } from '../../src/simulator/sim.ts'
 import { findTask } from '../../src/simulator/tasks.ts'
 import { Caller } from './calls.ts'
+import { startTestSim } from './test-sim.ts'
 
 const records = ['image', 'ct', 'unused', 'fault'].flatMap((name) =>
   gunzipSync(readFileSync(new URL(`../recordings/operations/${name}.jsonl.gz`, import.meta.url)))
@@ -23,7 +23,7 @@ const drivesIn = (config: unknown) =>
 let caller: Caller
 
 beforeAll(async () => {
-  caller = new Caller(await startSim({ port: 0, seed: 1, speed: 200 }))
+  caller = new Caller(await startTestSim({ port: 0, seed: 1, speed: 200 }))
   const { cluster } = caller.sim
   for (const storage of ['fast', 'nas']) {
     const options = { path: `/mnt/${storage}` }

@@ -5,15 +5,15 @@ import type { Backing } from '../../src/simulator/model/storages.ts'
 import { usedOn } from '../../src/simulator/model/storages.ts'
 import type { SimNode } from '../../src/simulator/model.ts'
 import { cutPower } from '../../src/simulator/power.ts'
-import { startSim } from '../../src/simulator/sim.ts'
 import { stopTask, type TaskRecord } from '../../src/simulator/tasks.ts'
 import { Caller } from './calls.ts'
+import { startTestSim } from './test-sim.ts'
 
 const GIB = 1024 ** 3
 
 let lab: Caller
 beforeEach(async () => {
-  lab = new Caller(await startSim({ port: 0, seed: 11, speed: 400 }))
+  lab = new Caller(await startTestSim({ port: 0, seed: 11, speed: 400 }))
 })
 afterEach(() => lab.close())
 
@@ -470,7 +470,7 @@ describe('older releases', () => {
     ['9.2', 'text', 'task'],
   ] as const)('%s shows descriptions and grows disks in its own way', async (pve, description, grown) => {
     await lab.close()
-    lab = new Caller(await startSim({ pve, port: 0, seed: 11, speed: 400 }))
+    lab = new Caller(await startTestSim({ pve, port: 0, seed: 11, speed: 400 }))
     await create({ vmid: 100, scsi0: 'Storage:8', description: 'text' })
     expect((await lab.call('GET', vm(100, '/config'))).data).toMatchObject({ description })
     const { data } = await lab.call('PUT', vm(100, '/resize'), { disk: 'scsi0', size: '+1G' })

@@ -3,16 +3,17 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { SimNode } from '../../src/simulator/model.ts'
 import { isQuorate } from '../../src/simulator/model.ts'
 import { cutPower, powerOn } from '../../src/simulator/power.ts'
-import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
+import type { RunningSim } from '../../src/simulator/sim.ts'
 import { findTask } from '../../src/simulator/tasks.ts'
 import { until } from '../until.ts'
 import { loadRecordings, Player } from './replay.ts'
+import { startTestSim } from './test-sim.ts'
 
 let sim: RunningSim
 let player: Player
 
 beforeAll(async () => {
-  sim = await startSim({ scenario: 'empty', port: 0, seed: 5, speed: 300 })
+  sim = await startTestSim({ scenario: 'empty', port: 0, seed: 5, speed: 300 })
   player = new Player(sim)
 })
 

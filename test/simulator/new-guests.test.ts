@@ -1,11 +1,11 @@
 /** The expected answers are those in test/recordings/operations: fault, image and all. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startSim } from '../../src/simulator/sim.ts'
 import { Caller } from './calls.ts'
+import { startTestSim } from './test-sim.ts'
 
 let caller: Caller
 beforeAll(async () => {
-  caller = new Caller(await startSim({ port: 0, seed: 1, speed: 500 }))
+  caller = new Caller(await startTestSim({ port: 0, seed: 1, speed: 500 }))
   node().config.storages.get('NASAccess')!.content.push('images', 'rootdir')
 })
 afterAll(() => caller.close())

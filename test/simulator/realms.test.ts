@@ -1,9 +1,9 @@
 /** Realms of the simulated cluster: texts of Proxmox's API, its task's lines, and who may. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { everyPrivilege } from '../../src/core/needs.ts'
-import { startSim } from '../../src/simulator/sim.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
 import { Caller } from './calls.ts'
+import { startTestSim } from './test-sim.ts'
 
 let lab: Caller
 const params = { realm: 'school', type: 'ad', server1: 'dc1.lab.test', domain: 'lab.test' }
@@ -11,7 +11,7 @@ const bind = { bind_dn: 'cn=reader,dc=lab,dc=test', password: 'read-only-1' }
 const access = () => lab.sim.cluster.nodes[0]!.config.access
 
 beforeAll(async () => {
-  lab = new Caller(await startSim({ port: 0, seed: 5, speed: 500 }))
+  lab = new Caller(await startTestSim({ port: 0, seed: 5, speed: 500 }))
 })
 afterAll(() => lab.close())
 

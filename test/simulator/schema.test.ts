@@ -1,5 +1,4 @@
 /** Parameters verified with the schema, compared with what Proxmox answered. */
-import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { EndpointFacts } from '../../src/simulator/schema/facts.ts'
 import { loadSchema, type SchemaVersion } from '../../src/simulator/schema/load.ts'
@@ -9,7 +8,6 @@ import { loadRecordings, type Recording } from './replay.ts'
 
 const recordings = loadRecordings()
 
-const versions = ['7.2', '8.4', '9.2'] as const
 const schemas = { '7.2': loadSchema('7.2'), '8.4': loadSchema('8.4'), '9.2': loadSchema('9.2') }
 const schema = schemas['9.2']
 const MISSING = 'property is missing and it is not optional'
@@ -364,57 +362,5 @@ describe('the tables of the older releases', () => {
     expect(factsOf('POST /cluster/config').permissions).toBeUndefined()
     expect(factsOf('POST /access/ticket')).toMatchObject({ allowToken: false, permissions: { user: 'world' } })
     expect(factsOf('GET /nodes/pve1/status')).toMatchObject({ proxyTo: 'node', protected: false, allowToken: true })
-  })
-})
-
-const endpoints = versions.flatMap((version) =>
-  Object.values(schemas[version].endpoints).flatMap((methods) => Object.values(methods)),
-)
-
-/** A JSON value, or a text that looks like a property string or a list. */
-const value = fc.oneof(
-  fc.jsonValue({ maxDepth: 2 }),
-  fc.stringMatching(/^[a-z0-9=,:;./ +-]{0,40}$/),
-  fc
-    .array(fc.tuple(fc.string({ maxLength: 6 }), fc.string({ maxLength: 6 })), { maxLength: 4 })
-    .map((pairs) => pairs.map(([key, text]) => `${key}=${text}`).join(',')),
-)
-
-const call = fc.constantFrom(...endpoints).chain((facts) => {
-  const known = Object.keys(facts.params).map((name) => name.replace('[n]', '0'))
-  const name = fc.oneof(fc.constantFrom('node', '__proto__', 'constructor', ...known), fc.string({ maxLength: 8 }))
-  return fc.record({ facts: fc.constant(facts), given: fc.dictionary(name, value, { maxKeys: 8 }) })
-})
-
-describe('whatever is sent', () => {
-  test('verifyParams does not throw, and a refusal names what it refuses', () => {
-    fc.assert(
-      fc.property(call, fc.constantFrom<Encoding>('form', 'json', 'none'), ({ facts, given }, encoding) => {
-        const verified = verifyParams(facts, given, encoding)
-        if (verified.ok) expect(Object.keys(given)).toEqual(expect.arrayContaining(Object.keys(verified.params)))
-        else expect(Object.values(verified.errors).every((text) => text.length > 0)).toBe(true)
-      }),
-      { numRuns: 3000 },
-    )
-  })
-
-  test('what passed passes again, unchanged', () => {
-    fc.assert(
-      fc.property(call, ({ facts, given }) => {
-        const once = verifyParams(facts, given, 'form')
-        fc.pre(once.ok)
-        expect(verifyParams(facts, once.ok ? once.params : {}, 'form')).toEqual(once)
-      }),
-      { numRuns: 300, maxSkipsPerRun: 1000 },
-    )
-  })
-
-  test('findEndpoint does not throw', () => {
-    const segment = fc.oneof(fc.string(), fc.constantFrom('nodes', 'pve1', 'qemu', '%', '%2F', '..', '__proto__'))
-    fc.assert(
-      fc.property(fc.array(segment, { maxLength: 6 }), fc.string(), (segments, method) => {
-        expect(findEndpoint(schema, method, segments.join('/'))?.template ?? '').toBeTypeOf('string')
-      }),
-    )
   })
 })

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { startSim } from '../../src/simulator/sim.ts'
 import { dataOf, loadDaily, Player } from './replay.ts'
+import { startTestSim } from './test-sim.ts'
 
 test('roles, users, tokens and permissions are created and refused as in the recordings', async () => {
-  const sim = await startSim({ port: 0, seed: 1 })
+  const sim = await startTestSim({ port: 0, seed: 1 })
   const player = new Player(sim)
   onTestFinished(() => {
     player.close()

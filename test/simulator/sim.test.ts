@@ -1,6 +1,6 @@
 /** The simulator as a whole: its boot, its secrets, the hand at the plug, and time. */
 import { connect } from 'node:tls'
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { LabState } from '../../src/simulator/lab-state.ts'
 import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
 import { findTask, startTask } from '../../src/simulator/tasks.ts'
@@ -108,12 +108,18 @@ describe('power', () => {
     expect(body.nodes.find(({ name }) => name === 'pve1')).toMatchObject({ power: 'off', online: false })
     await until(() => !node('pve1').member)
     const errorCode = () => call('pve1', 'GET', '/version').catch(({ code }) => code)
-    await expect.poll(errorCode).toBe('ECONNREFUSED')
+    await expect.poll(errorCode, { timeout: 60_000 }).toBe('ECONNREFUSED')
     const nodes = await get('pve2', '/nodes')
     expect(nodes.find((one) => one.node === 'pve1')).toMatchObject({ status: 'offline' })
     expect(await call('pve2', 'GET', '/nodes/pve1/status')).toMatchObject({ status: 595, reason: 'No route to host' })
+    // The clock is moved by hand, so that the uptime does not depend on the speed of this machine.
+    const { clock } = sim.cluster
+    const { speed } = clock
+    clock.setSpeed(0)
+    onTestFinished(() => clock.setSpeed(speed))
     await lab('/nodes/pve1', { power: 'on' })
-    await until(() => node('pve1').member)
+    while (!node('pve1').member) await clock.advance(1)
+    await expect.poll(errorCode, { timeout: 60_000 }).not.toBe('ECONNREFUSED')
     const status = dataOf(await call('pve1', 'GET', '/nodes/pve1/status')) as unknown as { uptime: number }
     expect(status.uptime).toBeLessThan(200)
   })

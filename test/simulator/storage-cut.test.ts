@@ -2,9 +2,9 @@
 import { connect } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ConfigKeys } from '../../src/simulator/model/guests.ts'
-import { startSim } from '../../src/simulator/sim.ts'
 import { until } from '../fixtures/test-installation.ts'
 import { Caller } from './calls.ts'
+import { startTestSim } from './test-sim.ts'
 
 let lab: Caller
 const seconds = (much: number) => lab.sim.cluster.clock.advance(much)
@@ -22,7 +22,7 @@ async function run(method: string, path: string, params: Record<string, unknown>
 }
 
 beforeAll(async () => {
-  lab = new Caller(await startSim({ port: 0, seed: 5, speed: 0 }))
+  lab = new Caller(await startTestSim({ port: 0, seed: 5, speed: 0 }))
   await Promise.all([
     run('POST', '/nodes/pve1/qemu', { vmid: 100, name: 'Win11', scsi0: 'Storage:8', agent: 1 }),
     run('POST', '/nodes/pve1/qemu', { vmid: 101, name: 'own', scsi0: 'local-lvm:1' }),

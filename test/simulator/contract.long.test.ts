@@ -3,9 +3,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { allRoutes } from '../../src/simulator/api.ts'
 import type { EndpointFacts, ParamFacts } from '../../src/simulator/schema/facts.ts'
 import { loadSchema } from '../../src/simulator/schema/load.ts'
-import { type RunningSim, startSim } from '../../src/simulator/sim.ts'
+import type { RunningSim } from '../../src/simulator/sim.ts'
 import { examplePath } from './calls.ts'
 import { type Answer, Player } from './replay.ts'
+import { startTestSim } from './test-sim.ts'
 
 const schema = loadSchema('9.2')
 
@@ -31,7 +32,7 @@ let sim: RunningSim
 let player: Player
 
 beforeAll(async () => {
-  sim = await startSim({ port: 0, seed: 3, speed: 1000 })
+  sim = await startTestSim({ port: 0, seed: 3, speed: 1000 })
   const user = sim.cluster.nodes[0]!.config.access.users.get('quorum@pve')
   user?.tokens.set('none', {
     tokenid: 'none',

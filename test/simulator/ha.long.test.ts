@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { cutNetwork, cutPower, healNetwork, powerOn, shutDown } from '../../src/simulator/power.ts'
-import { startSim } from '../../src/simulator/sim.ts'
 import { Caller } from './calls.ts'
+import { startTestSim } from './test-sim.ts'
 
 let lab: Caller
 beforeAll(async () => {
-  lab = new Caller(await startSim({ port: 0, seed: 5, speed: 0 }))
+  lab = new Caller(await startTestSim({ port: 0, seed: 5, speed: 0 }))
 })
 afterAll(() => lab.close())
 

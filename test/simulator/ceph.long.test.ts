@@ -4,14 +4,16 @@ import { createProxmoxRoot } from '../../src/proxmox/client.ts'
 import { isLocated } from '../../src/proxmox/replies/ceph.ts'
 import { isBlockedByStorage } from '../../src/simulator/model/storages.ts'
 import { restoreCluster, saveCluster } from '../../src/simulator/saved-cluster.ts'
-import { type RunningSim, type SimOptions, startSim } from '../../src/simulator/sim.ts'
+import type { RunningSim, SimOptions } from '../../src/simulator/sim.ts'
 import { findTask } from '../../src/simulator/tasks.ts'
 import { callNode } from '../features/incidents/direct-client.ts'
+import { startTestSim } from './test-sim.ts'
 
 const opened: { close(): Promise<void> }[] = []
 afterEach(() => Promise.all(opened.splice(0).map((one) => one.close())))
 
-const start = async (o: SimOptions = {}) => open(await startSim({ scenario: 'ceph', port: 0, seed: 1, speed: 0, ...o }))
+const start = async (o: SimOptions = {}) =>
+  open(await startTestSim({ scenario: 'ceph', port: 0, seed: 1, speed: 0, ...o }))
 
 function open(sim: RunningSim) {
   const auth = { root: { password: sim.root.password } }
