@@ -26,15 +26,17 @@ const places = /^(?:src(?!\/simulator\/)|commands|workers)\/.*\.ts$/
 
 /** Every text that our code holds, in both languages: literals, and templates with `{}` in their places. */
 export function textsOfCode(): Text[] {
-  const files = readdirSync(root, { recursive: true, withFileTypes: true })
-    .filter((file) => file.isFile() && !/\/(?:node_modules|dist|\.git)(?:\/|$)/.test(`${file.parentPath}/`))
-    .map((file) => `${file.parentPath}/${file.name}`.replaceAll('\\', '/').slice(root.length))
+  const files = ['commands', 'src', 'workers']
+    .flatMap((folder) =>
+      readdirSync(root + folder, { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
+    )
     .filter((path) => places.test(path))
   return files.flatMap((path) => textsIn(path, readFileSync(root + path, 'utf8')))
 }
 
 function textsIn(path: string, source: string): Text[] {
   const { program } = parseSync(path, source)
+  const lineStarts = [0, ...Array.from(source.matchAll(/\n/g), ({ index }) => index + 1)]
   const found: Text[] = []
   const hints = new Set<number>()
   const examples = new Set<number>()
@@ -44,7 +46,7 @@ function textsIn(path: string, source: string): Text[] {
   }
   const put = (start: number, text: string) => {
     if (examples.has(start)) return
-    const line = source.slice(0, start).split('\n').length
+    const line = lineStarts.findLastIndex((lineStart) => lineStart <= start) + 1
     const names = scopes.filter((scope) => scope.start <= start && start < scope.end).map(({ name }) => name)
     found.push({ at: `${path}:${line}`, text, isHint: hints.has(start), names })
   }

@@ -1,11 +1,10 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { languageOfLine, readLine } from '../../../src/core/orders/read-order.ts'
 import { interpret } from '../../../src/core/resolver/interpret.ts'
+import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 
-const catalogue = await loadCatalogue()
 const readingsOf = (typed: string) => interpret(typed, catalogue, inventory).readings
 
 test.each([

@@ -1,0 +1,60 @@
+import { interpret } from '../../../src/core/resolver/interpret.ts'
+import { wordingsOf } from '../../../src/core/resolver/phrase-index.ts'
+import { catalogue } from '../../commands/fixtures/harness.ts'
+import { inventory } from './inventory.ts'
+
+const samples: Record<string, string> = {
+  guest: 'web',
+  template: 'debian-12-template',
+  node: 'pve2',
+  storage: 'nas1',
+  iso: 'debian-12.iso',
+  url: 'https://example.org/alpine.iso',
+  address: '192.0.2.4',
+  system: 'ubuntu',
+  size: '50G',
+  disk: '50G',
+  memory: '8G',
+  cores: '4 cores',
+  number: '2',
+  duration: '2 hours',
+  time: '03:00',
+  device: 'scsi0',
+  osd: 'osd.1',
+  job: 'j-4f2a9c',
+  incident: 'i-4f2a9c',
+  person: '@zoe',
+  name: 'wiki7',
+  text: 'the fan is loud',
+}
+
+export const fillPlaces = (text: string) => text.replace(/\{(\w+)\}/g, (_, place) => samples[place]!)
+
+export const withPhrases = catalogue.entries.filter(({ path, file, command }) => path === file && command.phrases)
+
+/** The phrases that ask for a change. */
+export const orders = withPhrases
+  .filter(({ command }) => command.risk !== 'reads')
+  .flatMap(wordingsOf)
+  .filter(({ text }) => !text.endsWith('?'))
+
+/** One for each command and language. */
+export const firstOrders = orders.filter((order, index) => {
+  const previous = orders[index - 1]
+  return previous?.entry !== order.entry || previous.language !== order.language
+})
+
+/** Sentences that contain an order and do not give it. */
+const frames = {
+  en: ["don't {}", 'please do not {}', 'what if we {}', 'maybe {}', 'did anyone {}?', 'why did you {}'],
+  es: ['no {}', 'nunca {}', 'qué pasa si {}', '¿quién fue a {}?'],
+}
+
+/** The changes that the resolver offers for the order in any of these sentences. */
+export function findChangesOfferedFor({ text, language }: (typeof orders)[number]): string[] {
+  return frames[language].flatMap((frame) => {
+    const typed = fillPlaces(frame.replace('{}', text))
+    const changes = interpret(typed, catalogue, inventory).readings.filter(({ isChange }) => isChange)
+    return changes.map(({ line }) => `${typed}: ${line}`)
+  })
+}
