@@ -38,19 +38,19 @@ const showNode = (entry: CorosyncNode) => ({
 })
 
 function readLinks(ctx: Context): Links {
-  const given = LINK_NUMBERS.filter((number) => ctx.optStr(`link${number}`))
-  return new Map(given.map((number) => [number, ctx.str(`link${number}`)]))
+  const linkNumbers = LINK_NUMBERS.filter((number) => ctx.optStr(`link${number}`))
+  return new Map(linkNumbers.map((number) => [number, ctx.str(`link${number}`)]))
 }
 
 function create(ctx: Context) {
   if (ctx.config.corosync) throw fail("cluster config '/etc/pve/corosync.conf' already exists")
   const name = ctx.str('clustername')
-  const o = { links: readLinks(ctx), name, nodeid: ctx.optNum('nodeid') ?? 1, votes: ctx.optNum('votes') ?? 1 }
-  return ctx.task('clustercreate', name, (task) => createCluster(ctx.sim, ctx.node, task, o))
+  const request = { links: readLinks(ctx), name, nodeid: ctx.optNum('nodeid') ?? 1, votes: ctx.optNum('votes') ?? 1 }
+  return ctx.task('clustercreate', name, (task) => createCluster(ctx.sim, ctx.node, task, request))
 }
 
 function join(ctx: Context) {
-  const o = {
+  const request = {
     links: readLinks(ctx),
     hostname: ctx.str('hostname'),
     fingerprint: ctx.str('fingerprint'),
@@ -58,7 +58,7 @@ function join(ctx: Context) {
     nodeid: ctx.optNum('nodeid'),
     votes: ctx.optNum('votes') ?? 1,
   }
-  return ctx.task('clusterjoin', '', (task) => joinCluster(ctx.sim, ctx.node, task, o))
+  return ctx.task('clusterjoin', '', (task) => joinCluster(ctx.sim, ctx.node, task, request))
 }
 
 /** The call of a joining node to a member. The returned keys are not simulated. */
@@ -86,8 +86,10 @@ function joinInformation(ctx: Context) {
   if (!corosync) throw new PveFault(424, 'node is not in a cluster, no join info available!')
   const preferred = ctx.optStr('node') ?? ctx.node.name
   if (!corosync.nodes.some((entry) => entry.name === preferred)) throw fail(`unknown node '${preferred}'`)
+
   const incomplete = corosync.nodes.find(({ name }) => nodeByName(ctx.sim, name)?.lacksCertificate)
   if (incomplete) throw fail(`'/etc/pve/nodes/${incomplete.name}/pve-ssl.pem' does not exist!`)
+
   return {
     config_digest: sha1Hex(JSON.stringify(corosync)),
     preferred_node: preferred,

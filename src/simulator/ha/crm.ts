@@ -22,6 +22,7 @@ export function createCrm(env: HaEnvironment): Crm {
   function enter(next: Crm['state']) {
     if (next === state) return
     env.log('info', `status change ${state} => ${next}`)
+
     state = next
     idleRounds = 0
     manager = next === 'master' ? createManager(env) : undefined
@@ -30,16 +31,19 @@ export function createCrm(env: HaEnvironment): Crm {
 
   function hasWork() {
     const { resources, manager: status, commands } = env.config()
-    if (resources.size > 0 || Object.keys(status.service_status ?? {}).length > 0 || commands.length > 0) return true
-    return Object.values(status.node_status).includes('maintenance')
+    const hasServices = resources.size > 0 || Object.keys(status.service_status ?? {}).length > 0
+    const hasNodeInMaintenance = Object.values(status.node_status).includes('maintenance')
+    return hasServices || commands.length > 0 || hasNodeInMaintenance
   }
 
   function manage() {
     const disarmed = isDisarmed(env.config().manager)
     if (disarmed) env.closeWatchdog('crm')
     else env.touchWatchdog('crm')
+
     idleRounds = hasWork() || disarmed ? 0 : idleRounds + 1
     manager?.round()
+
     if (idleRounds < IDLE_ROUNDS) return
     env.releaseManagerLock()
     enter('wait_for_quorum')
@@ -53,6 +57,7 @@ export function createCrm(env: HaEnvironment): Crm {
       if (!env.quorate()) return enter('wait_for_quorum')
       if (state !== 'master' && !hasWork()) return enter('wait_for_quorum')
       if (!env.takeManagerLock()) return enter('slave')
+
       enter('master')
       manage()
     },

@@ -19,10 +19,12 @@ export function createManager(env: HaEnvironment): Manager {
       const round = startRound(env, nodes)
       const { manager } = round.config
       manager.master_node = env.node
+
       readCommands(round)
       if (!isDisarmed(manager)) updateServices(round)
       continueDisarming(round)
       processServices(round)
+
       manager.service_status = round.services
       manager.timestamp = env.now()
     },
@@ -41,12 +43,15 @@ function startRound(env: HaEnvironment, nodes: NodeStatus): Round {
     rules: readRules(config),
     services: config.manager.service_status ?? {},
     modes,
-    results: resultsOf(config),
+    results: collectExitCodes(config),
   }
 }
 
-const resultsOf = ({ lrm }: HaConfig) =>
-  new Map([...lrm.values()].flatMap(({ results }) => Object.entries(results).map(([uid, r]) => [uid, r.exit_code])))
+/** The exit codes that the nodes have reported, by the uid of the request. */
+function collectExitCodes({ lrm }: HaConfig): Map<string, number> {
+  const results = [...lrm.values()].flatMap((status) => Object.entries(status.results))
+  return new Map(results.map(([uid, result]) => [uid, result.exit_code]))
+}
 
 /** Adds new resources, and removes services without a resource or with the state `ignored`. */
 function updateServices({ config, services, env }: Round) {
@@ -54,10 +59,12 @@ function updateServices({ config, services, env }: Round) {
     const guest = env.guest(sid)
     const requested = requestedState(resource)
     if (services[sid] || requested === 'ignored' || !guest) continue
+
     env.log('info', `adding new service '${sid}' on node '${guest.node}'`)
     const state = requested === 'started' ? 'request_start' : 'request_stop'
     services[sid] = { state, node: guest.node, uid: env.uid() }
   }
+
   for (const sid of Object.keys(services)) {
     const resource = config.resources.get(sid)
     if (resource && requestedState(resource) !== 'ignored') continue
@@ -82,18 +89,25 @@ function processServices(round: Round) {
   }
 }
 
-/** Fences nodes with services in the state `fence`, and nodes whose fencing had begun. True if services can be recovered. */
+/**
+ * Fences nodes with services in the state `fence`, and nodes whose fencing had begun. Returns whether any service can now
+ * be recovered.
+ */
 function fenceNodes(round: Round): boolean {
   const { nodes, services, config } = round
   if (config.manager.disarm?.state === 'disarmed') return false
-  const lost = new Map<string, string[]>()
+
+  const servicesByLostNode = new Map<string, string[]>()
   for (const [sid, { state, node }] of Object.entries(services)) {
-    if (state === 'fence') lost.set(node, [...(lost.get(node) ?? []), sid])
+    if (state === 'fence') servicesByLostNode.set(node, [...(servicesByLostNode.get(node) ?? []), sid])
   }
   for (const node of Object.keys(config.manager.node_status)) {
-    if (nodes.state(node) === 'fence' && !lost.has(node)) lost.set(node, [])
+    if (nodes.state(node) === 'fence' && !servicesByLostNode.has(node)) servicesByLostNode.set(node, [])
   }
-  const fenced = [...lost].filter(([node]) => nodes.fence(node)).flatMap(([, sids]) => sids.sort())
-  for (const sid of fenced) enter(round, sid, 'recovery')
-  return fenced.length > 0
+
+  const recoverableSids = [...servicesByLostNode]
+    .filter(([node]) => nodes.fence(node))
+    .flatMap(([, sids]) => sids.sort())
+  for (const sid of recoverableSids) enter(round, sid, 'recovery')
+  return recoverableSids.length > 0
 }

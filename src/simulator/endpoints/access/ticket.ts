@@ -16,17 +16,20 @@ async function createTicket(ctx: Context) {
   const userid = fullName(ctx)
   const user = ctx.config.access.users.get(userid)
   const password = ctx.str('password')
-  const known = user !== undefined && isValid(user, ctx.now) && acceptProof(ctx, user, password)
-  if (!known || !hasRequestedPrivileges(ctx, userid)) {
+  const isAuthenticated = user !== undefined && isValid(user, ctx.now) && acceptProof(ctx, user, password)
+  if (!isAuthenticated || !hasRequestedPrivileges(ctx, userid)) {
     await ctx.sim.clock.pause(3)
     throw new PveFault(401, 'authentication failure')
   }
+
   // A ticket renewed by a ticket has had its second factor.
   if (user.tfa && isPassword(ctx.node, user, password)) return partialTicket(ctx, userid)
+
   const entry = { node: ctx.node.name, time: Math.floor(ctx.now), pri: 6, tag: 'pvedaemon', pid: 100 }
   if (!ctx.node.frozen) {
     logToCluster(ctx.config, { ...entry, user: 'root@pam', msg: `successful auth for user '${userid}'` })
   }
+
   const mayAudit = privilegesOn(ctx.config, { userid }, ctx.now, '/').has('Sys.Audit')
   return {
     username: userid,
@@ -83,10 +86,10 @@ function capabilities(ctx: Context, userid: string) {
   const caps = Object.fromEntries(Object.keys(CATEGORIES).map((name) => [name, {} as Record<string, number>]))
   for (const path of paths) {
     const area = path.split('/')[1] ?? ''
-    const held = [...privilegesOn(ctx.config, { userid }, ctx.now, path).keys()]
+    const granted = [...privilegesOn(ctx.config, { userid }, ctx.now, path).keys()]
     for (const [name, pattern] of Object.entries(CATEGORIES)) {
       if (!appliesToArea(area, name)) continue
-      for (const priv of held) if (pattern.test(priv)) caps[name]![priv] = 1
+      for (const priv of granted) if (pattern.test(priv)) caps[name]![priv] = 1
     }
   }
   return caps
@@ -100,6 +103,7 @@ function changePassword(ctx: Context) {
   const userid = ctx.str('userid')
   const user = requireEntry(ctx.config.access.users, userid, `no such user ('${userid}')`)
   if (!ctx.isRoot) checkOwnPassword(ctx, userid)
+
   const password = ctx.str('password')
   if (userid.endsWith('@pam')) {
     ctx.node.shadow.set(userid, password)
@@ -112,8 +116,9 @@ function changePassword(ctx: Context) {
 
 /** Only root may change a password of the realm pam that is not their own. Everybody but root confirms with their password. */
 function checkOwnPassword(ctx: Context, userid: string) {
-  const self = userid === ctx.auth.userid
-  if (userid === 'root@pam' || (!self && userid.endsWith('@pam'))) throw forbidden('')
+  const isOwnPassword = userid === ctx.auth.userid
+  if (userid === 'root@pam' || (!isOwnPassword && userid.endsWith('@pam'))) throw forbidden('')
+
   const confirmation = ctx.optStr('confirmation-password')
   if (confirmation === undefined) {
     throw badParams({ 'confirmation-password': 'password is required to modify user' })

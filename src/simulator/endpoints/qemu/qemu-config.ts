@@ -13,13 +13,13 @@ import { checkBridges, checkDrives, checkKeys, checkRootOnly } from './qemu-righ
 import { type MadeDrives, makeDrives } from './qemu-volumes.ts'
 
 export const routes: Routes = {
-  'PUT /nodes/{node}/qemu/{vmid}/config': (ctx) => updateNow(ctx, changeFrom(ctx)),
+  'PUT /nodes/{node}/qemu/{vmid}/config': (ctx) => updateNow(ctx, readChange(ctx)),
   'POST /nodes/{node}/qemu/{vmid}/config': updateInTask,
   'PUT /nodes/{node}/qemu/{vmid}/unlink': (ctx) =>
     updateNow(ctx, checkChange(ctx, { keys: {}, remove: ctx.list('idlist'), revert: [], force: ctx.flag('force') })),
 }
 
-function changeFrom(ctx: Context): ConfigChange {
+function readChange(ctx: Context): ConfigChange {
   checkRootOnly(ctx, 'skiplock')
   const change = { keys: configKeysIn(ctx), remove: ctx.list('delete'), revert: ctx.list('revert') }
   return checkChange(ctx, { ...change, force: ctx.flag('force') })
@@ -29,15 +29,18 @@ function changeFrom(ctx: Context): ConfigChange {
 function checkChange(ctx: Context, { keys, remove: names, revert, force }: ConfigChange): ConfigChange {
   const remove = names.map((key) => (key === 'cdrom' ? 'ide2' : key))
   if (Object.keys(keys).length + remove.length + revert.length === 0) throw fail('no options specified')
+
   for (const key of revert) {
     if (!isConfigKey(ctx.sim, key)) throw badParams({ revert: `unknown option '${key}'` })
     if (keys[key] !== undefined) throw conflict('delete', `-${key}`, `-revert ${key}`)
   }
+
   for (const key of remove) {
     if (keys[key] !== undefined) throw conflict('delete', `-${key}`, `-delete ${key}`)
     if (revert.includes(key)) throw conflict('revert', `-delete ${key}`, `-revert ${key}`)
     if (!isConfigKey(ctx.sim, key)) throw badParams({ delete: `unknown option '${key}'` })
   }
+
   const touched: ConfigKeys = Object.fromEntries([...remove, ...revert].map((key) => [key, '']))
   checkKeys(ctx, ctx.vmid, { ...touched, ...keys })
   checkDrives(ctx, ctx.vmid, keys)
@@ -45,8 +48,8 @@ function checkChange(ctx: Context, { keys, remove: names, revert, force }: Confi
   return { keys, remove, revert, force }
 }
 
-const conflict = (param: string, one: string, other: string) =>
-  badParams({ [param]: `you can't use '${one}' and '${other}' at the same time` })
+const conflict = (param: string, first: string, second: string) =>
+  badParams({ [param]: `you can't use '${first}' and '${second}' at the same time` })
 
 /** Throws if somebody else has changed or locked the configuration, or if the change does not fit to it. */
 function checkState(ctx: Context, { keys, remove }: ConfigChange) {
@@ -54,29 +57,33 @@ function checkState(ctx: Context, { keys, remove }: ConfigChange) {
   checkGuestDigest(ctx, guest)
   if (!ctx.flag('skiplock') && !remove.includes('lock')) checkLock(guest)
   for (const key of remove.filter(isUnusedKey)) checkProtection(guest, `can't remove unused disk '${guest.keys[key]}'`)
-  const next: ConfigKeys = { ...withPending(guest), ...keys }
+
+  const keysAfterChange: ConfigKeys = { ...withPending(guest), ...keys }
   if (keys.boot !== undefined) {
     const missing = bootOrder({ ...guest, pending: keys }).find(
-      (key) => next[key] === undefined || remove.includes(key),
+      (key) => keysAfterChange[key] === undefined || remove.includes(key),
     )
     if (missing !== undefined) throw fail(`invalid bootorder: device '${missing}' does not exist'`)
   }
-  if ((keys.balloon ?? keys.memory) !== undefined && Number(next.balloon ?? 0) > Number(next.memory ?? 512)) {
-    throw fail('balloon value too large (must be smaller than assigned memory)')
-  }
+
+  const changesMemory = keys.balloon !== undefined || keys.memory !== undefined
+  const isBalloonTooLarge = Number(keysAfterChange.balloon ?? 0) > Number(keysAfterChange.memory ?? 512)
+  if (changesMemory && isBalloonTooLarge) throw fail('balloon value too large (must be smaller than assigned memory)')
 }
 
 async function update(ctx: Context, change: ConfigChange, worker: Worker) {
   checkState(ctx, change)
   checkWritable(ctx, ctx.vmid)
-  const made: MadeDrives = { keys: {}, volids: [] }
+
+  const created: MadeDrives = { keys: {}, volids: [] }
   try {
-    await makeDrives(ctx, ctx.vmid, change.keys, worker, made)
+    await makeDrives(ctx, ctx.vmid, change.keys, worker, created)
   } catch (error) {
-    discardVolumes(ctx, made.volids, worker.log)
+    discardVolumes(ctx, created.volids, worker.log)
     throw error
   }
-  await changeConfig(ctx, ctx.vmid, { ...change, keys: { ...change.keys, ...made.keys } }, worker)
+
+  await changeConfig(ctx, ctx.vmid, { ...change, keys: { ...change.keys, ...created.keys } }, worker)
 }
 
 async function updateNow(ctx: Context, change: ConfigChange) {
@@ -84,11 +91,11 @@ async function updateNow(ctx: Context, change: ConfigChange) {
 }
 
 function updateInTask(ctx: Context): Json {
-  const change = changeFrom(ctx)
+  const change = readChange(ctx)
   checkState(ctx, change)
   return ctx.task('qmconfig', ctx.vmid, (task) =>
     withGuestLock(ctx, ctx.vmid, task, async () => {
-      task.log(`update VM ${ctx.vmid}: ${asOptions(ctx)}`)
+      task.log(`update VM ${ctx.vmid}: ${renderOptions(ctx)}`)
       await task.sleep(0.2)
       await update(ctx, change, task)
     }),
@@ -98,7 +105,7 @@ function updateInTask(ctx: Context): Json {
 const NOT_LOGGED = new Set(['node', 'vmid', 'digest', 'background_delay'])
 
 /** The parameters as options of `qm set`. */
-const asOptions = ({ params }: Context) =>
+const renderOptions = ({ params }: Context) =>
   Object.keys(params)
     .filter((name) => !NOT_LOGGED.has(name))
     .sort()

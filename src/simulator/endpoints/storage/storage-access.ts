@@ -32,17 +32,19 @@ export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backi
 function activationError({ shared }: SimCluster, entry: StorageEntry): string {
   const { type, storage, options } = entry
   const { server } = options
-  const answers = [...shared].some(([key, backing]) => key.startsWith(`${type}:${server}:`) && !backing.unreachable)
-  if (type === 'nfs' && answers) {
+  const isServerUp = [...shared].some(([key, backing]) => key.startsWith(`${type}:${server}:`) && !backing.unreachable)
+
+  if (type === 'nfs' && isServerUp) {
     return `mount error: mount.nfs: access denied by server while mounting ${server}:${options.export}`
   }
-  if (type === 'pbs' && answers) {
+  if (type === 'pbs' && isServerUp) {
     return `${storage}: Cannot find datastore '${options.datastore}', check permissions and existence!`
   }
   if (type === 'pbs') {
     return `${storage}: error fetching datastores - 500 Can't connect to ${server}:8007 (No route to host)`
   }
   if (['nfs', 'cifs', 'iscsi', 'iscsidirect'].includes(type)) return `storage '${storage}' is not online`
+
   if (layoutOf(entry) === 'file') {
     return `unable to activate storage '${storage}' - directory '${mountPoint(entry)}' does not exist or is unreachable`
   }
@@ -89,7 +91,7 @@ export interface FoundVolume {
   volid: string
 }
 
-/** Undefined if the volume does not exist. Throws if its storage cannot be used. */
+/** Finds a volume, if it exists. Throws if its storage cannot be used. */
 export function findVolume(place: NodeContext, volid: string): FoundVolume | undefined {
   const [storage, name] = splitVolid(volid)
   const entry = storageHere(place, storage)
@@ -112,6 +114,7 @@ export async function withStorageLock<T>(
   change: () => T,
 ): Promise<T> {
   if (!isShared(entry)) return change()
+
   for (let tries = 0; !isQuorate(place.sim, place.node); tries++) {
     if (tries === 10) throw fail(`cfs-lock 'storage-${entry.storage}' error: no quorum!`)
     worker.log(`trying to acquire cfs lock 'storage-${entry.storage}' ...`)
