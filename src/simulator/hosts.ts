@@ -10,7 +10,7 @@ import {
   type SimCluster,
   type SimNode,
 } from './model.ts'
-import { builtInRolesOf } from './roles.ts'
+import { getBuiltInRoles } from './roles.ts'
 import { GIB } from './sizes.ts'
 
 const HOUR = 3600
@@ -31,7 +31,7 @@ interface HostSpec {
 export function makeHost(sim: SimCluster, spec: HostSpec): SimNode {
   const now = sim.clock.now()
   const config = emptyConfig({ ticketKey: sim.random.hex(64), now: now - 6 * HOUR, authority: spec.authority })
-  config.access.roles = builtInRolesOf(sim.pve.version)
+  config.access.roles = getBuiltInRoles(sim.pve.version)
   installAccess(config)
   for (const entry of [LOCAL, LOCAL_LVM]) config.storages.set(entry.storage, structuredClone(entry))
   const node: SimNode = {

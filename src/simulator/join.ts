@@ -40,7 +40,7 @@ const parseLinkAddress = (link: string): string => /(?:^|,)(?:address=)?([^,=]+)
 const toRings = (links: Links): Rings =>
   Object.fromEntries([...links].map(([number, link]) => [`ring${number}`, parseLinkAddress(link)]))
 
-export const linkNumbersOf = (entry: Rings | undefined) =>
+export const listLinkNumbers = (entry: Rings | undefined) =>
   LINK_NUMBERS.filter((number) => entry?.[`ring${number}`] !== undefined)
 
 /** The task of `POST /cluster/config`. Proxmox does not check that the address of the link is the node's own. */
@@ -174,14 +174,14 @@ interface NewMember {
 function chooseRings(nodes: readonly CorosyncNode[], node: Pick<NewMember, 'name' | 'links' | 'fallbackIp'>): Rings {
   const addresses = [...node.links.values()].map(parseLinkAddress)
   for (const other of nodes.filter(({ name }) => name !== node.name)) {
-    for (const number of linkNumbersOf(other)) {
+    for (const number of listLinkNumbers(other)) {
       const address = other[`ring${number}`]!
       if (!addresses.includes(address)) continue
       throw fail(`corosync: address '${address}' already used on link ring${number}_addr by node '${other.name}'`)
     }
   }
 
-  const clusterLinks = linkNumbersOf(nodes[0])
+  const clusterLinks = listLinkNumbers(nodes[0])
   if (node.links.size === 0) {
     if (!node.fallbackIp) throw fail('no links and no fallback ip (new_node_ip) given, cannot join cluster')
     if (clusterLinks.length === 1) return { [`ring${clusterLinks[0]}`]: node.fallbackIp }

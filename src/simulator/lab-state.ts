@@ -1,6 +1,6 @@
 /** The real state of all nodes, for the control API and the picture in the web chat; Proxmox shows only what a node sees. */
-import { type GuestConfig, processOf, sidOf } from './model/guests.ts'
-import { backingOf, isBlockedByStorage, type StorageEntry, storageOnNode } from './model/storages.ts'
+import { findProcess, formatSid, type GuestConfig } from './model/guests.ts'
+import { findBacking, isBlockedByStorage, isStorageOnNode, type StorageEntry } from './model/storages.ts'
 import { type ClusterConfig, isQuorate, isRunning, nodeByName, type SimCluster, type SimNode } from './model.ts'
 import type { TaskRecord } from './tasks.ts'
 
@@ -63,7 +63,7 @@ export function labState(sim: SimCluster): LabState {
 
 function guestState(sim: SimCluster, config: ClusterConfig, guest: GuestConfig): GuestState {
   const { vmid, type, node, keys } = guest
-  const sid = sidOf(guest)
+  const sid = formatSid(guest)
   const name = String(keys.name ?? keys.hostname ?? vmid)
   const state: GuestState = { sid, vmid, name, type, node, status: guestStatus(sim, guest) }
 
@@ -73,7 +73,7 @@ function guestState(sim: SimCluster, config: ClusterConfig, guest: GuestConfig):
 }
 
 function guestStatus(sim: SimCluster, guest: GuestConfig): string {
-  const process = processOf(sim, guest)
+  const process = findProcess(sim, guest)
   if (!process) return 'stopped'
   if (process.qmpstatus === 'paused') return 'paused'
 
@@ -92,7 +92,7 @@ function storageStates(sim: SimCluster, config: ClusterConfig): LabState['storag
 }
 
 const isReachable = (sim: SimCluster, node: SimNode, entry: StorageEntry) =>
-  storageOnNode(entry, node.name) && backingOf(sim, node, entry) !== undefined
+  isStorageOnNode(entry, node.name) && findBacking(sim, node, entry) !== undefined
 
 const newestFirst = (a: TaskRecord, b: TaskRecord) => b.starttime - a.starttime || b.pid - a.pid
 

@@ -3,7 +3,7 @@
  * Durations are measured in test/recordings/trace-*.json.gz.
  */
 import type { GuestProcess } from './model/guests.ts'
-import { sidOf } from './model/guests.ts'
+import { formatSid } from './model/guests.ts'
 import { isHaManaged } from './model/ha.ts'
 import { bootNewestKernel, endAbandonedDpkg } from './model/packages.ts'
 import type { SimCluster, SimNode } from './model.ts'
@@ -128,7 +128,7 @@ export function shutDown(sim: SimCluster, node: SimNode, command: 'shutdown' | '
 
   const { bootedAt } = node
   const startedAt = sim.clock.now()
-  const guestsWithoutHa = [...node.processes.values()].filter((guest) => !isHaManaged(viewOf(node), sidOf(guest)))
+  const guestsWithoutHa = [...node.processes.values()].filter((guest) => !isHaManaged(viewOf(node), formatSid(guest)))
   const haStopped = sim.ha?.leave(node, command)
 
   void Promise.all([stopAll(sim, node, guestsWithoutHa), haStopped]).then(() => {

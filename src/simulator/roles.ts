@@ -90,7 +90,7 @@ const UNKNOWN_PRIVILEGES = {
 const ROLES_WITH_MONITOR = ['Administrator', 'PVEAdmin', 'PVEVMAdmin']
 
 /** The built-in roles of a version. Its role Administrator has every privilege that the version knows. */
-export function builtInRolesOf(version: SchemaVersion): Map<string, Set<string>> {
+export function getBuiltInRoles(version: SchemaVersion): Map<string, Set<string>> {
   const roles = new Map(Object.entries(BUILT_IN_ROLES).map(([role, privileges]) => [role, new Set(privileges)]))
   if (version === '9.2') return roles
 

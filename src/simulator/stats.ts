@@ -31,7 +31,7 @@ export function nodeFigures(sim: SimCluster, node: SimNode, now = sim.clock.now(
   const { hardware } = node
   const guests = [...node.processes.values()]
   const load = guests.reduce((sum, guest) => sum + guestLoad(guest.vmid, guest.keys, now).cores, 0)
-  const memory = guests.reduce((sum, guest) => sum + memoryOf(guest.keys) * 0.6, 0)
+  const memory = guests.reduce((sum, guest) => sum + getMemoryBytes(guest.keys) * 0.6, 0)
   return {
     cpu: Math.min(1, 0.01 + noise(node.name, now) * 0.03 + load / hardware.cpus),
     maxcpu: hardware.cpus,
@@ -124,8 +124,8 @@ function staticFigures(guest: GuestConfig, node: SimNode) {
   return {
     name: currentName(guest),
     // A container without a limit uses all cores of its node.
-    maxcpu: guest.type === 'lxc' && keys.cores === undefined ? node.hardware.cpus : coresOf(keys),
-    maxmem: memoryOf(keys),
+    maxcpu: guest.type === 'lxc' && keys.cores === undefined ? node.hardware.cpus : countCores(keys),
+    maxmem: getMemoryBytes(keys),
     // Proxmox shows 4 GiB for a container without a limit.
     maxdisk: bootDiskSize(keys) || (guest.type === 'lxc' ? 4096 * MIB : 0),
     memhost: 0,
@@ -141,7 +141,7 @@ function liveFigures(sim: SimCluster, guest: GuestConfig, node: SimNode | undefi
   if (!process) return Object.assign(place, idle)
   const uptime = Math.max(0, Math.floor(now - process.startedAt))
   const { share } = guestLoad(guest.vmid, process.keys, now)
-  const memory = memoryOf(process.keys)
+  const memory = getMemoryBytes(process.keys)
   return {
     status: 'running',
     ...place,
@@ -200,13 +200,13 @@ export function hasStatistics(viewer: SimNode, node: SimNode, now: number): bool
 
 const guestLoad = (vmid: number, keys: GuestConfig['keys'], now: number) => {
   const share = 0.01 + noise(`vm${vmid}`, now) * 0.08
-  return { share, cores: share * coresOf(keys) }
+  return { share, cores: share * countCores(keys) }
 }
 
-export const coresOf = (keys: GuestConfig['keys']) => Number(keys.cores ?? 1) * Number(keys.sockets ?? 1)
+export const countCores = (keys: GuestConfig['keys']) => Number(keys.cores ?? 1) * Number(keys.sockets ?? 1)
 
 /** Bytes. Proxmox's default is 512 MiB; `memory` may be a property string (`current=2048`). */
-export function memoryOf(keys: GuestConfig['keys']): number {
+export function getMemoryBytes(keys: GuestConfig['keys']): number {
   const text = String(keys.memory ?? 512)
   return Number(/(?:^|current=)(\d+)/.exec(text)?.[1] ?? 512) * MIB
 }

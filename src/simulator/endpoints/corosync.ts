@@ -6,7 +6,7 @@ import {
   joinCluster,
   LINK_NUMBERS,
   type Links,
-  linkNumbersOf,
+  listLinkNumbers,
   removeMember,
 } from '../join.ts'
 import { type Corosync, type CorosyncNode, nodeByName } from '../model.ts'
@@ -34,7 +34,7 @@ const showNode = (entry: CorosyncNode) => ({
   name: entry.name,
   nodeid: String(entry.nodeid),
   quorum_votes: String(entry.votes),
-  ...Object.fromEntries(linkNumbersOf(entry).map((number) => [`ring${number}_addr`, entry[`ring${number}`]])),
+  ...Object.fromEntries(listLinkNumbers(entry).map((number) => [`ring${number}_addr`, entry[`ring${number}`]])),
 })
 
 function readLinks(ctx: Context): Links {
@@ -77,7 +77,7 @@ const totem = (corosync: Corosync) => ({
   link_mode: 'passive',
   token_coefficient: '125',
   interface: Object.fromEntries(
-    linkNumbersOf(corosync.nodes[0]).map((number) => [number, { linknumber: String(number) }]),
+    listLinkNumbers(corosync.nodes[0]).map((number) => [number, { linknumber: String(number) }]),
   ),
 })
 

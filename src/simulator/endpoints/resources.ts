@@ -1,6 +1,6 @@
 /** GET `/cluster/resources` and `/nodes`: all nodes, guests, storages, pools and SDN zones with their last figures. */
-import { type GuestConfig, sidOf } from '../model/guests.ts'
-import { backingOf, type StorageEntry, storageOnNode, usedOn } from '../model/storages.ts'
+import { formatSid, type GuestConfig } from '../model/guests.ts'
+import { findBacking, isStorageOnNode, type StorageEntry, usedOn } from '../model/storages.ts'
 import { clusterNodes, isPve9, nodeByName, type SimNode, seesOnline } from '../model.ts'
 import { bit, type Context, type Json, type Routes } from '../router.ts'
 import { guestFigures, hasFigures, hasStatistics, hasStorageFigures, nodeFigures, reportedName } from '../stats.ts'
@@ -80,7 +80,7 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
 
 /** The state in the CRM's status, or the requested one until the CRM has added the guest. */
 function haState({ config }: Context, guest: GuestConfig) {
-  const sid = sidOf(guest)
+  const sid = formatSid(guest)
   const resource = config.ha.resources.get(sid)
   return config.ha.manager.service_status?.[sid]?.state ?? (resource && String(resource.keys.state ?? 'started'))
 }
@@ -89,14 +89,14 @@ const listStorages = (ctx: Context, members: SimNode[]) =>
   [...ctx.config.storages.values()]
     .filter(({ storage }) => ctx.can(`/storage/${storage}`, 'Datastore.Audit'))
     .flatMap((entry) =>
-      members.filter(({ name }) => storageOnNode(entry, name)).map((node) => storageEntry(ctx, entry, node)),
+      members.filter(({ name }) => isStorageOnNode(entry, name)).map((node) => storageEntry(ctx, entry, node)),
     )
 
 /** Also used for the members of a pool. */
 export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
   const { storage, type, content } = entry
   const isReported = hasStatistics(ctx.node, node, ctx.now) && hasStorageFigures(node, storage, ctx.now)
-  const backing = isReported ? backingOf(ctx.sim, node, entry) : undefined
+  const backing = isReported ? findBacking(ctx.sim, node, entry) : undefined
 
   return {
     id: `storage/${node.name}/${storage}`,

@@ -50,23 +50,23 @@ export interface DriveEntry {
 const entry = (keys: ConfigKeys, key: string): DriveEntry => ({ key, drive: parseDrive(String(keys[key])) })
 
 /** The drives of a VM, without unused ones. */
-export const drivesOf = (keys: ConfigKeys): DriveEntry[] =>
+export const listDrives = (keys: ConfigKeys): DriveEntry[] =>
   DRIVE_KEYS.filter((key) => keys[key] !== undefined).map((key) => entry(keys, key))
 
 /** Volumes that were detached and kept. */
-export const unusedOf = (keys: ConfigKeys): DriveEntry[] =>
+export const listUnusedDisks = (keys: ConfigKeys): DriveEntry[] =>
   Object.keys(keys)
     .filter(isUnusedKey)
     .map((key) => entry(keys, key))
 
-export const mountsOf = (keys: ConfigKeys): DriveEntry[] =>
+export const listMounts = (keys: ConfigKeys): DriveEntry[] =>
   Object.keys(keys)
     .filter(isMountKey)
     .map((key) => entry(keys, key))
 
 /** Drives and mount points with a volume of the guest: no CD-ROM image (but cloud-init), no path, no empty drive. */
-export const disksOf = (keys: ConfigKeys): DriveEntry[] =>
-  [...drivesOf(keys), ...mountsOf(keys)].filter(({ drive }) => isDisk(drive))
+export const listDisks = (keys: ConfigKeys): DriveEntry[] =>
+  [...listDrives(keys), ...listMounts(keys)].filter(({ drive }) => isDisk(drive))
 
 /** A disk or folder of the node. Its path can have a colon, like a volume id. */
 export const isPath = ({ file }: Drive): boolean => file.startsWith('/')
@@ -80,15 +80,15 @@ export const isDisk = (drive: Drive) => isVolume(drive) && (!isCdrom(drive) || i
 export const sizeOfDrive = (drive: Drive) => parseSize(drive.options.size)
 
 /** The storages with the disks of a VM or container. */
-export const storagesOf = (keys: ConfigKeys): string[] =>
-  [...drivesOf(keys), ...mountsOf(keys)]
+export const listUsedStorages = (keys: ConfigKeys): string[] =>
+  [...listDrives(keys), ...listMounts(keys)]
     .filter(({ drive }) => !isCdrom(drive))
     .flatMap(({ drive }) => /^([^/:]+):/.exec(drive.file)?.[1] ?? [])
 
 /** Bytes of the disk that the guest boots from; 0 without one. */
 export function bootDiskSize(keys: ConfigKeys): number {
   const order = /order=([^,]*)/.exec(String(keys.boot ?? ''))?.[1]?.split(';')
-  const disk = (order ?? ['rootfs', ...drivesOf(keys).map(({ key }) => key)])
+  const disk = (order ?? ['rootfs', ...listDrives(keys).map(({ key }) => key)])
     .filter((key) => keys[key] !== undefined && /^(scsi|virtio|ide|sata|rootfs)/.test(key))
     .map((key) => entry(keys, key).drive)
     .find((drive) => !isCdrom(drive))
@@ -97,7 +97,7 @@ export function bootDiskSize(keys: ConfigKeys): number {
 
 /** The first disk, the first CD-ROM, the first network card. One blank if there is none of them. */
 export function defaultBoot(keys: ConfigKeys): string {
-  const drives = drivesOf(keys).filter(({ key }) => !/^(efidisk|tpmstate)/.test(key))
+  const drives = listDrives(keys).filter(({ key }) => !/^(efidisk|tpmstate)/.test(key))
   const disk = drives.find(({ drive }) => !isCdrom(drive))
   const cdrom = drives.find(({ drive }) => isCdrom(drive))
   const [net] = Object.keys(keys)

@@ -69,7 +69,7 @@ export interface LastSeen {
   diskwrite: number
 }
 
-export const processOf = (sim: SimCluster, guest: GuestConfig): GuestProcess | undefined =>
+export const findProcess = (sim: SimCluster, guest: GuestConfig): GuestProcess | undefined =>
   nodeByName(sim, guest.node)?.processes.get(guest.vmid)
 
 /** The guests whose configuration is on the node. */
@@ -84,4 +84,5 @@ export const guestName = ({ type, vmid }: { type: GuestType; vmid: number }) =>
   `${type === 'lxc' ? 'CT' : 'VM'} ${vmid}`
 
 /** `vm:100`, `ct:101`: how HA names a guest. */
-export const sidOf = ({ type, vmid }: { type: GuestType; vmid: number }) => `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`
+export const formatSid = ({ type, vmid }: { type: GuestType; vmid: number }) =>
+  `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`

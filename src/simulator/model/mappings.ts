@@ -14,7 +14,7 @@ export type MappedDevice = Pick<Mapping, 'type' | 'id'> & { key: string }
 
 const TYPES: Record<string, Mapping['type']> = { usb: 'usb', hostpci: 'pci', virtiofs: 'dir' }
 
-export const mappedDevicesOf = ({ keys }: GuestConfig): MappedDevice[] =>
+export const listMappedDevices = ({ keys }: GuestConfig): MappedDevice[] =>
   Object.entries(keys).flatMap(([key, value]) => {
     const type = TYPES[key.replace(/\d+$/, '')]
     if (type === undefined) return []
@@ -25,7 +25,7 @@ export const mappedDevicesOf = ({ keys }: GuestConfig): MappedDevice[] =>
 
 /** The guest's devices whose mapping has no entry for the node. */
 export const unmappedDevicesOn = ({ mappings = [] }: ClusterConfig, guest: GuestConfig, node: string): MappedDevice[] =>
-  mappedDevicesOf(guest).filter(({ type, id }) => {
+  listMappedDevices(guest).filter(({ type, id }) => {
     const entries = mappings.find((mapping) => mapping.type === type && mapping.id === id)?.map ?? []
     return !entries.some((entry) => parseProperties(entry, '').node === node)
   })

@@ -3,7 +3,7 @@
  * the only time that it is used.
  */
 import { type ClusterConfig, nodeByName, type SimCluster } from '../model.ts'
-import { type DriveEntry, disksOf, isCloudinit, unusedOf } from './drives.ts'
+import { type DriveEntry, isCloudinit, listDisks, listUnusedDisks } from './drives.ts'
 import type { GuestConfig } from './guests.ts'
 
 /** A section of replication.cfg, and the state of its job. */
@@ -33,7 +33,7 @@ export function replicatedVolumes(config: ClusterConfig, guest: GuestConfig, tar
     config.storages.get(drive.file.split(':')[0]!)?.type === 'zfspool' &&
     !isCloudinit(drive) &&
     !/^(0|no|off|false)$/i.test(drive.options.replicate ?? '')
-  return [...disksOf(guest.keys), ...unusedOf(guest.keys)].filter(isReplicated).map(({ drive }) => drive.file)
+  return [...listDisks(guest.keys), ...listUnusedDisks(guest.keys)].filter(isReplicated).map(({ drive }) => drive.file)
 }
 
 export function syncReplicas(sim: SimCluster, config: ClusterConfig, guest: GuestConfig): void {

@@ -1,7 +1,7 @@
 /** storage.cfg, and the disks and servers behind it. */
 import type { NodeContext, SimCluster, SimNode } from '../model.ts'
 import { viewOf } from '../model.ts'
-import { storagesOf } from './drives.ts'
+import { listUsedStorages } from './drives.ts'
 import type { ConfigKeys, GuestProcess } from './guests.ts'
 
 /** A section of storage.cfg. */
@@ -107,11 +107,11 @@ export function backingKey(entry: StorageEntry): string | undefined {
 }
 
 /** The disk space behind a storage, if the node has that disk or can reach that storage server. */
-export function backingOf(sim: SimCluster, node: SimNode, entry: StorageEntry): Backing | undefined {
+export function findBacking(sim: SimCluster, node: SimNode, entry: StorageEntry): Backing | undefined {
   // A volume group on a LUN is lost together with the storage server.
   const lun = entry.options.base
   const lunStorage = lun === undefined ? undefined : viewOf(node).storages.get(String(lun).split(':')[0]!)
-  if (lunStorage && lunStorage !== entry && !backingOf(sim, node, lunStorage)) return undefined
+  if (lunStorage && lunStorage !== entry && !findBacking(sim, node, lunStorage)) return undefined
 
   const key = backingKey(entry)
   const backing = key === undefined ? node.local.get(entry.storage) : sim.shared.get(key)
@@ -126,7 +126,7 @@ export const usedOn = (backing: Backing) =>
   backing.volumes.reduce((sum, volume) => sum + (volume.used ?? volume.size), backing.baseUsed)
 
 /** Whether storage.cfg enables the storage on the node. */
-export const storageOnNode = (entry: StorageEntry, node: string) =>
+export const isStorageOnNode = (entry: StorageEntry, node: string) =>
   !entry.disable && (entry.nodes === undefined || entry.nodes.includes(node))
 
 /**
@@ -135,10 +135,10 @@ export const storageOnNode = (entry: StorageEntry, node: string) =>
  */
 export function isBlockedByStorage({ sim, node }: NodeContext, { keys }: Pick<GuestProcess, 'keys'>): boolean {
   const { storages } = viewOf(node)
-  return storagesOf(keys).some((storage) => {
+  return listUsedStorages(keys).some((storage) => {
     const entry = storages.get(storage)
     if (!entry) return false
-    const backing = backingOf(sim, node, entry)
+    const backing = findBacking(sim, node, entry)
     return !backing || backing.condition === 'stalled' || backing.condition === 'full'
   })
 }

@@ -1,7 +1,7 @@
 import { launch } from '../endpoints/qemu/qemu-process.ts'
-import { activate, splitVolid, storageHere } from '../endpoints/storage/storage-access.ts'
-import { disksOf, sizeOfDrive, unusedOf } from '../model/drives.ts'
-import { type ConfigKeys, type GuestConfig, sidOf } from '../model/guests.ts'
+import { activate, requireEnabledStorage, splitVolid } from '../endpoints/storage/storage-access.ts'
+import { listDisks, listUnusedDisks, sizeOfDrive } from '../model/drives.ts'
+import { type ConfigKeys, formatSid, type GuestConfig } from '../model/guests.ts'
 import { type NodeContext, nodeByName, type SimCluster } from '../model.ts'
 import { GIB } from '../sizes.ts'
 
@@ -42,15 +42,15 @@ export function addGuest(sim: SimCluster, { vmid, name, node, state, keys }: New
   // The guests of a scenario were started long ago.
   delete guest.reported
 
-  const sid = sidOf(guest)
+  const sid = formatSid(guest)
   if (state === 'ha') ha.resources.set(sid, { sid, type: type === 'qemu' ? 'vm' : 'ct', keys: { state: 'started' } })
   return guest
 }
 
 function addVolumes(place: NodeContext, { vmid, type, keys }: GuestConfig): void {
-  for (const { drive } of [...disksOf(keys), ...unusedOf(keys)]) {
+  for (const { drive } of [...listDisks(keys), ...listUnusedDisks(keys)]) {
     const [storage, name] = splitVolid(drive.file)
-    const { volumes } = activate(place, storageHere(place, storage))
+    const { volumes } = activate(place, requireEnabledStorage(place, storage))
     if (volumes.some((volume) => volume.name === name)) continue
 
     volumes.push({

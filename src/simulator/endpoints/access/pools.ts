@@ -1,7 +1,7 @@
 /** Resource pools. */
 import { fail } from '../../fault.ts'
 import type { Pool } from '../../model/access.ts'
-import { storageOnNode } from '../../model/storages.ts'
+import { isStorageOnNode } from '../../model/storages.ts'
 import { nodeByName } from '../../model.ts'
 import { type Context, type Json, type Routes, requireEntry, withCfsLock } from '../../router.ts'
 import { guestEntry, storageEntry } from '../resources.ts'
@@ -51,7 +51,7 @@ function members(ctx: Context, pool: Pool): Json[] {
   const storages = [...pool.storages].flatMap((storage) => {
     const entry = ctx.config.storages.get(storage)
     if (!entry || !ctx.can(`/storage/${storage}`, 'Datastore.Audit')) return []
-    const otherNode = storageOnNode(entry, ctx.node.name) ? undefined : nodeByName(ctx.sim, entry.nodes?.[0] ?? '')
+    const otherNode = isStorageOnNode(entry, ctx.node.name) ? undefined : nodeByName(ctx.sim, entry.nodes?.[0] ?? '')
     return [storageEntry(ctx, entry, otherNode ?? ctx.node)]
   })
   return [...guests, ...storages]

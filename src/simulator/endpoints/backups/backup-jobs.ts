@@ -1,6 +1,6 @@
 /** Backup jobs, and which guests and volumes they cover. The simulation stores the jobs but never runs them. */
 import { badParams, fail, forbidden } from '../../fault.ts'
-import { type DriveEntry, disksOf } from '../../model/drives.ts'
+import { type DriveEntry, listDisks } from '../../model/drives.ts'
 import type { GuestConfig } from '../../model/guests.ts'
 import { parseProperties, splitList } from '../../properties.ts'
 import { bit, type Context, type Json, type Params, type Routes, withCfsLock } from '../../router.ts'
@@ -112,7 +112,7 @@ interface BackupVolume extends DriveEntry {
 
 /** The volumes of a guest, and whether and why backups contain them. */
 export function volumesForBackup({ type, keys }: Pick<GuestConfig, 'type' | 'keys'>): BackupVolume[] {
-  return disksOf(keys).map((disk) => {
+  return listDisks(keys).map((disk) => {
     const { backup } = disk.drive.options
     if (type === 'qemu') return { ...disk, included: backup !== '0', reason: `backup=${backup === '0' ? 'no' : 'yes'}` }
     if (disk.key === 'rootfs') return { ...disk, included: true, reason: 'rootfs' }

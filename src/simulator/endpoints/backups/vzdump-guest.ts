@@ -8,7 +8,7 @@ import { logTime, type TaskHandle } from '../../tasks.ts'
 import { checkLock, findGuest, whileLocked } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { kill, launch } from '../qemu/qemu-process.ts'
-import { activate, requireVolume, storageHere } from '../storage/storage-access.ts'
+import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { copySeconds, waitInSteps } from '../storage/storage-copy.ts'
 import { volumePath } from '../storage/storage-types.ts'
 import { freeOn } from '../storage/storage-volumes.ts'
@@ -65,7 +65,7 @@ async function restart(ctx: Context, task: TaskHandle, { vmid, type }: GuestConf
 const SUFFIX_BY_COMPRESSION: Record<string, string> = { zstd: '.zst', gzip: '.gz', '1': '.lzo', lzo: '.lzo' }
 
 async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, storage: string, volumes: Volume[]) {
-  const entry = storageHere(ctx, storage)
+  const entry = requireEnabledStorage(ctx, storage)
   const backing = activate(ctx, entry)
 
   const usedBytes = volumes.reduce((sum, { size, used = size }) => sum + used, 0)

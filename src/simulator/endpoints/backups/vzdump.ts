@@ -6,7 +6,7 @@ import { fail } from '../../fault.ts'
 import { guestsOn } from '../../model/guests.ts'
 import type { Context, Json, Routes } from '../../router.ts'
 import { formatDuration, logTime, type TaskHandle } from '../../tasks.ts'
-import { activate, requireVolume, storageHere } from '../storage/storage-access.ts'
+import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { backUpGuest } from './vzdump-guest.ts'
 
 export const routes: Routes = {
@@ -94,13 +94,13 @@ async function runJob(ctx: Context, task: TaskHandle, vmids: number[], storage: 
 function checkStorage(ctx: Context, storage: string) {
   const noInformation = `could not get storage information for '${storage}'`
   try {
-    activate(ctx, storageHere(ctx, storage))
+    activate(ctx, requireEnabledStorage(ctx, storage))
   } catch (error) {
     const reason = (error as Error).message
     throw fail(`could not activate storage '${storage}': ${reason}\n${noInformation}: ${reason}`)
   }
 
-  if (storageHere(ctx, storage).content.includes('backup')) return
+  if (requireEnabledStorage(ctx, storage).content.includes('backup')) return
   throw fail(`${noInformation}: can't use storage '${storage}' for backups - wrong content type`)
 }
 

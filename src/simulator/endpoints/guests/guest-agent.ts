@@ -9,7 +9,7 @@ import { isBlockedByStorage } from '../../model/storages.ts'
 import { parseProperties } from '../../properties.ts'
 import type { Context, Json, Routes } from '../../router.ts'
 import { MIB } from '../../sizes.ts'
-import { coresOf, guestFigures, memoryOf } from '../../stats.ts'
+import { countCores, getMemoryBytes, guestFigures } from '../../stats.ts'
 import { findGuest } from './guest-configs.ts'
 import { exec, execStatus, readFile, writeFile } from './guest-programs.ts'
 
@@ -22,7 +22,7 @@ const READ_COMMANDS: Record<string, Command> = {
   'get-host-name': (_, { keys }) => ({ 'host-name': keys.name ?? 'localhost' }),
   'get-memory-block-info': () => ({ size: MEMORY_BLOCK_BYTES }),
   'get-memory-blocks': (_, { keys }) =>
-    Array.from({ length: Math.ceil(memoryOf(keys) / MEMORY_BLOCK_BYTES) }, (_item, i) => ({
+    Array.from({ length: Math.ceil(getMemoryBytes(keys) / MEMORY_BLOCK_BYTES) }, (_item, i) => ({
       'phys-index': i,
       online: true,
       'can-offline': true,
@@ -41,7 +41,7 @@ const READ_COMMANDS: Record<string, Command> = {
   'get-timezone': () => ({ zone: 'UTC', offset: 0 }),
   'get-users': () => [],
   'get-vcpus': (_, { keys }) =>
-    Array.from({ length: coresOf(keys) }, (_item, i) => ({ 'logical-id': i, online: true, 'can-offline': i > 0 })),
+    Array.from({ length: countCores(keys) }, (_item, i) => ({ 'logical-id': i, online: true, 'can-offline': i > 0 })),
   info: () => ({
     version: '10.0.2',
     supported_commands: Object.keys(ALL_COMMANDS).map((name) => ({

@@ -13,21 +13,21 @@ const FOLDERS = { qemu: 'qemu-server', lxc: 'lxc' }
 const configPath = (node: string, type: GuestType, vmid: number) => `nodes/${node}/${FOLDERS[type]}/${vmid}.conf`
 
 /** The configuration of a guest, if the guest is on this node. */
-export function lookUp({ node }: Pick<NodeContext, 'node'>, vmid: number): GuestConfig | undefined {
+export function findGuestOnNode({ node }: Pick<NodeContext, 'node'>, vmid: number): GuestConfig | undefined {
   const guest = viewOf(node).guests.get(vmid)
   return guest?.node === node.name ? guest : undefined
 }
 
 /** Throws `Configuration file '…' does not exist`. */
 export function findGuest(place: Pick<NodeContext, 'node'>, vmid: number, type: GuestType = 'qemu'): GuestConfig {
-  const guest = lookUp(place, vmid)
+  const guest = findGuestOnNode(place, vmid)
   if (guest?.type !== type) throw fail(`Configuration file '${configPath(place.node.name, type, vmid)}' does not exist`)
   return guest
 }
 
 /** Like `findGuest`, with the text of the calls that need to know whether the VM runs. */
 export function requireGuest(place: NodeContext, vmid: number): GuestConfig {
-  const guest = lookUp(place, vmid)
+  const guest = findGuestOnNode(place, vmid)
   if (guest?.type !== 'qemu') {
     throw fail(`unable to find configuration file for VM ${vmid} on node '${place.node.name}'`)
   }
@@ -67,7 +67,7 @@ export function checkWritable(place: NodeContext, vmid: number) {
 
 /** Changes a guest's configuration. Throws if it no longer exists or /etc/pve cannot be written. */
 export function editGuest<T>(place: NodeContext, vmid: number, change: (guest: GuestConfig) => T): T {
-  const guest = findGuest(place, vmid, lookUp(place, vmid)?.type)
+  const guest = findGuest(place, vmid, findGuestOnNode(place, vmid)?.type)
   checkWritable(place, vmid)
 
   const now = place.sim.clock.now()
@@ -93,7 +93,7 @@ export async function whileLocked<T>(place: NodeContext, vmid: number, lock: str
 
 /** Removes the `lock`, if the guest is still here and /etc/pve can be written. */
 export function unlock(place: NodeContext, vmid: number) {
-  const guest = lookUp(place, vmid)
+  const guest = findGuestOnNode(place, vmid)
   if (guest && isQuorate(place.sim, place.node)) delete guest.lock
 }
 

@@ -2,10 +2,10 @@
 
 import { fail } from '../../fault.ts'
 import { dropFromRules } from '../../ha/config.ts'
-import { disksOf, unusedOf } from '../../model/drives.ts'
-import { type GuestConfig, type GuestType, guestName, sidOf } from '../../model/guests.ts'
+import { listDisks, listUnusedDisks } from '../../model/drives.ts'
+import { formatSid, type GuestConfig, type GuestType, guestName } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
-import { storageOnNode } from '../../model/storages.ts'
+import { isStorageOnNode } from '../../model/storages.ts'
 import { splitList } from '../../properties.ts'
 import type { Context, Json, Routes } from '../../router.ts'
 import type { TaskHandle } from '../../tasks.ts'
@@ -34,7 +34,7 @@ function requireRemovable(ctx: Context, type: GuestType): GuestConfig {
   const guest = findGuest(ctx, vmid, type)
   const name = guestName(guest)
   checkProtection(guest, `can't remove ${name}`)
-  if (!ctx.flag('purge') && isHaManaged(ctx.config, sidOf(guest))) {
+  if (!ctx.flag('purge') && isHaManaged(ctx.config, formatSid(guest))) {
     throw fail(`unable to remove ${name} - used in HA resources and purge parameter not set.`)
   }
 
@@ -63,7 +63,7 @@ async function destroy(ctx: Context, type: GuestType, task: TaskHandle) {
 
 /** Throws before any volume is deleted. */
 function checkLinkedClones(ctx: Context, guest: GuestConfig) {
-  for (const { drive } of disksOf(guest.keys)) {
+  for (const { drive } of listDisks(guest.keys)) {
     const found = findVolume(ctx, drive.file)
     if (found?.backing.volumes.some((other) => other.parent === found.volume.name)) {
       throw fail(`base volume '${drive.file}' is still in use by linked cloned`)
@@ -73,7 +73,7 @@ function checkLinkedClones(ctx: Context, guest: GuestConfig) {
 
 /** Disks, unused disks and saved memory. */
 function listOwnVolumes(ctx: Context, { vmid, keys, snapshots }: GuestConfig): string[] {
-  const disks = [...disksOf(keys), ...unusedOf(keys)].map(({ drive }) => drive.file)
+  const disks = [...listDisks(keys), ...listUnusedDisks(keys)].map(({ drive }) => drive.file)
   const states = [keys, ...snapshots.map((snapshot) => snapshot.keys)].flatMap(({ vmstate }) => vmstate ?? [])
   return [...new Set([...disks, ...states.map(String)])].flatMap((volid) => ownVolume(ctx, vmid, volid) ?? [])
 }
@@ -81,7 +81,7 @@ function listOwnVolumes(ctx: Context, { vmid, keys, snapshots }: GuestConfig): s
 /** Deletes volumes with the VM's number that are in no configuration. */
 async function deleteUnreferenced(ctx: Context, task: TaskHandle) {
   for (const entry of ctx.config.storages.values()) {
-    if (!storageOnNode(entry, ctx.node.name) || !entry.content.includes('images')) continue
+    if (!isStorageOnNode(entry, ctx.node.name) || !entry.content.includes('images')) continue
     const { volumes } = activate(ctx, entry)
     const guestVolumes = volumes.filter(({ vmid, content }) => vmid === ctx.vmid && content === 'images')
     for (const { name } of guestVolumes) await deleteVolume(ctx, task, `${entry.storage}:${name}`)
@@ -99,7 +99,7 @@ function purge({ config, vmid }: Context, guest: GuestConfig, task: TaskHandle) 
   }
   for (const [id, job] of config.replication ?? []) if (job.guest === vmid) config.replication?.delete(id)
 
-  if (!config.ha.resources.delete(sidOf(guest))) return
-  dropFromRules(config.ha, sidOf(guest))
+  if (!config.ha.resources.delete(formatSid(guest))) return
+  dropFromRules(config.ha, formatSid(guest))
   task.log(`NOTE: removed ${name} from HA resource configuration.`)
 }

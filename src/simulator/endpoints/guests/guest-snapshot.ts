@@ -1,14 +1,14 @@
 /** Snapshots of VMs and containers. Except for reserved names, errors are reported in the task (daily/snapshot.jsonl.gz). */
 
 import { fail } from '../../fault.ts'
-import { disksOf, isCloudinit, sizeOfDrive } from '../../model/drives.ts'
+import { isCloudinit, listDisks, sizeOfDrive } from '../../model/drives.ts'
 import type { GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'
 import type { NodeContext } from '../../model.ts'
 import { bit, type Context, type Json, type Routes } from '../../router.ts'
 import type { TaskHandle } from '../../tasks.ts'
 import { startInTask } from '../qemu/qemu-power.ts'
 import { kill, launch } from '../qemu/qemu-process.ts'
-import { resumeLog, runningKeys, saveMemory, withoutSavedState } from '../qemu/qemu-suspend.ts'
+import { logResume, runningKeys, saveMemory, withoutSavedState } from '../qemu/qemu-suspend.ts'
 import { findVolume, requireVolume } from '../storage/storage-access.ts'
 import { deleteVolume } from '../storage/storage-volumes.ts'
 import { showSnapshot } from './guest-config.ts'
@@ -100,7 +100,7 @@ async function take(ctx: Context, guest: GuestConfig, task: TaskHandle) {
         Object.assign(snapshot.keys, { vmstate: volid, ...runningKeys(ctx, guest) })
       }
 
-      for (const { key, drive } of disksOf(guest.keys)) {
+      for (const { key, drive } of listDisks(guest.keys)) {
         if (guest.type === 'qemu') task.log(`snapshotting 'drive-${key}' (${drive.file})`)
         if (isRunning) task.log('internal qemu snapshot')
         await task.sleep(0.3)
@@ -128,7 +128,7 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   await whileLocked(ctx, vmid, 'rollback', async () => {
     kill(ctx, vmid)
     await task.sleep(0.5)
-    for (const { drive } of disksOf(snapshot.keys).filter((disk) => !isCloudinit(disk.drive))) {
+    for (const { drive } of listDisks(snapshot.keys).filter((disk) => !isCloudinit(disk.drive))) {
       await task.sleep(0.3)
       requireVolume(ctx, drive.file).volume.size = sizeOfDrive(drive)
     }
@@ -144,7 +144,7 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   })
 
   if (snapshot.vmstate) {
-    resumeLog(guest, task)
+    logResume(guest, task)
     launch(ctx, guest)
   } else if (ctx.flag('start')) {
     startInTask(ctx, task, vmid)
@@ -153,7 +153,7 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
 
 /** ZFS can only go back to the newest snapshot of a disk. */
 function checkNewest(place: NodeContext, guest: GuestConfig, snapshot: GuestSnapshot) {
-  for (const { drive } of disksOf(snapshot.keys)) {
+  for (const { drive } of listDisks(snapshot.keys)) {
     const found = findVolume(place, drive.file)
     if (found?.entry.type !== 'zfspool' || guest.snapshots.at(-1) === snapshot) continue
     throw fail(`can't rollback, '${snapshot.name}' is not most recent snapshot on '${drive.file}'`)
@@ -164,7 +164,7 @@ async function remove(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   const snapshot = findSnapshot(guest, ctx.str('snapname'))
   if (!ctx.flag('force')) checkLock(guest)
   await whileLocked(ctx, ctx.vmid, 'snapshot-delete', async () => {
-    await task.sleep(0.4 + 0.4 * disksOf(snapshot.keys).length)
+    await task.sleep(0.4 + 0.4 * listDisks(snapshot.keys).length)
     if (snapshot.keys.vmstate !== undefined) await deleteVolume(ctx, task, String(snapshot.keys.vmstate))
     editGuest(ctx, ctx.vmid, (edited) => removeSnapshot(edited, snapshot))
   })

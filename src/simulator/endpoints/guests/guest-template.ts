@@ -1,7 +1,7 @@
 /** POST `template`, and `feature`: whether a guest can be cloned, copied or have snapshots. */
 
 import { badParams, fail } from '../../fault.ts'
-import { disksOf, drivesOf, driveValue, isCdrom, isCloudinit, isPath, mountsOf } from '../../model/drives.ts'
+import { driveValue, isCdrom, isCloudinit, isPath, listDisks, listDrives, listMounts } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig, GuestType } from '../../model/guests.ts'
 import { clusterNodes, type NodeContext } from '../../model.ts'
 import { bit, type Context, type Routes } from '../../router.ts'
@@ -45,7 +45,7 @@ const convert = (ctx: Context, type: GuestType, disk?: string) =>
       await task.sleep(0.5)
       editGuest(ctx, ctx.vmid, (guest) => {
         guest.template = true
-        for (const { key, drive } of disksOf(guest.keys)) {
+        for (const { key, drive } of listDisks(guest.keys)) {
           if (isCloudinit(drive)) continue
           const found = requireVolume(ctx, drive.file)
           if ((disk ?? key) !== key || !hasFeature(found.entry, found.volume, 'template')) continue
@@ -56,12 +56,12 @@ const convert = (ctx: Context, type: GuestType, disk?: string) =>
   )
 
 const usesPath = (keys: ConfigKeys): boolean =>
-  [...drivesOf(keys), ...mountsOf(keys)].some(({ drive }) => isPath(drive) && !isCdrom(drive))
+  [...listDrives(keys), ...listMounts(keys)].some(({ drive }) => isPath(drive) && !isCdrom(drive))
 
 /** Whether all disks of the guest have the feature. A cloud-init drive counts as a CD-ROM, and a path of the node has no snapshots. */
 export const areSupported = (place: NodeContext, keys: ConfigKeys, feature: Feature, snapname?: string) =>
   !(feature === 'snapshot' && usesPath(keys)) &&
-  disksOf(keys).every(({ drive }) => {
+  listDisks(keys).every(({ drive }) => {
     if (isCloudinit(drive)) return true
     const { entry, volume } = requireVolume(place, drive.file)
     return hasFeature(entry, volume, feature, snapname)
@@ -72,7 +72,9 @@ function feature(ctx: Context, type: GuestType) {
   const guest = findGuest(ctx, ctx.vmid, type)
   const snapname = ctx.optStr('snapname')
   const keys = snapname === undefined ? guest.keys : findSnapshot(guest, snapname).keys
-  const isEverywhere = disksOf(keys).every(({ drive }) => isShared(findStorage(ctx.config, splitVolid(drive.file)[0])))
+  const isEverywhere = listDisks(keys).every(({ drive }) =>
+    isShared(findStorage(ctx.config, splitVolid(drive.file)[0])),
+  )
   const nodes = isEverywhere ? clusterNodes(ctx.sim, ctx.node) : [ctx.node]
   const isSupported = areSupported(ctx, keys, ctx.str('feature') as Feature, snapname)
   return { hasFeature: bit(isSupported), nodes: nodes.map(({ name }) => name) }

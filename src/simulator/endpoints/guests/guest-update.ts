@@ -3,14 +3,14 @@
  * for a guest that is off, and some of them while it runs.
  */
 import { badParams, fail } from '../../fault.ts'
-import { disksOf, isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, parseDrive } from '../../model/drives.ts'
+import { isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, listDisks, parseDrive } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import type { NodeContext } from '../../model.ts'
 import { splitList } from '../../properties.ts'
 import type { Worker } from '../../tasks.ts'
 import { ownVolume } from '../qemu/qemu-volumes.ts'
 import { deleteVolume } from '../storage/storage-volumes.ts'
-import { checkProtection, editGuest, lookUp } from './guest-configs.ts'
+import { checkProtection, editGuest, findGuestOnNode } from './guest-configs.ts'
 
 /** The pending value of a key. With `null` the key is to be removed. */
 type Value = string | number | null
@@ -27,7 +27,7 @@ export interface ConfigChange {
 export async function changeConfig(place: NodeContext, vmid: number, change: ConfigChange, worker: Worker) {
   const volidsToDelete = editGuest(place, vmid, (guest) => recordChange(place, guest, change, worker))
 
-  const guest = lookUp(place, vmid)
+  const guest = findGuestOnNode(place, vmid)
   if (!guest) return
   for (const volid of volidsToDelete) await deleteUnused(place, guest, volid, worker)
   await checkBridges(place, guest, worker)
@@ -100,7 +100,7 @@ async function deleteUnused(place: NodeContext, guest: GuestConfig, volid: strin
   const key = Object.keys(guest.keys).find((name) => isUnusedKey(name) && guest.keys[name] === volid)
   if (key === undefined) return
 
-  if (guest.snapshots.some(({ keys }) => disksOf(keys).some(({ drive }) => drive.file === volid))) {
+  if (guest.snapshots.some(({ keys }) => listDisks(keys).some(({ drive }) => drive.file === volid))) {
     throw fail(`unable to delete '${volid}' - volume is still in use (snapshot?)`)
   }
 

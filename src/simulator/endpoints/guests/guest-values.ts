@@ -43,7 +43,7 @@ export const isConfigKey = (sim: SimCluster, key: string, type: GuestType = 'qem
   !NOT_KEYS.has(key) && findFacts(configSchema(sim, type), key) !== undefined
 
 /** The configuration keys among the parameters, with the values that Proxmox stores. */
-export function configKeysIn(ctx: Context, type: GuestType = 'qemu'): ConfigKeys {
+export function readConfigKeys(ctx: Context, type: GuestType = 'qemu'): ConfigKeys {
   const { cdrom, ...otherParams } = ctx.params
   const params = cdrom === undefined ? otherParams : { ...otherParams, ide2: `${cdrom},media=cdrom` }
   const keys = Object.entries(params).filter(([name]) => !NOT_KEYS.has(name))

@@ -3,7 +3,7 @@ import { isDriveKey, parseDrive, printDrive } from '../../model/drives.ts'
 import type { NodeContext } from '../../model.ts'
 import { MIB, renderBytes } from '../../sizes.ts'
 import { logMirrorEnd, mirrorProgress, supportedFormat } from '../qemu/qemu-copy.ts'
-import { type FoundVolume, findVolume, requireVolume, storageHere } from '../storage/storage-access.ts'
+import { type FoundVolume, findVolume, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { waitInSteps } from '../storage/storage-copy.ts'
 import { baseName, volumePath } from '../storage/storage-types.ts'
 import { createVolume, discardVolumes, imageName } from '../storage/storage-volumes.ts'
@@ -25,7 +25,7 @@ const onTarget = ({ place, target }: Migration): NodeContext => ({ sim: place.si
 async function createCopy(migration: Migration, disk: LocalDisk, log = migration.log): Promise<FoundVolume> {
   const targetPlace = onTarget(migration)
   const { volume, entry: sourceStorage } = requireVolume(migration.place, disk.volid)
-  const entry = storageHere(targetPlace, migration.mapping(sourceStorage.storage))
+  const entry = requireEnabledStorage(targetPlace, migration.mapping(sourceStorage.storage))
   const { size, used = size, content } = volume
   const format = supportedFormat(entry, volume.format) ?? 'raw'
 

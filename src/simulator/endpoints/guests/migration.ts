@@ -1,7 +1,7 @@
 /** Migrations of VMs and containers: the checks before the task, and what both tasks do alike. */
 import { badParams, fail } from '../../fault.ts'
 import { readRules } from '../../ha/rules.ts'
-import { type GuestType, guestName, sidOf } from '../../model/guests.ts'
+import { formatSid, type GuestType, guestName } from '../../model/guests.ts'
 import { type NodeContext, nodeByName, reaches, type SimNode } from '../../model.ts'
 import { type Context, checkQuorum } from '../../router.ts'
 import { formatDuration, logTime, type TaskHandle } from '../../tasks.ts'
@@ -46,7 +46,7 @@ const listMembers = ({ config }: Context) => (config.corosync?.nodes ?? []).map(
 export const otherNodes = (ctx: Context) => listMembers(ctx).filter((name) => name !== ctx.node.name)
 
 /** The node of the parameter `target`. */
-export function targetOf(ctx: Context): SimNode {
+export function requireTargetNode(ctx: Context): SimNode {
   const target = ctx.str('target')
   checkQuorum(ctx)
   if (target === ctx.node.name) throw badParams({ target: 'target is local node.' })
@@ -59,7 +59,7 @@ export function targetOf(ctx: Context): SimNode {
 /** What HA rules mean for the migration of a guest. */
 export function haLimits({ config, vmid }: Context, type: GuestType) {
   const rules = readRules(config.ha)
-  const sid = sidOf({ type, vmid })
+  const sid = formatSid({ type, vmid })
   const dependent = rules.together(sid)
 
   const findNodeOfService = (other: string) => config.guests.get(Number(other.split(':')[1]))?.node

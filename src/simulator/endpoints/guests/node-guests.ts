@@ -1,5 +1,5 @@
 /** `startall` and `stopall`. Both end with OK whatever happens to the guests: test/recordings/operations/all.jsonl.gz. */
-import { type GuestConfig, guestName, guestsOn, sidOf } from '../../model/guests.ts'
+import { formatSid, type GuestConfig, guestName, guestsOn } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import type { Context, Json, Routes } from '../../router.ts'
 import { isTaskRunning, startTask, type TaskHandle, type TaskRecord, type TaskRun } from '../../tasks.ts'
@@ -49,7 +49,7 @@ function selectGuests(ctx: Context): GuestConfig[] {
   for (const vmid of vmids) ctx.check(`/vms/${vmid}`, 'VM.PowerMgmt')
   return guestsOn(ctx.config, ctx.node)
     .filter(({ vmid }) => vmids.length === 0 || vmids.includes(vmid))
-    .filter((guest) => !guest.template && !isHaManaged(ctx.config, sidOf(guest)))
+    .filter((guest) => !guest.template && !isHaManaged(ctx.config, formatSid(guest)))
     .sort((a, b) => a.vmid - b.vmid)
 }
 

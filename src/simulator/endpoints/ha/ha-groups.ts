@@ -3,7 +3,7 @@ import { fail } from '../../fault.ts'
 import { groupsDigest } from '../../ha/config.ts'
 import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } from '../../router.ts'
 import { hasOnlyRules } from './ha-resources.ts'
-import { keysIn, type Options, updatedKeys, withHaLock } from './ha-sections.ts'
+import { type Options, readKeys, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {
   'GET /cluster/ha/groups': list,
@@ -41,7 +41,7 @@ function create(ctx: Context) {
   const group = ctx.str('group')
   return withHaLock(ctx, 'create ha group failed: ', () => {
     if (groups.has(group)) throw fail(`ha group ID '${group}' already defined`)
-    groups.set(group, keysIn(ctx, OPTIONS))
+    groups.set(group, readKeys(ctx, OPTIONS))
   })
 }
 

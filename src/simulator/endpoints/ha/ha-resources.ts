@@ -8,7 +8,7 @@ import { readRules } from '../../ha/rules.ts'
 import { type HaResource, isHaManaged } from '../../model/ha.ts'
 import { isPve9 } from '../../model.ts'
 import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../router.ts'
-import { keysIn, type Options, sidParam, updatedKeys, withHaLock } from './ha-sections.ts'
+import { type Options, readKeys, sidParam, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {
   'GET /cluster/ha/resources': list,
@@ -86,7 +86,7 @@ function readNewResource(ctx: Context): HaResource {
   if (guest.type !== (type === 'vm' ? 'qemu' : 'lxc')) {
     throw fail(`resource '${sid}' - guest with ID ${name} is not a ${type === 'vm' ? 'virtual machine' : 'container'}`)
   }
-  return { sid, type, keys: keysIn(ctx, OPTIONS) }
+  return { sid, type, keys: readKeys(ctx, OPTIONS) }
 }
 
 function checkGroup(ctx: Context) {

@@ -11,7 +11,7 @@ import type { HaRule } from '../../model/ha.ts'
 import { clusterNodes } from '../../model.ts'
 import { splitList } from '../../properties.ts'
 import { type Context, checkDigest, checkQuorum, type Json, type Routes, requireEntry } from '../../router.ts'
-import { keysIn, type Options, updatedKeys, withHaLock } from './ha-sections.ts'
+import { type Options, readKeys, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {
   'GET /cluster/ha/rules': list,
@@ -72,7 +72,7 @@ function create(ctx: Context) {
   return withHaLock(ctx, 'create ha rule failed: ', () => {
     const { rules } = ctx.config.ha
     if (rules.has(name)) throw fail(`HA rule '${name}' already defined`)
-    saveRule(ctx, { rule: name, type, order: rules.size + 1, keys: keysIn(ctx, OPTIONS[type]) })
+    saveRule(ctx, { rule: name, type, order: rules.size + 1, keys: readKeys(ctx, OPTIONS[type]) })
   })
 }
 

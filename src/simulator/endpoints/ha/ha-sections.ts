@@ -1,6 +1,6 @@
 /** What the changing calls below /cluster/ha share: the lock, the keys of a section, the ids of resources. */
 import { fail } from '../../fault.ts'
-import { type ConfigKeys, sidOf } from '../../model/guests.ts'
+import { type ConfigKeys, formatSid } from '../../model/guests.ts'
 import { type Context, requireEntry, withCfsLock } from '../../router.ts'
 
 /** See `withCfsLock`. */
@@ -11,7 +11,7 @@ export const withHaLock = (ctx: Context, prefix: string, change: () => void) =>
 export type Options = Record<string, 'optional' | 'required'>
 
 /** The parameters of the call that are keys of the section. */
-export const keysIn = ({ params }: Context, options: Options): ConfigKeys =>
+export const readKeys = ({ params }: Context, options: Options): ConfigKeys =>
   Object.fromEntries(
     Object.keys(options).flatMap((key) => {
       const value = params[key]
@@ -21,7 +21,7 @@ export const keysIn = ({ params }: Context, options: Options): ConfigKeys =>
 
 /** The keys of a section after a PUT. Throws if `delete` names a key that is unknown or required. */
 export function updatedKeys(ctx: Context, old: ConfigKeys, options: Options): ConfigKeys {
-  const keys = { ...old, ...keysIn(ctx, options) }
+  const keys = { ...old, ...readKeys(ctx, options) }
   for (const key of ctx.list('delete')) {
     if (!Object.hasOwn(options, key)) throw fail(`no such option '${key}'`)
     if (options[key] === 'required') throw fail(`unable to delete required option '${key}'`)
@@ -34,7 +34,7 @@ export function updatedKeys(ctx: Context, old: ConfigKeys, options: Options): Co
 export function sidParam(ctx: Context): { sid: string; type: string; name: string } {
   const text = ctx.str('sid')
   const missing = `unable do detect SID from VMID - VM/CT ${text} does not exist`
-  const sid = text.includes(':') ? text : sidOf(requireEntry(ctx.config.guests, Number(text), missing))
+  const sid = text.includes(':') ? text : formatSid(requireEntry(ctx.config.guests, Number(text), missing))
   const [, type = '', name = ''] = /^([^:]+):(.+)$/.exec(sid) ?? []
   return { sid, type, name }
 }

@@ -1,6 +1,6 @@
 /** POST `/nodes/{node}/lxc/{vmid}/clone`: a full copy of a container, or a linked clone of a template. */
 import { fail } from '../../fault.ts'
-import { type DriveEntry, disksOf, driveValue, isMountKey, parseDrive } from '../../model/drives.ts'
+import { type DriveEntry, driveValue, isMountKey, listDisks, parseDrive } from '../../model/drives.ts'
 import { type ConfigKeys, type GuestConfig, guestName } from '../../model/guests.ts'
 import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
 import { canCleanUp, type TaskHandle } from '../../tasks.ts'
@@ -9,9 +9,9 @@ import { withGuestLock } from '../guests/guest-locks.ts'
 import { withNewMacs } from '../guests/guest-values.ts'
 import { supportedFormat } from '../qemu/qemu-copy.ts'
 import { checkPool } from '../qemu/qemu-rights.ts'
-import { requireVolume, storageHere } from '../storage/storage-access.ts'
+import { requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { copySeconds } from '../storage/storage-copy.ts'
-import { hasFeature, layoutOf } from '../storage/storage-types.ts'
+import { getLayout, hasFeature } from '../storage/storage-types.ts'
 import { createVolume, discardVolumes, linkVolume } from '../storage/storage-volumes.ts'
 import { checkContainerStorage } from './lxc-volumes.ts'
 
@@ -57,7 +57,7 @@ async function runClone(
 
   const createdVolids: string[] = []
   try {
-    for (const mount of disksOf(keys)) {
+    for (const mount of listDisks(keys)) {
       const value = await cloneVolume(ctx, task, mount, newid, createdVolids)
       editGuest(ctx, newid, (guest) => {
         guest.keys[mount.key] = value
@@ -87,9 +87,9 @@ function checkNoBindMounts(keys: ConfigKeys): void {
 
 /** A linked clone of an image file would be a qcow2 image, which a container cannot use. */
 function checkLinkable(ctx: Context, keys: ConfigKeys): void {
-  for (const { drive } of disksOf(keys)) {
+  for (const { drive } of listDisks(keys)) {
     const { entry, volume } = requireVolume(ctx, drive.file)
-    const isImageFile = layoutOf(entry) === 'file' && entry.type !== 'btrfs'
+    const isImageFile = getLayout(entry) === 'file' && entry.type !== 'btrfs'
     if (isImageFile || !hasFeature(entry, volume, 'clone')) {
       throw fail(`Linked clone feature for '${drive.file}' is not available`)
     }
@@ -108,7 +108,7 @@ type CloneVolume = (
 const copyMount: CloneVolume = async (ctx, task, { key, drive }, newid, createdVolids) => {
   task.log(`create full clone of mountpoint ${key} (${drive.file})`)
   const source = requireVolume(ctx, drive.file)
-  const entry = storageHere(ctx, ctx.optStr('storage') ?? source.entry.storage)
+  const entry = requireEnabledStorage(ctx, ctx.optStr('storage') ?? source.entry.storage)
   const { size, content } = source.volume
   const format = supportedFormat(entry, source.volume.format)
 

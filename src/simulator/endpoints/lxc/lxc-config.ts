@@ -18,7 +18,7 @@ import type { TaskHandle } from '../../tasks.ts'
 import { checkLock, checkProtection, editGuest, findGuest, guestDigest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { addUnused, changeConfig } from '../guests/guest-update.ts'
-import { configKeysIn, isConfigKey } from '../guests/guest-values.ts'
+import { isConfigKey, readConfigKeys } from '../guests/guest-values.ts'
 import type { MadeDrives } from '../qemu/qemu-volumes.ts'
 import { findStorage, requireVolume } from '../storage/storage-access.ts'
 import { copySeconds } from '../storage/storage-copy.ts'
@@ -34,7 +34,7 @@ export const routes: Routes = {
 const READ_ONLY_KEYS = ['unprivileged', 'arch', 'ostype']
 
 async function update(ctx: Context) {
-  const keys = configKeysIn(ctx, 'lxc')
+  const keys = readConfigKeys(ctx, 'lxc')
   const remove = ctx.list('delete')
   const revert = ctx.list('revert')
   if (Object.keys(keys).length + remove.length + revert.length === 0) throw fail('no options specified')

@@ -4,14 +4,14 @@
  */
 
 import { fail, forbidden } from '../../fault.ts'
-import { disksOf, isMountKey, isUnusedKey, parseDrive, printDrive, sizeOfDrive } from '../../model/drives.ts'
+import { isMountKey, isUnusedKey, listDisks, parseDrive, printDrive, sizeOfDrive } from '../../model/drives.ts'
 import { type ConfigKeys, guestName } from '../../model/guests.ts'
 import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
 import { GIB, renderBytes } from '../../sizes.ts'
 import { canCleanUp, type TaskHandle } from '../../tasks.ts'
-import { addGuest, editGuest, forgetGuest, lookUp } from '../guests/guest-configs.ts'
+import { addGuest, editGuest, findGuestOnNode, forgetGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
-import { configKeysIn, withNewMacs } from '../guests/guest-values.ts'
+import { readConfigKeys, withNewMacs } from '../guests/guest-values.ts'
 import { startInTask } from '../qemu/qemu-power.ts'
 import { checkPool } from '../qemu/qemu-rights.ts'
 import type { MadeDrives } from '../qemu/qemu-volumes.ts'
@@ -33,13 +33,13 @@ function create(ctx: Context): Json {
   checkQuorum(ctx)
 
   const existing = ctx.config.guests.get(vmid)
-  const overwrites = ctx.flag('restore') && ctx.flag('force') && lookUp(ctx, vmid)?.type === 'lxc'
+  const overwrites = ctx.flag('restore') && ctx.flag('force') && findGuestOnNode(ctx, vmid)?.type === 'lxc'
   if (existing && !overwrites) throw fail(`${guestName(existing)} already exists on node '${existing.node}'`)
   if (ctx.node.processes.has(vmid)) throw fail(`can't overwrite running container`)
 
   const storage = ctx.optStr('storage') ?? 'local'
   checkContainerStorage(ctx, storage)
-  const requestedKeys = configKeysIn(ctx, 'lxc')
+  const requestedKeys = readConfigKeys(ctx, 'lxc')
   const hasMounts = Object.keys(requestedKeys).some(isMountKey)
   if (hasMounts && requestedKeys.rootfs === undefined) {
     throw fail(`mount points configured, but 'rootfs' not set - aborting`)
@@ -78,7 +78,7 @@ async function installContainer(
     task.log(isRestore ? 'merging backed-up and given configuration..' : 'Detected container architecture: amd64')
     if (!ctx.isRoot) dropRawLxcOptions(task, keys)
 
-    const replacedVolids = disksOf(overwrittenKeys ?? {}).map(({ drive }) => drive.file)
+    const replacedVolids = listDisks(overwrittenKeys ?? {}).map(({ drive }) => drive.file)
     discardVolumes(ctx, replacedVolids, task.log)
     editGuest(ctx, vmid, (guest) => {
       guest.keys = { ...keys, ...created.keys }

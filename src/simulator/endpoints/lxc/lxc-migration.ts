@@ -4,7 +4,7 @@
  */
 
 import { fail } from '../../fault.ts'
-import { disksOf, isMarkedShared, isPath, mountsOf, unusedOf } from '../../model/drives.ts'
+import { isMarkedShared, isPath, listDisks, listMounts, listUnusedDisks } from '../../model/drives.ts'
 import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
 import type { NodeContext, SimNode } from '../../model.ts'
 import { bit, type Context, type Json, type Routes } from '../../router.ts'
@@ -20,8 +20,8 @@ import {
   type MigrationOptions,
   newMigration,
   otherNodes,
+  requireTargetNode,
   storageMap,
-  targetOf,
 } from '../guests/migration.ts'
 import { copyOffline, deleteCopies, deleteSources, type LocalDisk, useCopies } from '../guests/migration-disks.ts'
 import { launch, powerDown } from '../qemu/qemu-process.ts'
@@ -51,7 +51,7 @@ function preconditions(ctx: Context): Json {
 
 function migrate(ctx: Context): Json {
   const { vmid } = ctx
-  const target = targetOf(ctx)
+  const target = requireTargetNode(ctx)
   checkLock(findGuest(ctx, vmid, 'lxc'))
 
   const restart = ctx.flag('restart')
@@ -83,7 +83,7 @@ export const containerMigration =
         throw aborted(migration, 'lxc live migration is currently not implemented')
       }
 
-      const mounts = mountsOf(findGuest(place, vmid, 'lxc').keys)
+      const mounts = listMounts(findGuest(place, vmid, 'lxc').keys)
       const localBindMount = mounts.find(({ drive }) => isPath(drive) && !isMarkedShared(drive))
       if (localBindMount) throw aborted(migration, `cannot migrate local bind mount point '${localBindMount.key}'`)
 
@@ -139,7 +139,7 @@ function findLocalVolumes({ place, vmid, target, log }: Migration): LocalDisk[] 
   const guest = findGuest(place, vmid, 'lxc')
   const replicated = replicatedVolumes(place.node.config, guest, target.name)
 
-  const disks = [...disksOf(guest.keys), ...unusedOf(guest.keys)]
+  const disks = [...listDisks(guest.keys), ...listUnusedDisks(guest.keys)]
     .filter(({ drive }) => !replicated.includes(drive.file))
     .map(({ key, drive }) => ({ key, volid: drive.file }))
     .filter(({ volid }) => !isShared(findStorage(place.node.config, splitVolid(volid)[0])))

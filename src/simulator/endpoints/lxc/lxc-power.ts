@@ -1,7 +1,7 @@
 /** Starts and stops containers. Unlike for VMs, a wrong state is an error of the call: test/recordings/daily/lxc.jsonl.gz. */
 
 import { fail } from '../../fault.ts'
-import { disksOf, storagesOf } from '../../model/drives.ts'
+import { listDisks, listUsedStorages } from '../../model/drives.ts'
 import type { NodeContext } from '../../model.ts'
 import { type Context, checkQuorum, type Routes } from '../../router.ts'
 import type { TaskRun } from '../../tasks.ts'
@@ -10,7 +10,7 @@ import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { kill, launch, powerDown } from '../qemu/qemu-process.ts'
-import { activate, requireVolume, storageHere } from '../storage/storage-access.ts'
+import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 
 export const routes: Routes = {
   'POST /nodes/{node}/lxc/{vmid}/status/start': start,
@@ -32,8 +32,8 @@ export const containerStart =
       checkLock(guest)
 
       applyPending(place, guest)
-      for (const storage of storagesOf(guest.keys)) activate(place, storageHere(place, storage))
-      for (const { drive } of disksOf(guest.keys)) requireVolume(place, drive.file)
+      for (const storage of listUsedStorages(guest.keys)) activate(place, requireEnabledStorage(place, storage))
+      for (const { drive } of listDisks(guest.keys)) requireVolume(place, drive.file)
 
       await task.sleep(2)
       launch(place, guest)

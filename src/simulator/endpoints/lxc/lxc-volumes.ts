@@ -8,8 +8,8 @@ import { KIB, MIB } from '../../sizes.ts'
 import type { Worker } from '../../tasks.ts'
 import { newDisk } from '../guests/guest-values.ts'
 import type { MadeDrives } from '../qemu/qemu-volumes.ts'
-import { findStorage, requireVolume, storageHere } from '../storage/storage-access.ts'
-import { layoutOf, volumePath } from '../storage/storage-types.ts'
+import { findStorage, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
+import { getLayout, volumePath } from '../storage/storage-types.ts'
 import { createVolume } from '../storage/storage-volumes.ts'
 
 /** Throws if the storage cannot have volumes of containers. */
@@ -34,9 +34,9 @@ export async function makeMounts(place: NodeContext, vmid: number, keys: ConfigK
       continue
     }
 
-    const entry = storageHere(place, requested.storage)
+    const entry = requireEnabledStorage(place, requested.storage)
     // Size 0 stands for a directory without a limit.
-    const format = requested.gib === 0 || layoutOf(entry) === 'zfs' ? 'subvol' : 'raw'
+    const format = requested.gib === 0 || getLayout(entry) === 'zfs' ? 'subvol' : 'raw'
     const size = Math.ceil(requested.gib * MIB) * KIB
 
     const newVolume = { entry, vmid, size, format, content: 'rootdir' as const }

@@ -3,12 +3,12 @@
  * repeats the present value of everything else.
  */
 import { fail } from '../../fault.ts'
-import { backingOf } from '../../model/storages.ts'
+import { findBacking } from '../../model/storages.ts'
 import { isPve9 } from '../../model.ts'
 import type { Context, Json, Routes } from '../../router.ts'
 import { guestFigures, nodeFigures, noise } from '../../stats.ts'
 import { findStorage } from '../storage/storage-access.ts'
-import { spaceOf } from '../storage/storage-status.ts'
+import { measureSpace } from '../storage/storage-status.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/rrddata': nodeHistory,
@@ -39,10 +39,10 @@ function buildHistory(ctx: Context, since: number, figuresAt: (time: number) => 
 
 function storageHistory(ctx: Context): Json {
   const entry = findStorage(ctx.config, ctx.str('storage'))
-  const { total, used, active } = spaceOf(ctx, entry)
+  const { total, used, active } = measureSpace(ctx, entry)
   if (active === 0) throw fail(`storage '${entry.storage}' is not available on node '${ctx.node.name}'`)
 
-  const bytesPerSecond = (backingOf(ctx.sim, ctx.node, entry)?.growthBytesPerDay ?? 0) / 86_400
+  const bytesPerSecond = (findBacking(ctx.sim, ctx.node, entry)?.growthBytesPerDay ?? 0) / 86_400
   return buildHistory(ctx, 0, (time) => ({ total, used: Math.max(0, used - (ctx.now - time) * bytesPerSecond) }))
 }
 

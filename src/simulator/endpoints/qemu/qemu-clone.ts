@@ -5,16 +5,16 @@
 import { badParams, fail } from '../../fault.ts'
 import {
   type DriveEntry,
-  disksOf,
-  drivesOf,
   isCloudinit,
   isDisk,
   isDriveKey,
   isUnusedKey,
+  listDisks,
+  listDrives,
   printDrive,
 } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
-import { storageOnNode } from '../../model/storages.ts'
+import { isStorageOnNode } from '../../model/storages.ts'
 import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
 import { canCleanUp, type TaskHandle } from '../../tasks.ts'
 import {
@@ -102,7 +102,7 @@ function checkSource(ctx: Context, guest: GuestConfig, { full, snapname, target,
   const copiesRunningVm = full && snapname === undefined && ctx.node.processes.has(guest.vmid)
   if (copiesRunningVm && keys.tpmstate0 !== undefined) throw fail('cannot clone TPM state while VM is running')
 
-  for (const { key, drive } of disksOf(keys)) {
+  for (const { key, drive } of listDisks(keys)) {
     if (isCloudinit(drive)) continue
     const { entry, volume } = requireVolume(ctx, drive.file)
     if (hasFeature(entry, volume, full ? 'copy' : 'clone', snapname)) continue
@@ -116,10 +116,10 @@ const sourceKeys = (guest: GuestConfig, snapname: string | undefined): ConfigKey
 
 /** Whether all volumes, also those of CD-ROMs, are on storages that the target has too. */
 const isSharedWith = (ctx: Context, keys: ConfigKeys, target: string) =>
-  drivesOf(keys).every(({ drive }) => {
+  listDrives(keys).every(({ drive }) => {
     if (!drive.file.includes(':')) return true
     const entry = findStorage(ctx.config, splitVolid(drive.file)[0])
-    return isShared(entry) && storageOnNode(entry, target)
+    return isShared(entry) && isStorageOnNode(entry, target)
   })
 
 function checkVmidFree(ctx: Context, newid: number) {
@@ -139,7 +139,7 @@ async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, p
 
   const createdVolids: string[] = []
   try {
-    for (const disk of drivesOf(keys)) {
+    for (const disk of listDrives(keys)) {
       const value = isDisk(disk.drive)
         ? await cloneDrive(ctx, task, request, disk, createdVolids)
         : printDrive(disk.drive)

@@ -7,7 +7,7 @@ import type { Worker } from '../../tasks.ts'
 import { checkGuestDigest, checkLock, checkProtection, checkWritable, findGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { bootOrder, type ConfigChange, changeConfig, withPending } from '../guests/guest-update.ts'
-import { configKeysIn, isConfigKey } from '../guests/guest-values.ts'
+import { isConfigKey, readConfigKeys } from '../guests/guest-values.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
 import { checkBridges, checkDrives, checkKeys, checkRootOnly } from './qemu-rights.ts'
 import { type MadeDrives, makeDrives } from './qemu-volumes.ts'
@@ -21,7 +21,7 @@ export const routes: Routes = {
 
 function readChange(ctx: Context): ConfigChange {
   checkRootOnly(ctx, 'skiplock')
-  const change = { keys: configKeysIn(ctx), remove: ctx.list('delete'), revert: ctx.list('revert') }
+  const change = { keys: readConfigKeys(ctx), remove: ctx.list('delete'), revert: ctx.list('revert') }
   return checkChange(ctx, { ...change, force: ctx.flag('force') })
 }
 

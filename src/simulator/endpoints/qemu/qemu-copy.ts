@@ -5,7 +5,7 @@ import { hasAgent } from '../../model/guests.ts'
 import { isPve9, type NodeContext } from '../../model.ts'
 import { renderBytes } from '../../sizes.ts'
 import { isInterrupted, type TaskHandle } from '../../tasks.ts'
-import { type FoundVolume, requireVolume, storageHere, withStorageLock } from '../storage/storage-access.ts'
+import { type FoundVolume, requireEnabledStorage, requireVolume, withStorageLock } from '../storage/storage-access.ts'
 import { copyDisk, transferred } from '../storage/storage-copy.ts'
 import { imageFormats, volumePath } from '../storage/storage-types.ts'
 import { createVolume, imageName, linkVolume } from '../storage/storage-volumes.ts'
@@ -49,7 +49,7 @@ async function copyFull(
   source: FoundVolume,
   createdVolids: string[],
 ) {
-  const entry = storageHere(place, copy.storage ?? source.entry.storage)
+  const entry = requireEnabledStorage(place, copy.storage ?? source.entry.storage)
   const isAlwaysRaw = copy.disk.key === 'tpmstate0' && !isPve9(place.sim)
   const format = isAlwaysRaw ? 'raw' : supportedFormat(entry, copy.format ?? source.volume.format)
 
@@ -135,7 +135,7 @@ async function copyCloudinit(
   source: FoundVolume,
   createdVolids: string[],
 ) {
-  const entry = storageHere(place, copy.storage ?? source.entry.storage)
+  const entry = requireEnabledStorage(place, copy.storage ?? source.entry.storage)
   const format = supportedFormat(entry, source.volume.format) ?? 'raw'
   const name = imageName(entry, copy.vmid, `vm-${copy.vmid}-cloudinit`, format)
 

@@ -9,7 +9,7 @@ import { type Context, checkQuorum, type Json, type Routes } from '../../router.
 import { canCleanUp, type TaskHandle } from '../../tasks.ts'
 import { addGuest, editGuest, forgetGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
-import { configKeysIn, identityKeys, QEMU_VERSIONS } from '../guests/guest-values.ts'
+import { identityKeys, QEMU_VERSIONS, readConfigKeys } from '../guests/guest-values.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
 import { startInTask } from './qemu-power.ts'
 import { restore } from './qemu-restore.ts'
@@ -25,7 +25,7 @@ function create(ctx: Context): Json {
   checkAllocate(ctx, pool)
   if (ctx.params.archive !== undefined) return restore(ctx)
 
-  const keys = configKeysIn(ctx)
+  const keys = readConfigKeys(ctx)
   checkKeys(ctx, vmid, keys, pool)
   checkDrives(ctx, vmid, keys)
   checkBridges(ctx, keys)

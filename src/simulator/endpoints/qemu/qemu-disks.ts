@@ -2,12 +2,12 @@
 import { badParams, fail } from '../../fault.ts'
 import {
   type Drive,
-  disksOf,
   driveValue,
   isCdrom,
   isCloudinit,
   isUnusedKey,
   isVolume,
+  listDisks,
   parseDrive,
   printDrive,
 } from '../../model/drives.ts'
@@ -18,7 +18,7 @@ import { canCleanUp, type TaskHandle, type Worker } from '../../tasks.ts'
 import { checkGuestDigest, checkLock, editGuest, findGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { addUnused } from '../guests/guest-update.ts'
-import { requireVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
+import { requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 import { deleteVolume, discardVolumes, renameVolume, resizeVolume } from '../storage/storage-volumes.ts'
 import { cloneDisk } from './qemu-copy.ts'
 import { checkRootOnly } from './qemu-rights.ts'
@@ -91,7 +91,7 @@ function move(ctx: Context): Json {
 
   checkMovable(ctx, guest, key, storage)
 
-  storageHere(ctx, storage)
+  requireEnabledStorage(ctx, storage)
   return ctx.task('qmmove', ctx.vmid, (task) =>
     withGuestLock(ctx, guest.vmid, task, () => moveDisk(ctx, task, key, storage)),
   )
@@ -108,7 +108,9 @@ function checkMovable(ctx: Context, guest: GuestConfig, key: string, storage: st
   const keepsFormat = (ctx.optStr('format') ?? format) === format
   if (keepsStorage && keepsFormat) throw fail(`you can't move to the same storage with same format`)
 
-  const isInSnapshot = guest.snapshots.some(({ keys }) => disksOf(keys).some((disk) => disk.drive.file === drive.file))
+  const isInSnapshot = guest.snapshots.some(({ keys }) =>
+    listDisks(keys).some((disk) => disk.drive.file === drive.file),
+  )
   if (isInSnapshot && ctx.flag('delete')) throw fail(`you can't move a disk with snapshots and delete the source`)
 }
 

@@ -1,6 +1,6 @@
 /** Reads the VMs of a node: the list and `status/current`. */
 import { isNetKey } from '../../model/drives.ts'
-import { type GuestConfig, guestsOn, hasAgent, sidOf } from '../../model/guests.ts'
+import { formatSid, type GuestConfig, guestsOn, hasAgent } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
 import { isPve9 } from '../../model.ts'
 import type { Context, Json, Routes } from '../../router.ts'
@@ -70,7 +70,7 @@ function currentStatus(ctx: Context): Json {
 
 /** The HA status of a VM or container. */
 export function haStatus({ config }: Context, guest: GuestConfig): Json {
-  const sid = sidOf(guest)
+  const sid = formatSid(guest)
   if (!isHaManaged(config, sid)) return { managed: 0 }
   const keys = config.ha.resources.get(sid)?.keys
   const state = config.ha.manager.service_status?.[sid]?.state

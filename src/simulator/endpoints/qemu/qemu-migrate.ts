@@ -1,18 +1,18 @@
 /** GET and POST `migrate`: the preconditions, and the errors before the task. */
 
 import { fail } from '../../fault.ts'
-import { drivesOf, isCdrom, isCloudinit, isUnusedKey, isVolume } from '../../model/drives.ts'
+import { isCdrom, isCloudinit, isUnusedKey, isVolume, listDrives } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
-import { mappedDevicesOf } from '../../model/mappings.ts'
-import { storageOnNode } from '../../model/storages.ts'
+import { listMappedDevices } from '../../model/mappings.ts'
+import { isStorageOnNode } from '../../model/storages.ts'
 import { isPve9 } from '../../model.ts'
 import { bit, type Context, type Json, type Routes } from '../../router.ts'
 import { checkLock, findGuest } from '../guests/guest-configs.ts'
 import { haMigrate, haSid } from '../guests/guest-ha.ts'
-import { haLimits, otherNodes, storageMap, targetOf } from '../guests/migration.ts'
+import { haLimits, otherNodes, requireTargetNode, storageMap } from '../guests/migration.ts'
 import { findStorage, findVolume, splitVolid, storageOn } from '../storage/storage-access.ts'
 import { isShared } from '../storage/storage-types.ts'
-import { localDevices, migrateWorker, volumesOf } from './qemu-migration.ts'
+import { listVolumes, localDevices, migrateWorker } from './qemu-migration.ts'
 import { checkRootOnly } from './qemu-rights.ts'
 
 export const routes: Routes = {
@@ -48,7 +48,7 @@ function preconditions(ctx: Context): Json {
   }
 
   if (ctx.sim.pve.version !== '7.2') {
-    answer['mapped-resources'] = mappedDevicesOf(guest).map(({ key }) => key)
+    answer['mapped-resources'] = listMappedDevices(guest).map(({ key }) => key)
     answer['mapped-resource-info'] = {}
   }
   answer['has-dbus-vmstate'] = isPve9(ctx.sim) ? 1 : undefined
@@ -59,20 +59,20 @@ function preconditions(ctx: Context): Json {
 function missingStorages({ config }: Context, { keys }: GuestConfig, node: string) {
   const missing = storagesIn(keys).filter((storage) => {
     const entry = config.storages.get(storage)
-    return !entry || !storageOnNode(entry, node)
+    return !entry || !isStorageOnNode(entry, node)
   })
   return missing.length > 0 ? missing : undefined
 }
 
 /** The storages of all drives, also of CD-ROMs. */
 const storagesIn = (keys: ConfigKeys) => {
-  const volumes = drivesOf(keys).filter(({ drive }) => isVolume(drive))
+  const volumes = listDrives(keys).filter(({ drive }) => isVolume(drive))
   return [...new Set(volumes.map(({ drive }) => splitVolid(drive.file)[0]))]
 }
 
 /** Includes CD-ROM images and unused disks. The file `cdrom` is the physical drive of the node. */
 function localDisks(ctx: Context, guest: GuestConfig): Json[] {
-  return volumesOf(guest).flatMap(({ key, drive, pending }) => {
+  return listVolumes(guest).flatMap(({ key, drive, pending }) => {
     const isPhysical = drive.file === 'cdrom'
     if (!isPhysical && !isVolume(drive)) return []
     if (isVolume(drive) && isShared(findStorage(ctx.config, splitVolid(drive.file)[0]))) return []
@@ -97,7 +97,7 @@ function localDisks(ctx: Context, guest: GuestConfig): Json[] {
 
 function migrate(ctx: Context): Json {
   const { vmid } = ctx
-  const target = targetOf(ctx)
+  const target = requireTargetNode(ctx)
   checkRootOnly(ctx, 'force', 'migration_type', 'migration_network')
 
   const guest = findGuest(ctx, vmid)

@@ -6,18 +6,18 @@
 import { fail } from '../../fault.ts'
 import {
   type DriveEntry,
-  drivesOf,
   isCdrom,
   isCloudinit,
   isMarkedShared,
   isPath,
   isUnusedKey,
   isVolume,
+  listDrives,
+  listUnusedDisks,
   parseDrive,
-  unusedOf,
 } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
-import { mappedDevicesOf, unmappedDevicesOn } from '../../model/mappings.ts'
+import { listMappedDevices, unmappedDevicesOn } from '../../model/mappings.ts'
 import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
 import { isBlockedByStorage } from '../../model/storages.ts'
 import { isPve9, type NodeContext, type SimNode } from '../../model.ts'
@@ -104,7 +104,7 @@ function checkMappedDevices({ place, target, running }: Migration, guest: GuestC
   const missing = unmappedDevicesOn(place.node.config, guest, target.name).map(({ key }) => key)
   if (missing.length > 0) throw fail(`can't migrate to '${target.name}': missing mapped devices ${missing.join(', ')}`)
 
-  const mapped = mappedDevicesOf(guest).map(({ key }) => key)
+  const mapped = listMappedDevices(guest).map(({ key }) => key)
   if (running && mapped.length > 0) {
     throw fail(`can't migrate running VM which uses mapped devices: ${mapped.join(', ')}`)
   }
@@ -119,10 +119,10 @@ const isMirrored = ({ running }: Migration, { key, volid }: LocalDisk) =>
   running && !isUnusedKey(key) && !isCloudinit(parseDrive(volid))
 
 /** The drives, those of pending changes included, and the unused volumes. */
-export function volumesOf({ keys, pending }: GuestConfig): (DriveEntry & { pending: boolean })[] {
+export function listVolumes({ keys, pending }: GuestConfig): (DriveEntry & { pending: boolean })[] {
   const pendingKeys = Object.fromEntries(Object.entries(pending).filter(([, value]) => value !== null)) as ConfigKeys
-  const currentVolumes = [...drivesOf(keys), ...unusedOf(keys)].map((entry) => ({ ...entry, pending: false }))
-  const pendingVolumes = drivesOf(pendingKeys).map((entry) => ({ ...entry, pending: true }))
+  const currentVolumes = [...listDrives(keys), ...listUnusedDisks(keys)].map((entry) => ({ ...entry, pending: false }))
+  const pendingVolumes = listDrives(pendingKeys).map((entry) => ({ ...entry, pending: true }))
   return [...currentVolumes, ...pendingVolumes].sort((a, b) => (a.drive.file < b.drive.file ? -1 : 1))
 }
 
@@ -133,7 +133,7 @@ function findLocalDisks(migration: Migration, guest: GuestConfig): LocalDisk[] {
   const problems: string[] = []
   const replicated = replicatedVolumes(place.node.config, guest, migration.target.name)
 
-  for (const { key, drive, pending } of volumesOf(guest)) {
+  for (const { key, drive, pending } of listVolumes(guest)) {
     const volid = drive.file
     if (volid === 'cdrom') problems.push(`can't migrate local cdrom drive`)
     if (isMarkedShared(drive)) continue

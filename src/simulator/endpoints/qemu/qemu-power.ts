@@ -7,7 +7,7 @@ import { fail } from '../../fault.ts'
 import { isRunning, type NodeContext } from '../../model.ts'
 import { type Context, checkQuorum, type Json, type Routes } from '../../router.ts'
 import { isTaskRunning, startTask, stopTask, type TaskHandle, type TaskRun } from '../../tasks.ts'
-import { checkLock, findGuest, lookUp, requireGuest, requireRunning } from '../guests/guest-configs.ts'
+import { checkLock, findGuest, findGuestOnNode, requireGuest, requireRunning } from '../guests/guest-configs.ts'
 import { haSid, haStart, haStop } from '../guests/guest-ha.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { applyPending } from '../guests/guest-update.ts'
@@ -66,7 +66,7 @@ function start(ctx: Context): Json {
 export function startInTask({ sim, auth }: Context, { node }: TaskHandle, vmid: number) {
   const { userid: user, tokenid } = auth
   const place = { sim, node }
-  const isContainer = lookUp(place, vmid)?.type === 'lxc'
+  const isContainer = findGuestOnNode(place, vmid)?.type === 'lxc'
   const spec = { type: isContainer ? 'vzstart' : 'qmstart', id: String(vmid), user, tokenid }
   startTask(sim, node, spec, isContainer ? containerStart(place, vmid) : startWorker(place, vmid))
 }
@@ -159,7 +159,7 @@ function reboot(ctx: Context): Json {
       checkLock(findGuest(ctx, vmid))
       await powerDown(ctx, vmid, task, ctx.optNum('timeout') ?? SHUTDOWN_TIMEOUT_SECONDS)
       ctx.sim.clock.after(1.5, () => {
-        const guest = lookUp(ctx, vmid)
+        const guest = findGuestOnNode(ctx, vmid)
         if (isRunning(ctx.node) && guest && !ctx.node.processes.has(vmid)) launch(ctx, guest)
       })
     }),

@@ -6,17 +6,17 @@
  */
 
 import { fail } from '../../fault.ts'
-import { drivesOf, isCloudinit, isNetKey, isVolume, parseNet } from '../../model/drives.ts'
+import { isCloudinit, isNetKey, isVolume, listDrives, parseNet } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import { unmappedDevicesOn } from '../../model/mappings.ts'
 import { isBlockedByStorage } from '../../model/storages.ts'
 import { isQuorate, type NodeContext, takePid } from '../../model.ts'
 import { MIB } from '../../sizes.ts'
-import { coresOf, keepReportedFigures, memoryOf } from '../../stats.ts'
+import { countCores, getMemoryBytes, keepReportedFigures } from '../../stats.ts'
 import type { TaskHandle, Worker } from '../../tasks.ts'
-import { hasTag, lookUp } from '../guests/guest-configs.ts'
+import { findGuestOnNode, hasTag } from '../guests/guest-configs.ts'
 import { applyPending } from '../guests/guest-update.ts'
-import { activate, findVolume, requireVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
+import { activate, findVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 
 /** How long the VM takes to shut down after an ACPI request, if it reacts at all. */
 function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
@@ -41,7 +41,7 @@ export function launch(place: NodeContext, guest: GuestConfig, options: { paused
 
 /** Ends the process. Pending changes of the configuration take effect. */
 export function kill(place: NodeContext, vmid: number) {
-  const guest = lookUp(place, vmid)
+  const guest = findGuestOnNode(place, vmid)
   if (guest) keepReportedFigures(place, guest)
   place.node.processes.delete(vmid)
   if (guest && isQuorate(place.sim, place.node)) applyPending(place, guest)
@@ -51,9 +51,9 @@ export function kill(place: NodeContext, vmid: number) {
 export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log' | 'warn'>) {
   const { keys } = guest
   const { hardware } = place.node
-  if (coresOf(keys) > hardware.cpus) throw fail(`MAX ${hardware.cpus} vcpus allowed per VM on this node`)
+  if (countCores(keys) > hardware.cpus) throw fail(`MAX ${hardware.cpus} vcpus allowed per VM on this node`)
 
-  for (const { drive } of drivesOf(keys)) {
+  for (const { drive } of listDrives(keys)) {
     if (isCloudinit(drive)) provideCloudinit(place, guest.vmid, drive.file)
     if (isVolume(drive)) requireVolume(place, drive.file)
   }
@@ -61,18 +61,19 @@ export function checkStartable(place: NodeContext, guest: GuestConfig, task: Pic
   const [unmapped] = unmappedDevicesOn(place.node.config, guest, place.node.name)
   if (unmapped) throw fail(`${unmapped.type.toUpperCase()} device mapping not found for '${unmapped.id}'`)
 
-  if (drivesOf(keys).some(({ drive }) => isCloudinit(drive))) task.log('generating cloud-init ISO')
+  if (listDrives(keys).some(({ drive }) => isCloudinit(drive))) task.log('generating cloud-init ISO')
   const lacksEfiDisk = keys.bios === 'ovmf' && keys.efidisk0 === undefined
   if (lacksEfiDisk) task.warn('no efidisk configured! Using temporary efivars disk.')
 
-  const physicalCdrom = drivesOf(keys).find(({ drive }) => drive.file === 'cdrom')
+  const physicalCdrom = listDrives(keys).find(({ drive }) => drive.file === 'cdrom')
   if (physicalCdrom) {
     task.warn('no physical CD-ROM available, ignoring')
     const option = `-blockdev {"driver":"host_cdrom","filename":"","node-name":"drive-${physicalCdrom.key}"}`
     failInQemu(task, `${option}: The 'host_cdrom' block driver requires a file name`)
   }
 
-  if (memoryOf(keys) > hardware.memory) failInQemu(task, `cannot set up guest memory 'pc.ram': Cannot allocate memory`)
+  if (getMemoryBytes(keys) > hardware.memory)
+    failInQemu(task, `cannot set up guest memory 'pc.ram': Cannot allocate memory`)
   checkNets(place, guest, task)
 }
 
@@ -83,7 +84,7 @@ function provideCloudinit(place: NodeContext, vmid: number, volid: string): void
   const [storage, name] = splitVolid(volid)
   const format = name.endsWith('.qcow2') ? 'qcow2' : 'raw'
   const ctime = Math.floor(place.sim.clock.now())
-  const backing = activate(place, storageHere(place, storage))
+  const backing = activate(place, requireEnabledStorage(place, storage))
   backing.volumes.push({ name, vmid, content: 'images', format, size: 4 * MIB, ctime })
 }
 

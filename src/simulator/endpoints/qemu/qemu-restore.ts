@@ -1,14 +1,14 @@
 /** The parameter `archive` of POST `/nodes/{node}/qemu`: creates a VM from a backup of vzdump, or overwrites one. */
 
 import { badParams, fail } from '../../fault.ts'
-import { type DriveEntry, disksOf, driveValue, isCloudinit, sizeOfDrive } from '../../model/drives.ts'
+import { type DriveEntry, driveValue, isCloudinit, listDisks, sizeOfDrive } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
 import { type Context, checkQuorum, type Json } from '../../router.ts'
 import { canCleanUp, type TaskHandle } from '../../tasks.ts'
-import { addGuest, checkLock, editGuest, lookUp, unlock } from '../guests/guest-configs.ts'
+import { addGuest, checkLock, editGuest, findGuestOnNode, unlock } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
-import { configKeysIn, identityKeys, withNewMacs } from '../guests/guest-values.ts'
-import { type FoundVolume, requireVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
+import { identityKeys, readConfigKeys, withNewMacs } from '../guests/guest-values.ts'
+import { type FoundVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 import { copySeconds, waitInSteps } from '../storage/storage-copy.ts'
 import { volumePath } from '../storage/storage-types.ts'
 import { createVolume, discardVolumes } from '../storage/storage-volumes.ts'
@@ -47,7 +47,8 @@ function reserveVmid(ctx: Context): ConfigKeys | undefined {
   }
 
   const refuse = (reason: string) => fail(`unable to restore VM ${vmid} - ${reason}`)
-  if (!ctx.flag('force') || !lookUp(ctx, vmid)) throw refuse(`VM ${vmid} already exists on node '${existing.node}'`)
+  if (!ctx.flag('force') || !findGuestOnNode(ctx, vmid))
+    throw refuse(`VM ${vmid} already exists on node '${existing.node}'`)
   checkLock(existing)
   if (ctx.node.processes.has(vmid)) throw refuse('vm is running')
 
@@ -74,7 +75,7 @@ async function extract(
     checkKeys(ctx, vmid, Object.fromEntries(devices))
 
     task.log(describeRestoreCommand(entry, volume.name))
-    const disks = disksOf(archived).filter(({ drive }) => !isCloudinit(drive))
+    const disks = listDisks(archived).filter(({ drive }) => !isCloudinit(drive))
     for (const [i, { key, drive }] of disks.entries()) {
       task.log(`DEV: dev_id=${i + 1} size: ${sizeOfDrive(drive)} devname: drive-${key}`)
     }
@@ -89,11 +90,11 @@ async function extract(
     await readArchive(task, totalBytes, volume.size)
 
     task.log('rescan volumes...')
-    const replacedVolids = disksOf(overwritten ?? {}).flatMap(({ drive }) => ownVolume(ctx, vmid, drive.file) ?? [])
+    const replacedVolids = listDisks(overwritten ?? {}).flatMap(({ drive }) => ownVolume(ctx, vmid, drive.file) ?? [])
     discardVolumes(ctx, replacedVolids, task.log)
 
     // A backup does not contain the cloud-init drive: it is generated again.
-    for (const { key, drive } of disksOf(archived).filter((disk) => isCloudinit(disk.drive))) {
+    for (const { key, drive } of listDisks(archived).filter((disk) => isCloudinit(disk.drive))) {
       keys[key] = await makeCloudinit(
         ctx,
         vmid,
@@ -105,7 +106,7 @@ async function extract(
 
     editGuest(ctx, vmid, (guest) => {
       const restoredKeys = ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys
-      guest.keys = { ...restoredKeys, ...configKeysIn(ctx) }
+      guest.keys = { ...restoredKeys, ...readConfigKeys(ctx) }
       guest.pending = {}
       guest.snapshots = []
       delete guest.lock
@@ -133,7 +134,7 @@ function describeRestoreCommand(entry: FoundVolume['entry'], name: string): stri
 }
 
 async function createDisk(ctx: Context, task: TaskHandle, { key, drive }: DriveEntry, createdVolids: string[]) {
-  const entry = storageHere(ctx, ctx.optStr('storage') ?? splitVolid(drive.file)[0])
+  const entry = requireEnabledStorage(ctx, ctx.optStr('storage') ?? splitVolid(drive.file)[0])
   const format = supportedFormat(entry, /\.(qcow2|vmdk)$/.exec(drive.file)?.[1] ?? 'raw')
   const newVolume = { entry, vmid: ctx.vmid, size: sizeOfDrive(drive), format }
   const { volid, volume } = await createVolume(ctx, task, newVolume, createdVolids)

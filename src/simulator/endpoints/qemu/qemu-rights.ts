@@ -1,13 +1,13 @@
 /** The privileges that each key of a VM's configuration needs, in addition to those of the endpoint. */
 import { badParams, fail, forbidden } from '../../fault.ts'
 import {
-  drivesOf,
   isCdrom,
   isCloudinit,
   isDriveKey,
   isEmptyCdrom,
   isNetKey,
   isUnusedKey,
+  listDrives,
   parseDrive,
   parseNet,
 } from '../../model/drives.ts'
@@ -105,7 +105,7 @@ function checkImport({ config }: Context, key: string, source: string, sizeGiB: 
 }
 
 function checkOnlyCloudinit({ config }: Context, vmid: number, key: string) {
-  const other = drivesOf(config.guests.get(vmid)?.keys ?? {}).find(({ drive }) => isCloudinit(drive))
+  const other = listDrives(config.guests.get(vmid)?.keys ?? {}).find(({ drive }) => isCloudinit(drive))
   if (other && other.key !== key) throw fail(`${key} - cloud-init drive is already attached at '${other.key}'`)
 }
 

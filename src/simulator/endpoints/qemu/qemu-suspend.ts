@@ -1,14 +1,14 @@
 /** Saves a VM's memory to a volume: for hibernation, which keeps the lock `suspended`, and for snapshots. */
 import { fail } from '../../fault.ts'
-import { disksOf, isNetKey } from '../../model/drives.ts'
+import { isNetKey, listDisks } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import type { NodeContext } from '../../model.ts'
 import { MIB, renderBytes } from '../../sizes.ts'
-import { localGuestFigures, memoryOf } from '../../stats.ts'
+import { getMemoryBytes, localGuestFigures } from '../../stats.ts'
 import type { TaskHandle } from '../../tasks.ts'
 import { editGuest, findGuest, unlock } from '../guests/guest-configs.ts'
 import { QEMU_VERSIONS } from '../guests/guest-values.ts'
-import { findVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
+import { findVolume, requireEnabledStorage, splitVolid } from '../storage/storage-access.ts'
 import { copySeconds } from '../storage/storage-copy.ts'
 import { createVolume, discardVolumes, freeVolume, imageName } from '../storage/storage-volumes.ts'
 import { kill } from './qemu-process.ts'
@@ -16,9 +16,9 @@ import { kill } from './qemu-process.ts'
 /** Returns the id of the new volume. `stem` is its name without an extension. */
 export async function saveMemory(place: NodeContext, guest: GuestConfig, stem: string, task: TaskHandle) {
   const storage = stateStorage(guest)
-  const entry = storageHere(place, storage)
+  const entry = requireEnabledStorage(place, storage)
   const usedBytes = localGuestFigures(place.sim, place.node, guest).mem
-  const size = 2 * memoryOf(guest.keys) + 500 * MIB
+  const size = 2 * getMemoryBytes(guest.keys) + 500 * MIB
   const name = imageName(entry, guest.vmid, stem, 'raw')
   const isSnapshot = !stem.includes('-state-suspend-')
 
@@ -42,7 +42,7 @@ export async function saveMemory(place: NodeContext, guest: GuestConfig, stem: s
 /** The key `vmstatestorage`, or the storage of the first disk. */
 function stateStorage({ keys }: GuestConfig): string {
   if (keys.vmstatestorage !== undefined) return String(keys.vmstatestorage)
-  const [first] = disksOf(keys)
+  const [first] = listDisks(keys)
   if (!first) throw fail('no storage found for VM state')
   return splitVolid(first.drive.file)[0]
 }
@@ -77,7 +77,7 @@ export const runningKeys = ({ sim }: NodeContext, guest: GuestConfig) => ({
     .join(','),
 })
 
-export function resumeLog(guest: GuestConfig, task: TaskHandle) {
+export function logResume(guest: GuestConfig, task: TaskHandle) {
   for (const key of listNetKeys(guest)) task.log(`netdev ${key}: not adding 'host_mtu' parameter for migration compat`)
 }
 
@@ -91,7 +91,7 @@ export const withoutSavedState = (keys: ConfigKeys): ConfigKeys =>
 export function resumeFromDisk(place: NodeContext, vmid: number, task: TaskHandle) {
   editGuest(place, vmid, (guest) => {
     task.log('Resuming suspended VM')
-    resumeLog(guest, task)
+    logResume(guest, task)
 
     const { vmstate } = guest.keys
     task.log(`activating and using '${vmstate}' as vmstate`)

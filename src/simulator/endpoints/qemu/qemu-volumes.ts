@@ -7,7 +7,7 @@ import type { NodeContext } from '../../model.ts'
 import { KIB, MIB } from '../../sizes.ts'
 import type { Worker } from '../../tasks.ts'
 import { newCloudinit, newDisk } from '../guests/guest-values.ts'
-import { findVolume, requireVolume, splitVolid, storageHere } from '../storage/storage-access.ts'
+import { findVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 import { copySeconds } from '../storage/storage-copy.ts'
 import { imageFormats, volumePath } from '../storage/storage-types.ts'
 import { createVolume, imageName } from '../storage/storage-volumes.ts'
@@ -62,7 +62,7 @@ async function makeDisk(
   volids: string[],
 ): Promise<string> {
   const requested = newDisk({ file, options })!
-  const entry = storageHere(place, requested.storage)
+  const entry = requireEnabledStorage(place, requested.storage)
   const { format: requestedFormat, 'import-from': source, size: _, ...keptOptions } = options
   const imported = source === undefined ? undefined : requireSource(place, source)
 
@@ -87,7 +87,7 @@ async function makeDisk(
 function requireSource(place: NodeContext, volid: string): Volume {
   const [storage, name] = splitVolid(volid)
   const isMissingFile = name.startsWith('import/') && !findVolume(place, volid)
-  if (isMissingFile) throw fail(`failed to stat '${volumePath(storageHere(place, storage), name)}'`)
+  if (isMissingFile) throw fail(`failed to stat '${volumePath(requireEnabledStorage(place, storage), name)}'`)
   return requireVolume(place, volid).volume
 }
 
@@ -98,7 +98,7 @@ export async function makeCloudinit(
   worker: Worker,
   volids: string[],
 ) {
-  const entry = storageHere(place, storage)
+  const entry = requireEnabledStorage(place, storage)
   const format = imageFormats(entry).includes('qcow2') ? 'qcow2' : 'raw'
   const name = imageName(entry, vmid, `vm-${vmid}-cloudinit`, format)
   const { volid } = await createVolume(place, worker, { entry, vmid, size: 4 * MIB, format, name }, volids)

@@ -27,7 +27,7 @@ const show = ({ osdId, failsWipe, ...disk }: DiskDevice): Json => ({
 })
 
 const partitionsOf = (disk: DiskDevice): Json[] =>
-  layoutOf(disk).map((part, i) => ({
+  getLayout(disk).map((part, i) => ({
     ...part,
     osdid: -1,
     'osdid-list': null,
@@ -38,7 +38,7 @@ const partitionsOf = (disk: DiskDevice): Json[] =>
   }))
 
 /** The installer makes three partitions on each disk that it uses. An OSD takes its disk whole. */
-function layoutOf({ used, size, osdId }: DiskDevice): { used: string; size: number }[] {
+function getLayout({ used, size, osdId }: DiskDevice): { used: string; size: number }[] {
   if (used === 'partitions') return [{ used: 'ext4', size: size - MIB }]
   if (used !== 'LVM' || osdId !== undefined) return []
   return [

@@ -1,10 +1,10 @@
 /** Finds storages and volumes, with Proxmox's errors. */
 import { fail, PveFault } from '../../fault.ts'
-import { type Backing, backingOf, type StorageEntry, storageOnNode, type Volume } from '../../model/storages.ts'
+import { type Backing, findBacking, isStorageOnNode, type StorageEntry, type Volume } from '../../model/storages.ts'
 import { type ClusterConfig, isQuorate, type NodeContext, type SimCluster, type SimNode, viewOf } from '../../model.ts'
 import { requireEntry } from '../../router.ts'
 import type { Worker } from '../../tasks.ts'
-import { isShared, layoutOf, mountPoint } from './storage-types.ts'
+import { getLayout, isShared, mountPoint } from './storage-types.ts'
 
 export const findStorage = (config: ClusterConfig, storage: string): StorageEntry =>
   requireEntry(config.storages, storage, `storage '${storage}' does not exist`)
@@ -13,17 +13,17 @@ export const findStorage = (config: ClusterConfig, storage: string): StorageEntr
 export function storageOn(config: ClusterConfig, storage: string, node: string): StorageEntry {
   const entry = findStorage(config, storage)
   if (entry.disable) throw fail(`storage '${storage}' is disabled`)
-  if (!storageOnNode(entry, node)) throw fail(`storage '${storage}' is not available on node '${node}'`)
+  if (!isStorageOnNode(entry, node)) throw fail(`storage '${storage}' is not available on node '${node}'`)
   return entry
 }
 
 /** The storage as the node that executes the call can use it. */
-export const storageHere = ({ node }: Pick<NodeContext, 'node'>, storage: string) =>
+export const requireEnabledStorage = ({ node }: Pick<NodeContext, 'node'>, storage: string) =>
   storageOn(viewOf(node), storage, node.name)
 
 /** The disk space behind a storage. Throws Proxmox's error if the storage cannot be activated. */
 export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backing {
-  const backing = backingOf(sim, node, entry) ?? newFolder(node, entry)
+  const backing = findBacking(sim, node, entry) ?? newFolder(node, entry)
   if (!backing) throw fail(activationError(sim, entry))
   if (backing.condition === 'stalled') throw new PveFault(596, 'Connection timed out', { bare: true })
   return backing
@@ -45,7 +45,7 @@ function activationError({ shared }: SimCluster, entry: StorageEntry): string {
   }
   if (['nfs', 'cifs', 'iscsi', 'iscsidirect'].includes(type)) return `storage '${storage}' is not online`
 
-  if (layoutOf(entry) === 'file') {
+  if (getLayout(entry) === 'file') {
     return `unable to activate storage '${storage}' - directory '${mountPoint(entry)}' does not exist or is unreachable`
   }
   if (type === 'zfspool') {
@@ -94,7 +94,7 @@ export interface FoundVolume {
 /** Finds a volume, if it exists. Throws if its storage cannot be used. */
 export function findVolume(place: NodeContext, volid: string): FoundVolume | undefined {
   const [storage, name] = splitVolid(volid)
-  const entry = storageHere(place, storage)
+  const entry = requireEnabledStorage(place, storage)
   const backing = activate(place, entry)
   const volume = backing.volumes.find((candidate) => candidate.name === name)
   return volume && { entry, backing, volume, volid }

@@ -2,7 +2,7 @@
 
 import { badParams, fail } from '../../fault.ts'
 import type { Backing, StorageEntry } from '../../model/storages.ts'
-import { backingKey, storageOnNode } from '../../model/storages.ts'
+import { backingKey, isStorageOnNode } from '../../model/storages.ts'
 import type { ClusterConfig, SimNode } from '../../model.ts'
 import { clusterNodes, isRunning } from '../../model.ts'
 import { splitList } from '../../properties.ts'
@@ -64,7 +64,7 @@ async function create(ctx: Context): Promise<Json> {
     if (storages.has(entry.storage)) throw fail(`storage ID '${entry.storage}' already defined`)
 
     prepareDisk(ctx, entry)
-    if (storageOnNode(entry, ctx.node.name)) logIn(entry, activate(ctx, entry), ctx.optStr('password'))
+    if (isStorageOnNode(entry, ctx.node.name)) logIn(entry, activate(ctx, entry), ctx.optStr('password'))
 
     storages.set(entry.storage, entry)
     awaitStorageFigures(ctx.sim, nodesWith(ctx, entry), entry.storage)
@@ -75,7 +75,7 @@ async function create(ctx: Context): Promise<Json> {
 }
 
 const nodesWith = (ctx: Context, entry: StorageEntry): SimNode[] =>
-  clusterNodes(ctx.sim, ctx.node).filter((node) => storageOnNode(entry, node.name))
+  clusterNodes(ctx.sim, ctx.node).filter((node) => isStorageOnNode(entry, node.name))
 
 function parseEntry(ctx: Context): StorageEntry {
   const { params } = ctx

@@ -1,12 +1,12 @@
 /** `/nodes/{node}/storage/{storage}/content`: the volumes of a storage. */
 import { badParams, fail } from '../../fault.ts'
-import { backingOf, type StorageEntry, type Volume } from '../../model/storages.ts'
+import { findBacking, type StorageEntry, type Volume } from '../../model/storages.ts'
 import { bit, type Context, type Json, type Routes } from '../../router.ts'
 import { GIB, KIB, MIB } from '../../sizes.ts'
 import type { TaskHandle } from '../../tasks.ts'
 import { findTask } from '../../tasks.ts'
-import { activate, findVolume, splitVolid, storageHere, withStorageLock } from './storage-access.ts'
-import { layoutOf, ownName, parseVolumeName, type VolumeName, volumePath } from './storage-types.ts'
+import { activate, findVolume, requireEnabledStorage, splitVolid, withStorageLock } from './storage-access.ts'
+import { getLayout, ownName, parseVolumeName, type VolumeName, volumePath } from './storage-types.ts'
 import { createVolume, freeVolume } from './storage-volumes.ts'
 
 export const routes: Routes = {
@@ -20,10 +20,10 @@ export const routes: Routes = {
 const PROXY_TIMEOUT_SECONDS = 30
 
 async function list(ctx: Context): Promise<Json> {
-  const entry = storageHere(ctx, ctx.str('storage'))
+  const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   const content = ctx.optStr('content')
   const vmid = ctx.optNum('vmid')
-  if (backingOf(ctx.sim, ctx.node, entry)?.condition === 'stalled') await ctx.worker.sleep(PROXY_TIMEOUT_SECONDS)
+  if (findBacking(ctx.sim, ctx.node, entry)?.condition === 'stalled') await ctx.worker.sleep(PROXY_TIMEOUT_SECONDS)
 
   const { volumes } = activate(ctx, entry)
   return volumes
@@ -40,14 +40,14 @@ const canSeeBackup = (ctx: Context, { storage }: StorageEntry, { vmid }: Volume)
   (ctx.can(`/storage/${storage}`, 'Datastore.AllocateSpace') && ctx.can(`/vms/${vmid}`, 'VM.Backup'))
 
 const isListed = (entry: StorageEntry, { content }: Volume) =>
-  entry.content.includes(content) || (layoutOf(entry) === 'iscsi' && content === 'images')
+  entry.content.includes(content) || (getLayout(entry) === 'iscsi' && content === 'images')
 
 function showVolume(entry: StorageEntry, volume: Volume) {
   const { name, content, format, size, vmid, ctime, notes, parent } = volume
-  const isImageFile = (content === 'images' || content === 'rootdir') && layoutOf(entry) === 'file'
+  const isImageFile = (content === 'images' || content === 'rootdir') && getLayout(entry) === 'file'
 
   const row: Record<string, Json | undefined> = { volid: `${entry.storage}:${name}`, content, format, size, vmid }
-  row.ctime = layoutOf(entry) === 'iscsi' ? undefined : ctime
+  row.ctime = getLayout(entry) === 'iscsi' ? undefined : ctime
   if (isImageFile) {
     row.used = volume.used ?? size
     row.parent = parent === undefined ? null : `../${ownName(parent)}`
@@ -71,7 +71,7 @@ interface Target extends VolumeName {
 
 /** The volume in the path, which may be an id or a name on this storage. It need not exist. */
 function readTarget(ctx: Context): Target {
-  const entry = storageHere(ctx, ctx.str('storage'))
+  const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   activate(ctx, entry)
 
   const volumeParam = ctx.str('volume')
@@ -109,7 +109,7 @@ function read(ctx: Context): Json {
 const BYTES_PER_UNIT: Record<string, number> = { '': KIB, M: MIB, G: GIB }
 
 async function create(ctx: Context): Promise<Json> {
-  const entry = storageHere(ctx, ctx.str('storage'))
+  const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   const vmid = ctx.optNum('vmid') ?? 0
   const filename = ctx.str('filename')
   const [, digits = '0', unit = ''] = /^(\d+)([MG]?)$/.exec(ctx.str('size')) ?? []
@@ -123,7 +123,7 @@ async function create(ctx: Context): Promise<Json> {
     throw fail(`illegal name '${filename}' - should be 'vm-${vmid}-*'`)
   }
 
-  const name = layoutOf(entry) === 'file' ? `${vmid}/${filename}` : filename
+  const name = getLayout(entry) === 'file' ? `${vmid}/${filename}` : filename
   const size = Number(digits) * (BYTES_PER_UNIT[unit] ?? KIB)
   const { volid } = await createVolume(ctx, ctx.worker, { entry, vmid, size, format, name })
   return volid
@@ -155,7 +155,7 @@ async function removeVolume(ctx: Context, task: TaskHandle, target: Target) {
 /** A missing image file is only logged; for other volumes the task fails. */
 function reportMissing({ entry, name, content }: Target, task: TaskHandle) {
   const path = volumePath(entry, name)
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   if (layout === 'file' && content === 'images') return task.log(`disk image '${path}' does not exist`)
   if (layout === 'file') throw fail(`unlink '${path}' failed - No such file or directory`)
   if (layout === 'zfs') throw fail(`zfs error: cannot open '${entry.options.pool}/${name}': dataset does not exist`)

@@ -9,8 +9,8 @@ import { sha1Hex } from '../../random.ts'
 import type { Context, Json, Routes } from '../../router.ts'
 import { MIB } from '../../sizes.ts'
 import { logTime, type TaskHandle } from '../../tasks.ts'
-import { activate, storageHere } from './storage-access.ts'
-import { layoutOf, parseVolumeName, volumePath } from './storage-types.ts'
+import { activate, requireEnabledStorage } from './storage-access.ts'
+import { getLayout, parseVolumeName, volumePath } from './storage-types.ts'
 import { freeOn } from './storage-volumes.ts'
 
 export const routes: Routes = {
@@ -38,8 +38,8 @@ function readIncomingFile(ctx: Context): Incoming {
 /** Throws if the storage does not accept such a file. */
 export function incomingFile(ctx: Context, content: string, filename: string): Incoming {
   const storage = ctx.str('storage')
-  const entry = storageHere(ctx, storage)
-  if (layoutOf(entry) !== 'file') throw badParams({ storage: `can't upload to storage type '${entry.type}'` })
+  const entry = requireEnabledStorage(ctx, storage)
+  if (getLayout(entry) !== 'file') throw badParams({ storage: `can't upload to storage type '${entry.type}'` })
   if (!entry.content.includes(content)) {
     throw badParams({ storage: `storage '${storage}' does not support '${content}' content` })
   }
@@ -63,7 +63,7 @@ function checkExtension(entry: StorageEntry, name: string) {
 }
 
 function download(ctx: Context): Json {
-  const { storage, content } = storageHere(ctx, ctx.str('storage'))
+  const { storage, content } = requireEnabledStorage(ctx, ctx.str('storage'))
   if (!content.includes(ctx.str('content'))) {
     throw fail(`storage '${storage}' is not configured for content-type '${ctx.str('content')}'`)
   }

@@ -3,7 +3,7 @@ import type { Volume } from '../../model/storages.ts'
 import { parseProperties } from '../../properties.ts'
 import type { Context, Routes } from '../../router.ts'
 import { logTime } from '../../tasks.ts'
-import { activate, storageHere } from './storage-access.ts'
+import { activate, requireEnabledStorage } from './storage-access.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/storage/{storage}/prunebackups': preview,
@@ -32,7 +32,7 @@ function prune(ctx: Context) {
 
   return ctx.task('prunebackups', vmid === undefined ? storage : `${vmid}@${storage}`, () => {
     const removed = new Set(markBackups(ctx).flatMap(({ volume, mark }) => (mark === 'remove' ? volume : [])))
-    const backing = activate(ctx, storageHere(ctx, storage))
+    const backing = activate(ctx, requireEnabledStorage(ctx, storage))
     backing.volumes = backing.volumes.filter((volume) => !removed.has(volume))
   })
 }
@@ -54,7 +54,7 @@ const PERIODS: Record<string, (time: string) => string> = {
 }
 
 function markBackups(ctx: Context): MarkedBackup[] {
-  const entry = storageHere(ctx, ctx.str('storage'))
+  const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   const options = parseProperties(ctx.optStr('prune-backups') ?? String(entry.options['prune-backups'] ?? 'keep-all=1'))
   const backups = selectBackups(ctx, activate(ctx, entry).volumes)
 

@@ -1,6 +1,6 @@
 /** `/nodes/{node}/scan` and `disks/lvm`: what can become a storage. */
 import { fail } from '../../fault.ts'
-import { type Backing, backingOf } from '../../model/storages.ts'
+import { type Backing, findBacking } from '../../model/storages.ts'
 import { type ClusterConfig, type SimCluster, type SimNode, viewOf } from '../../model.ts'
 import type { Context, Json, Routes } from '../../router.ts'
 import { MIB } from '../../sizes.ts'
@@ -48,7 +48,7 @@ function groupsOn(sim: SimCluster, node: SimNode, config: ClusterConfig): Group[
   const disk = node.hardware.disks[0]
   const own = disk ? [{ name: 'pve', device: `${disk.devpath}3`, size: disk.size - 1024 * MIB }] : []
   const arrays = [...config.storages.values()].filter(({ type }) => type === 'iscsi')
-  const luns = arrays.flatMap((array) => backingOf(sim, node, array)?.volumes ?? [])
+  const luns = arrays.flatMap((array) => findBacking(sim, node, array)?.volumes ?? [])
   const held = luns.flatMap(({ holds, size }, i) =>
     holds?.vg === undefined ? [] : [{ name: holds.vg, device: `/dev/sd${String.fromCharCode(98 + i)}`, size }],
   )

@@ -1,9 +1,9 @@
 import type { StorageEntry } from '../../model/storages.ts'
-import { backingOf, storageOnNode, usedOn } from '../../model/storages.ts'
+import { findBacking, isStorageOnNode, usedOn } from '../../model/storages.ts'
 import { bit, type Context, type Json, type Routes } from '../../router.ts'
-import { findStorage, storageHere } from './storage-access.ts'
+import { findStorage, requireEnabledStorage } from './storage-access.ts'
 import { maySeeStorage } from './storage-config.ts'
-import { imageFormats, isShared, layoutOf } from './storage-types.ts'
+import { getLayout, imageFormats, isShared } from './storage-types.ts'
 
 interface Space {
   active: number
@@ -13,11 +13,11 @@ interface Space {
 }
 
 /** All 0 if the storage does not answer. */
-export function spaceOf(ctx: Pick<Context, 'sim' | 'node'>, entry: StorageEntry): Space {
-  const backing = storageOnNode(entry, ctx.node.name) ? backingOf(ctx.sim, ctx.node, entry) : undefined
+export function measureSpace(ctx: Pick<Context, 'sim' | 'node'>, entry: StorageEntry): Space {
+  const backing = isStorageOnNode(entry, ctx.node.name) ? findBacking(ctx.sim, ctx.node, entry) : undefined
   if (!backing) return { active: 0, total: 0, used: 0, avail: 0 }
   // Proxmox cannot tell how full a LUN is.
-  if (layoutOf(entry) === 'iscsi') return { active: 1, total: 0, used: 0, avail: 0 }
+  if (getLayout(entry) === 'iscsi') return { active: 1, total: 0, used: 0, avail: 0 }
   const used = Math.min(backing.total, usedOn(backing))
   return { active: 1, total: backing.total, used, avail: backing.total - used }
 }
@@ -26,8 +26,8 @@ const show = (ctx: Context, entry: StorageEntry) => ({
   type: entry.type,
   content: entry.content.join(','),
   shared: bit(isShared(entry)),
-  enabled: bit(storageOnNode(entry, ctx.node.name)),
-  ...spaceOf(ctx, entry),
+  enabled: bit(isStorageOnNode(entry, ctx.node.name)),
+  ...measureSpace(ctx, entry),
 })
 
 function list(ctx: Context): Json {
@@ -39,7 +39,7 @@ function list(ctx: Context): Json {
     .filter((entry) => only === undefined || entry.storage === only)
     .filter((entry) => maySeeStorage(ctx, entry.storage))
     .filter((entry) => wanted.length === 0 || wanted.some((content) => entry.content.includes(content)))
-    .filter((entry) => !ctx.flag('enabled') || storageOnNode(entry, ctx.node.name))
+    .filter((entry) => !ctx.flag('enabled') || isStorageOnNode(entry, ctx.node.name))
     .filter((entry) => target === undefined || target === ctx.node.name || isOnBoth(ctx, entry, target))
     .map((entry) => {
       const row = show(ctx, entry)
@@ -49,18 +49,18 @@ function list(ctx: Context): Json {
 }
 
 const isOnBoth = (ctx: Context, entry: StorageEntry, target: string) =>
-  isShared(entry) && storageOnNode(entry, ctx.node.name) && storageOnNode(entry, target)
+  isShared(entry) && isStorageOnNode(entry, ctx.node.name) && isStorageOnNode(entry, target)
 
 function formats(ctx: Context, entry: StorageEntry) {
   if (!ctx.flag('format')) return {}
   const supported = imageFormats(entry)
   return {
     formats: { supported: [...supported], default: supported[0] ?? 'raw' },
-    select_existing: layoutOf(entry) === 'iscsi' ? 1 : undefined,
+    select_existing: getLayout(entry) === 'iscsi' ? 1 : undefined,
   }
 }
 
 export const routes: Routes = {
   'GET /nodes/{node}/storage': list,
-  'GET /nodes/{node}/storage/{storage}/status': (ctx) => show(ctx, storageHere(ctx, ctx.str('storage'))),
+  'GET /nodes/{node}/storage/{storage}/status': (ctx) => show(ctx, requireEnabledStorage(ctx, ctx.str('storage'))),
 }

@@ -133,7 +133,7 @@ export function typeFacts(type: string): TypeFacts {
   return facts
 }
 
-export const layoutOf = (entry: StorageEntry): Layout => typeFacts(entry.type).layout
+export const getLayout = (entry: StorageEntry): Layout => typeFacts(entry.type).layout
 
 export const isShared = (entry: StorageEntry) => entry.shared || typeFacts(entry.type).shared === true
 
@@ -147,7 +147,7 @@ export const isFixed = (type: string, name: string) =>
 
 /** The first format is the default one. */
 export function imageFormats(entry: StorageEntry): string[] {
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   if (layout === 'file') {
     const preferred = entry.options.format
     const all = entry.type === 'btrfs' ? ['raw', 'subvol', 'qcow2', 'vmdk'] : ['raw', 'qcow2', 'vmdk', 'subvol']
@@ -171,7 +171,7 @@ export const mountPoint = (entry: StorageEntry) => String(entry.options.path ?? 
 
 /** The path of a volume, as in `pvesm path`. */
 export function volumePath(entry: StorageEntry, name: string): string {
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   const image = ownName(name)
 
   if (layout === 'file') {
@@ -208,7 +208,7 @@ const LAYOUT_NAMES_IN_ERRORS: Partial<Record<Layout, string>> = { file: 'directo
 
 /** Throws `unable to parse directory volume name 'abc'`. */
 export function parseVolumeName(entry: StorageEntry, name: string): VolumeName {
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   const parsed = layout === 'file' ? parseFileName(name) : parseBlockName(layout, name)
   if (!parsed) throw fail(`unable to parse ${LAYOUT_NAMES_IN_ERRORS[layout] ?? layout} volume name '${name}'`)
   return parsed
@@ -262,7 +262,7 @@ export function hasFeature(
   feature: Feature,
   snapname?: string,
 ): boolean {
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   const isBase = /(?:^|\/)base(?:vol)?-[^/]+$/.test(volume.name)
   if (layout === 'iscsi') return feature === 'copy' && !isBase
 

@@ -9,7 +9,7 @@ import type { NodeContext } from '../../model.ts'
 import { GIB, MIB } from '../../sizes.ts'
 import type { Worker } from '../../tasks.ts'
 import { activate, type FoundVolume, findVolume, withStorageLock } from './storage-access.ts'
-import { baseName, imageFormats, layoutOf, ownName, parseVolumeName, volumePath } from './storage-types.ts'
+import { baseName, getLayout, imageFormats, ownName, parseVolumeName, volumePath } from './storage-types.ts'
 
 const EXTENT_BYTES = 4 * MIB
 /** The largest file that ext4 allows. */
@@ -64,7 +64,7 @@ export function discardVolumes(place: NodeContext, volids: string[], log: Log) {
 function allocate(place: NodeContext, request: NewVolume, log: Log): Volume {
   const backing = activate(place, request.entry)
   const format = request.format ?? imageFormats(request.entry)[0] ?? 'raw'
-  const layout = layoutOf(request.entry)
+  const layout = getLayout(request.entry)
   if (layout === 'iscsi') throw fail(`can't allocate space in iscsi storage`)
   if (!imageFormats(request.entry).includes(format)) throw fail(`unsupported format '${format}'`)
 
@@ -93,13 +93,13 @@ const qcow2MetadataBytes = (size: number) => 327_680 + Math.floor(size / 16_384)
 
 function existsError(entry: StorageEntry, name: string): string {
   const vg = entry.options.vgname
-  if (layoutOf(entry) === 'file') return `disk image '${volumePath(entry, name)}' already exists`
+  if (getLayout(entry) === 'file') return `disk image '${volumePath(entry, name)}' already exists`
   return `lvcreate '${vg}/${name}' error:   Logical Volume "${name}" already exists in volume group "${vg}"`
 }
 
 /** Whether volumes use only the space that was written. */
 export const isThin = (entry: StorageEntry) => {
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   return ['file', 'lvmthin', 'rbd'].includes(layout) || (layout === 'zfs' && Number(entry.options.sparse ?? 0) === 1)
 }
 
@@ -123,7 +123,7 @@ function logFormat(entry: StorageEntry, name: string, format: string, size: numb
 }
 
 function checkSpace(entry: StorageEntry, backing: Backing, name: string, size: number) {
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   const free = freeOn(backing)
   const vg = String(entry.options.vgname)
 
@@ -177,7 +177,7 @@ function nextFreeName(backing: Backing, entry: StorageEntry, vmid: number, forma
 
 /** The volume's full name for an image called `stem` on this type of storage. */
 export function imageName(entry: StorageEntry, vmid: number, stem: string, format: string): string {
-  if (layoutOf(entry) === 'file') return `${vmid}/${stem}.${format}`
+  if (getLayout(entry) === 'file') return `${vmid}/${stem}.${format}`
   return format === 'qcow2' ? `${stem}.qcow2` : stem
 }
 
@@ -187,7 +187,7 @@ export function freeVolume({ backing, entry, volume, volid }: FoundVolume, log: 
     throw fail(`base volume '${volid}' is still in use by linked cloned`)
   }
   backing.volumes.splice(backing.volumes.indexOf(volume), 1)
-  if (layoutOf(entry) === 'lvm' || layoutOf(entry) === 'lvmthin') {
+  if (getLayout(entry) === 'lvm' || getLayout(entry) === 'lvmthin') {
     log(`  Logical volume "${baseName(volume.name)}" successfully removed.`)
   }
 }
@@ -199,7 +199,7 @@ export function renameVolume({ entry, backing, volume }: FoundVolume, vmid: numb
 }
 
 export function resizeVolume({ entry, backing, volume }: FoundVolume, size: number, log: Log) {
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   if (layout === 'file' && size > MAX_FILE_BYTES) {
     log('qemu-img: Could not resize file: File too large')
     const options = `'--preallocation=${volume.format === 'qcow2' ? 'metadata' : 'off'}' -f ${volume.format}`
@@ -239,7 +239,7 @@ export function makeBase({ entry, volume }: FoundVolume): string {
 /** A linked clone uses no space until it is written to. */
 export function linkVolume(place: NodeContext, found: FoundVolume, vmid: number, log: Log): Volume {
   const { entry, backing, volume } = found
-  const layout = layoutOf(entry)
+  const layout = getLayout(entry)
   const cloneName = nextFreeName(backing, entry, vmid, layout === 'file' ? 'qcow2' : volume.format)
   const base = ownName(volume.name)
 
