@@ -17,7 +17,7 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 
 const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
-  test: { needs: ['redis', 'chromium'], run: [...vitest, '--project', '!long'] },
+  test: { needs: ['redis'], run: [...vitest, '--project', '!long'] },
   'test:long': { needs: ['redis', 'chromium'], optional: ['buildah'], run: [...vitest, '--project', 'long'] },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
   proof: { needs: ['redis'], run: ['dist/test/proof/run.js'] },
