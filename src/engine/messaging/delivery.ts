@@ -1,8 +1,10 @@
 import { DelayedError } from 'bullmq'
+import { backoffMs } from '../../core/backoff.ts'
 import type { Message } from '../../core/message.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
+import { burstGate } from './burst-gate.ts'
 import { type BullOutbox, type CardStore, deliveryQueue, laneOf, mustArrive, type StoredCard } from './outbox.ts'
 
 /** What a chat platform does to deliver a card. */
@@ -61,9 +63,6 @@ export interface DeliveryOptions {
   tempo?: number
   log: { warn(about: object, text: string): void; error(about: object, text: string): void }
 }
-
-/** 0.5 s after the first failure, 30 s at most. */
-const backoffMs = (attempts: number) => Math.min(500 * 2 ** Math.min(attempts - 1, 10), 30_000)
 
 /** A lane whose cards have new states, or a card whose files are to be shown. */
 type Delivery = { lane: string } | { filesOf: string }
@@ -126,6 +125,7 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
   const { cards, carrier, log } = options
   let heldBack: Throttled | undefined
   for (let skipped = 0; ; ) {
+    await burstGate.waitUntilOpen()
     const key = await cards.first(lane, skipped)
     if (key === undefined) break
     const hasReconnected = watchReconnect(options.redis)

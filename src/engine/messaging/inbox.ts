@@ -4,6 +4,7 @@ import { replaceMomentMarks } from '../../core/time.ts'
 import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
 import type { Seal } from '../store/seal.ts'
+import { burstGate } from './burst-gate.ts'
 
 /** A message or click in the inbox that is older is ignored. */
 export const eventLivesMs = 24 * 3600_000
@@ -50,6 +51,8 @@ export class Inbox {
   }
 
   async #add(event: Event): Promise<void> {
+    burstGate.countEvent()
+
     const id = `i-${this.#seal.name(event.event.event)}`
     const entry: Entry = { ...(JSON.parse(replaceMomentMarks(JSON.stringify(event))) as Event), at: this.#now() }
     await this.#queue.add(entry.kind, { sealed: this.#seal.wrap('inbox', id, entry) }, { jobId: id })
@@ -74,6 +77,8 @@ export function startInbox(options: {
     queueName,
     options,
     async (job) => {
+      await burstGate.waitUntilOpen()
+
       const entry = options.seal.unwrap<Entry>('inbox', job.id!, job.data.sealed)
       if (!entry) {
         options.log.error({ job: job.id }, 'an event in the inbox was not signed by this installation; ignored')
