@@ -45,8 +45,10 @@ async function sharesLocks(holder: string, { worker }: JobRecord, { catalogue, r
 async function acquireLock(lock: string, { id, createdAt }: JobRecord, parts: Parts): Promise<string | undefined> {
   const { locks } = parts
   for (;;) {
-    await locks.joinLine(lock, id, createdAt)
-    if (await locks.acquire(lock, id)) return undefined
+    // Redis runs the commands of a connection in order, so both take one round trip.
+    const [, isAcquired] = await Promise.all([locks.joinLine(lock, id, createdAt), locks.acquire(lock, id)])
+    if (isAcquired) return undefined
+
     const holder = (await locks.holderOf(lock)) ?? (await locks.firstInLine(lock))
     // Otherwise the lock was released in between: try again.
     if (holder !== undefined && holder !== id) {

@@ -71,12 +71,14 @@ export class AuditedJobEnds {
     const { log, broken, lost } = this.#o
     const { signal } = this.#closing
     const written = [...log.unread]
-    if (this.#last && !this.#last.isLost && (await log.hasLost(this.#last))) {
-      signal.throwIfAborted()
-      this.#last.isLost = true
-      lost(`${this.#last.seq}.${this.#last.mac}`)
-    }
+
+    // Every job waits for this reading, so the check and the first entries share one round trip.
+    const lossChecked = this.#reportLostLastEntry()
+    // Its failure is thrown where it is awaited.
+    lossChecked.catch(() => {})
+
     for await (const { id, seq, prev, mac, record } of this.#newEntries()) {
+      await lossChecked
       signal.throwIfAborted()
       if (!record) {
         broken((this.#last?.seq ?? 0) + 1)
@@ -90,10 +92,22 @@ export class AuditedJobEnds {
       this.#last = { id, seq, mac }
     }
 
+    await lossChecked
     signal.throwIfAborted()
     this.#hasReadFiles = true
     const [unread] = written.filter((head) => log.unread.delete(head))
     if (unread !== undefined) lost(unread)
+  }
+
+  async #reportLostLastEntry(): Promise<void> {
+    const last = this.#last
+    if (!last || last.isLost) return
+    // The second look at `isLost` is for a check that has outlived a failed reading.
+    if (!(await this.#o.log.hasLost(last)) || last.isLost) return
+
+    this.#closing.signal.throwIfAborted()
+    last.isLost = true
+    this.#o.lost(`${last.seq}.${last.mac}`)
   }
 
   /** New entries arrive in Redis, so the files are read only once, also while the trail is empty. */

@@ -38,8 +38,9 @@ async function checkAge(
   { id, createdAt, startBy = Infinity }: JobRecord,
   { runs, now }: Parts,
 ): Promise<Refused | undefined> {
-  const hasBegun = await runs.hasBegun(id)
-  if (now() > startBy && !hasBegun) return new Refused('too-late', { job: id })
+  const hasMissedStart = now() > startBy && !(await runs.hasBegun(id))
+  if (hasMissedStart) return new Refused('too-late', { job: id })
+
   const ageMs = now() - createdAt
   if (ageMs <= orderLivesMs) return undefined
   const hasTask = (await runs.upids(id)).length > 0

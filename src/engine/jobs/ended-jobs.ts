@@ -1,5 +1,5 @@
-import { statSync } from 'node:fs'
-import { appendFile, mkdir, open, readdir, rm } from 'node:fs/promises'
+import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { eventLivesMs } from '../messaging/inbox.ts'
 
@@ -14,11 +14,14 @@ const keepDays = (begunOrderLivesMs + eventLivesMs) / dayMs + 2
 /**
  * Remembers in files which jobs have ended, so that nobody who can write to Redis can run one again. There is one file for
  * each day. All processes of a host share them.
+ *
+ * Lines are read and appended synchronously. Each job waits for several of them before its first request, and a line takes
+ * less time than the three or four turns in Node's thread pool that an asynchronous call needs.
  */
 export class EndedJobs {
   readonly #folder: string
   readonly #now: () => number
-  readonly #days = new Map<string, { read: number; jobs: Map<string, string> }>()
+  readonly #days = new Map<string, { bytesRead: number; jobs: Map<string, string> }>()
   #openDay = ''
 
   /** @param name of the folder below `dataDir` */
@@ -32,15 +35,19 @@ export class EndedJobs {
     const day = dayOf(this.#now())
     if (day !== this.#openDay) await this.#startDay(day)
     // A line break also before it: after a crash or on a full disk, the file may end with an incomplete line.
-    await appendFile(join(this.#folder, day), `\n${id} ${state}\n`, { mode: 0o600 })
+    appendFileSync(join(this.#folder, day), `\n${id} ${state}\n`, { mode: 0o600 })
   }
 
   /** How a job has ended. Undefined if its end is not known here. */
   async of(id: string): Promise<string | undefined> {
     const now = this.#now()
     // From tomorrow on, since the clock of another process may be a little ahead.
-    for (let back = -1; back < keepDays; back++) {
-      const state = (await this.#jobs(dayOf(now - back * dayMs), back < 2)).get(id)
+    for (let daysAgo = -1; daysAgo < keepDays; daysAgo++) {
+      const day = dayOf(now - daysAgo * dayMs)
+      const mayStillGrow = daysAgo < 2
+      if (mayStillGrow || !this.#days.has(day)) this.#readNewLines(day)
+
+      const state = this.#days.get(day)?.jobs.get(id)
       if (state !== undefined) return state
     }
     return undefined
@@ -58,38 +65,40 @@ export class EndedJobs {
     this.#openDay = day
   }
 
-  /** The ended jobs of a day. `grows`: read what was added since the last time. */
-  async #jobs(day: string, grows: boolean): Promise<Map<string, string>> {
-    const known = this.#days.get(day)
-    if (known && !grows) return known.jobs
-    const { read, jobs } = known ?? { read: 0, jobs: new Map<string, string>() }
-    const added = await textFrom(join(this.#folder, day), read)
-    const whole = added.slice(0, added.lastIndexOf('\n') + 1)
-    for (const line of whole.split('\n')) {
+  #readNewLines(day: string): void {
+    const { bytesRead, jobs } = this.#days.get(day) ?? { bytesRead: 0, jobs: new Map<string, string>() }
+    const added = readFrom(join(this.#folder, day), bytesRead)
+    const completeLines = added.slice(0, added.lastIndexOf('\n') + 1)
+
+    for (const line of completeLines.split('\n')) {
       const [id, state] = line.split(' ')
       if (id && state) jobs.set(id, state)
     }
-    this.#days.set(day, { read: read + Buffer.byteLength(whole), jobs })
-    return jobs
+    this.#days.set(day, { bytesRead: bytesRead + Buffer.byteLength(completeLines), jobs })
   }
 }
 
 const dayOf = (ms: number) => new Date(ms).toISOString().slice(0, 10)
 
-async function textFrom(path: string, position: number): Promise<string> {
+/** The text of a file from a byte position on. It is empty if the file does not exist. */
+function readFrom(path: string, position: number): string {
   // Every request of the web chat asks, and mostly nothing was added. This costs far less than opening the file.
-  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) <= position) return ''
-  const file = await open(path, 'r').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined
-    throw error
-  })
-  if (!file) return ''
+  const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
+  if (size <= position) return ''
+
+  let file: number
   try {
-    const { size } = await file.stat()
-    const bytes = Buffer.alloc(Math.max(0, size - position))
-    const { bytesRead } = await file.read(bytes, 0, bytes.length, position)
+    file = openSync(path, 'r')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ''
+    throw error
+  }
+
+  try {
+    const bytes = Buffer.alloc(size - position)
+    const bytesRead = readSync(file, bytes, 0, bytes.length, position)
     return bytes.toString('utf8', 0, bytesRead)
   } finally {
-    await file.close()
+    closeSync(file)
   }
 }

@@ -254,10 +254,16 @@ export class JobRunner {
       await run.requireOwner()
     }
     const planned = await this.#options.replan?.(run.record, mayGoOn)
+    if (planned?.kind === 'go') {
+      // Storing the plan checks that this process still owns the job.
+      run.signal.throwIfAborted()
+      await run.usePlan(planned.job)
+      return undefined
+    }
+
     await mayGoOn()
     if (planned?.kind === 'replaced') return { type: 'plan-changed' }
     if (planned?.kind === 'answered') return { type: 'answered', answer: planned.answer }
-    if (planned) await run.usePlan(planned.job)
     return undefined
   }
 
