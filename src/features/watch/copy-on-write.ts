@@ -80,8 +80,9 @@ export class TableDraft<T extends Row> {
   }
 
   get(name: string): T | undefined {
-    const page = this.#pages[pageOf(name, this.#pages.length)]!
-    return Object.hasOwn(page, name) ? page[name] : undefined
+    const row = this.#pages[pageOf(name, this.#pages.length)]![name]
+    // A page inherits functions such as `constructor`. `Object.hasOwn` would be a second lookup, four times for each guest.
+    return typeof row === 'function' ? undefined : row
   }
 
   set(name: string, row: T): void {

@@ -1,6 +1,6 @@
 import { cachedSidOf } from './cached-sid.ts'
 import { emptyTable, type Table, TableDraft } from './copy-on-write.ts'
-import type { ClusterSnapshot } from './snapshot.ts'
+import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
 
 /** A guest can be listed as stopped before the loss of its node is noticed, so a stop counts only after this time. */
@@ -15,22 +15,25 @@ export function updateInventory(
   { resources, watchedMs }: ClusterSnapshot,
 ): Table<KnownGuest> {
   if (!resources) return inventory
+
   const guests = new TableDraft<KnownGuest>(inventory)
   let listedCount = 0
   for (const row of resources.guests) {
     const sid = cachedSidOf(row)
     const known = guests.get(sid)
     if (!known && row.status === 'unknown') continue
+
     listedCount += 1
+    if (known && isUnchanged(known, row, sid)) continue
+
     const isOutdated = row.status === 'unknown' || nodes[row.node]?.isOnline === false
     if (known && isOutdated) continue
+
     const { name = sid, node, haState } = row
     const guest: KnownGuest = { name, node, haState, isRunning: row.status !== 'stopped' }
-    if (known && isUnchanged(known, guest)) continue
-    const stoppedSince = known?.stoppedSince ?? watchedMs
-    const hasJustStopped = known?.isRunning && !guest.isRunning && watchedMs - stoppedSince < stoppedAfterMs
-    guests.set(sid, hasJustStopped ? { ...guest, isRunning: true, stoppedSince } : guest)
+    guests.set(sid, delayStop(guest, known, watchedMs))
   }
+
   // With equal numbers none was deleted, which saves a pass over all of them.
   if (guests.size > listedCount) {
     const listed = new Set(resources.guests.map(cachedSidOf))
@@ -39,13 +42,21 @@ export function updateInventory(
   return guests.value
 }
 
-/** True for nearly all guests, and much faster than the general comparison of the table. */
-const isUnchanged = (known: KnownGuest, guest: KnownGuest): boolean =>
-  known.name === guest.name &&
-  known.node === guest.node &&
-  known.haState === guest.haState &&
-  known.isRunning === guest.isRunning &&
-  known.stoppedSince === undefined
+/** True for nearly all guests, so it allocates nothing. It is much faster than the general comparison of the table. */
+function isUnchanged(known: KnownGuest, row: ListedGuest, sid: string): boolean {
+  const isSameGuest = known.name === (row.name ?? sid) && known.node === row.node
+  const isSameState = known.haState === row.haState && known.isRunning === (row.status !== 'stopped')
+  return isSameGuest && isSameState && known.stoppedSince === undefined
+}
+
+/** A guest that was running still counts as running until it has been listed as stopped for `stoppedAfterMs`. */
+function delayStop(guest: KnownGuest, known: KnownGuest | undefined, watchedMs: number): KnownGuest {
+  if (guest.isRunning || !known?.isRunning) return guest
+
+  const stoppedSince = known.stoppedSince ?? watchedMs
+  if (watchedMs - stoppedSince >= stoppedAfterMs) return guest
+  return { ...guest, isRunning: true, stoppedSince }
+}
 
 /** All guests that the watcher has seen, by `vm:100`. */
 export const knownGuestsOf = ({ inventory = emptyTable }: Partial<WatchState>): Map<string, KnownGuest> =>

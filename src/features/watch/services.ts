@@ -16,6 +16,8 @@ export interface ComparedServices {
   unsettled: readonly string[]
 }
 
+type ReportGuestEvent = (kind: EventKind, details: object) => void
+
 /** For a snapshot without a current manager status. */
 export const keepServices = ({ services }: WatchState): ComparedServices => ({
   services: new TableDraft(services),
@@ -37,71 +39,78 @@ export function compareServices(
   const services = new TableDraft(before.services)
   const current = snapshot.manager?.services ?? {}
   const unsettled: string[] = []
-  let count = 0
-  for (const sid in current) {
-    count += 1
+
+  const sids = Object.keys(current)
+  for (const sid of sids) {
     const now = current[sid]!
     let service = services.get(sid)
-    if (!service || !isUnchanged(service, now)) {
-      service = service
-        ? compareService({ sid, old: service, now, before, snapshot, nodes }, collector)
-        : firstState(now, snapshot)
+    if (!service) {
+      service = firstState(now, snapshot)
+      services.set(sid, service)
+    } else if (!isUnchanged(service, now)) {
+      service = compareService({ sid, old: service, now, before, snapshot, nodes }, collector)
       services.set(sid, service)
     }
+
     if (service.recovery || canGetStuck(service.state)) unsettled.push(sid)
   }
+
   // With equal numbers none was removed, which saves a pass over all of them.
-  const removed = services.size === count ? [] : services.keepOnly((sid) => Object.hasOwn(current, sid))
-  const old = new TableDraft(before.services)
-  for (const sid of removed) reportRemoved(sid, old.get(sid)!, collector)
+  const removed = services.size === sids.length ? [] : services.keepOnly((sid) => Object.hasOwn(current, sid))
+  const oldServices = new TableDraft(before.services)
+  for (const sid of removed) reportRemoved(sid, oldServices.get(sid)!, collector)
+
   return { services, removed, unsettled }
 }
 
-const isUnchanged = (old: ServiceState, now: ManagedService): boolean =>
-  old.state === now.state &&
-  old.node === now.node &&
-  old.target === now.target &&
-  old.recovery === undefined &&
-  (old.state !== 'recovery' || old.noTargetCount === noTargetSnapshots)
+function isUnchanged(old: ServiceState, now: ManagedService): boolean {
+  const isSameStatus = old.state === now.state && old.node === now.node && old.target === now.target
+  const isCountingSnapshots = old.state === 'recovery' && old.noTargetCount !== noTargetSnapshots
+  return isSameStatus && old.recovery === undefined && !isCountingSnapshots
+}
 
 /** In one snapshot, HA may still be choosing a node. */
 const noTargetSnapshots = 2
 
-const newService = ({ node, state, target }: ManagedService, { watchedMs }: ClusterSnapshot): ServiceState => ({
-  ...(node === undefined ? {} : { node }),
-  state,
-  ...(target === undefined ? {} : { target }),
-  since: watchedMs,
-})
+function newService({ node, state, target }: ManagedService, { watchedMs }: ClusterSnapshot): ServiceState {
+  return { node, state, target, since: watchedMs }
+}
 
-/** Counts as reported, since it was like this when watching began. */
-const firstState = (now: ManagedService, snapshot: ClusterSnapshot): ServiceState => ({
-  ...newService(now, snapshot),
-  ...(now.state === 'recovery' ? { noTargetCount: noTargetSnapshots } : {}),
-})
+/** A guest that has no target when watching begins counts as reported. */
+function firstState(now: ManagedService, snapshot: ClusterSnapshot): ServiceState {
+  const service = newService(now, snapshot)
+  if (now.state === 'recovery') service.noTargetCount = noTargetSnapshots
+  return service
+}
 
 function compareService(change: ServiceChange, collector: EventCollector): ServiceState {
-  const { sid, old, now, snapshot, before } = change
+  const { sid, old, now, snapshot } = change
+  const report: ReportGuestEvent = (kind, details) =>
+    collector.report(kind, sid, { guest: sid, node: now.node, ...details }, collector.managerTime)
+
   const next = newService(now, snapshot)
   if (old.state === now.state && old.node === now.node) next.since = old.since
   if (old.isStuckReported && next.since === old.since) next.isStuckReported = true
   if (old.recovery) next.recovery = old.recovery
-  const report = (kind: EventKind, details: object) =>
-    collector.report(kind, sid, { guest: sid, node: now.node, ...details }, collector.managerTime)
 
   reportNodeChange(change, next, collector, report)
-  if (old.state !== now.state) {
-    if (old.state === 'error') report('guest.error-cleared', {})
-    if (now.state === 'error') report('guest.error', startFailure(now))
-    const isDisarmed = before.ha.isDisarmed || snapshot.manager?.disarm
-    if (now.state === 'freeze' && !isDisarmed) report('guest.frozen', freezeReason(change))
-  }
+  if (old.state !== now.state) reportStateChange(change, report)
+
   if (now.state === 'recovery') {
     next.noTargetCount = Math.min((old.noTargetCount ?? 0) + 1, noTargetSnapshots)
     const isNew = next.noTargetCount === noTargetSnapshots && old.noTargetCount !== noTargetSnapshots
     if (isNew) report('guest.no-target', plannedOf(sourceOf(change)))
   }
   return next
+}
+
+function reportStateChange(change: ServiceChange, report: ReportGuestEvent): void {
+  const { old, now, snapshot, before } = change
+  if (old.state === 'error') report('guest.error-cleared', {})
+  if (now.state === 'error') report('guest.error', describeStartFailure(now))
+
+  const isDisarmed = before.ha.isDisarmed || snapshot.manager?.disarm
+  if (now.state === 'freeze' && !isDisarmed) report('guest.frozen', describeFreeze(change))
 }
 
 /** States of a guest that should be running. */
@@ -111,10 +120,11 @@ function reportNodeChange(
   change: ServiceChange,
   next: ServiceState,
   collector: EventCollector,
-  report: (kind: EventKind, details: object) => void,
+  report: ReportGuestEvent,
 ): void {
   const { old, now, nodes, snapshot } = change
   const route = { from: old.node, to: now.node }
+
   const reason = explainNodeChange(change)
   if (reason === 'failed') report('guest.move-failed', { from: old.node, to: old.target })
   if (reason === 'unwatched') report('guest.moved', { ...route, cause: 'unwatched' })
@@ -123,9 +133,11 @@ function reportNodeChange(
     report('guest.moved', { ...route, cause: hasFailedThere ? 'start-failed' : undefined })
   }
   if (reason !== 'recovered') return
+
   if (old.node !== undefined && old.node !== now.node) inferFencing(old.node, nodes, collector)
   const source = sourceOf(change)
   report('guest.recovered', { ...route, ...plannedOf(source) })
+
   if (!runningStates.has(now.state)) return
   next.recovery ??= {
     downAt: source?.lostAt ?? collector.now,
@@ -134,11 +146,13 @@ function reportNodeChange(
   }
 }
 
-const startFailure = ({ failedNodes }: ManagedService) =>
-  failedNodes && failedNodes.length > 0 ? { cause: 'start-failed', values: { tried: failedNodes.join(', ') } } : {}
+function describeStartFailure({ failedNodes = [] }: ManagedService) {
+  if (failedNodes.length === 0) return {}
+  return { cause: 'start-failed', values: { tried: failedNodes.join(', ') } }
+}
 
 /** An LRM freezes its guests when it restarts for an update, and when its node reboots. Only the first has this mode. */
-function freezeReason({ now, snapshot }: ServiceChange) {
+function describeFreeze({ now, snapshot }: ServiceChange) {
   const mode = now.node === undefined ? undefined : snapshot.manager?.lrms[now.node]?.mode
   return mode === 'restart' ? { planned: true, cause: 'lrm-restart' } : {}
 }

@@ -32,7 +32,7 @@ export interface ClusterSnapshot {
   resources?: {
     /** `ClusterSnapshot.watchedMs` when the list was requested. Absent: it was requested with this snapshot. */
     watchedMs?: number
-    guests: readonly (Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' | 'status' | 'uptime'>)[]
+    guests: readonly ListedGuest[]
     storages: readonly (Partial<StorageOnNode> & Pick<StorageOnNode, 'storage' | 'node' | 'status'>)[]
   }
   /** `GET /cluster/tasks`. Times are seconds on the node's clock. */
@@ -50,6 +50,9 @@ export interface ClusterSnapshot {
   /** The nodes that were asked because the first answer was bad news. */
   witnesses?: readonly string[]
 }
+
+/** A guest as `/cluster/resources` lists it. */
+export type ListedGuest = Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' | 'status' | 'uptime'>
 
 /** When a snapshot is taken. */
 export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs'>

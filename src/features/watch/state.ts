@@ -97,9 +97,9 @@ export interface NodeState {
 }
 
 export interface ServiceState {
-  node?: string
+  node?: string | undefined
   state: string
-  target?: string
+  target?: string | undefined
   since: number
   isStuckReported?: true
   /** Snapshots in a row in which no node could take it; 2 or more: reported. */
