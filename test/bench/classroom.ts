@@ -7,7 +7,6 @@ import { findFreePort } from '../fixtures/free-port.ts'
 import { until } from '../until.ts'
 import { type Figure, percentiles, round } from './figures.ts'
 import { type BenchInstallation, cli, lineWith } from './installation.ts'
-import { cpuMs } from './lab-idle.ts'
 
 const studentCount = 30
 const lineEveryMs = 8000
@@ -128,3 +127,10 @@ const sum = async (pids: number[], read: (pid: number) => Promise<number>): Prom
 
 const peakMegabytes = async (pid: number): Promise<number> =>
   Number(/VmHWM:\s*(\d+)/.exec(await readFile(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
+
+/** The kernel counts in hundredths of a second. */
+async function cpuMs(pid: number): Promise<number> {
+  const stat = await readFile(`/proc/${pid}/stat`, 'utf8')
+  const [user = 0, system = 0] = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 14).map(Number)
+  return (user + system) * 10
+}

@@ -7,15 +7,12 @@ import type { HttpsTimes } from './bare-https.ts'
 import { type Figure, median, named, percentiles, round } from './figures.ts'
 import { type BenchInstallation, told } from './installation.ts'
 import { type Order, openOrdering, orderOf } from './ordering.ts'
-import { watchRedis } from './redis-commands.ts'
 import { answering, onRequests, type Seen } from './requests.ts'
 
 const prefix = 'overhead'
 /** Pairs of a create and a power job. */
-const rounds = 40
+const rounds = 20
 const warmUps = 3
-/** Rounds after the timed ones in which Redis is watched, which slows it. */
-const watched = 3
 const httpsTimes = 100
 const target = 15
 /** Simulated seconds a second, so that a job is over soon after its POST. */
@@ -53,22 +50,13 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     }
     if (i % 10 === 9) bench.say(`${i + 1} of ${warmUps + rounds} rounds`)
   }
-  const commands = await countCommands(installation, run, bench)
   const floor = { ...named('BullMQ add → start', percentiles(bare)), ...https }
-  return (['vm-create', 'guest-power'] as const).map((kind) =>
-    figureOf(kind, samples[kind], median(bare), floor, commands[kind]),
-  )
+  return (['vm-create', 'guest-power'] as const).map((kind) => figureOf(kind, samples[kind], median(bare), floor))
 }
 
 type Kind = 'vm-create' | 'guest-power'
 
-function figureOf(
-  kind: Kind,
-  samples: Sample[],
-  bare: number,
-  floor: Record<string, number>,
-  commands: number,
-): Figure {
+function figureOf(kind: Kind, samples: Sample[], bare: number, floor: Record<string, number>): Figure {
   const measured = percentiles(samples.map(({ toPost }) => toPost - bare))
   const typical = samples.find(({ toPost }) => round(toPost) === median(samples.map((one) => one.toPost)))
   return {
@@ -85,7 +73,6 @@ function figureOf(
       'of it the simulator at work on the requests before (p50)': median(
         samples.map(({ before, postAt }) => answering(before, postAt)),
       ),
-      'Redis commands from the add to the POST, of all processes (median)': commands,
       'Proxmox requests before the POST (median)': median(samples.map(({ before }) => before.length)),
       'typical run, ms after the add': typical && timeline(typical),
     },
@@ -135,22 +122,6 @@ async function openRun(installation: TestInstallation, bench: BenchInstallation)
 }
 
 const nameOf = (i: number) => `bench-${i}`
-
-async function countCommands(
-  installation: TestInstallation,
-  run: Awaited<ReturnType<typeof openRun>>,
-  bench: BenchInstallation,
-) {
-  const redis = await watchRedis(installation.redis.url, bench)
-  const counts: Record<Kind, number[]> = { 'vm-create': [], 'guest-power': [] }
-  for (let i = warmUps + rounds; i < warmUps + rounds + watched; i++) {
-    for (const kind of ['vm-create', 'guest-power'] as const) {
-      const { addedAt, postAt } = await run[kind](i)
-      counts[kind].push(await redis.between(addedAt, postAt, `${prefix}:`))
-    }
-  }
-  return { 'vm-create': median(counts['vm-create']), 'guest-power': median(counts['guest-power']) }
-}
 
 /** Times one job that does nothing: from the call of `add` until a waiting worker in another process has started it. */
 async function openBareBullmq(

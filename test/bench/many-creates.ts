@@ -2,7 +2,6 @@ import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
 import type { BenchInstallation } from './installation.ts'
 import { onRequests, type Seen } from './requests.ts'
-import { busiest, byKind } from './tracked-tasks.ts'
 
 const few = 10
 const many = 300
@@ -11,7 +10,7 @@ const timeoutMs = 120_000
 const prefix = 'many'
 
 /** Following tasks, finding them and watching: reads that all jobs share. Plans and their lists of guests are counted apart. */
-export const isShared = ({ method, path }: Seen): boolean =>
+const isShared = ({ method, path }: Seen): boolean =>
   method === 'GET' && /^\/(?:cluster\/(?:tasks|status|ha\/.*)|nodes\/[^/]+\/tasks.*)$/.test(path)
 
 /** What 300 orders `vm create` at once cost the cluster, typed in the chat and run by a worker process. */
@@ -49,8 +48,8 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       vms: guests().filter(({ keys }) => String(keys.name).startsWith(`storm-${count}-`)).length,
       perJob: round(own.length / count),
       shared: round(shared.length / (tookMs / 1000)),
-      worst: round(busiest(shared) / (windowMs / 1000)),
-      kinds: byKind(requests),
+      worst: round(countBusiestWindow(shared) / (windowMs / 1000)),
+      kinds: countByKind(requests),
     }
   }
 
@@ -71,4 +70,27 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       details: { readsPerJob: { [few]: small.perJob, [many]: large.perJob }, vms: large.vms, requests: large.kinds },
     },
   ]
+}
+
+/** The most requests in any two seconds, wherever they begin. */
+function countBusiestWindow(requests: readonly Seen[]): number {
+  let first = 0
+  let most = 0
+  requests.forEach(({ at }, last) => {
+    while (requests[first]!.at <= at - windowMs) first += 1
+    most = Math.max(most, last - first + 1)
+  })
+  return most
+}
+
+function countByKind(requests: readonly Seen[]): Record<string, number> {
+  const counts: Record<string, number> = {}
+  for (const { method, path } of requests) {
+    const kind = `${method} ${path
+      .replace(/^\/nodes\/[^/]+/, '/nodes/{node}')
+      .replace(/\/\d+(?=\/|$)/, '/{vmid}')
+      .replace(/UPID:[^/]*|UPID%3A[^/]*/i, '{upid}')}`
+    counts[kind] = (counts[kind] ?? 0) + 1
+  }
+  return counts
 }

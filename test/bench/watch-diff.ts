@@ -71,7 +71,6 @@ export async function measure(): Promise<Figure[]> {
       unit: 'ms',
       samples: kept.length,
       measured,
-      floor: { p50: 0 },
       target: 'p95 < 20 ms',
       holds: measured.p95 < 20,
       details: {

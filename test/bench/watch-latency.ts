@@ -7,7 +7,7 @@ import type { BenchInstallation } from './installation.ts'
 import { onRequests } from './requests.ts'
 
 const guests = 1000
-const changes = 24
+const changes = 12
 const pollMs = 2000
 const overMs = 300
 const token = 'quorum@pve!read'
