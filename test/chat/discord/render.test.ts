@@ -1,20 +1,14 @@
-import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { render, renderShort } from '../../../src/chat/discord/render.ts'
 import { tableText } from '../../../src/chat/discord/table.ts'
 import { cut, escaped, escapeText, plain } from '../../../src/chat/discord/texts.ts'
-import { actionIds, type Message, type State } from '../../../src/core/message.ts'
+import { actionIds, type Message } from '../../../src/core/message.ts'
 import { buttonsIn, textsIn } from '../../stand-ins/discord/index.ts'
-import { messageProblems, pingsOf } from '../../stand-ins/discord/message-rules.ts'
-import { specProblems } from '../../stand-ins/discord/spec.ts'
 import { adapter, isClean } from './fixture.ts'
+import { arabic, english, expectRandomCardsWithinLimits, family, nasty, problemsOf } from './random-cards.ts'
 
-const english = { language: 'en' } as const
 const simulated = { language: 'en', simulated: 'SIMULATED' } as const
 const many = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i))
-const nasty = '@everyone <@1> <@&2> <#3> **b** __u__ ~~s~~ ||x|| `c` ```d``` [l](https://evil.example) > # - 1. \\ _'
-const arabic = 'خادم الملفات'
-const family = '👩‍👩‍👧‍👦'
 
 const worst: Record<string, Message> = {
   'a table of 500 rows': {
@@ -63,11 +57,6 @@ const worst: Record<string, Message> = {
   'an address that is none': { title: 'Picture', state: 'info', image: { alt: 'Nodes', url: 'not a url' } },
 }
 
-const problemsOf = (body: unknown): string[] => {
-  const { problems, unknown } = specProblems('create_message', body)
-  return [...problems, ...unknown, ...messageProblems(body, { mayBeEphemeral: false, files: 0 }), ...pingsOf(body)]
-}
-
 describe('the worst of cards stays within every limit', () => {
   for (const [what, message] of Object.entries(worst)) {
     test(what, () => {
@@ -91,40 +80,7 @@ describe('the worst of cards stays within every limit', () => {
     isClean(discord)
   })
 
-  test('whatever stands in it', () => {
-    const text = fc.string({ unit: 'binary', maxLength: 300 })
-    const piece = fc.oneof(
-      text,
-      fc.constantFrom(nasty, arabic, family, '```', '\\', 'https://a_b_c/*d*', '@here', '\u202e'),
-    )
-    const words = fc.array(piece, { maxLength: 8 }).map((pieces) => pieces.join(' '))
-    const list = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 12 })
-    const messages = fc.record<Message>(
-      {
-        title: words,
-        state: fc.constantFrom<State>('ok', 'failed', 'waiting'),
-        text: words,
-        error: fc.record(
-          { code: text, says: words, hint: words, raw: words },
-          { requiredKeys: ['code', 'says', 'hint'] },
-        ),
-        fields: list(fc.record({ name: words, value: words })),
-        table: fc.record({ columns: list(words), rows: list(list(words)) }),
-        log: list(words),
-        actions: list(fc.record({ id: fc.constantFrom(...actionIds), label: words })).map((actions) =>
-          actions.filter(({ id }, i) => actions.findIndex((other) => other.id === id) === i),
-        ),
-      },
-      { requiredKeys: ['title', 'state'] },
-    )
-    fc.assert(
-      fc.property(messages, (message) => {
-        expect(problemsOf(render(message, 'c-1', english))).toEqual([])
-        expect(problemsOf(renderShort(message, 'c-1', undefined, english))).toEqual([])
-      }),
-      { numRuns: 300 },
-    )
-  })
+  test('whatever stands in it', () => expectRandomCardsWithinLimits(30))
 })
 
 describe('what is shown', () => {

@@ -70,7 +70,7 @@ describe('a card in Slack', () => {
       async edit({ message }) {
         if (message.state === 'running') {
           held += 1
-          throw new Throttled(60_000)
+          throw new Throttled(3600_000)
         }
         shown.push(message.title)
       },
@@ -82,7 +82,7 @@ describe('a card in Slack', () => {
     await put('b', { title: 'a line in its thread', state: 'info' }, CardStage.final, { thread: 'a' })
     await until(() => shown.includes('a line in its thread'), 'the line')
     await put('a', { title: 'done', state: 'ok' }, CardStage.final)
-    await until(() => shown.includes('done'), 'the last state', 5000)
+    await until(() => shown.includes('done'), 'the last state')
     expect(shown).toEqual(['queued', 'a line in its thread', 'done'])
   })
 
@@ -186,7 +186,7 @@ describe('a card in Slack', () => {
     const card = await slack.until(() => ops().find((message) => read(message).includes('one')))
     slack.hang('chat.update')
     await put('e', { title: 'two', state: 'ok' }, CardStage.final)
-    await slack.until(() => read(card).includes('two'), 30_000)
+    await slack.until(() => read(card).includes('two'))
     expect(slack.violations).toEqual([])
   })
 })

@@ -89,7 +89,7 @@ describe('somebody who can write to Redis', () => {
       await place.jobService.queue.add('count', {}, { jobId: record.id })
     }
     const ended = (id: string) =>
-      until(async () => ((await place.runs.view(id)).endedAt ? place.runs.view(id) : undefined), `${id} to end`, 15_000)
+      until(async () => ((await place.runs.view(id)).endedAt ? place.runs.view(id) : undefined), `${id} to end`)
     const sealedOrder = (id: string) => place.redis.hget(`${prefix}:run:${id}`, 'record') as Promise<string>
     return { ...place, done, ended, sealedOrder, queuedAgain }
   }

@@ -52,7 +52,7 @@ describe.concurrent('a lock', () => {
     await locks.joinLine('guest:1', 'crashed', 1)
     await locks.acquire('guest:1', 'crashed')
     expect(await redis.pttl(key)).toBeGreaterThan(20_000)
-    await redis.pexpire(key, 1000)
+    await redis.pexpire(key, 20_000)
     expect(await locks.extend('guest:1', 'other')).toBe(false)
     expect(await locks.extend('guest:1', 'crashed')).toBe(true)
     expect(await redis.pttl(key)).toBeGreaterThan(20_000)

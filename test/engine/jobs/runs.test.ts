@@ -16,6 +16,9 @@ beforeAll(async () => {
 
 afterAll(() => testRedis.close())
 
+/** Longer than any test, however busy the machine is. */
+const lockMs = 600_000
+
 const installationWith = (hooks: StepHooks = {}) =>
   toyInstallation(testRedis, { workers: { start: startGuestWorker(hooks) } })
 
@@ -23,7 +26,7 @@ describe.concurrent('what a job stores', () => {
   test('is written by the process that owns the job, and by no other', async () => {
     const { runs, redis, prefix } = installationWith()
     const lock = `${prefix}:jobs:j1:lock`
-    await redis.set(lock, 'mine', 'PX', 10_000)
+    await redis.set(lock, 'mine', 'PX', lockMs)
     await runs.write('j1', 'mine', 'step:a', { result: 1 })
     await expect(runs.write('j1', 'yours', 'step:a', { result: 2 })).rejects.toThrow(LostJob)
     await redis.del(lock)
@@ -41,8 +44,10 @@ describe.concurrent('what a job stores', () => {
   test('tells for how long this process owns it', async () => {
     const { runs, redis, prefix } = installationWith()
     const lock = `${prefix}:jobs:j1:lock`
-    await redis.set(lock, 'mine', 'PX', 10_000)
-    expect(await runs.requireOwner('j1', 'mine')).toBeGreaterThan(9000)
+    await redis.set(lock, 'mine', 'PX', lockMs)
+    const ownedMs = await runs.requireOwner('j1', 'mine')
+    expect(ownedMs).toBeLessThanOrEqual(lockMs)
+    expect(ownedMs).toBeGreaterThanOrEqual(await redis.pttl(lock))
     await expect(runs.requireOwner('j1', 'yours')).rejects.toThrow(LostJob)
     await redis.pexpire(lock, 0)
     await expect(runs.requireOwner('j1', 'mine')).rejects.toThrow(LostJob)
@@ -50,7 +55,7 @@ describe.concurrent('what a job stores', () => {
 
   test('holds for its own place only: copied to another step or job, or altered, it is not found', async () => {
     const { runs, redis, prefix } = installationWith()
-    await redis.set(`${prefix}:jobs:j1:lock`, 'mine', 'PX', 10_000)
+    await redis.set(`${prefix}:jobs:j1:lock`, 'mine', 'PX', lockMs)
     await runs.write('j1', 'mine', 'step:a', { result: 'yes' })
     const sealed = (await redis.hget(`${prefix}:run:j1`, 'step:a'))!
     await redis.hset(`${prefix}:run:j1`, 'step:b', sealed, 'step:a', sealed.replace('yes', 'no!'))
@@ -93,7 +98,7 @@ describe.concurrent('what a job stores', () => {
 
   test('is not ended by a process that has lost it', async () => {
     const { runs, redis, prefix } = installationWith()
-    await redis.set(`${prefix}:jobs:j1:lock`, 'another', 'PX', 10_000)
+    await redis.set(`${prefix}:jobs:j1:lock`, 'another', 'PX', lockMs)
     await expect(runs.setView('j1', { state: 'ok', endedAt: 7 }, 'mine')).rejects.toThrow(LostJob)
     expect(await runs.view('j1')).toEqual({ state: 'queued' })
     await runs.setView('j1', { state: 'ok', endedAt: 8 }, 'another')
@@ -211,7 +216,7 @@ describe.concurrent('a job', () => {
     await until(async () => (await runs.upids(id)).length > 0, 'the task to be followed')
     const queue = `${prefix}:jobs`
     await redis.multi().rpoplpush(`${queue}:active`, `${queue}:wait`).zadd(`${queue}:marker`, 0, '0').exec()
-    await until(() => lostJobs.includes(id), 'the earlier run to end', 20_000)
+    await until(() => lostJobs.includes(id), 'the earlier run to end')
     cluster.endsAtOnce = true
     expect(await ended(id)).toMatchObject({ state: 'ok' })
     expect(cluster.sent('guestPower')).toBe(1)

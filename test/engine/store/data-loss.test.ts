@@ -63,5 +63,5 @@ test('a typed line whose answer Redis has lost is handled again', async () => {
   const dispatch = { say: answer.write, click: answer.write }
   const worker = startInbox({ redis, prefix, seal, audit: async () => {}, dispatch, log })
   testRedis.onClose(() => Promise.all([worker.close(true), inbox.close()]))
-  await until(async () => answer.isLost && (await redis.get('answer')) === 'stored', 'the answer', 20_000)
+  await until(async () => answer.isLost && (await redis.get('answer')) === 'stored', 'the answer')
 })

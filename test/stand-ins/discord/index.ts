@@ -26,6 +26,8 @@ const TOKEN = 'stand-in.discord.bot-token'
 /** Starts a Discord on a free port of 127.0.0.1. */
 export async function startDiscord(options: DiscordStandInOptions): Promise<DiscordStandIn> {
   const server = createServer((request, response) => void route(request, response))
+  // The client is in this process too. After a long stall it would send on an idle connection just as the server closes it.
+  server.keepAliveTimeout = 0
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const port = (server.address() as AddressInfo).port
   let offsetMs = 0

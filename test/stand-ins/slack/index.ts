@@ -29,6 +29,8 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   const strictScopes = options.strictScopes ?? true
   const workspace = await startWorkspace({ ...options, scopes, strictScopes })
   const server = createServer((request, response) => void route(request, response))
+  // The client is in this process too. After a long stall it would send on an idle connection just as the server closes it.
+  server.keepAliveTimeout = 0
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const port = () => (server.address() as AddressInfo).port
   const publicUrl = () => `http://127.0.0.1:${port()}`
