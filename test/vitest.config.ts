@@ -1,6 +1,6 @@
 import { join, relative } from 'node:path'
 import { defineConfig, type Plugin } from 'vitest/config'
-import type { Reporter } from 'vitest/node'
+import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/node'
 
 const root = new URL('..', import.meta.url).pathname
 
@@ -32,6 +32,21 @@ const ownProcess = [
 /** Stories that kill processes or wait for minutes, and exhaustive products. `npm run test:long` runs these. */
 const long = 'test/**/*.long.test.ts'
 
+/**
+ * Without times of an earlier run, vitest starts the largest files first. That of the commands' examples is small and takes
+ * longest, so it would be left to run alone at the end.
+ */
+class ExamplesFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId, project }: TestSpecification) => {
+      if (moduleId.endsWith('/commands/examples.test.ts')) return 0
+      // Vitest ends a shared process, with all that it has loaded, when the next file is of another project.
+      return project.name === 'shared' ? 1 : 2
+    }
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
+  }
+}
+
 /** Shows that the run goes on, with one character for each file. The reporter `minimal` prints only failures and the summary. */
 const progress: Reporter = {
   onTestModuleEnd: (file) => void process.stdout.write(file.ok() ? '.' : 'x'),
@@ -51,6 +66,7 @@ export default defineConfig({
     pool: 'forks',
     // One more than the two cores of a small machine: most files wait for other processes more than they compute.
     maxWorkers: 3,
+    sequence: { sequencer: ExamplesFirst },
     projects: [
       {
         extends: true,

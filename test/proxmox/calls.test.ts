@@ -15,6 +15,7 @@ import { percentOf } from '../../src/proxmox/tasks/progress.ts'
 import { parseUpid } from '../../src/proxmox/tasks/upid.ts'
 import { formatUpid } from '../fixtures/format-upid.ts'
 import { type Authority, createAuthority, failureOf, json, startNode, type TestNode } from './server.ts'
+import { unfit } from './unfit-arguments.ts'
 
 const UPID = 'UPID:pve1:000003A5:00059CF9:6B035AF6:qmstart:100:root@pam!bot:'
 const guest: GuestRef = { node: 'pve1', kind: 'qemu', vmid: 100 }
@@ -100,8 +101,6 @@ describe('parameters', () => {
 })
 
 describe('a path', () => {
-  const unfit = ['', '.', '..', '%2e%2e', '%2E', 'a/b', '../../access', 'a%2fb', 'a\nb', 'a\0', '%00', '\ud800']
-
   test.each(unfit)('with the argument %j is refused before anything is sent', async (value) => {
     expect(await failureOf(writer.nodeTime(value))).toBeInstanceOf(TypeError)
     expect(await failureOf(writer.storageContents('pve1', value))).toBeInstanceOf(TypeError)
@@ -117,29 +116,6 @@ describe('a path', () => {
       '/api2/json/nodes/pve1/qemu/100%3Fx%3D',
       '/api2/json/nodes/pve1/qemu/100%23x%3By%26z%25',
     ])
-  })
-
-  test('arrives as the segments that were meant, or not at all, whatever the argument', () => {
-    const template = '/api2/json/nodes/*/qemu/*/status'
-    fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), fc.oneof(fc.string(), fc.constantFrom(...unfit)), (first, second) => {
-        const byProxy = (value: string) => value.replaceAll('/', '%2F')
-        const refused = [first, second].some((value) => unfit.includes(value) || value.includes('/'))
-        let path: string
-        try {
-          path = escapePath(`/api2/json/nodes/${byProxy(first)}/qemu/${byProxy(second)}/status`, template)
-        } catch (error) {
-          expect(error).toBeInstanceOf(TypeError)
-          return
-        }
-        expect(refused).toBe(false)
-        const url = new URL(path, 'https://pve1:8006')
-        expect(url.host + url.search + url.hash).toBe('pve1:8006')
-        const segments = url.pathname.split('/').slice(1).map(decodeURIComponent)
-        expect(segments).toEqual(['api2', 'json', 'nodes', first, 'qemu', second, 'status'])
-      }),
-      { numRuns: 2_000 },
-    )
   })
 
   test('a volume is the one argument with slashes, each part of it guarded', () => {
