@@ -53,8 +53,12 @@ export async function partsOf(installation: TestInstallation, role: 'bot' | 'wor
 }
 
 /** A worker in this process. */
-export const inProcessWorker = async (installation: TestInstallation, prefix: string, more: object) =>
-  startWorker(await partsOf(installation, 'worker', prefix, more))
+export const inProcessWorker = async (
+  installation: TestInstallation,
+  prefix: string,
+  more: object,
+  how: { tempo?: number } = {},
+) => startWorker({ ...(await partsOf(installation, 'worker', prefix, more)), ...how })
 
 /** A bot in this process, with the address of its own HTTP. */
 export const inProcessBot = async (

@@ -28,8 +28,8 @@ test.concurrent.for(cases)(
       roles: [{ role: 'operator', who: users.map(({ name }) => `${platform.toLowerCase()}:${standIn.users[name]}`) }],
     }
     const processes = [
-      await inProcessWorker(installation, 'tuesday', settings),
-      await inProcessBot(installation, 'tuesday', settings),
+      await inProcessWorker(installation, 'tuesday', settings, { tempo: 5 }),
+      await inProcessBot(installation, 'tuesday', settings, { tempo: 5 }),
     ]
     try {
       await playTuesday(installation, isSlack ? personInSlack(standIn) : personInDiscord(standIn), language)
