@@ -176,7 +176,7 @@ describe('the web chat', () => {
     }
   })
 
-  test('refuses bodies that a form of another site could send, and requests without a session', async () => {
+  test('refuses bodies that a form of another site could send', async () => {
     for (const type of [
       'text/plain',
       'application/x-www-form-urlencoded',
@@ -190,6 +190,9 @@ describe('the web chat', () => {
       }
       expect(said).toEqual([])
     }
+  })
+
+  test('refuses requests without a session', async () => {
     for (const cookie of ['', 'quorum=bad', 'quorum=', '__Host-quorum=bad; quorum=good', 'other=good']) {
       const { ask, said } = app({ signIn: 'link' })
       for (const [path, body] of calls)
@@ -230,7 +233,7 @@ describe('the web chat', () => {
     expect(said).toEqual([])
   })
 
-  test('distinguishes a bug, with its id in the log, from Redis being offline', async () => {
+  test('answers a bug with its id in the log, and without its details', async () => {
     const secret = new TypeError('Cannot read properties of undefined (reading "secret")')
     const { ask, reported } = app({ fails: secret })
     for (const [path, body] of calls.slice(0, 2)) {
@@ -243,6 +246,9 @@ describe('the web chat', () => {
       expect(text).not.toContain('undefined')
     }
     expect(reported).toEqual([secret, secret])
+  })
+
+  test('says that Redis is offline, and reports no bug for it', async () => {
     const away = app({ fails: new Unavailable('redis-gone', { service: 'Redis' }) })
     const reply = await away.ask(...([calls[0][0], { body: calls[0][1] }] as const))
     expect([reply.status, await reply.json()]).toMatchObject([503, { error: { code: 'redis-gone' } }])

@@ -133,7 +133,7 @@ test('hosts and processes that move entries at the same time do not disturb each
   }
 })
 
-test('a host that was not running says which entries it does not have; deleted files stay a fault', async () => {
+test('a host that was not running says which entries it does not have', async () => {
   const { main, host } = await createTrail(testRedis)
   await move(main)
   const late = host('late')
@@ -141,7 +141,11 @@ test('a host that was not running says which entries it does not have; deleted f
   expect(await late.trail.verify()).toMatchObject({ entries: 4, first: 9, faults: [], absent })
   await move(late)
   expect(await late.trail.verify()).toMatchObject({ entries: 4, first: 9, faults: [], absent })
-  // This one has had them.
+})
+
+test('files that a host has had and that are deleted stay a fault', async () => {
+  const { main } = await createTrail(testRedis)
+  await move(main)
   main.file.add('2026-07-20', (await readHead(main, 5))!)
   await rm(main.files, { recursive: true })
   await move(main)
