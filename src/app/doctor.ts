@@ -6,7 +6,6 @@ import { lookAtRights, type TokenLook } from '../cluster/access/rights.ts'
 import { type Config, type Env, type Environment, lookAtKey } from '../config.ts'
 import type { Catalogue } from '../core/catalogue.ts'
 import type { ProxmoxAccessPort } from '../core/ports.ts'
-import { repeat } from '../core/repeat.ts'
 import type { Redis } from '../engine/store/redis.ts'
 import { lookAtRedis } from '../engine/store/redis-look.ts'
 import type { ValidateCards } from '../features/doctor/card-checks.ts'
@@ -211,8 +210,13 @@ export function reportRights(parts: {
     if (forAccess) await board.post(name, 'access', await lookAtRights(forAccess, codeOf))
   }
 
-  const reportAll = () => Promise.all(config.clusters.map((cluster) => report(cluster).catch(parts.onError)))
-  const stopping = new AbortController()
-  void repeat(reportAll, { everyMs: reportEveryMs, signal: stopping.signal, onError: parts.onError })
-  return { stop: () => stopping.abort() }
+  // No report waits for another, so that a slow cluster does not delay those of the others.
+  const reportAll = (): void => {
+    for (const cluster of config.clusters) report(cluster).catch(parts.onError)
+  }
+
+  reportAll()
+  const timer = setInterval(reportAll, reportEveryMs)
+  timer.unref()
+  return { stop: () => clearInterval(timer) }
 }

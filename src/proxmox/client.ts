@@ -45,7 +45,7 @@ export interface ProxmoxOptions {
 }
 
 interface Closable {
-  /** Closable all connections; calls that have not finished fail. */
+  /** Closes all connections; calls that have not finished fail. */
   close(): Promise<void>
 }
 
