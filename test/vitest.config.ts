@@ -16,19 +16,6 @@ const built: Plugin = {
   },
 }
 
-/**
- * Their SDKs keep state of the whole process, and these tests count what is left unhandled in it. A long file always has a
- * process of its own, and need not be named here.
- */
-const ownProcess = [
-  'test/app/guided-setup.test.ts',
-  'test/features/course/classroom/platforms.test.ts',
-  'test/chat/{slack,discord}/!(pace|render|stand-in-discord-answers).test.ts',
-  'test/chat/{vm-create-everywhere,story-delete,guides}.test.ts',
-  'test/features/{incidents/incidents-platforms,incidents/oncall-story,drills/picture-story,doctor/platforms}.test.ts',
-  'test/proof/proof.test.ts',
-]
-
 /** Stories that kill processes or wait for minutes, and exhaustive products. `npm run test:long` runs these. */
 const long = 'test/**/*.long.test.ts'
 
@@ -38,12 +25,9 @@ const long = 'test/**/*.long.test.ts'
  */
 class ExamplesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId, project }: TestSpecification) => {
-      if (moduleId.endsWith('/commands/examples.test.ts')) return 0
-      // Vitest ends a shared process, with all that it has loaded, when the next file is of another project.
-      return project.name === 'shared' ? 1 : 2
-    }
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
+    const sorted = await super.sort(files)
+    const isExamples = ({ moduleId }: TestSpecification) => moduleId.endsWith('/commands/examples.test.ts')
+    return [...sorted.filter(isExamples), ...sorted.filter((file) => !isExamples(file))]
   }
 }
 
@@ -71,14 +55,14 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          name: 'shared',
+          name: 'quick',
           include: ['test/**/*.test.ts'],
-          exclude: ['**/node_modules/**', '**/dist/**', ...ownProcess, long],
+          exclude: ['**/node_modules/**', '**/dist/**', long],
           // Loading the SDKs again for each file took longer than the tests.
           isolate: false,
         },
       },
-      { extends: true, test: { name: 'own-process', include: ownProcess, exclude: ['**/node_modules/**', long] } },
+      // Each has a process of its own: the SDKs keep state in it, and some tests count what is left unhandled there.
       { extends: true, test: { name: 'long', include: [long] } },
     ],
   },

@@ -25,7 +25,7 @@ const commands = {
 }
 
 /** For `npm test -- FILE` with a file of `test:long`. */
-const testAnyFile = { ...commands['test:long'], run: vitest }
+const testAnyFile = { needs: ['redis', 'chromium'], run: vitest }
 
 async function main([name = '', ...args]) {
   checkPlatform()
