@@ -66,108 +66,126 @@ export class ClusterPoller {
     this.#slowRequests = [
       {
         everyMs: 6_000,
-        send: async (o, { watchedMs }) => ({ resources: { ...(await proxmox.resources(o)), watchedMs } }),
+        send: async (call, { watchedMs }) => ({ resources: { ...(await proxmox.resources(call)), watchedMs } }),
       },
-      { everyMs: 6_000, send: (o, _, state) => this.#tasks(o, state) },
-      { everyMs: 15_000, send: async (o) => ({ qdevice: await proxmox.qdevice(o) }) },
-      { everyMs: 15_000, send: (o, snapshot) => this.#replication(o, snapshot) },
-      { everyMs: 60_000, send: async (o) => ({ votes: await proxmox.votes(o) }) },
+      { everyMs: 6_000, send: (call, _, state) => this.#requestTasks(call, state) },
+      { everyMs: 15_000, send: async (call) => ({ qdevice: await proxmox.qdevice(call) }) },
+      { everyMs: 15_000, send: (call, snapshot) => this.#requestReplication(call, snapshot) },
+      { everyMs: 60_000, send: async (call) => ({ votes: await proxmox.votes(call) }) },
     ]
   }
 
   /** @param state what was known before, to recognise bad news that another node must confirm */
   async poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
-    const first = await this.#fastParts(time, {})
+    const first = await this.#requestFastParts(time, {})
     const snapshot = isBadNews(state, first) ? await this.#confirm(first, state, time) : first
-    const answers = this.#slowAnswers
+
+    const slowAnswers = this.#slowAnswers
     this.#slowAnswers = {}
     if (isQuorate(snapshot) !== true || isOutside(state, snapshot)) return snapshot
+
+    const options: CallOptions = { timeoutMs }
     const node = answeredBy(snapshot)
-    const options = { timeoutMs, ...(node === undefined ? {} : { prefer: node }) }
-    for (const request of this.#dueRequests(time.watchedMs)) void this.#sendSlow(request, options, snapshot, state)
-    const whole = { ...snapshot, ...answers }
+    if (node !== undefined) options.prefer = node
+    for (const request of this.#takeDueRequests(time.watchedMs)) void this.#sendSlow(request, options, snapshot, state)
+
+    const fullSnapshot = { ...snapshot, ...slowAnswers }
     void this.#ceph
-      .poll(whole, { ...options, timeoutMs: cephTimeoutMs })
+      .poll(fullSnapshot, { ...options, timeoutMs: cephTimeoutMs })
       .then((answer) => Object.assign(this.#slowAnswers, answer))
-    return whole
+    return fullSnapshot
   }
 
   /** Requests the three fast parts, if possible all from one node. An unreadable answer is requested again elsewhere. */
-  async #fastParts(time: PollTime, options: CallOptions): Promise<ClusterSnapshot> {
+  async #requestFastParts(time: PollTime, options: CallOptions): Promise<ClusterSnapshot> {
     const snapshot: ClusterSnapshot = { ...time }
     const unreadable = await this.#request(snapshot, options, ['manager', 'ha', 'status'])
     if (unreadable.length === 0) return snapshot
+
     const node = answeredBy(snapshot)
-    await this.#request(snapshot, { ...options, ...(node === undefined ? {} : { avoid: [node] }) }, unreadable)
+    const elsewhere = node === undefined ? options : { ...options, avoid: [node] }
+    await this.#request(snapshot, elsewhere, unreadable)
     return snapshot
   }
 
-  /** Adds these parts to the snapshot; returns the ones whose answer was unreadable. */
+  /** Adds these parts to the snapshot, and returns those whose answer was unreadable. */
   async #request(snapshot: ClusterSnapshot, options: CallOptions, parts: readonly Part[]): Promise<Part[]> {
     const { proxmox, onError } = this.#options
-    const o = { timeoutMs, ...options }
+    const callOptions = { timeoutMs, ...options }
     const calls = {
-      manager: () => proxmox.managerStatus(o),
-      ha: () => proxmox.haStatus(o),
-      status: () => proxmox.clusterStatus(o),
+      manager: () => proxmox.managerStatus(callOptions),
+      ha: () => proxmox.haStatus(callOptions),
+      status: () => proxmox.clusterStatus(callOptions),
     }
-    const unreadable = await Promise.all(
-      parts.map(async (part) => {
-        try {
-          Object.assign(snapshot, { [part]: await calls[part]() })
-          return undefined
-        } catch (error) {
-          onError(error)
-          Object.assign(snapshot, refusalOf(error))
-          return error instanceof BadReply ? part : undefined
-        }
-      }),
-    )
-    return unreadable.filter((part) => part !== undefined)
+
+    const unreadable = new Set<Part>()
+    const requestPart = async (part: Part): Promise<void> => {
+      try {
+        Object.assign(snapshot, { [part]: await calls[part]() })
+      } catch (error) {
+        onError(error)
+        const refusal = findRefusal(error)
+        if (refusal) snapshot.refusal = refusal
+        if (error instanceof BadReply) unreadable.add(part)
+      }
+    }
+
+    await Promise.all(parts.map(requestPart))
+    return parts.filter((part) => unreadable.has(part))
   }
 
   /** Asks another node, because a node that is cut off believes that all others are offline. */
   async #confirm(first: ClusterSnapshot, state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
     const firstNode = answeredBy(first)
     if (firstNode === undefined) return first
-    const second = await this.#fastParts(time, { avoid: [firstNode] })
+
+    const second = await this.#requestFastParts(time, { avoid: [firstNode] })
     const secondNode = answeredBy(second)
     if (secondNode === undefined || secondNode === firstNode) return { ...first, witnesses: [firstNode] }
+
+    // If only one of the two belongs to the cluster, its answer counts.
     const isFirstOutside = isOutside(state, first)
-    if (isFirstOutside !== isOutside(state, second)) {
-      return isFirstOutside ? { ...second, witnesses: [secondNode] } : { ...first, witnesses: [firstNode] }
-    }
-    const best = isQuorate(second) || !isQuorate(first) ? second : first
-    const majority = isQuorate(best) ? undefined : await this.#findMajority([first, second], time)
-    return { ...(majority ?? best), witnesses: [firstNode, secondNode] }
+    const isSecondOutside = isOutside(state, second)
+    if (isFirstOutside && !isSecondOutside) return { ...second, witnesses: [secondNode] }
+    if (isSecondOutside && !isFirstOutside) return { ...first, witnesses: [firstNode] }
+
+    const witnesses = [firstNode, secondNode]
+    if (isQuorate(second)) return { ...second, witnesses }
+    if (isQuorate(first)) return { ...first, witnesses }
+
+    const majority = await this.#findMajority([first, second], time)
+    return { ...(majority ?? second), witnesses }
   }
 
-  /** In a larger cluster, several nodes can be cut off while the others have quorum. Undefined: no such node answers. */
+  /** In a larger cluster, several nodes can be cut off while the others have quorum. Looks for one of the others. */
   async #findMajority(minorities: readonly ClusterSnapshot[], time: PollTime): Promise<ClusterSnapshot | undefined> {
     const members = minorities.flatMap(({ status }) => status?.members ?? [])
     const avoid = [...new Set(members.filter(({ online }) => online).map(({ name }) => name))]
     const nodeCount = new Set(members.map(({ name }) => name)).size
     if (avoid.length * 2 > nodeCount || minorities.length >= nodeCount) return undefined
-    const next = await this.#fastParts(time, { avoid })
+
+    const next = await this.#requestFastParts(time, { avoid })
     const node = answeredBy(next)
     if (node === undefined || avoid.includes(node) || !next.status?.cluster) return undefined
     return isQuorate(next) ? next : this.#findMajority([...minorities, next], time)
   }
 
   /** The slow requests to send now, the longest overdue first. */
-  #dueRequests(watchedMs: number): SlowRequest[] {
+  #takeDueRequests(watchedMs: number): SlowRequest[] {
     this.#lastSlotAt ??= watchedMs - slotMs
     // A poll may come a little early.
     const toleranceMs = slotMs / 4
     const slots = Math.floor((watchedMs - this.#lastSlotAt + toleranceMs) / slotMs)
     if (slots < 1) return []
     this.#lastSlotAt = watchedMs
+
     const lateness = ({ sentAt, everyMs }: SlowRequest) =>
       sentAt === undefined ? Number.MAX_VALUE : (watchedMs - sentAt + toleranceMs) / everyMs
     const due = this.#slowRequests
       .filter((request) => !request.isPending && lateness(request) >= 1)
       .sort((a, b) => lateness(b) - lateness(a) || a.everyMs - b.everyMs)
       .slice(0, Math.min(slots, mostAtOnce))
+
     for (const request of due) request.sentAt = watchedMs
     return due
   }
@@ -191,24 +209,24 @@ export class ClusterPoller {
     }
   }
 
-  async #tasks(o: CallOptions, state: WatchState | undefined): Promise<Partial<ClusterSnapshot>> {
+  async #requestTasks(call: CallOptions, state: WatchState | undefined): Promise<Partial<ClusterSnapshot>> {
     const { proxmox } = this.#options
-    const tasks = await proxmox.clusterTasks(o)
-    return state ? { tasks, backups: await readBackupResults(proxmox, tasks, state, o) } : { tasks }
+    const tasks = await proxmox.clusterTasks(call)
+    return state ? { tasks, backups: await readBackupResults(proxmox, tasks, state, call) } : { tasks }
   }
 
   /** A node knows the jobs of its own guests only, so the online nodes are asked in turn. */
-  async #replication(o: CallOptions, snapshot: ClusterSnapshot): Promise<Partial<ClusterSnapshot>> {
+  async #requestReplication(call: CallOptions, snapshot: ClusterSnapshot): Promise<Partial<ClusterSnapshot>> {
     const online = (snapshot.status?.members ?? []).filter((member) => member.online)
     const node = online[this.#replicationTurn++ % Math.max(1, online.length)]?.name
     if (node === undefined) return {}
-    return { replication: { node, jobs: await this.#options.proxmox.replication(node, o) } }
+    return { replication: { node, jobs: await this.#options.proxmox.replication(node, call) } }
   }
 }
 
-function refusalOf(error: unknown): Pick<ClusterSnapshot, 'refusal'> {
-  if (error instanceof PveError && error.status === 401) return { refusal: 'token-refused' }
-  if (error instanceof PveError && error.status === 403) return { refusal: 'token-forbidden' }
-  const isCertificate = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
-  return isCertificate ? { refusal: 'certificate-refused' } : {}
+function findRefusal(error: unknown): ClusterSnapshot['refusal'] {
+  if (error instanceof PveError && error.status === 401) return 'token-refused'
+  if (error instanceof PveError && error.status === 403) return 'token-forbidden'
+  if (error instanceof CertificateMismatch || error instanceof CertificateUntrusted) return 'certificate-refused'
+  return undefined
 }

@@ -49,18 +49,23 @@ export function compareSnapshot(
 ): Comparison {
   const { at, watchedMs, gapMs } = answers
   const snapshot = isOutside(state, answers) ? { at, watchedMs, gapMs } : answers
-  const before = usableState(state, snapshot, earlierEvents)
+
+  const before = chooseBaseState(state, snapshot, earlierEvents)
   const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }
   const collector = new EventCollector(cluster, next, snapshot)
+
   next.freshness = compareFreshness(before, snapshot, collector)
   if (next.freshness.state === 'fresh') {
     next.nodes = noteOutage(before, snapshot)
+
     // No node can take over as master without quorum, so that time does not count.
-    if (before.freshness.state !== 'fresh' && next.ha.deadSince !== undefined)
-      next.ha = { ...next.ha, deadSince: watchedMs }
+    const isQuorumBack = before.freshness.state !== 'fresh'
+    if (isQuorumBack && next.ha.deadSince !== undefined) next.ha = { ...next.ha, deadSince: watchedMs }
+
     compareCluster(next, snapshot, collector)
   }
   next.eventCounts = collector.counts
+
   const keys = Object.keys(next) as (keyof WatchState)[]
   const isUnchanged = state !== undefined && keys.every((key) => next[key] === state[key])
   return {
@@ -80,7 +85,9 @@ function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: E
   const snapshot = isCurrent ? answers : withoutManager(answers)
   const isManagerAlive = isCurrent && ha.deadSince === undefined
 
-  const haNodes = isManagerAlive ? snapshot.manager!.nodes : isCurrent ? {} : undefined
+  let haNodes: Readonly<Record<string, string>> | undefined
+  if (isManagerAlive) haNodes = snapshot.manager!.nodes
+  else if (isCurrent) haNodes = {}
   const nodes = compareNodes(next, snapshot, haNodes, collector)
 
   const compared = isCurrent ? compareServices(next, snapshot, nodes, collector) : keepServices(next)
@@ -95,6 +102,7 @@ function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: E
 
   if (isManagerAlive) compareLrms(snapshot, nodes, collector)
   next.nodes = nodes.value
+
   next.inventory = updateInventory(next, snapshot)
   next.tasks = compareTasks(next, snapshot, compared.services, collector)
   next.storages = compareStorages(next, snapshot, collector)
@@ -108,30 +116,35 @@ function withoutManager({ manager: _, ...rest }: ClusterSnapshot): ClusterSnapsh
 }
 
 /** The state to compare with: a new one at the beginning, after an upgrade, and when the endpoint shows another cluster. */
-function usableState(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): WatchState {
+function chooseBaseState(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): WatchState {
   if (state?.version !== stateVersion) return newState(earlierEvents, snapshot.watchedMs, snapshot.at)
   if (!isOtherCluster(state, snapshot)) return state
+
   const fresh = newState(state.earlierEvents, snapshot.watchedMs, snapshot.at)
   return { ...fresh, eventCounts: state.eventCounts }
 }
 
 /** A cluster that was renamed still has some of its nodes. */
-const isOtherCluster = ({ clusterName, nodes }: WatchState, { status }: ClusterSnapshot): boolean =>
-  clusterName !== undefined &&
-  status?.cluster !== undefined &&
-  status.cluster.name !== clusterName &&
-  !status.members.some(({ name }) => nodes[name] !== undefined)
+function isOtherCluster({ clusterName, nodes }: WatchState, { status }: ClusterSnapshot): boolean {
+  if (clusterName === undefined || status?.cluster === undefined) return false
+
+  const hasKnownNode = status.members.some(({ name }) => nodes[name] !== undefined)
+  return status.cluster.name !== clusterName && !hasKnownNode
+}
 
 /** Measured only when the HA manager has just written a new timestamp: an older one does not say what time it is now. */
 function measureClockSkew(before: WatchState, snapshot: ClusterSnapshot): number {
   const { clockSkewMs, ha, freshness } = before
   const { manager, at, gapMs } = snapshot
+
   // Without quorum the manager writes nothing, so its last timestamp would stop the clock for the whole outage.
   if (freshness.state !== 'fresh' || !isQuorate(snapshot)) return clockSkewMs
+
   const seconds = manager?.timestamp
   if (seconds === undefined || seconds <= ha.timestamp || ha.timestamp === 0) return clockSkewMs
-  const measured = seconds * 1000 - at
+
+  const measuredMs = seconds * 1000 - at
   const toleranceMs = sameClockMs + gapMs
-  if (Math.abs(measured - clockSkewMs) <= toleranceMs) return clockSkewMs
-  return Math.abs(measured) > toleranceMs ? measured : 0
+  if (Math.abs(measuredMs - clockSkewMs) <= toleranceMs) return clockSkewMs
+  return Math.abs(measuredMs) > toleranceMs ? measuredMs : 0
 }

@@ -49,7 +49,9 @@ export class EventCollector {
     const name = subject === '' ? kind : `${kind}:${subject}`
     const count = (this.#counts.get(name) ?? 0) + 1
     this.#counts.set(name, count)
-    const { severity = severityOf({ kind, ...(details.planned ? { planned: true } : {}) }), ...rest } = details
+
+    const usualSeverity = severityOf(details.planned ? { kind, planned: true } : { kind })
+    const { severity = usualSeverity, ...rest } = details
     const known = Object.entries(rest).filter(([, value]) => value !== undefined)
     this.events.push({
       kind,

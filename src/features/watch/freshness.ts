@@ -28,51 +28,71 @@ const flapsForgottenMs = 10 * 60_000
  * one that answers must say it in two snapshots.
  */
 export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, collector: EventCollector): Freshness {
-  const quorate = isQuorate(snapshot)
-  const state = quorate === undefined ? 'unseen' : quorate ? 'fresh' : 'stale'
+  const state = classifySnapshot(snapshot)
   const next = { ...before.freshness }
-  if (state !== next.state) {
-    if (next.state === 'fresh') {
-      next.lastSeen = new Date(snapshot.at - snapshot.gapMs).toISOString()
-      next.lostAt = collector.now
-    }
-    next.state = state
-    next.since = snapshot.watchedMs
-    next.sinceAt = new Date(snapshot.at).toISOString()
-  }
+  if (state !== next.state) enterState(next, state, snapshot, collector)
+
   if (state === 'unseen') reportUnseen(next, snapshot, collector)
-  else if (next.isUnseenReported) {
-    next.isUnseenReported = false
-    collector.report('cluster.seen', '', {})
-  }
+  else reportSeen(next, collector)
+
   if (state === 'stale') reportLostQuorum(next, before.freshness, snapshot, collector)
-  if (state === 'fresh') {
-    next.hasBeenFresh = true
-    delete next.lastSeen
-    delete next.lostAt
-    if (next.isLossReported) collector.report('quorum.back', '', {})
-    next.isLossReported = false
-  }
+  if (state === 'fresh') reportQuorum(next, collector)
+
   const wasSeen = before.freshness.state !== 'unseen'
-  if (wasSeen && next.flaps > 0 && snapshot.watchedMs - next.flapSince > flapsForgottenMs) next.flaps = 0
+  const areFlapsOld = snapshot.watchedMs - next.flapSince > flapsForgottenMs
+  if (wasSeen && areFlapsOld) next.flaps = 0
+
   return JSON.stringify(next) === JSON.stringify(before.freshness) ? before.freshness : next
+}
+
+function classifySnapshot(snapshot: ClusterSnapshot): Freshness['state'] {
+  const hasQuorum = isQuorate(snapshot)
+  if (hasQuorum === undefined) return 'unseen'
+  return hasQuorum ? 'fresh' : 'stale'
+}
+
+function enterState(next: Freshness, state: Freshness['state'], snapshot: ClusterSnapshot, collector: EventCollector) {
+  if (next.state === 'fresh') {
+    next.lastSeen = new Date(snapshot.at - snapshot.gapMs).toISOString()
+    next.lostAt = collector.now
+  }
+
+  next.state = state
+  next.since = snapshot.watchedMs
+  next.sinceAt = new Date(snapshot.at).toISOString()
+}
+
+function reportSeen(next: Freshness, collector: EventCollector): void {
+  if (next.isUnseenReported) collector.report('cluster.seen', '', {})
+  next.isUnseenReported = false
+}
+
+function reportQuorum(next: Freshness, collector: EventCollector): void {
+  if (next.isLossReported) collector.report('quorum.back', '', {})
+  next.isLossReported = false
+
+  next.hasBeenFresh = true
+  delete next.lastSeen
+  delete next.lostAt
 }
 
 function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterSnapshot, collector: EventCollector) {
   if (!next.hasBeenFresh || next.isLossReported) return
-  const isConfirmed = (snapshot.witnesses ?? []).length > 1
-  if (!isConfirmed && before.state !== 'stale') return
+
+  const hasSecondWitness = (snapshot.witnesses ?? []).length > 1
+  if (!hasSecondWitness && before.state !== 'stale') return
+
   next.isLossReported = true
-  const onlyWitness = isConfirmed ? undefined : answeredBy(snapshot)
+  const onlyWitness = hasSecondWitness ? undefined : answeredBy(snapshot)
   collector.report('quorum.lost', '', {
     node: onlyWitness,
     cause: onlyWitness && 'one-witness',
-    since: beginningOf(next),
+    since: formatLossTime(next),
     fencing: findArmedNodes(snapshot),
   })
 }
 
-const beginningOf = ({ lostAt }: Freshness): string | undefined =>
+const formatLossTime = ({ lostAt }: Freshness): string | undefined =>
   lostAt === undefined ? undefined : new Date(lostAt).toISOString()
 
 /** The nodes whose LRM is not idle. The HA manager alone resets no node: it closes its watchdog when it loses its lock. */
@@ -84,34 +104,37 @@ function findArmedNodes({ manager }: ClusterSnapshot): string[] {
 
 function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: EventCollector): void {
   if (next.isUnseenReported) return
+
   const neededMs = next.hasBeenFresh
     ? Math.min(unseenAfterMs * 2 ** next.flaps, longestUnseenAfterMs)
     : firstUnseenAfterMs
   if (snapshot.watchedMs - next.since < neededMs) return
+
   next.isUnseenReported = true
   next.flaps += 1
   next.flapSince = snapshot.watchedMs
-  collector.report('cluster.unseen', '', { cause: snapshot.refusal, since: beginningOf(next) })
+  collector.report('cluster.unseen', '', { cause: snapshot.refusal, since: formatLossTime(next) })
 }
 
 /**
  * Whether the node that answered belongs to no cluster, so that it tells nothing about this one: it has left, or its
  * pve-cluster service has only just started. If a second node says the same, the cluster no longer exists.
  */
-export const isOutside = (state: WatchState | undefined, { status, witnesses = [] }: ClusterSnapshot): boolean =>
-  state?.clusterName !== undefined && status !== undefined && !status.cluster && witnesses.length < 2
+export function isOutside(state: WatchState | undefined, { status, witnesses = [] }: ClusterSnapshot): boolean {
+  if (state?.clusterName === undefined || status === undefined) return false
+  return !status.cluster && witnesses.length < 2
+}
 
 /** @param now milliseconds on Proxmox's clock */
 export function describeView(freshness: Freshness, snapshot: ClusterSnapshot, now: number): ClusterView {
+  const view: ClusterView = { state: freshness.state, since: freshness.sinceAt, clock: new Date(now).toISOString() }
+
   const lastSeen = freshness.state === 'fresh' ? new Date(snapshot.at).toISOString() : freshness.lastSeen
+  if (lastSeen !== undefined) view.lastSeen = lastSeen
+
   const node = answeredBy(snapshot)
-  return {
-    state: freshness.state,
-    since: freshness.sinceAt,
-    clock: new Date(now).toISOString(),
-    ...(lastSeen === undefined ? {} : { lastSeen }),
-    ...(node === undefined ? {} : { answeredBy: node }),
-  }
+  if (node !== undefined) view.answeredBy = node
+  return view
 }
 
 /**
@@ -122,6 +145,7 @@ export function isBadNews(state: WatchState | undefined, snapshot: ClusterSnapsh
   const quorate = isQuorate(snapshot)
   if (quorate === undefined) return false
   if (!quorate || isOutside(state, snapshot)) return true
+
   const members = snapshot.status?.members ?? []
   const lost = members.filter(({ name, online }) => !online && state?.nodes[name]?.isOnline)
   return lost.length > 0 && lost.length * 2 >= members.length

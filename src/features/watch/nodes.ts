@@ -1,9 +1,10 @@
+import type { EventKind } from '../../core/cluster-events.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { type ClusterSnapshot, isMasterWorking } from './snapshot.ts'
 import type { NodeState, WatchState } from './state.ts'
 
-/** LRM modes of a node that was shut down, rebooted or put into maintenance on request. */
+/** The LRM is the HA service on each node. These are its modes on a node that was shut down, rebooted or put into maintenance on request. */
 const leavingModes = new Set(['shutdown', 'restart', 'maintenance'])
 /** Corosync notices the loss of a node this late. */
 const corosyncTokenMs = 4_000
@@ -31,38 +32,51 @@ export function compareNodes(
   const nodes = new Draft(before.nodes)
   const members = snapshot.status?.members
   if (!members) return nodes
-  const names = new Set(members.map(({ name }) => name))
-  for (const name of nodes.keepOnly((one) => names.has(one))) collector.report('node.removed', name, { node: name })
+
+  const memberNames = new Set(members.map(({ name }) => name))
+  const removedNames = nodes.keepOnly((name) => memberNames.has(name))
+  for (const name of removedNames) collector.report('node.removed', name, { node: name })
+
   for (const { name, online } of members) {
     const old = nodes.get(name)
     const haState = haStates ? haStates[name] : old?.ha
     const isOnline = online && !isMissed(haState)
-    const mode = snapshot.manager?.lrms[name]?.mode ?? old?.mode
-    const state = { ...(haState === undefined ? {} : { ha: haState }), ...(mode === undefined ? {} : { mode }) }
-    if (!old) {
-      // HA misses only nodes that were online before, unless the whole cluster is just starting.
-      const isMissing = isMasterWorking(snapshot) && haState !== undefined && haState !== 'online'
-      nodes.set(name, { isOnline, wasOnline: isOnline || isMissing, since: snapshot.watchedMs, ...state })
-      continue
+    const mode = snapshot.manager?.lrms[name]?.mode
+
+    const node = old ? { ...old } : firstState({ isOnline, haState }, snapshot)
+    if (haState !== undefined) node.ha = haState
+    if (mode !== undefined) node.mode = mode
+
+    if (old) {
+      if (old.isOnline && !isOnline) markOffline(name, node, snapshot, collector)
+      if (haState !== undefined && old.ha !== undefined) compareHaState(name, old, node, collector)
+      if (!old.isOnline && isOnline) markOnline(name, node, snapshot, collector)
+      delete node.isUnseenSinceOutage
     }
-    const node: NodeState = { ...old, ...state }
-    if (old.isOnline && !isOnline) markOffline(name, node, snapshot, collector)
-    if (haState !== undefined && old.ha !== undefined) compareHaState(name, old, node, collector)
-    if (!old.isOnline && isOnline) markOnline(name, node, snapshot, collector)
-    delete node.isUnseenSinceOutage
     nodes.set(name, node)
   }
   return nodes
 }
 
+function firstState(
+  { isOnline, haState }: { isOnline: boolean; haState: string | undefined },
+  snapshot: ClusterSnapshot,
+): NodeState {
+  // HA misses only nodes that were online before, unless the whole cluster is just starting.
+  const isMissing = isMasterWorking(snapshot) && haState !== undefined && haState !== 'online'
+  return { isOnline, wasOnline: isOnline || isMissing, since: snapshot.watchedMs }
+}
+
 /** After a loss of quorum or of all connections, any node may have been off or reset since its beginning. */
 export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: ClusterSnapshot): WatchState['nodes'] {
   const { lostAt, isLossReported, isUnseenReported } = freshness
-  if (lostAt === undefined || !(isLossReported || isUnseenReported)) return nodes
+  const isOutageReported = isLossReported || isUnseenReported
+  if (lostAt === undefined || !isOutageReported) return nodes
+
   const next = new Draft(nodes)
   for (const [name, node] of Object.entries(nodes)) {
-    if (node.isOnline)
-      next.set(name, { ...node, since: watchedMs, lostAt, lostUncertaintyMs: selfFencingMs, isUnseenSinceOutage: true })
+    if (!node.isOnline) continue
+    next.set(name, { ...node, since: watchedMs, lostAt, lostUncertaintyMs: selfFencingMs, isUnseenSinceOutage: true })
   }
   return next.value
 }
@@ -72,13 +86,19 @@ function markOffline(name: string, node: NodeState, snapshot: ClusterSnapshot, c
   node.since = snapshot.watchedMs
   delete node.planned
   delete node.isFencingReported
+
   const outageAt = node.isUnseenSinceOutage ? node.lostAt : undefined
-  const since = outageAt === undefined ? undefined : new Date(outageAt).toISOString()
   node.lostAt = outageAt ?? collector.now
   node.lostUncertaintyMs = outageAt === undefined ? snapshot.gapMs + corosyncTokenMs : selfFencingMs
   if (isLeaving(name, node, snapshot)) node.planned = true
-  const values = node.mode === undefined || node.mode === 'active' ? {} : { values: { mode: node.mode } }
-  collector.report('node.lost', name, { node: name, since, ...plannedOf(node), ...values })
+
+  const { mode = 'active' } = node
+  collector.report('node.lost', name, {
+    node: name,
+    since: outageAt === undefined ? undefined : new Date(outageAt).toISOString(),
+    planned: node.planned,
+    values: mode === 'active' ? undefined : { mode },
+  })
 }
 
 /** `lostAt` and `planned` stay until the next loss, because HA may recover guests of a node that is back already. */
@@ -87,6 +107,7 @@ function markOnline(name: string, node: NodeState, snapshot: ClusterSnapshot, co
   node.since = snapshot.watchedMs
   delete node.lrmDeadSince
   delete node.isLrmReported
+
   if (node.wasOnline) collector.report('node.back', name, { node: name })
   node.wasOnline = true
   node.onlineAt = collector.now
@@ -95,13 +116,16 @@ function markOnline(name: string, node: NodeState, snapshot: ClusterSnapshot, co
 /** A mode that was written before the node's last boot is out of date and explains no new loss. */
 function isLeaving(name: string, { mode, onlineAt = 0 }: NodeState, { manager }: ClusterSnapshot): boolean {
   const writtenAt = manager?.lrms[name]?.timestamp
-  return mode !== undefined && leavingModes.has(mode) && (writtenAt === undefined || writtenAt * 1000 >= onlineAt)
+  const isModeCurrent = writtenAt === undefined || writtenAt * 1000 >= onlineAt
+  return mode !== undefined && leavingModes.has(mode) && isModeCurrent
 }
 
 function compareHaState(name: string, old: NodeState, node: NodeState, collector: EventCollector): void {
   if (old.ha === node.ha) return
-  const report = (kind: Parameters<EventCollector['report']>[0], details: object = {}) =>
+
+  const report = (kind: EventKind, details: object = {}) =>
     collector.report(kind, name, { node: name, ...details }, collector.managerTime)
+
   if (old.ha === 'fence') {
     node.wasOnline = true
     report('node.fenced', plannedOf(node))
@@ -110,6 +134,7 @@ function compareHaState(name: string, old: NodeState, node: NodeState, collector
     node.isFencingReported = true
     report('node.fencing', plannedOf(node))
   }
+
   if (node.ha === 'maintenance') report('maintenance.on')
   if (old.ha === 'maintenance' && node.ha === 'online') report('maintenance.off')
 }
@@ -122,6 +147,7 @@ export function inferFencing(name: string, nodes: Draft<NodeState>, collector: E
   const node = nodes.get(name)
   if (!node || node.isFencingReported) return
   nodes.set(name, { ...node, isFencingReported: true })
+
   const details = { node: name, ...plannedOf(node), values: { inferred: 1 } }
   collector.report('node.fencing', name, details, collector.managerTime)
   collector.report('node.fenced', name, details, collector.managerTime)
@@ -132,24 +158,42 @@ export const plannedOf = (node: Pick<NodeState, 'planned'> | undefined): { plann
 
 /** Reports LRMs that are dead or lost their lock although their node is online, and those that work again. */
 export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, collector: EventCollector): void {
-  for (const entry of snapshot.ha ?? []) {
-    const node = entry.type === 'lrm' ? nodes.get(entry.node) : undefined
-    if (!node || entry.status.includes('unable to read')) continue
-    const lrm = snapshot.manager?.lrms[entry.node]
+  for (const { type, node: name, status } of snapshot.ha ?? []) {
+    const node = type === 'lrm' ? nodes.get(name) : undefined
+    if (!node || status.includes('unable to read')) continue
+
+    const lrm = snapshot.manager?.lrms[name]
     const hasLostLock = lrm?.state === 'lost_agent_lock'
-    const isDead = node.isOnline && (hasLostLock || entry.status.includes('old timestamp'))
-    if (!isDead) {
-      // Without the state of the LRM, nothing says that it has its lock again.
-      if (!lrm && node.isOnline) continue
-      const { lrmDeadSince, isLrmReported, ...rest } = node
-      if (lrmDeadSince !== undefined || isLrmReported) nodes.set(entry.node, rest)
-      if (isLrmReported && node.isOnline) collector.report('lrm.back', entry.node, { node: entry.node })
-      continue
+    const isDead = node.isOnline && (hasLostLock || status.includes('old timestamp'))
+    // Without the state of the LRM, nothing says that it has its lock again.
+    const isUnknown = node.isOnline && !lrm
+
+    if (isDead) {
+      const details = { cause: hasLostLock ? 'lost-lock' : undefined, raw: status }
+      nodes.set(name, markLrmDead(name, node, details, snapshot, collector))
+    } else if (!isUnknown) {
+      nodes.set(name, clearDeadLrm(name, node, collector))
     }
-    const since = node.lrmDeadSince ?? snapshot.watchedMs
-    const isDue = !node.isLrmReported && snapshot.watchedMs - since >= lrmStartMs
-    nodes.set(entry.node, { ...node, lrmDeadSince: since, ...(isDue ? { isLrmReported: true as const } : {}) })
-    const cause = hasLostLock ? 'lost-lock' : undefined
-    if (isDue) collector.report('lrm.dead', entry.node, { node: entry.node, cause, raw: entry.status })
   }
+}
+
+function markLrmDead(
+  name: string,
+  node: NodeState,
+  { cause, raw }: { cause: string | undefined; raw: string },
+  { watchedMs }: ClusterSnapshot,
+  collector: EventCollector,
+): NodeState {
+  const lrmDeadSince = node.lrmDeadSince ?? watchedMs
+  const isDue = !node.isLrmReported && watchedMs - lrmDeadSince >= lrmStartMs
+  if (!isDue) return { ...node, lrmDeadSince }
+
+  collector.report('lrm.dead', name, { node: name, cause, raw })
+  return { ...node, lrmDeadSince, isLrmReported: true }
+}
+
+function clearDeadLrm(name: string, node: NodeState, collector: EventCollector): NodeState {
+  const { lrmDeadSince: _, isLrmReported, ...cleared } = node
+  if (isLrmReported && node.isOnline) collector.report('lrm.back', name, { node: name })
+  return cleared
 }

@@ -9,6 +9,15 @@ import type { GuestState, Recovery } from './state.ts'
 const managerRoundMs = 10_000
 /** How long to wait for the task that started the guest, which has the exact time. */
 const taskWaitMs = 15_000
+/** Tasks have their times in whole seconds. */
+const taskPrecisionMs = 1000
+const longestShutdownMs = 10 * 60_000
+
+/** A moment in milliseconds on Proxmox's clock, and how far off it may be. */
+interface Estimate {
+  at: number
+  uncertaintyMs: number
+}
 
 /** HA states in which the guest will not start by itself, so its downtime is never known. */
 const givenUpStates = new Set(['error', 'stopped', 'request_stop', 'freeze'])
@@ -26,52 +35,63 @@ export function reportRecoveredGuests(
   for (const sid of unsettled) {
     const service = services.get(sid)
     if (!service?.recovery) continue
-    const { recovery, ...finished } = service
-    const now = snapshot.manager?.services[sid]
-    if (!now || givenUpStates.has(now.state)) {
-      services.set(sid, finished)
+
+    const { recovery, ...withoutRecovery } = service
+    const managed = snapshot.manager?.services[sid]
+    if (!managed || givenUpStates.has(managed.state)) {
+      services.set(sid, withoutRecovery)
       continue
     }
-    const start = firstStart(sid, recovery, snapshot.tasks)
-    const isRunning = now.state === 'started' && now.running
-    if (!start && !isRunning) continue
-    const runningSince = recovery.runningSince ?? snapshot.watchedMs
-    const runningAt = recovery.runningAt ?? collector.now
-    if (!start && snapshot.watchedMs - runningSince < taskWaitMs) {
-      services.set(sid, { ...finished, recovery: { ...recovery, runningSince, runningAt } })
+
+    const startTask = findFirstStart(sid, recovery, snapshot.tasks)
+    const isRunning = managed.state === 'started' && managed.running
+    if (!startTask && !isRunning) continue
+
+    const { runningSince = snapshot.watchedMs, runningAt = collector.now } = recovery
+    const isWaitingForTask = !startTask && snapshot.watchedMs - runningSince < taskWaitMs
+    if (isWaitingForTask) {
+      services.set(sid, { ...withoutRecovery, recovery: { ...recovery, runningSince, runningAt } })
       continue
     }
-    services.set(sid, finished)
-    const { downAt, uncertaintyMs } = beginOfDowntime(recovery, guests.get(sid))
-    const end = start ? start.endtime! * 1000 : runningAt
+
+    services.set(sid, withoutRecovery)
+    const down = findDowntimeStart(recovery, guests.get(sid))
+    const up = findDowntimeEnd(startTask, runningAt)
     const details = {
       guest: sid,
-      node: start?.node ?? now.node,
+      node: startTask?.node ?? managed.node,
       planned: recovery.planned,
-      downSeconds: Math.max(0, Math.round((end - downAt) / 1000)),
-      uncertaintySeconds: Math.ceil((uncertaintyMs + (start ? 1000 : managerRoundMs)) / 1000),
+      downSeconds: Math.max(0, Math.round((up.at - down.at) / 1000)),
+      uncertaintySeconds: Math.ceil((down.uncertaintyMs + up.uncertaintyMs) / 1000),
     }
-    collector.report('guest.running', sid, details, end)
+    collector.report('guest.running', sid, details, up.at)
   }
 }
 
 /** The first successful start since the guest went down. A later one may belong to its failback. */
-function firstStart(sid: string, { downAt }: Recovery, tasks: readonly Task[] = []): Task | undefined {
-  const id = sid.split(':')[1]
-  const starts = tasks.filter(
-    (task) =>
-      task.id === id &&
-      (task.type === 'qmstart' || task.type === 'vzstart') &&
-      (task.exit === 'OK' || task.exit?.startsWith('WARNINGS')) &&
-      (task.endtime ?? 0) * 1000 > downAt,
-  )
-  return starts.sort((a, b) => a.endtime! - b.endtime!)[0]
+function findFirstStart(sid: string, { downAt }: Recovery, tasks: readonly Task[] = []): Task | undefined {
+  const vmid = sid.split(':')[1]
+  const starts = tasks.filter((task) => task.id === vmid && isSuccessfulStart(task))
+  const startsSinceDown = starts.filter(({ endtime = 0 }) => endtime * 1000 > downAt)
+  return startsSinceDown.sort((a, b) => a.endtime! - b.endtime!)[0]
+}
+
+function isSuccessfulStart({ type, exit = '' }: Task): boolean {
+  const isStart = type === 'qmstart' || type === 'vzstart'
+  return isStart && (exit === 'OK' || exit.startsWith('WARNINGS'))
 }
 
 /** A planned shutdown stops the guest some time before its node goes offline. */
-function beginOfDowntime({ downAt, uncertaintyMs, planned }: Recovery, guest: GuestState | undefined) {
-  const stoppedAt = guest?.stoppedAt === undefined ? undefined : guest.stoppedAt * 1000
-  const isSameShutdown =
-    planned && stoppedAt !== undefined && stoppedAt <= downAt + uncertaintyMs && stoppedAt > downAt - 10 * 60_000
-  return isSameShutdown ? { downAt: stoppedAt, uncertaintyMs: 1000 } : { downAt, uncertaintyMs }
+function findDowntimeStart({ downAt, uncertaintyMs, planned }: Recovery, guest: GuestState | undefined): Estimate {
+  const nodeLoss = { at: downAt, uncertaintyMs }
+  if (!planned || guest?.stoppedAt === undefined) return nodeLoss
+
+  const stoppedAt = guest.stoppedAt * 1000
+  const isSameShutdown = stoppedAt > downAt - longestShutdownMs && stoppedAt <= downAt + uncertaintyMs
+  return isSameShutdown ? { at: stoppedAt, uncertaintyMs: taskPrecisionMs } : nodeLoss
+}
+
+function findDowntimeEnd(startTask: Task | undefined, runningAt: number): Estimate {
+  if (startTask) return { at: startTask.endtime! * 1000, uncertaintyMs: taskPrecisionMs }
+  return { at: runningAt, uncertaintyMs: managerRoundMs }
 }

@@ -34,24 +34,33 @@ export function compareStartTimes(
   const guests = new TableDraft(before.guests)
   for (const sid of removed) guests.delete(sid)
   recordTasks(guests, snapshot.tasks)
+
   const requestedAt = snapshot.resources?.watchedMs ?? snapshot.watchedMs
   for (const row of snapshot.resources?.guests ?? []) {
     const sid = cachedSidOf(row)
     const service = services.get(sid)
     if (!service) continue
+
     const guest = guests.get(sid)
     const startedAt = requestedAt - row.uptime * 1000
-    // True for nearly all guests, so it is checked first.
-    const isKnown = guest?.isConfirmed && !guest.laterStart && guest.serviceSince === service.since
-    if (isKnown && isNear(startedAt, guest.startedAt)) continue
-    const isRunning = service.state === 'started' && !service.recovery && snapshot.manager?.services[sid]?.running
+    // This is true for nearly all guests, so it is checked first.
+    if (guest && hasSameStart(guest, service, startedAt)) continue
+
+    const isRunningForHa = service.state === 'started' && !service.recovery && snapshot.manager?.services[sid]?.running
+    const isListedAsRunning = row.node === service.node && row.status === 'running' && row.uptime > 0
     // Proxmox goes on listing the guests of an offline node with their last uptime.
-    if (!isRunning || row.node !== service.node || !nodes[row.node]?.isOnline) continue
-    if (row.status !== 'running' || row.uptime <= 0) continue
-    const previous = guest && isStartAfterNodeLoss(guest, startedAt, nodes[row.node]!) ? undefined : guest
+    const node = nodes[row.node]
+    if (!isRunningForHa || !isListedAsRunning || !node?.isOnline) continue
+
+    const previous = guest && isStartAfterNodeLoss(guest, startedAt, node) ? undefined : guest
     guests.set(sid, compareStart(sid, previous, { node: row.node, startedAt }, service, snapshot, collector))
   }
   return guests
+}
+
+function hasSameStart(guest: GuestState, service: ServiceState, startedAt: number): boolean {
+  if (!guest.isConfirmed || guest.laterStart) return false
+  return guest.serviceSince === service.since && isNear(startedAt, guest.startedAt)
 }
 
 /** A guest that went down with its node has not crashed. After an outage HA first needs a master, then the node's lock. */
@@ -69,17 +78,20 @@ function compareStart(
   collector: EventCollector,
 ): GuestState {
   if (!guest) return { serviceSince: service.since, startedAt, isConfirmed: false }
+
   const { laterStart, ...known } = guest
   if (guest.serviceSince !== service.since) {
     return { ...known, serviceSince: service.since, startedAt, isConfirmed: false }
   }
   if (isNear(startedAt, guest.startedAt)) return { ...known, isConfirmed: true }
   if (startedAt < guest.startedAt || !guest.isConfirmed) return { ...known, startedAt, isConfirmed: false }
-  // An uptime that Proxmox no longer updates stands still, so the start time would be later each time: not confirmed.
+
+  // An uptime that Proxmox no longer updates stands still. The start time is then later each time, and is never confirmed.
   if (laterStart === undefined || !isNear(startedAt, laterStart.startedAt)) {
     return { ...known, laterStart: { startedAt, since: snapshot.watchedMs } }
   }
   if (snapshot.watchedMs - laterStart.since < confirmAfterMs) return { ...known, laterStart }
+
   const restartedAt = collector.now - (snapshot.watchedMs - startedAt)
   const isStartByHa = startedAt - service.since < haStartsWithinMs
   if (!isStartByHa && !isExplainedByTask(guest, restartedAt)) {
@@ -101,12 +113,15 @@ function recordTasks(guests: TableDraft<GuestState>, tasks: readonly Task[] | un
   for (const task of tasks ?? []) {
     const isByHa = task.user === 'root@pam' && task.tokenid === undefined
     const isRestart = restartTasks.test(task.type) || (!isByHa && /^(qm|vz)start$/.test(task.type))
+    const isFinishedStop = stopTasks.test(task.type) && task.endtime !== undefined
     const end = task.endtime ?? task.starttime
+
     for (const sid of [`vm:${task.id}`, `ct:${task.id}`]) {
       const guest = guests.get(sid)
       if (!guest) continue
+
       const next = { ...guest }
-      if (stopTasks.test(task.type) && task.endtime !== undefined && end > (guest.stoppedAt ?? 0)) next.stoppedAt = end
+      if (isFinishedStop && end > (guest.stoppedAt ?? 0)) next.stoppedAt = end
       if (isRestart && end > (guest.restartTask?.[1] ?? 0)) next.restartTask = [task.starttime, end]
       guests.set(sid, next)
     }

@@ -33,7 +33,7 @@ export interface ClusterSnapshot {
     /** `ClusterSnapshot.watchedMs` when the list was requested. Absent: it was requested with this snapshot. */
     watchedMs?: number
     guests: readonly ListedGuest[]
-    storages: readonly (Partial<StorageOnNode> & Pick<StorageOnNode, 'storage' | 'node' | 'status'>)[]
+    storages: readonly ListedStorage[]
   }
   /** `GET /cluster/tasks`. Times are seconds on the node's clock. */
   tasks?: readonly Task[]
@@ -53,6 +53,9 @@ export interface ClusterSnapshot {
 
 /** A guest as `/cluster/resources` lists it. */
 export type ListedGuest = Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' | 'status' | 'uptime'>
+
+/** A storage on one node, as `/cluster/resources` lists it. */
+export type ListedStorage = Partial<StorageOnNode> & Pick<StorageOnNode, 'storage' | 'node' | 'status'>
 
 /** When a snapshot is taken. */
 export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs'>

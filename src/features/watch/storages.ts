@@ -1,6 +1,6 @@
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
-import type { ClusterSnapshot } from './snapshot.ts'
+import type { ClusterSnapshot, ListedStorage } from './snapshot.ts'
 import type { StorageState, WatchState } from './state.ts'
 
 /** Nodes report their storages about every ten seconds, and one report may be late. */
@@ -17,43 +17,50 @@ export function compareStorages(
   const storages = new Draft(before.storages)
   const rows = snapshot.resources?.storages
   if (!rows) return storages.value
-  const names = new Set(rows.map(({ storage, node }) => `${storage}/${node}`))
+
   // A storage that was lost is kept, because a list without it may be incomplete.
-  storages.keepOnly((name) => names.has(name) || before.storages[name]?.isLossReported === true)
-  // `local` is a folder on the node's own disk. If even that is unknown, pvestatd hangs, which says nothing about any storage.
-  const unreported = new Set(rows.filter((row) => row.storage === 'local').map(({ node }) => node))
-  for (const { node, status } of rows) if (status === 'available') unreported.delete(node)
-  for (const { storage, node, status } of rows) {
-    if (unreported.has(node)) continue
-    const name = `${storage}/${node}`
-    const isAvailable = status === 'available'
+  const listedNames = new Set(rows.map(nameStorage))
+  storages.keepOnly((name) => listedNames.has(name) || before.storages[name]?.isLossReported === true)
+
+  const unreportedNodes = findUnreportedNodes(rows)
+  for (const row of rows) {
+    if (unreportedNodes.has(row.node)) continue
+
+    const name = nameStorage(row)
+    const isAvailable = row.status === 'available'
     const old = storages.get(name)
-    if (!old) {
-      storages.set(name, { isAvailable })
-      continue
-    }
-    const nodeState = before.nodes[node]
-    const isNodeReady = nodeState?.isOnline && snapshot.watchedMs - nodeState.since >= nodeStartMs
-    if (!isAvailable && !isNodeReady) continue
-    storages.set(name, compareStorage(old, isAvailable, { storage, node }, collector))
+    const node = before.nodes[row.node]
+    const isNodeReady = node?.isOnline && snapshot.watchedMs - node.since >= nodeStartMs
+
+    if (!old) storages.set(name, { isAvailable })
+    else if (isAvailable) storages.set(name, markAvailable(old, row, collector))
+    else if (isNodeReady) storages.set(name, markUnavailable(old, row, collector))
   }
   return storages.value
 }
 
-function compareStorage(
-  old: StorageState,
-  isAvailable: boolean,
-  where: { storage: string; node: string },
-  collector: EventCollector,
-): StorageState {
-  if (old.isAvailable === isAvailable) return { isAvailable, ...(old.isLossReported ? { isLossReported: true } : {}) }
-  const subject = `${where.storage}/${where.node}`
-  if (isAvailable) {
-    if (old.isLossReported) collector.report('storage.back', subject, where)
-    return { isAvailable }
+const nameStorage = ({ storage, node }: ListedStorage): string => `${storage}/${node}`
+
+/** `local` is a folder on the node's own disk. If even that is unknown, pvestatd hangs, which says nothing about any storage. */
+function findUnreportedNodes(rows: readonly ListedStorage[]): Set<string> {
+  const nodes = new Set(rows.filter(({ storage }) => storage === 'local').map(({ node }) => node))
+  for (const { node, status } of rows) {
+    if (status === 'available') nodes.delete(node)
   }
+  return nodes
+}
+
+function markAvailable(old: StorageState, row: ListedStorage, collector: EventCollector): StorageState {
+  if (old.isLossReported) collector.report('storage.back', nameStorage(row), { storage: row.storage, node: row.node })
+  return { isAvailable: true }
+}
+
+function markUnavailable(old: StorageState, row: ListedStorage, collector: EventCollector): StorageState {
+  if (!old.isAvailable) return old
+
   const contradictions = (old.contradictions ?? 0) + 1
   if (contradictions < lostAfterSnapshots) return { ...old, contradictions }
-  collector.report('storage.lost', subject, where)
-  return { isAvailable, isLossReported: true }
+
+  collector.report('storage.lost', nameStorage(row), { storage: row.storage, node: row.node })
+  return { isAvailable: false, isLossReported: true }
 }

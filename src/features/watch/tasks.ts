@@ -35,7 +35,7 @@ const causes: readonly [cause: string, error: RegExp][] = [
   ['stopped', /received interrupt|interrupted by signal|unexpected status/i],
 ]
 
-const causeOf = (error = ''): string | undefined => causes.find(([, pattern]) => pattern.test(error))?.[0]
+const findCause = (error = ''): string | undefined => causes.find(([, pattern]) => pattern.test(error))?.[0]
 
 /**
  * Reports failed tasks of the HA manager, failed backups, and the first success after either. HA retries a task until it
@@ -48,24 +48,30 @@ export function compareTasks(
   collector: EventCollector,
 ): TaskState {
   if (!tasks) return before.tasks
+
   const old = before.tasks
   const handled = new Draft(old.handled)
   const failing = new Draft(old.failing)
   const inventory = new TableDraft<KnownGuest>(before.inventory ?? emptyTable)
   const context = { failing, inventory, services, collector }
+
   for (const task of tasks.toSorted((a, b) => (a.endtime ?? 0) - (b.endtime ?? 0))) {
     if (task.endtime === undefined || handled.get(task.upid) !== undefined) continue
-    const guest = guestOf(task, services)
+
+    const guest = findHaGuest(task, services)
     const isBackup = task.type === 'vzdump'
     if (!isBackup && guest === undefined) continue
+
     if (hasFailed(task) || task.upid in backups) handled.set(task.upid, task.node)
     if (task.endtime < before.startedAt) continue
+
     if (isBackup) compareBackup(task, backups[task.upid] ?? [], context)
     else if (!hasFailed(task)) reportSuccess(task, guest!, context)
     else if (isByHa(task) && !hasCollided(task, tasks)) reportHaFailure(task, guest!, context)
   }
   forgetUnlisted(handled, tasks)
-  const migrating = migratingGuests(tasks, services)
+
+  const migrating = listMigratingGuests(tasks, services)
   const busy = findBusyGuests(tasks, collector.now / 1000)
   const hasSameGuests = migrating.join() === old.migrating.join() && busy.join() === (old.busy ?? []).join()
   const isUnchanged = handled.value === old.handled && failing.value === old.failing && hasSameGuests
@@ -86,7 +92,8 @@ function reportHaFailure(task: Task, guest: string, { failing, collector }: Cont
   const isRepeated = failing.get(`${guest} ${type}`)?.error === error
   failing.set(`${guest} ${type}`, { error, at: endtime })
   if (isRepeated) return
-  const details = { node, guest, raw: error, upid, cause: causeOf(error), values: { type } }
+
+  const details = { node, guest, raw: error, upid, cause: findCause(error), values: { type } }
   collector.report('task.failed', guest, details, endtime * 1000)
 }
 
@@ -96,10 +103,13 @@ function compareBackup(task: Task, logged: readonly BackupResult[], context: Con
   const results = logged.length > 0 ? logged : resultsWithoutLog(task)
   for (const result of results) {
     if (result.outcome === 'failed') reportBackupFailure(task, result, context)
-    else for (const guest of sidsOf(result.vmid)) reportSuccess(task, guest, context)
+    else for (const guest of possibleSids(result.vmid)) reportSuccess(task, guest, context)
   }
-  if (!hasFailed(task) || results.some(({ outcome }) => outcome === 'failed')) return
-  const details = { node, raw, upid, cause: causeOf(raw), values: { type } }
+
+  const hasReportedGuest = results.some(({ outcome }) => outcome === 'failed')
+  if (!hasFailed(task) || hasReportedGuest) return
+
+  const details = { node, raw, upid, cause: findCause(raw), values: { type } }
   context.collector.report('backup.failed', node, details, endtime * 1000)
 }
 
@@ -112,9 +122,10 @@ function resultsWithoutLog(task: Task): BackupResult[] {
 function reportBackupFailure(task: Task, { vmid, error }: { vmid: string; error: string }, context: Context): void {
   const { type, node, upid, endtime = 0 } = task
   const { inventory, services, failing, collector } = context
-  const guest = sidsOf(vmid).find((sid) => inventory.get(sid) ?? services.get(sid)) ?? `vm:${vmid}`
+  const guest = possibleSids(vmid).find((sid) => inventory.get(sid) ?? services.get(sid)) ?? `vm:${vmid}`
   failing.set(`${guest} ${type}`, { error, at: endtime })
-  const details = { node, guest, raw: error, upid, cause: causeOf(error), values: valuesOf(task, guest, context) }
+
+  const details = { node, guest, raw: error, upid, cause: findCause(error), values: describeTask(task, guest, context) }
   collector.report('backup.failed', guest, details, endtime * 1000)
 }
 
@@ -123,22 +134,27 @@ function reportSuccess(task: Task, guest: string, context: Context): void {
   const { type, node, upid, endtime = 0 } = task
   const lastFailure = context.failing.get(`${guest} ${type}`)
   if (lastFailure === undefined || endtime <= lastFailure.at) return
+
   context.failing.delete(`${guest} ${type}`)
   const kind = type === 'vzdump' ? 'backup.done' : 'task.done'
-  context.collector.report(kind, guest, { node, guest, upid, values: valuesOf(task, guest, context) }, endtime * 1000)
+  context.collector.report(
+    kind,
+    guest,
+    { node, guest, upid, values: describeTask(task, guest, context) },
+    endtime * 1000,
+  )
 }
 
-function valuesOf({ type }: Task, guest: string, { inventory }: Context): Record<string, string> {
+function describeTask({ type }: Task, guest: string, { inventory }: Context): Record<string, string> {
   const known = inventory.get(guest)
   return known ? { type, name: known.name } : { type }
 }
 
 /** A task names only the number, which may be that of a VM or of a container. */
-const sidsOf = (vmid: string): string[] => [`vm:${vmid}`, `ct:${vmid}`]
+const possibleSids = (vmid: string): string[] => [`vm:${vmid}`, `ct:${vmid}`]
 
-/** Undefined: the task is about no guest under HA. */
-const guestOf = ({ id }: Task, services: ServiceNames): string | undefined =>
-  sidsOf(id).find((sid) => services.get(sid) !== undefined)
+const findHaGuest = ({ id }: Task, services: ServiceNames): string | undefined =>
+  possibleSids(id).find((sid) => services.get(sid) !== undefined)
 
 /**
  * A node lists only its newest 25 or so tasks. A failure is forgotten when its node lists others but not this one; while
@@ -147,14 +163,14 @@ const guestOf = ({ id }: Task, services: ServiceNames): string | undefined =>
 function forgetUnlisted(handled: Draft<string>, tasks: readonly Task[]): void {
   const listed = new Set(tasks.map(({ upid }) => upid))
   const nodes = new Set(tasks.map(({ node }) => node))
-  const { value } = handled
-  handled.keepOnly((upid) => listed.has(upid) || !nodes.has(value[upid] ?? ''))
+  const nodeByUpid = handled.value
+  handled.keepOnly((upid) => listed.has(upid) || !nodes.has(nodeByUpid[upid] ?? ''))
 }
 
-const migratingGuests = (tasks: readonly Task[], services: ServiceNames): string[] =>
+const listMigratingGuests = (tasks: readonly Task[], services: ServiceNames): string[] =>
   tasks
     .filter(({ type, endtime }) => migrations.test(type) && endtime === undefined)
-    .flatMap((task) => guestOf(task, services) ?? [])
+    .flatMap((task) => findHaGuest(task, services) ?? [])
     .sort()
 
 /** Reports replication jobs that begin to fail and that work again; the retries in between are not reported. */
@@ -165,18 +181,17 @@ export function compareReplication(
 ): Readonly<Record<string, ReplicationState>> {
   const jobs = new Draft(before.replication)
   if (!replication) return jobs.value
+
   for (const { id, guest, failCount, error } of replication.jobs) {
     const old = jobs.get(id)
     const about = { node: replication.node, guest: `vm:${guest}`, values: { job: id } }
-    if (failCount === 0) {
-      jobs.set(id, { failCount })
-      if (old?.isReported) collector.report('replication.done', id, about)
-      continue
-    }
-    const isNew = old?.failCount === 0
-    jobs.set(id, { failCount, ...(isNew || old?.isReported ? { isReported: true as const } : {}) })
-    if (!isNew) continue
-    collector.report('replication.failed', id, { ...about, raw: error, cause: causeOf(error) })
+    const hasRecovered = failCount === 0 && old?.isReported
+    const hasBegunToFail = failCount !== 0 && old?.failCount === 0
+    if (hasRecovered) collector.report('replication.done', id, about)
+    if (hasBegunToFail) collector.report('replication.failed', id, { ...about, raw: error, cause: findCause(error) })
+
+    const isReported = failCount !== 0 && (hasBegunToFail || old?.isReported)
+    jobs.set(id, isReported ? { failCount, isReported: true } : { failCount })
   }
   return jobs.value
 }

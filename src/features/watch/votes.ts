@@ -13,28 +13,36 @@ export function compareVotes(before: WatchState, snapshot: ClusterSnapshot, coll
   if (snapshot.votes) next.votes = snapshot.votes
   if (snapshot.status) compareMargin(next, snapshot, collector)
   if (snapshot.qdevice) compareQdevice(next, snapshot.qdevice.state, snapshot, collector)
+
   return JSON.stringify(next) === JSON.stringify(before.votes) ? before.votes : next
 }
 
+/** The margin is the number of nodes that may still fail before the cluster loses quorum. */
 function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: EventCollector): void {
   const members = snapshot.status?.members ?? []
   const { margin, present, needed, expected } = quorumOf({ quorate: true, members, votes: next.votes ?? [] })
+
   // The votes of a QDevice are in no reply, so with one the margin is not known.
   if (margin === undefined || next.qdevice !== undefined) return
+
   const oldMargin = next.margin
   next.margin = margin
   const values = { margin, present, needed, expected }
+
   if (margin > 0) {
     if (next.isZeroMarginReported) collector.report('quorum.margin', '', { severity: 'info', values })
     delete next.zeroMarginSince
     delete next.isZeroMarginReported
     return
   }
-  // Not reported for a cluster of two nodes, which never had a margin.
+
+  // A cluster of two nodes never had a margin, so nothing is reported for it.
   if (oldMargin !== undefined && oldMargin > 0) next.zeroMarginSince = snapshot.watchedMs
+
   const { zeroMarginSince, isZeroMarginReported } = next
   if (isZeroMarginReported || zeroMarginSince === undefined) return
   if (snapshot.watchedMs - zeroMarginSince < marginLostAfterMs) return
+
   next.isZeroMarginReported = true
   collector.report('quorum.margin', '', { values })
 }
@@ -45,17 +53,22 @@ function compareQdevice(
   { watchedMs }: ClusterSnapshot,
   collector: EventCollector,
 ): void {
-  if (state !== undefined && /^connected/i.test(state)) {
+  const isConnected = state !== undefined && /^connected/i.test(state)
+  if (isConnected) {
     if (next.isQdeviceReported) collector.report('qdevice.back', '', {})
     next.qdevice = state
     delete next.qdeviceLostSince
     delete next.isQdeviceReported
     return
   }
+
   const hadQdevice = next.qdevice !== undefined
   if (!hadQdevice) return
+
   next.qdeviceLostSince ??= watchedMs
-  if (next.isQdeviceReported || watchedMs - next.qdeviceLostSince < qdeviceLostAfterMs) return
+  const isDue = watchedMs - next.qdeviceLostSince >= qdeviceLostAfterMs
+  if (next.isQdeviceReported || !isDue) return
+
   next.isQdeviceReported = true
   collector.report('qdevice.lost', '', { raw: state })
 }

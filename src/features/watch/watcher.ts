@@ -60,15 +60,17 @@ export class Watcher {
     this.#running = undefined
     running?.stop.abort()
     await running?.ended
+
     const session = this.#session
     this.#session = undefined
     if (session) await this.#options.log.releaseLease(session.lease).catch(() => {})
   }
 
-  /** Polls once and stores the result. False: another process holds the lease. */
+  /** Polls once and stores the result, if this process gets the lease. Returns whether it did. */
   async pollOnce(): Promise<boolean> {
     const session = await this.#openSession()
     if (!session) return false
+
     const renewal = setInterval(() => void this.#acquireLease().catch(() => {}), leaseMs / 3)
     try {
       await this.#pollAndStore(session)
@@ -82,16 +84,20 @@ export class Watcher {
     const { log, poll, compare } = this.#options
     const time = this.#pollTime(session)
     const { stored, lease } = session
+
     const snapshot = await poll(stored.state, time)
     const { state, events, view } = compare(stored.state, snapshot, stored.lastCursor)
     if (await log.isSnapshotWanted()) await log.shareSnapshot(snapshot)
+
     if (state !== stored.state || events.length > 0) {
-      const dated = events.map((event) => ({ ...event, seenAt: time.at }))
-      const next = await log.append(lease, stored, state, dated)
+      const datedEvents = events.map((event) => ({ ...event, seenAt: time.at }))
+      const next = await log.append(lease, stored, state, datedEvents)
       if (!next) return this.#closeSession()
       session.stored = next
     }
-    if (!(await log.recordPoll(lease, { at: time.at, watchedMs: time.watchedMs, view }))) this.#closeSession()
+
+    const holdsLease = await log.recordPoll(lease, { at: time.at, watchedMs: time.watchedMs, view })
+    if (!holdsLease) this.#closeSession()
   }
 
   /** Another process has taken over. The next session begins with the state that it stored. */
@@ -105,11 +111,16 @@ export class Watcher {
 
   async #openSession(): Promise<Session | undefined> {
     const lease = await this.#acquireLease()
-    if (!lease) this.#closeSession()
-    if (!lease || this.#session?.lease.token === lease.token) return this.#session
+    if (!lease) {
+      this.#closeSession()
+      return undefined
+    }
+    if (this.#session?.lease.token === lease.token) return this.#session
+
     const { log, clock, onForged } = this.#options
     const [stored, last] = await Promise.all([log.loadState(), log.lastPoll()])
     if (stored.isForged) onForged()
+
     const unwatchedMs = last === undefined ? 0 : Math.max(0, clock.now() - last.at)
     // Polls without changes store no state but count as watched.
     const watchedMs = stored.state ? Math.max(stored.state.watchedMs, last?.watchedMs ?? 0) : 0
@@ -128,6 +139,8 @@ export class Watcher {
 
   async #pollUntil(stop: AbortSignal): Promise<void> {
     const { clock, log, onError, pollMs } = this.#options
+
+    // A webhook from Proxmox wakes the watcher, which then polls before its regular time.
     let sleep = new AbortController()
     let isWoken = false
     const wake = () => {
@@ -136,6 +149,7 @@ export class Watcher {
     }
     const unsubscribe = log.onWake(wake)
     stop.addEventListener('abort', wake, { once: true })
+
     while (!stop.aborted) {
       const startedAt = clock.steady()
       isWoken = false
@@ -143,11 +157,12 @@ export class Watcher {
         onError(error)
         return true
       })
-      const remaining = (ms: number) => Math.max(0, ms - (clock.steady() - startedAt))
+
+      const remainingMs = (ms: number) => Math.max(0, ms - (clock.steady() - startedAt))
       sleep = new AbortController()
       if (isWoken) sleep.abort()
-      await pause(remaining(isWatching ? pollMs : leaseMs / 3), sleep.signal)
-      if (!stop.aborted) await pause(remaining(Math.min(shortestPollMs, pollMs)), stop)
+      await pause(remainingMs(isWatching ? pollMs : leaseMs / 3), sleep.signal)
+      if (!stop.aborted) await pause(remainingMs(Math.min(shortestPollMs, pollMs)), stop)
     }
     unsubscribe()
   }
