@@ -1,4 +1,4 @@
-import type { App } from '@slack/bolt'
+import type { App, BlockAction } from '@slack/bolt'
 import type { Click } from '../../core/events.ts'
 import { readButtonId } from '../../core/message.ts'
 import { say } from '../texts.ts'
@@ -8,43 +8,60 @@ import { identityOf, targetOf } from './place.ts'
 
 /** Buttons on cards. Their `action_id` is written by `buttonId`, and their value is the card again. */
 export function listenToButtons(app: App, ports: ListenPorts): void {
-  const { inbox, membership, log } = ports
   app.action({ type: 'block_actions' }, async ({ ack, action, body, respond }) => {
+    if (action.type !== 'button') return ack()
     const button = 'action_id' in action ? readButtonId(action.action_id) : undefined
     const channel = body.channel?.id
-    if (!button || action.type !== 'button' || action.value !== button.card || channel === undefined) return ack()
+    if (!button || action.value !== button.card || channel === undefined) return ack()
+
+    // A dialog must open within 3 s of the click. Every other click is acknowledged once it is stored.
     const opensDialog = button.action === 'form.submit' || button.action === 'note'
-    // A dialog must open within 3 s of the click; every other click is acknowledged once it is stored.
     if (opensDialog) await ack()
-    const clicked: Click = {
+
+    const click: Click = {
       event: `slack:${channel}:${body.container.message_ts}:${action.action_ts}:${body.user.id}`,
       identity: identityOf(body.user.id),
       target: targetOf(channel),
       ...button,
-      locales: await membership.localesOf(body.user.id),
+      locales: await ports.membership.localesOf(body.user.id),
     }
-    const answers = [ports.cardOf.said(clicked.event), ports.cardOf.clicked(clicked.event)]
-    // A card that only this person sees cannot be edited, so its next state needs a URL too.
-    if (body.container.is_ephemeral) answers.push(button.card)
-    for (const card of answers) ports.responses.keep(card, body.response_url, body.user.id)
-    const tellAlone = (text: 'tooLate' | 'notStored') =>
-      respond({ text: say(text, clicked.locales), response_type: 'ephemeral', replace_original: false })
+    keepResponseUrl(click, body, ports)
+
+    const replyPrivately = async (text: 'tooLate' | 'notStored'): Promise<void> => {
+      await respond({ text: say(text, click.locales), response_type: 'ephemeral', replace_original: false })
+    }
+
     if (opensDialog) {
-      const find = () => (button.action === 'note' ? ports.note(clicked) : ports.forms.reopen(clicked))
-      const result = await openDialog(ports, body.trigger_id, clicked.target, find)
+      const findForm = () => (button.action === 'note' ? ports.note(click) : ports.forms.reopen(click))
+      const result = await openDialog(ports, body.trigger_id, click.target, findForm)
       if (result === 'opened') return
-      if (result === 'failed') return void (await tellAlone('tooLate'))
-      // There is no dialog for this person: the answer to the click says why.
+      if (result === 'failed') return replyPrivately('tooLate')
+      // There is no dialog for this person. The answer to the click says why.
     }
-    const isStored = await inbox.clicked(clicked).then(
-      () => true,
-      (error: Error) => {
-        log.error({ error: error.message }, 'a click in Slack could not be stored')
-        return false
-      },
-    )
+
+    const result = await storeClick(click, ports)
     if (!opensDialog) await ack()
-    if (!isStored) await tellAlone('notStored')
+    if (result === 'failed') await replyPrivately('notStored')
   })
+
   app.action({ type: 'interactive_message' }, ({ ack }) => ack())
+}
+
+/** The URL lets the bot answer this click also in a channel where it may not post. */
+function keepResponseUrl(click: Click, body: BlockAction, { cardOf, responses }: ListenPorts): void {
+  const cards = [cardOf.said(click.event), cardOf.clicked(click.event)]
+  // A card that only this person sees cannot be edited, so its next state needs a URL too.
+  if (body.container.is_ephemeral) cards.push(click.card)
+
+  for (const card of cards) responses.keep(card, body.response_url, body.user.id)
+}
+
+async function storeClick(click: Click, { inbox, log }: ListenPorts): Promise<'stored' | 'failed'> {
+  try {
+    await inbox.clicked(click)
+    return 'stored'
+  } catch (error) {
+    log.error({ error: (error as Error).message }, 'a click in Slack could not be stored')
+    return 'failed'
+  }
 }

@@ -30,10 +30,15 @@ interface Options {
 }
 
 /** How many messages are searched for one whose answer was lost. */
-const searched = 50
+const searchedMessages = 50
 const maxPushLength = 300
 
-interface Found {
+interface Attempt {
+  /** An earlier try may have posted the card, although its answer was lost. */
+  isRetry: boolean
+}
+
+interface ListedMessage {
   ts?: string
   metadata?: { event_payload?: { key?: string } }
   files?: { title?: string | null }[]
@@ -46,43 +51,53 @@ interface Found {
 export class SlackCarrier {
   readonly platform = 'slack'
   readonly passing = isPassing
-  readonly #o: Options
+  readonly #options: Options
 
   constructor(options: Options) {
-    this.#o = options
+    this.#options = options
   }
 
   async post(card: ShownCard, again: boolean, rootPosted: string | undefined): Promise<string> {
+    return this.#post(card, rootPosted, { isRetry: again })
+  }
+
+  async #post(card: ShownCard, rootPosted: string | undefined, { isRetry }: Attempt): Promise<string> {
     const person = personOf(card)
     const thread = threadOf(card.thread, rootPosted)
     // The card of the thread may have been moved to the asker's direct messages.
     const addressed = rootPosted?.startsWith('D') ? { ...card, target: targetOf(parsePlace(rootPosted).channel) } : card
+
     try {
-      const posting = person === undefined ? this.#postToAll(addressed, again, thread) : this.#postToOne(card, person)
-      const place = await posting.catch((error) => this.#postToAsker(card, again, error))
+      const posting =
+        person === undefined ? this.#postToAll(addressed, { thread, isRetry }) : this.#postToOne(card, person)
+      const place = await posting.catch((error) => this.#postToAsker(card, error, { isRetry }))
       await this.#deleteReplaced(card)
       return formatPlace(place)
     } catch (error) {
-      throw this.#forDelivery(error)
+      throw this.#toDeliveryError(error)
     }
   }
 
   async edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
     const place = parsePlace(posted)
     const person = personOf(card)
-    if (place.isPrivate) return person === undefined ? this.post(card, false, rootPosted) : posted
+    if (place.isPrivate) return person === undefined ? this.#post(card, rootPosted, { isRetry: false }) : posted
+
     try {
       const isMovedToAsker = place.channel.startsWith('D') && place.channel !== channelOf(card)
       if (person === undefined || isMovedToAsker) {
         await this.#update(card, place)
-        if (!isPassing(card) && this.#o.clients.responses.wasUsed(card.key)) await this.#respond(card, 'notInChannel')
+        if (!isPassing(card) && this.#options.clients.responses.wasUsed(card.key))
+          await this.#respond(card, 'notInChannel')
         return posted
       }
+
       // Everybody saw that the cluster was being read; how it ended concerns the asker alone.
       await this.#delete(place)
-      return formatPlace(await this.#postToOne(card, person).catch((error) => this.#postToAsker(card, false, error)))
+      const postToAsker = (error: unknown) => this.#postToAsker(card, error, { isRetry: false })
+      return formatPlace(await this.#postToOne(card, person).catch(postToAsker))
     } catch (error) {
-      throw this.#forDelivery(error)
+      throw this.#toDeliveryError(error)
     }
   }
 
@@ -90,20 +105,26 @@ export class SlackCarrier {
   async attach(card: ShownCard, posted: string, again: boolean): Promise<void> {
     const { message } = card
     const { channel, ts, root, isPrivate } = parsePlace(posted)
-    const { health, final } = this.#o.clients
+    const { health, final } = this.#options.clients
     const uploads = isPrivate ? [] : uploadsOf(message)
     const thread = root ?? ts
+    if (uploads.length === 0) return
+
     try {
-      if (uploads.length === 0 || (again && (await this.#hasFile(channel, thread, uploads[0]!.title)))) return
+      const isUploaded = again && (await this.#hasFile(channel, thread, uploads[0]!.title))
+      if (isUploaded) return
       await health.watch('files.uploadV2', channel, () => uploadFiles(final, uploads, { channel, thread }))
     } catch (error) {
       const { kind, code } = failureOf(error)
-      if (kind === 'throttled' || kind === 'unavailable' || kind === 'revoked') throw this.#forDelivery(error)
+      if (kind === 'throttled' || kind === 'unavailable' || kind === 'revoked') throw this.#toDeliveryError(error)
+
       const reply = { channel, thread_ts: thread, ...filesAsText(message) }
-      if (code === 'not_in_channel' || code === 'channel_not_found')
-        reply.text = `${say('noFilesInSlack', [this.#o.lookOf(card).language])}\n${reply.text}`
+      const isOutsideChannel = code === 'not_in_channel' || code === 'channel_not_found'
+      if (isOutsideChannel)
+        reply.text = `${say('noFilesInSlack', [this.#options.lookOf(card).language])}\n${reply.text}`
+
       await this.#call('post', 'chat.postMessage', channel, () => final.chat.postMessage(reply)).catch((refused) => {
-        throw this.#forDelivery(refused)
+        throw this.#toDeliveryError(refused)
       })
     }
   }
@@ -113,48 +134,54 @@ export class SlackCarrier {
    * files, so jobs and files go to the asker's direct messages, where they can be edited for as long as it takes.
    * @throws `refusal` unless the card is now a message that can be edited
    */
-  async #postToAsker(card: ShownCard, again: boolean, refusal: unknown): Promise<Place> {
+  async #postToAsker(card: ShownCard, refusal: unknown, { isRetry }: Attempt): Promise<Place> {
     const { message, key } = card
     if (failureOf(refusal).kind !== 'gone') throw refusal
+
     const asker =
       personOf(card) ??
-      this.#o.clients.responses.askerOf(key) ??
-      (await findWaitingPerson(card, 'slack', this.#o.findRequester))
+      this.#options.clients.responses.askerOf(key) ??
+      (await findWaitingPerson(card, 'slack', this.#options.findRequester))
     if (asker === undefined) throw refusal
-    if (message.state === 'waiting' && (await this.#o.refuseUnseenApproval?.(key))) throw refusal
-    if (card.replaced) return this.#postToAll({ ...this.#asMoved(card), target: targetOf(asker) }, again, undefined)
+    if (message.state === 'waiting' && (await this.#options.refuseUnseenApproval?.(key))) throw refusal
+    if (card.replaced) return this.#postToAll({ ...this.#withMovedNote(card), target: targetOf(asker) }, { isRetry })
 
     const needsMessage = message.job !== undefined || uploadsOf(message).length > 0
     if (!needsMessage) {
       const isInterim = message.state === 'running' && message.fields === undefined && message.table === undefined
       if (isInterim || (await this.#respond(card, 'notInChannel'))) throw refusal
     }
-    const place = await this.#postToAll({ ...card, target: targetOf(asker) }, again, undefined)
+
+    const place = await this.#postToAll({ ...card, target: targetOf(asker) }, { isRetry })
     await this.#respond(card, 'notInChannel', 'seeDirectMessages')
     return place
   }
 
   #respond(card: ShownCard, ...notes: ('notInChannel' | 'seeDirectMessages')[]): Promise<boolean> {
-    const note = notes.map((key) => say(key, [this.#o.lookOf(card).language])).join(' ')
-    return this.#o.clients.responses.send(card.key, this.#render({ ...card, message: withNote(card.message, note) }))
+    const note = notes.map((key) => say(key, [this.#options.lookOf(card).language])).join(' ')
+    return this.#options.clients.responses.send(
+      card.key,
+      this.#render({ ...card, message: withNote(card.message, note) }),
+    )
   }
 
-  async #postToAll(card: ShownCard, again: boolean, thread: string | undefined): Promise<Place> {
-    const earlier = again ? await this.#findPosted(card, thread) : undefined
+  async #postToAll(card: ShownCard, { thread, isRetry }: Attempt & { thread?: string | undefined }): Promise<Place> {
+    const earlier = isRetry ? await this.#findPosted(card, thread) : undefined
     if (earlier) return earlier
 
-    this.#waitFor(this.#o.pace.post(card.key, channelOf(card)))
+    this.#throwIfThrottled(this.#options.pace.post(card.key, channelOf(card)))
     try {
       return await this.#postMessage(card, thread)
     } catch (error) {
       if (thread === undefined || !isThreadClosed(error)) throw error
-      const earlierInChannel = again ? await this.#findPosted(card, undefined) : undefined
-      return earlierInChannel ?? this.#postMessage(this.#asMoved(card), undefined)
+
+      const earlierInChannel = isRetry ? await this.#findPosted(card, undefined) : undefined
+      return earlierInChannel ?? this.#postMessage(this.#withMovedNote(card), undefined)
     }
   }
 
-  #asMoved(card: ShownCard): ShownCard {
-    return { ...card, message: withNote(card.message, say('movedHere', [this.#o.lookOf(card).language])) }
+  #withMovedNote(card: ShownCard): ShownCard {
+    return { ...card, message: withNote(card.message, say('movedHere', [this.#options.lookOf(card).language])) }
   }
 
   async #postMessage(card: ShownCard, thread: string | undefined): Promise<Place> {
@@ -162,9 +189,11 @@ export class SlackCarrier {
     const metadata = { event_type: 'quorum_card', event_payload: { key: card.key } }
     const inThread = thread === undefined ? {} : { thread_ts: thread }
     const more = { metadata, unfurl_links: false, unfurl_media: false, ...inThread }
+
     const posted = await this.#send(card, 'post', 'chat.postMessage', (body) =>
-      this.#o.clients.final.chat.postMessage({ channel, ...body, ...more }),
+      this.#options.clients.final.chat.postMessage({ channel, ...body, ...more }),
     )
+
     // A message to a person is in their direct messages, and can be edited only there.
     return { channel: posted.channel ?? channel, ts: posted.ts!, root: thread, isPrivate: false }
   }
@@ -175,20 +204,20 @@ export class SlackCarrier {
     const root = threadOf(card.thread, undefined)
     const inThread = root === undefined ? {} : { thread_ts: root }
     const { message_ts } = await this.#send(card, 'post', 'chat.postEphemeral', (body) =>
-      this.#o.clients.final.chat.postEphemeral({ channel, user, ...body, ...inThread }),
+      this.#options.clients.final.chat.postEphemeral({ channel, user, ...body, ...inThread }),
     )
     return { channel, ts: message_ts!, root, isPrivate: true }
   }
 
   async #update(card: ShownCard, { channel, ts }: Place): Promise<void> {
-    const { pace, clients } = this.#o
-    this.#waitFor(pace.edit(card.key, isPassing(card)))
+    const { pace, clients } = this.#options
+    this.#throwIfThrottled(pace.edit(card.key, isPassing(card)))
     const client = isPassing(card) ? clients.edits : clients.final
     await this.#send(card, 'edit', 'chat.update', (body) => client.chat.update({ channel, ts, ...body }), channel)
   }
 
   async #delete({ channel, ts }: Place): Promise<void> {
-    await this.#o.clients.final.chat.delete({ channel, ts }).catch((error: unknown) => {
+    await this.#options.clients.final.chat.delete({ channel, ts }).catch((error: unknown) => {
       const { code } = failureOf(error)
       if (code !== 'message_not_found' && code !== 'cant_delete_message') throw error
     })
@@ -222,20 +251,20 @@ export class SlackCarrier {
   }
 
   /** The newest messages of a channel, or the first replies in one of its threads after `afterTs`. */
-  async #readMessages(channel: string, thread: string | undefined, afterTs = '0'): Promise<Found[]> {
-    const { health, final } = this.#o.clients
-    const page = { channel, limit: searched, include_all_metadata: true }
+  async #readMessages(channel: string, thread: string | undefined, afterTs = '0'): Promise<ListedMessage[]> {
+    const { health, final } = this.#options.clients
+    const page = { channel, limit: searchedMessages, include_all_metadata: true }
     const { messages } = await (thread === undefined
       ? health.watch('conversations.history', channel, () => final.conversations.history(page))
       : health.watch('conversations.replies', channel, () =>
           final.conversations.replies({ ...page, ts: thread, oldest: afterTs }),
         ))
-    return (messages ?? []) as Found[]
+    return (messages ?? []) as ListedMessage[]
   }
 
   /** Slack posts to a person by their id, but lists messages only by the id of the conversation with them. */
   async #directMessagesWith(user: string): Promise<string> {
-    const { health, final } = this.#o.clients
+    const { health, final } = this.#options.clients
     const { channel } = await health.watch('conversations.open', undefined, () =>
       final.conversations.open({ users: user }),
     )
@@ -245,7 +274,7 @@ export class SlackCarrier {
   #render = (card: ShownCard): Rendered => {
     const { message, key, mentions } = card
     const text = cutCode(`${iconOf(message)} ${pushTitleOf(message)}`, maxPushLength)
-    return withMentions({ ...render(message, key, this.#o.lookOf(card)), text }, mentions)
+    return withMentions({ ...render(message, key, this.#options.lookOf(card)), text }, mentions)
   }
 
   /** Sends a card. If Slack refuses its blocks, plain text is sent instead. */
@@ -266,23 +295,23 @@ export class SlackCarrier {
 
   async #call<T>(kind: 'post' | 'edit', method: string, channel: string, call: () => Promise<T>): Promise<T> {
     try {
-      return await this.#o.clients.health.watch(method, channel, call)
+      return await this.#options.clients.health.watch(method, channel, call)
     } catch (error) {
       const failure = failureOf(error)
-      if (failure.kind === 'throttled') this.#o.pace.pause(kind, channel, failure.retryAfterMs)
+      if (failure.kind === 'throttled') this.#options.pace.pause(kind, channel, failure.retryAfterMs)
       throw error
     }
   }
 
-  #waitFor(ms: number): void {
-    if (ms > 0) throw this.#o.errors.throttled(ms)
+  #throwIfThrottled(ms: number): void {
+    if (ms > 0) throw this.#options.errors.throttled(ms)
   }
 
   /** What is refused even as plain text is given up, so that the thread goes on. */
-  #forDelivery(error: unknown): unknown {
+  #toDeliveryError(error: unknown): unknown {
     const { kind, code, retryAfterMs } = failureOf(error)
-    if (kind === 'throttled') return this.#o.errors.throttled(retryAfterMs)
-    return kind === 'gone' || kind === 'refused' ? this.#o.errors.gone(code!) : error
+    if (kind === 'throttled') return this.#options.errors.throttled(retryAfterMs)
+    return kind === 'gone' || kind === 'refused' ? this.#options.errors.gone(code!) : error
   }
 }
 

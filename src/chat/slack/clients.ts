@@ -31,12 +31,10 @@ export interface SlackClients {
 }
 
 /** The clients retry nothing: a post whose answer is lost may have succeeded, and the delivery of cards looks for it. */
-export const clientOptions = (apiUrl: string | undefined, timeout: number) => ({
-  ...(apiUrl === undefined ? {} : { slackApiUrl: apiUrl }),
-  retryConfig: { retries: 0 },
-  rejectRateLimitedCalls: true,
-  timeout,
-})
+export function clientOptions(apiUrl: string | undefined, timeout: number) {
+  const options = { retryConfig: { retries: 0 }, rejectRateLimitedCalls: true, timeout }
+  return apiUrl === undefined ? options : { slackApiUrl: apiUrl, ...options }
+}
 
 /** @param names which groups the configuration names: for the others Slack is not asked, so their scope is not needed */
 export function openClients(options: SlackAccess & { names: { members: boolean; groups: boolean } }): SlackClients {

@@ -11,17 +11,24 @@ interface Upload {
   alt?: string
 }
 
-const mostPictureBytes = 5 * 1024 ** 2
-const mostTextLength = 2900
+const maxPictureBytes = 5 * 1024 ** 2
+const maxTextLength = 2900
 
 /** The files of a message: the picture that it contains (`data:image/png;base64,…`) and its attached texts. */
 export function uploadsOf({ image, files = [] }: Message): Upload[] {
   const texts = files.map(({ name, text }) => ({ bytes: Buffer.from(text), filename: name, title: name }))
-  const data = /^data:image\/(png|jpeg|gif);base64,([A-Za-z0-9+/=]+)$/.exec(image?.url ?? '')
-  if (!image || !data || data[2]!.length > (mostPictureBytes * 4) / 3) return texts
-  const filename = `picture.${data[1]}`
+  const picture = image && decodePicture(image)
+  return picture ? [picture, ...texts] : texts
+}
+
+/** Finds no picture in an image that is only linked, or too large. */
+function decodePicture(image: NonNullable<Message['image']>): Upload | undefined {
+  const [, format, base64] = /^data:image\/(png|jpeg|gif);base64,([A-Za-z0-9+/=]+)$/.exec(image.url) ?? []
+  if (base64 === undefined || base64.length > (maxPictureBytes * 4) / 3) return undefined
+
+  const filename = `picture.${format}`
   const alt = image.alt.slice(0, 1000) || filename
-  return [{ bytes: Buffer.from(data[2]!, 'base64'), filename, title: alt.slice(0, 200), alt }, ...texts]
+  return { bytes: Buffer.from(base64, 'base64'), filename, title: alt.slice(0, 200), alt }
 }
 
 /** All files in one message of a thread. */
@@ -30,18 +37,20 @@ export async function uploadFiles(
   uploads: readonly Upload[],
   { channel, thread }: { channel: string; thread: string },
 ): Promise<void> {
-  const files = uploads.map(({ bytes, filename, title, alt }) => ({
-    ...{ file: bytes, filename, title },
-    ...(alt === undefined ? {} : { alt_text: alt }),
-  }))
+  const files = uploads.map(({ bytes, filename, title, alt }) => {
+    const file = { file: bytes, filename, title }
+    return alt === undefined ? file : { ...file, alt_text: alt }
+  })
   await client.filesUploadV2({ channel_id: channel, thread_ts: thread, file_uploads: files })
 }
 
 /** The same as text, where Slack accepts no files: what the picture shows, and the beginning of each attached text. */
 export function filesAsText({ image, files = [] }: Message): Rendered {
   const texts = files.map(({ name, text }) => {
-    const code = cutCode(text.replaceAll('```', "'''"), mostTextLength)
+    const code = cutCode(text.replaceAll('```', "'''"), maxTextLength)
     return `${cutCode(name, 100)}\n\`\`\`${code}\`\`\``
   })
-  return { text: [...(image ? [cutEscaped(image.alt, mostTextLength)] : []), ...texts].join('\n'), blocks: [] }
+  if (image) texts.unshift(cutEscaped(image.alt, maxTextLength))
+
+  return { text: texts.join('\n'), blocks: [] }
 }

@@ -1,5 +1,14 @@
 import type { ViewOutput } from '@slack/bolt'
-import type { InputBlock, KnownBlock, ModalView, PlainTextOption } from '@slack/types'
+import type {
+  ExternalSelect,
+  InputBlock,
+  KnownBlock,
+  ModalView,
+  PlainTextInput,
+  PlainTextOption,
+  RadioButtons,
+  StaticSelect,
+} from '@slack/types'
 import type { OpenForm } from '../../core/cards/forms.ts'
 import { fill } from '../../core/language.ts'
 import type { FormField } from '../../core/message.ts'
@@ -39,7 +48,7 @@ export function modal(form: OpenForm, target: string): ModalView {
   const mainFields = fields.filter(({ isAdvanced }) => !isAdvanced)
   const blocks = [
     section(cutEscaped(form.text, limits.text) || '–'),
-    ...mainFields.map((field) => inputBlock(field, form.completes.includes(field.name))),
+    ...mainFields.map((field) => inputBlock(field, form)),
   ]
   if (mainFields.length < fields.length) blocks.push(moreButton(fields.length - mainFields.length, form))
 
@@ -76,7 +85,7 @@ export function withAllFields(view: OpenView, form: OpenForm, faults: Record<str
   // A field with a fault comes first, so that nobody has to scroll to it.
   const hasFault = ({ name }: FormField): number => Number(name in faults)
   for (const field of added.toSorted((a, b) => hasFault(b) - hasFault(a))) {
-    const block = inputBlock(field, form.completes.includes(field.name))
+    const block = inputBlock(field, form)
     const fault = faults[field.name]
     if (fault !== undefined) block.hint = plainText(`⚠️ ${fault}`, limits.hint)
     blocks.push(block)
@@ -101,54 +110,60 @@ const withBlocks = (view: OpenView, blocks: ModalView['blocks']): ModalView => (
   blocks,
 })
 
-function inputBlock(field: FormField, hasSuggestions: boolean): InputBlock {
+function inputBlock(field: FormField, form: OpenForm): InputBlock {
   return {
     type: 'input',
     block_id: field.name,
     label: plainText(field.label, limits.label),
     optional: !field.required,
-    element: inputElement(field, hasSuggestions),
+    element: inputElement(field, form),
   }
 }
 
 /** The kind of input that suits a field. */
-function inputElement(field: FormField, hasSuggestions: boolean): InputBlock['element'] {
+function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   const action_id = fieldAction + field.name
-  const options = choicesOf(field).map(option).filter(fits)
+  const options = listChoices(field).map(toOption).filter(fitsSlack)
   const chosen = options.find(({ value }) => value === field.value)
+
   if (field.type === 'boolean') {
-    return { type: 'radio_buttons', action_id, options, ...(chosen ? { initial_option: chosen } : {}) }
+    const buttons: RadioButtons = { type: 'radio_buttons', action_id, options }
+    if (chosen) buttons.initial_option = chosen
+    return buttons
   }
+
+  const hasSuggestions = form.completes.includes(field.name)
   if (hasSuggestions || options.length > limits.options) {
-    const known = field.value ? option({ value: field.value, label: field.value }) : undefined
-    return {
-      type: 'external_select',
-      action_id,
-      min_query_length: 0,
-      ...(known && fits(known) ? { initial_option: known } : {}),
-    }
+    const select: ExternalSelect = { type: 'external_select', action_id, min_query_length: 0 }
+    const { value } = field
+    if (value && fitsSlack({ value })) select.initial_option = toOption({ value, label: value })
+    return select
   }
+
   // A value that is none of the options stays as it was typed, so that it can be corrected.
-  if (options.length > 0 && (field.value === undefined || chosen)) {
-    return { type: 'static_select', action_id, options, ...(chosen ? { initial_option: chosen } : {}) }
+  const hasOtherValue = field.value !== undefined && !chosen
+  if (options.length > 0 && !hasOtherValue) {
+    const select: StaticSelect = { type: 'static_select', action_id, options }
+    if (chosen) select.initial_option = chosen
+    return select
   }
-  return {
-    type: 'plain_text_input',
-    action_id,
-    max_length: limits.text,
-    ...(field.value ? { initial_value: field.value.slice(0, limits.text) } : {}),
-  }
+
+  const input: PlainTextInput = { type: 'plain_text_input', action_id, max_length: limits.text }
+  if (field.value) input.initial_value = field.value.slice(0, limits.text)
+  return input
 }
 
-const choicesOf = ({ type, options }: FormField) =>
-  type === 'boolean' && !options ? ['true', 'false'].map((value) => ({ value, label: value })) : (options ?? [])
+function listChoices({ type, options }: FormField): readonly { value: string; label: string }[] {
+  if (options) return options
+  return type === 'boolean' ? ['true', 'false'].map((value) => ({ value, label: value })) : []
+}
 
-const option = ({ value, label }: { value: string; label: string }): PlainTextOption & { value: string } => ({
+const toOption = ({ value, label }: { value: string; label: string }): PlainTextOption & { value: string } => ({
   text: plainText(label, limits.option),
   value,
 })
 
-const fits = ({ value }: { value: string }) => value.length > 0 && value.length <= limits.value
+const fitsSlack = ({ value }: { value: string }) => value.length > 0 && value.length <= limits.value
 
 /** The options for what is typed so far. They include the typed text itself, since lists may be old. */
 export function selectOptions(
@@ -157,8 +172,11 @@ export function selectOptions(
 ): (PlainTextOption & { value: string })[] {
   const text = typed.trim()
   const others = choices.filter(({ value }) => value !== text)
-  const own = text === '' ? [] : [choices.find(({ value }) => value === text) ?? { value: text, label: text }]
-  return [...others.slice(0, limits.options - own.length), ...own].map(option).filter(fits)
+  const typedChoice = choices.find(({ value }) => value === text) ?? { value: text, label: text }
+
+  const shown = others.slice(0, text === '' ? limits.options : limits.options - 1)
+  if (text !== '') shown.push(typedChoice)
+  return shown.map(toOption).filter(fitsSlack)
 }
 
 type State = Record<

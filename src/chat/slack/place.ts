@@ -13,7 +13,8 @@ export interface Place {
 
 /** `C1/1700000000.000100`, with `/ROOT` in a thread and `/ROOT/p` if private. */
 export function formatPlace({ channel, ts, root, isPrivate }: Place): string {
-  return [channel, ts, ...(root !== undefined || isPrivate ? [root ?? ''] : []), ...(isPrivate ? ['p'] : [])].join('/')
+  if (isPrivate) return `${channel}/${ts}/${root ?? ''}/p`
+  return root === undefined ? `${channel}/${ts}` : `${channel}/${ts}/${root}`
 }
 
 export function parsePlace(posted: string): Place {

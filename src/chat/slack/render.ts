@@ -32,32 +32,38 @@ export interface Rendered {
 
 /** A card as Block Kit, within all limits. Every text is escaped, since people and guests can write anything. */
 export function render(message: Message, card: string, { language, simulated }: CardLook): Rendered {
-  const { error, text, progress, fields = [], table, log = [], image } = message
   const budget = new TextBudget()
   const title = `${iconOf(message)} ${message.title}`
-  const foot: KnownBlock[] = actionBlocks(message, card)
-  if (message.request) foot.unshift(requestBlock(message.request, budget))
-  if (simulated !== undefined) foot.push(smallText(`*${simulated}*`))
 
-  const blocks = [
-    section(`*${budget.escaped(title.replaceAll('*', '∗'), limits.title)}*`),
-    ...errorBlocks(error, budget),
-    ...(text ? [section(budget.escaped(text, limits.section))] : []),
-    ...(progress
-      ? [section(progressText(progress) + (progress.label ? ` ${budget.escaped(progress.label, 200)}` : ''))]
-      : []),
-    ...fieldBlocks(
-      fields.filter((field) => !isShellField(field) && !isDetail(field)),
-      language,
-      budget,
-    ),
-    ...fields.filter(isShellField).map((field) => shellBlock(field, language, budget)),
-    ...(table ? tableBlocks(table, language) : []),
-    ...detailBlocks(fields.filter(isDetail), language, budget),
-    ...(log.length > 0 ? [logBlock(message, language, budget)] : []),
-    ...imageBlocks(image),
-  ]
-  return { text: cutCode(title, 300), blocks: [...blocks.slice(0, limits.blocks - foot.length), ...foot] }
+  // The footer is rendered first, so that a long body cannot use up its share of the text.
+  const footer: KnownBlock[] = actionBlocks(message, card)
+  if (message.request) footer.unshift(requestBlock(message.request, budget))
+  if (simulated !== undefined) footer.push(smallText(`*${simulated}*`))
+
+  const heading = section(`*${budget.escaped(title.replaceAll('*', '∗'), limits.title)}*`)
+  const blocks = [heading, ...bodyBlocks(message, language, budget)].slice(0, limits.blocks - footer.length)
+  return { text: cutCode(title, 300), blocks: [...blocks, ...footer] }
+}
+
+function bodyBlocks(message: Message, language: Language, budget: TextBudget): KnownBlock[] {
+  const { error, text, progress, fields = [], table, log = [], image } = message
+  const blocks = errorBlocks(error, budget)
+
+  if (text) blocks.push(section(budget.escaped(text, limits.section)))
+  if (progress) {
+    const label = progress.label ? ` ${budget.escaped(progress.label, 200)}` : ''
+    blocks.push(section(progressText(progress) + label))
+  }
+
+  const mainFields = fields.filter((field) => !isShellField(field) && !isDetail(field))
+  blocks.push(...fieldBlocks(mainFields, language, budget))
+  for (const field of fields.filter(isShellField)) blocks.push(shellBlock(field, language, budget))
+
+  if (table) blocks.push(...tableBlocks(table, language))
+  blocks.push(...detailBlocks(fields.filter(isDetail), language, budget))
+  if (log.length > 0) blocks.push(logBlock(message, language, budget))
+  blocks.push(...imageBlocks(image))
+  return blocks
 }
 
 /** A card as text, for when Slack refuses its blocks. */
@@ -65,10 +71,10 @@ export function renderPlain(message: Message): Rendered {
   const { title, text, error, request } = message
   const lines = [`${iconOf(message)} ${title}`, error?.says, error?.hint, text, ...plainValues(message)]
   const body = lines.filter(Boolean).join('\n')
-  const foot = request ? `\n${writePlainRequest(request)}` : ''
+  const footer = request ? `\n${writePlainRequest(request)}` : ''
 
-  for (let most = limits.section; ; most = Math.floor(most * 0.8)) {
-    const whole = linkChannels(cutEscaped(body, most), error) + foot
+  for (let maxLength = limits.section; ; maxLength = Math.floor(maxLength * 0.8)) {
+    const whole = linkChannels(cutEscaped(body, maxLength), error) + footer
     if (Buffer.byteLength(whole) <= longestPlainBytes) return { text: whole, blocks: [] }
   }
 }
@@ -87,17 +93,19 @@ const writePlainRequest = ({ by, line }: Requested): string =>
 const inlineCode = (text: string): string => `\`${cutCode(forInlineCode(text), limits.line) || '–'}\``
 
 function logBlock(message: Message, language: Language, budget: TextBudget): KnownBlock {
-  const most = Math.min(2500, budget.left)
-  return section(budget.codeLines(message.log ?? [], most, (lines, room) => excerptFor(message)(lines, room, language)))
+  const maxLength = Math.min(2500, budget.left)
+  return section(
+    budget.codeLines(message.log ?? [], maxLength, (lines, room) => excerptFor(message)(lines, room, language)),
+  )
 }
 
 function errorBlocks(error: Message['error'], budget: TextBudget): KnownBlock[] {
   if (!error) return []
-  return [
-    section(budget.escaped(error.says, limits.section)),
-    ...(error.raw ? [section(budget.codeBlock(error.raw, 1500))] : []),
-    section(`→ ${linkChannels(budget.escaped(error.hint, 1000), error)}`),
-  ]
+
+  const blocks: KnownBlock[] = [section(budget.escaped(error.says, limits.section))]
+  if (error.raw) blocks.push(section(budget.codeBlock(error.raw, 1500)))
+  blocks.push(section(`→ ${linkChannels(budget.escaped(error.hint, 1000), error)}`))
+  return blocks
 }
 
 /** Slack fetches a picture from its address. A picture inside the message is uploaded instead (files.ts). */
@@ -109,22 +117,20 @@ function imageBlocks(image: Message['image']): KnownBlock[] {
 function actionBlocks(message: Message, card: string): ActionsBlock[] {
   const actions = message.actions ?? []
   if (actions.length === 0) return []
-  return [
-    { type: 'actions', elements: actions.slice(0, limits.buttons).map((action) => button(action, message, card)) },
-  ]
+
+  const elements = actions.slice(0, limits.buttons).map((action) => renderButton(action, message, card))
+  return [{ type: 'actions', elements }]
 }
 
-function button(action: Action, message: Message, card: string): Button {
+function renderButton(action: Action, message: Message, card: string): Button {
   const { id, label, style } = action
-  const text = id === 'form.submit' ? `${label}…` : label // opens a dialog
-  return {
-    type: 'button',
-    action_id: buttonId(action, card),
-    value: card,
-    text: plainText(text, limits.button),
-    ...(style === undefined ? {} : { style }),
-    ...(style === 'danger' ? { confirm: confirmation(label, message.title) } : {}),
-  }
+  const opensDialog = id === 'form.submit'
+  const text = plainText(opensDialog ? `${label}…` : label, limits.button)
+
+  const button: Button = { type: 'button', action_id: buttonId(action, card), value: card, text }
+  if (style !== undefined) button.style = style
+  if (style === 'danger') button.confirm = confirmation(label, message.title)
+  return button
 }
 
 /** Slack asks again before it sends the click. `No` is the same word in Spanish. */

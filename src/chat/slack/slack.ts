@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { App, HTTPReceiver } from '@slack/bolt'
+import { App, HTTPReceiver, type Receiver } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { callWithinMs, clientOptions, type SlackAccess, type SlackClients, sdkLogger } from './clients.ts'
 import { listenToHome, type ReadHome } from './home.ts'
 import { type ListenPorts, listen } from './listen.ts'
-import { openSocket } from './sockets.ts'
+import { openSocket, type Socket } from './sockets.ts'
 
 /** The bot starts without Slack if it does not connect within this time, and keeps trying. */
 const startWithinMs = 10_000
@@ -19,52 +19,68 @@ export interface SlackConnection {
   close(): Promise<void>
 }
 
+interface SlackOptions extends SlackAccess, Pick<ListenPorts, 'inbox' | 'forms' | 'note' | 'cardOf'> {
+  appToken?: Secret | undefined
+  signingSecret?: Secret | undefined
+  clients: SlackClients
+  readHome?: ReadHome
+}
+
 /**
- * Receives messages and clicks from Slack: with an app token over two sockets, so that no event is lost while Slack
- * refreshes one of them; else over signed HTTP.
+ * Receives messages and clicks from Slack. With an app token they come over two sockets, so that no event is lost while Slack
+ * refreshes one of them. Without one they come over signed HTTP.
  */
-export async function connectSlack(
-  options: SlackAccess &
-    Pick<ListenPorts, 'inbox' | 'forms' | 'note' | 'cardOf'> & {
-      appToken?: Secret | undefined
-      signingSecret?: Secret | undefined
-      clients: SlackClients
-      readHome?: ReadHome
-    },
-): Promise<SlackConnection> {
-  const { log, clients, appToken, apiUrl, signingSecret } = options
+export async function connectSlack(options: SlackOptions): Promise<SlackConnection> {
+  const { log, clients } = options
   const { health, membership } = clients
-  const logger = sdkLogger(log)
-  const botToken = options.botToken.reveal()
-  const sockets = appToken === undefined ? [] : [0, 1].map(() => openSocket({ appToken, apiUrl, logger, log }))
-  const http =
-    appToken === undefined
-      ? new HTTPReceiver({ signingSecret: signingSecret?.reveal() ?? '', endpoints: '/slack/events', logger })
-      : undefined
-  const app = new App({
-    receiver: http ?? sockets[0]!.receiver,
-    // Without asking Slack each time who the bot is, so that events are answered also while it does not say.
-    authorize: async () => {
-      const { self } = membership
-      return { botToken, ...(self ? { botUserId: self.user, teamId: self.team } : {}) }
-    },
-    clientOptions: clientOptions(apiUrl, callWithinMs),
-    logger,
-  })
+
+  const { http, sockets } = openReceivers(options)
+  const app = createApp(http ?? sockets[0]!.receiver, options)
   for (const { receiver } of sockets.slice(1)) receiver.init(app)
+
   listen(app, { ...options, ...clients })
   if (options.readHome) listenToHome(app, options.readHome, clients, log)
   app.error(async (error) => log.error({ error: error.message }, 'Slack'))
+
   const connecting = [membership.askSelf(), ...sockets.map((socket) => socket.keepConnected())]
   await withTimeLimit(startWithinMs, Promise.allSettled(connecting)).catch(() => {})
-  const connected = () => health.isTrusted && (http !== undefined || sockets.some((socket) => socket.isConnected()))
-  if (connected()) log.info({ mode: http ? 'http' : 'socket' }, 'Slack is connected')
-  return {
-    connected,
+
+  const canReceive = () => http !== undefined || sockets.some((socket) => socket.isConnected())
+  const connection: SlackConnection = {
+    connected: () => health.isTrusted && canReceive(),
     troubles: () => health.troubles(),
-    ...(http ? { requests: (request, response) => http.requestListener(request, response) } : {}),
     async close() {
       await Promise.all(sockets.map((socket) => socket.close()))
     },
   }
+  if (http) connection.requests = (request, response) => http.requestListener(request, response)
+
+  if (connection.connected()) log.info({ mode: http ? 'http' : 'socket' }, 'Slack is connected')
+  return connection
+}
+
+function openReceivers(options: SlackOptions): { http?: HTTPReceiver; sockets: Socket[] } {
+  const { appToken, apiUrl, log } = options
+  const logger = sdkLogger(log)
+
+  if (appToken !== undefined) {
+    const socketOptions = { appToken, apiUrl, logger, log }
+    return { sockets: [openSocket(socketOptions), openSocket(socketOptions)] }
+  }
+
+  const signingSecret = options.signingSecret?.reveal() ?? ''
+  return { http: new HTTPReceiver({ signingSecret, endpoints: '/slack/events', logger }), sockets: [] }
+}
+
+function createApp(receiver: Receiver, options: SlackOptions): App {
+  const { clients, apiUrl, log } = options
+  const botToken = options.botToken.reveal()
+
+  // By default Bolt asks Slack who the bot is, and drops events while Slack does not answer that.
+  const authorize = async () => {
+    const { self } = clients.membership
+    return self ? { botToken, botUserId: self.user, teamId: self.team } : { botToken }
+  }
+
+  return new App({ receiver, authorize, clientOptions: clientOptions(apiUrl, callWithinMs), logger: sdkLogger(log) })
 }
