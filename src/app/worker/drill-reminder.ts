@@ -1,4 +1,5 @@
 import { CardStage } from '../../core/cards/outbox.ts'
+import { repeat } from '../../core/repeat.ts'
 import { nextTime } from '../../engine/store/queues.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
 import { overdueCard, readProvenGroups } from '../../features/drills/overdue.ts'
@@ -23,6 +24,7 @@ export function startDrillReminder(
   const { config, log, outbox, seal } = runtime
   const { posts } = openIncidents(runtime, lab)
   const views = openViews(runtime)
+
   const remind = async (cluster: string, monday: number) => {
     const signal = AbortSignal.timeout(readTimeoutMs)
     const groups = await readProvenGroups(views.get(cluster), drills, { cluster, signal, now: now() })
@@ -33,6 +35,7 @@ export function startDrillReminder(
       await outbox.put({ key, target, message, language: reader.language, order: CardStage.final })
     }
   }
+
   const check = async () => {
     const monday = nextTime({ pattern: mondayMorning, tz: config.oncall.tz }, now() - dayMs)
     if (monday === undefined || monday > now()) return
@@ -40,8 +43,9 @@ export function startDrillReminder(
       await remind(cluster, monday).catch((err) => log.error({ cluster, err }, 'no reminder of drills was posted'))
     }
   }
-  const timer = setInterval(check, checkEveryMs)
-  timer.unref()
-  void check()
-  return { check, close: () => clearInterval(timer) }
+
+  const closing = new AbortController()
+  const onError = (err: Error) => log.error({ err }, 'no reminder of drills was posted')
+  void repeat(check, { everyMs: checkEveryMs, signal: closing.signal, onError })
+  return { check, close: () => closing.abort() }
 }

@@ -46,6 +46,7 @@ export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<Sched
   const { config, schedules: store, lab = false, now = Date.now } = parts
   const { access, log, outbox, seal } = runtime
   const { posts, incidents } = openIncidents(runtime, lab)
+
   const posting = postSchedules({
     outbox,
     posts,
@@ -56,8 +57,10 @@ export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<Sched
   const clusters = config.clusters.map(({ name }) => name)
   const actions = { ...posting, ...openScheduledRuns(runtime, { ...parts, incidents, now }) }
   const manager = new ScheduleManager({ store, actions, clusters, now, log }).start()
+
   const reminder =
     config.drills.remind === 'weekly' ? startDrillReminder(runtime, parts.drills, { lab, now }) : undefined
+
   return {
     check: (key) => manager.check(key),
     async close() {
@@ -79,10 +82,11 @@ function openScheduledRuns(
 
   return {
     async checkConditions(schedule, at) {
-      const decided = await findDecisionInAudit(audit, schedule, at)
-      if (decided) return decided
+      const obstacle = await findObstacleInAudit(audit, schedule, at)
+      if (obstacle) return obstacle
+
       try {
-        return await plan(schedule, at)
+        return await planRun(schedule, at)
       } catch (error) {
         const known = explainer(config)(error, schedule.cluster)
         return skipped('unreachable', known?.code ?? report(error, { schedule: schedule.id }))
@@ -92,11 +96,15 @@ function openScheduledRuns(
     async start(schedule, at, { job }) {
       const { id, requester: who, target, cluster, card, path, line, approvedBy: approvals, language } = job
       if (await runs.record(id)) return true
-      const ordered = await audit.trail.list((record) => record.kind === 'ordered' && record.job === id, 1)
-      if (isTooLate(schedule, at, now()) || ordered.some(({ record }) => record?.job === id)) return false
+
+      const orderEntries = await audit.trail.list((record) => record.kind === 'ordered' && record.job === id, 1)
+      const wasOrdered = orderEntries.some(({ record }) => record?.job === id)
+      if (isTooLate(schedule, at, now()) || wasOrdered) return false
+
       const { title, shows } = job
       const plan = { title, hash: seal.name(job.payload), fields: shows }
       await audit.log.append({ kind: 'ordered', who, target, cluster, card, path, line, plan, approvals, job: id })
+
       const message: Message = { title, state: 'queued', fields: shows, job: id }
       await outbox.put({ key: card, target, language, message, order: CardStage.queued })
       await jobs.enqueue(job)
@@ -104,74 +112,100 @@ function openScheduledRuns(
     },
   }
 
-  async function plan(schedule: DrillSchedule, at: number): Promise<RunOutcome> {
-    const { cluster, approved, approvedIn, order, language } = schedule
+  async function planRun(schedule: DrillSchedule, at: number): Promise<RunOutcome> {
+    const { cluster, approved, order, language } = schedule
+
     const windows = findOpenWindows(await oncall.windows(), cluster, now())
     if (windows.length > 0) {
-      return skipped('maintenance', windows.map((one) => `${one.node ?? cluster} ${one.why ?? one.id}`).join(', '))
+      const names = windows.map((window) => `${window.node ?? cluster} ${window.why ?? window.id}`)
+      return skipped('maintenance', names.join(', '))
     }
+
     const proxmox = views.get(cluster)
     const signal = AbortSignal.timeout(readTimeoutMs)
     const facts = await readDrillFacts(proxmox, { ...order, services: factSources, cluster, signal })
     const { nodes } = facts.look.ha
+    // This throws if the node has left the cluster.
     findNode(nodes, order.node, cluster)
-    const planned = planDrill(facts, order)
-    const reasons = reasonsAgainst(planned, approved, words[language])
+
+    const plan = planDrill(facts, order)
+    const reasons = reasonsAgainst(plan, approved, words[language])
     if (reasons.length > 0) return { type: 'skipped', reasons }
-    const { drill, impact } = words[language].ha
-    const node = findOtherNode(nodes, order.node)
-    const { requester, approvedBy, target, tz, line } = schedule
-    // The same for every attempt, so that a run is never started twice.
+
+    // The id is the same for every attempt, so that a run is never started twice.
     const id = seal.name(['drill', cluster, schedule.id, at])
-    const job: OrderedJob = {
-      ...{ cluster, requester, approvedBy, target, language, tz, line, node },
-      ...(approvedIn && { approvedIn }),
-      id: `j-${id}`,
-      card: `c-${id}`,
-      worker: 'drill',
-      payload: order,
-      path: 'drill schedule',
-      values: {},
-      title: fill(drillJobTexts[language].title, { node: nameFaultTarget(order), kind: impact.kinds[order.kind] }),
-      shows: [
-        { name: drill.schedule.id, value: `${schedule.id}: ${schedule.when}` },
-        ...planFields(planned, order, words[language]),
-      ],
-      askedAt: at,
-      since: await proxmox.nodeTime(node),
-      startBy: at + schedule.withinMs + waitsForLocksMs,
-    }
+    const node = findOtherNode(nodes, order.node)
+    const job = createDrillJob(schedule, plan, { id, at, node, since: await proxmox.nodeTime(node) })
+
     const refusal = await stillAllowed({ ...runtime, proxmox: views }, job)
     return refusal ? skipped('rights-removed') : { type: 'started', job }
   }
 }
 
+/** `at` is when the run is due, in milliseconds. `since` is the present time on the clock of `node`, in seconds. */
+function createDrillJob(
+  schedule: DrillSchedule,
+  plan: ReturnType<typeof planDrill>,
+  { id, at, node, since }: { id: string; at: number; node: string; since: number },
+): OrderedJob {
+  const { cluster, requester, approvedBy, approvedIn, target, language, tz, line, order } = schedule
+  const { drill, impact } = words[language].ha
+  const scheduleField = { name: drill.schedule.id, value: `${schedule.id}: ${schedule.when}` }
+
+  const job: OrderedJob = {
+    cluster,
+    requester,
+    approvedBy,
+    target,
+    language,
+    tz,
+    line,
+    node,
+    id: `j-${id}`,
+    card: `c-${id}`,
+    worker: 'drill',
+    payload: order,
+    path: 'drill schedule',
+    values: {},
+    title: fill(drillJobTexts[language].title, { node: nameFaultTarget(order), kind: impact.kinds[order.kind] }),
+    shows: [scheduleField, ...planFields(plan, order, words[language])],
+    askedAt: at,
+    since,
+    startBy: at + schedule.withinMs + waitsForLocksMs,
+  }
+  if (approvedIn) job.approvedIn = approvedIn
+  return job
+}
+
 /**
- * The outcome according to the audit trail: cancelled, or never approved. Undefined: approved and not cancelled. Redis could
- * be rolled back to before a cancellation; the signed audit trail could not.
+ * Finds what the audit trail has against a run: that it was cancelled, or that its approval cannot be shown. Redis could be
+ * rolled back to before a cancellation; the signed audit trail could not.
  */
-async function findDecisionInAudit(
+async function findObstacleInAudit(
   audit: Runtime['audit'],
   { id, job, approvedBy }: DrillSchedule,
   at: number,
 ): Promise<RunOutcome | undefined> {
   const { faults, absent = [] } = await audit.trail.verify()
   if (faults.length > 0) return skipped('audit-damaged')
-  /** The number of the entry with the approval; 0: there is none. */
-  let approval = 0
+
+  let approvalSeq = 0
   for await (const { seq, record } of audit.trail.entries()) {
     if (!record) continue
     const { kind, path, result, who } = record
+
     if (kind === 'ordered' && record.job === job) {
       const approvers = record.approvals?.map(({ identity }) => identity) ?? []
-      const isApproved = path === 'drill schedule' && approvedBy.every((one) => approvers.includes(one))
-      approval = isApproved ? seq : 0
+      const isApproved = path === 'drill schedule' && approvedBy.every((identity) => approvers.includes(identity))
+      approvalSeq = isApproved ? seq : 0
     }
-    const isCancelled =
-      (path === 'drill unschedule' && result === id) || (path === 'drill skip' && result === `${id}@${at}`)
-    if (kind === 'rejected' && who && isCancelled) return { type: 'cancelled', by: who.identity }
+
+    const endsSchedule = path === 'drill unschedule' && result === id
+    const skipsThisRun = path === 'drill skip' && result === `${id}@${at}`
+    if (kind === 'rejected' && who && (endsSchedule || skipsThisRun)) return { type: 'cancelled', by: who.identity }
   }
+
   // The approval, or a cancellation after it, may be among the entries that only other hosts have.
-  if (absent.some(({ to }) => to > approval)) return skipped('audit-elsewhere')
-  return approval > 0 ? undefined : skipped('not-approved')
+  if (absent.some(({ to }) => to > approvalSeq)) return skipped('audit-elsewhere')
+  return approvalSeq > 0 ? undefined : skipped('not-approved')
 }

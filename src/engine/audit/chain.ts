@@ -18,7 +18,7 @@ export interface SignedEntry {
   mac: string
 }
 
-/** The head of an empty chain. */
+/** A head names the end of a chain, as `NUMBER.MAC` of its newest entry. This is the head of an empty one. */
 export const emptyHead: Head = '0.start'
 
 const longestText = 4000
@@ -52,26 +52,24 @@ export class Chain {
   /** Creates the next entry after `head`. Secrets are removed from its texts. */
   link(entry: AuditEntry, at: string, head: Head, personOf: (identity: Identity) => string | undefined): SignedEntry {
     const { seq, mac: prev } = splitHead(head)
-    const whoIs = (identity: Identity): Who => {
+    const identify = (identity: Identity): Who => {
       const person = personOf(identity)
-      return { identity, ...(person === undefined ? {} : { person }) }
+      return person === undefined ? { identity } : { identity, person }
     }
-    const { who, approvals, ...rest } = entry
-    const record: AuditRecord = {
-      ...cleaned(rest),
-      seq: seq + 1,
-      at,
-      ...(who === undefined ? {} : { who: whoIs(who) }),
-      ...(approvals === undefined ? {} : { approvals: approvals.map(whoIs) }),
-    }
+
+    const { who, approvals, ...facts } = entry
+    const record: AuditRecord = { ...removeSecrets(facts), seq: seq + 1, at }
+    if (who !== undefined) record.who = identify(who)
+    if (approvals !== undefined) record.approvals = approvals.map(identify)
+
     const text = canonical(record)
     return { entry: text, prev, mac: this.#mac('entry', prev, text) }
   }
 
   /** The record of a stored entry; undefined if it was modified. */
   open({ entry, prev, mac }: StoredEntry): AuditRecord | undefined {
-    const right = this.#mac('entry', prev, entry)
-    if (!Buffer.from(right).equals(mac)) return undefined
+    const expectedMac = this.#mac('entry', prev, entry)
+    if (!Buffer.from(expectedMac).equals(mac)) return undefined
     return JSON.parse(Buffer.from(entry).toString()) as AuditRecord
   }
 
@@ -95,35 +93,35 @@ export function splitHead(head: Head): { seq: number; mac: string } {
   return { seq: Number(match[1]), mac: match[2]! }
 }
 
-type Rest = Omit<AuditEntry, 'who' | 'approvals'>
-
-/** A line that is no command, nor like one, may be a password that the bot has asked for outside of the chat. */
-const mayBeSecret = ({ kind, path, action, result = '' }: Rest): boolean =>
-  kind === 'refused' && path === undefined && action === undefined && !result.startsWith('unknown-command-')
+type Facts = Omit<AuditEntry, 'who' | 'approvals'>
+type Plan = NonNullable<AuditEntry['plan']>
 
 /** Shortens texts from people and Proxmox, and removes secrets. Ids, hashes and UPIDs are kept. */
-function cleaned(entry: Rest): Rest {
-  const { line, plan, ...rest } = entry
-  const clean = (text: string) => {
-    // A secret at the end of what is kept is still whole in twice its length.
-    const without = redact(plainMoments(text.slice(0, 2 * longestText)))
-    return without.length > longestText ? `${without.slice(0, longestText)}…` : without
-  }
-  return {
-    ...rest,
-    ...(line === undefined ? {} : { line: mayBeSecret(entry) ? hidden : clean(line) }),
-    ...(plan === undefined
-      ? {}
-      : {
-          plan: {
-            title: clean(plan.title),
-            hash: plan.hash,
-            fields: plan.fields.map(({ name, value, url }) => ({
-              name: clean(name),
-              value: clean(value),
-              ...(url === undefined ? {} : { url: clean(url) }),
-            })),
-          },
-        }),
-  }
+function removeSecrets(facts: Facts): Facts {
+  const { line, plan, ...others } = facts
+
+  const cleaned: Facts = others
+  if (line !== undefined) cleaned.line = mayBePassword(facts) ? hidden : cleanText(line)
+  if (plan !== undefined) cleaned.plan = cleanPlan(plan)
+  return cleaned
+}
+
+/** A line that is no command, nor like one, may be a password that the bot has asked for outside of the chat. */
+function mayBePassword({ kind, path, action, result = '' }: Facts): boolean {
+  const resemblesCommand = path !== undefined || action !== undefined || result.startsWith('unknown-command-')
+  return kind === 'refused' && !resemblesCommand
+}
+
+function cleanPlan({ title, hash, fields }: Plan): Plan {
+  const cleanedFields = fields.map(({ name, value, url }) => {
+    const field = { name: cleanText(name), value: cleanText(value) }
+    return url === undefined ? field : { ...field, url: cleanText(url) }
+  })
+  return { title: cleanText(title), hash, fields: cleanedFields }
+}
+
+function cleanText(text: string): string {
+  // Twice the length is searched, so that a secret which the cut would split is still recognized.
+  const redacted = redact(plainMoments(text.slice(0, 2 * longestText)))
+  return redacted.length > longestText ? `${redacted.slice(0, longestText)}…` : redacted
 }

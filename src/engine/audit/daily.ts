@@ -1,4 +1,5 @@
 import type { Head, WriteAudit } from '../../core/audit.ts'
+import { repeat } from '../../core/repeat.ts'
 import type { Archive } from './archive.ts'
 import type { Trail } from './trail.ts'
 
@@ -29,7 +30,7 @@ interface HeadPorts extends Clock {
  */
 export function keepHeads(ports: HeadPorts): () => void {
   let savedOn: string | undefined
-  return repeat(ports, async (at) => {
+  return startChecks(ports, async (at) => {
     const day = at.slice(0, 10)
     if (savedOn === day) return
     const head = await ports.head()
@@ -62,7 +63,7 @@ interface ArchivePorts extends Clock {
  */
 export function keepArchive({ trail, archive, append, ...ports }: ArchivePorts): () => void {
   let archivedOn: string | undefined
-  return repeat(ports, async (at) => {
+  return startChecks(ports, async (at) => {
     const day = at.slice(0, 10)
     if (archivedOn === day && (await ports.length()) <= mostRecent) return
     const { head, modified } = await trail.moveToFiles({ before: ports.now() - recentMs, most: mostRecent })
@@ -76,17 +77,9 @@ export function keepArchive({ trail, archive, append, ...ports }: ArchivePorts):
 }
 
 /** Calls `check` with the time (ISO 8601) now and every ten minutes. Returns a function that stops it. */
-function repeat({ now, report }: Clock, check: (at: string) => Promise<void>): () => void {
-  let isStopped = false
-  const tick = () =>
-    void check(new Date(now()).toISOString()).catch((error) => {
-      if (!isStopped) report(error)
-    })
-  tick()
-  const timer = setInterval(tick, checkEveryMs)
-  timer.unref()
-  return () => {
-    isStopped = true
-    clearInterval(timer)
-  }
+function startChecks({ now, report }: Clock, check: (at: string) => Promise<void>): () => void {
+  const stopping = new AbortController()
+  const checkNow = () => check(new Date(now()).toISOString())
+  void repeat(checkNow, { everyMs: checkEveryMs, signal: stopping.signal, onError: report })
+  return () => stopping.abort()
 }

@@ -45,24 +45,31 @@ export class Trail implements AuditTrail {
   }
 
   async list(fits: (record: AuditRecord) => boolean, most: number): Promise<ReadEntry[]> {
-    let found: ReadEntry[] = []
     // A modified entry matches every filter, so that nobody can hide it.
     const matches = ({ record }: ReadEntry) => !record || fits(record)
-    let oldestId: string | undefined
+
+    let found: ReadEntry[] = []
+    let oldestIdInRedis: string | undefined
     for await (const stored of this.#log.newest()) {
-      oldestId = stored.id
+      oldestIdInRedis = stored.id
       const entry = this.#read(stored)
       if (matches(entry)) found.unshift(entry)
       if (found.length >= most) return found
     }
-    for (const month of ((await this.#archive?.months()) ?? []).reverse()) {
+
+    const archive = this.#archive
+    if (!archive) return found
+
+    for (const month of (await archive.months()).reverse()) {
       const older: ReadEntry[] = []
-      for await (const stored of this.#archive!.month(month)) {
-        if (oldestId !== undefined && !isBefore(stored.id, oldestId)) break
+      for await (const stored of archive.month(month)) {
+        if (oldestIdInRedis !== undefined && !isBefore(stored.id, oldestIdInRedis)) break
+
         const entry = this.#read(stored)
         if (matches(entry)) older.push(entry)
         if (older.length > most - found.length) older.shift()
       }
+
       found = [...older, ...found]
       if (found.length >= most) break
     }
@@ -92,7 +99,8 @@ export class Trail implements AuditTrail {
     for (const head of heads) requireHead(head)
     const savedHeads = this.#savedHeads()
     const all = [...heads, ...savedHeads]
-    // The files first: what is moved to them in the meantime is then missing in neither part.
+
+    // The files are read first, so that what is moved to them in the meantime is missing in neither part.
     const archived =
       this.#archive &&
       (await verifyArchive(this.#chain, this.#archive, {
@@ -103,16 +111,18 @@ export class Trail implements AuditTrail {
       }))
     const recent = await verify(this.#chain, this.#log.recent(), { floor: await this.#floor(), heads: all })
     if (!archived) return recent
-    const isInBoth = (fault: AuditFault) =>
+
+    const isAlsoRecent = (fault: AuditFault) =>
       recent.faults.some(({ code, from, to }) => code === fault.code && from === fault.from && to === fault.to)
-    return {
-      ...recent,
-      ...(archived.entries > 0 ? { first: archived.first! } : {}),
-      entries: archived.entries + recent.entries,
-      heads: archived.heads + recent.heads,
-      absent: archived.absent,
-      faults: [...archived.faults.filter((fault) => !isInBoth(fault)), ...recent.faults],
-    }
+    const archivedFaults = archived.faults.filter((fault) => !isAlsoRecent(fault))
+
+    const verdict = { ...recent }
+    if (archived.entries > 0) verdict.first = archived.first!
+    verdict.entries += archived.entries
+    verdict.heads += archived.heads
+    verdict.absent = archived.absent
+    verdict.faults = [...archivedFaults, ...recent.faults]
+    return verdict
   }
 
   /**
@@ -122,21 +132,28 @@ export class Trail implements AuditTrail {
   async moveToFiles({ before, most }: { before: number; most: number }): Promise<{ head?: Head; modified: number }> {
     const newest = await first(this.#log.newest())
     if (!this.#archive || !newest) return { modified: 0 }
+
     const length = await this.#log.length()
     await this.#archive.update(this.#log)
+
     const surplus = length > most ? length - most * keptShare : 0
     let last: { id: string; head: Head; modified: number } | undefined
     let count = 0
     let modified = 0
     for await (const stored of this.#log.recent()) {
       // Newer entries may not be in the files yet. This one stays too, so that Redis always has the end of the trail.
-      if (!isBefore(stored.id, newest.id) || (count >= surplus && timeOf(stored.id) >= before)) break
+      if (!isBefore(stored.id, newest.id)) break
+
+      const isExpired = timeOf(stored.id) < before
+      if (count >= surplus && !isExpired) break
+
       count += 1
       const record = this.#chain.open(stored)
       if (record) last = { id: stored.id, head: headOf({ seq: record.seq, mac: text(stored.mac) }), modified }
       else modified += 1
     }
     if (!last) return { modified: 0 }
+
     await this.#log.trim(last.id, this.#chain.sealFloor(last.head))
     return last
   }
@@ -148,13 +165,14 @@ export class Trail implements AuditTrail {
 
   #read(stored: TrailEntry): LoggedEntry {
     const record = this.#chain.open(stored)
-    return {
+    const entry: LoggedEntry = {
       id: stored.id,
       seq: record?.seq ?? claimedSeq(text(stored.entry)),
       mac: text(stored.mac),
       prev: text(stored.prev),
-      ...(record === undefined ? {} : { record }),
     }
+    if (record !== undefined) entry.record = record
+    return entry
   }
 }
 

@@ -19,8 +19,10 @@ export async function verify(
 ): Promise<AuditVerdict> {
   const floor = splitHead(options.floor ?? emptyHead)
   const heads = (options.heads ?? []).map(splitHead).filter(({ seq }) => seq >= floor.seq)
+
   const savedHeads = new Map<number, Set<string>>()
   for (const { seq, mac } of heads) savedHeads.set(seq, (savedHeads.get(seq) ?? new Set()).add(mac))
+
   const check = new Check(floor, savedHeads)
   for await (const stored of entries) check.add(stored, chain.open(stored))
   return check.verdict(heads.length)
@@ -53,22 +55,25 @@ class Check {
     const next = this.#last.seq + 1
     const seq = record?.seq ?? next
     this.#first ??= seq
+
     if (!record) {
       // It may have replaced the next entry or been inserted before it. The next valid entry shows which.
       this.#changed.add(seq)
       this.#last = { seq, mac: undefined }
       return
     }
+
     const entry = { seq, mac: Buffer.from(stored.mac).toString() }
     if (seq < next) {
       this.#addPassed(entry)
       return
     }
+
+    const { mac: previousMac } = this.#last
+    const followsOtherEntry = previousMac !== undefined && Buffer.from(stored.prev).toString() !== previousMac
     if (seq > next) this.#missing.push({ from: next, to: seq - 1 })
-    const { mac } = this.#last
-    if (seq === next && mac !== undefined && Buffer.from(stored.prev).toString() !== mac) {
-      this.#faults.push({ code: 'unlinked', from: seq, to: seq })
-    }
+    else if (followsOtherEntry) this.#faults.push({ code: 'unlinked', from: seq, to: seq })
+
     this.#last = entry
     this.#compareWithSaved(entry)
   }
@@ -84,9 +89,10 @@ class Check {
       this.#compareWithSaved(entry)
       return
     }
-    const moved = this.#takeFromMissing(seq)
-    this.#addFault(moved ? 'moved' : 'inserted', seq)
-    if (moved) this.#compareWithSaved(entry)
+
+    const wasMissing = this.#takeFromMissing(seq)
+    this.#addFault(wasMissing ? 'moved' : 'inserted', seq)
+    if (wasMissing) this.#compareWithSaved(entry)
   }
 
   /** Consecutive entries with the same fault are one fault: after a new start of the trail there can be many. */
@@ -96,16 +102,17 @@ class Check {
     else this.#faults.push({ code, from: seq, to: seq })
   }
 
-  /** False if this entry was not missing. */
+  /** Splits the missing range around an entry that has turned up. Returns whether the entry was missing. */
   #takeFromMissing(seq: number): boolean {
-    const at = this.#missing.findIndex(({ from, to }) => from <= seq && seq <= to)
-    if (at < 0) return false
-    const { from, to } = this.#missing[at]!
+    const index = this.#missing.findIndex(({ from, to }) => from <= seq && seq <= to)
+    if (index < 0) return false
+
+    const { from, to } = this.#missing[index]!
     const rest = [
       { from, to: seq - 1 },
       { from: seq + 1, to },
     ]
-    this.#missing.splice(at, 1, ...rest.filter((range) => range.from <= range.to))
+    this.#missing.splice(index, 1, ...rest.filter((range) => range.from <= range.to))
     return true
   }
 
@@ -117,36 +124,46 @@ class Check {
   }
 
   verdict(heads: number): AuditVerdict {
-    const { seq: last, mac } = this.#last
-    const newest = Math.max(0, ...this.#savedHeads.keys())
-    if (newest > last) this.#faults.push({ code: 'cut', from: last + 1, to: newest })
+    const missing = this.#missing.map((range) => ({ code: 'missing' as const, ...range }))
+    const faults = [...this.#listChanges(), ...missing, ...this.#faults, ...this.#listHeadFaults()]
+    faults.sort((a, b) => a.from - b.from)
+
+    const { seq, mac } = this.#last
+    const extent: Pick<AuditVerdict, 'entries' | 'first' | 'head'> = { entries: this.#entries }
+    if (this.#first !== undefined) extent.first = this.#first
+    if (this.#entries > 0 && mac !== undefined) extent.head = headOf({ seq, mac })
+    return { ...extent, heads, faults }
+  }
+
+  /** If no MAC at all is right, the chain was most likely written with another key. */
+  #listChanges(): AuditFault[] {
+    const areAllChanged = this.#entries > 1 && this.#changed.size === this.#entries
+    if (areAllChanged) return [{ code: 'other-key', from: this.#first ?? 1, to: this.#last.seq }]
+    return groupIntoRanges(this.#changed).map((range) => ({ code: 'changed', ...range }))
+  }
+
+  /** The faults that only the saved heads can show. */
+  #listHeadFaults(): AuditFault[] {
+    const faults: AuditFault[] = []
+
+    const newestSaved = Math.max(0, ...this.#savedHeads.keys())
+    if (newestSaved > this.#last.seq) faults.push({ code: 'cut', from: this.#last.seq + 1, to: newestSaved })
+
     if (this.#differing.length > 0) {
       const to = Math.min(...this.#differing)
-      this.#faults.push({ code: 'rewritten', from: Math.min(this.#lastSame + 1, to), to })
+      faults.push({ code: 'rewritten', from: Math.min(this.#lastSame + 1, to), to })
     }
-    const allChanged = this.#entries > 1 && this.#changed.size === this.#entries
-    const changed = allChanged
-      ? [{ code: 'other-key' as const, from: this.#first ?? 1, to: last }]
-      : rangesOf(this.#changed).map((range) => ({ code: 'changed' as const, ...range }))
-    const missing = this.#missing.map((range) => ({ code: 'missing' as const, ...range }))
-    const faults = [...changed, ...missing, ...this.#faults]
-    return {
-      entries: this.#entries,
-      ...(this.#first === undefined ? {} : { first: this.#first }),
-      ...(this.#entries > 0 && mac !== undefined ? { head: headOf({ seq: last, mac }) } : {}),
-      heads,
-      faults: faults.sort((a, b) => a.from - b.from),
-    }
+    return faults
   }
 }
 
 /** Consecutive numbers become one range. */
-function rangesOf(numbers: ReadonlySet<number>): AuditRange[] {
-  const found: AuditRange[] = []
+function groupIntoRanges(numbers: ReadonlySet<number>): AuditRange[] {
+  const ranges: AuditRange[] = []
   for (const seq of [...numbers].sort((a, b) => a - b)) {
-    const before = found.at(-1)
+    const before = ranges.at(-1)
     if (before && before.to === seq - 1) before.to = seq
-    else found.push({ from: seq, to: seq })
+    else ranges.push({ from: seq, to: seq })
   }
-  return found
+  return ranges
 }

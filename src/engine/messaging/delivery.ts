@@ -1,6 +1,7 @@
 import { DelayedError } from 'bullmq'
 import { backoffMs } from '../../core/backoff.ts'
 import type { Message } from '../../core/message.ts'
+import { repeat } from '../../core/repeat.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
@@ -64,10 +65,15 @@ export interface DeliveryOptions {
   log: { warn(about: object, text: string): void; error(about: object, text: string): void }
 }
 
+const sweepEveryMs = 5_000
+
 /** A lane whose cards have new states, or a card whose files are to be shown. */
 type Delivery = { lane: string } | { filesOf: string }
 
-/** Delivers the cards of one platform: lanes at the same time, the cards of a lane in order, each in its newest state. */
+/**
+ * Delivers the cards of one platform, each in its newest state. A lane is a line of cards that must appear in order, such as
+ * those of one thread. Different lanes are delivered at the same time.
+ */
 export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
   const { cards, carrier, log, outbox, tempo = 1 } = options
   const worker = startQueueWorker<Delivery>(
@@ -92,13 +98,15 @@ export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
   worker.on('failed', (job, error) =>
     log.warn({ ...job?.data, error: error.message }, 'delivery failed, will be tried again'),
   )
+
   // A crash between storing a card and starting its delivery leaves a lane that nobody delivers.
   const sweep = async () => {
     for (const lane of await cards.lanes(carrier.platform)) await outbox.wake(lane)
   }
-  const sweeper = setInterval(() => void sweep().catch(() => {}), 5_000)
-  sweep().catch(() => {})
-  worker.on('closing', () => clearInterval(sweeper))
+  const closing = new AbortController()
+  worker.on('closing', () => closing.abort())
+  void repeat(sweep, { everyMs: sweepEveryMs, signal: closing.signal, onError: () => {} })
+
   return worker
 }
 
@@ -128,6 +136,7 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
     await burstGate.waitUntilOpen()
     const key = await cards.first(lane, skipped)
     if (key === undefined) break
+
     const hasReconnected = watchReconnect(options.redis)
     const card = await cards.get(key)
     if (!card) {
@@ -142,6 +151,7 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
       await cards.removeFromLane(lane, key)
       continue
     }
+
     try {
       await deliverCard(card, options)
       // Redis may have lost the message of the web chat, or have given the version that was sent to a newer state.
@@ -153,28 +163,39 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
         continue
       }
       if (!(error instanceof Gone)) throw error
-      if (card.posted !== undefined && mustArrive(card)) {
-        log.warn({ card: key, reason: error.message }, 'a message cannot be edited, so its card is posted again')
-        await cards.replaceMessage(card, card.posted)
-        continue
-      }
-      log.warn(
-        { card: key, target: card.target, reason: error.message },
-        'message is gone, its card is not shown any more',
-      )
-      if (card.posted === undefined) await carrier.onRefused?.(card, error.message)
-      await cards.gone(card)
-      // A state that was stored meanwhile may be the last one, and may reach its reader another way.
-      if (((await cards.get(key))?.version ?? 0) > card.version) await cards.requeue(lane, key)
+      await handleGoneMessage(card, error, options)
     }
   }
+
   if (!heldBack) await cards.close(lane)
   return heldBack
+}
+
+/** Has the card posted again if its state must arrive, and gives it up otherwise. */
+async function handleGoneMessage(card: StoredCard, error: Gone, options: DeliveryOptions): Promise<void> {
+  const { cards, carrier, log } = options
+  const { key, target, posted } = card
+  const reason = error.message
+
+  if (posted !== undefined && mustArrive(card)) {
+    log.warn({ card: key, reason }, 'a message cannot be edited, so its card is posted again')
+    await cards.replaceMessage(card, posted)
+    return
+  }
+
+  log.warn({ card: key, target, reason }, 'message is gone, its card is not shown any more')
+  if (posted === undefined) await carrier.onRefused?.(card, reason)
+  await cards.gone(card)
+
+  // A state that was stored meanwhile may be the last one, and may reach its reader another way.
+  const newestVersion = (await cards.get(key))?.version ?? 0
+  if (newestVersion > card.version) await cards.requeue(laneOf(card), key)
 }
 
 async function deliverCard(stored: StoredCard, { cards, carrier, outbox, present }: DeliveryOptions): Promise<void> {
   const card = { ...stored, message: present?.(stored) ?? stored.message }
   const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
+
   let posted: string
   if (card.posted === undefined) {
     const mayBeShown = card.posting && !card.wasThrottled
@@ -189,7 +210,8 @@ async function deliverCard(stored: StoredCard, { cards, carrier, outbox, present
   } else {
     posted = (await carrier.edit(card, card.posted, root)) ?? card.posted
   }
-  // Before the card counts as sent, so that a crash in between loses no file.
+
+  // The files are queued before the card counts as sent, so that a crash in between loses no file.
   if (carrier.attach && !card.attached && hasFiles(card)) await outbox.attach(card)
   await cards.sent(card, posted)
 }

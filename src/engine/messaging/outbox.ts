@@ -138,19 +138,21 @@ export class CardStore {
     const hash = await this.#redis.hgetall(this.#card(key))
     const shown = this.#seal.unwrap<Omit<Card, 'key' | 'order'>>('card', key, hash.sealed)
     if (!shown) return undefined
+
     const posted = this.#seal.unwrap<string>('posted', key, hash.posted)
-    return {
+    const card: StoredCard = {
       ...shown,
       key,
       order: Number(hash.order),
       version: Number(hash.version),
       sent: Number(hash.sent ?? 0),
-      ...(posted === undefined ? {} : { posted }),
       posting: hash.posting !== undefined,
-      ...(hash.posting === 'throttled' && { wasThrottled: true }),
       replaced: this.#seal.unwrap<StoredCard['replaced']>('replaced', key, hash.replaced),
       attached: hash.attached === '1',
     }
+    if (posted !== undefined) card.posted = posted
+    if (hash.posting === 'throttled') card.wasThrottled = true
+    return card
   }
 
   /** The card that has waited longest in this lane, after the first `skipped` ones. */

@@ -82,13 +82,18 @@ export class RemoteAnswers<Q, A> {
     const key = answerKey(this.#topic, this.#installation, question)
     const known = await this.#read(key)
     if (known) return known.answer
+
     // The same question of several processes is answered once.
     await this.#queue.add('ask', { question }, { deduplication: { id: key } })
-    const timeout = AbortSignal.any([AbortSignal.timeout(this.#topic.waitMs), ...(signal ? [signal] : [])])
+
+    const signals = [AbortSignal.timeout(this.#topic.waitMs)]
+    if (signal) signals.push(signal)
+    const timeout = AbortSignal.any(signals)
+
     while (!timeout.aborted) {
       await pause(this.#topic.checkEveryMs, timeout)
-      const given = await this.#read(key)
-      if (given) return given.answer
+      const reply = await this.#read(key)
+      if (reply) return reply.answer
     }
     return undefined
   }
