@@ -22,15 +22,18 @@ interface Parts {
 export async function checkStart(run: Run, parts: Parts): Promise<void> {
   const { record } = run
   run.signal.throwIfAborted()
+
   const { starts, cancelledBy } = await parts.runs.started(record.id)
   const mustRestore = await run.mustRestore()
   if (cancelledBy !== undefined && !mustRestore) throw new Cancelled(record.id)
   if (starts > startsAllowed) {
     throw new Refused('keeps-crashing', { starts: startsAllowed, left: await run.leftovers(), job: record.id })
   }
-  const refusal = (await checkAge(record, parts)) ?? (await checkRights(record, parts, mustRestore))
-  if (refusal && !mustRestore) throw refusal
-  if (refusal) run.askToStop(refusal.code)
+
+  const refusal = (await checkAge(record, parts)) ?? (await checkRights(record, parts, { mustRestore }))
+  if (!refusal) return
+  if (!mustRestore) throw refusal
+  run.askToStop(refusal.code)
 }
 
 /** An order is valid for a day, or for a week once it has caused a task. */
@@ -43,6 +46,7 @@ async function checkAge(
 
   const ageMs = now() - createdAt
   if (ageMs <= orderLivesMs) return undefined
+
   const hasTask = (await runs.upids(id)).length > 0
   const limitMs = hasTask ? begunOrderLivesMs : orderLivesMs
   return ageMs > limitMs ? new Refused('order-too-old', { hours: limitMs / 3600_000, job: id }) : undefined
@@ -51,7 +55,7 @@ async function checkAge(
 async function checkRights(
   record: JobRecord,
   { whyNotAllowed }: Parts,
-  mustRestore: boolean,
+  { mustRestore }: { mustRestore: boolean },
 ): Promise<Refused | undefined> {
   try {
     return await whyNotAllowed(record)

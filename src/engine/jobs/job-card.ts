@@ -54,17 +54,20 @@ export function cardOf(state: ShownState, about: About): Card {
     case 'ok':
     case 'warning': {
       if (state.answer) return jobCard(record, CardStage.final, { state: 'ok', ...state.answer })
-      const { values, fields, warnings = [], table, actions: next = [] } = state.outcome
+
+      const { values, fields, warnings = [], table, actions: nextActions = [] } = state.outcome
       const { done } = about.catalogue.worker(record.worker)!.text[record.language] as WorkerWords
       // The warnings of the plan are about what has ended now.
-      const shown = card.fields(fields).filter(({ name }) => name !== say.warning)
-      const warned = warnings.map((value) => ({ name: say.warning, value }))
-      return show(CardStage.final, state.name, {
+      const planFields = card.fields(fields).filter(({ name }) => name !== say.warning)
+      const warningFields = warnings.map((value) => ({ name: say.warning, value }))
+
+      const result: Partial<Message> = {
         title: state.outcome.title ?? fill(done, values),
-        fields: [...shown, ...warned],
-        ...(table && { table }),
-        ...(next.length === 0 ? {} : { actions: next }),
-      })
+        fields: [...planFields, ...warningFields],
+      }
+      if (table) result.table = table
+      if (nextActions.length > 0) result.actions = nextActions
+      return show(CardStage.final, state.name, result)
     }
     case 'failed': {
       const error = explainError(state.error, about)

@@ -51,6 +51,7 @@ export async function endJob(state: EndState, run: Run, parts: Parts): Promise<v
       await showState(state, run, parts)
       break
   }
+
   await rememberEnd(state, run.record, parts)
   await parts.jobs.releaseLocks(run.record)
 }
@@ -65,11 +66,14 @@ async function cleanUp(run: Run, { log }: Parts): Promise<void> {
   }
 }
 
-/** In a file on this host, where nobody who can write to Redis can change it. */
+/** Writes the end into a file on this host, where nobody who can write to Redis can change it. */
 async function rememberEnd(state: EndState, { id }: JobRecord, { endedJobs, report }: Parts): Promise<void> {
-  const ended = { 'ended-before': 'as' in state ? state.as : '', 'plan-changed': 'cancelled' }
-  const name = (ended as Record<string, string>)[state.name] ?? state.name
-  await endedJobs?.add(id, name).catch((error) => report(error, { job: id }))
+  await endedJobs?.add(id, nameEnd(state)).catch((error) => report(error, { job: id }))
+}
+
+function nameEnd(state: EndState): string {
+  if (state.name === 'ended-before') return state.as
+  return state.name === 'plan-changed' ? 'cancelled' : state.name
 }
 
 /** The end of a job is shown also when the audit trail cannot be written. */
@@ -93,6 +97,7 @@ export async function showState(
   const { record, card } = run
   const words = ports.words[record.language]
   const cancelledBy = by === undefined ? words.say.unknown : ports.nameOf(by)
+
   card.end()
   const shown = cardOf(state, {
     record,
@@ -114,10 +119,12 @@ export async function showState(
   const view = { ...progress, ...viewOf(state, ports.now()) }
   const { endedAt, ...outcome } = view
   const hasReconnected = watchReconnect(ports.runs.redis)
+
   // People react to the card at once, so the outcome is stored before it. The end comes last: until then a crash shows the card again.
   if (endedAt !== undefined) await run.setView(outcome)
   await put()
   await run.setView(view)
+
   // Redis may have lost the card and stored the end, after which nobody shows the job again.
   if (hasReconnected()) await put()
 }

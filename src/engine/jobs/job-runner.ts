@@ -74,10 +74,12 @@ export class JobRunner {
       settings: { backoffStrategy: (attemptsMade, _type, error) => backoffMs(attemptsMade, error) },
       onError: (error) => options.log.error({ error: error.message }, 'job runner'),
     })
+
     repeatAfterReconnect(this.bull, options.redis)
     this.bull.on('lockRenewalFailed', (ids) => {
       for (const id of ids) this.#runs.get(id)?.abort(new LostJob(`job ${id}`))
     })
+
     this.#listenForCancel()
     this.#extendTimer = setInterval(() => this.#extendLocks(), extendLocksEveryMs)
   }
@@ -98,16 +100,15 @@ export class JobRunner {
   async #process(job: Job, token: string): Promise<void> {
     const run = await this.#open(job, token)
     if (!run) return
+
     try {
       const attempt = job.attemptsMade + 1
       let state = transition(attempt, await this.#prepare(run))
       if (state.name === 'running') {
-        // After a freeze or a loss of data in Redis, this process can get a job that it is still running.
-        this.#runs.get(job.id!)?.abort(new LostJob(`job ${job.id}`))
-        this.#runs.set(job.id!, run)
-        if (this.#isClosing) run.abort(new LostJob('this process is stopping'))
+        this.#register(job.id!, run)
         state = transition(attempt, await this.#work(run, attempt))
       }
+
       switch (state.name) {
         case 'running':
           throw new Error('a job that has run is still running')
@@ -134,14 +135,23 @@ export class JobRunner {
     }
   }
 
+  #register(id: string, run: Run): void {
+    // After a freeze or a loss of data in Redis, this process can get a job that it is still running.
+    this.#runs.get(id)?.abort(new LostJob(`job ${id}`))
+    this.#runs.set(id, run)
+
+    if (this.#isClosing) run.abort(new LostJob('this process is stopping'))
+  }
+
   /**
-   * Reads what is stored of a job. Undefined if the job has ended.
+   * Creates the run of a job from what is stored of it, unless the job has ended.
    * @throws UnrecoverableError if this installation has not signed it
    */
   async #open(job: Job, token: string): Promise<Run | undefined> {
     const { auditedEnds, catalogue, log, ports } = this.#options
     const id = job.id!
     const stored = await this.#read(job, token)
+
     const { record } = stored
     if (!record) {
       log.error({ job: id }, 'a job in the queue was not signed by this installation')
@@ -149,20 +159,23 @@ export class JobRunner {
       throw new UnrecoverableError('not signed by this installation')
     }
     if (stored.hasEnded) return undefined
+
     const worker = catalogue.worker(record.worker)
     if (!worker) return this.#leaveToNewerVersion(record, job, token)
+
     // If set, the job has ended, on another host or before a crash here that kept its end from being shown. Then its stored results
     // are shown again, and nothing is sent.
     const endedInAudit = await auditedEnds?.of(id)
     const proxmox = () => this.#options.proxmox(record.cluster)
     const board = this.#options.board(record.cluster)
     const hasBegun = stored.hasBegun || (await this.#mayHaveActed(id))
+
     const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, token, ports })
     if (endedInAudit === 'cancelled') run.abort(new Cancelled(id))
     return run
   }
 
-  /** Without that memory, each job may have sent something. */
+  /** A process that keeps no list of the jobs that have acted must assume it of every job. */
   async #mayHaveActed(id: string): Promise<boolean> {
     const { actedJobs } = this.#options.ports
     return actedJobs === undefined || (await actedJobs.of(id)) !== undefined
@@ -191,23 +204,30 @@ export class JobRunner {
     const { record } = run
     const { catalogue, endedJobs, jobs, ports } = this.#options
     const { id, payload } = record
+
     // Anyone who can write to Redis can queue an ended job again, but not change this host's file.
     const endedOnThisHost = await endedJobs?.of(id)
     if (endedOnThisHost !== undefined) return { type: 'ended-before', as: endedOnThisHost }
-    if (isForRoot({ worker: catalogue.worker(record.worker)!, payload }) && !ports.root) {
+
+    const needsRoot = isForRoot({ worker: catalogue.worker(record.worker)!, payload })
+    if (needsRoot && !ports.root) {
       // Perhaps no process with root's password runs. Other jobs must not wait for that.
       await jobs.releaseLocks(record)
       return { type: 'needs-root' }
     }
+
     const blocker = await acquireLocks(record, { ...this.#options, runs: ports.runs })
-    if (blocker && (await run.mustRestore())) {
+    if (!blocker) return { type: 'locks-acquired' }
+
+    if (await run.mustRestore()) {
       // Its locks expired while no worker was running. What it has switched off must not wait for the next job.
       run.askToStop('lock-lost')
       return { type: 'locks-acquired' }
     }
+
     // It was cancelled in a moment in which a process had it, so it could not be removed from the queue.
-    if (blocker && (await ports.runs.read(id, 'cancel'))) return { type: 'cancelled' }
-    return blocker ? { type: 'lock-held', ...blocker } : { type: 'locks-acquired' }
+    if (await ports.runs.read(id, 'cancel')) return { type: 'cancelled' }
+    return { type: 'lock-held', ...blocker }
   }
 
   /** Runs the worker's code. Any error becomes an event, except LostJob. */
@@ -219,8 +239,10 @@ export class JobRunner {
         whyNotAllowed: (ordered) => this.#options.whyNotAllowed(ordered),
       })
       this.#requireReadable(record)
-      const instead = await this.#planAgain(run)
-      if (instead) return instead
+
+      const planned = await this.#planAgain(run)
+      if (planned.type !== 'may-run') return planned
+
       await run.audit('started')
       const outcome = await run.work(attempt)
       await run.requireOwner()
@@ -229,15 +251,22 @@ export class JobRunner {
       // An aborted run can fail with any error; why it was aborted is what counts.
       const error = run.abortReason ?? thrown
       if (error instanceof LostJob) throw error
+
       await run.requireOwner()
-      if (error instanceof Cancelled) return { type: 'cancelled' }
-      if (error instanceof AlreadyEnded) return { type: 'ended-before', as: error.as }
-      if (error instanceof Refused || error instanceof Unavailable) return { type: 'error', error }
-      const explained = this.#options.ports.explain(error)
-      if (explained) return { type: 'error', error: explained }
-      const incident = this.#options.report(error, { job: record.id, worker: record.worker })
-      return { type: 'error', error: new Refused('internal', { incident }) }
+      return this.#explainFailure(error, record)
     }
+  }
+
+  #explainFailure(error: unknown, record: JobRecord): JobEvent {
+    if (error instanceof Cancelled) return { type: 'cancelled' }
+    if (error instanceof AlreadyEnded) return { type: 'ended-before', as: error.as }
+    if (error instanceof Refused || error instanceof Unavailable) return { type: 'error', error }
+
+    const explained = this.#options.ports.explain(error)
+    if (explained) return { type: 'error', error: explained }
+
+    const incident = this.#options.report(error, { job: record.id, worker: record.worker })
+    return { type: 'error', error: new Refused('internal', { incident }) }
   }
 
   /** An older version may have ordered it with other data. @throws Refused `decide-again` */
@@ -246,25 +275,28 @@ export class JobRunner {
     if (askedAt === undefined || !isReadable) throw new Refused('decide-again', { line })
   }
 
-  /** Undefined: the job may run. One that was taken up again after a crash goes on with the plan that it has. */
-  async #planAgain(run: Run): Promise<JobEvent | undefined> {
-    if ((await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())) return undefined
+  /** Plans a job again before its first change. One that is continued after a crash keeps the plan that it has. */
+  async #planAgain(run: Run): Promise<JobEvent | { type: 'may-run' }> {
+    const keepsPlan = (await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())
+    if (keepsPlan) return { type: 'may-run' }
+
     const mayGoOn = async () => {
       run.signal.throwIfAborted()
       await run.requireOwner()
     }
     const planned = await this.#options.replan?.(run.record, mayGoOn)
+
     if (planned?.kind === 'go') {
       // Storing the plan checks that this process still owns the job.
       run.signal.throwIfAborted()
       await run.usePlan(planned.job)
-      return undefined
+      return { type: 'may-run' }
     }
 
     await mayGoOn()
     if (planned?.kind === 'replaced') return { type: 'plan-changed' }
     if (planned?.kind === 'answered') return { type: 'answered', answer: planned.answer }
-    return undefined
+    return { type: 'may-run' }
   }
 
   /**
@@ -277,24 +309,24 @@ export class JobRunner {
       () => false,
     )
     if (isOurs) await this.#options.ports.runs.resetStarts(job.id!)
+
     // If Redis is away, BullMQ returns the job to the queue when its lock has expired.
     this.#options.log.info({ job: job.id }, isOurs ? 'returned to the queue' : 'no longer the job of this process')
     throw new WaitingError()
   }
 
   #extendLocks(): void {
-    const { jobs, ports } = this.#options
     for (const run of this.#runs.values()) {
-      for (const lock of jobs.lockNames(run.record)) {
-        keepLock(lock, run.record, { ...this.#options, runs: ports.runs }).then(
-          // The process was frozen, or Redis was away: another job may have the lock by now.
-          async (isExtended) => {
-            if (!isExtended && !(await run.mustRestore())) run.abort(new LostJob(`lock ${lock} has expired`))
-          },
-          () => {},
-        )
-      }
+      for (const lock of this.#options.jobs.lockNames(run.record)) this.#extendLock(lock, run).catch(() => {})
     }
+  }
+
+  async #extendLock(lock: string, run: Run): Promise<void> {
+    const isExtended = await keepLock(lock, run.record, { ...this.#options, runs: this.#options.ports.runs })
+    if (isExtended || (await run.mustRestore())) return
+
+    // The process was frozen, or Redis was away. Another job may have the lock by now.
+    run.abort(new LostJob(`lock ${lock} has expired`))
   }
 
   #listenForCancel(): void {

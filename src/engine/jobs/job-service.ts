@@ -41,11 +41,11 @@ interface Options {
 /** Puts jobs into the queue, and does what people ask of them: list, show, cancel, retry. JobRunner runs them. */
 export class JobService implements Jobs {
   readonly queue: Queue
-  readonly #o: Options
+  readonly #options: Options
   readonly #track: TrackRecord
 
   constructor(options: Options) {
-    this.#o = options
+    this.#options = options
     this.#track = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
     this.queue = openQueue(jobsQueue, options, {
       attempts: attemptsAllowed,
@@ -56,33 +56,41 @@ export class JobService implements Jobs {
   }
 
   enqueue: Enqueue = async (job) => {
-    const { runs } = this.#o
-    const record: JobRecord = { requesterName: this.#o.nameOf(job.requester), ...job, createdAt: this.#o.now() }
+    const { runs } = this.#options
+    const record: JobRecord = {
+      requesterName: this.#options.nameOf(job.requester),
+      ...job,
+      createdAt: this.#options.now(),
+    }
     const added = await runs.create(record)
+
     const stored = (await runs.record(job.id)) ?? record
     const view = await runs.view(job.id)
-    // Also when it was stored before: a crash may have come between storing the order and queueing it.
+    // A job that was stored before is queued too, because a crash may have come between storing and queueing it.
     if (view.endedAt === undefined) await this.#addToQueue(stored)
     return { added, position: await this.queue.getWaitingCount() }
   }
 
   async #addToQueue(record: JobRecord): Promise<void> {
-    for (const lock of this.lockNames(record)) await this.#o.locks.joinLine(lock, record.id, record.createdAt)
+    for (const lock of this.lockNames(record)) await this.#options.locks.joinLine(lock, record.id, record.createdAt)
     await this.queue.add(record.worker, {}, { jobId: record.id })
     this.#track(record.id, { revision: 0 })
   }
 
   /** Undefined if no worker will get the job, although it has neither ended nor been cancelled. */
   async #readQueueEntry(id: string): Promise<RecordState | undefined> {
-    const { runs } = this.#o
-    if (!['completed', 'failed', 'unknown'].includes(await this.queue.getJobState(id))) return { revision: 0 }
-    const mayBeDeleted = (await runs.view(id)).endedAt !== undefined || (await runs.read(id, 'cancel')) !== undefined
+    const { runs } = this.#options
+    const isQueued = !['completed', 'failed', 'unknown'].includes(await this.queue.getJobState(id))
+    if (isQueued) return { revision: 0 }
+
+    const hasEnded = (await runs.view(id)).endedAt !== undefined
+    const mayBeDeleted = hasEnded || (await runs.read(id, 'cancel')) !== undefined
     return mayBeDeleted ? { revision: 0, mayBeDeleted } : undefined
   }
 
   /** The locks that a job needs, in alphabetical order. */
   lockNames(record: JobRecord): string[] {
-    const worker = this.#o.catalogue.worker(record.worker)
+    const worker = this.#options.catalogue.worker(record.worker)
     // A job with an unreadable payload never runs, and must not break the list of all jobs.
     const names = worker?.payload.safeParse(record.payload).success ? worker.locks(record.payload) : []
     return names.map((name) => `${record.cluster}:${name}`).sort()
@@ -91,17 +99,18 @@ export class JobService implements Jobs {
   /** Gives back the locks of a job, or leaves the line for them, and starts the jobs that are next. */
   async releaseLocks(record: JobRecord): Promise<void> {
     for (const lock of this.lockNames(record)) {
-      await this.#o.locks.release(lock, record.id)
-      await this.wakeNext(await this.#o.locks.firstInLine(lock))
+      await this.#options.locks.release(lock, record.id)
+      await this.wakeNext(await this.#options.locks.firstInLine(lock))
     }
   }
 
   async list(filter: { cluster?: string; live?: boolean; most: number }): Promise<JobView[]> {
     const views: JobView[] = []
-    for (const id of await this.#o.runs.ids(filter.live ? 500 : filter.most * 4)) {
+    for (const id of await this.#options.runs.ids(filter.live ? 500 : filter.most * 4)) {
       const view = await this.get(id)
       if (!view || (filter.cluster !== undefined && view.cluster !== filter.cluster)) continue
       if (filter.live && view.endedAt !== undefined) continue
+
       views.push(view)
       if (views.length >= filter.most) break
     }
@@ -109,39 +118,37 @@ export class JobService implements Jobs {
   }
 
   async get(id: string): Promise<JobView | undefined> {
-    const { runs, locks } = this.#o
+    const { runs } = this.#options
     const record = await runs.record(id)
     if (!record) return undefined
+
     const view = await runs.view(id)
-    const held = await Promise.all(
-      this.lockNames(record).map(async (name) => {
-        const owner = await locks.holderOf(name)
-        return { name, ...(owner !== undefined && (await runs.record(owner)) ? { owner } : {}) }
-      }),
-    )
-    return {
-      id,
-      worker: record.worker,
-      title: record.title,
-      cluster: record.cluster,
-      requester: record.requester,
-      ...(record.within === undefined ? {} : { within: record.within }),
-      createdAt: record.createdAt,
-      ...view,
-      upids: await runs.upids(id),
-      locks: view.endedAt === undefined ? held : [],
-    }
+    const locks = await Promise.all(this.lockNames(record).map((name) => this.#describeLock(name)))
+    const upids = await runs.upids(id)
+
+    const { worker, title, cluster, requester, within, createdAt } = record
+    const job: JobView = { id, worker, title, cluster, requester, createdAt, ...view, upids, locks }
+    if (within !== undefined) job.within = within
+    if (view.endedAt !== undefined) job.locks = []
+    return job
+  }
+
+  /** Locks are not signed, so their owner is named only if it is a job of this installation. */
+  async #describeLock(name: string): Promise<{ name: string; owner?: string }> {
+    const owner = await this.#options.locks.holderOf(name)
+    if (owner === undefined || !(await this.#options.runs.record(owner))) return { name }
+    return { name, owner }
   }
 
   async ofCard(card: string): Promise<JobView | undefined> {
-    const id = await this.#o.runs.ofCard(card)
+    const id = await this.#options.runs.ofCard(card)
     return id === undefined ? undefined : this.get(id)
   }
 
   async log(id: string, most: number): Promise<string[]> {
-    const record = await this.#o.runs.record(id)
+    const record = await this.#options.runs.record(id)
     if (!record) return []
-    const upids = await this.#o.runs.upids(id)
+    const upids = await this.#options.runs.upids(id)
     const logs = await Promise.all(upids.map((upid) => this.#readTaskLog(record, upid, most)))
     return logs.flat().slice(-most).map(redact)
   }
@@ -149,39 +156,53 @@ export class JobService implements Jobs {
   /** The cluster cannot read the task of a host that is not its member, so the job has saved that log. */
   async #readTaskLog({ id, cluster }: JobRecord, upid: string, maxLines: number): Promise<string[]> {
     try {
-      return await this.#o.taskLog(cluster, upid, maxLines)
+      return await this.#options.taskLog(cluster, upid, maxLines)
     } catch (error) {
-      const saved = await this.#o.runs.read<string[]>(id, `log:${upid}`)
+      const saved = await this.#options.runs.read<string[]>(id, `log:${upid}`)
       if (saved === undefined) throw error
       return saved
     }
   }
 
   async cancel(id: string, by: Identity): Promise<'left-queue' | 'stopping' | 'ended'> {
-    const { runs } = this.#o
+    const { runs } = this.#options
     const record = await runs.record(id)
     const view = await runs.view(id)
     if (!record || view.endedAt !== undefined) return 'ended'
-    const { cluster, path, target, card } = record
-    const worker = this.#o.catalogue.worker(record.worker)
-    const restores = worker !== undefined && mustRestore({ worker, payload: record.payload })
-    // Stored before `hasBegun` is read, so that a job that starts in this moment finds the wish.
-    if (restores) await runs.askToCancel(id, by)
-    // An entry `cancelled` in the audit trail ends a job for good. One that still has to restore something must go on.
-    const isAsked = restores && (await runs.hasBegun(id))
-    const entry = isAsked ? { kind: 'asked' as const, line: `job cancel ${id}` } : { kind: 'cancelled' as const }
-    await this.#o.audit({ ...entry, who: by, target, cluster, card, path, job: id })
-    if (!restores) await runs.askToCancel(id, by)
-    if (!(await runs.hasBegun(id)) && (await this.#removeFromQueue(id))) {
+
+    await this.#recordCancellation(record, by)
+
+    const hasLeftQueue = !(await runs.hasBegun(id)) && (await this.#removeFromQueue(id))
+    if (hasLeftQueue) {
       await this.#endWithoutRun(record, by)
       return 'left-queue'
     }
+
     // Its worker ends it, and knows which tasks to stop and what is left on the cluster.
     await this.wakeNext(id)
     return 'stopping'
   }
 
-  /** False while a worker process has the job. */
+  async #recordCancellation(record: JobRecord, by: Identity): Promise<void> {
+    const { runs, audit, catalogue } = this.#options
+    const { id, cluster, path, target, card, payload } = record
+    const about = { who: by, target, cluster, card, path, job: id }
+
+    const worker = catalogue.worker(record.worker)
+    if (worker === undefined || !mustRestore({ worker, payload })) {
+      await audit({ kind: 'cancelled', ...about })
+      await runs.askToCancel(id, by)
+      return
+    }
+
+    // The request is stored before `hasBegun` is read, so that a job that starts in this moment finds it.
+    await runs.askToCancel(id, by)
+    // An entry `cancelled` in the audit trail ends a job for good. One that still has to restore something must go on.
+    if (await runs.hasBegun(id)) await audit({ kind: 'asked', line: `job cancel ${id}`, ...about })
+    else await audit({ kind: 'cancelled', ...about })
+  }
+
+  /** Returns whether the job was removed. BullMQ refuses that while a worker process has it. */
   async #removeFromQueue(id: string): Promise<boolean> {
     const job = await this.queue.getJob(id)
     if (!job) return false
@@ -192,14 +213,15 @@ export class JobService implements Jobs {
   }
 
   async #endWithoutRun(record: JobRecord, by: Identity): Promise<void> {
-    const words = this.#o.words[record.language]
+    const words = this.#options.words[record.language]
     await this.releaseLocks(record)
-    await this.#o.runs.setView(record.id, { state: 'cancelled', endedAt: this.#o.now() })
-    await this.#o.ended?.add(record.id, 'cancelled')
+    await this.#options.runs.setView(record.id, { state: 'cancelled', endedAt: this.#options.now() })
+    await this.#options.ended?.add(record.id, 'cancelled')
+
     await this.#show(record, CardStage.final, {
       title: fill(words.say.droppedTitle, { title: record.title }),
       state: 'warning',
-      text: `${fill(words.say.stopped, { who: this.#o.nameOf(by) })} ${words.say.takenFromQueue}`,
+      text: `${fill(words.say.stopped, { who: this.#options.nameOf(by) })} ${words.say.takenFromQueue}`,
       fields: record.shows,
     })
   }
@@ -212,58 +234,61 @@ export class JobService implements Jobs {
   }
 
   async retry(id: string, by: Identity, once?: string): Promise<{ id: string } | undefined> {
-    const { runs } = this.#o
-    const asked = await runs.record(id)
-    const latest = asked && (await runs.ofCard(asked.card))
-    const record = latest === undefined ? asked : await runs.record(latest)
+    const { runs } = this.#options
+    const record = await this.#findNewestRun(id)
     if (!record) return undefined
-    const view = await runs.view(record.id)
-    if (view.state !== 'failed' && view.state !== 'cancelled') return undefined
-    // A confirmation or an approval is valid for one run, as the cluster may have changed since.
-    const command = this.#o.catalogue.get(record.path)?.command
-    const wasDecided = record.isConfirmed || record.approvedBy.length > 0
-    if (!command || approvalClasses(command).length > 0 || wasDecided || record.isCumulative)
-      throw new Refused('decide-again', { line: record.line })
-    const words = this.#o.words[record.language]
-    const { decision, retriedBy } = words.say
-    const run = (record.run ?? 0) + 1
-    const next: JobRecord = {
-      ...record,
-      shows: [
-        ...record.shows.filter(({ name }) => name !== decision),
-        { name: decision, value: fill(retriedBy, { who: this.#o.nameOf(by) }) },
-      ],
-      // Two clicks at the same time make the same id, and so one job.
-      id: `${firstJobOf(record.id)}-r${run}`,
-      run,
-      requester: by,
-      requesterName: this.#o.nameOf(by),
-      createdAt: this.#o.now(),
-    }
-    const { cluster, path, target, card } = record
-    if (once !== undefined && !(await runs.claim(cluster, `retry:${once}`, next.id))) return { id: record.id }
-    await this.#o.audit({
-      kind: 'retried',
-      who: by,
-      target,
-      cluster,
-      card,
-      path,
-      line: record.line,
-      job: next.id,
-    })
+
+    const { state } = await runs.view(record.id)
+    if (state !== 'failed' && state !== 'cancelled') return undefined
+    if (this.#needsNewDecision(record)) throw new Refused('decide-again', { line: record.line })
+
+    const next = this.#createNextRun(record, by)
+    const { cluster, path, target, card, line } = record
+    const isRepeatedRequest = once !== undefined && !(await runs.claim(cluster, `retry:${once}`, next.id))
+    if (isRepeatedRequest) return { id: record.id }
+
+    await this.#options.audit({ kind: 'retried', who: by, target, cluster, card, path, line, job: next.id })
     await this.#show(next, CardStage.queued, {
       title: record.title,
       state: 'queued',
       fields: next.shows,
-      actions: [{ id: 'cancel', label: words.actions.cancel }],
+      actions: [{ id: 'cancel', label: this.#options.words[record.language].actions.cancel }],
     })
     await this.enqueue(next)
     return { id: next.id }
   }
 
+  /** A job and its retries share one card, which belongs to the newest of them. */
+  async #findNewestRun(id: string): Promise<JobRecord | undefined> {
+    const { runs } = this.#options
+    const record = await runs.record(id)
+    if (!record) return undefined
+
+    const newestId = await runs.ofCard(record.card)
+    return newestId === undefined ? record : runs.record(newestId)
+  }
+
+  /** A confirmation or an approval is valid for one run, as the cluster may have changed since. */
+  #needsNewDecision(record: JobRecord): boolean {
+    const command = this.#options.catalogue.get(record.path)?.command
+    if (!command || approvalClasses(command).length > 0) return true
+    return Boolean(record.isConfirmed || record.approvedBy.length > 0 || record.isCumulative)
+  }
+
+  #createNextRun(record: JobRecord, by: Identity): JobRecord {
+    const { decision, retriedBy } = this.#options.words[record.language].say
+    const requesterName = this.#options.nameOf(by)
+    const shows = record.shows.filter(({ name }) => name !== decision)
+    shows.push({ name: decision, value: fill(retriedBy, { who: requesterName }) })
+
+    // Two clicks at the same time make the same id, and so one job.
+    const run = (record.run ?? 0) + 1
+    const id = `${firstJobOf(record.id)}-r${run}`
+    return { ...record, shows, id, run, requester: by, requesterName, createdAt: this.#options.now() }
+  }
+
   async #show(record: JobRecord, order: number, message: Message): Promise<void> {
-    await this.#o.outbox.put(jobCard(record, order, message))
+    await this.#options.outbox.put(jobCard(record, order, message))
   }
 
   async close(): Promise<void> {

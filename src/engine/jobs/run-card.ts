@@ -2,7 +2,7 @@ import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { Field, Message, Progress } from '../../core/message.ts'
 import type { WorkerWords } from '../../core/worker.ts'
 import type { RunPorts } from './run-options.ts'
-import { type JobRecord, jobCard } from './runs.ts'
+import { type JobRecord, jobCard, type View } from './runs.ts'
 
 /** The card of a running job changes at most this often. Chat platforms have limits of their own. */
 const updateEveryMs = 400
@@ -130,10 +130,10 @@ export class RunCard {
   #progressAt(name: string, stepPercent: number): Progress {
     const part = this.#part
     const [steps, words] = part ? [part.steps, part.words] : [this.#stepNames, this.#words]
-    const own = part ? name.slice(name.indexOf('/') + 1) : name
-    const index = steps.indexOf(own)
+    const stepName = part ? name.slice(name.indexOf('/') + 1) : name
+    const index = steps.indexOf(stepName)
     const share = (index + stepPercent / 100) / steps.length
-    const label = words.steps[own] ?? own
+    const label = words.steps[stepName] ?? stepName
     if (!part) return { step: index + 1, of: steps.length, percent: Math.round(share * 100), label }
     return { step: part.n, of: part.of, percent: Math.round(((part.n - 1 + share) / part.of) * 100), label }
   }
@@ -161,10 +161,11 @@ export class RunCard {
     if (this.#note !== undefined) message.text = this.#note
     if (this.#progress) message.progress = this.#progress
     if (this.#log.length > 0) message.log = this.#log
-    await this.#ports.runs.setView(this.#record.id, {
-      state: 'running',
-      ...(this.#progress ? { progress: this.#progress } : {}),
-    })
+
+    const view: View = { state: 'running' }
+    if (this.#progress) view.progress = this.#progress
+
+    await this.#ports.runs.setView(this.#record.id, view)
     await this.#ports.outbox.put(jobCard(this.#record, CardStage.running, message))
   }
 }

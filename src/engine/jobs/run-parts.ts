@@ -69,7 +69,8 @@ async function tryPart(
 ): Promise<PartResult> {
   try {
     const { warnings = [], isSkipped } = await worker.run(context)
-    return { warnings: [...warnings, ...takeTaskWarnings(part)], ...(isSkipped && { isSkipped }) }
+    const allWarnings = [...warnings, ...takeTaskWarnings(part)]
+    return isSkipped ? { warnings: allWarnings, isSkipped } : { warnings: allWarnings }
   } catch (thrown) {
     const error = ports.explain(thrown)
     if (!error || !concernsOnePart(error)) throw thrown
@@ -85,17 +86,17 @@ const concernsOnePart = (error: Refused | Unavailable): boolean =>
 function contextOfPart({ record, contextFor }: Parent, n: number, request: JobRequest): Context {
   const context = contextFor(request)
   const { words } = request.worker.text[record.language] as WorkerWords
-  const own = (name: string) => `${n}/${name}`
+  const inPart = (name: string) => `${n}/${name}`
   return {
     ...context,
     job: { ...context.job, id: partOf(record.id, n) },
-    step: (name, work, round) => context.step(own(name), work, round),
-    effect: (name, look, round) => context.effect(own(name), look, round),
-    change: (name, look, round) => context.change(own(name), look, round),
-    secret: (name, ask) => context.secret(own(name), ask),
-    follow: (name, upid) => context.follow(own(name), upid),
+    step: (name, work, round) => context.step(inPart(name), work, round),
+    effect: (name, look, round) => context.effect(inPart(name), look, round),
+    change: (name, look, round) => context.change(inPart(name), look, round),
+    secret: (name, ask) => context.secret(inPart(name), ask),
+    follow: (name, upid) => context.follow(inPart(name), upid),
     shows: (fields) => context.shows(numbered(n, fields)),
-    says: (name, message, options) => context.says(own(name), message, options),
+    says: (name, message, options) => context.says(inPart(name), message, options),
     say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
   }
 }

@@ -5,7 +5,6 @@ import { dateButtons, requireSameGuests } from '../../core/guests/guest-identity
 import { guestsOfJob } from '../../core/guests/order-guests.ts'
 import { fill, type Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { isForAccess, isForRoot } from '../../core/needs.ts'
 import type { PlannedJob } from '../../core/orders/replan.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -25,10 +24,12 @@ import {
 import { askForSecret } from './ask-secret.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
 import { attemptsAllowed } from './job-state.ts'
+import { describeLeftovers, describeUnknownLeftovers, hasChangedCluster } from './leftovers.ts'
 import { attemptsAfterServerError, isFailedRead, isFinalCheck } from './read-back.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
+import { grantAccess, grantRoot } from './run-rights.ts'
 import { RunTasks } from './run-tasks.ts'
 import { firstJobOf, type JobRecord, type View } from './runs.ts'
 import { waitFor } from './wait-for.ts'
@@ -115,10 +116,12 @@ export class Run {
     const { worker, proxmox, stored } = this.#options
     const { hasActed, showsWithinMs } = worker
     if (stored.lossAt === undefined || stored.hasBegun) return false
+
     const { isCumulative, createdAt, line } = this.record
     if (isCumulative && createdAt > stored.lossAt) throw new Refused('decide-again', { line })
     if (isCumulative) return true
     if (!hasActed) return false
+
     const find = async () =>
       (await hasActed({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })) || undefined
     return (await this.#effects.findAfterLoss(find, showsWithinMs)) === true
@@ -151,7 +154,8 @@ export class Run {
    * check still cannot read the result, the job ends with a warning that says so.
    */
   async #recoverFromFailedRead(error: unknown, attempt: number): Promise<Outcome> {
-    if (!isFailedRead(error) || this.signal.aborted || !(await this.#hasChangedCluster())) throw error
+    if (!isFailedRead(error) || this.signal.aborted) throw error
+    if (!(await hasChangedCluster(this.#options))) throw error
 
     const { ports } = this.#options
     const { cluster, language, title } = this.record
@@ -169,16 +173,6 @@ export class Run {
     }
   }
 
-  /** Whether Proxmox has started a task or accepted a change for this job, in this run or an earlier one. */
-  async #hasChangedCluster(): Promise<boolean> {
-    const { runs } = this.#options.ports
-    const [upids, results] = await Promise.all([runs.upids(this.record.id), runs.results(this.record.id)])
-    return (
-      upids.length > 0 ||
-      Object.values(results).some((stored) => (stored as { result?: unknown } | undefined)?.result === 'made')
-    )
-  }
-
   /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
   takeUnreportedWarnings(): string[] {
     return this.#tasks.takeWarnings('')
@@ -191,7 +185,9 @@ export class Run {
 
   /** A job that is resumed, or has run for a while, checks before each change that its guest was not replaced meanwhile. */
   #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
-    if (!this.hasBegun && performance.now() - this.#openedAtMs < planFreshMs) return effect
+    const isPlanFresh = !this.hasBegun && performance.now() - this.#openedAtMs < planFreshMs
+    if (isPlanFresh) return effect
+
     const seen = guestsOfJob(this.record, this.#options.worker)
     const vmids = seen.vmids.filter((vmid) => String(vmid) === effect.id?.replace(/^(?:vm|ct):/, ''))
     const send = async (): Promise<unknown> => {
@@ -208,16 +204,18 @@ export class Run {
 
   /** @returns a text for the card for each Proxmox task that could not be stopped */
   async stopTasks(): Promise<string[]> {
-    return (await this.#tasks.stopAll()).map((error) => this.#unknown(error))
+    return (await this.#tasks.stopAll()).map((error) => describeUnknownLeftovers(error, this.#options))
   }
 
   /** Lets the worker remove what is temporary. */
   async cleanUp(): Promise<void> {
     const { worker, ports } = this.#options
     if (!worker.cleanUp) return
+
     // A cancelled run sends nothing any more, so this takes a new one.
     const run = new Run({ ...this.#options, endedInAudit: undefined })
     run.card.end()
+
     const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpWithinMs)
     try {
       const { id } = this.record
@@ -228,24 +226,8 @@ export class Run {
   }
 
   /** Says what exists on the cluster because of this job. */
-  async leftovers(): Promise<string> {
-    const { worker, ports, proxmox } = this.#options
-    const { payload } = this.record
-    const words = ports.words[this.record.language]
-    try {
-      if (!worker.leftovers && (await this.#hasChangedCluster())) return this.#unknown(words.say.partlyDone)
-
-      const results = await ports.runs.results(this.record.id)
-      const context = { payload, job: this.#job(0), say: this.#say, proxmox: proxmox(), results, words }
-      return (await worker.leftovers?.(context))?.join('\n') || words.say.nothingLeft
-    } catch (error) {
-      return this.#unknown(error)
-    }
-  }
-
-  #unknown(error: unknown): string {
-    const reason = error instanceof Error ? error.message : String(error)
-    return fill(this.#options.ports.words[this.record.language].say.leftUnknown, { reason })
+  leftovers(): Promise<string> {
+    return describeLeftovers(this.#options, { job: this.#job(0), say: this.#say })
   }
 
   get #request(): JobRequest {
@@ -272,26 +254,24 @@ export class Run {
       takeTaskWarnings: (part: number) => this.#tasks.takeWarnings(`${part}/`),
       contextFor: (job: JobRequest) => this.#context(attempt, job),
     }
+
     return {
       payload: request.payload,
       job: this.#job(attempt),
       proxmox: proxmox(),
-      root:
-        (isForRoot(request) && ports.root) || unavailablePort(`${record.worker} does not declare that it needs root`),
-      access: isForAccess(request.worker)
-        ? (ports.access ?? unavailablePort('this process has no token for managing access'))
-        : unavailablePort(`${record.worker} does not declare that it changes rights`),
+      root: grantRoot(request, this.#options),
+      access: grantAccess(request, this.#options),
       step: (name, work, round) => this.#step(name, work, round),
-      effect: (name, look, round) => this.#effect(name, look, round),
-      change: (name, look, round) =>
-        this.#step(name, () => this.#effects.change(inRound(name, round), this.#withGuestCheck(look)), round),
+      effect: (name, effect, round) => this.#effect(name, effect, round),
+      change: (name, effect, round) =>
+        this.#step(name, () => this.#effects.change(inRound(name, round), this.#withGuestCheck(effect)), round),
       secret: (name, ask) => this.#secret(name, ask),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
       stopAsked: () => this.#stopAsked(),
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
-      until: (look, times) => waitFor(look, times, { signal, now: ports.now }),
+      until: (read, times) => waitFor(read, times, { signal, now: ports.now }),
       follow: (name, upid) => this.#follow(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
       part: (place, job) => runPart(parent, place, job),
@@ -316,15 +296,16 @@ export class Run {
     const field = `step:${inRound(name, round)}` as const
     const stored = this.#options.stored.read<{ result: T }>(field)
     if (stored) return stored.result
+
     const result = await work()
     this.signal.throwIfAborted()
     await this.#options.ports.runs.write(this.record.id, this.#options.token, field, { result })
     return result
   }
 
-  async #effect(name: string, look: TaskEffect, round?: number): Promise<string> {
+  async #effect(name: string, effect: TaskEffect, round?: number): Promise<string> {
     this.#beginStep(name)
-    const { upid, adopted } = await this.#effects.cause(inRound(name, round), this.#withGuestCheck(look))
+    const { upid, adopted } = await this.#effects.cause(inRound(name, round), this.#withGuestCheck(effect))
     if (adopted) this.card.note = this.#options.ports.words[this.record.language].say.adopted
     return upid
   }
@@ -335,11 +316,12 @@ export class Run {
     const { runs, secrets, words } = ports
     if (!secrets) throw new Error('this process cannot ask for secrets')
     if (endedInAudit !== undefined) throw new AlreadyEnded(endedInAudit)
-    const note = this.card.note
+
+    const earlierNote = this.card.note
     this.card.note = fill(words[this.record.language].pages.cardTitle, { label: ask.label })
     const question = { record: this.record, step, ...ask }
     const secret = await askForSecret(question, { stored, runs, secrets, token, signal: this.signal })
-    this.card.note = note
+    this.card.note = earlierNote
     return secret
   }
 
@@ -364,12 +346,4 @@ export class Run {
     const by = await this.#options.ports.runs.read<Identity>(this.record.id, 'cancel')
     return by === undefined ? undefined : { by }
   }
-}
-
-/** In place of rights that a worker has not declared: any use of them is a bug and throws. */
-function unavailablePort<T extends object>(reason: string): T {
-  const refuse = () => {
-    throw new Error(reason)
-  }
-  return new Proxy({} as T, { get: refuse })
 }

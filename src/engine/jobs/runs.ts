@@ -21,20 +21,14 @@ export interface JobRecord extends OrderedJob {
 export const firstJobOf = (id: string): string => id.replace(/-r\d+$/, '')
 
 /** The card of a job in one of its states. */
-export const jobCard = (record: JobRecord, order: number, message: Message): Card => ({
-  key: record.card,
-  target: record.target,
-  ...(record.thread === undefined ? {} : { thread: record.thread }),
-  language: record.language,
-  cluster: record.cluster,
-  order: stageOf(record, order),
-  message: {
-    ...message,
-    job: record.id,
-    request: describeRequest(record),
-    ...(record.thread === undefined ? {} : { thread: record.thread }),
-  },
-})
+export function jobCard(record: JobRecord, order: number, message: Message): Card {
+  const { card: key, target, thread, language, cluster } = record
+  const shown = { ...message, job: record.id, request: describeRequest(record) }
+  const stage = stageOf(record, order)
+
+  if (thread === undefined) return { key, target, language, cluster, order: stage, message: shown }
+  return { key, target, thread, language, cluster, order: stage, message: { ...shown, thread } }
+}
 
 /** Stored right before a change is sent to Proxmox, so that a crash after it is noticed. */
 export interface Intent {
@@ -190,9 +184,9 @@ export class Runs {
     ])
     const record = this.#readRecord(id, fields.record, fields.plan)
     if (record) this.#track(id, { revision: 0 })
-    return {
+
+    const stored: StoredRun = {
       record,
-      ...(record && record.askedAt <= lossAt ? { lossAt } : {}),
       // Only signed steps count: a job that has begun is not planned again.
       hasBegun: Object.entries(fields).some(
         ([field, raw]) => isProgress(field) && this.#seal.unwrap(`run ${field}`, id, raw),
@@ -200,6 +194,8 @@ export class Runs {
       hasEnded: this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined,
       read: <T>(field: RunField) => this.#seal.unwrap<{ value: T }>(`run ${field}`, id, fields[field])?.value,
     }
+    if (record && record.askedAt <= lossAt) stored.lossAt = lossAt
+    return stored
   }
 
   /** The newest job of this card. The signed record of the job must name the card too. */

@@ -42,127 +42,6 @@ interface Request extends SecretAsk {
   until: number
 }
 
-/** What the page shows before anything is typed. */
-export type Asked = Pick<SecretAsk, 'label' | 'job' | 'step' | 'language'>
-export type Given = 'given' | 'gone' | 'unfit' | { triesLeft: number }
-
-/**
- * Brings secrets, such as root's password, from a person to a job without the chat. The person types them on a web page or
- * on the bot's machine. In Redis a secret is encrypted for one job, step and person, and deleted when the job takes it.
- */
-export class SecretBox implements Secrets {
-  readonly #o: Options
-
-  constructor(options: Options) {
-    this.#o = options
-  }
-
-  #key = (handle: string) => `${this.#o.prefix}:secret:${handle}`
-
-  async request(ask: SecretAsk) {
-    const { redis, seal, publicUrl, now } = this.#o
-    const handle = `s-${this.#o.random(16).toString('hex')}`
-    const code = String(this.#o.random(6).readUIntBE(0, 6) % 1_000_000).padStart(6, '0')
-    const byLink = publicUrl !== undefined
-    const request: Request = {
-      ...ask,
-      until: now() + askedForMs,
-      ...(byLink ? { code: this.#codeName(handle, code) } : {}),
-    }
-    const key = this.#key(handle)
-    await redis
-      .multi()
-      .hset(key, 'request', seal.wrap('secret request', handle, request))
-      .pexpire(key, askedForMs)
-      .exec()
-    const made = {
-      handle,
-      cli: `quorum secret set ${handle}`,
-      ...(byLink ? { url: secretUrl(publicUrl, handle) } : {}),
-    }
-    const { cardByLink, cardByHand } = this.#o.words[ask.language].pages
-    const text = fill(byLink ? cardByLink : cardByHand, { ...made, code, minutes: askedForMs / 60_000 })
-    await this.#show(handle, request, CardStage.waiting, 'waiting', text)
-    return made
-  }
-
-  #codeName = (handle: string, code: string) => this.#o.seal.name(['secret code', handle, code])
-
-  async #read(handle: string): Promise<{ request: Request; given: boolean } | undefined> {
-    if (!/^s-[\da-f]{32}$/.test(handle)) return undefined
-    const [raw, hidden] = await this.#o.redis.hmget(this.#key(handle), 'request', 'secret')
-    const request = this.#o.seal.unwrap<Request>('secret request', handle, raw)
-    return request && { request, given: typeof hidden === 'string' }
-  }
-
-  async #open(handle: string): Promise<Request | undefined> {
-    const found = await this.#read(handle)
-    return found && !found.given && found.request.until > this.#o.now() ? found.request : undefined
-  }
-
-  async state(handle: string): Promise<'asked' | 'given' | 'gone'> {
-    const found = await this.#read(handle)
-    if (found?.given) return 'given'
-    return found && found.request.until > this.#o.now() ? 'asked' : 'gone'
-  }
-
-  /** What a request asks for. Undefined if it was answered or has expired. */
-  async look(handle: string): Promise<Asked | undefined> {
-    return this.#open(handle)
-  }
-
-  /** Stores a secret from the web page, if the code is right. */
-  async give(handle: string, code: string, text: string): Promise<Given> {
-    const request = await this.#open(handle)
-    if (request?.code === undefined) return 'gone'
-    if (!isFit(text)) return 'unfit'
-    const tries = (await this.#o.redis.eval(tryScript, 1, this.#key(handle), triesAllowed)) as number
-    if (tries === 0) return 'gone'
-    if (request.code === this.#codeName(handle, code)) return this.#keep(handle, request, text)
-    if (tries < triesAllowed) return { triesLeft: triesAllowed - tries }
-    await this.#o.redis.eval(endScript, 1, this.#key(handle))
-    return 'gone'
-  }
-
-  /** Stores a secret that was typed on the bot's machine. No code is needed there: who can do that has the key. */
-  async put(handle: string, text: string): Promise<Exclude<Given, object>> {
-    const request = await this.#open(handle)
-    if (!request) return 'gone'
-    return isFit(text) ? this.#keep(handle, request, text) : 'unfit'
-  }
-
-  async #keep(handle: string, request: Request, text: string): Promise<'given' | 'gone'> {
-    const { redis, seal, now, words } = this.#o
-    const kept = JSON.stringify({ text, until: now() + keptForMs })
-    const hidden = seal.encrypt('secret', boundTo(handle, request), kept)
-    if ((await redis.eval(giveScript, 1, this.#key(handle), hidden, keptForMs)) !== 1) return 'gone'
-    await this.#show(handle, request, CardStage.final, 'ok', words[request.language].pages.cardGiven)
-    return 'given'
-  }
-
-  async take(handle: string, by: { job?: string; step?: string }): Promise<Secret | undefined> {
-    const found = await this.#read(handle)
-    if (!found?.given || found.request.job !== by.job || found.request.step !== by.step) return undefined
-    const hidden = await this.#o.redis.eval(takeScript, 1, this.#key(handle))
-    const kept = this.#o.seal.decrypt('secret', boundTo(handle, { ...found.request, ...by }), hidden)
-    if (kept === undefined) return undefined
-    const { text, until } = JSON.parse(kept) as { text: string; until: number }
-    return until > this.#o.now() ? new Secret(text) : undefined
-  }
-
-  async #show(handle: string, request: Request, order: number, state: Message['state'], text: string) {
-    const words = this.#o.words[request.language]
-    const fields: Field[] = request.job === undefined ? [] : [{ name: words.say.job, value: request.job }]
-    const title = fill(words.pages.cardTitle, { label: request.label })
-    await this.#o.outbox.put({
-      key: `secret-${handle}`,
-      language: request.language,
-      order,
-      ...alone(request, { title, state, text, fields }),
-    })
-  }
-}
-
 interface Options {
   redis: Redis
   prefix: string
@@ -175,15 +54,144 @@ interface Options {
   random: (bytes: number) => Buffer
 }
 
-/** Shows a card to one person. Discord can do that only in answer to a click, so there it is a direct message. */
-function alone({ person, target, thread }: Request, message: Message) {
-  if (person.startsWith('discord:')) return { target: person, origin: { target, thread }, message }
-  const threaded = thread === undefined ? {} : { thread }
-  return { target, ...threaded, onlyTo: person, message: { ...message, ...threaded } }
+/** What the page shows before anything is typed. */
+export type Asked = Pick<SecretAsk, 'label' | 'job' | 'step' | 'language'>
+export type Given = 'given' | 'gone' | 'unfit' | { triesLeft: number }
+
+/**
+ * Brings secrets, such as root's password, from a person to a job without the chat. The person types them on a web page or
+ * on the bot's machine. In Redis a secret is encrypted for one job, step and person, and deleted when the job takes it.
+ */
+export class SecretBox implements Secrets {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  #key = (handle: string) => `${this.#options.prefix}:secret:${handle}`
+
+  async request(ask: SecretAsk) {
+    const { redis, seal, publicUrl, now } = this.#options
+    const handle = `s-${this.#options.random(16).toString('hex')}`
+    const code = String(this.#options.random(6).readUIntBE(0, 6) % 1_000_000).padStart(6, '0')
+
+    const request: Request = { ...ask, until: now() + askedForMs }
+    if (publicUrl !== undefined) request.code = this.#hashCode(handle, code)
+
+    const key = this.#key(handle)
+    await redis
+      .multi()
+      .hset(key, 'request', seal.wrap('secret request', handle, request))
+      .pexpire(key, askedForMs)
+      .exec()
+
+    const ways: { handle: string; cli: string; url?: string } = { handle, cli: `quorum secret set ${handle}` }
+    if (publicUrl !== undefined) ways.url = `${publicUrl}/secret/${handle}`
+
+    const { cardByLink, cardByHand } = this.#options.words[ask.language].pages
+    const template = publicUrl === undefined ? cardByHand : cardByLink
+    const text = fill(template, { ...ways, code, minutes: askedForMs / 60_000 })
+    await this.#show(handle, request, CardStage.waiting, 'waiting', text)
+    return ways
+  }
+
+  #hashCode = (handle: string, code: string) => this.#options.seal.name(['secret code', handle, code])
+
+  async #read(handle: string): Promise<{ request: Request; given: boolean } | undefined> {
+    if (!/^s-[\da-f]{32}$/.test(handle)) return undefined
+    const [raw, encrypted] = await this.#options.redis.hmget(this.#key(handle), 'request', 'secret')
+    const request = this.#options.seal.unwrap<Request>('secret request', handle, raw)
+    return request && { request, given: typeof encrypted === 'string' }
+  }
+
+  async #findOpenRequest(handle: string): Promise<Request | undefined> {
+    const found = await this.#read(handle)
+    if (!found || found.given) return undefined
+    return found.request.until > this.#options.now() ? found.request : undefined
+  }
+
+  async state(handle: string): Promise<'asked' | 'given' | 'gone'> {
+    const found = await this.#read(handle)
+    if (found?.given) return 'given'
+    return found && found.request.until > this.#options.now() ? 'asked' : 'gone'
+  }
+
+  /** What a request asks for. Undefined if it was answered or has expired. */
+  async look(handle: string): Promise<Asked | undefined> {
+    return this.#findOpenRequest(handle)
+  }
+
+  /** Stores a secret from the web page, if the code is right. */
+  async give(handle: string, code: string, text: string): Promise<Given> {
+    const request = await this.#findOpenRequest(handle)
+    if (request?.code === undefined) return 'gone'
+    if (!isAcceptable(text)) return 'unfit'
+
+    const tries = (await this.#options.redis.eval(tryScript, 1, this.#key(handle), triesAllowed)) as number
+    if (tries === 0) return 'gone'
+    if (request.code === this.#hashCode(handle, code)) return this.#storeSecret(handle, request, text)
+    if (tries < triesAllowed) return { triesLeft: triesAllowed - tries }
+
+    await this.#options.redis.eval(endScript, 1, this.#key(handle))
+    return 'gone'
+  }
+
+  /** Stores a secret that was typed on the bot's machine. No code is needed there: who can do that has the key. */
+  async put(handle: string, text: string): Promise<Exclude<Given, object>> {
+    const request = await this.#findOpenRequest(handle)
+    if (!request) return 'gone'
+    return isAcceptable(text) ? this.#storeSecret(handle, request, text) : 'unfit'
+  }
+
+  async #storeSecret(handle: string, request: Request, text: string): Promise<'given' | 'gone'> {
+    const { redis, seal, now, words } = this.#options
+    const plainText = JSON.stringify({ text, until: now() + keptForMs })
+    const encrypted = seal.encrypt('secret', boundTo(handle, request), plainText)
+
+    const isFirst = (await redis.eval(giveScript, 1, this.#key(handle), encrypted, keptForMs)) === 1
+    if (!isFirst) return 'gone'
+
+    await this.#show(handle, request, CardStage.final, 'ok', words[request.language].pages.cardGiven)
+    return 'given'
+  }
+
+  async take(handle: string, by: { job?: string; step?: string }): Promise<Secret | undefined> {
+    const found = await this.#read(handle)
+    if (!found?.given) return undefined
+
+    const isForThisStep = found.request.job === by.job && found.request.step === by.step
+    if (!isForThisStep) return undefined
+
+    const encrypted = await this.#options.redis.eval(takeScript, 1, this.#key(handle))
+    const plainText = this.#options.seal.decrypt('secret', boundTo(handle, { ...found.request, ...by }), encrypted)
+    if (plainText === undefined) return undefined
+
+    const { text, until } = JSON.parse(plainText) as { text: string; until: number }
+    return until > this.#options.now() ? new Secret(text) : undefined
+  }
+
+  async #show(handle: string, request: Request, order: number, state: Message['state'], text: string) {
+    const words = this.#options.words[request.language]
+    const fields: Field[] = request.job === undefined ? [] : [{ name: words.say.job, value: request.job }]
+    const title = fill(words.pages.cardTitle, { label: request.label })
+
+    await this.#options.outbox.put({
+      key: `secret-${handle}`,
+      language: request.language,
+      order,
+      ...addressPrivately(request, { title, state, text, fields }),
+    })
+  }
 }
 
-const secretUrl = (publicUrl: string, handle: string) => `${publicUrl}/secret/${handle}`
+/** Shows a card to one person. Discord can do that only in answer to a click, so there it is a direct message. */
+function addressPrivately({ person, target, thread }: Request, message: Message) {
+  if (person.startsWith('discord:')) return { target: person, origin: { target, thread }, message }
+  if (thread === undefined) return { target, onlyTo: person, message }
+  return { target, thread, onlyTo: person, message: { ...message, thread } }
+}
 
 const boundTo = (handle: string, { purpose, job, step, person }: SecretAsk) => ({ handle, purpose, job, step, person })
 
-const isFit = (text: string) => text !== '' && text.length <= longestSecret && !/\p{Cc}/u.test(text)
+const isAcceptable = (text: string) => text !== '' && text.length <= longestSecret && !/\p{Cc}/u.test(text)
