@@ -19,7 +19,6 @@ const parts: Record<string, () => Promise<Part>> = {
   start: () => import('./start.ts'),
   classroom: () => import('./classroom.ts'),
   pager: () => import('./pager.ts'),
-  'seven-days': () => import('./seven-days.ts'),
   'ceph-watch': () => import('./ceph-watch.ts'),
   health: () => import('./health.ts'),
   'watch-diff': () => import('./watch-diff.ts'),
